@@ -1,5 +1,5 @@
 // Corosync's timeouts determine how long a node can fail to answer before Pacemaker fences it.
-import { calculateStallTolerance, knetTickMs } from '../../lib/pacemaker/corosync-stall.ts';
+import { calculateStallTolerance, knetTickMs } from '../../lib/pacemaker/corosync/stall.ts';
 
 type Profile = 'safe' | 'normal' | 'fast';
 

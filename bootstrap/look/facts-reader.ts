@@ -12,7 +12,7 @@ import {
 } from '../../lib/pacemaker/cib/operations.ts';
 import { parseCib } from '../../lib/pacemaker/cib/sections.ts';
 import { parseCibConfiguration } from '../../lib/pacemaker/cib/configuration.ts';
-import { parseCorosyncConf } from '../../lib/pacemaker/corosync-conf.ts';
+import { parseCorosyncConf } from '../../lib/pacemaker/corosync/conf.ts';
 import { decodeMountText } from '../../lib/host/storage/mount-table.ts';
 import type { InvalidLine } from '../access/access-merge.ts';
 import { parseUnits } from '../inventory/common-facts.ts';

@@ -2,7 +2,7 @@
 import { isLoopback } from '../../lib/host/network/address.ts';
 import { getOwn } from '../../lib/own-property.ts';
 import type { Cluster } from '../../lib/pacemaker/cib/state.ts';
-import type { CorosyncConf } from '../../lib/pacemaker/corosync-conf.ts';
+import type { CorosyncConf } from '../../lib/pacemaker/corosync/conf.ts';
 import type { OperationTime } from '../../lib/pacemaker/cib/operations.ts';
 import type { InvalidLine } from '../access/access-merge.ts';
 import type { Configuration } from '../../lib/pacemaker/cib/configuration.ts';

@@ -3,7 +3,7 @@
 import type { Exec } from '../../lib/host/processes/exec.ts';
 import { getOwn } from '../../lib/own-property.ts';
 import { probePostmaster } from '../../lib/postgres/client/ssl-probe.ts';
-import { corosyncLinksArgv, parseUnreachableNodes } from '../../lib/pacemaker/corosync-links.ts';
+import { corosyncLinksArgv, parseUnreachableNodes } from '../../lib/pacemaker/corosync/links.ts';
 import { findPrimaryNode, type View } from '../../lib/pacemaker/cib/region-view.ts';
 import { repeatIfBusy } from './fair-limit.ts';
 

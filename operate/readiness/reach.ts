@@ -3,7 +3,7 @@ import * as z from 'zod';
 import { readText } from '../../lib/host/files/disk.ts';
 import { getOwn } from '../../lib/own-property.ts';
 import { findPrimaryNode, type NodeView, type View } from '../../lib/pacemaker/cib/region-view.ts';
-import { parseCorosyncConf } from '../../lib/pacemaker/corosync-conf.ts';
+import { parseCorosyncConf } from '../../lib/pacemaker/corosync/conf.ts';
 import { isSameNode } from '../../lib/pacemaker/node-name.ts';
 import { probePostmaster } from '../../lib/postgres/client/ssl-probe.ts';
 import { recordOf } from '../../lib/record-schema.ts';

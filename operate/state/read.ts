@@ -23,7 +23,7 @@ import { readMeasurements } from '../measurements/exchange.ts';
 import { combineStepTimes } from '../readiness/steps/steps.ts';
 import { measureOwnBacklog } from '../recovery/backlog-measurer.ts';
 import type { ActionContext } from '../../agent/context.ts';
-import { parseCorosyncConf, type CorosyncConf } from '../../lib/pacemaker/corosync-conf.ts';
+import { parseCorosyncConf, type CorosyncConf } from '../../lib/pacemaker/corosync/conf.ts';
 import { buildRegionState, type RegionState } from './region-state.ts';
 import type { ParameterValues } from '../../meta/parameters.ts';
 

@@ -8,7 +8,7 @@ import type { FencingFacts } from './fencing/problems.ts';
 import type { ServerStates } from './pause-end.ts';
 import type { StepTimes } from '../readiness/steps/steps.ts';
 import type { BacklogFacts } from '../recovery/backlog.ts';
-import type { CorosyncConf } from '../../lib/pacemaker/corosync-conf.ts';
+import type { CorosyncConf } from '../../lib/pacemaker/corosync/conf.ts';
 
 /** The WAL that a standby does not have on disk, and the time that a commit needs to get there. Only the primary knows that time. */
 export type StandbyLag = { readonly node: string; readonly bytes: number; readonly seconds?: number | undefined };

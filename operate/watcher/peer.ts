@@ -6,7 +6,7 @@ import { monotonicMs, timeOfDayMs } from '../../lib/host/clock.ts';
 import { readText } from '../../lib/host/files/disk.ts';
 import { OperationalError } from '../../lib/host/processes/exec.ts';
 import { followLines } from '../../lib/host/processes/long-running.ts';
-import { parseCorosyncConf } from '../../lib/pacemaker/corosync-conf.ts';
+import { parseCorosyncConf } from '../../lib/pacemaker/corosync/conf.ts';
 import { fenceHistoryArgv, parseFenceHistory } from '../../lib/pacemaker/fencing/history.ts';
 import { listPowerQueries, type PowerQuery } from '../../lib/pacemaker/fencing/device.ts';
 import { watcherDirectory, watcherName } from '../../meta/watcher.ts';

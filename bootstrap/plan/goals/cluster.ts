@@ -1,5 +1,5 @@
 // Goals for the cluster: Corosync and Pacemaker are configured, enabled and running on all nodes.
-import { reloadLinkTimeoutsArgv } from '../../../lib/pacemaker/corosync-links.ts';
+import { reloadLinkTimeoutsArgv } from '../../../lib/pacemaker/corosync/links.ts';
 import { isSameAddress } from '../../../lib/host/network/address.ts';
 import { getOwn } from '../../../lib/own-property.ts';
 import { isSameNode, findValueForNode } from '../../../lib/pacemaker/node-name.ts';

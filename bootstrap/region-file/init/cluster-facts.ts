@@ -1,6 +1,6 @@
 // The facts that `cfha init --from-cluster` reads from a running cluster and its PostgreSQL.
 import type { Configuration, ConfiguredResource } from '../../../lib/pacemaker/cib/configuration.ts';
-import type { CorosyncConf } from '../../../lib/pacemaker/corosync-conf.ts';
+import type { CorosyncConf } from '../../../lib/pacemaker/corosync/conf.ts';
 
 export type RunningCluster = {
   readonly corosync: CorosyncConf;

@@ -5,7 +5,7 @@ import { readSmallFile } from '../../../lib/host/files/transfer.ts';
 import type { Exec } from '../../../lib/host/processes/exec.ts';
 import { queryCibArgv } from '../../../lib/pacemaker/cib/state.ts';
 import { parseCibConfiguration, type Configuration } from '../../../lib/pacemaker/cib/configuration.ts';
-import { parseCorosyncConf, type CorosyncConf } from '../../../lib/pacemaker/corosync-conf.ts';
+import { parseCorosyncConf, type CorosyncConf } from '../../../lib/pacemaker/corosync/conf.ts';
 import { formatPgOptionsAssignment } from '../../../lib/postgres/client/session-settings.ts';
 import { isLoopback } from '../../../lib/host/network/address.ts';
 import { isPostgresAgent } from '../../../meta/agent-names.ts';

@@ -2,7 +2,7 @@
 import { lookup } from 'node:dns/promises';
 import { readText } from '../../../lib/host/files/disk.ts';
 import { isAddress } from '../../../lib/host/network/address.ts';
-import { parseCorosyncConf } from '../../../lib/pacemaker/corosync-conf.ts';
+import { parseCorosyncConf } from '../../../lib/pacemaker/corosync/conf.ts';
 import { readNextValue, type ServerCatalog } from './catalog.ts';
 import { splitList } from './needs.ts';
 

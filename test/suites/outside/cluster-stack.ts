@@ -14,7 +14,7 @@ import { children } from '../../../lib/pacemaker/cib/element.ts';
 import { hasFailed } from '../../../lib/pacemaker/cib/operations.ts';
 import { parseCib } from '../../../lib/pacemaker/cib/sections.ts';
 import { parseCluster, parseNodesAttributes, queryCibArgv, queryNodesArgv } from '../../../lib/pacemaker/cib/state.ts';
-import { calculateStallTolerance } from '../../../lib/pacemaker/corosync-stall.ts';
+import { calculateStallTolerance } from '../../../lib/pacemaker/corosync/stall.ts';
 import { root as checkout } from '../../harness/checkout.ts';
 import { inEachRelease, type Release } from '../../harness/platforms/in-release.ts';
 import type { Case } from '../../harness/suite/case.ts';

@@ -6,7 +6,7 @@ import { listGoals } from '../../../bootstrap/plan/plan.ts';
 import { listRegionFindings } from '../../../bootstrap/preflight/preflight.ts';
 import { reachGoals } from '../../../bootstrap/apply/goal-loop.ts';
 import { formatNewAccessFile } from '../../../bootstrap/access/region-rules.ts';
-import { parseCorosyncConf } from '../../../lib/pacemaker/corosync-conf.ts';
+import { parseCorosyncConf } from '../../../lib/pacemaker/corosync/conf.ts';
 import { endsTheSame } from './killed-anywhere.ts';
 import { aContext, aFile, aSpec, PretendHosts } from './pretend-hosts.ts';
 

@@ -4,7 +4,7 @@ import { describe, expect, it } from '@jest/globals';
 import fc from 'fast-check';
 import { parseRegionView } from '../../../lib/pacemaker/cib/region-view.ts';
 import { OperationalError } from '../../../lib/host/processes/exec.ts';
-import { parseUnreachableNodes } from '../../../lib/pacemaker/corosync-links.ts';
+import { parseUnreachableNodes } from '../../../lib/pacemaker/corosync/links.ts';
 import { parseFenceHistory } from '../../../lib/pacemaker/fencing/history.ts';
 import { describeCibQueryFailure } from '../../../operate/cib-query.ts';
 

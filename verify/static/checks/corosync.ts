@@ -1,6 +1,6 @@
 // Checks of Corosync: its configuration file, its running values and its links.
-import { calculateStallTolerance, knetTickMs, type RunningTimers } from '../../../lib/pacemaker/corosync-stall.ts';
-import { parseTotemOptions } from '../../../lib/pacemaker/corosync-conf.ts';
+import { calculateStallTolerance, knetTickMs, type RunningTimers } from '../../../lib/pacemaker/corosync/stall.ts';
+import { parseTotemOptions } from '../../../lib/pacemaker/corosync/conf.ts';
 import type { NodeFacts } from '../facts.ts';
 import { passIf, passIfEqual, createUnknownVerdict, failIfProblems, type Check } from '../check.ts';
 import { equalNodesCitation, listValuesByNode } from './nodes.ts';

@@ -6,7 +6,7 @@ import { findWatchdogDifferences, findWatchdogRemains } from '../../../../bootst
 import { deriveFencingKeys } from '../../../../bootstrap/region-file/init/running-fencing.ts';
 import { formatCommandLine } from '../../../../lib/host/processes/shell.ts';
 import { parseCibConfiguration } from '../../../../lib/pacemaker/cib/configuration.ts';
-import { parseCorosyncConf } from '../../../../lib/pacemaker/corosync-conf.ts';
+import { parseCorosyncConf } from '../../../../lib/pacemaker/corosync/conf.ts';
 import { describeStorableValue } from '../../../../lib/pacemaker/dialect.ts';
 import { listFenceObstacles } from '../../../../lib/pacemaker/fencing/levels.ts';
 import * as pcs from '../../../../lib/pacemaker/pcs.ts';

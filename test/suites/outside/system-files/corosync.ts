@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import fc from 'fast-check';
 import { setLinkOptionsArgv } from '../../../../bootstrap/plan/goals/corosync/link-timers.ts';
 import { formatCommandLine, quoted } from '../../../../lib/host/processes/shell.ts';
-import { parseCorosyncConf } from '../../../../lib/pacemaker/corosync-conf.ts';
+import { parseCorosyncConf } from '../../../../lib/pacemaker/corosync/conf.ts';
 import { spellings } from '../../../unit/lib/pacemaker/corosync-spellings.ts';
 import { onEachDebian } from './debian.ts';
 

@@ -1,6 +1,6 @@
 // The three regions that are compared: with our agent, with pgsql, and with an agent that returns at once. All else is equal.
 import { listCorosyncTimeouts } from '../../../../bootstrap/inventory/corosync-timeouts.ts';
-import { reloadLinkTimeoutsArgv } from '../../../../lib/pacemaker/corosync-links.ts';
+import { reloadLinkTimeoutsArgv } from '../../../../lib/pacemaker/corosync/links.ts';
 import { totemUpdateArgv } from '../../../../lib/pacemaker/pcs.ts';
 import { mendShellfuncs } from '../../../harness/migration/by-hand.ts';
 import type { Seen } from '../../../harness/region/seen.ts';

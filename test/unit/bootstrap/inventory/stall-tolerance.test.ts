@@ -3,7 +3,7 @@ import { execFileSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { calculateStallTimes } from '../../../../bootstrap/inventory/corosync-timeouts.ts';
 import { linkOptionsAwk } from '../../../../bootstrap/plan/goals/corosync/link-timers.ts';
-import { parseCorosyncConf } from '../../../../lib/pacemaker/corosync-conf.ts';
+import { parseCorosyncConf } from '../../../../lib/pacemaker/corosync/conf.ts';
 import { aSpec } from '../pretend-hosts.ts';
 
 describe('the stall tolerance', () => {

@@ -1,6 +1,6 @@
 import { describe, expect, it } from '@jest/globals';
 import fc from 'fast-check';
-import { parseCorosyncConf } from '../../../../lib/pacemaker/corosync-conf.ts';
+import { parseCorosyncConf } from '../../../../lib/pacemaker/corosync/conf.ts';
 import { meaning, spellings } from './corosync-spellings.ts';
 
 // As pcs 0.11 writes it for two nodes.

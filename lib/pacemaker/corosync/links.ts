@@ -1,5 +1,5 @@
 // Reads Corosync's links to the other nodes. A link is reported as disconnected after about half of Corosync's token timeout.
-import type { Argv, Result } from '../host/processes/exec.ts';
+import type { Argv, Result } from '../../host/processes/exec.ts';
 
 /** The command that prints the state of each Corosync link. Only root may run the command. corosync-cfgtool(8) */
 export const corosyncLinksArgv: Argv = ['corosync-cfgtool', '-s'];
