@@ -6,11 +6,13 @@ import { quoted } from '../../lib/host/processes/shell.ts';
 import { isSavedAsStopped, readSavedCibArgv, stoppedRegion } from '../../lib/pacemaker/stop-record.ts';
 import { lockNodes, type NodesLock } from '../hosts/nodes-lock.ts';
 import type { Message } from '../messages/messages.ts';
+import { includesNode } from '../nodes/change.ts';
+import { parseRemoval } from '../nodes/removal-option.ts';
 import type { BootstrapRequest } from '../request.ts';
 import { parseProcedure, procedureFile, procedureFileScripts, type Procedure } from './record.ts';
 import { removalFile } from './removal-record.ts';
 
-type GuardedRequest = Pick<BootstrapRequest, 'administrator' | 'replaced'>;
+type GuardedRequest = Pick<BootstrapRequest, 'administrator' | 'replaced' | 'removed'>;
 
 /**
  * Returns true if bootstrap may run. A procedure that only waits for --accept allows it; a major upgrade even needs it. Once the region
@@ -21,19 +23,32 @@ function allowsBootstrap({ finished, rolledBack, awaitsAccept }: Procedure, { re
   return replaced !== undefined && (rolledBack ?? finished).includes('start-region');
 }
 
+/** The record is on one node, so neither --accept nor --back would work after the removal of that node. */
+function losesRecord(host: string, { removed = [] }: GuardedRequest): boolean {
+  return includesNode(
+    removed.map((given) => parseRemoval(given).name),
+    host,
+  );
+}
+
+function listContinuationOptions({ rolledBack, awaitsAccept, target }: Procedure): readonly string[] {
+  if (rolledBack !== undefined) return ['--back'];
+  return awaitsAccept ? ['--accept'] : target.map(quoted);
+}
+
 function judgeRecord(host: string, text: string, request: GuardedRequest): Message | undefined {
   const procedure = parseProcedure(text);
   if (procedure === undefined)
     return { code: 'PROCEDURE_UNREADABLE', host, because: 'it is damaged, or was written by a later cfha' };
-  if (allowsBootstrap(procedure, request)) return undefined;
-  const { kind, stamp, target, rolledBack } = procedure;
+  if (allowsBootstrap(procedure, request) && !losesRecord(host, request)) return undefined;
+  const { kind, stamp, rolledBack } = procedure;
   const isRollback = rolledBack !== undefined;
   const command = kind === 'restore' ? 'cfha backup restore-region REGION.yaml' : 'cfha update REGION.yaml';
   return {
     code: 'PROCEDURE_UNFINISHED',
     host,
     what: `the ${isRollback ? 'rollback of the ' : ''}${kind} of ${stamp}`,
-    command: [command, ...(isRollback ? ['--back'] : target.map(quoted))].join(' '),
+    command: [command, ...listContinuationOptions(procedure)].join(' '),
   };
 }
 

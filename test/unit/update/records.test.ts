@@ -211,6 +211,14 @@ describe('bootstrap', () => {
     expect(await judge(afterSteps('major', major, majorRollback.slice(0, 1)), 'db1')).toBeDefined();
   });
 
+  it('does not remove the node with the record of an upgrade that awaits --accept', async () => {
+    const { hosts } = afterSteps('major', major);
+    const remove = (node: string) =>
+      findUnfinishedProcedure(hosts, { administrator: 'anna', replaced: undefined, removed: [node] }, ['db1', 'db2']);
+    expect(await remove('DB1=192.0.2.11')).toMatchObject({ command: 'cfha update REGION.yaml --accept' });
+    expect(await remove('db2')).toBeUndefined();
+  });
+
   it('releases the nodes when it is refused', async () => {
     const { hosts, locks } = afterSteps('rolling', []);
     const lock = await lockIdleNodes(hosts, { administrator: 'anna', replaced: undefined }, ['db1', 'db2']);
