@@ -42,7 +42,7 @@ function update(old, fresh) {
 
 async function load() {
   const asked = readClocks();
-  const response = await fetch(location.href, { cache: 'no-store', signal: AbortSignal.timeout(${maxPageAgeMs}) });
+  const response = await window.fetch(location.href, { cache: 'no-store', signal: AbortSignal.timeout(${maxPageAgeMs}) });
   const page = new DOMParser().parseFromString(await response.text(), 'text/html');
   const fresh = page.querySelector('main[data-valid-ms]');
   if (!response.ok || fresh === null) return 'The answer is not this page (HTTP ' + response.status + ').';
