@@ -39,7 +39,7 @@ const omission =
 /** Returns the calls in a page that the parser refuses, each with the reason. */
 function findRefusedCalls(text: string): readonly string[] {
   const prose = text.replaceAll(fencedBlock, '');
-  const blocks = [...text.matchAll(fencedBlock)].flatMap(([, block = '']) => block.split('\n'));
+  const blocks = [...text.matchAll(fencedBlock)].flatMap(([, block = '']) => block.replaceAll('\\\n', '').split('\n'));
   const indented = prose.split('\n').filter((line) => line.startsWith('    '));
   const spans = [...prose.matchAll(/`([^`]+)`/g)].map(([, span = '']) => span.replaceAll(/\s+/g, ' '));
   const describe = (code: string, isRefusal: (objection: string) => boolean) =>
@@ -64,6 +64,7 @@ test.each([
   ['an unknown option beside an omitted argument', 'Run `cfha rejoin\n--copy`.'],
   ['an argument too many', '| `cfha status --json \\| jq` | `cfha resume db1` |'],
   ['a missing argument in a block', '```\ncfha bootstrap --plan  # prints\n```'],
+  ['an unknown option on a continued line', '```\ncfha bootstrap \\\n  --copy\n```'],
   ['a wrong value in an indented block', '    ssh root@db1 cfha backup restore --to yesterday-ish! --temporary'],
 ])('%s is found', (_, text) => {
   expect(findRefusedCalls(text)).not.toEqual([]);
