@@ -1,7 +1,7 @@
 // Measures what a command writes on this machine: strace sees its files, signals and programs, and each server shows its own changes.
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
-import { mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
+import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
@@ -29,6 +29,12 @@ const serverStateSql = `select row(pg_is_in_recovery(), pg_conf_load_time(),
  array(select o from pg_replication_origin_status o order by local_id),
  md5(string_agg(query_to_xml('select count(*), sum(xmin::text::int8) from ' || oid::regclass, true, true, '')::text, '' order by oid)))
  from pg_class where relkind = 'r' and relname <> 'pg_statistic'`;
+
+/** On a slow machine a command ends its own probe at the time limit. strace writes one file for each process of the command. */
+function signalsOwnChild(call: string, folder: string): boolean {
+  const pid = /^kill\((\d+),/.exec(call)?.[1];
+  return pid !== undefined && existsSync(join(folder, `calls.${pid}`));
+}
 
 /** `servers` must be idle. `prefix`: the command that runs strace. */
 type Place = Readonly<{ servers: readonly Instance[]; prefix?: readonly string[] }>;
@@ -61,7 +67,8 @@ export async function measureWrites(
     );
     assert(calls.length > 0, 'strace has seen no system call');
     const changed = (await readServers()).filter((state) => !before.includes(state));
-    return { stdout, writes: [...calls.filter((call) => !reads.some((read) => read.test(call))), ...changed] };
+    const writes = calls.filter((call) => !reads.some((read) => read.test(call)) && !signalsOwnChild(call, folder));
+    return { stdout, writes: [...writes, ...changed] };
   } finally {
     rmSync(folder, { recursive: true });
   }
