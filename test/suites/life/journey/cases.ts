@@ -12,7 +12,8 @@ import { caOf, findPrimary, killAndResume, tryFailover, underClient, untilWhole 
 /** A gap that is too long does not end the journey, so each chapter returns its problems. */
 type Chapter = (all: Stage) => Promise<readonly string[]>;
 
-type Change = Readonly<{ what: string; line: string; middle: RegExp; switchovers: 0 | 1 }>;
+/** `switchover`: the gap of a plain switchover among three nodes, if the change has one. */
+type Change = Readonly<{ what: string; line: string; middle: RegExp; switchover?: number }>;
 
 async function readTimeline(stage: Stage): Promise<number> {
   const segment = await sql(stage, await findPrimary(stage), 'select pg_walfile_name(pg_current_wal_lsn())');
@@ -30,19 +31,19 @@ async function measureSwitchover(stage: Stage): Promise<number> {
   return report.longestGap;
 }
 
-/** Two switchovers never take the same time, and that of a move happens beside more nodes. */
+/** Two switchovers never take the same time. */
 const switchoverSpread = 2;
 
-async function applyChange(stage: Stage, { what, line, middle, switchovers }: Change): Promise<readonly string[]> {
+async function applyChange(stage: Stage, { what, line, middle, switchover }: Change): Promise<readonly string[]> {
   const timeline = await readTimeline(stage);
   const { longestOwnGap } = await underClient(stage, what, async () => {
     await killAndResume(stage, line, middle);
     return untilWhole(stage);
   });
   const promotions = (await readTimeline(stage)) - timeline;
-  expect(promotions === switchovers, `${what}: ${promotions} promotions, not ${switchovers}`);
+  expect(promotions === (switchover === undefined ? 0 : 1), `${what}: ${promotions} promotions`);
   await cfha(stage, 'bootstrap --check');
-  const limit = (await measureSwitchover(stage)) * (switchovers === 0 ? 1 : switchoverSpread);
+  const limit = switchover === undefined ? await measureSwitchover(stage) : switchover * switchoverSpread;
   return longestOwnGap <= limit ? [] : [`${what}: a gap of ${longestOwnGap} s, and the limit is ${limit} s`];
 }
 
@@ -60,7 +61,6 @@ const grow: Chapter = async (all) => {
     what: 'a third node',
     line: 'bootstrap --json',
     middle: /db3\/member"[^\n]*"begun"/,
-    switchovers: 0,
   });
   await tryFailover(stage);
   return problems;
@@ -83,7 +83,6 @@ const addReader: Chapter = async (all) => {
     what: 'a reader',
     line: 'bootstrap --json',
     middle: /"begun"[^]*"begun"/,
-    switchovers: 0,
   });
   await untilReaderAnswers(stage);
   await tryFailover(stage, ['db1', 'db2']);
@@ -92,12 +91,13 @@ const addReader: Chapter = async (all) => {
 };
 
 const move: Chapter = async (all) => {
+  const switchover = await measureSwitchover(withMembers(all, ['db1', 'db2', 'db3'], 'db3'));
   const stage = withMembers(all, ['db4', 'db5']);
   const problems = await applyChange(stage, {
     what: 'two new nodes',
     line: 'bootstrap --json --remove db1 --remove db2 --remove db3',
     middle: /\/no-member"[^\n]*"begun"/,
-    switchovers: 1,
+    switchover,
   });
   for (const node of ['db1', 'db2', 'db3']) {
     await stage.must(node, ['test', '-s', `${stage.paths.data}/global/pg_control`]);
