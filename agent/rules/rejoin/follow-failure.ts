@@ -24,7 +24,19 @@ export function needsStandbyDivergenceCheck(action: string, snapshot: Snapshot, 
     isRecurringMonitor &&
     !holdsReplayBack(getServerStatus(snapshot)) &&
     isRecordedAsNotStreaming(snapshot, call) &&
+    !awaitsPromotionNotification(snapshot, call) &&
     readAllowedRejoinMethods({ snapshot, call }).methods.length > 0
+  );
+}
+
+/**
+ * The virtual IP starts only after all nodes have had the notification post-promote, which waits for a running monitor. So a monitor that
+ * asks the primary before then keeps all clients waiting until its time limit. That notification deletes a standby's `baseline`.
+ */
+function awaitsPromotionNotification(snapshot: Snapshot, call: AgentCall): boolean {
+  return (
+    Object.values(snapshot.cluster?.nodes ?? {}).some(({ isJustPromoted }) => isJustPromoted === true) &&
+    readAttribute(snapshot, call, { node: call.node, key: 'baseline' }) !== undefined
   );
 }
 

@@ -4,7 +4,13 @@
 import type { AttributeLifetime } from '../../../meta/attributes.ts';
 import { OperationalError, type Argv, type Result } from '../../host/processes/exec.ts';
 import { child, children, descendants, getElementId, readNvpairs, type Element, type Values } from './element.ts';
-import { listOperations, findInstanceRole, findPendingOperation, type InstanceRole } from './operations.ts';
+import {
+  listOperations,
+  findInstanceRole,
+  findPendingOperation,
+  isMonitored,
+  type InstanceRole,
+} from './operations.ts';
 import { parseXmlDocument } from './xml-parser.ts';
 import { expectCibadminSuccess, parseCibadminOutput, type Cib } from './sections.ts';
 import { isFencingEnabled } from './values.ts';
@@ -29,6 +35,8 @@ export type ClusterNode = {
   readonly role: InstanceRole | undefined;
   /** True while Pacemaker waits for the start of the instance. */
   readonly isStarting?: true;
+  /** True from the instance's promotion until its first monitor. */
+  readonly isJustPromoted?: true;
   /** Set if the node is never promoted and never synchronous. */
   readonly reader?: Reader | undefined;
 };
@@ -113,8 +121,14 @@ function readClusterNode(node: Element, state: Element | undefined, resource: st
     expected: readExpectedState(state?.attributes['expected']),
     attributes: { forever: readNodeAttributes(node), reboot: readNodeAttributes(child(state, 'transient_attributes')) },
     role: online ? findInstanceRole(listOperations(state, resource)) : undefined,
-    ...(online && findPendingOperation(state, resource) === 'start' ? { isStarting: true } : {}),
+    ...(online ? readInstanceProgress(state, resource) : {}),
   };
+}
+
+function readInstanceProgress(state: Element, resource: string): Pick<ClusterNode, 'isStarting' | 'isJustPromoted'> {
+  if (findPendingOperation(state, resource) === 'start') return { isStarting: true };
+  const operations = listOperations(state, resource);
+  return findInstanceRole(operations) === 'Promoted' && !isMonitored(operations) ? { isJustPromoted: true } : {};
 }
 
 /**

@@ -46,6 +46,16 @@ describe('the outlook is asked for', () => {
     expect(needsStandbyDivergenceCheck('monitor', aStandby(), call('rewind,clone'))).toBe(true);
   });
 
+  it.each([
+    ['not between a promotion and its notification', { isJustPromoted: true }, { baseline: '00000000090DFDF0' }, false],
+    ['after the notification, even if the primary has no monitor', { isJustPromoted: true }, {}, true],
+    ['after the primary’s first monitor, even if the notification is lost', {}, { baseline: '00000000090DFDF0' }, true],
+  ] as const)('%s', (...[, primary, own, expected]) => {
+    const nodes = { db1: aNode('db1', { ...missed, ...own }), db2: aNode('db2', {}, { role: 'Promoted', ...primary }) };
+    const snapshot = aStandby({ cluster: { nodes, quorate: true, fencing: true } });
+    expect(needsStandbyDivergenceCheck('monitor', snapshot, call('rewind'))).toBe(expected);
+  });
+
   const streams = { session: { answer: anAnswer() } };
   const idle = { dataStatus: 'STARTUP|ASYNC', status: 'HS:connected' } as const;
   it('where its WAL receiver is connected and idle', () => {

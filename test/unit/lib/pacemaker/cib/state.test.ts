@@ -31,6 +31,7 @@ describe('the CIB', () => {
           inMembership: true,
           expected: 'member',
           role: 'Promoted',
+          isJustPromoted: true,
           attributes: { forever: { 'pg-data-status': 'LATEST' }, reboot: {} },
         },
         db2: {
