@@ -59,6 +59,7 @@ const printed: readonly Output[] = [
   { name: 'watcher --install', paths: ['operate/measurements/service.ts'], ...reported },
   { name: 'backup', paths: ['backup/commands.ts', 'backup/take.ts'], ...job },
   { name: 'backup restore', paths: ['backup/restore.ts'], ...job },
+  { name: 'backup restore-table', paths: ['backup/table/command.ts'], ...job },
   { name: 'backup proof', paths: ['backup/proof.ts'], ...job },
   { name: 'maintenance', paths: ['maintenance/commands.ts'], ...job },
   { name: 'scan', paths: ['maintenance/scan/', 'maintenance/scan.ts'], ...job },
