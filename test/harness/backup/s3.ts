@@ -56,7 +56,7 @@ export async function ensureCertificate(folder: string, host: string): Promise<s
 
 /** Runs `work` while the server runs. */
 export async function withS3<T>(site: Site, work: (server: S3Server) => Promise<T>): Promise<T> {
-  const { folder, host, address, launch = (argv) => spawn('env', argv) } = site;
+  const { folder, host, address, launch = (argv: readonly string[]) => spawn('env', argv) } = site;
   const [objects, file] = [join(folder, 'data', bucket), join(folder, 'secret')];
   mkdirSync(objects, { recursive: true });
   const [ca, secret] = [await ensureCertificate(join(folder, 'certs'), host), ensureSecret(file)];

@@ -32,6 +32,8 @@ export function openTableCommand(world: World, server: Instance): TableCommand {
   return {
     restore: async (...words) => JSON.parse(await run(0, [...words, '--json'], /^\{.*/m)) as RestoredTable,
     findDrop: (...words) => run(0, [...words, '--plan'], /(?<=DROP at )\S+ \S+/),
-    refuse: async (says, ...words) => void (await run(1, words, says)),
+    refuse: async (says, ...words) => {
+      await run(1, words, says);
+    },
   };
 }

@@ -26,7 +26,7 @@ async function growToFive(all: Stage): Promise<void> {
   const work = async (): Promise<void> => {
     const isMiddle = (output: string): boolean => /node-list"[^\n]*"begun"/.test(output);
     expect(
-      (await runUntil(stage, ['bootstrap', stage.region.path, '--json'], isMiddle)) === null,
+      (await runUntil(stage, ['bootstrap', stage.region.path, '--json'], isMiddle)).code === null,
       'bootstrap was not killed',
     );
     await expectBootstrap(stage, 0);

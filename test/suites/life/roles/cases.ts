@@ -18,7 +18,10 @@ import {
 async function exchangeRoles(stage: Stage): Promise<void> {
   const { primary, standby, reader } = await waitForRoles(stage);
   const refusal = await withReader(stage, primary).bootstrap();
-  expect(refusal.code !== 0 && /READER_REFUSED/.test(refusal.stdout + refusal.stderr), 'the primary was made a reader');
+  expect(
+    refusal.code !== 0 && (refusal.stdout + refusal.stderr).includes('READER_REFUSED'),
+    'the primary was made a reader',
+  );
   await whileUndisturbed(stage, 'the synchronous standby and the reader exchange their roles', () =>
     expectBootstrap(withReader(stage, standby), 0),
   );

@@ -18,7 +18,7 @@ const context = buildRegionContext({
 });
 
 async function readBareFacts(change: Partial<HostFacts> = {}): Promise<Facts> {
-  const { facts } = (await new PretendHosts(aContext()).collectFacts()) as { facts: Facts };
+  const { facts } = await new PretendHosts(aContext()).collectFacts();
   return {
     hosts: Object.fromEntries(Object.entries(facts.hosts).map(([name, host]) => [name, { ...host, ...change }])),
   };
