@@ -2,6 +2,8 @@
 // https://pgbackrest.org/command.html
 import { OperationalError } from '../../lib/host/processes/exec.ts';
 import type { Job } from '../../lib/jobs/job.ts';
+import { maxProgramHours } from '../../lib/jobs/programs.ts';
+import { withSession } from '../../lib/jobs/server.ts';
 import type { Backup } from '../../wal/archive-contents/backups.ts';
 import { openWalAccess } from './external/archive.ts';
 import { checkToolWal, type ToolBackup } from './external/wal-check.ts';
@@ -34,7 +36,10 @@ export function openPgbackrest(job: Job, stanza: string): BackupTool {
     // A repository that is a copy of another has the same backups.
     list: async () =>
       (await refreshCatalog()).backups.filter(({ id }, n, all) => all.findIndex((one) => one.id === id) === n),
-    take: async (order) => takeBackup(program, await getCatalog(), order),
+    take: async (order) => {
+      await updateControlFile(job.settings.data);
+      await takeBackup(program, await getCatalog(), order);
+    },
     planTake: async (order) => {
       const { key, type } = chooseBackupKind(await getCatalog(), order);
       const expiry = order.doubt === undefined ? [`let pgBackRest apply its retention to repo${key}`] : [];
@@ -53,6 +58,11 @@ async function markOutlivingWal(program: Pgbackrest, catalog: Catalog): Promise<
   const labels: string[] = [];
   for (const repository of catalog.repositories) labels.push(...(await listOutlivingWal(program, repository)));
   return catalog.backups.map((backup) => ({ ...backup, outlivesWal: labels.includes(backup.id) }));
+}
+
+/** After a promotion, pg_control has the former timeline until a slow checkpoint ends. pgBackRest refuses such a server (error 058). */
+async function updateControlFile(data: string): Promise<void> {
+  await withSession({ data, timeoutMs: maxProgramHours * 3_600_000 }, (session) => session.query('checkpoint'));
 }
 
 /**
