@@ -3,7 +3,7 @@ import { describeError, type Job } from '../../lib/jobs/job.ts';
 import { listDatabaseStates, type DatabaseState } from '../../lib/jobs/lost-files/databases.ts';
 import { findLostRelations } from '../../lib/jobs/lost-files/relations.ts';
 import { maxProgramHours } from '../../lib/jobs/programs.ts';
-import { queryServer, withSession } from '../../lib/jobs/server.ts';
+import { queryServer, runCheckpoint, withSession } from '../../lib/jobs/server.ts';
 import { readCount, readText } from '../../lib/postgres/client/row.ts';
 import type { Session } from '../../lib/postgres/client/session.ts';
 import { quoteLiteral } from '../../lib/postgres/sql/quoting.ts';
@@ -13,7 +13,7 @@ const lostTablespacesSql = `select spcname from pg_tablespace
 
 /** Returns the databases and tablespaces whose removal was replayed without its commit, as `the database NAME`. */
 export async function listUnfinishedDrops(data: string): Promise<readonly string[]> {
-  await withSession({ data, timeoutMs: maxProgramHours * 3_600_000 }, (session) => session.query('checkpoint'));
+  await runCheckpoint(data);
   const databases = (await listDatabaseStates(data)).filter(({ isDropUnderWay }) => isDropUnderWay);
   const tablespaces = await queryServer(data, lostTablespacesSql);
   return [

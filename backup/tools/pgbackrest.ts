@@ -2,8 +2,7 @@
 // https://pgbackrest.org/command.html
 import { OperationalError } from '../../lib/host/processes/exec.ts';
 import type { Job } from '../../lib/jobs/job.ts';
-import { maxProgramHours } from '../../lib/jobs/programs.ts';
-import { withSession } from '../../lib/jobs/server.ts';
+import { runCheckpoint } from '../../lib/jobs/server.ts';
 import type { Backup } from '../../wal/archive-contents/backups.ts';
 import { openWalAccess } from './external/archive.ts';
 import { checkToolWal, type ToolBackup } from './external/wal-check.ts';
@@ -37,7 +36,8 @@ export function openPgbackrest(job: Job, stanza: string): BackupTool {
     list: async () =>
       (await refreshCatalog()).backups.filter(({ id }, n, all) => all.findIndex((one) => one.id === id) === n),
     take: async (order) => {
-      await updateControlFile(job.settings.data);
+      // After a promotion, pg_control has the former timeline until a slow checkpoint ends. pgBackRest refuses such a server (error 058).
+      await runCheckpoint(job.settings.data);
       await takeBackup(program, await getCatalog(), order);
     },
     planTake: async (order) => {
@@ -58,11 +58,6 @@ async function markOutlivingWal(program: Pgbackrest, catalog: Catalog): Promise<
   const labels: string[] = [];
   for (const repository of catalog.repositories) labels.push(...(await listOutlivingWal(program, repository)));
   return catalog.backups.map((backup) => ({ ...backup, outlivesWal: labels.includes(backup.id) }));
-}
-
-/** After a promotion, pg_control has the former timeline until a slow checkpoint ends. pgBackRest refuses such a server (error 058). */
-async function updateControlFile(data: string): Promise<void> {
-  await withSession({ data, timeoutMs: maxProgramHours * 3_600_000 }, (session) => session.query('checkpoint'));
 }
 
 /**

@@ -7,6 +7,7 @@ import { readText } from '../postgres/client/row.ts';
 import { openSession, type ConnectionTarget, type Row, type Session } from '../postgres/client/session.ts';
 import { parsePidFile } from '../postgres/server/pidfile.ts';
 import { readServerStatus, serverStatusSql, type ServerStatus } from '../postgres/server/queries.ts';
+import { maxProgramHours } from './programs.ts';
 
 /** `data`: the data directory of the server. */
 export type JobSessionOptions = { readonly data: string } & Partial<
@@ -105,4 +106,8 @@ export async function readJobTable(data: string, table: string): Promise<readonl
   const sql = 'select from pg_class c, pg_roles r where c.oid = to_regclass($1) and r.oid = relowner and rolsuper';
   const found = await queryServer(data, sql, [`cfha_jobs.${table}`]);
   return found.length === 0 ? [] : queryServer(data, `table cfha_jobs.${table}`);
+}
+
+export async function runCheckpoint(data: string): Promise<void> {
+  await withSession({ data, timeoutMs: maxProgramHours * 3_600_000 }, (session) => session.query('checkpoint'));
 }
