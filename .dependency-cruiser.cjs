@@ -1,4 +1,4 @@
-// Folder directions. docs/architecture.md shows them as a picture.
+// Folder directions. docs/internals/architecture.md shows them as a picture.
 const { globSync, readFileSync } = require('node:fs');
 const { allowedImports, productFolders: folders } = require('./scripts/folders.ts');
 

@@ -41,7 +41,7 @@ const sessions = [
   ['TemplateElement[value.cooked=/\\\\gset/]', 'psql may not read what a server has answered'],
 ];
 
-/** docs/threat-model.md: what leaves is clean, whatever has entered. */
+/** docs/internals/threat-model.md: what leaves is clean, whatever has entered. */
 const written = 'CallExpression[callee.property.name="write"][callee.object.property.name=/^std(out|err)$/]';
 const exits = [
   [

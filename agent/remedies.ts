@@ -5,15 +5,17 @@ import { defectReportAdvice } from '../meta/defect-report.ts';
 import type { reasons } from './reasons.ts';
 
 const wrongParameterRemedy =
-  'Correct the parameter in the message (`pcs resource update`, [parameters.md](parameters.md)).';
+  'Correct the parameter in the message (`pcs resource update`, [parameters.md](reference/parameters.md)).';
 const usageRemedy = 'Call the agent with one action. `cfpgsql methods` lists the actions.';
 const nodeListRemedy = 'Set node_list to the names that `crm_node -l` prints.';
 const missingFileRemedy =
   'On that node, provide the user, file or directory in the message (install, mount or `chown`), then `cfha cleanup`.';
-const missingPrimaryRemedy = 'See [No primary, and each node is out](operations.md#no-primary-and-each-node-is-out).';
-const formerPrimaryRemedy = 'See [A former primary does not start](operations.md#a-former-primary-does-not-start).';
+const missingPrimaryRemedy =
+  'See [No primary, and each node is out](troubleshoot/operations.md#no-primary-and-each-node-is-out).';
+const formerPrimaryRemedy =
+  'See [A former primary does not start](troubleshoot/operations.md#a-former-primary-does-not-start).';
 const foreignHistoryRemedy =
-  'Move the named `.history` file and the WAL of its timeline out of the archive, then `cfha cleanup`. The cause: another copy of this database (a trial restore, a server promoted by hand) was promoted and writes to the same archive. Give each copy its own archive. `cfha wal restore` withholds such files from standbys ([WAL archive](wal.md#timelines-that-are-not-the-primarys)).';
+  'Move the named `.history` file and the WAL of its timeline out of the archive, then `cfha cleanup`. The cause: another copy of this database (a trial restore, a server promoted by hand) was promoted and writes to the same archive. Give each copy its own archive. `cfha wal restore` withholds such files from standbys ([WAL archive](operate/wal.md#timelines-that-are-not-the-primarys)).';
 const serverFailureRemedy =
   "Read the server's own log (`PGDATA/log`). The usual causes are a full disk and a wrong setting.";
 const pacemakerFailureRemedy =
@@ -103,7 +105,7 @@ export const remedies: Readonly<Record<keyof typeof reasons, string>> = {
     'Restore the include line of `rep_mode.conf` at the end of `postgresql.conf`, and remove `ALTER SYSTEM` settings of `synchronous_standby_names`. Until then, commits do not wait for the standby.',
   FULL: 'Find the client that leaks connections, or raise max_connections. The agent does not touch the server.',
   LOGIN_REFUSED:
-    'Repair the cause in the parentheses; `cfha status` prints the command. A running server is not stopped, but no server starts or is promoted on this node. See [The agent cannot log in](operations.md#the-agent-cannot-log-in).',
+    'Repair the cause in the parentheses; `cfha status` prints the command. A running server is not stopped, but no server starts or is promoted on this node. See [The agent cannot log in](troubleshoot/operations.md#the-agent-cannot-log-in).',
   RUNS_AS_PRIMARY:
     "Stop the server (`pg_ctl stop -D PGDATA`), or run `cfha cleanup NODE` for a new probe. The probe accepts the server as the region's primary or reports `ROGUE_PRIMARY`. The cause: Pacemaker considers the resource stopped, but `start` has found a running primary, and does not change it.",
   SYNC_NAMES_SET: 'Remove synchronous_standby_names from the configuration: the agent sets it.',
@@ -138,7 +140,7 @@ export const remedies: Readonly<Record<keyof typeof reasons, string>> = {
   OUTVOTED:
     "Nothing if the other node is promoted. If the other node cannot be promoted, decide whether to use this node's older data.",
   READER:
-    'Nothing: another standby is promoted. If there is none, see [Only a reader is left](node-roles.md#only-a-reader-is-left).',
+    'Nothing: another standby is promoted. If there is none, see [Only a reader is left](build/node-roles.md#only-a-reader-is-left).',
   OUT_OF_DATE:
     'Nothing while there is a primary. If there is no primary, bring the last primary back: this node may lack acknowledged commits. To use its data and lose the difference: `cfha failover --to NODE --accept-loss all`.',
   PROMOTING:
@@ -147,7 +149,8 @@ export const remedies: Readonly<Record<keyof typeof reasons, string>> = {
     'Nothing: new commits already wait for the standby. The standby becomes promotable when it also has all earlier commits.',
   REJOINING: runningRejoinRemedy,
   CLONING: runningRejoinRemedy,
-  REJOIN_NOTE: 'Look at the files that the message names. [Rewind and clone](rejoin.md) explains each of them.',
+  REJOIN_NOTE:
+    'Look at the files that the message names. [Rewind and clone](concepts/rejoin.md) explains each of them.',
   CLONE_REFUSED:
     'Remove the obstacle in the message (make room on the file system, create the directory of the tablespace, or clone the node by hand as for `DIVERGED`), then `cfha cleanup`.',
   DATA_MISSING:
@@ -186,5 +189,5 @@ export const remedies: Readonly<Record<keyof typeof reasons, string>> = {
   NO_PROGRESS: failedStepRemedy,
   OS_ERROR:
     'The operating system has refused a call of the agent. Repair the cause in the message, such as a full or read-only file system (`df -h`, `df -i`, `dmesg`), then `cfha cleanup NODE`.',
-  BUG: `The agent has a defect. ${defectReportAdvice} [Report a defect](install.md#report-a-defect) has the commands.`,
+  BUG: `The agent has a defect. ${defectReportAdvice} [Report a defect](start/install.md#report-a-defect) has the commands.`,
 };

@@ -1,4 +1,4 @@
-// The rules of the agent in one table: a row for each state of the server, and a column for each action. docs/behaviour.md shows the table.
+// The rules of the agent in one table: a row for each state of the server, and a column for each action. docs/reference/behaviour.md shows the table.
 // A rule gets only the current snapshot, and nothing from earlier snapshots. One action can use several rows (demote: primary, then
 // stopped), so each rule must be correct regardless of the earlier steps. Facts that must outlive an action are in Pacemaker's node
 // attributes.

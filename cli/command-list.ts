@@ -40,7 +40,7 @@ import { buildCommandTree, type CommandNode } from './command-tree.ts';
 export const program: CommandNode = buildCommandTree({
   word: 'cfha',
   summary: 'PostgreSQL high availability on two to five servers, with Pacemaker and Corosync',
-  note: 'Each command has its own --help. All commands: docs/commands.md',
+  note: 'Each command has its own --help. All commands: docs/reference/commands.md',
   commands: [
     initDeclaration,
     schemaDeclaration,

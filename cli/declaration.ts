@@ -1,4 +1,4 @@
-// What a command declares. The parser, the help, the manual pages, the completion and docs/commands.md are derived from it.
+// What a command declares. The parser, the help, the manual pages, the completion and docs/reference/commands.md are derived from it.
 import type { ArgumentsCamelCase, InferredOptionTypes, Options } from 'yargs';
 import type { Output } from '../lib/host/terminal.ts';
 import type { CommandContext } from './context.ts';

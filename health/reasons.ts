@@ -64,7 +64,7 @@ export const healthReasons = {
   ],
   BAD_REQUEST: [
     'the request is malformed, or has an unknown path, method or parameter',
-    'Correct the request as the field `says` describes. See [health.md](health.md).',
+    'Correct the request as the field `says` describes. See [health.md](operate/health.md).',
   ],
 } as const;
 

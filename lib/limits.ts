@@ -1,8 +1,8 @@
-// Declares each limit of the size, count, nesting or rate of an input. docs/limits.md is generated from this list, in its order.
+// Declares each limit of the size, count, nesting or rate of an input. docs/reference/limits.md is generated from this list, in its order.
 import { formatSize, kilobyte, megabyte } from './units/size.ts';
 
 export type Limit = Readonly<{
-  /** The input, as docs/limits.md names it. */
+  /** The input, as docs/reference/limits.md names it. */
   of: string;
   max: number;
   /** What `max` counts, in the plural. */

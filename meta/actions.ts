@@ -25,7 +25,7 @@ export const advertisedActions = [
 ] as const satisfies readonly AdvertisedAction[];
 
 /**
- * The timeout of every operation in the manual cluster setup that Red Hat has published for CloudForms (docs/reference-architecture.md).
+ * The timeout of every operation in the manual cluster setup that Red Hat has published for CloudForms (docs/internals/reference-architecture.md).
  * cfha accepts this timeout as sufficient, although the agent's metadata suggest up to 120 s.
  */
 const redHatTimeoutSeconds = 60;

@@ -1,5 +1,5 @@
 // Every parameter of the resource. A parameter that also exists in ClusterLabs' pgsql agent has the same name, type and default in both
-// agents. Metadata, validation, docs/parameters.md and the arguments of `pcs resource create` are generated from this declaration.
+// agents. Metadata, validation, docs/reference/parameters.md and the arguments of `pcs resource create` are generated from this declaration.
 import type { ParameterTypeName, ParameterValue } from './parameter-types.ts';
 
 export type ParameterDeclaration = {

@@ -9,7 +9,7 @@ export const siteProblems = {
   ],
   PORT_UNREACHABLE: [
     'the packet filter (gate) of a site admits clients, but no witness reaches the port of PostgreSQL',
-    'Look for another firewall on that site, or between the site and its clients. See [the gate](sites.md#the-gate).',
+    'Look for another firewall on that site, or between the site and its clients. See [the gate](sites/sites.md#the-gate).',
   ],
   OTHER_SITE_SILENT: [
     'a site gets no answer from PostgreSQL on the other site',

@@ -15,7 +15,7 @@ export const statusProblems = {
   ],
   QUORUM_LOST: [
     'this node is in a partition of the cluster without quorum, so Pacemaker promotes and starts nothing',
-    'Start the other nodes, or repair the network between them. See [Only one node returns](operations.md#only-one-node-returns).',
+    'Start the other nodes, or repair the network between them. See [Only one node returns](troubleshoot/operations.md#only-one-node-returns).',
   ],
   PROMOTED_BY_HAND: [
     'a server runs as a primary that Pacemaker has not promoted; Pacemaker stops it when the region leaves maintenance mode',
@@ -59,11 +59,11 @@ export const statusProblems = {
   ],
   WRITE_UNTESTED: [
     'it is unknown whether clients can write, because this node could not make a test commit',
-    'Run `cfha status` on the primary. A standby needs the login of the replication user in the database `postgres`. See [The test commit](storage.md#the-test-commit).',
+    'Run `cfha status` on the primary. A standby needs the login of the replication user in the database `postgres`. See [The test commit](concepts/storage.md#the-test-commit).',
   ],
   STORAGE_STALLED: [
     'a write to the data directory, `pg_wal` or a tablespace of the node does not complete',
-    'Repair the disk or the file server. A standby with working storage replaces such a primary. See [Storage that hangs](storage.md).',
+    'Repair the disk or the file server. A standby with working storage replaces such a primary. See [Storage that hangs](concepts/storage.md).',
   ],
   VIP_ELSEWHERE: [
     'the virtual IP of the clients is not on the node of the primary',
@@ -81,7 +81,7 @@ export const statusProblems = {
   NODE_REJOINING: ['the node is being rewound or cloned', 'Wait. `cfha status` shows the progress.'],
   FORMER_PRIMARY_LOCKED: [
     'the node was the primary, and the agent cannot prove that the current primary has all its WAL',
-    'Run `cfha unlock NODE`, which shows the WAL that would be lost. See [A former primary does not start](operations.md#a-former-primary-does-not-start).',
+    'Run `cfha unlock NODE`, which shows the WAL that would be lost. See [A former primary does not start](troubleshoot/operations.md#a-former-primary-does-not-start).',
   ],
   SERVER_FAILED: [
     'PostgreSQL has failed on the node, and Pacemaker does not run it there now',
@@ -93,7 +93,7 @@ export const statusProblems = {
   ],
   AGENT_LOCKED_OUT: [
     'the server runs, but gives the agent no session: such a standby is not promoted, and such a primary admits no standby',
-    'Run the command that `cfha status` prints. See [The agent cannot log in](operations.md#the-agent-cannot-log-in).',
+    'Run the command that `cfha status` prints. See [The agent cannot log in](troubleshoot/operations.md#the-agent-cannot-log-in).',
   ],
   STANDBY_HINDERED: [
     'the standby runs but cannot be promoted: its replay is paused, or a configured setting overrides the agent’s value',
@@ -101,7 +101,7 @@ export const statusProblems = {
   ],
   REPLAY_SLOW: [
     'at its measured rate, the standby needs more than 30 s to replay its WAL, and a failover would take that long',
-    'Reduce the writes, or give that standby faster storage. See [A long recovery](long-recovery.md#a-standby-with-a-backlog).',
+    'Reduce the writes, or give that standby faster storage. See [A long recovery](concepts/long-recovery.md#a-standby-with-a-backlog).',
   ],
   STANDBY_DISCONNECTED: [
     'the standby does not stream from the primary, so a failover would lose data',
@@ -109,7 +109,7 @@ export const statusProblems = {
   ],
   DATA_DAMAGED: [
     '`cfha scan` has found a damaged page, index or WAL file on the node; a failover would serve the damage to clients',
-    'Run `cfha scan` on the primary. If that finds nothing, run `cfha rejoin NODE --clone`, then `cfha scan` on the node. See [Damage](maintenance.md#damage-on-a-standby).',
+    'Run `cfha scan` on the primary. If that finds nothing, run `cfha rejoin NODE --clone`, then `cfha scan` on the node. See [Damage](operate/maintenance.md#damage-on-a-standby).',
   ],
   FENCING_OFF: ['fencing is disabled: a failover risks two primaries', 'Run `pcs property set stonith-enabled=true`.'],
   FENCE_DEVICE_MISSING: [
@@ -130,7 +130,7 @@ export const statusProblems = {
   ],
   FENCING_FAILED: [
     'the last fencing of a node has failed; while that node is lost, the cluster promotes nothing',
-    'If the node is lost, make sure that it is off, then run `cfha confirm-off NODE`. Repair the device, then run `pcs stonith history cleanup NODE`. See [The fence device is down](operations.md#the-fence-device-is-down).',
+    'If the node is lost, make sure that it is off, then run `cfha confirm-off NODE`. Repair the device, then run `pcs stonith history cleanup NODE`. See [The fence device is down](troubleshoot/operations.md#the-fence-device-is-down).',
   ],
   CERTIFICATE_EXPIRES: [
     'the TLS certificate of the server expires within 30 days; after expiry, standbys cannot verify the server',
@@ -174,7 +174,7 @@ export const statusProblems = {
   ],
   NOT_MEASURED: [
     'a node has not measured something that a failover needs, so it is unknown whether a failover works',
-    'Follow `cfha status`. A node [without the watcher](readiness.md#without-the-watcher) needs `cfha watcher --install`; one with an older cfha needs an upgrade.',
+    'Follow `cfha status`. A node [without the watcher](concepts/readiness.md#without-the-watcher) needs `cfha watcher --install`; one with an older cfha needs an upgrade.',
   ],
   CONSTRAINTS_LEFT: [
     'location constraints keep PostgreSQL or its promotion away from a node',
@@ -207,7 +207,7 @@ export const statusWarnings = {
   ],
   BACKUP_DAMAGED: [
     'a backup or its WAL is damaged or missing, so some points in time cannot be restored',
-    'Run `cfha backup take --full` at once. See [A damaged backup](backup.md#a-damaged-backup).',
+    'Run `cfha backup take --full` at once. See [A damaged backup](operate/backup.md#a-damaged-backup).',
   ],
   RESTORE_UNPROVEN: [
     'the last trial restore of a backup has failed, or is older than nine days',
@@ -243,7 +243,7 @@ export const statusWarnings = {
   ],
   READER_UNFIT: [
     'a reader is absent, does not follow the primary, or lacks its replay delay; a failover does not need it',
-    'Run the command that `cfha status` prints. See [Readers](node-roles.md).',
+    'Run the command that `cfha status` prints. See [Readers](build/node-roles.md).',
   ],
   FEED_STOPPED: [
     'no subscriber reads a logical slot of the primary',

@@ -34,7 +34,7 @@ export type MonitorChannel = {
   readonly replies: string;
   /** A link to /proc/PID/exe of the watcher. The link shows that the watcher runs, and from which executable. */
   readonly program: string;
-  /** A file with the uptime until which the monitor reports an unchanged role, because this node's storage hangs (docs/storage.md). */
+  /** A file with the uptime until which the monitor reports an unchanged role, because this node's storage hangs (docs/concepts/storage.md). */
   readonly hold: string;
 };
 

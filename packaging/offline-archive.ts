@@ -1,4 +1,4 @@
-// Builds one signed archive for hosts without Internet access: the packages, their checksums, and docs/install.md.
+// Builds one signed archive for hosts without Internet access: the packages, their checksums, and docs/start/install.md.
 import { execFileSync } from 'node:child_process';
 import { hash } from 'node:crypto';
 import { copyFileSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
@@ -15,7 +15,7 @@ export function buildOfflineArchive(
   { release, key, work }: ArchiveOptions,
 ): readonly string[] {
   const name = `cfha-${release.version}`;
-  const files = [...packages, join(repositoryFolder, 'docs/install.md')];
+  const files = [...packages, join(repositoryFolder, 'docs/start/install.md')];
   mkdirSync(join(work, name));
   for (const file of files) copyFileSync(file, join(work, name, basename(file)));
   const checksums = files.map((file) => `${hash('sha256', readFileSync(file))}  ${basename(file)}\n`);

@@ -1,5 +1,5 @@
 // Generates docs/messages.md from the registry of codes.
-import { basename } from 'node:path';
+import { relative } from 'node:path';
 import {
   pairErrors,
   preflightErrors,
@@ -18,7 +18,7 @@ type Messages = readonly DocumentedMessage[];
 const escapeHtml = (text: string): string => text.replaceAll(/`[^`]*`|</g, (found) => (found === '<' ? '&lt;' : found));
 
 function formatLink(text: string, { page, anchor }: MessageReference): string {
-  return `[${text}](${page === messagesPage ? '' : basename(page)}#${anchor})`;
+  return `[${text}](${page === messagesPage ? '' : relative('docs', page)}#${anchor})`;
 }
 
 const formatCodeLink = (message: MessageReference): string => formatLink(`\`${message.code}\``, message);
@@ -89,25 +89,25 @@ const sections: Readonly<Record<Owner, Section>> = {
   ),
   'sites-status': createSection(
     'Problems of a pair of sites',
-    '`cfha sites status --both` and the [endpoint of a site](sites-monitoring.md) report these problems.',
+    '`cfha sites status --both` and the [endpoint of a site](sites/sites-monitoring.md) report these problems.',
   ),
   bootstrap: formatBootstrapSection,
-  verify: createSection('Checks of cfha verify', '[Verify](verify.md) has the severity of each check.'),
+  verify: createSection('Checks of cfha verify', '[Verify](operate/verify.md) has the severity of each check.'),
   'sites-verify': createSection(
     'Checks of cfha sites verify',
-    'A failover of a [pair of sites](sites.md) needs these conditions.',
+    'A failover of a [pair of sites](sites/sites.md) needs these conditions.',
   ),
   health: createSection(
     'Reasons of the health endpoint',
-    'When the [endpoint](health.md) rejects a request, the field `reason` has the code.',
+    'When the [endpoint](operate/health.md) rejects a request, the field `reason` has the code.',
   ),
   feed: createSection(
     'Findings of cfha feed init',
-    'An error prevents creating the [feed](feed.md); a warning does not.',
+    'An error prevents creating the [feed](sites/feed.md); a warning does not.',
   ),
   maintenance: createSection(
     'Advice of cfha maintenance',
-    '[Maintenance](maintenance.md) prints the exact command, and leaves it to you.',
+    '[Maintenance](operate/maintenance.md) prints the exact command, and leaves it to you.',
   ),
 };
 

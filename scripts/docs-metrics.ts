@@ -1,4 +1,4 @@
-// Generates docs/metrics.md, the rule file for Prometheus and the dashboard for Grafana from the tables of metrics and alerts.
+// Generates docs/reference/metrics.md, the rule file for Prometheus and the dashboard for Grafana from the tables of metrics and alerts.
 import {
   alerts,
   formatProblemCondition,
@@ -24,7 +24,7 @@ function formatMetricAlerts(): string {
     .map(([name, { severity, seconds, when, says, drill, code }]) => [
       formatAlertName(name),
       severity,
-      `${says} ([runbook](messages.md#${code}))`,
+      `${says} ([runbook](../messages.md#${code}))`,
       `\`${when}\`, ${seconds} s`,
       drill,
     ]);
@@ -38,7 +38,7 @@ function formatProblemAlerts(formatCondition: (code: string) => string): string 
     .map(([name, { severity, seconds, drill, code }]) => [
       formatAlertName(name),
       severity,
-      `[\`${code}\`](messages.md#${code})`,
+      `[\`${code}\`](../messages.md#${code})`,
       `${seconds} s`,
       drill,
     ]);
@@ -56,7 +56,7 @@ export function formatMetricsPage(): string {
 
 # Metrics, alerts and dashboard
 
-\`cfha serve\` answers \`/metrics\` in Prometheus' text format. [Health endpoint](health.md#the-region-cluster-and-metrics) explains where the values come from.
+\`cfha serve\` answers \`/metrics\` in Prometheus' text format. [Health endpoint](../operate/health.md#the-region-cluster-and-metrics) explains where the values come from.
 
 \`\`\`
 global: { evaluation_interval: 5s }
@@ -69,8 +69,8 @@ scrape_configs:
 rule_files: [cfha.rules.yaml]
 \`\`\`
 
-The job is named \`cfha\`, and all servers of a region or a [pair of sites](sites-monitoring.md) have the same label \`region\`. The alerts are in [cfha.rules.yaml](monitoring/cfha.rules.yaml), the dashboard for
-Grafana in [cfha-dashboard.json](monitoring/cfha-dashboard.json). The packages install both below \`/usr/share/cfha/monitoring\`.
+The job is named \`cfha\`, and all servers of a region or a [pair of sites](../sites/sites-monitoring.md) have the same label \`region\`. The alerts are in [cfha.rules.yaml](../monitoring/cfha.rules.yaml), the dashboard for
+Grafana in [cfha-dashboard.json](../monitoring/cfha-dashboard.json). The packages install both below \`/usr/share/cfha/monitoring\`.
 
 No label changes its value at a failover, so each series continues. An unknown value has no series. A metric without a type is a gauge.
 

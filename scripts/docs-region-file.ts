@@ -1,4 +1,4 @@
-// Generates docs/region-file.md. The page defines two frequent types once, the password source and the safe path.
+// Generates docs/reference/region-file.md. The page defines two frequent types once, the password source and the safe path.
 import { listRegionFileKeys } from '../bootstrap/region-file/key-list.ts';
 import { listFileKeys, type FileKey } from '../lib/config-file/key-list.ts';
 import { pathPunctuation } from '../lib/config-file/path-rules.ts';
@@ -23,8 +23,11 @@ function listKeyRows(keys: readonly FileKey[]): readonly Row[] {
   };
   return keys
     .filter(({ path }) => !sources.some((source) => path.startsWith(`${source}.`)))
-    .map((key) => [`\`${key.path}\``, key.is ?? '', formatValue(key), key.without ?? '']);
+    .map((key) => [`\`${key.path}\``, key.is ?? '', formatValue(key), key.without ?? ''].map(rebaseLinks));
 }
+
+/** The links in the descriptions of keys start at docs/, and this page is one folder below. */
+const rebaseLinks = (text: string): string => text.replaceAll(/\]\((?=[\w/-]+\.md)/g, '](../');
 
 export function formatRegionFilePage(): string {
   if (safePathRule === undefined) throw new Error('absolutePath has no description');
@@ -33,10 +36,10 @@ export function formatRegionFilePage(): string {
 
 # The region file
 
-The region file is one YAML mapping. \`cfha init\` writes one, and [bootstrap](bootstrap.md) explains how it is used.
+The region file is one YAML mapping. \`cfha init\` writes one, and [bootstrap](../build/bootstrap.md) explains how it is used.
 \`cfha bootstrap\` reports all wrong values at once, with line, column and the probably intended key.
 
-\`cfha schema\` prints the JSON Schema for editors ([region.schema.json](region.schema.json)). Name it in the first line of the file:
+\`cfha schema\` prints the JSON Schema for editors ([region.schema.json](../region.schema.json)). Name it in the first line of the file:
 \`# yaml-language-server: $schema=PATH\`.
 
 ## YAML

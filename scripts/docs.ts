@@ -59,7 +59,7 @@ export async function formatBehaviourPage(): Promise<string> {
 
 PostgreSQL is in one of these states (\`agent/snapshot.ts\`). The state and Pacemaker's action select a cell of the table:
 an exit code, or a rule of \`agent/rules/\` (in italics). After its steps the agent rereads the state, so one action may pass through several
-rows. While the server [recovers](long-recovery.md), rules for its progress come before the table.
+rows. While the server [recovers](../concepts/long-recovery.md), rules for its progress come before the table.
 
 ## States of the server
 
@@ -119,19 +119,19 @@ ${formatTable(['input', 'at most', 'beyond the limit'], [...rows, ...listEntryLi
 }
 
 export const generatedPages = {
-  'behaviour.md': formatBehaviourPage,
-  'commands.md': () => `${generatedFileNotice}\n${formatCommandReference()}`,
-  'parameters.md': formatParametersPage,
+  'reference/behaviour.md': formatBehaviourPage,
+  'reference/commands.md': () => `${generatedFileNotice}\n${formatCommandReference()}`,
+  'reference/parameters.md': formatParametersPage,
   'messages.md': formatMessagesPage,
-  'region-file.md': formatRegionFilePage,
+  'reference/region-file.md': formatRegionFilePage,
   'region.schema.json': formatJsonSchema,
-  'limits.md': formatLimitsPage,
-  'verify.md': formatVerifyPage,
-  'faults.md': formatFaultsPage,
-  'metrics.md': formatMetricsPage,
+  'reference/limits.md': formatLimitsPage,
+  'operate/verify.md': formatVerifyPage,
+  'internals/faults.md': formatFaultsPage,
+  'reference/metrics.md': formatMetricsPage,
   'monitoring/cfha.rules.yaml': formatPrometheusRules,
   'monitoring/cfha-dashboard.json': formatDashboard,
-  'site-situations.md': formatSituationsPage,
+  'reference/site-situations.md': formatSituationsPage,
 } as const;
 
 if (import.meta.main) {

@@ -1,11 +1,11 @@
 // Lists the faults that a region can have. Each entry names the drills, checks and tests that cover the fault, or gives the reason why none
-// does. docs/faults.md is generated from this list.
+// does. docs/internals/faults.md is generated from this list.
 /** A drill, a static check or a test that covers a fault. `says`: text from the test's file that identifies the test. */
 export type FaultCoverage =
   { readonly drill: string } | { readonly check: string } | { readonly test: string; readonly says: string };
 
 export type Fault = {
-  /** The number by which docs/faults.md and other entries refer to the fault. */
+  /** The number by which docs/internals/faults.md and other entries refer to the fault. */
   readonly n: number;
   readonly fault: string;
   /** The drills, checks and tests that cover the fault. A drill is a failure that `cfha verify` causes on purpose. */

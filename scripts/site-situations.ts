@@ -1,4 +1,4 @@
-// Generates docs/site-situations.md: runs the failover rules of a pair (sites/rules/) on simulated sites, and draws the transitions between
+// Generates docs/reference/site-situations.md: runs the failover rules of a pair (sites/rules/) on simulated sites, and draws the transitions between
 // situations. A situation is the state of both sites, as one site sees it.
 import type { Facts, Step } from '../sites/rules/facts.ts';
 import { findSituation, type Situation } from '../sites/rules/classification.ts';
@@ -146,7 +146,7 @@ const formatStepAndLogCells = (facts: Facts): readonly string[] => {
   ];
 };
 
-/** Returns the text of docs/site-situations.md. Throws if a situation occurs in no scenario. */
+/** Returns the text of docs/reference/site-situations.md. Throws if a situation occurs in no scenario. */
 export function formatSituationsPage(): string {
   const examples = new Map<Situation, Facts>();
   const all = [scenariosWithWitnesses, scenariosWithoutWitnesses, scenariosOfRegions];
@@ -160,7 +160,7 @@ export function formatSituationsPage(): string {
 
 # Situations of a site
 
-Each site of a [pair](sites.md) checks its server, the other site and the voters. The result is one of these situations.
+Each site of a [pair](../sites/sites.md) checks its server, the other site and the voters. The result is one of these situations.
 \`sites/rules/situations.ts\` has the steps for each; then the site checks again. An arrow is labelled with what happened, or with
 the steps that the site took.
 
@@ -172,7 +172,7 @@ ${withWitnesses}
 ${without}
 ## With a region
 
-A node of [a region](sites-region.md) has these situations in addition.
+A node of [a region](../sites/sites-region.md) has these situations in addition.
 
 ${ofRegions}
 ## Steps and log lines

@@ -16,7 +16,7 @@ type NotificationName = `${Notification['type']}-${Notification['operation']}`;
 
 const doNothing: Rule = () => exit('success');
 
-/** The rule for each notification of Pacemaker. docs/behaviour.md shows this table. */
+/** The rule for each notification of Pacemaker. docs/reference/behaviour.md shows this table. */
 export const notificationRules = {
   'pre-start': doNothing,
   'post-start': recordStandbysIfPrimary,

@@ -102,7 +102,7 @@ export function calculateStandbyScore({ dataStatus, voters }: StandbyRecord, cal
       return candidateScore;
     case 'STREAMING|QUORUM':
       // The standby is a candidate, as with STREAMING|SYNC, if every synchronous standby confirms each commit. If fewer standbys confirm,
-      // only an election finds the standby that has all commits. (The pgsql agent bans such a standby: see D10 in docs/deviations.md.)
+      // only an election finds the standby that has all commits. (The pgsql agent bans such a standby: see D10 in docs/reference/deviations.md.)
       return countNeededConfirmations(voters, call) >= voters ? candidateScore : bannedScore;
     case 'STREAMING|ASYNC':
       return call.parameters.rep_mode === 'async' && call.members.length <= 2 ? candidateScore : bannedScore;

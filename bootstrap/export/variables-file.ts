@@ -7,7 +7,7 @@ export function formatVariables(variables: Variables, region: string): string {
   const secrets = new Map(listVaultReferences(variables).map(({ vault, means }) => [vault, means]));
   const head = [
     `Variables of the Ansible role ha_cluster for region ${region}, from cfha export --ha-cluster.`,
-    'The role removes everything from the cluster that is not in its variables (docs/automation.md).',
+    'The role removes everything from the cluster that is not in its variables (docs/build/automation.md).',
     'Define these variables in a file that ansible-vault encrypts:',
     ...[...secrets].map(([name, means]) => `  ${name}: ${means}`),
   ];

@@ -60,7 +60,7 @@ export const preflightErrors = {
   ],
   NODE_CHANGE_BLOCKED: (r: { because: string; remedy: string }): MessageText => [
     `the nodes cannot change: ${r.because}`,
-    `${r.remedy} See docs/nodes.md.`,
+    `${r.remedy} See docs/operate/nodes.md.`,
   ],
   BUILT_BY_HAND: (r: { region: string; resource: string; agent: string; data: string }): MessageText => [
     `the cluster "${r.region}" already runs and was not built by cfha bootstrap: its PostgreSQL resource is ${r.resource} (${r.agent}), and ${r.data} has no cfha.conf of a region`,
@@ -152,7 +152,7 @@ export const preflightErrors = {
   ],
   FENCING_MACHINE_NAME: (r: { device: string; machine: string; version: string }): MessageText => [
     `Pacemaker ${r.version} cannot read the machine name "${r.machine}" from the host map of the fence device ${r.device}`,
-    'Use the UUID or ID of the machine, or rename it. Only Pacemaker 2.1.2 to 3.0.1 reads blanks and semicolons; see docs/fence-agents.md.',
+    'Use the UUID or ID of the machine, or rename it. Only Pacemaker 2.1.2 to 3.0.1 reads blanks and semicolons; see docs/build/fence-agents.md.',
   ],
   QUORUM_CLOSED: (r: HostDetails & { at: string; port: string }): MessageText => [
     `port ${r.port}/tcp of ${r.at}, the host of the quorum device, is closed to this host`,
@@ -176,7 +176,7 @@ export const preflightErrors = {
   ],
   SBD_LATE: (r: HostDetails & { change: string }): MessageText => [
     `${r.change}, and sbd reads its settings only when the cluster starts`,
-    'Restore the former values of fencing in the region file, and the settings file of sbd. To make the change, first stop and disable the cluster on all nodes (docs/bootstrap.md#fencing-by-sbd).',
+    'Restore the former values of fencing in the region file, and the settings file of sbd. To make the change, first stop and disable the cluster on all nodes (docs/build/bootstrap.md#fencing-by-sbd).',
   ],
   STORAGE_ABSENT: (r: HostDetails & { device: string }): MessageText => [
     `the block device ${r.device} does not exist`,
@@ -192,7 +192,7 @@ export const preflightErrors = {
   ],
   WAL_ELSEWHERE: (r: HostDetails & { at: string }): MessageText => [
     `the data already exist, and their WAL is not in ${r.at}: cfha bootstrap does not move it`,
-    'Remove postgres.wal from the region file, or move the WAL of one stopped node after the other (docs/memory-and-wal-disk.md).',
+    'Remove postgres.wal from the region file, or move the WAL of one stopped node after the other (docs/build/memory-and-wal-disk.md).',
   ],
   WAL_PLACE_UNUSABLE: (r: HostDetails & { at: string; because: string }): MessageText => [
     `${r.at} cannot hold the WAL: ${r.because}`,
@@ -292,7 +292,7 @@ export const preflightErrors = {
   ],
   ARCHIVE_OF_OTHER: (r: { place: string }): MessageText => [
     `${r.place}, where the region would archive its WAL, belongs to another database`,
-    'To bring that database back from its backup, set postgres.source.backup: true (docs/disaster-recovery.md). Otherwise give the region an empty archive of its own.',
+    'To bring that database back from its backup, set postgres.source.backup: true (docs/troubleshoot/disaster-recovery.md). Otherwise give the region an empty archive of its own.',
   ],
   REPOSITORY_UNUSABLE: (r: HostDetails & { place: string; because: string }): MessageText => [
     `the repository ${r.place} cannot be used: ${r.because}`,
@@ -300,7 +300,7 @@ export const preflightErrors = {
   ],
   REPOSITORY_KEY_WRONG: (r: { place: string }): MessageText => [
     `the key does not decrypt ${r.place}`,
-    'Use the key with which the repository was created; its nodes have it in /etc/cfha/pgbackrest.conf. A new key needs a new stanza (docs/off-site.md).',
+    'Use the key with which the repository was created; its nodes have it in /etc/cfha/pgbackrest.conf. A new key needs a new stanza (docs/operate/off-site.md).',
   ],
   REPOSITORY_KEY_SHORT: (r: { least: number }): MessageText => [
     `backup.repository.key has fewer than ${String(r.least)} characters, so a reader of the repository can guess it`,
@@ -390,7 +390,7 @@ export const preflightErrors = {
   ],
   PROCEDURE_UNFINISHED: (r: HostDetails & { what: string; command: string }): MessageText => [
     `${r.what} is unfinished`,
-    `Finish it with ${r.command}, or end it with --back. If a node is lost for good, see docs/update.md.`,
+    `Finish it with ${r.command}, or end it with --back. If a node is lost for good, see docs/operate/update.md.`,
   ],
   REGION_STOPPED: (r: HostDetails & { by: string; command: string }): MessageText => [
     `${r.by} has stopped the region`,
@@ -406,7 +406,7 @@ export const preflightErrors = {
 export const preflightWarnings = {
   FORMER_ADDRESS_USED: (r: HostDetails & { address: string }): MessageText => [
     `this node still connects from its former address ${r.address}, whose access bootstrap would withdraw`,
-    'Remove that address from the node as docs/nodes.md describes, and run the same command again.',
+    'Remove that address from the node as docs/operate/nodes.md describes, and run the same command again.',
   ],
   SYSTEM_UNKNOWN: (r: HostDetails & { system: string }): MessageText => [
     `the distribution is ${r.system || 'unknown'}, which is in neither the Debian nor the Red Hat family`,
@@ -572,7 +572,7 @@ export const preflightNotes = {
   ],
   AUTOMATIC_UPDATES: (r: HostDetails & { what: string }): MessageText => [
     `${r.what}: all nodes could restart their services in the same hour`,
-    'Exclude Corosync, Pacemaker and PostgreSQL from automatic updates and restarts (docs/operations.md, “Automatic updates”).',
+    'Exclude Corosync, Pacemaker and PostgreSQL from automatic updates and restarts (docs/troubleshoot/operations.md, “Automatic updates”).',
   ],
   TIMEOUT_LONGER: (r: { operation: string; found: string; seconds: number }): MessageText => [
     `the ${r.operation} of PostgreSQL has a timeout of ${r.found} in the cluster, longer than the default; cfha keeps that timeout`,
@@ -686,7 +686,7 @@ export const preflightNotes = {
   ],
   SELINUX_ENFORCES: (r: HostDetails & { port: string }): MessageText => [
     'SELinux is enforcing',
-    `cfha labels PostgreSQL’s directories and the port ${r.port}. Your own archive_command, NFS options and Debian’s policy need your attention first (docs/bootstrap.md, SELinux).`,
+    `cfha labels PostgreSQL’s directories and the port ${r.port}. Your own archive_command, NFS options and Debian’s policy need your attention first (docs/build/bootstrap.md, SELinux).`,
   ],
   FIPS_MODE: (_: HostDetails): MessageText => [
     'the host is in FIPS mode, but cfha contains its own OpenSSL, which is not validated',
@@ -694,11 +694,11 @@ export const preflightNotes = {
   ],
   FENCING_SLOW: (r: { device: string; allowed: number; needed: number }): MessageText => [
     `the fence device ${r.device} may need ${r.needed} s for a reboot, but Pacemaker begins the fencing again after ${r.allowed} s`,
-    'Set a longer pcmk_reboot_timeout in the options of the device. In a cloud, also raise cluster.token; see docs/fence-agents.md.',
+    'Set a longer pcmk_reboot_timeout in the options of the device. In a cloud, also raise cluster.token; see docs/build/fence-agents.md.',
   ],
   FENCING_UNCHECKED_TLS: (_: object): MessageText => [
     'fencing.options has ssl_insecure: the certificate of the fence device is not checked',
-    'Install the device’s CA certificate on the nodes and set ssl: 1 instead (docs/bootstrap.md, the vCenter’s certificate).',
+    'Install the device’s CA certificate on the nodes and set ssl: 1 instead (docs/build/bootstrap.md, the vCenter’s certificate).',
   ],
   SUPPORT_MIGRATION: (_: object): MessageText => [
     'a virtual machine that is migrated while it is a cluster member may be fenced; Red Hat does not support this (access.redhat.com/articles/3131111)',
@@ -746,7 +746,7 @@ export const pairErrors = {
   ],
   PAIR_CHANGED: (r: HostDetails & { what: string }): MessageText => [
     `the installed pair differs from the sites file in ${r.what}: during such a change both sites could accept clients, or none`,
-    'Restore the former value, or follow docs/sites-bootstrap.md, “Changes”.',
+    'Restore the former value, or follow docs/sites/sites-bootstrap.md, “Changes”.',
   ],
   PAIR_PASSWORD: (_: HostDetails): MessageText => [
     'the password file would change, and no witnesses (hosts that vote on a failover) protect the primary yet. The second site would treat a refused login as a failure of the first, and be promoted while the first is still the primary',

@@ -30,7 +30,7 @@ export const readersVipKey = key(
       '30',
     ),
   }).optional(),
-  'a [virtual IP for readers](placement.md#an-address-for-readers): on a standby that keeps up, otherwise on the primary',
+  'a [virtual IP for readers](build/placement.md#an-address-for-readers): on a standby that keeps up, otherwise on the primary',
   'none',
 );
 
@@ -66,6 +66,6 @@ const nameAlone = nodeName.transform((node): z.infer<typeof preferenceSchema> =>
 
 export const preferredPrimaryKey = key(
   mappingOrShortForm(preferenceSchema, [nameAlone], 'the name of a node, or a mapping').optional(),
-  'the node to which cfha [returns the primary](placement.md#a-preferred-primary) by a switchover',
+  'the node to which cfha [returns the primary](build/placement.md#a-preferred-primary) by a switchover',
   'the primary stays where it is',
 );

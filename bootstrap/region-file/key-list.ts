@@ -1,4 +1,4 @@
-// Lists all keys of the region file with their descriptions, for docs/region-file.md and `cfha init`.
+// Lists all keys of the region file with their descriptions, for docs/reference/region-file.md and `cfha init`.
 import { listFileKeys, type FileKey } from '../../lib/config-file/key-list.ts';
 import { regionFileSchema } from './schema.ts';
 

@@ -1,4 +1,4 @@
-// Declares the keys of the region file: description, type and default. docs/region-file.md and the JSON Schema are generated from these
+// Declares the keys of the region file: description, type and default. docs/reference/region-file.md and the JSON Schema are generated from these
 // declarations.
 import type * as z from 'zod';
 import { declareSshKeys } from '../../lib/config-file/ssh-values.ts';
@@ -65,7 +65,7 @@ const nodeSchema = mapping({
   ),
   tls: key(
     nodeTlsSchema.optional(),
-    'your own certificate for this node; on all nodes or on none ([TLS](bootstrap.md#tls))',
+    'your own certificate for this node; on all nodes or on none ([TLS](build/bootstrap.md#tls))',
     'none',
   ),
 });
@@ -124,14 +124,14 @@ export const regionFileSchema = mapping({
   ),
   tls: key(
     tlsSchema.optional(),
-    'encrypts all connections to PostgreSQL over the network, with certificates that cfha issues ([TLS](bootstrap.md#tls))',
+    'encrypts all connections to PostgreSQL over the network, with certificates that cfha issues ([TLS](build/bootstrap.md#tls))',
     'connections are encrypted only with `nodes[].tls`',
   ),
   cluster: key(
     mapping({
       failover: key(
         oneOf(['safe', 'normal', 'fast']).default('normal'),
-        'how long a node may stall without being fenced, and how soon a dead node is detected ([profiles](tuning.md#profiles))',
+        'how long a node may stall without being fenced, and how soon a dead node is detected ([profiles](operate/tuning.md#profiles))',
         'normal',
       ),
       token: key(
@@ -141,7 +141,7 @@ export const regionFileSchema = mapping({
       ),
       watcher: key(
         trueOrFalse.default(true),
-        'the service [`cfha watcher`](tuning.md#the-watcher) reports a dead postmaster to Pacemaker at once; unless `failover` is safe, it also kills a frozen primary, and skips the fencing delay for a machine that is off',
+        'the service [`cfha watcher`](operate/tuning.md#the-watcher) reports a dead postmaster to Pacemaker at once; unless `failover` is safe, it also kills a frozen primary, and skips the fencing delay for a machine that is off',
         'true',
       ),
       storage_timeout: key(
@@ -150,7 +150,7 @@ export const regionFileSchema = mapping({
             error: `0, or at least ${minStorageLimitSeconds}`,
           })
           .optional(),
-        `seconds without progress of the primary’s storage, after which the watcher of a standby [fences the primary](storage.md); at least ${minStorageLimitSeconds}; 0: never`,
+        `seconds without progress of the primary’s storage, after which the watcher of a standby [fences the primary](concepts/storage.md); at least ${minStorageLimitSeconds}; 0: never`,
         String(defaultStorageLimitSeconds),
       ),
       preferred_primary: preferredPrimaryKey,
@@ -204,28 +204,28 @@ export const regionFileSchema = mapping({
   ),
   monitoring: key(
     monitoringSchema.optional(),
-    'enables on all nodes: the HTTP health endpoint, one year of status history, and events ([monitoring](monitoring.md))',
+    'enables on all nodes: the HTTP health endpoint, one year of status history, and events ([monitoring](operate/monitoring.md))',
     'bootstrap installs no monitoring',
   ),
   backup: key(
     regionBackupSchema.optional(),
-    'a daily base backup, and a weekly trial restore ([backups](backup.md)); needs `backup.repository` or `postgres.archive`',
+    'a daily base backup, and a weekly trial restore ([backups](operate/backup.md)); needs `backup.repository` or `postgres.archive`',
     'cfha takes no backups',
   ),
   maintenance: key(
     maintenanceSchema.optional(),
-    'rebuilds bloated indexes and vacuums tables on the primary ([maintenance](maintenance.md))',
+    'rebuilds bloated indexes and vacuums tables on the primary ([maintenance](operate/maintenance.md))',
     'only autovacuum runs',
   ),
   scan: key(
     scanSchema.optional(),
-    'a daily search for corruption on each standby ([damage](maintenance.md#damage-on-a-standby))',
+    'a daily search for corruption on each standby ([damage](operate/maintenance.md#damage-on-a-standby))',
     'no search for corruption',
   ),
-  feed: key(feedServiceSchema.optional(), 'the [repair service](feed.md#the-repair-service) of a feed', 'none'),
+  feed: key(feedServiceSchema.optional(), 'the [repair service](sites/feed.md#the-repair-service) of a feed', 'none'),
   poolers: key(
     poolersSchema.optional(),
-    'instances of PgBouncer that a switchover pauses ([clients](clients.md#a-switchover-without-errors))',
+    'instances of PgBouncer that a switchover pauses ([clients](build/clients.md#a-switchover-without-errors))',
     'a switchover disconnects all clients',
   ),
   verify: key(

@@ -70,7 +70,7 @@ export const regionBackupSchema = mapping({
   ...backupSchema.shape,
   repository: key(
     repositorySchema.optional(),
-    'a compressed and encrypted repository for backups and WAL, for which bootstrap sets up pgBackRest ([off-site backups](off-site.md)); instead of `postgres.archive`',
+    'a compressed and encrypted repository for backups and WAL, for which bootstrap sets up pgBackRest ([off-site backups](operate/off-site.md)); instead of `postgres.archive`',
     'the backups need `postgres.archive`',
   ),
 });

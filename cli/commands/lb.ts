@@ -44,7 +44,7 @@ export const lbDeclaration = declareCommand({
     ['cfha lb keepalived region.yaml --address 10.0.0.50/24', 'for two hosts with HAProxy'],
   ],
   exitCodes: { 0: 'printed', 2: 'invalid call or region file' },
-  note: 'Settings of clients: docs/clients.md',
+  note: 'Settings of clients: docs/build/clients.md',
   run: (options, { output }) => printConfiguration(options, output),
 });
 

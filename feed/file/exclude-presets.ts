@@ -89,7 +89,7 @@ const manageiq = [
 
 export const excludePresets = {
   manageiq,
-  /** The tables that Red Hat's CloudForms guide (docs/reference-architecture.md) excludes in both regions of its section 5.2. */
+  /** The tables that Red Hat's CloudForms guide (docs/internals/reference-architecture.md) excludes in both regions of its section 5.2. */
   cloudforms: [...dialogsAndServices, 'miq_shortcuts'],
   /** The tables that section 5.3 of Red Hat's CloudForms guide excludes for a region behind a slow network link. */
   'cloudforms-far': [...dialogsAndServices, 'advanced_settings'],

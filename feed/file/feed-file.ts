@@ -78,7 +78,7 @@ export function readFeedFile(file: string): FeedFile | { problems: readonly Prob
         {
           path: 'the file',
           given: `"${file}", which ${read.problem}`,
-          expected: 'a feed file: docs/feed.md has an example',
+          expected: 'a feed file: docs/sites/feed.md has an example',
         },
       ],
     };

@@ -1,5 +1,5 @@
-// Declares every Prometheus alert: when it fires, and how to trigger it in a test. The rule file of Prometheus and docs/metrics.md are
-// generated from this table. The Prometheus targets of each region need a label `region`, as docs/metrics.md shows. Pure.
+// Declares every Prometheus alert: when it fires, and how to trigger it in a test. The rule file of Prometheus and docs/reference/metrics.md are
+// generated from this table. The Prometheus targets of each region need a label `region`, as docs/reference/metrics.md shows. Pure.
 import { lagLimits } from '../../lib/postgres/lag-limits.ts';
 import { formatSize } from '../../lib/units/size.ts';
 import { statusProblems, minSlotSafeBytes, type ProblemCode, type Warning } from '../../meta/status-problems.ts';

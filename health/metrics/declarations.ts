@@ -1,4 +1,4 @@
-// Declares the name, type, meaning and value of every metric of /metrics. The page docs/metrics.md and the dashboard are generated from
+// Declares the name, type, meaning and value of every metric of /metrics. The page docs/reference/metrics.md and the dashboard are generated from
 // this table. Label values stay the same across a failover, so no time series is interrupted. Pure.
 import { statusProblems } from '../../meta/status-problems.ts';
 import { programVersion } from '../../meta/program-version.ts';

@@ -1,5 +1,5 @@
 // Defines the types of values in configuration files: the region file, and global.yaml for a pair of sites. The error messages, the JSON
-// Schema and docs/region-file.md are generated from these declarations.
+// Schema and docs/reference/region-file.md are generated from these declarations.
 import * as z from 'zod';
 import { findPathFault, findServerPathFault } from './path-rules.ts';
 import { findClosestWord } from '../host/did-you-mean.ts';

@@ -20,7 +20,7 @@ export const unknownForm: ParsedTime = {
     'expected a time such as "2026-12-19 14:30", "2026-12-19 14:30:05+01" or 14:30, or a duration with its unit, such as 90min',
 };
 
-/** Returns the moment that a text names, or why it names none. docs/values.md lists the forms. */
+/** Returns the moment that a text names, or why it names none. docs/reference/values.md lists the forms. */
 export function parseTime(text: string, context: TimeContext): ParsedTime {
   const words = text.trim().replaceAll(/\s+/g, ' ');
   const distanceMs = parseDistance(words, context);

@@ -73,7 +73,7 @@ ${others === '' ? '' : `See also:    ${others}\n`}`;
 export function formatPlainText(markdown: string): string {
   return markdown
     .replaceAll(/\[([^\]]+)\]\(([^)]+)\)/g, (_, text: string, page: string) =>
-      text === page ? `docs/${page}` : `${text} (docs/${page})`,
+      text.endsWith('.md') ? `docs/${page}` : `${text} (docs/${page})`,
     )
     .replaceAll('`', '');
 }

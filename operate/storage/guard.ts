@@ -1,5 +1,5 @@
 // The storage guard, a child process of the watcher. The guard tests this node's storage and publishes the result. On a standby it fences a
-// primary whose storage hangs. No call of the guard's event loop touches the data disk, and each task has its own loop. docs/storage.md.
+// primary whose storage hangs. No call of the guard's event loop touches the data disk, and each task has its own loop. docs/concepts/storage.md.
 import { setTimeout as sleep } from 'node:timers/promises';
 import { monotonicMs } from '../../lib/host/clock.ts';
 import { stayServiceUser } from '../../lib/host/files/as-owner.ts';

@@ -1,4 +1,4 @@
-// Decides when a node whose storage hangs is fenced, and when a hang must not fail a monitor. docs/storage.md. Pure.
+// Decides when a node whose storage hangs is fenced, and when a hang must not fail a monitor. docs/concepts/storage.md. Pure.
 import { getOwn } from '../../lib/own-property.ts';
 import {
   findNode,

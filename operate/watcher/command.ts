@@ -1,6 +1,6 @@
 // cfha watcher, the unit cfha-watcher.service: shortens a failover by some seconds. The watcher reports a dead postmaster to Pacemaker,
 // kills a frozen one, and fences a primary whose node is powered off. Pacemaker alone would first wait for the next monitor, or for
-// priority-fencing-delay. See docs/tuning.md.
+// priority-fencing-delay. See docs/operate/tuning.md.
 import { cleanLine } from '../../lib/host/foreign-text.ts';
 import { createReadersTask } from '../placement/readers-task.ts';
 import { createReturnTask } from '../placement/return-task.ts';

@@ -24,7 +24,7 @@ export function buildAgentPage(): ManualPage {
       'EXIT STATUS': Object.values(exitCodes)
         .map(({ code, means }) => formatEntry(formatBold(String(code)), formatProse(means)))
         .join('\n'),
-      'SEE ALSO': joinParagraphs([formatReferences(commands), formatProse('docs/behaviour.md')]),
+      'SEE ALSO': joinParagraphs([formatReferences(commands), formatProse('docs/reference/behaviour.md')]),
     },
   };
 }

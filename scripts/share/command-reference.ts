@@ -1,4 +1,4 @@
-// Generates docs/commands.md from the declarations of the commands.
+// Generates docs/reference/commands.md from the declarations of the commands.
 import { program } from '../../cli/command-list.ts';
 import {
   describeCommand,
@@ -51,5 +51,5 @@ function formatRows(head: Row, rows: readonly Row[]): string {
 }
 
 function formatProse(text: string): string {
-  return text.replaceAll('*', '\\*').replaceAll(/docs\/([\w-]+\.md)/g, '[$1]($1)');
+  return text.replaceAll('*', '\\*').replaceAll(/docs\/([\w/-]+\.md)/g, '[$1](../$1)');
 }

@@ -7,20 +7,32 @@ import { listFileKeys, type FileKey } from '../../lib/config-file/key-list.ts';
 import { pairSchema } from '../../sites/config/schema.ts';
 import { formatBold, formatEntry, formatProse, formatReferences, joinParagraphs, type ManualPage } from './roff.ts';
 
-/** A configuration file of cfha. `command`: the command that reads the file; docs/COMMAND.md documents that command. */
-type FileFormat = Readonly<{ name: string; title: string; command: string; schema: ZodType }>;
+/** A configuration file of cfha. `command`: the command that reads the file. `page`: the page of the manual about it. */
+type FileFormat = Readonly<{ name: string; title: string; command: string; page: string; schema: ZodType }>;
 
 export const fileFormats: readonly FileFormat[] = [
-  { name: 'region', title: 'Region file of cfha bootstrap', command: 'bootstrap', schema: regionFileSchema },
-  { name: 'global', title: 'Configuration of a pair of sites', command: 'sites', schema: pairSchema },
-  { name: 'feed', title: 'Feed file of cfha feed', command: 'feed', schema: feedSchema },
+  {
+    name: 'region',
+    title: 'Region file of cfha bootstrap',
+    command: 'bootstrap',
+    page: 'docs/build/bootstrap.md',
+    schema: regionFileSchema,
+  },
+  {
+    name: 'global',
+    title: 'Configuration of a pair of sites',
+    command: 'sites',
+    page: 'docs/sites/sites.md',
+    schema: pairSchema,
+  },
+  { name: 'feed', title: 'Feed file of cfha feed', command: 'feed', page: 'docs/sites/feed.md', schema: feedSchema },
 ];
 
 export function formatFileJsonSchema({ schema, title }: FileFormat): string {
   return `${JSON.stringify(convertToJsonSchema(schema, title), null, 2)}\n`;
 }
 
-export function buildFileFormatPage({ name, title, command, schema }: FileFormat): ManualPage {
+export function buildFileFormatPage({ name, title, command, page, schema }: FileFormat): ManualPage {
   const description = [
     'The file is one YAML mapping. A key `a.b` is the key `b` in the mapping `a`, and `a[]` is each entry of the list `a`.',
     'An editor can complete and check the keys if the first line of the file is:',
@@ -33,10 +45,7 @@ export function buildFileFormatPage({ name, title, command, schema }: FileFormat
     chapters: {
       DESCRIPTION: joinParagraphs(description.map(formatProse)),
       KEYS: listFileKeys(schema).map(formatKey).join('\n'),
-      'SEE ALSO': joinParagraphs([
-        formatReferences([{ name: `cfha-${command}`, section: 8 }]),
-        formatProse(`docs/${command}.md`),
-      ]),
+      'SEE ALSO': joinParagraphs([formatReferences([{ name: `cfha-${command}`, section: 8 }]), formatProse(page)]),
     },
   };
 }
@@ -50,7 +59,7 @@ function formatKey({ path, is = '', must, without = 'required' }: FileKey): stri
   return formatEntry(formatBold(path), ...lines.map(formatProse));
 }
 
-/** Returns the rows of docs/limits.md for the lists in the files: one for each file and limit. */
+/** Returns the rows of docs/reference/limits.md for the lists in the files: one for each file and limit. */
 export function listEntryLimitRows(): readonly string[][] {
   return fileFormats.flatMap(({ name, schema }) => {
     const groups = Map.groupBy(listFileKeys(schema), ({ maxEntries }) => maxEntries ?? 0);

@@ -14,7 +14,7 @@ export function readBackupJobSettings(): JobSettings {
   if ('problems' in found) throw new OperationalError(formatFileProblems(configFile, found.problems));
   const { postgres, archive } = found.spec;
   if (archive === undefined)
-    throw new OperationalError(`${configFile} has no key archive, which backups need: see docs/sites-archive.md`);
+    throw new OperationalError(`${configFile} has no key archive, which backups need: see docs/sites/sites-archive.md`);
   return {
     data: postgres.data,
     programs: postgres.programs,

@@ -1,5 +1,5 @@
 // Declares the keys of the sites file, from which `cfha sites bootstrap` builds a pair. Nearly all keys are those of the region file or of
-// global.yaml. docs/sites-bootstrap.md describes them.
+// global.yaml. docs/sites/sites-bootstrap.md describes them.
 import type * as z from 'zod';
 import { toMapping } from '../../bootstrap/region-file/consistency/untyped-values.ts';
 import { regionFileSchema } from '../../bootstrap/region-file/schema.ts';

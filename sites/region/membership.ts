@@ -70,5 +70,5 @@ export async function removeTicketRequirement(site: RegionSite): Promise<readonl
   if (siteRole === 'leading') await runClusterProgram(site, deleteTicketConstraintArgv);
   return siteRole === undefined || siteRole === 'leading'
     ? []
-    : ['the ticket constraint, which keeps this region from becoming a second primary: see docs/sites-region.md'];
+    : ['the ticket constraint, which keeps this region from becoming a second primary: see docs/sites/sites-region.md'];
 }

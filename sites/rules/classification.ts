@@ -27,7 +27,7 @@ export type Situation =
   | 'waiting for a majority'
   | 'promotion';
 
-/** Returns the name of the state that the pair is in, as this site sees it. docs/site-situations.md has an example of each. */
+/** Returns the name of the state that the pair is in, as this site sees it. docs/reference/site-situations.md has an example of each. */
 export function findSituation(facts: Facts): Situation {
   return facts.gate === 'absent' ? 'no gate' : (findRegionSituation(facts) ?? findServerSituation(facts));
 }

@@ -1,6 +1,6 @@
 // Decides what `cfha sites watch` does on a site that is a region (a Pacemaker cluster). Pacemaker chooses the region's primary. These
 // rules decide only whether the region is allowed to have a primary, and in which epoch. An epoch is one site's numbered turn as the
-// primary. Within its epoch, the primary renews a lease: the time-limited right to accept clients. See docs/sites-region.md.
+// primary. Within its epoch, the primary renews a lease: the time-limited right to accept clients. See docs/sites/sites-region.md.
 import { findOtherSite } from '../config/site-name.ts';
 import {
   findRenewedEpoch,

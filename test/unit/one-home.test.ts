@@ -68,7 +68,7 @@ test('each password of the region file is read, and listed for masking', () => {
   expect(missed).toEqual([]);
 });
 
-test('only the services that docs/threat-model.md names lack a sandbox', () => {
+test('only the services that docs/internals/threat-model.md names lack a sandbox', () => {
   const unconfined = productSources.flatMap(({ code }) =>
     [...code.matchAll(/ExecStart: (\[.*?\]|\w+)[^;]*/g)]
       .filter(([restOfUnit]) => !/sandbox/i.test(restOfUnit))

@@ -36,7 +36,7 @@ export type RegionStates = HostStates<NodeState>;
 export type RegionStep = DrillStep<NodeState>;
 
 export type RegionDrill = Drill<RegionBaseline, NodeState> & {
-  /** The faults that this drill tests, by their numbers in docs/faults.md. */
+  /** The faults that this drill tests, by their numbers in docs/internals/faults.md. */
   readonly faults: readonly number[];
   /** True if a node can lose its power or its network in this drill. Such a drill is refused if cfha runs on a node of the region. */
   readonly losesNode?: true;

@@ -1,5 +1,5 @@
 // The longest time for which clients may be unable to write during a drill (the gap). If every node runs the watcher
-// (cfha-watcher.service), which shortens failovers, the limits follow from the region's timeouts (docs/tuning.md). Other regions, such as
+// (cfha-watcher.service), which shortens failovers, the limits follow from the region's timeouts (docs/operate/tuning.md). Other regions, such as
 // those with the pgsql agent, have wider limits.
 import { parseDurationSeconds } from '../../lib/pacemaker/cib/values.ts';
 import { isSbdDevice } from '../../lib/pacemaker/fencing/device.ts';

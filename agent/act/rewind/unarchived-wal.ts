@@ -1,5 +1,5 @@
 // Keeps the WAL that this node had not archived as the primary, and gets it archived. What the archive does not take at once waits in
-// TMPDIR/unarchived, where a systemd unit tries again each minute. docs/rejoin.md.
+// TMPDIR/unarchived, where a systemd unit tries again each minute. docs/concepts/rejoin.md.
 import { statSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { monotonicMs } from '../../../lib/host/clock.ts';

@@ -84,7 +84,7 @@ export function stopAfterRejoinJob(rule: Rule): Rule {
   );
 }
 
-/** Gives a wrapped rule the function name of the original rule, because docs/behaviour.md shows these names. */
+/** Gives a wrapped rule the function name of the original rule, because docs/reference/behaviour.md shows these names. */
 function withRuleName(rule: Rule, wrapped: Rule): Rule {
   return Object.defineProperty(wrapped, 'name', { value: rule.name });
 }

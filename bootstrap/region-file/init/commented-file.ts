@@ -32,7 +32,7 @@ const examples: ReadonlyMap<string, string> = new Map([
 /** Returns the text of a region file. `above`: lines for the comment at the top of the file. */
 export function formatCommentedFile(file: Mapping, above: readonly string[] = []): string {
   const head = [
-    'Region file of cfha bootstrap. docs/region-file.md has all keys; cfha schema prints a JSON Schema.',
+    'Region file of cfha bootstrap. docs/reference/region-file.md has all keys; cfha schema prints a JSON Schema.',
     ...above,
   ];
   return [...head.map((line) => `# ${line}`.trimEnd()), '', ...formatMapping(file, '', '')].join('\n') + '\n';

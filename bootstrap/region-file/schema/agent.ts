@@ -79,7 +79,7 @@ const buildTimeoutKey = (is: string) =>
 export const agentSchema = mapping({
   parameters: key(
     agentParametersSchema.default({}),
-    'more [parameters](parameters.md) of the agent, except those that other keys determine',
+    'more [parameters](reference/parameters.md) of the agent, except those that other keys determine',
     'none',
   ),
   timeouts: key(

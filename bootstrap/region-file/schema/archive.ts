@@ -9,7 +9,7 @@ const buildCommandSchema = (has: string, pattern: RegExp) =>
 export const archiveSchema = mapping({
   directory: key(
     serverPath.optional(),
-    'directory that all nodes share (NFS), into which `cfha wal` archives ([wal](wal.md))',
+    'directory that all nodes share (NFS), into which `cfha wal` archives ([wal](operate/wal.md))',
     '`archive_command` and `restore_command` are used',
   ),
   mount: key(

@@ -77,7 +77,7 @@ const watchdogSchema = mapping({
   ),
   timeout: key(
     duration('seconds', [10, 120]).default(10),
-    'seconds after which the watchdog resets a node that hangs; cfha raises them above the time in which a node is [lost](tuning.md#profiles)',
+    'seconds after which the watchdog resets a node that hangs; cfha raises them above the time in which a node is [lost](operate/tuning.md#profiles)',
     '10',
   ),
 });
@@ -98,12 +98,12 @@ export const fencingSchema = mapping({
   ),
   sbd: key(
     sbdSchema.optional(),
-    '[fencing by shared disks and a watchdog](bootstrap.md#fencing-by-sbd), instead of the keys above',
+    '[fencing by shared disks and a watchdog](build/bootstrap.md#fencing-by-sbd), instead of the keys above',
     'a fence device cuts the power',
   ),
   watchdog: key(
     watchdogSchema.optional(),
-    'adds [a watchdog as the last fencing level](bootstrap.md#a-watchdog-as-the-last-level); needs three nodes, or `quorum`',
+    'adds [a watchdog as the last fencing level](build/bootstrap.md#a-watchdog-as-the-last-level); needs three nodes, or `quorum`',
     'a host that is lost together with its fence devices needs an administrator',
   ),
   delay: key(
@@ -113,7 +113,7 @@ export const fencingSchema = mapping({
   ),
   power_on: key(
     oneOf(['device', 'watcher']).optional(),
-    'what switches a fenced machine on again: the fence device, or the service `cfha watcher`; with `watcher`, the promotion [waits only until the machine is off](tuning.md#fencing-without-the-wait-for-power)',
+    'what switches a fenced machine on again: the fence device, or the service `cfha watcher`; with `watcher`, the promotion [waits only until the machine is off](operate/tuning.md#fencing-without-the-wait-for-power)',
     'device',
   ),
 });

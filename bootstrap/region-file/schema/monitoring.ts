@@ -38,7 +38,7 @@ export const monitoringSchema = mapping({
   tls: key(tlsSchema.optional(), 'the endpoint answers only over HTTPS', 'HTTP'),
   events: key(
     eventsSchema.optional(),
-    'the receiver of [events](monitoring.md#events)',
+    'the receiver of [events](operate/monitoring.md#events)',
     'events are only in the journal',
   ),
 });

@@ -113,7 +113,7 @@ const sourceSchema = mapping({
   ),
   backup: key(
     backupSourceSchema.optional(),
-    'restore a backup and replay the archived WAL: after the loss of all nodes, or for a test copy ([disaster recovery](disaster-recovery.md))',
+    'restore a backup and replay the archived WAL: after the loss of all nodes, or for a test copy ([disaster recovery](troubleshoot/disaster-recovery.md))',
     'no backup',
   ),
 });
@@ -131,12 +131,12 @@ export const postgresSchema = mapping({
   ),
   wal: key(
     walSchema.optional(),
-    'a disk or directory for the WAL of a new region ([WAL disk](memory-and-wal-disk.md#a-disk-for-the-wal))',
+    'a disk or directory for the WAL of a new region ([WAL disk](build/memory-and-wal-disk.md#a-disk-for-the-wal))',
     'the WAL of a new region is in the data directory',
   ),
   memory: key(
     memorySchema.optional(),
-    'memory from which cfha derives `shared_buffers` and three more settings; auto: that of the smallest node ([memory](memory-and-wal-disk.md#memory))',
+    'memory from which cfha derives `shared_buffers` and three more settings; auto: that of the smallest node ([memory](build/memory-and-wal-disk.md#memory))',
     'PostgreSQL’s defaults',
   ),
   space: key(sizeSchema.optional(), 'disk space that the data need; the preflight warns if there is less', '2 GB'),
@@ -152,12 +152,12 @@ export const postgresSchema = mapping({
   roles: key(rolesSchema.default([]), 'more roles', 'none; cfha drops no role'),
   source: key(
     sourceSchema.optional(),
-    'an existing database that the region takes over, in one of seven ways; `in_place`, `tar`, `clone` and `backup` need the same major version ([all ways](bring-your-database.md))',
+    'an existing database that the region takes over, in one of seven ways; `in_place`, `tar`, `clone` and `backup` need the same major version ([all ways](build/bring-your-database.md))',
     'a new database is created',
   ),
   application: key(
     oneOf(['manageiq']).optional(),
-    'preset for an application: `manageiq` has the appliance’s settings, and makes the owner in a new region a superuser ([ManageIQ](bootstrap.md#manageiq))',
+    'preset for an application: `manageiq` has the appliance’s settings, and makes the owner in a new region a superuser ([ManageIQ](build/bootstrap.md#manageiq))',
     'no preset',
   ),
   clients: key(
@@ -166,7 +166,7 @@ export const postgresSchema = mapping({
   ),
   access: key(
     accessSchema.default([]),
-    'more access rules, in their order, before those of `clients` ([access](bootstrap.md#access-rules))',
+    'more access rules, in their order, before those of `clients` ([access](build/bootstrap.md#access-rules))',
     'only the rules for `clients`',
   ),
   archive: key(
@@ -184,7 +184,7 @@ export const postgresSchema = mapping({
       keep: key(duration('days', [1, 3650]).default(7), 'with logrotate: number of days that are retained', '7'),
       group: key(
         text('the name of a group', /^[a-z_][a-z0-9_-]{0,31}$/).optional(),
-        'existing group of the operating system that may read the log, which is then in `/var/log/cfha-postgresql` ([log shipping](bootstrap.md#log-shipping))',
+        'existing group of the operating system that may read the log, which is then in `/var/log/cfha-postgresql` ([log shipping](build/bootstrap.md#log-shipping))',
         'the log is in the data directory, and only postgres can read it',
       ),
       syslog: key(
@@ -198,7 +198,7 @@ export const postgresSchema = mapping({
   ),
   settings: key(
     settingsSchema.default({}),
-    'settings of the server, each with its value as in postgresql.conf: `shared_buffers: 4GB` ([how they are applied](bootstrap.md#settings-of-the-server))',
+    'settings of the server, each with its value as in postgresql.conf: `shared_buffers: 4GB` ([how they are applied](build/bootstrap.md#settings-of-the-server))',
     'the defaults of PostgreSQL and of cfha',
   ),
   parameters: key(

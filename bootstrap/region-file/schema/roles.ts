@@ -24,8 +24,8 @@ export const rolesSchema = valueList(
     login: key(trueOrFalse.default(true), 'whether the role may log in', 'true'),
     superuser: key(
       trueOrFalse.optional(),
-      'whether the role is a superuser, who can [run programs on the nodes](threat-model.md#what-is-not-defended)',
-      `${omittedPrivilegeText}, except [ManageIQ’s owner](bootstrap.md#manageiq)`,
+      'whether the role is a superuser, who can [run programs on the nodes](internals/threat-model.md#what-is-not-defended)',
+      `${omittedPrivilegeText}, except [ManageIQ’s owner](build/bootstrap.md#manageiq)`,
     ),
     createdb: key(trueOrFalse.optional(), 'whether the role may create databases', omittedPrivilegeText),
     createrole: key(trueOrFalse.optional(), 'whether the role may create roles', omittedPrivilegeText),

@@ -4,7 +4,7 @@ import { jsonLinesOption, changeOptions } from '../../options/shared.ts';
 export const feedFilePositional = {
   type: 'string',
   default: '/etc/cfha/feed.yaml',
-  describe: 'File that describes the feed: docs/feed.md',
+  describe: 'File that describes the feed: docs/sites/feed.md',
 } as const;
 
 /** An option that takes region numbers. */

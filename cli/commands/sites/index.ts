@@ -23,7 +23,7 @@ export const sitesFamily: Family = {
   group: 'beyond',
   aliases: ['global'],
   options: { config: configOption },
-  note: 'For the configuration file, the jobs and the automatic failover, see docs/sites.md',
+  note: 'For the configuration file, the jobs and the automatic failover, see docs/sites/sites.md',
   examples: [
     ['cfha sites bootstrap sites.yaml', 'on an administrator’s host: build a pair from bare servers'],
     ['cfha sites import > /etc/cfha/global.yaml', 'convert /etc/sysconfig/pgsql-replication'],

@@ -86,7 +86,7 @@ function diagnoseStoppedServer(view: View, node: NodeView, facts: NodeFacts): Pr
     return {
       code: 'FORMER_PRIMARY_LOCKED',
       says: `no: ${name} was the primary and waits for an administrator: ${locked}`,
-      todo: `cfha unlock ${name}; see "A former primary does not start" in docs/operations.md`,
+      todo: `cfha unlock ${name}; see "A former primary does not start" in docs/troubleshoot/operations.md`,
     };
   return node.failures > 0
     ? diagnoseFailedServer(view, node, { ...facts, reason })

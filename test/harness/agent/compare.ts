@@ -10,7 +10,7 @@ export type Difference = {
   readonly ours: string;
 };
 
-/** A difference that is meant: its id in docs/deviations.md, and which differences it explains. */
+/** A difference that is meant: its id in docs/reference/deviations.md, and which differences it explains. */
 export type Deviation = {
   readonly id: string;
   /** Matched with `step says · what`. */

@@ -1,4 +1,4 @@
-// A primary that archives into the store of pgBackRest or Barman, with the configurations of docs/backup-tools.md.
+// A primary that archives into the store of pgBackRest or Barman, with the configurations of docs/operate/backup-tools.md.
 import { globSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { sql, type Instance } from '../postgres/instance.ts';

@@ -1,4 +1,4 @@
-// docs/getting-started.md, block by block. The third node is the administrator's host, because the testbed's `admin` is this machine.
+// docs/start/getting-started.md, block by block. The third node is the administrator's host, because the testbed's `admin` is this machine.
 import { copyFileSync, readFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { runPackaging } from '../packages/packages.ts';
@@ -64,7 +64,9 @@ async function prepareHosts(testbed: Testbed, blocks: readonly Block[]): Promise
 const shownLines = 25;
 
 async function followPage(testbed: Testbed): Promise<void> {
-  const blocks = readBlocks(replaceValues(readFileSync(join(root, 'docs/getting-started.md'), 'utf8'), siteValues));
+  const blocks = readBlocks(
+    replaceValues(readFileSync(join(root, 'docs/start/getting-started.md'), 'utf8'), siteValues),
+  );
   await prepareHosts(testbed, blocks);
   for (const { hosts, script } of blocks) {
     say(script.trimEnd().replaceAll(/^/gm, '$ '));

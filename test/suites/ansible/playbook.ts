@@ -1,4 +1,4 @@
-// The playbook of docs/automation.md, run by ansible-playbook on the administrator's host.
+// The playbook of docs/build/automation.md, run by ansible-playbook on the administrator's host.
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { parse, stringify } from 'yaml';
@@ -6,12 +6,12 @@ import { root } from '../../harness/checkout.ts';
 import type { Stage } from '../../harness/region/stage.ts';
 import { expect } from '../../harness/waiting.ts';
 
-/** Returns the first block of code after a text in docs/automation.md. */
+/** Returns the first block of code after a text in docs/build/automation.md. */
 function findBlock(after: string): string {
-  const page = readFileSync(join(root, 'docs/automation.md'), 'utf8');
+  const page = readFileSync(join(root, 'docs/build/automation.md'), 'utf8');
   const [, rest] = page.split(after);
   const block = /```yaml\n([^`]*)```/.exec(rest ?? '')?.[1];
-  expect(block !== undefined, `docs/automation.md has no code after "${after}"`);
+  expect(block !== undefined, `docs/build/automation.md has no code after "${after}"`);
   return block;
 }
 

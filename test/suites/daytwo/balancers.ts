@@ -1,4 +1,4 @@
-// The configurations of `cfha lb` and the settings of docs/clients.md, with the real programs, through a switchover and a failover.
+// The configurations of `cfha lb` and the settings of docs/build/clients.md, with the real programs, through a switchover and a failover.
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { monitoredCase, untilGreen, type Monitored } from '../../harness/region/kinds/monitored.ts';

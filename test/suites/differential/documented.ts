@@ -1,4 +1,4 @@
-// docs/deviations.md and the scenarios name the same deviations.
+// docs/reference/deviations.md and the scenarios name the same deviations.
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Scenario } from '../../harness/agent/scenario.ts';
@@ -6,7 +6,7 @@ import { everywhere } from './deviations.ts';
 
 /** What is in one of them only. */
 export function disagreements(scenarios: readonly Scenario[]): string[] {
-  const page = readFileSync(join(import.meta.dirname, '../../../docs/deviations.md'), 'utf8');
+  const page = readFileSync(join(import.meta.dirname, '../../../docs/reference/deviations.md'), 'utf8');
   const written = [...page.matchAll(/^\| (D\d\d) \|/gm)].map((row) => row[1] ?? '');
   const shown = new Set([...everywhere, ...scenarios.flatMap((s) => s.deviates ?? [])].map((d) => d.id));
   const named = [...page.matchAll(/`((?:async|sync|single|slave|safety): [^`]*|[^`:]*)`/g)].map(
@@ -19,10 +19,10 @@ export function disagreements(scenarios: readonly Scenario[]): string[] {
   return [
     ...written
       .filter((id) => !shown.has(id))
-      .map((id) => `    ${id} is in docs/deviations.md and no scenario shows it`),
-    ...[...shown].filter((id) => !written.includes(id)).map((id) => `    ${id} is not in docs/deviations.md`),
+      .map((id) => `    ${id} is in docs/reference/deviations.md and no scenario shows it`),
+    ...[...shown].filter((id) => !written.includes(id)).map((id) => `    ${id} is not in docs/reference/deviations.md`),
     ...names
       .filter((name) => !titles.includes(name))
-      .map((name) => `    docs/deviations.md names "${name}": no such scenario`),
+      .map((name) => `    docs/reference/deviations.md names "${name}": no such scenario`),
   ];
 }

@@ -1,4 +1,4 @@
-// Regions on nodes in the shape of EL 8, 9 and 10, through sudo: from dnf to the removal of cfha. docs/support.md names what this leaves open.
+// Regions on nodes in the shape of EL 8, 9 and 10, through sudo: from dnf to the removal of cfha. docs/start/support.md names what this leaves open.
 import { changeOwnerArgv } from '../../../bootstrap/files/storage.ts';
 import { makePackages, type Packages } from '../../harness/packages/packages.ts';
 import { shapes, type Shape } from '../../harness/region/kinds/el-shape.ts';

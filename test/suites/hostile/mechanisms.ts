@@ -1,4 +1,4 @@
-// Each mechanism of docs/threat-model.md that closed a hole, and its reversal: without it, the cases of the hostile suite fail.
+// Each mechanism of docs/internals/threat-model.md that closed a hole, and its reversal: without it, the cases of the hostile suite fail.
 
 /** `text` occurs once in the file. `without` takes its place, and disables the mechanism. */
 export type Reversal = { readonly file: string; readonly text: string; readonly without: string };
@@ -246,7 +246,7 @@ const settings: readonly Mechanism[] = [
   },
   {
     name: 'the first example verifies the vCenter’s certificate',
-    reversals: [{ file: 'docs/getting-started.md', text: 'username=cfha ssl=1', without: 'username=cfha ssl_insecure=1' }],
+    reversals: [{ file: 'docs/start/getting-started.md', text: 'username=cfha ssl=1', without: 'username=cfha ssl_insecure=1' }],
     cases: ['the first example has the certificate of the vCenter verified'],
   },
   {

@@ -154,7 +154,7 @@ export const proofs: readonly Proof[] = [
   {
     name: 'the first example has the certificate of the vCenter verified',
     file: 'test/unit/docs/pages.test.ts',
-    says: ['the region files of docs/getting-started.md have the certificate of the vCenter verified'],
+    says: ['the region files of docs/start/getting-started.md have the certificate of the vCenter verified'],
   },
 ];
 

@@ -27,7 +27,7 @@ const units: readonly Unit[] = [
   ...listPossibleHostFiles({ cfha: executable, service: 'postgresql' }).filter(({ path }) => path.endsWith('.service')),
 ];
 
-/** docs/threat-model.md. The others change a server and the host's firewall as root. */
+/** docs/internals/threat-model.md. The others change a server and the host's firewall as root. */
 const unprivileged = ['cfha-serve.service', 'cfha-wal-prune.service', 'cfha-global-keeper.service'];
 const limitOf = (name: string): number => (unprivileged.includes(name) ? 2 : 5);
 

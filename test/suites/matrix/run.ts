@@ -1,4 +1,4 @@
-// Every platform, from bare servers through the failures to a migration. Prints the table of docs/support.md.
+// Every platform, from bare servers through the failures to a migration. Prints the table of docs/start/support.md.
 import { makePackages, type Packages } from '../../harness/packages/packages.ts';
 import { addFeedKeys } from '../../harness/platforms/feed.ts';
 import { platforms, type Platform } from '../../harness/platforms/platforms.ts';

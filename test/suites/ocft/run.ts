@@ -31,7 +31,7 @@ function tester(mode: string, options: readonly string[]): void {
   expect(status === 0, output);
 }
 
-/** Upstream's agent fails it in both modes: docs/deviations.md says which of ours make the difference. */
+/** Upstream's agent fails it in both modes: docs/reference/deviations.md says which of ours make the difference. */
 function testerOfUpstream(mode: string): void {
   const { status, output } = run(join(here, 'ocf-tester.sh'), [upstreamAgent, mode, tools]);
   expect(status !== 0 && /^\* rc=/m.test(output), output);

@@ -42,7 +42,7 @@ const cases: readonly Case[] = [
       const [node] = stage.nodes;
       copyTo(stage, node, deb);
       await shell(stage, node, 'dpkg -i /root/cfha.deb && dpkg --verify cfha');
-      await shell(stage, node, 'cfha --version && OCF_ROOT=/usr/lib/ocf /usr/lib/ocf/resource.d/custom/cfpgsql meta-data | grep -q "</resource-agent>" && dpkg -L cfha | grep -q docs/operations.md && test -e /usr/share/cfha/schemas/region.schema.json'); // prettier-ignore
+      await shell(stage, node, 'cfha --version && OCF_ROOT=/usr/lib/ocf /usr/lib/ocf/resource.d/custom/cfpgsql meta-data | grep -q "</resource-agent>" && dpkg -L cfha | grep -q docs/troubleshoot/operations.md && test -e /usr/share/cfha/schemas/region.schema.json'); // prettier-ignore
       await expectAgentNames(stage, node);
       await shell(stage, node, 'dpkg --purge cfha; ! ls -d /usr/sbin/cfha /usr/lib/ocf/resource.d/custom/cfpgsql /usr/lib/ocf/resource.d/cfha /usr/share/doc/cfha /usr/share/cfha /etc/logrotate.d/cfha 2>/dev/null | grep .'); // prettier-ignore
     },

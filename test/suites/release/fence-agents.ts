@@ -1,4 +1,4 @@
-// The examples of docs/fence-agents.md, judged as the preflight judges them: by the metadata of the real agents.
+// The examples of docs/build/fence-agents.md, judged as the preflight judges them: by the metadata of the real agents.
 import { execFileSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -12,7 +12,7 @@ import { aFile, aSurvey } from '../../unit/bootstrap/pretend-hosts.ts';
 import { defineCase, unless } from './workshop.ts';
 import { root } from '../../harness/checkout.ts';
 
-const page = readFileSync(join(root, 'docs/fence-agents.md'), 'utf8');
+const page = readFileSync(join(root, 'docs/build/fence-agents.md'), 'utf8');
 const examples = [...page.matchAll(/^## (.+)\n(?:(?!^## )[^])*?^```yaml\n([^`]+)```/gm)];
 
 function readMetadata(agent: string): FenceMetadata {

@@ -127,7 +127,7 @@ function deliverArchive({ folder }: Workshop): Readonly<{ cwd: string; archive: 
 
 function verifyArchive(workshop: Workshop): readonly string[] {
   const { cwd, archive } = deliverArchive(workshop);
-  const script = /```\n(gpgv [^`]+)```/.exec(readFileSync(join(root, 'docs/install.md'), 'utf8'))?.[1] ?? 'false';
+  const script = /```\n(gpgv [^`]+)```/.exec(readFileSync(join(root, 'docs/start/install.md'), 'utf8'))?.[1] ?? 'false';
   const intact = runProgram(['sh', '-c', script], { cwd });
   appendFileSync(archive, '\0');
   const changed = runProgram(['sh', '-c', script], { cwd });

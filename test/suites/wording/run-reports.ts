@@ -9,37 +9,25 @@ const rules: readonly Rule[] = [
   {
     // A date in an example of input follows none of these words.
     pattern: /\b(?:(?:on|since|as\s+of)\s+\d{4}-\d\d-\d\d|in\s+one\s+run|busy\s+cores|last\s+passed)\b/gi,
-    remedy: 'state what holds now; a figure belongs in docs/performance.md',
+    remedy: 'state what holds now; a figure belongs in docs/reference/performance.md',
     allowedIn: [],
   },
   {
     pattern: /\bscripts\/test\b/g,
-    remedy: 'link to docs/performance.md or docs/support.md',
+    remedy: 'link to docs/reference/performance.md or docs/start/support.md',
     allowedIn: ['performance', 'support'],
   },
   {
     pattern: /\b(?:untested|(?:not|never)\s+(?:been\s+)?tested|(?:was|were)\s+tested)\b/gi,
-    remedy: 'say that in docs/support.md',
+    remedy: 'say that in docs/start/support.md',
     allowedIn: ['support'],
   },
 ];
 
-const developerPages = new Set([
-  'architecture',
-  'dependencies',
-  'developer-guide',
-  'deviations',
-  'faults',
-  'outage-campaign',
-  'test-report',
-  'testbed',
-  'threat-model',
-]);
-
 /** Returns each phrase that belongs on another page or on none, with its line (from 1). */
 export function findRunReports(text: string, file: string): readonly RunReport[] {
-  const page = /^docs\/([\w-]+)\.md$/.exec(file)?.[1];
-  if (page === undefined || developerPages.has(page)) return [];
+  const page = /^docs\/(?!decisions|internals)(?:\w+\/)?([\w-]+)\.md$/.exec(file)?.[1];
+  if (page === undefined || page === 'deviations') return [];
   return rules
     .filter(({ allowedIn }) => !allowedIn.includes(page))
     .flatMap(({ pattern, remedy }) =>

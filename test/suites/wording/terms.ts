@@ -1,4 +1,4 @@
-// Words that a reader of this field stumbles over, and what to write instead. docs/glossary.md has the words of the field.
+// Words that a reader of this field stumbles over, and what to write instead. docs/concepts/glossary.md has the words of the field.
 
 /** A pattern, matched at the borders of words, and the word to use. Case matters only with `exactCase`. */
 export type Term = Readonly<{ pattern: string; instead: string; exactCase?: true }>;

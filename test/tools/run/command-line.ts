@@ -13,11 +13,11 @@ scripts/test SUITE [--case TEXT] [--level default] [--keep] [--seed N]...
   --fast         the parts that need no root; what has passed with the same sources is not run again
   --only NAME    one part, whole, with the parts NAME-…; may be given more than once
   --label LABEL  all cases with a label: ${labels.join(', ')}
-  --matrix       every platform of docs/support.md; the same as --only matrix
+  --matrix       every platform of docs/start/support.md; the same as --only matrix
   --full         every case that has not passed for this tree; continues where it stopped
   --minutes N    with --full: start no case after N minutes
   --status       with --full: what has passed, failed and not run; exit code 0 only if all have passed
-  --record       write the counts, the commit, the machine and the duration to docs/test-report.md
+  --record       write the counts, the commit, the machine and the duration to docs/internals/test-report.md
   --list         the names of the parts
   SUITE          a part that is a suite, with options of its own: scripts/test SUITE --help
 

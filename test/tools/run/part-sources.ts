@@ -8,7 +8,7 @@ import { mustRunNode } from './process.ts';
 
 /** Suites that read pages, or run other suites. */
 const furtherSources: Readonly<Record<string, RegExp>> = {
-  differential: /^docs\/deviations\.md/,
+  differential: /^docs\/reference\/deviations\.md/,
   docs: /^docs\//,
   hostile: /^test\/unit\//,
   newcomer: /^/,

@@ -1,4 +1,4 @@
-// Formats docs/test-report.md: what one run of scripts/test has played, where, and with which result.
+// Formats docs/internals/test-report.md: what one run of scripts/test has played, where, and with which result.
 import { execFileSync } from 'node:child_process';
 import { writeFileSync } from 'node:fs';
 import { availableParallelism, cpus, release, totalmem } from 'node:os';
@@ -34,7 +34,7 @@ ${rows.join('\n')}
 
 /** Writes the page for the run of this process. */
 export function recordRun(results: readonly PartResult[]): void {
-  const file = join(root, 'docs/test-report.md');
+  const file = join(root, 'docs/internals/test-report.md');
   const describe = ['-C', root, 'describe', '--always', '--dirty', '--exclude=*'];
   const memory = `${Math.round(totalmem() / 2 ** 30)} GB`;
   const run = {

@@ -2,6 +2,6 @@ import { expect, it } from '@jest/globals';
 import { disagreements } from '../../suites/differential/documented.ts';
 import { allScenarios } from '../../suites/differential/scenarios/all.ts';
 
-it('docs/deviations.md and the scenarios name the same deviations', () => {
+it('docs/reference/deviations.md and the scenarios name the same deviations', () => {
   expect(disagreements(allScenarios())).toEqual([]);
 });

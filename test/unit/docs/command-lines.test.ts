@@ -1,12 +1,9 @@
-import { readdirSync, readFileSync } from 'node:fs';
-import { join } from 'node:path';
 import { expect, test } from '@jest/globals';
-import { root } from '../../harness/checkout.ts';
 import { parseWithoutHandlers } from '../cli/dry-parser.ts';
+import { pages, read } from './manual.ts';
 
-const pages = ['README.md', ...readdirSync(join(root, 'docs')).map((name) => `docs/${name}`)].filter((name) =>
-  name.endsWith('.md'),
-);
+/** Decisions and the changelog also name commands that were rejected or replaced. */
+const manual = pages.filter((page) => /^(README|docs\/(?!decisions))/.test(page));
 
 /** Many pages have the same calls, and each call needs a new parser. */
 const objectionsByCall = new Map<string, readonly string[]>();
@@ -54,8 +51,8 @@ function findRefusedCalls(text: string): readonly string[] {
   ];
 }
 
-test.each(pages)('the parser of cfha accepts every command line in %s', (page) => {
-  expect(findRefusedCalls(readFileSync(join(root, page), 'utf8'))).toEqual([]);
+test.each(manual)('the parser of cfha accepts every command line in %s', (page) => {
+  expect(findRefusedCalls(read(page))).toEqual([]);
 });
 
 test.each([

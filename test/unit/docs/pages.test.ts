@@ -1,4 +1,4 @@
-import { existsSync, readdirSync, readFileSync } from 'node:fs';
+import { existsSync, readdirSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { dirname, join } from 'node:path';
 import { expect, test } from '@jest/globals';
@@ -7,8 +7,7 @@ import { alerts } from '../../../health/metrics/alerts.ts';
 import { root } from '../../harness/checkout.ts';
 import { productFolders } from '../../../scripts/folders.ts';
 import { productSources } from '../product-sources.ts';
-
-const read = (path: string): string => readFileSync(join(root, path), 'utf8');
+import { pages, read } from './manual.ts';
 
 /** Returns the anchors that GitHub gives to the headings of a page. */
 function headingAnchors(page: string): readonly string[] {
@@ -34,10 +33,6 @@ test('every message has an anchor in the page that cfha explain names as its run
   expect(documentedMessages.filter(({ anchor, page }) => !read(page).includes(`<a id="${anchor}"></a>`))).toEqual([]);
 });
 
-const pages = ['.', 'docs', 'docs/decisions'].flatMap((folder) =>
-  readdirSync(join(root, folder)).flatMap((name) => (name.endsWith('.md') ? [join(folder, name)] : [])),
-);
-
 /** Returns the links of a page to files of the project: the path from the root, and the anchor or an empty text. */
 function listLinks(page: string): readonly Readonly<{ target: string; anchor: string }>[] {
   return [...read(page).matchAll(/\]\((?!https?:)([^)#]*)#?([^)]*)\)/g)].map(([, path = '', anchor = '']) => ({
@@ -59,9 +54,9 @@ test('every link in a page leads to a file, and to its anchor', () => {
   expect(broken).toEqual([]);
 });
 
-test('docs/README.md leads to every page of its folder', () => {
+test('docs/README.md leads to every page of the manual', () => {
   const linked = ['docs/README.md', ...listLinks('docs/README.md').map(({ target }) => target)];
-  expect(pages.filter((page) => dirname(page) === 'docs' && !linked.includes(page))).toEqual([]);
+  expect(pages.filter((page) => /^docs\/(?!decisions)/.test(page) && !linked.includes(page))).toEqual([]);
 });
 
 /** Returns the cells of each table row of a page. */
@@ -82,16 +77,16 @@ test('every row of a table has as many cells as its head: GitHub hides the other
 
 test('the times in the README are those of performance.md', () => {
   const compared = listRows('README.md').filter(([, own = '']) => /^[\d.]+ s$/.test(own));
-  const measured = listRows('docs/performance.md').map(([work, own, , pgsql]) => [work, own, pgsql]);
+  const measured = listRows('docs/reference/performance.md').map(([work, own, , pgsql]) => [work, own, pgsql]);
   expect(compared.length).toBeGreaterThan(0);
   for (const row of compared) expect(measured).toContainEqual(row);
 });
 
 test('every alert links to the remedy of a message', () => {
   const codes = documentedMessages.map(({ code }) => code);
-  const rows = listRows('docs/metrics.md').filter(([name = '']) => name.includes('`Cfha'));
+  const rows = listRows('docs/reference/metrics.md').filter(([name = '']) => name.includes('`Cfha'));
   expect(rows).toHaveLength(Object.keys(alerts).length);
-  for (const [, , meaning = ''] of rows) expect(codes).toContain(/\]\(messages\.md#(\w+)\)/.exec(meaning)?.[1]);
+  for (const [, , meaning = ''] of rows) expect(codes).toContain(/\]\(\.\.\/messages\.md#(\w+)\)/.exec(meaning)?.[1]);
 });
 
 /** Returns the paths that a page names: code spans that start with a folder of the project, without a placeholder. */
@@ -102,24 +97,27 @@ function pathsIn(page: string): readonly string[] {
     .filter((path) => folders.includes(path.split('/')[0] ?? '') && !path.includes('/NAME'));
 }
 
-test.each(['docs/architecture.md', 'docs/developer-guide.md'])('every path that %s names exists', (page) => {
-  const paths = pathsIn(page);
-  expect(paths.length).toBeGreaterThan(10);
-  expect(paths.filter((path) => !existsSync(join(root, path)))).toEqual([]);
-});
+test.each(['docs/internals/architecture.md', 'docs/internals/developer-guide.md'])(
+  'every path that %s names exists',
+  (page) => {
+    const paths = pathsIn(page);
+    expect(paths.length).toBeGreaterThan(10);
+    expect(paths.filter((path) => !existsSync(join(root, path)))).toEqual([]);
+  },
+);
 
 test('architecture.md and scripts/folders.ts name every folder of the product', () => {
   const found = [...new Set(productSources.map(({ path }) => path.replace(/\/.*/, '')))];
-  const described = listRows('docs/architecture.md').map(([folder]) => folder);
+  const described = listRows('docs/internals/architecture.md').map(([folder]) => folder);
   expect(found.toSorted()).toEqual([...productFolders, 'packaging'].toSorted());
   expect(found.filter((folder) => !described.includes(`\`${folder}/\``))).toEqual([]);
 });
 
 test('every function, type and constant that the developer guide names exists', () => {
-  const names = [...read('docs/developer-guide.md').matchAll(/`([A-Za-z][a-z]+[A-Z][A-Za-z]+)`/g)].map(
+  const names = [...read('docs/internals/developer-guide.md').matchAll(/`([A-Za-z][a-z]+[A-Z][A-Za-z]+)`/g)].map(
     ([, name = '']) => name,
   );
-  const sources = pathsIn('docs/developer-guide.md').filter(
+  const sources = pathsIn('docs/internals/developer-guide.md').filter(
     (path) => path.endsWith('.ts') && !path.startsWith('test/unit/'),
   );
   const words = new Set(
@@ -138,7 +136,7 @@ type Rule = Readonly<{ name: string; from: { path?: string }; to: { path?: strin
 
 test('the picture in architecture.md has the imports that dependency-cruiser allows', () => {
   const { forbidden } = createRequire(import.meta.url)(join(root, '.dependency-cruiser.cjs')) as { forbidden: Rule[] };
-  const picture = /```mermaid\n([^`]*)```/.exec(read('docs/architecture.md'))?.[1] ?? '';
+  const picture = /```mermaid\n([^`]*)```/.exec(read('docs/internals/architecture.md'))?.[1] ?? '';
   const arrows = new Map(
     [...picture.matchAll(/^ *(\w+) --> (.+)$/gm)].map(([, from = '', to = '']) => [from, to.split(' & ')]),
   );
@@ -150,7 +148,7 @@ test('the picture in architecture.md has the imports that dependency-cruiser all
   }
 });
 
-test.each(['docs/getting-started.md', 'docs/bootstrap.md'])('the region files of %s have the certificate of the vCenter verified', (page) => {
+test.each(['docs/start/getting-started.md', 'docs/build/bootstrap.md'])('the region files of %s have the certificate of the vCenter verified', (page) => {
   const options = [...read(page).matchAll(/(?:^ +options: \{ ip: |--fence-options 'ip=)vc([^}']*)/gm)].map(([, list = '']) => list);
   expect(options.length).toBeGreaterThan(0);
   for (const list of options) {

@@ -13,7 +13,7 @@ const items = read('test/recordings/reference-items.tsv')
 /** Commands that only handle the files of a step. The page maps that step. */
 const fileCommands = ['cat', 'cd', 'chmod', 'chown', 'ln', 'mkdir', 'mv', 'rm', 'su'];
 
-const page = read('docs/reference-architecture.md');
+const page = read('docs/internals/reference-architecture.md');
 
 /** Whether the page has the name as a whole word. A section does not count as a part of a subsection's number. */
 function isMapped(name: string): boolean {

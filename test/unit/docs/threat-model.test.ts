@@ -1,10 +1,10 @@
-// docs/threat-model.md names a test for each crossing that is defended. Each of these tests exists.
+// docs/internals/threat-model.md names a test for each crossing that is defended. Each of these tests exists.
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from '@jest/globals';
 import { root } from '../../harness/checkout.ts';
 
-const page = readFileSync(join(root, 'docs/threat-model.md'), 'utf8');
+const page = readFileSync(join(root, 'docs/internals/threat-model.md'), 'utf8');
 
 /** Returns the text between a heading of the second level and the next one. */
 const section = (heading: string): string => page.split(/^## /m).find((text) => text.startsWith(heading)) ?? '';

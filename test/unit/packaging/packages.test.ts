@@ -6,7 +6,10 @@ import { listPackageFolders } from '../../../packaging/build-record.ts';
 import { formatControlFile, prermScript } from '../../../packaging/deb.ts';
 import { formatSpecFile } from '../../../packaging/rpm.ts';
 
-const folders: Readonly<Record<string, readonly string[]>> = { docs: ['wal.md'], share: ['zsh/site-functions/_cfha'] };
+const folders: Readonly<Record<string, readonly string[]>> = {
+  docs: ['operate/wal.md'],
+  share: ['zsh/site-functions/_cfha'],
+};
 const origins = { build: 'dist', generated: 'work', share: 'share', listFiles: (name: string) => folders[name] ?? [] };
 const files = listPackagedFiles('rpm', origins);
 const release = { version: '0.1.0', committed: new Date('2026-11-06T11:27:51Z'), packager: 'A <a@example.com>' };
@@ -19,7 +22,7 @@ describe('a package', () => {
     expect(files).toContainEqual({ path: executablePath, from: 'dist/cfha', mode: 0o755 });
     expect(files).toContainEqual({ path: agentPath, from: 'dist/launcher', mode: 0o755 });
     expect(files).toContainEqual({ path: agentAliasPath, from: 'dist/alias', mode: 0o755 });
-    expect(files.map(({ path }) => path)).toContain('/usr/share/doc/cfha/docs/wal.md');
+    expect(files.map(({ path }) => path)).toContain('/usr/share/doc/cfha/docs/operate/wal.md');
   });
 
   it('of a commit is newer than the last release and than earlier commits, and older than the next release', () => {

@@ -22,7 +22,7 @@ test.each([
   ['test/harness/testbed/supervise-node.sh', true],
   ['test/harness/unused.ts', false],
   ['test/suites/feed/run.ts', false],
-  ['docs/wal.md', false],
+  ['docs/operate/wal.md', false],
 ])('a change of %s outdates the results of the suite wal: %s', (file, outdates) => {
   const before = new Map([
     [file, ''],

@@ -28,7 +28,7 @@ export const serverFailureDrills: readonly RegionDrill[] = [
     breaks: 'pg_ctl stop on the primary',
     clients: 'ten to twenty seconds',
     undone: 'the cluster starts the server again',
-    source: 'SUSE’s cluster test suite SAPHanaSR-tester (kill instance); fault 6 in docs/faults.md',
+    source: 'SUSE’s cluster test suite SAPHanaSR-tester (kill instance); fault 6 in docs/internals/faults.md',
     faults: [6],
     steps: (s) => [
       {
@@ -54,7 +54,7 @@ export const serverFailureDrills: readonly RegionDrill[] = [
     clients: 'about two seconds; up to fifteen without cfha-watcher.service',
     undone: 'the cluster starts the server again as a standby, after failure-timeout (60 s)',
     source:
-      'SUSE’s cluster test suite SAPHanaSR-tester; fault 1 in docs/faults.md; measured with the pgsql agent: 16.1 s',
+      'SUSE’s cluster test suite SAPHanaSR-tester; fault 1 in docs/internals/faults.md; measured with the pgsql agent: 16.1 s',
     faults: [1],
     steps: (s) => [buildKillPostmasterStep(s), buildFailoverWaitStep(s), buildWriteWaitStep()],
     undo: () => [],
@@ -66,7 +66,7 @@ export const serverFailureDrills: readonly RegionDrill[] = [
     breaks: 'SIGSTOP to all processes of the primary’s server',
     clients: 'about twelve seconds; up to three minutes with `failover: safe` or without cfha-watcher.service',
     undone: 'SIGCONT to the processes that the cluster has not killed',
-    source: 'the process pauses in Jepsen’s tests; fault 3 in docs/faults.md',
+    source: 'the process pauses in Jepsen’s tests; fault 3 in docs/internals/faults.md',
     faults: [3, 14],
     losesNode: true,
     steps: (s) => [
@@ -95,7 +95,7 @@ export const serverFailureDrills: readonly RegionDrill[] = [
     breaks: 'SIGKILL to the agent on the primary’s node during a monitor',
     clients: 'not at all, or as in a failover',
     undone: 'nothing to undo',
-    source: 'the test ComponentFail of Pacemaker’s test suite; fault 13 in docs/faults.md',
+    source: 'the test ComponentFail of Pacemaker’s test suite; fault 13 in docs/internals/faults.md',
     faults: [13],
     steps: (s) => [
       {

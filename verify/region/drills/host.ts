@@ -54,7 +54,7 @@ export const hostLossDrill: RegionDrill = {
   breaks: 'packets to the fence devices are dropped on all nodes, and then the primary’s cluster traffic',
   clients: 'about forty seconds',
   undone: 'the firewall rules are removed, and the node boots by itself',
-  source: 'fault 31 in docs/faults.md',
+  source: 'fault 31 in docs/internals/faults.md',
   faults: [31],
   losesNode: true,
   refuse: refuseHostLoss,

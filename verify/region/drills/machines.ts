@@ -135,7 +135,7 @@ export const nodeFailureDrills: readonly RegionDrill[] = [
     breaks: 'the fence device switches the machine off, without Pacemaker',
     clients: 'ten to twenty seconds; not at all for the standby (in synchronous mode until it is fenced)',
     undone: 'the cluster’s fencing starts the machine, or else the fence device does',
-    source: 'Microsoft sap-automation-qa (node crash); faults 15 and 16 in docs/faults.md',
+    source: 'Microsoft sap-automation-qa (node crash); faults 15 and 16 in docs/internals/faults.md',
     faults: [15, 16],
     losesNode: true,
     refuse: refuseWithoutPowerSwitch,
@@ -198,7 +198,7 @@ export const nodeFailureDrills: readonly RegionDrill[] = [
     breaks: 'systemctl reboot on the primary',
     clients: 'two to ten seconds',
     undone: 'the node boots by itself',
-    source: 'faults 20 and 22 in docs/faults.md',
+    source: 'faults 20 and 22 in docs/internals/faults.md',
     faults: [20, 22],
     losesNode: true,
     steps: (s) => [

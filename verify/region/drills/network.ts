@@ -56,7 +56,7 @@ export const networkDiskAndLoadDrills: readonly RegionDrill[] = [
     clients:
       'not at all, since the primary fences first (priority-fencing-delay); in synchronous mode until the standby is fenced',
     undone: 'the firewall rule is removed, by cfha or by the reboot of the fenced node',
-    source: 'crmsh’s test crash_test --split-brain-iptables; faults 25 and 27 in docs/faults.md',
+    source: 'crmsh’s test crash_test --split-brain-iptables; faults 25 and 27 in docs/internals/faults.md',
     faults: [25, 27, 34],
     losesNode: true,
     steps: (s) => [
@@ -77,7 +77,7 @@ export const networkDiskAndLoadDrills: readonly RegionDrill[] = [
     clients:
       'in synchronous mode until the device answers; in asynchronous mode not at all, or as in a failover if the standby fences first',
     undone: 'the blocking routes and the firewall rule are removed',
-    source: 'faults 31 and 32 in docs/faults.md',
+    source: 'faults 31 and 32 in docs/internals/faults.md',
     faults: [31, 32],
     losesNode: true,
     refuse: refuseUnreachableDevice,
@@ -119,7 +119,7 @@ export const networkDiskAndLoadDrills: readonly RegionDrill[] = [
     breaks: 'a file fills the file system of pg_wal',
     clients: 'ten to sixty seconds',
     undone: 'the file is removed, and the failure cleaned up',
-    source: 'the bug reports ClusterLabs/PAF#205 and patroni#2997; fault 38 in docs/faults.md',
+    source: 'the bug reports ClusterLabs/PAF#205 and patroni#2997; fault 38 in docs/internals/faults.md',
     faults: [38],
     refuse: ({ walOnRoot, primary }) =>
       getOwn(walOnRoot, primary) === false
@@ -163,7 +163,7 @@ export const networkDiskAndLoadDrills: readonly RegionDrill[] = [
     breaks: 'the same as the drills switchover and crash',
     clients: 'for the same time as in the drills "switchover" and "crash"',
     undone: 'the load stops, and its rows are dropped with the schema',
-    source: 'the issues GitLab infrastructure#7790 and ClusterLabs/PAF#107; fault 47 in docs/faults.md',
+    source: 'the issues GitLab infrastructure#7790 and ClusterLabs/PAF#107; fault 47 in docs/internals/faults.md',
     faults: [47],
     steps: (s) => [
       { do: 'load', turn: 'on' },

@@ -60,7 +60,7 @@ export const accessChecks: readonly Check[] = [
     severity: 'advice',
     asks: 'nodes',
     says: 'cfha serve, which other hosts can reach, does not run as the service user, who is a PostgreSQL superuser',
-    source: 'docs/health.md, "The unit"',
+    source: 'docs/operate/health.md, "The unit"',
     judge: ({ nodes, cib }) => {
       const units = nodes.filter(({ healthUser }) => healthUser !== undefined);
       if (units.length === 0) return passCheck('cfha-serve.service is not enabled on any node');

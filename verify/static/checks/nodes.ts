@@ -43,7 +43,7 @@ export const nodeChecks: readonly Check[] = [
     severity: 'critical',
     asks: 'nodes',
     says: 'every node answers over ssh',
-    source: 'docs/verify.md',
+    source: 'docs/operate/verify.md',
     judge: ({ silent, nodes }) =>
       failIfProblems(
         Object.entries(silent).map(([node, why]) => `${node}: ${why}`),
@@ -83,7 +83,7 @@ export const nodeChecks: readonly Check[] = [
     severity: 'warning',
     asks: 'nodes',
     says: 'corosync, pacemaker and pcsd start at boot, and the distribution’s own PostgreSQL unit does not',
-    source: 'docs/bootstrap.md',
+    source: 'docs/build/bootstrap.md',
     judge: ({ nodes }) =>
       failIfProblems(
         nodes.flatMap(({ node, units }) =>
@@ -101,7 +101,7 @@ export const nodeChecks: readonly Check[] = [
     severity: 'warning',
     asks: 'nodes',
     says: 'the nodes’ clocks differ by less than a second',
-    source: 'faults 53 and 54 in docs/faults.md: logs of nodes with different clocks cannot be compared',
+    source: 'faults 53 and 54 in docs/internals/faults.md: logs of nodes with different clocks cannot be compared',
     judge: ({ nodes }) => {
       const [first] = nodes;
       if (first === undefined || nodes.length < 2) return createInapplicableVerdict('only one node answers');
@@ -136,7 +136,7 @@ export const nodeChecks: readonly Check[] = [
     severity: 'critical',
     asks: 'nodes',
     says: 'a node’s name resolves to the same address on every node',
-    source: 'docs/bootstrap.md; fault 55 in docs/faults.md',
+    source: 'docs/build/bootstrap.md; fault 55 in docs/internals/faults.md',
     judge: ({ nodes, cib }) => {
       const bad = cib.view.nodes.flatMap(({ name }) => {
         const addresses = nodes.map(({ node, names }) => [node, (getOwn(names, name) ?? []).join(' ')] as const);
@@ -156,7 +156,7 @@ export const nodeChecks: readonly Check[] = [
     severity: 'critical',
     asks: 'nodes',
     says: 'exactly one node has the virtual IP',
-    source: 'fault 35 in docs/faults.md',
+    source: 'fault 35 in docs/internals/faults.md',
     judge: ({ nodes, cib }) => {
       const address = cib.view.vip?.address;
       if (address === undefined) return createInapplicableVerdict('there is no virtual IP in the cluster');
@@ -193,7 +193,7 @@ export const nodeChecks: readonly Check[] = [
     severity: 'critical',
     asks: 'nodes',
     says: 'only the primary’s node has PGSQL.lock, the file that blocks the start of a former primary',
-    source: 'ClusterLabs/resource-agents#699; docs/operations.md, "A former primary does not start"',
+    source: 'ClusterLabs/resource-agents#699; docs/troubleshoot/operations.md, "A former primary does not start"',
     judge: ({ nodes, cib }) => {
       const stray = nodes.filter(
         ({ node, lock }) => lock && cib.view.nodes.find(({ name }) => isSameNode(name, node))?.role !== 'Promoted',

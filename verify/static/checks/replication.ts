@@ -55,7 +55,7 @@ export const replicationChecks: readonly Check[] = [
     severity: 'critical',
     asks: 'nodes',
     says: 'every node can log in for replication on every other node, with its own password',
-    source: 'fault 51 in docs/faults.md; the incident GitLab production#1865',
+    source: 'fault 51 in docs/internals/faults.md; the incident GitLab production#1865',
     judge: ({ nodes }) => judgeConnectionTests(nodes, ({ logins }) => logins),
     remedy:
       'run cfha bootstrap REGION, which repairs the passfile that primary_conninfo_opt names, and the other node’s pg_hba.conf',
@@ -116,7 +116,7 @@ export const replicationChecks: readonly Check[] = [
     severity: 'critical',
     asks: 'nodes',
     says: 'every standby can restore the last archived WAL segment with its restore_command',
-    source: 'C.1 and C.4 of the CloudForms reference architecture; fault 45 in docs/faults.md',
+    source: 'C.1 and C.4 of the CloudForms reference architecture; fault 45 in docs/internals/faults.md',
     judge: ({ nodes }) => {
       const all = nodes.flatMap(({ node, restored }) => (restored === undefined ? [] : [{ node, ...restored }]));
       if (all.length === 0) return createInapplicableVerdict('no archive is configured, or the archive is still empty');
@@ -132,7 +132,7 @@ export const replicationChecks: readonly Check[] = [
     severity: 'warning',
     asks: 'nodes',
     says: 'no certificate of PostgreSQL or pcsd expires within 30 days',
-    source: 'fault 52 in docs/faults.md; the bug report patroni#2272',
+    source: 'fault 52 in docs/internals/faults.md; the bug report patroni#2272',
     judge: ({ nodes }) => {
       const all = nodes.flatMap(({ node, certificates }) => certificates.map((one) => ({ node, ...one })));
       if (all.length === 0) return createInapplicableVerdict('no certificate was found');
@@ -150,7 +150,7 @@ export const replicationChecks: readonly Check[] = [
     severity: 'warning',
     asks: 'nodes',
     says: 'the data disk and the WAL disk each have at least 10 % free space, and at least max_wal_size',
-    source: 'fault 38 in docs/faults.md',
+    source: 'fault 38 in docs/internals/faults.md',
     judge: ({ nodes }) => {
       const all = nodes.flatMap(({ node, disks, server }) => {
         const maxWalBytes = Number(server?.settings['max_wal_size'] ?? 0) * 1024 * 1024;
@@ -184,7 +184,7 @@ export const replicationChecks: readonly Check[] = [
     severity: 'advice',
     asks: 'region',
     says: 'the region has the defaults of this version of cfha',
-    source: 'docs/upgrade.md',
+    source: 'docs/operate/upgrade.md',
     judge: ({ offers = [] }) => failIfProblems(offers, 'no newer default'),
     remedy:
       'the region works as before; cfha bootstrap REGION --plan shows the changes, and whether they need a restart',

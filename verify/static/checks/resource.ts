@@ -165,17 +165,17 @@ export const resourceChecks: readonly Check[] = [
     severity: 'critical',
     asks: 'configuration',
     says: 'every parameter of the PostgreSQL resource exists in its agent and has a valid value',
-    source: 'docs/parameters.md',
+    source: 'docs/reference/parameters.md',
     judge: ({ cib }) =>
       failIfProblems(findParameterProblems(cib), `${String(Object.keys(cib.postgres.attributes).length)} parameters`),
-    remedy: 'pcs resource update RESOURCE NAME=VALUE; see docs/parameters.md',
+    remedy: 'pcs resource update RESOURCE NAME=VALUE; see docs/reference/parameters.md',
   },
   {
     code: 'PARAMETERS_REPLICATION',
     severity: 'critical',
     asks: 'configuration',
     says: 'the PostgreSQL resource replicates: rep_mode is async or sync',
-    source: 'docs/parameters.md',
+    source: 'docs/reference/parameters.md',
     judge: ({ cib }) =>
       passIf(
         /^(async|sync)$/.test(cib.postgres.attributes['rep_mode'] ?? ''),

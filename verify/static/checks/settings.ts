@@ -206,7 +206,7 @@ export const settingChecks: readonly Check[] = [
     severity: 'critical',
     asks: 'nodes',
     says: 'all servers have the same system identifier and timeline',
-    source: 'docs/safety.md',
+    source: 'docs/concepts/safety.md',
     judge: ({ nodes, cib: { view } }) => {
       const all = listNodesWithServer(nodes);
       const isOneSystem = new Set(all.map(({ server }) => server.systemId)).size === 1;

@@ -58,7 +58,7 @@ export const statusChecks: readonly Check[] = [
     severity: 'critical',
     asks: 'status',
     says: 'exactly one node is promoted, and only that node has the status attribute PRI',
-    source: 'docs/safety.md',
+    source: 'docs/concepts/safety.md',
     judge: ({ cib: { view } }) => {
       const promoted = view.nodes.filter(({ role }) => role === 'Promoted');
       const claims = view.nodes.filter((node) => getAttribute(view, node, 'status') === 'PRI');
@@ -94,7 +94,7 @@ export const statusChecks: readonly Check[] = [
     severity: 'critical',
     asks: 'status',
     says: 'every other node streams from the primary',
-    source: 'docs/safety.md',
+    source: 'docs/concepts/safety.md',
     judge: ({ cib: { view } }) =>
       failIfProblems(
         view.nodes
@@ -141,7 +141,7 @@ export const statusChecks: readonly Check[] = [
     severity: 'warning',
     asks: 'nodes',
     says: 'the feed’s repair service works on each node that has one',
-    source: 'docs/feed.md, "The repair service"',
+    source: 'docs/sites/feed.md, "The repair service"',
     judge: ({ nodes }) => {
       const services = nodes.flatMap(({ node, feedService }) => (feedService ? { node, ...feedService } : []));
       if (services.length === 0) return passCheck('no node has a repair service');
@@ -157,7 +157,7 @@ export const statusChecks: readonly Check[] = [
     severity: 'warning',
     asks: 'status',
     says: 'the node attributes hold no unused permission for a data loss or a rejoin, which an administrator gives with --accept-loss',
-    source: 'docs/day-two.md',
+    source: 'docs/operate/day-two.md',
     judge: ({ cib: { view } }) =>
       failIfProblems(
         view.nodes.flatMap((node) =>

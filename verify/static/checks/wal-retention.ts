@@ -28,7 +28,7 @@ export const walRetentionChecks: readonly Check[] = [
     severity: 'warning',
     asks: 'nodes',
     says: 'every slot of the primary is active, and none is lost',
-    source: 'faults 58 and 59 in docs/faults.md',
+    source: 'faults 58 and 59 in docs/internals/faults.md',
     judge: ({ nodes }) =>
       judgeEachServer(
         nodes.filter(({ server }) => server?.standby === false),

@@ -1,4 +1,4 @@
-// Gives a container a stand-in watchdog for the real sbd. See docs/testbed.md.
+// Gives a container a stand-in watchdog for the real sbd. See docs/internals/testbed.md.
 import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { expect } from '../../waiting.ts';

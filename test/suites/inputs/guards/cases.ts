@@ -1,4 +1,4 @@
-// The guards of docs/threat-model.md for terminals, arguments, the login between sites and named CAs.
+// The guards of docs/internals/threat-model.md for terminals, arguments, the login between sites and named CAs.
 import type { Server } from '../../../harness/bootstrap/server.ts';
 import type { Case } from '../../../harness/suite/case.ts';
 import { argumentCases } from './arguments.ts';

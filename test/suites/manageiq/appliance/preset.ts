@@ -89,7 +89,7 @@ async function vacuumPurgedTables({ rig, servers }: World): Promise<void> {
 }
 
 async function readLimits(): Promise<void> {
-  const page = await readFile(join(import.meta.dirname, '../../../../docs/manageiq.md'), 'utf8');
+  const page = await readFile(join(import.meta.dirname, '../../../../docs/build/manageiq.md'), 'utf8');
   assert.match(page, /worker\s+exits/);
   assert.doesNotMatch(page, /workers\s+reconnect/);
 }

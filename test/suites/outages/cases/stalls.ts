@@ -1,4 +1,4 @@
-// Each profile survives the stall that docs/tuning.md promises, with all packets dropped.
+// Each profile survives the stall that docs/operate/tuning.md promises, with all packets dropped.
 import { calculateStallTimes } from '../../../../bootstrap/inventory/corosync-timeouts.ts';
 import { totemUpdateArgv } from '../../../../lib/pacemaker/pcs.ts';
 import type { Kind } from '../../../harness/region/region-file.ts';

@@ -23,7 +23,7 @@ const topics = [
 
 /** Many commands need a cluster, so they are only looked up. The reference architecture quotes pcs 0.9. */
 async function lookUpCommands(release: Release): Promise<void> {
-  const sources = ['.', ':!test', ':!CHANGELOG.md', ':!docs/reference-architecture.md'];
+  const sources = ['.', ':!test', ':!CHANGELOG.md', ':!docs/internals/reference-architecture.md'];
   for (const topic of topics) {
     const verbs = await must('git', ['-C', root, 'grep', '-ohP', `\\bpcs ${topic} \\K[a-z][a-z-]+`, '--', ...sources]);
     const help = await release.shell(`pcs ${topic} --help`);

@@ -13,7 +13,7 @@ describe('the stall tolerance', () => {
     const cells = [2, 3]
       .map((length) => calculateStallTimes({ nodes: Array.from({ length }), cluster: { failover } }))
       .map(({ survived, lost }) => `${survived} s | ${lost} s`);
-    expect(readFileSync('docs/tuning.md', 'utf8').replaceAll(/ +/g, ' ')).toContain(
+    expect(readFileSync('docs/operate/tuning.md', 'utf8').replaceAll(/ +/g, ' ')).toContain(
       `| \`${failover}\` | ${cells.join(' | ')} |`,
     );
   });

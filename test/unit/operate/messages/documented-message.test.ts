@@ -20,7 +20,7 @@ describe('cfha explain CODE', () => {
       out: `LOCKED, a message of the agent
 
 Text:        former primary: <because>. The start is refused: the agent cannot prove that the current primary has all WAL of this node. The lock is <file>
-What to do:  See A former primary does not start (docs/operations.md#a-former-primary-does-not-start).
+What to do:  See A former primary does not start (docs/troubleshoot/operations.md#a-former-primary-does-not-start).
 Runbook:     docs/messages.md#LOCKED
 See also:    FORMER_PRIMARY_LOCKED (cfha status), LOCK (cfha verify)
 `,
@@ -70,7 +70,10 @@ See also:    FORMER_PRIMARY_LOCKED (cfha status), LOCK (cfha verify)
 describe('the text for a terminal', () => {
   it.each([
     ['Run `cfha status`.', 'Run cfha status.'],
-    ['See [the way back](operations.md#back).', 'See the way back (docs/operations.md#back).'],
-    ['([parameters.md](parameters.md))', '(docs/parameters.md)'],
+    [
+      'See [the way back](troubleshoot/operations.md#back).',
+      'See the way back (docs/troubleshoot/operations.md#back).',
+    ],
+    ['([parameters.md](reference/parameters.md))', '(docs/reference/parameters.md)'],
   ])('%s', (markdown, text) => expect(formatPlainText(markdown)).toBe(text));
 });

@@ -14,8 +14,8 @@ const examples = [
 export async function recordFiles(tree: string): Promise<Readonly<Record<string, StoredFile>>> {
   const files: Record<string, StoredFile> = {};
   for (const { kind, page, reader } of examples) {
-    const path = join(tree, `docs/${page}.md`);
-    const text = existsSync(path) ? /^```yaml\n([^]*?)^```/m.exec(readFileSync(path, 'utf8'))?.[1] : undefined;
+    const path = [`docs/sites/${page}.md`, `docs/${page}.md`].map((one) => join(tree, one)).find(existsSync);
+    const text = path === undefined ? undefined : /^```yaml\n([^]*?)^```/m.exec(readFileSync(path, 'utf8'))?.[1];
     if (text === undefined) continue;
     const read = await call(tree, reader, text, providePasswordFiles(text));
     files[kind] = { kind, text, spec: getSpec(read) };
