@@ -6,7 +6,7 @@
  * `reboot`: Pacemaker deletes the attribute when the node leaves the cluster. `forever`: the attribute is stored in the cluster
  * configuration. A synchronous standby writes no `forever` attribute except to start its promotion or to record itself as out of date. The
  * reason: such a write raises the version of the standby's CIB copy, and the highest version wins when partitions merge. The standby's
- * outdated copy could then replace the primary's (docs/concepts/safety.md, section "Going alone").
+ * outdated copy could then replace the primary's (docs/internals/safety-proof.md, section "Going alone").
  */
 export type AttributeLifetime = 'reboot' | 'forever';
 

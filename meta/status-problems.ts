@@ -130,7 +130,7 @@ export const statusProblems = {
   ],
   FENCING_FAILED: [
     'the last fencing of a node has failed; while that node is lost, the cluster promotes nothing',
-    'If the node is lost, make sure that it is off, then run `cfha confirm-off NODE`. Repair the device, then run `pcs stonith history cleanup NODE`. See [The fence device is down](troubleshoot/operations.md#the-fence-device-is-down).',
+    'If the node is lost, make sure that it is off, then run `cfha confirm-off NODE`. Repair the device, then run `pcs stonith history cleanup NODE`. See [The fence device is down](troubleshoot/lost-host.md).',
   ],
   CERTIFICATE_EXPIRES: [
     'the TLS certificate of the server expires within 30 days; after expiry, standbys cannot verify the server',

@@ -59,7 +59,7 @@ cfha bootstrap changes nothing until they are corrected.
 ${formatPart(preflightErrors)}
 ### Warnings of the preflight
 
-cfha bootstrap changes nothing until they are corrected or accepted: for one run with \`--accept CODE\`, permanently with \`accept: [CODE]\` in the region file.
+<a id="what-forbids-to-begin-unless-it-is-accepted"></a>cfha bootstrap changes nothing until they are corrected or accepted: for one run with \`--accept CODE\`, permanently with \`accept: [CODE]\` in the region file.
 
 ${formatPart(preflightWarnings)}
 ### Notes of the preflight
@@ -92,7 +92,10 @@ const sections: Readonly<Record<Owner, Section>> = {
     '`cfha sites status --both` and the [endpoint of a site](sites/sites-monitoring.md) report these problems.',
   ),
   bootstrap: formatBootstrapSection,
-  verify: createSection('Checks of cfha verify', '[Verify](operate/verify.md) has the severity of each check.'),
+  verify: createSection(
+    'Checks of cfha verify',
+    '[The table of checks](reference/checks.md) has the severity of each check.',
+  ),
   'sites-verify': createSection(
     'Checks of cfha sites verify',
     'A failover of a [pair of sites](sites/sites.md) needs these conditions.',

@@ -14,7 +14,8 @@ import { parameters, type ParameterDeclaration } from '../meta/parameters.ts';
 import { parameterTypes } from '../meta/parameter-types.ts';
 import { formatMessagesPage } from './docs-messages.ts';
 import { formatDashboard, formatMetricsPage, formatPrometheusRules } from './docs-metrics.ts';
-import { formatFaultsPage, formatVerifyPage } from './docs-faults.ts';
+import { formatChecksPage, formatFaultsPage, formatVerifyPage } from './docs-faults.ts';
+import { forwardingPages } from './docs-forwards.ts';
 import { formatRegionFilePage } from './docs-region-file.ts';
 import { formatTable } from './markdown-table.ts';
 import { formatSituationsPage } from './site-situations.ts';
@@ -126,12 +127,14 @@ export const generatedPages = {
   'reference/region-file.md': formatRegionFilePage,
   'region.schema.json': formatJsonSchema,
   'reference/limits.md': formatLimitsPage,
+  'reference/checks.md': formatChecksPage,
   'operate/verify.md': formatVerifyPage,
   'internals/faults.md': formatFaultsPage,
   'reference/metrics.md': formatMetricsPage,
   'monitoring/cfha.rules.yaml': formatPrometheusRules,
   'monitoring/cfha-dashboard.json': formatDashboard,
   'reference/site-situations.md': formatSituationsPage,
+  ...forwardingPages,
 } as const;
 
 if (import.meta.main) {

@@ -299,7 +299,7 @@ const environmentFaults: readonly Fault[] = [
   fault(83, 'a standby has replayed more than the new primary had when it was promoted', [test('suites/reports/cases/40-restart-for-rewind.ts', 'ahead of the fork'), test('suites/reports/cases/40-ahead-standby-rewound.ts', 'a running standby is ahead')]),
   fault(84, 'the WAL that a rewind needs was removed', [test('suites/reports/cases/41-rewind-without-wal.ts', 'ends in a copy')]),
   fault(85, 'the tmpdir of rep_mode=slave is missing', [test('suites/reports/cases/46-slave-without-tmpdir.ts', 'tmpdir')]),
-  fault(86, 'another product’s failover monitor polls the servers', [], 'switch it off: operations.md, Another monitor that fails over'),
+  fault(86, 'another product’s failover monitor polls the servers', [], 'switch it off: other-programs.md, Another monitor that fails over'),
 ]; // prettier-ignore
 
 const directoryFaults: readonly Fault[] = [

@@ -54,7 +54,7 @@ export async function serveVoterUntilStopped(
   if (record === undefined)
     return printRefusal(
       terminal,
-      `${voterFile} is missing, so it is unknown which lease this voter has granted: see docs/sites/sites.md, "A voter that restarts"`,
+      `${voterFile} is missing, so it is unknown which lease this voter has granted: see docs/concepts/split-brain.md#a-voter-that-restarts`,
     );
   const log = (text: string): void => terminal.err(`${text}\n`);
   const server = await serveVoterWhenAddressExists({ ...voter, file: voterFile, log }, record, terminal.stopping);

@@ -176,7 +176,7 @@ export const preflightErrors = {
   ],
   SBD_LATE: (r: HostDetails & { change: string }): MessageText => [
     `${r.change}, and sbd reads its settings only when the cluster starts`,
-    'Restore the former values of fencing in the region file, and the settings file of sbd. To make the change, first stop and disable the cluster on all nodes (docs/build/bootstrap.md#fencing-by-sbd).',
+    'Restore the former values of fencing in the region file, and the settings file of sbd. To make the change, first stop and disable the cluster on all nodes (docs/build/fencing.md#fencing-by-sbd).',
   ],
   STORAGE_ABSENT: (r: HostDetails & { device: string }): MessageText => [
     `the block device ${r.device} does not exist`,
@@ -382,7 +382,7 @@ export const preflightErrors = {
   ],
   UPGRADE_TRIAL_FAILED: (r: HostDetails & { because: string }): MessageText => [
     `a trial run of this cfha has failed on this node, so it would also fail as the resource agent: ${r.because}`,
-    'Remove the cause, then run the same command again. "Before you update" in CHANGELOG.md lists what a new agent refuses.',
+    'Remove the cause, then run the same command again. "Before the upgrade" in CHANGELOG.md lists what a new agent refuses.',
   ],
   HOST_LOCKED: (r: HostDetails & { holder: string }): MessageText => [
     `another cfha bootstrap is running: ${r.holder}`,
@@ -572,7 +572,7 @@ export const preflightNotes = {
   ],
   AUTOMATIC_UPDATES: (r: HostDetails & { what: string }): MessageText => [
     `${r.what}: all nodes could restart their services in the same hour`,
-    'Exclude Corosync, Pacemaker and PostgreSQL from automatic updates and restarts (docs/troubleshoot/operations.md, “Automatic updates”).',
+    'Exclude Corosync, Pacemaker and PostgreSQL from automatic updates and restarts (docs/operate/other-programs.md#automatic-updates).',
   ],
   TIMEOUT_LONGER: (r: { operation: string; found: string; seconds: number }): MessageText => [
     `the ${r.operation} of PostgreSQL has a timeout of ${r.found} in the cluster, longer than the default; cfha keeps that timeout`,
@@ -686,7 +686,7 @@ export const preflightNotes = {
   ],
   SELINUX_ENFORCES: (r: HostDetails & { port: string }): MessageText => [
     'SELinux is enforcing',
-    `cfha labels PostgreSQL’s directories and the port ${r.port}. Your own archive_command, NFS options and Debian’s policy need your attention first (docs/build/bootstrap.md, SELinux).`,
+    `cfha labels PostgreSQL’s directories and the port ${r.port}. Your own archive_command, NFS options and Debian’s policy need your attention first (docs/build/disks-and-logs.md#selinux).`,
   ],
   FIPS_MODE: (_: HostDetails): MessageText => [
     'the host is in FIPS mode, but cfha contains its own OpenSSL, which is not validated',
@@ -698,7 +698,7 @@ export const preflightNotes = {
   ],
   FENCING_UNCHECKED_TLS: (_: object): MessageText => [
     'fencing.options has ssl_insecure: the certificate of the fence device is not checked',
-    'Install the device’s CA certificate on the nodes and set ssl: 1 instead (docs/build/bootstrap.md, the vCenter’s certificate).',
+    'Install the device’s CA certificate on the nodes and set ssl: 1 instead (docs/build/fencing.md#the-vcenters-certificate).',
   ],
   SUPPORT_MIGRATION: (_: object): MessageText => [
     'a virtual machine that is migrated while it is a cluster member may be fenced; Red Hat does not support this (access.redhat.com/articles/3131111)',

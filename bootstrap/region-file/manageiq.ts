@@ -1,4 +1,4 @@
-// What the preset `postgres.application: manageiq` takes from ManageIQ's source. docs/build/bootstrap.md lists the settings that it omits.
+// What the preset `postgres.application: manageiq` takes from ManageIQ's source. docs/build/manageiq.md lists the settings that it omits.
 
 /** The preset's `postgres.settings`, from 01_miq_overrides.conf of https://github.com/ManageIQ/manageiq-appliance. */
 export const manageiqSettings = {

@@ -65,7 +65,7 @@ const nodeSchema = mapping({
   ),
   tls: key(
     nodeTlsSchema.optional(),
-    'your own certificate for this node; on all nodes or on none ([TLS](build/bootstrap.md#tls))',
+    'your own certificate for this node; on all nodes or on none ([TLS](build/access-and-tls.md#tls))',
     'none',
   ),
 });
@@ -124,7 +124,7 @@ export const regionFileSchema = mapping({
   ),
   tls: key(
     tlsSchema.optional(),
-    'encrypts all connections to PostgreSQL over the network, with certificates that cfha issues ([TLS](build/bootstrap.md#tls))',
+    'encrypts all connections to PostgreSQL over the network, with certificates that cfha issues ([TLS](build/access-and-tls.md#tls))',
     'connections are encrypted only with `nodes[].tls`',
   ),
   cluster: key(

@@ -46,7 +46,7 @@ export const catalogues = {
   },
   'sites-status': { program: 'cfha sites status', page: messagesPage, meanings: listProblems(siteProblems) },
   bootstrap: { program: 'cfha bootstrap', page: messagesPage, meanings: listBootstrapMessages() },
-  verify: { program: 'cfha verify', page: 'docs/operate/verify.md', meanings: listChecks(staticChecks) },
+  verify: { program: 'cfha verify', page: 'docs/reference/checks.md', meanings: listChecks(staticChecks) },
   'sites-verify': { program: 'cfha sites verify', page: messagesPage, meanings: listChecks(pairChecks) },
   health: { program: 'the health endpoint', page: messagesPage, meanings: listProblems(healthReasons) },
   feed: { program: 'cfha feed init', page: messagesPage, meanings: listProblems(feedFindings) },

@@ -38,7 +38,7 @@ export const verifyDeclaration = declareCommand({
     2: 'could not run',
     130: 'interrupted; the drill was undone',
   },
-  note: 'All checks and drills: docs/operate/verify.md',
+  note: 'All drills: docs/operate/verify.md; all checks: docs/reference/checks.md',
   needsRegion: ({ cib }) => cib === undefined,
   run: async (options, { terminal, output }) =>
     (await printFromReportArchive('verify', options, output)) ?? (await runVerify(options, terminal())),

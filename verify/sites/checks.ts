@@ -100,7 +100,7 @@ export const pairChecks: readonly PairCheck[] = [
     code: 'WITNESSES',
     severity: 'warning',
     says: 'the pair has witnesses (third hosts that vote on which site may accept clients), and all of them answer',
-    source: 'docs/sites/sites.md, Split brain',
+    source: 'docs/concepts/split-brain.md',
     remedy:
       'run cfha sites install on each witness; open witnesses.port (5480) there and on both sites; without witnesses two primaries are possible',
     judge: createBothSitesJudge((a, b, { hasWitnesses }) =>
@@ -120,7 +120,7 @@ export const pairChecks: readonly PairCheck[] = [
     code: 'EPOCHS',
     severity: 'warning',
     says: 'the witnesses have the same epoch as the primary; the epoch rises each time another site gets the right to accept clients',
-    source: 'docs/sites/sites.md, Split brain',
+    source: 'docs/concepts/split-brain.md',
     remedy: 'run cfha sites status; if the witnesses have a higher epoch, run cfha sites switchover',
     judge: createBothSitesJudge((a, _, { hasWitnesses }) =>
       hasWitnesses

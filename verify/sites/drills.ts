@@ -104,7 +104,7 @@ export const pairDrills: readonly PairDrill[] = [
     breaks: 'SIGSTOP to all of the primary’s PostgreSQL processes',
     clients: 'for the same time as in the drill "stop"',
     undone: 'SIGCONT to these processes; then a rejoin and a switchover on the first site',
-    source: 'docs/sites/sites.md',
+    source: 'docs/sites/sites-operate.md',
     refuse: (s) =>
       s.hasWitnesses
         ? refuseIfRunningOnSite(s)
@@ -128,7 +128,7 @@ export const pairDrills: readonly PairDrill[] = [
     breaks: 'the nftables table inet cfha_global on the primary is deleted',
     clients: 'not at all, or until the next check of cfha sites watch',
     undone: 'cfha sites watch creates the packet filter again',
-    source: 'docs/sites/sites.md, The gate',
+    source: 'docs/sites/sites.md#the-gate',
     steps: (s) => [
       {
         do: 'run',
@@ -176,7 +176,7 @@ export const pairDrills: readonly PairDrill[] = [
     clients: 'not at all',
     undone:
       'the table is deleted; if cfha is killed, a timer on the site deletes it twenty minutes after the start of the drill',
-    source: 'docs/sites/sites.md, Split brain',
+    source: 'docs/concepts/split-brain.md',
     refuse: (s) =>
       s.hasWitnesses ? refuseIfRunningOnSite(s) : 'without witnesses the drill would result in two primaries',
     steps: (s) => [

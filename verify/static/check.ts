@@ -1,4 +1,4 @@
-// The types of a static check, which only reads and causes no failure, and of its verdict. The table of checks in docs/operate/verify.md is
+// The types of a static check, which only reads and causes no failure, and of its verdict. The table of checks in docs/reference/checks.md is
 // generated from values of type `Check`.
 import type { VerifyFacts } from './facts.ts';
 

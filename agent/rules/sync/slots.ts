@@ -133,7 +133,7 @@ export function recordLogicalSlots(answer: ServerStatus, context: RuleArguments)
 /**
  * Returns the step that records the logical slots with which subscribers can continue on this standby. The attribute is transient, because
  * a permanent attribute would raise the version of this standby's CIB. The highest version wins when partitions merge, so that outdated
- * copy could replace the primary's (docs/concepts/safety.md, section "Going alone").
+ * copy could replace the primary's (docs/internals/safety-proof.md, section "Going alone").
  */
 export function recordSynchronisedSlots(answer: ServerStatus, context: RuleArguments): readonly Step[] {
   return recordFailoverSlots('synchronisedSlots', answer, context);

@@ -26,7 +26,7 @@
 //     leaves    falls          every recorded one is named: record it as out, proven, remove its name
 //     leaves    stays          remove its name, in force, enough others have flushed the sync-point, record it as out
 //
-// The agent may be killed between any two of these steps. docs/concepts/safety.md has the argument for each.
+// The agent may be killed between any two of these steps. docs/internals/safety-proof.md has the argument for each.
 import type { ExitCodeName } from '../../../meta/exit-codes.ts';
 import type { ServerStatus, StandbySender } from '../../../lib/postgres/server/queries.ts';
 import { listPeers, type AgentCall } from '../../invocation.ts';

@@ -55,7 +55,7 @@ export type DesiredConfiguration = {
   readonly levels: readonly FencingLevel[];
 };
 
-/** Returns the Pacemaker configuration for a region file. docs/build/bootstrap.md has the reason for each value. */
+/** Returns the Pacemaker configuration for a region file. docs/reference/goals.md has the reason for each value. */
 export function buildDesiredConfiguration(spec: RegionSpec, layout: NodeLayout): DesiredConfiguration {
   const { clone, postgresql } = spec.cluster.resources;
   return {

@@ -98,12 +98,12 @@ export const fencingSchema = mapping({
   ),
   sbd: key(
     sbdSchema.optional(),
-    '[fencing by shared disks and a watchdog](build/bootstrap.md#fencing-by-sbd), instead of the keys above',
+    '[fencing by shared disks and a watchdog](build/fencing.md#fencing-by-sbd), instead of the keys above',
     'a fence device cuts the power',
   ),
   watchdog: key(
     watchdogSchema.optional(),
-    'adds [a watchdog as the last fencing level](build/bootstrap.md#a-watchdog-as-the-last-level); needs three nodes, or `quorum`',
+    'adds [a watchdog as the last fencing level](build/fencing.md#a-watchdog-as-the-last-level); needs three nodes, or `quorum`',
     'a host that is lost together with its fence devices needs an administrator',
   ),
   delay: key(

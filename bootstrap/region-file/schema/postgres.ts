@@ -157,7 +157,7 @@ export const postgresSchema = mapping({
   ),
   application: key(
     oneOf(['manageiq']).optional(),
-    'preset for an application: `manageiq` has the appliance’s settings, and makes the owner in a new region a superuser ([ManageIQ](build/bootstrap.md#manageiq))',
+    'preset for an application: `manageiq` has the appliance’s settings, and makes the owner in a new region a superuser ([ManageIQ](build/manageiq.md#the-preset))',
     'no preset',
   ),
   clients: key(
@@ -166,7 +166,7 @@ export const postgresSchema = mapping({
   ),
   access: key(
     accessSchema.default([]),
-    'more access rules, in their order, before those of `clients` ([access](build/bootstrap.md#access-rules))',
+    'more access rules, in their order, before those of `clients` ([access](build/access-and-tls.md#access-rules))',
     'only the rules for `clients`',
   ),
   archive: key(
@@ -184,7 +184,7 @@ export const postgresSchema = mapping({
       keep: key(duration('days', [1, 3650]).default(7), 'with logrotate: number of days that are retained', '7'),
       group: key(
         text('the name of a group', /^[a-z_][a-z0-9_-]{0,31}$/).optional(),
-        'existing group of the operating system that may read the log, which is then in `/var/log/cfha-postgresql` ([log shipping](build/bootstrap.md#log-shipping))',
+        'existing group of the operating system that may read the log, which is then in `/var/log/cfha-postgresql` ([log shipping](build/disks-and-logs.md#log-shipping))',
         'the log is in the data directory, and only postgres can read it',
       ),
       syslog: key(
@@ -198,7 +198,7 @@ export const postgresSchema = mapping({
   ),
   settings: key(
     settingsSchema.default({}),
-    'settings of the server, each with its value as in postgresql.conf: `shared_buffers: 4GB` ([how they are applied](build/bootstrap.md#settings-of-the-server))',
+    'settings of the server, each with its value as in postgresql.conf: `shared_buffers: 4GB` ([how they are applied](operate/reconfigure.md#settings-of-the-server))',
     'the defaults of PostgreSQL and of cfha',
   ),
   parameters: key(

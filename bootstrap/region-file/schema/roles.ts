@@ -25,7 +25,7 @@ export const rolesSchema = valueList(
     superuser: key(
       trueOrFalse.optional(),
       'whether the role is a superuser, who can [run programs on the nodes](internals/threat-model.md#what-is-not-defended)',
-      `${omittedPrivilegeText}, except [ManageIQ’s owner](build/bootstrap.md#manageiq)`,
+      `${omittedPrivilegeText}, except [ManageIQ’s owner](build/manageiq.md#the-preset)`,
     ),
     createdb: key(trueOrFalse.optional(), 'whether the role may create databases', omittedPrivilegeText),
     createrole: key(trueOrFalse.optional(), 'whether the role may create roles', omittedPrivilegeText),

@@ -28,7 +28,7 @@ export const verifyDeclaration = declareCommand({
     2: 'could not run',
     130: 'interrupted; the drill was undone',
   },
-  note: 'All drills: docs/sites/sites.md',
+  note: 'All drills: docs/sites/sites-operate.md',
   run: async ({ only, maxGap: maxGapSeconds, loss, ...options }, { terminal }) => {
     const { verifyPairCommand } = await import('../../../verify/sites/command.ts');
     const names = only.split(',').filter((name) => name !== '');

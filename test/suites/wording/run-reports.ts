@@ -1,4 +1,4 @@
-// Finds reports of test runs in the pages for administrators, which describe the product as it is.
+// Finds reports of test runs, and measured figures, in the pages for administrators, which describe the product as it is.
 
 /** `allowedIn` names the pages whose subject the pattern is. */
 type Rule = Readonly<{ pattern: RegExp; remedy: string; allowedIn: readonly string[] }>;
@@ -13,9 +13,22 @@ const rules: readonly Rule[] = [
     allowedIn: [],
   },
   {
+    pattern:
+      /\b(?:(?:the\s+last|an?\s+earlier)\s+test\s+run|seeds?\s+\d+|(?:was|were)\s+(?:measured|tried|played|repeated)\s+(?:once|by\s+hand|with|on))\b/gi,
+    remedy: 'state what holds now; git has the past runs',
+    allowedIn: ['performance'],
+  },
+  {
+    // A limit or a default is a whole number, and is not approximate. The times of the profiles are computed, and a test compares them.
+    pattern:
+      /\b(?:\d+\.\d+\s+(?:s|ms|seconds|minutes)|(?:took|waited|(?:takes?|waits?)\s+(?:about|around|roughly))\s+(?:\d+|an?|one|two|three|five|ten|twenty)|times\s+(?:faster|slower))\b/gi,
+    remedy: 'link to the figure in docs/reference/performance.md',
+    allowedIn: ['performance', 'tuning'],
+  },
+  {
     pattern: /\bscripts\/test\b/g,
-    remedy: 'link to docs/reference/performance.md or docs/start/support.md',
-    allowedIn: ['performance', 'support'],
+    remedy: 'link to docs/reference/performance.md or docs/internals/coverage.md',
+    allowedIn: ['performance'],
   },
   {
     pattern: /\b(?:untested|(?:not|never)\s+(?:been\s+)?tested|(?:was|were)\s+tested)\b/gi,
@@ -28,11 +41,13 @@ const rules: readonly Rule[] = [
 export function findRunReports(text: string, file: string): readonly RunReport[] {
   const page = /^docs\/(?!decisions|internals)(?:\w+\/)?([\w-]+)\.md$/.exec(file)?.[1];
   if (page === undefined || page === 'deviations') return [];
+  // A code block may show the output of a command.
+  const prose = text.replaceAll(/^ *```[^]*?```/gm, (block) => block.replaceAll(/.+/g, ''));
   return rules
     .filter(({ allowedIn }) => !allowedIn.includes(page))
     .flatMap(({ pattern, remedy }) =>
-      [...text.matchAll(pattern)].map((match) => ({
-        line: text.slice(0, match.index).split('\n').length,
+      [...prose.matchAll(pattern)].map((match) => ({
+        line: prose.slice(0, match.index).split('\n').length,
         found: match[0].replaceAll(/\s+/g, ' '),
         remedy,
       })),

@@ -1,5 +1,5 @@
 // Reads the pages of the project.
-import { readdirSync, readFileSync } from 'node:fs';
+import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { root } from '../../harness/checkout.ts';
 
@@ -10,3 +10,23 @@ export const pages: readonly string[] = [
   ...readdirSync(root),
   ...readdirSync(join(root, 'docs'), { recursive: true, encoding: 'utf8' }).map((name) => `docs/${name}`),
 ].filter((name) => name.endsWith('.md'));
+
+/** Returns the anchors of a page: those that GitHub gives to its headings, and its explicit ones. */
+function listAnchors(page: string): readonly string[] {
+  const text = read(page).replaceAll(/^```[^]*?^```/gm, '');
+  const headings = [...text.matchAll(/^#+ (.+)$/gm)].map(([, heading = '']) =>
+    heading
+      .toLowerCase()
+      .replaceAll(/[^\p{L}\p{N} _-]/gu, '')
+      .replaceAll(' ', '-'),
+  );
+  return [...headings, ...[...text.matchAll(/<a id="([^"]+)">/g)].map(([, id = '']) => id)];
+}
+
+const anchorsByPage = new Map(pages.map((page) => [page, listAnchors(page)]));
+
+/** `address`: a path from the root of the project, with or without `#anchor`. */
+export function leadsSomewhere(address: string): boolean {
+  const [path = '', anchor] = address.split('#');
+  return anchor === undefined ? existsSync(join(root, path)) : anchorsByPage.get(path)?.includes(anchor) === true;
+}

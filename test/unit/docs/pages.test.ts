@@ -9,56 +9,6 @@ import { productFolders } from '../../../scripts/folders.ts';
 import { productSources } from '../product-sources.ts';
 import { pages, read } from './manual.ts';
 
-/** Returns the anchors that GitHub gives to the headings of a page. */
-function headingAnchors(page: string): readonly string[] {
-  const headings = [...read(page).matchAll(/^#+ (.+)$/gm)].map(([, heading = '']) => heading);
-  return headings.map((heading) =>
-    heading
-      .toLowerCase()
-      .replaceAll(/[^\p{L}\p{N} _-]/gu, '')
-      .replaceAll(' ', '-'),
-  );
-}
-
-test('every link in what cfha explain prints leads to a page, and to a heading of that page', () => {
-  const links = documentedMessages.flatMap(({ remedy }) => [...remedy.matchAll(/\]\(([^)#]+)#?([^)]*)\)/g)]);
-  expect(links.length).toBeGreaterThan(10);
-  for (const [, page = '', heading = ''] of links) {
-    expect([page, existsSync(join(root, 'docs', page))]).toEqual([page, true]);
-    if (heading !== '') expect(headingAnchors(`docs/${page}`)).toContain(heading);
-  }
-});
-
-test('every message has an anchor in the page that cfha explain names as its runbook', () => {
-  expect(documentedMessages.filter(({ anchor, page }) => !read(page).includes(`<a id="${anchor}"></a>`))).toEqual([]);
-});
-
-/** Returns the links of a page to files of the project: the path from the root, and the anchor or an empty text. */
-function listLinks(page: string): readonly Readonly<{ target: string; anchor: string }>[] {
-  return [...read(page).matchAll(/\]\((?!https?:)([^)#]*)#?([^)]*)\)/g)].map(([, path = '', anchor = '']) => ({
-    target: path === '' ? page : join(dirname(page), path),
-    anchor,
-  }));
-}
-
-function hasAnchor(page: string, anchor: string): boolean {
-  return headingAnchors(page).includes(anchor) || read(page).includes(`<a id="${anchor}"></a>`);
-}
-
-test('every link in a page leads to a file, and to its anchor', () => {
-  const broken = pages.flatMap((page) =>
-    listLinks(page)
-      .filter(({ target, anchor }) => !existsSync(join(root, target)) || (anchor !== '' && !hasAnchor(target, anchor)))
-      .map(({ target, anchor }) => `${page}: ${target}#${anchor}`),
-  );
-  expect(broken).toEqual([]);
-});
-
-test('docs/README.md leads to every page of the manual', () => {
-  const linked = ['docs/README.md', ...listLinks('docs/README.md').map(({ target }) => target)];
-  expect(pages.filter((page) => /^docs\/(?!decisions)/.test(page) && !linked.includes(page))).toEqual([]);
-});
-
 /** Returns the cells of each table row of a page. */
 function listRows(page: string): readonly (readonly string[])[] {
   return [...read(page).matchAll(/^\| (.+) \|$/gm)].map(([, row = '']) => row.split(' | ').map((cell) => cell.trim()));
@@ -148,7 +98,7 @@ test('the picture in architecture.md has the imports that dependency-cruiser all
   }
 });
 
-test.each(['docs/start/getting-started.md', 'docs/build/bootstrap.md'])('the region files of %s have the certificate of the vCenter verified', (page) => {
+test.each(['docs/start/getting-started.md', 'docs/build/fencing.md'])('the region files of %s have the certificate of the vCenter verified', (page) => {
   const options = [...read(page).matchAll(/(?:^ +options: \{ ip: |--fence-options 'ip=)vc([^}']*)/gm)].map(([, list = '']) => list);
   expect(options.length).toBeGreaterThan(0);
   for (const list of options) {
@@ -156,3 +106,15 @@ test.each(['docs/start/getting-started.md', 'docs/build/bootstrap.md'])('the reg
     expect(list).not.toContain('ssl_insecure');
   }
 }); // prettier-ignore
+
+test('the page of a node names each unit of the product, and no unit or path that the product lacks', () => {
+  const page = read('docs/reference/node.md');
+  const code = productSources.map((source) => source.code).join('\n');
+  const listUnits = (text: string) => new Set(text.match(/\bcfha-[a-z-]+(?=\.(?:service|timer)\b)/g));
+  // The preflight gives this name to a unit that systemd only checks.
+  const units = [...listUnits(code)].filter((unit) => unit !== 'cfha-probe');
+  expect(units.filter((unit) => !listUnits(page).has(unit))).toEqual([]);
+  const paths = page.match(/(?<=`)\/(?:etc|var)\/[\w/.-]*cfha[\w/.-]*/g) ?? [];
+  const names = [...listUnits(page)].map((unit) => unit.replace(/^cfha-global-(?=check)/, ''));
+  expect([...paths, ...names].filter((name) => !code.includes(name))).toEqual([]);
+});

@@ -225,8 +225,8 @@ describe('the drills of a pair', () => {
   });
 });
 
-test('docs/sites/sites.md names every drill and every check', () => {
-  const page = readFileSync(new URL('../../../docs/sites/sites.md', import.meta.url), 'utf8');
+test('docs/sites/sites-operate.md names every drill and every check', () => {
+  const page = readFileSync(new URL('../../../docs/sites/sites-operate.md', import.meta.url), 'utf8');
   const names = [...pairDrills.map(({ name }) => name), ...pairChecks.map(({ code }) => code)];
   expect(names.filter((name) => !page.includes(`\`${name}\``))).toEqual([]);
 });

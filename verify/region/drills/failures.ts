@@ -53,8 +53,7 @@ export const serverFailureDrills: readonly RegionDrill[] = [
     breaks: 'kill -9 to the primary’s postmaster',
     clients: 'about two seconds; up to fifteen without cfha-watcher.service',
     undone: 'the cluster starts the server again as a standby, after failure-timeout (60 s)',
-    source:
-      'SUSE’s cluster test suite SAPHanaSR-tester; fault 1 in docs/internals/faults.md; measured with the pgsql agent: 16.1 s',
+    source: 'SUSE’s cluster test suite SAPHanaSR-tester; fault 1 in docs/internals/faults.md',
     faults: [1],
     steps: (s) => [buildKillPostmasterStep(s), buildFailoverWaitStep(s), buildWriteWaitStep()],
     undo: () => [],

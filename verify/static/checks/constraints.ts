@@ -13,7 +13,7 @@ import {
 import type { Values } from '../../../lib/pacemaker/cib/element.ts';
 import { readMigrationThreshold, parseScore } from '../../../lib/pacemaker/cib/values.ts';
 
-const clusterSetupCitation = 'CloudForms reference architecture, cluster setup; docs/build/bootstrap.md';
+const clusterSetupCitation = 'CloudForms reference architecture, cluster setup; docs/reference/goals.md';
 
 /** Calls `judge` with the IDs of the virtual IP's resource and of its group. Without a virtual IP, the check does not apply. */
 function judgeVip(cib: CibFacts, judge: (names: readonly string[]) => CheckVerdict): CheckVerdict {
@@ -172,7 +172,7 @@ export const constraintChecks: readonly Check[] = [
     severity: 'critical',
     asks: 'configuration',
     says: 'no location constraint is left over from a move, a switchover or a rejoin',
-    source: 'SUSE’s cluster checker Trento (constraints that a move leaves behind); docs/operate/day-two.md',
+    source: 'SUSE’s cluster checker Trento (constraints that a move leaves behind); docs/operate/switchover.md',
     judge: ({ cib }) => {
       const found = cib.constraints.filter((one) => temporaryConstraintPattern.test(one['id'] ?? ''));
       return failIfProblems(

@@ -135,7 +135,7 @@ export const fencingChecks: readonly Check[] = [
     severity: 'warning',
     asks: 'configuration',
     says: 'the fencing timeout is at least 40 s, and as long as each fence agent may need',
-    source: 'Pacemaker Explained, stonith-timeout (default 60 s); measured: a fencing through the vSphere API took 6 s',
+    source: 'Pacemaker Explained, stonith-timeout (default 60 s)',
     judge: ({ cib }) => {
       const value = readFencingProperty(cib, 'timeout') ?? '60s';
       const seconds = parseDurationSeconds(value) ?? 0;

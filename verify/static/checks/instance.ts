@@ -81,7 +81,7 @@ export const instanceChecks: readonly Check[] = [
     severity: 'advice',
     asks: 'nodes',
     says: 'PostgreSQL does not depend on Debian’s environment file, which Pacemaker does not read',
-    source: 'docs/troubleshoot/operations.md, "The environment of the server"',
+    source: 'docs/reference/node.md#the-environment-of-the-server',
     judge: ({ nodes }) => {
       const files = nodes.flatMap(({ node, environmentFiles }) =>
         environmentFiles.map((file) => `${node}: only pg_ctlcluster reads ${file}, and Pacemaker does not`),

@@ -101,7 +101,7 @@ export const platformChecks: readonly Check[] = [
     severity: 'warning',
     asks: 'nodes',
     says: 'needrestart does not restart the cluster’s services after an update: that would fence nodes or stop the primary',
-    source: 'docs/troubleshoot/operations.md, “Automatic updates”',
+    source: 'docs/operate/other-programs.md#automatic-updates',
     judge: ({ nodes }) => {
       if (nodes.every(({ platform }) => platform.needrestart === undefined))
         return passCheck('needrestart is not installed');
@@ -118,7 +118,7 @@ export const platformChecks: readonly Check[] = [
     severity: 'warning',
     asks: 'nodes',
     says: 'automatic updates exclude Corosync, Pacemaker and PostgreSQL: otherwise all nodes would restart them in the same hour',
-    source: 'docs/troubleshoot/operations.md, “Automatic updates”',
+    source: 'docs/operate/other-programs.md#automatic-updates',
     judge: ({ nodes, cib }) => {
       if (nodes.every(({ platform }) => platform.upgrades === undefined))
         return passCheck('there are no automatic updates');

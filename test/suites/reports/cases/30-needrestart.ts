@@ -14,7 +14,7 @@ const verdictOf = (code: string, platform: Partial<PlatformFacts>): string => {
 
 const programs = ['needrestart', 'unattended-upgrades'];
 
-/** The lines of docs/troubleshoot/operations.md. */
+/** The lines of docs/operate/other-programs.md. */
 const exclusions = `printf '%s\\n' '$nrconf{override_rc}{qr(^(corosync|pacemaker|pcsd)\\b)} = 0;' '1;' >/etc/needrestart/conf.d/cfha.conf
 echo 'Unattended-Upgrade::Package-Blacklist { "corosync"; "pacemaker"; "postgresql"; };' >/etc/apt/apt.conf.d/52cfha`;
 
