@@ -6,7 +6,8 @@ import { sql } from '../../../harness/region/words.ts';
 import type { RegionCase } from '../../../harness/suite/on-testbed.ts';
 import { expect, untilFits } from '../../../harness/waiting.ts';
 import { cfha, expectPlainServer } from '../ends/checks.ts';
-import { createProductionData, dumpProductionData, readersAddress, withMembers } from './region.ts';
+import { createProduction } from '../fixture.ts';
+import { dumpProductionData, readersAddress, withMembers } from './region.ts';
 import { caOf, findPrimary, killAndResume, tryFailover, underClient, untilWhole } from './trials.ts';
 
 /** A gap that is too long does not end the journey, so each chapter returns its problems. */
@@ -51,7 +52,7 @@ async function build(all: Stage): Promise<readonly string[]> {
   const stage = withMembers(all, ['db1', 'db2']);
   rmSync(dirname(caOf(stage)), { recursive: true, force: true });
   await cfha(stage, 'bootstrap');
-  await createProductionData(stage, 'db1');
+  await createProduction(all, 'db1');
   return dumpProductionData(stage, 'db1');
 }
 

@@ -1,15 +1,10 @@
-// The journey's region: its file for each set of nodes, and the production database in it.
+// The journey's region: its file for each set of nodes, and the dump of its production database.
 import { parse, stringify } from 'yaml';
-import { chooseCombination, listSettings } from '../../../harness/production/combination.ts';
-import { base, defineFeature } from '../../../harness/production/features.ts';
 import { withRegionFile, type Stage } from '../../../harness/region/stage.ts';
-import { shell } from '../../../harness/region/words.ts';
+import { productionSettings } from '../fixture.ts';
 import { selectMembers } from '../nodes/members.ts';
 
 export const readersAddress = '10.77.0.101';
-
-const site = { major: 15, tablespace: '/var/lib/postgresql/fast', publisher: '/nonexistent' };
-const combination = chooseCombination(undefined, {});
 
 type Keys = Readonly<{ vip: object; postgres: object; nodes: readonly { name: string }[] }>;
 
@@ -23,19 +18,12 @@ export function withMembers(all: Stage, nodes: Stage['nodes'], reader?: string):
     vip: { ...keys.vip, readers: reader === undefined ? undefined : { address: readersAddress } },
     tls: { issue: 'internal' },
     firewall: { program: 'nftables' },
-    postgres: { ...keys.postgres, settings: listSettings(combination, site.major) },
+    postgres: { ...keys.postgres, settings: productionSettings },
   });
   return withRegionFile(plain, 'journey.yaml', text);
 }
 
 const asPostgres = ['runuser', '-u', 'postgres', '--', 'env', '-C', '/', 'PGCLIENTENCODING=UTF8'];
-
-export async function createProductionData(stage: Stage, primary: string): Promise<void> {
-  for (const node of stage.nodes) await shell(stage, node, `install -d -o postgres -m 700 ${site.tablespace}`);
-  const scripts = [base, ...combination.features.map(defineFeature)].flatMap(({ create }) => create?.(site) ?? []);
-  const psql = ['psql', '-XAtq', '-v', 'ON_ERROR_STOP=1', '-f', '-'];
-  await stage.must(primary, [...asPostgres, ...psql], { input: scripts.join('\n\\connect shop\n') });
-}
 
 /** A promotion sets sequences ahead, each dump has its own key, and the removal takes cfha's roles away. */
 const mayDiffer = /^(SELECT pg_catalog\.setval|\\(un)?restrict )|\b(replicator|cfha_\w+)\b/;

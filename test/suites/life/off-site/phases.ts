@@ -13,7 +13,7 @@ import { shell } from '../../../harness/region/words.ts';
 import { offerPackages } from '../../../harness/testbed/disks/packages.ts';
 import { adminAddress } from '../../../harness/testbed/layout.ts';
 import { expect, untilFits } from '../../../harness/waiting.ts';
-import { createProduction, makeVolumes, productionSettings, readNodeContent, workOneRound } from './fixture.ts';
+import { createProduction, makeVolumes, productionSettings, readNodeContent, workOneRound } from '../fixture.ts';
 
 export const s3Host = 's3.test';
 

@@ -1,11 +1,11 @@
 // The production database on the nodes of a testbed.
-import { chooseCombination, listSettings } from '../../../harness/production/combination.ts';
-import { readContent, type Content } from '../../../harness/production/content.ts';
-import { base, defineFeature } from '../../../harness/production/features.ts';
-import { sqlOn } from '../../../harness/region/several.ts';
-import type { Stage } from '../../../harness/region/stage.ts';
-import { shell } from '../../../harness/region/words.ts';
-import { initOf } from '../../../harness/testbed/node.ts';
+import { chooseCombination, listSettings } from '../../harness/production/combination.ts';
+import { readContent, type Content } from '../../harness/production/content.ts';
+import { base, defineFeature } from '../../harness/production/features.ts';
+import { sqlOn } from '../../harness/region/several.ts';
+import type { Stage } from '../../harness/region/stage.ts';
+import { shell } from '../../harness/region/words.ts';
+import { initOf } from '../../harness/testbed/node.ts';
 
 const combination = chooseCombination(undefined, {});
 const parts = [base, ...combination.features.map(defineFeature)];
