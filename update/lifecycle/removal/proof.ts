@@ -1,5 +1,6 @@
 // Measures that the plain PostgreSQL commits, and depends neither on a standby nor on cfha.
 import type { Removal } from '../../../bootstrap/procedure/removal-record.ts';
+import type { Argv } from '../../../lib/host/processes/exec.ts';
 import { quoteLiteral } from '../../../lib/postgres/sql/quoting.ts';
 import { describeReplay, runAsPostgres, runOn, waitUntil, type ConnectedRegion } from '../../region.ts';
 import { failIf, type AddResult } from '../plan.ts';
@@ -27,6 +28,7 @@ export async function provePlainServer(region: ConnectedRegion, removal: Removal
       `--port=${port}`,
       '--timeout=60',
     ]);
+  for (const unit of [findServiceName(removal), addressUnit]) await expectStartAtBoot(region, primary, unit);
   addResult(
     `${primary} runs ${data} under ${findServiceName(removal)}, also after a reboot, and has completed a test commit.`,
   );
@@ -41,12 +43,28 @@ export async function provePlainServer(region: ConnectedRegion, removal: Removal
     addResult(`Left: the slots ${slots}, which belong to no node. Each keeps WAL until it is read or dropped.`);
 }
 
+const showPropertyArgv = (unit: string, name: string): Argv => [
+  'systemctl',
+  'show',
+  '--value',
+  `--property=${name}`,
+  unit,
+];
+
+async function expectStartAtBoot(region: ConnectedRegion, node: string, unit: string): Promise<void> {
+  const state = await runOn(region, node, showPropertyArgv(unit, 'UnitFileState'));
+  failIf(
+    state !== 'enabled',
+    `${unit} is ${state} on ${node}, and would not start at boot. Run systemctl enable ${unit} there`,
+  );
+}
+
 /** Debian's unit reports success even if the start fails, and before a long recovery has ended. */
 async function waitUntilReady(region: ConnectedRegion, removal: Removal): Promise<void> {
   const { primary, data } = removal;
   const service = findServiceName(removal);
   await waitUntil(region, `PostgreSQL accepts connections on ${primary}`, async () => {
-    const state = await runOn(region, primary, ['systemctl', 'show', '--value', '--property=ActiveState', service]);
+    const state = await runOn(region, primary, showPropertyArgv(service, 'ActiveState'));
     failIf(
       state !== 'active',
       `${service} is ${state} on ${primary}. See journalctl -u ${service}, and PostgreSQL’s log`,
