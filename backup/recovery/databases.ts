@@ -12,8 +12,8 @@ const lostTablespacesSql = `select spcname from pg_tablespace
  where oid not in (1663, 1664) and pg_stat_file('pg_tblspc/' || oid, true) is null order by 1`;
 
 /** Returns the databases and tablespaces whose removal was replayed without its commit, as `the database NAME`. */
-export async function listUnfinishedDrops(data: string): Promise<readonly string[]> {
-  await runCheckpoint(data);
+export async function listUnfinishedDrops(data: string, signal: AbortSignal): Promise<readonly string[]> {
+  await runCheckpoint(data, signal);
   const databases = (await listDatabaseStates(data)).filter(({ isDropUnderWay }) => isDropUnderWay);
   const tablespaces = await queryServer(data, lostTablespacesSql);
   return [

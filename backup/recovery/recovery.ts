@@ -59,7 +59,7 @@ export async function recover<T, U>(job: Job, plan: RecoveryPlan, use: RecoveryU
         recovery_target_action: 'promote',
       },
       use: async () => {
-        const end = await proveRecoveryEnd(copy, first);
+        const end = await proveRecoveryEnd(job, copy, first);
         const isRepeated = end.lost.length > 0 && plan.purpose !== 'trial' && first === undefined;
         return isRepeated ? { first: end } : { result: await use.whileRunning(end) };
       },
@@ -136,7 +136,11 @@ function expectTimelineStartsArchived({ store: { lineage }, backup }: RecoveryPl
 const recoveryEndSql = `select pg_last_wal_replay_lsn()::text as lsn, coalesce(pg_last_xact_replay_timestamp()::text, '') as at`;
 
 /** PostgreSQL itself fails if the WAL ends before a target. `first`: the end of an earlier recovery, whose commits this one must have. */
-async function proveRecoveryEnd(copy: CopiedBackup, first: RecoveryEnd | undefined): Promise<RecoveryEnd> {
+async function proveRecoveryEnd(
+  { signal }: Job,
+  copy: CopiedBackup,
+  first: RecoveryEnd | undefined,
+): Promise<RecoveryEnd> {
   const { target, marker } = copy.plan;
   const data = locateRestoredData(copy.plan);
   const row = requireRow((await queryServer(data, recoveryEndSql))[0]);
@@ -148,7 +152,7 @@ async function proveRecoveryEnd(copy: CopiedBackup, first: RecoveryEnd | undefin
     throw new OperationalError(
       `the restored data lack the test row (marker) of ${marker.at}, so the archive has lost WAL. See cfha backup check`,
     );
-  const lost = target.kind === 'latest' ? [] : await listUnfinishedDrops(data);
+  const lost = target.kind === 'latest' ? [] : await listUnfinishedDrops(data, signal);
   return { lsn, lastCommit, lost, loggedLosses: [...copy.loggedLosses] };
 }
 

@@ -37,7 +37,7 @@ export function openPgbackrest(job: Job, stanza: string): BackupTool {
       (await refreshCatalog()).backups.filter(({ id }, n, all) => all.findIndex((one) => one.id === id) === n),
     take: async (order) => {
       // After a promotion, pg_control has the former timeline until a slow checkpoint ends. pgBackRest refuses such a server (error 058).
-      await runCheckpoint(job.settings.data);
+      await runCheckpoint(job.settings.data, job.signal);
       await takeBackup(program, await getCatalog(), order);
     },
     planTake: async (order) => {

@@ -9,8 +9,8 @@ import { parsePidFile } from '../postgres/server/pidfile.ts';
 import { readServerStatus, serverStatusSql, type ServerStatus } from '../postgres/server/queries.ts';
 import { maxProgramHours } from './programs.ts';
 
-/** `data`: the data directory of the server. */
-export type JobSessionOptions = { readonly data: string } & Partial<
+/** `data`: the data directory of the server. `signal` closes the connection, so that a long query fails at once. */
+export type JobSessionOptions = { readonly data: string; readonly signal?: AbortSignal } & Partial<
   Pick<ConnectionTarget, 'database' | 'application' | 'timeoutMs' | 'settings' | 'maxBytes' | 'replication'>
 >;
 
@@ -42,7 +42,7 @@ const prepareSessionSql = `select set_config(name, '0', false) from unnest(array
 
 /** Calls `work` with a session as the role postgres, and ends the session afterwards. The default database is postgres. */
 export async function withSession<T>(
-  { data, ...request }: JobSessionOptions,
+  { data, signal, ...request }: JobSessionOptions,
   work: (session: Session) => Promise<T>,
 ): Promise<T> {
   const session = await openSession({
@@ -56,10 +56,13 @@ export async function withSession<T>(
     timeoutMs: 60_000,
     ...request,
   });
+  signal?.addEventListener('abort', session.destroy);
   try {
+    signal?.throwIfAborted();
     if (request.replication === undefined) await session.query(prepareSessionSql);
     return await work(session);
   } finally {
+    signal?.removeEventListener('abort', session.destroy);
     session.end();
   }
 }
@@ -108,6 +111,6 @@ export async function readJobTable(data: string, table: string): Promise<readonl
   return found.length === 0 ? [] : queryServer(data, `table cfha_jobs.${table}`);
 }
 
-export async function runCheckpoint(data: string): Promise<void> {
-  await withSession({ data, timeoutMs: maxProgramHours * 3_600_000 }, (session) => session.query('checkpoint'));
+export async function runCheckpoint(data: string, signal: AbortSignal): Promise<void> {
+  await withSession({ data, signal, timeoutMs: maxProgramHours * 3_600_000 }, (session) => session.query('checkpoint'));
 }

@@ -72,11 +72,9 @@ async function runBaseBackupProgram(job: Job, rateMb: number, hasBlackhole: bool
 async function runBaseBackupCommand({ settings: { data }, signal }: Job, rateMb: number): Promise<DiscardedBackup> {
   const warnings: string[] = [];
   const replication = { onWarning: (message: string) => void warnings.push(message) };
-  const failure = await withSession({ data, replication, timeoutMs: 0, maxBytes: Infinity }, (session) => {
-    signal.throwIfAborted();
-    signal.addEventListener('abort', session.destroy);
-    return session.query(formatScanCommand(rateMb));
-  }).then(() => undefined, describeError);
+  const request = { data, signal, replication, timeoutMs: 0, maxBytes: Infinity };
+  const scan = withSession(request, (session) => session.query(formatScanCommand(rateMb)));
+  const failure = await scan.then(() => undefined, describeError);
   return { messages: [...warnings, failure].join('\n'), failure };
 }
 

@@ -53,9 +53,6 @@ async function lookAtDatabase(
 }
 
 function lookAtRelations({ settings: { data }, signal }: Job, database: string): Promise<readonly string[]> {
-  const request = { data, database, timeoutMs: maxStallHours * 3_600_000, settings: { lock_timeout: '15s' } };
-  return withSession(request, (session) => {
-    signal.addEventListener('abort', session.destroy);
-    return findLostRelations(session).finally(() => signal.removeEventListener('abort', session.destroy));
-  });
+  const request = { data, database, signal, timeoutMs: maxStallHours * 3_600_000, settings: { lock_timeout: '15s' } };
+  return withSession(request, findLostRelations);
 }
