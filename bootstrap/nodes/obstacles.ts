@@ -57,7 +57,11 @@ export function listRegionObstacles(context: RegionContext, change: NodeChange, 
   const { region } = change;
   return [
     ...listUnsupportedSetups(change, facts),
-    ...blockIf(region.primary === undefined, 'the region has no primary', 'See cfha status for the remedy.'),
+    ...blockIf(
+      region.primary === undefined,
+      'the region has no primary',
+      'See cfha status for the remedy. If no node has usable data, build the region again with postgres.source.backup.',
+    ),
     ...region.corosync.nodes.flatMap(({ name }) => listMemberObstacles(change, name)),
     ...listJoiningNodes(change).flatMap((name) => listJoinerObstacles(context, change, { facts, name })),
   ];
