@@ -1,10 +1,11 @@
 // Finds why a recovery stands still, from the server's disks and its startup process.
 import { statfsSync } from 'node:fs';
 import { findProcess, readCommandLine, readProcessState } from '../../host/processes/processes.ts';
+import { getErrorCode } from '../../host/system-error.ts';
 import { formatSize } from '../../units/size.ts';
 import type { RecoverySample } from './advance.ts';
 
-/** Describes a full or failed disk of the data or the WAL. Call it as the service user. */
+/** Describes a full, failed or missing disk of the data or the WAL. Call it as the service user. */
 export function findDataDiskProblem(data: string): string | undefined {
   return findDiskProblem(data) ?? findDiskProblem(`${data}/pg_wal`);
 }
@@ -19,7 +20,9 @@ function findDiskProblem(directory: string): string | undefined {
     const free = bavail * bsize;
     return free < segmentBytes ? `No space left on device: ${formatSize(free)} free in ${directory}` : undefined;
   } catch (error) {
-    return (error as Error).message;
+    return getErrorCode(error) === 'ENOENT'
+      ? `${directory} is missing, or its disk is not mounted`
+      : (error as Error).message;
   }
 }
 

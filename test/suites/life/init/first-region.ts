@@ -94,21 +94,20 @@ async function repeat(stage: Stage): Promise<void> {
   assert.match(await expectBootstrap(moved, 2), /WAL_ELSEWHERE: db1/);
 }
 
-/** Starts the standby as after a boot without its WAL disk. Returns what cfha status prints. */
-async function startWithoutDisk(stage: Stage, standby: string): Promise<string> {
+/** Starts the standby as after a boot without its WAL disk. */
+async function startWithoutDisk(stage: Stage, standby: string): Promise<void> {
   await shell(stage, standby, `cfha standby ${standby} --yes; umount -l ${directory}; pcs node unstandby ${standby}`);
   const hasFailed = async (): Promise<boolean> => /postgresql.start.* on /.test((await stage.look())?.text ?? '');
   await waitUntil('the start has failed', hasFailed, patienceSeconds);
   const { stdout } = await stage.on(standby, ['cfha', 'status']);
-  stage.say(stdout);
+  assert.match(stdout, /pg_wal is missing/);
   assert.equal(await shell(stage, standby, `ls -A ${directory}`), '');
-  return stdout;
 }
 
 async function loseDisk(stage: Stage, { make, attach }: Disks): Promise<void> {
   const [primary = ''] = (await untilHealthy(stage, patienceSeconds)).promoted;
   const standby = stage.otherThan(primary);
-  const status = await startWithoutDisk(stage, standby);
+  await startWithoutDisk(stage, standby);
   await expectBootstrap(stage, 0);
   await untilHealthy(stage, patienceSeconds);
 
@@ -128,7 +127,6 @@ async function loseDisk(stage: Stage, { make, attach }: Disks): Promise<void> {
   await expectWalOnDisks(stage);
   await expectBootstrap(stage, 0, '--check');
   stage.say(await stage.must('admin', [stage.cfha, 'verify', stage.region.path, '--static']));
-  assert.match(status, /pg_wal/);
 }
 
 export const firstRegion: RegionCase = {
