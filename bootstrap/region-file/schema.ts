@@ -222,7 +222,11 @@ export const regionFileSchema = mapping({
     'a daily search for corruption on each standby ([damage](operate/maintenance.md#damage-on-a-standby))',
     'no search for corruption',
   ),
-  feed: key(feedServiceSchema.optional(), 'the [repair service](sites/feed.md#the-repair-service) of a feed', 'none'),
+  feed: key(
+    feedServiceSchema.optional(),
+    'the [repair service](sites/feed-operate.md#the-repair-service) of a feed',
+    'none',
+  ),
   poolers: key(
     poolersSchema.optional(),
     'instances of PgBouncer that a switchover pauses ([clients](build/clients.md#a-switchover-without-errors))',

@@ -11,7 +11,7 @@ import type { FactsOutsideCib, RegionStatus } from '../status/region-status.ts';
 import { listRejoins } from '../status/rejoin-progress.ts';
 import { buildNodeState } from './nodes.ts';
 
-/** The keys are documented in docs/operate/status.md. The compiler demands each key that a reader of `StatusObject` uses. */
+/** The keys are documented in docs/reference/status-json.md. The compiler demands each key that a reader of `StatusObject` uses. */
 export function buildStatusJson(view: View, facts: FactsOutsideCib, status: RegionStatus) {
   const { code, change, problems, warnings, notWritable } = status;
   return replaceUndefined({

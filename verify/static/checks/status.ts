@@ -141,7 +141,7 @@ export const statusChecks: readonly Check[] = [
     severity: 'warning',
     asks: 'nodes',
     says: 'the feed’s repair service works on each node that has one',
-    source: 'docs/sites/feed.md, "The repair service"',
+    source: 'docs/sites/feed-operate.md#the-repair-service',
     judge: ({ nodes }) => {
       const services = nodes.flatMap(({ node, feedService }) => (feedService ? { node, ...feedService } : []));
       if (services.length === 0) return passCheck('no node has a repair service');
