@@ -5,35 +5,28 @@
 import { execFileSync, spawn } from 'node:child_process';
 import { hash } from 'node:crypto';
 import { once } from 'node:events';
-import { mkdirSync, mkdtempSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import { copyFileSync, mkdirSync, mkdtempSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import type { Writable } from 'node:stream';
 import { build, type BuildOptions, type Metafile, type Plugin } from 'esbuild';
 import { agentPath, executablePath } from '../bootstrap/inventory/paths.ts';
 import { buildAliasScript, buildLauncherScript } from '../meta/launcher.ts';
 import { buildRecordName, findBuildFolder, listPackageFolders, type BuildRecord } from '../packaging/build-record.ts';
+import { hasChanges, readCommit, readLastVersion, repositoryFolder } from '../packaging/repository.ts';
 import { setUpRehearsal } from './rehearsal.ts';
 import { removeLibatomic } from './libatomic.ts';
 import { findTargetNode, type TargetNode } from './target-node.ts';
 import { productFolders } from './folders.ts';
 
-const repositoryFolder = join(import.meta.dirname, '..');
 const architecture = process.argv[2] ?? process.arch;
 const distFolder = join(repositoryFolder, findBuildFolder(architecture));
 
-const git = (...args: string[]) => execFileSync('git', ['-C', repositoryFolder, ...args], { encoding: 'utf8' }).trim();
-
-function readCommitTime(): string {
-  return new Date(Number(git('log', '-1', '--format=%ct')) * 1000).toISOString().replace('.000', '');
-}
-
-function readCommit(): string {
-  try {
-    const changed = git('status', '--porcelain', '--untracked-files=no', '--', ...productFolders) !== '';
-    return git('rev-parse', '--short=12', 'HEAD') + (changed ? '+changes' : '');
-  } catch {
-    return 'unknown'; // the sources are not in a git repository
-  }
+/** Returns the commit and its time, as `cfha --version` prints them. */
+function describeCommit(): readonly [commit: string, time: string] {
+  const commit = readCommit();
+  if (commit === undefined) return ['unknown', ''];
+  const mark = hasChanges(...productFolders) ? '+changes' : '';
+  return [commit.id + mark, commit.committed.toISOString().replace('.000', '')];
 }
 
 /**
@@ -64,8 +57,7 @@ const lazyTlsPlugin: Plugin = {
 
 /** Bundles the sources into two files: entry.cjs for the start-up snapshot, and cfha.cjs with all commands. */
 async function bundlePrograms(outdir: string): Promise<BuildRecord> {
-  const { version } = JSON.parse(readFileSync(join(repositoryFolder, 'package.json'), 'utf8')) as { version: string };
-  const commit = readCommit();
+  const [commit, committed] = describeCommit();
   const options: BuildOptions & { metafile: true } = {
     absWorkingDir: repositoryFolder,
     metafile: true,
@@ -83,9 +75,9 @@ async function bundlePrograms(outdir: string): Promise<BuildRecord> {
       // The package pg calls `new Response` to detect Cloudflare. The build replaces the class by undefined, because the real class would
       // load Node's fetch implementation, and add 48 ms to each start.
       Response: 'undefined',
-      CFHA_VERSION: JSON.stringify(version),
+      CFHA_VERSION: JSON.stringify(readLastVersion()),
       CFHA_COMMIT: JSON.stringify(commit),
-      CFHA_COMMITTED: JSON.stringify(commit === 'unknown' ? '' : readCommitTime()),
+      CFHA_COMMITTED: JSON.stringify(committed),
     },
     banner: { js: 'const cfhaUrl=require("node:url").pathToFileURL(__filename).href;' },
     logLevel: 'warning',
@@ -112,10 +104,17 @@ function collectBundleMetadata(outputs: readonly [string, Metafile['outputs'][st
   };
 }
 
+/** Copies Node.js without its symbols. Without binutils the symbols remain, which only makes the executable larger. */
 function stripExecutable({ path, strip }: TargetNode, to: string): void {
-  // The ELF section .comment is removed. Node.js would leave arbitrary bytes there when it embeds cfha's code, and rpmlint cannot read
-  // those bytes.
-  execFileSync(strip, ['--remove-section=.comment', '-o', to, path], { stdio: 'inherit' });
+  try {
+    // The ELF section .comment is removed. Node.js would leave arbitrary bytes there when it embeds cfha's code, and rpmlint cannot read
+    // those bytes.
+    execFileSync(strip, ['--remove-section=.comment', '-o', to, path], { stdio: 'inherit' });
+  } catch (problem) {
+    if ((problem as NodeJS.ErrnoException).code !== 'ENOENT') throw problem;
+    process.stderr.write(`${strip} (binutils) is missing, so the executable keeps the symbols of Node.js\n`);
+    copyFileSync(path, to);
+  }
   if (architecture !== 'x64') return;
   const bytes = readFileSync(to);
   removeLibatomic(bytes);
