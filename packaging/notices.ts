@@ -1,24 +1,39 @@
 // Formats the licence texts that the packages contain.
 import type { Components } from './components.ts';
+import { unlistedLibraries } from './unlisted-libraries.ts';
 
 export const ownLicence = 'GPL-2.0-or-later';
 
 /** Returns the SPDX expression for the executable as a whole. */
 export function combineLicences({ node, packages }: Components): string {
-  const all = [node, ...packages].flatMap(({ licence }) =>
+  const all = [node, ...unlistedLibraries, ...packages].flatMap(({ licence }) =>
     licence.includes(' OR ') ? `(${licence})` : licence.split(' AND '),
   );
   return [ownLicence, ...[...new Set(all)].sort()].join(' AND ');
 }
 
+const formatSection = (title: string, text: string): string =>
+  `${'='.repeat(78)}\n${title}\n${'='.repeat(78)}\n\n${text.replaceAll('\r\n', '\n').trim()}\n`;
+
 /** Returns the copyright and licence notice of each component, unchanged except for line endings. */
 export function formatThirdPartyNotices({ node, packages }: Components): string {
-  const rule = '='.repeat(78);
-  const entries = [...packages, node].map(
-    ({ name, version, notice }) =>
-      `${rule}\n${name} ${version}\n${rule}\n\n${notice.replaceAll('\r\n', '\n').trim()}\n`,
+  return [
+    'The executable cfha contains the following software.\n',
+    ...[...packages, node].map(({ name, version, notice }) => formatSection(`${name} ${version}`, notice)),
+    formatSection(`Further libraries in ${node.name} ${node.version}`, formatUnlistedLibraries()),
+  ].join('\n');
+}
+
+function formatUnlistedLibraries(): string {
+  const entries = unlistedLibraries.flatMap(({ names, licence, notice = [] }) =>
+    names.map((name) => [`- ${name}: ${licence}`, ...notice].join('\n    ')),
   );
-  return ['The executable cfha contains the following software.\n', ...entries].join('\n');
+  return `The notice of Node.js above omits these libraries, but has the terms of MIT,
+Apache-2.0, BSD-2-Clause, BSD-3-Clause and Unicode-3.0. Those terms apply with
+the copyright notices below. https://spdx.org/licenses/ has the other terms.
+Where a library offers a choice of licences, the chosen one is named.
+
+${entries.join('\n')}`;
 }
 
 /** Returns Debian's copyright file. https://www.debian.org/doc/debian-policy/ch-docs.html#copyright-information */

@@ -3,7 +3,10 @@ import type { BuildRecord } from './build-record.ts';
 import type { Component, Components } from './components.ts';
 import { ownLicence } from './notices.ts';
 
-export type SbomValues = Readonly<{ version: string; committed: Date; record: BuildRecord; components: Components }>;
+/** `committed` is missing if the sources name no commit. */
+export type Edition = Readonly<{ version: string; committed?: Date }>;
+
+type SbomValues = Edition & Readonly<{ record: BuildRecord; components: Components }>;
 
 /**
  * Returns the SBOM as JSON. The text has neither a random serial number nor the time of the build, so each build of a commit gives the same
@@ -22,7 +25,7 @@ export function formatSbom({ version, committed, record, components }: SbomValue
     specVersion: '1.6',
     version: 1,
     metadata: {
-      timestamp: committed.toISOString(),
+      timestamp: committed?.toISOString(),
       component: { ...own, licenses: [{ expression: ownLicence }], components: bundles },
     },
     components: contained,
@@ -39,11 +42,12 @@ function describePackage({ name, version, licence }: Component) {
 /** Returns the SBOM entry of Node.js and its libraries. Scanners find the vulnerabilities of Node.js and OpenSSL by their CPE names. */
 function describeNode({ node: { name, version, licence }, nodeLibraries }: Components) {
   const formatCpe = (product: string, release: string) => `cpe:2.3:a:${product}:${release}:*:*:*:*:*:*:*`;
-  const libraries = Object.entries(nodeLibraries).map(([library, release]) => ({
+  const libraries = nodeLibraries.map((library) => ({
     type: 'library',
-    name: library,
-    version: release,
-    ...(library === 'openssl' ? { cpe: formatCpe('openssl:openssl', release) } : {}),
+    name: library.name,
+    version: library.version,
+    cpe: library.name === 'openssl' ? formatCpe('openssl:openssl', library.version ?? '*') : undefined,
+    licenses: library.licence === undefined ? undefined : [{ expression: library.licence }],
   }));
   return {
     type: 'platform',
