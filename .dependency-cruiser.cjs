@@ -95,13 +95,13 @@ module.exports = {
       name: 'core-is-pure',
       severity: 'error',
       from: { path: core },
-      to: { dependencyTypes: ['core', 'npm'] },
+      to: { dependencyTypes: ['core', 'npm-dev'] },
     },
     {
       name: 'pure-as-its-header-says',
       severity: 'error',
       from: { path: pureByHeader },
-      to: { dependencyTypes: ['core', 'npm'], pathNot: '^(node:)?path$|node_modules/zod/' },
+      to: { dependencyTypes: ['core', 'npm-dev'], pathNot: '^(node:)?path$|node_modules/zod/' },
     },
     {
       name: 'pure-files-use-no-door',

@@ -1,14 +1,14 @@
 // Builds the .deb and .rpm packages, and the signed archive with all packages. See scripts/package --help.
-import { execFileSync } from 'node:child_process';
-import { existsSync, mkdirSync, mkdtempSync, renameSync, rmSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, renameSync, rmSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { parseArgs } from 'node:util';
-import { buildRecordName, findBuildFolder, type Architecture } from './build-record.ts';
+import type { Architecture } from './build-record.ts';
+import { buildExecutableIfStale } from './executable.ts';
 import { buildOfflineArchive } from './offline-archive.ts';
 import type { PackageKind, Release } from './package-contents.ts';
 import { buildDeb, buildRpm, type ToolOptions } from './package-tools.ts';
-import { prepareSources, readBuildRecord } from './package-tree.ts';
-import { isCheckedOutUnchanged, readRelease, repositoryFolder } from './repository.ts';
+import { prepareSources } from './package-tree.ts';
+import { readRelease, repositoryFolder } from './repository.ts';
 
 const usageText = `scripts/package [deb] [rpm] [x64] [arm64] [--sign KEY] [--packager 'NAME <ADDRESS>'] [--quick]
 
@@ -59,13 +59,6 @@ function parsePackageOptions(args: readonly string[]): PackageOptions | undefine
     compression: values.quick ? 'fastest' : 'smallest',
     key: values.sign,
   };
-}
-
-/** Builds the cfha executable, unless the existing build is from the checked-out commit and no tracked file has changed. */
-function buildExecutableIfStale(architecture: Architecture): void {
-  const isBuilt = existsSync(join(repositoryFolder, findBuildFolder(architecture), buildRecordName));
-  if (isBuilt && isCheckedOutUnchanged(readBuildRecord(architecture).commit)) return;
-  execFileSync(process.execPath, [join(repositoryFolder, 'scripts/build.ts'), architecture], { stdio: 'inherit' });
 }
 
 /** Builds the packages in the folder `work`. If `key` is set, also builds the signed tar file. Returns the paths of all built files. */

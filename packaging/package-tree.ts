@@ -1,12 +1,12 @@
 // Collects the files of a package in a directory tree: files of the repository, build results and generated files.
 import { execFileSync } from 'node:child_process';
-import { chmodSync, copyFileSync, mkdirSync, readFileSync, readdirSync, writeFileSync } from 'node:fs';
+import { chmodSync, copyFileSync, mkdirSync, readdirSync, writeFileSync } from 'node:fs';
 import { dirname, join, relative, resolve } from 'node:path';
 import { gzipSync } from 'node:zlib';
-import { buildRecordName, findBuildFolder, type Architecture, type BuildRecord } from './build-record.ts';
-import { readComponents } from './components.ts';
+import { findBuildFolder, type Architecture } from './build-record.ts';
 import { formatDebianChangelog } from './deb.ts';
-import { combineLicences, formatCopyrightFile, formatThirdPartyNotices } from './notices.ts';
+import { writeInventory } from './executable.ts';
+import { combineLicences, formatCopyrightFile } from './notices.ts';
 import {
   generatedFileNames,
   listPackagedFiles,
@@ -15,7 +15,6 @@ import {
   type Release,
 } from './package-contents.ts';
 import { repositoryFolder } from './repository.ts';
-import { formatSbom } from './sbom.ts';
 
 /** The inputs of the .deb and the .rpm for one architecture. */
 export type PackageSources = Readonly<{
@@ -26,22 +25,14 @@ export type PackageSources = Readonly<{
   files: Readonly<Record<PackageKind, readonly PackagedFile[]>>;
 }>;
 
-export function readBuildRecord(architecture: Architecture): BuildRecord {
-  const path = join(repositoryFolder, findBuildFolder(architecture), buildRecordName);
-  return JSON.parse(readFileSync(path, 'utf8')) as BuildRecord;
-}
-
 /**
  * Generates the licence notices, the SBOM, the Debian changelog and the files for /usr/share in the folder `work`. Returns the sources of
  * both packages.
  */
 export function prepareSources(release: Release, architecture: Architecture, work: string): PackageSources {
   const { version, committed } = release;
-  const record = readBuildRecord(architecture);
-  const components = readComponents(record.packageFolders.map((folder) => join(repositoryFolder, folder)));
+  const components = writeInventory(release, architecture, work);
   const contents = {
-    [generatedFileNames.notices]: formatThirdPartyNotices(components),
-    [generatedFileNames.sbom]: formatSbom({ version, committed, record, components }),
     [generatedFileNames.copyright]: formatCopyrightFile(components, committed.getUTCFullYear()),
     [generatedFileNames.changelog]: gzipSync(formatDebianChangelog(release), { level: 9 }),
   };

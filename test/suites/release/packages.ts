@@ -35,15 +35,10 @@ function checkLicences(workshop: Workshop): readonly string[] {
     ({ name, version }) => `${name} ${version}`,
   );
   const { packageFolders } = JSON.parse(read(root, 'dist/build.json')) as { packageFolders: string[] };
-  const { dependencies } = JSON.parse(read(root, 'package.json')) as { dependencies: Record<string, string> };
   const bundled = packageFolders.map(
     (folder) => JSON.parse(read(root, folder, 'package.json')) as Sbom['components'][number],
   );
-  const wanted = [
-    `Node.js ${process.versions.node}`,
-    ...Object.entries(dependencies).map((entry) => entry.join(' ')),
-    ...bundled.map(({ name, version }) => `${name} ${version}`),
-  ];
+  const wanted = [`Node.js ${process.versions.node}`, ...bundled.map(({ name, version }) => `${name} ${version}`)];
   say(`     ${listed.length} components`);
   return [
     ...wanted.flatMap((one) => unless(listed.includes(one) && notices.includes(`\n${one}\n`), `${one} is missing`)),
