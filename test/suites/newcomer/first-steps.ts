@@ -5,7 +5,7 @@ import { say, type Case } from '../../harness/suite/case.ts';
 import { must, run } from '../../harness/testbed/processes.ts';
 import type { Testbed } from '../../harness/testbed/testbed.ts';
 import { expect } from '../../harness/waiting.ts';
-import { asUser, createMachine, type Machine } from './machine.ts';
+import { asUser, createMachine, type Machine } from '../../harness/platforms/bare-machine.ts';
 
 type Obstacle = Readonly<{
   name: string;

@@ -2,7 +2,7 @@
 import { say, type Case } from '../../harness/suite/case.ts';
 import { exitCode, start } from '../../harness/testbed/processes.ts';
 import type { Testbed } from '../../harness/testbed/testbed.ts';
-import { asUser, createMachine, type Machine } from './machine.ts';
+import { asUser, createMachine, type Machine } from '../../harness/platforms/bare-machine.ts';
 
 /** Runs commands one after the other, until one fails. Returns the problem, if there is one. */
 async function runCommands(machine: Machine, ...commands: readonly string[]): Promise<readonly string[]> {

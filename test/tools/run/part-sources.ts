@@ -11,6 +11,7 @@ const furtherSources: Readonly<Record<string, RegExp>> = {
   differential: /^docs\/reference\/deviations\.md/,
   docs: /^docs\//,
   hostile: /^test\/unit\//,
+  install: /\.md$/,
   newcomer: /^/,
   packages: /\.md$/,
   release: /\.md$/,

@@ -162,6 +162,9 @@ export const parts: readonly Part[] = [
     testbed: 'test',
     fullOnly: true,
   }),
+  suite('install', 'npm’s tarball, a git URL and the .deb each give a cfha that builds a region; the SBOM is whole', {
+    testbed: 'own',
+  }),
   suite('el', 'nodes in the shape of EL 8, 9 and 10, with AppStream’s and PGDG’s paths', {
     testbed: 'test-sync',
     takesTurns: true,

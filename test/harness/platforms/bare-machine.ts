@@ -1,14 +1,14 @@
-// A newcomer's machine: a minimal Debian with sudo, a user, and a clone of the present commit. No Node.js, no git, no caches.
+// A newcomer's machine: a minimal Debian with sudo, a user, and a clone of the present commit. Unless a test asks: no Node.js, no git.
 import { copyFileSync, mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { say } from '../../harness/suite/case.ts';
-import { ensureRootfs, type Suite } from '../../harness/testbed/disks/rootfs.ts';
-import { createGroups } from '../../harness/testbed/host/cgroups.ts';
-import { ensureRequirements } from '../../harness/testbed/host/requirements.ts';
-import type { Layout } from '../../harness/testbed/layout.ts';
-import { rootPath } from '../../harness/testbed/node.ts';
-import { must, type Command } from '../../harness/testbed/processes.ts';
-import { root as repository } from '../../harness/checkout.ts';
+import { say } from '../suite/case.ts';
+import { ensureRootfs, type Suite } from '../testbed/disks/rootfs.ts';
+import { createGroups } from '../testbed/host/cgroups.ts';
+import { ensureRequirements } from '../testbed/host/requirements.ts';
+import type { Layout } from '../testbed/layout.ts';
+import { rootPath } from '../testbed/node.ts';
+import { must, type Command } from '../testbed/processes.ts';
+import { root as repository } from '../checkout.ts';
 
 export type Machine = Readonly<{
   /** The machine's root directory on this host. */
@@ -17,7 +17,7 @@ export type Machine = Readonly<{
   command: (script: string) => Command;
 }>;
 
-const checkout = '/home/newcomer/cfha';
+export const checkout = '/home/newcomer/cfha';
 
 /** The words before a command that the user runs. */
 export const asUser = 'setpriv --reuid=newcomer --regid=newcomer --init-groups env HOME=/home/newcomer';
@@ -29,21 +29,25 @@ chown -R newcomer: /home/newcomer
 echo 'newcomer ALL=(ALL:ALL) NOPASSWD: ALL' >/etc/sudoers.d/newcomer
 echo 'Defaults env_keep += "${proxyVariables.join(' ')}"' >>/etc/sudoers.d/newcomer`;
 
-const bareRecipe = (suite: Suite) => [
+const buildRecipe = (packages: readonly string[]) => (suite: Suite) => [
   '--mode=root',
   '--variant=minbase',
   '--format=directory',
-  '--include=sudo',
+  '--dpkgopt=force-unsafe-io',
+  `--include=${['sudo', ...packages].join()}`,
   suite,
 ];
 
-/** Creates the machine in a testbed's directory and control group, so that the testbed's `down` removes it. */
-export async function createMachine(layout: Layout, suite: Suite): Promise<Machine> {
+/**
+ * Creates the machine in a testbed's directory and control group, so that the testbed's `down` removes it. `packages` are installed
+ * without those that they recommend.
+ */
+export async function createMachine(layout: Layout, suite: Suite, packages: readonly string[] = []): Promise<Machine> {
   ensureRequirements();
   const root = join(layout.dir, 'machine');
   rmSync(root, { recursive: true, force: true });
   mkdirSync(layout.dir, { recursive: true });
-  await must('cp', ['--archive', await ensureRootfs(suite, say, bareRecipe), root]);
+  await must('cp', ['--archive', await ensureRootfs(suite, say, buildRecipe(packages)), root]);
   await must('git', ['clone', '--quiet', '--no-hardlinks', repository, join(root, checkout)]);
   await copyNetworkSettings(root);
   const [group = ''] = createGroups(layout, 'machine');
@@ -71,7 +75,7 @@ async function copyNetworkSettings(root: string): Promise<void> {
     copyFileSync(authorities, join(root, 'etc/npm-ca.pem'));
     lines.push('cafile=/etc/npm-ca.pem\n');
   }
-  writeFileSync(join(root, 'root/.npmrc'), lines.join(''));
+  for (const home of ['root', 'home/newcomer']) writeFileSync(join(root, home, '.npmrc'), lines.join(''));
 }
 
 async function readNpmSetting(key: string): Promise<string | undefined> {
