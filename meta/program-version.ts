@@ -10,14 +10,20 @@ const programCommitted = typeof CFHA_COMMITTED === 'undefined' ? '' : CFHA_COMMI
 /**
  * The version number of the format of the node attributes and files that cfha leaves on a node. Each release of cfha reads its own format
  * and all lower formats. Raise the number if an earlier version would misread what this version writes: cfha then refuses a downgrade to
- * such a version.
+ * such a version. The next number is `readableStateFormat` + 1.
  */
 const stateFormat = 1;
 
+/** The format of a node whose WAL archive may have compressed segments. Other nodes still allow a downgrade. */
+const compressedWalFormat = 2;
+
+export const readableStateFormat = Math.max(stateFormat, compressedWalFormat);
+
 /** Returns the output of `cfha --version`. Earlier and later versions parse this line with `parseVersionLine`. */
-export function formatVersionLine(nodeVersion: string): string {
+export function formatVersionLine(nodeVersion: string, { hasCompressedWal = false } = {}): string {
+  const format = Math.max(stateFormat, hasCompressedWal ? compressedWalFormat : 0);
   const commit = programCommitted === '' ? programCommit : `${programCommit} of ${programCommitted}`;
-  return `cfha ${programVersion} (commit ${commit}, state format ${stateFormat}, Node ${nodeVersion})`;
+  return `cfha ${programVersion} (commit ${commit}, state format ${format}, Node ${nodeVersion})`;
 }
 
 export type Build = {

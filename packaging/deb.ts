@@ -1,6 +1,8 @@
 // The control files of the Debian package. https://www.debian.org/doc/debian-policy/ch-controlfields.html
+import { compressionRecordFile, executablePath } from '../bootstrap/inventory/paths.ts';
 import {
   beforeRemovalScript,
+  compressedWalRefusal,
   packageDescription,
   requiredLibraries,
   packageSummary,
@@ -40,3 +42,15 @@ export const prermScript = `#!/bin/sh
 set -e
 [ "$1" = remove ] || exit 0
 ${beforeRemovalScript}`;
+
+/**
+ * The script that dpkg runs after it has unpacked another version over this one. If the script fails, dpkg puts this version back. prerm
+ * cannot refuse, because dpkg would then ask the other version's prerm. The versions that cannot read compressed WAL have no postrm.
+ */
+export const postrmScript = `#!/bin/sh
+set -e
+[ "$1" = upgrade ] && [ -e ${compressionRecordFile} ] || exit 0
+case $(${executablePath} --version) in *', state format 1,'*) ;; *', state format '*) exit 0 ;; esac
+echo '${compressedWalRefusal}' >&2
+exit 1
+`;

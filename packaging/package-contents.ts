@@ -118,6 +118,8 @@ export const packageDescription: readonly string[] = [
  */
 export const requiredLibraries = { glibc: '2.28', libstdcxx: '8' } as const;
 
+export const compressedWalRefusal = `cfha: the earlier version cannot read the compressed segments of the WAL archive. See Compression in ${documentsFolder}/docs/operate/wal.md`;
+
 /**
  * Shell script that refuses to remove the package while the cluster or a pair of sites uses cfha. Without the agent, Pacemaker could not
  * stop PostgreSQL. An upgrade does not run this script.

@@ -4,13 +4,13 @@ import { performUnattended, type UnattendedChange } from '../lib/command/unatten
 import { timeOfDayMs } from '../lib/host/clock.ts';
 import { becomeUser, findUser } from '../lib/host/identity.ts';
 import { createSpawnExec } from '../lib/host/processes/spawn.ts';
-import { parseWalHeader, walHeaderBytes } from '../lib/postgres/wal/wal-header.ts';
 import { queryServerWalState } from './server-query.ts';
-import { readFirstBytes, nodeFileSystem } from './disk.ts';
+import { nodeFileSystem } from './disk.ts';
 import { readBackupCatalog } from './archive-contents/backups.ts';
 import { readArchivedHistory } from './archive-contents/lineage.ts';
 import { isSegmentFile, listArchive, type ArchiveListing } from './archive-contents/listing.ts';
 import { markFileName, readArchiveMark } from './archive-contents/mark.ts';
+import { readStoredHeader } from './archive-contents/stored-file.ts';
 import type { ServerWalState } from './required-wal.ts';
 import { ExpectedError, formatError } from './outcome.ts';
 import { formatNothingPrunedJson, formatPruningJson, formatPruningText } from './prune/pruning-text.ts';
@@ -23,6 +23,7 @@ import {
   planPruning,
   recordLabelledSince,
   removeArchivedFiles,
+  removeOutdatedCompressionNote,
 } from './archive-changes.ts';
 import type { Output } from '../lib/host/terminal.ts';
 import { regionFileAdvice } from '../lib/region-variable.ts';
@@ -75,6 +76,7 @@ function preparePruning(settings: SettingsWithDirectory, server: ServerWalState,
     apply: () => {
       removeArchivedFiles(directory, pruning.remove, pruning.parts);
       recordLabelledSince(directory, server);
+      if (settings.compression === 'none') removeOutdatedCompressionNote(directory);
     },
   };
 }
@@ -120,7 +122,7 @@ function findNewestTimeline({ files }: ArchiveListing): number {
 /** Returns the size of a WAL segment, from the first valid header in the archive; PostgreSQL's default if there is none. */
 export function findSegmentBytes(directory: string, { files }: ArchiveListing): number {
   for (const { name } of files.filter(isSegmentFile)) {
-    const header = parseWalHeader(readFirstBytes(nodeFileSystem, `${directory}/${name}`, walHeaderBytes));
+    const header = readStoredHeader(nodeFileSystem, `${directory}/${name}`);
     if (header !== undefined) return header.segmentBytes;
   }
   return 16 * 1024 * 1024;

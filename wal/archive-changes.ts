@@ -5,6 +5,7 @@ import { hostname } from 'node:os';
 import { join } from 'node:path';
 import { timeOfDayMs } from '../lib/host/clock.ts';
 import { nodeFileSystem, syncDirectory, unfinishedSuffix, replaceTextFile } from './disk.ts';
+import { buildCompressionNotePath } from './archive-contents/compression-note.ts';
 import { readArchivedHistory } from './archive-contents/lineage.ts';
 import { listArchive, type WalFile } from './archive-contents/listing.ts';
 import { readArchiveMark, readSystemIdentifier, writeArchiveMark, type ArchiveMark } from './archive-contents/mark.ts';
@@ -100,6 +101,14 @@ export function removeArchivedFiles(directory: string, files: readonly WalFile[]
   for (const name of [...parts, ...files.map((file) => file.name)]) removeIfPresent(join(directory, name));
   removeNoteFile(directory, nodeName);
   syncDirectory(nodeFileSystem, directory);
+}
+
+/** Removes the note of compression if the archive has no compressed segment, and no copy is running. */
+export function removeOutdatedCompressionNote(directory: string): void {
+  const note = buildCompressionNotePath(directory);
+  if (!nodeFileSystem.existsSync(note)) return;
+  const { files, parts } = listArchive(directory);
+  if (parts.length === 0 && files.every(({ compressed }) => compressed === undefined)) removeIfPresent(note);
 }
 
 function removeIfPresent(path: string): void {

@@ -4,17 +4,20 @@ import { join } from 'node:path';
 import { formatLsn } from '../lib/postgres/wal/lsn.ts';
 import { parseWalHeader, walHeaderBytes, type WalHeader } from '../lib/postgres/wal/wal-header.ts';
 import { parseWalName, type WalName } from '../lib/postgres/wal/wal-names.ts';
+import type { Compression } from '../meta/wal-archive.ts';
 import {
   copyBytes,
-  findDifference,
   readFirstBytes,
   cleanUp,
   readFileSize,
   syncFile,
   unfinishedSuffix,
+  writeBytes,
   type FileSystem,
 } from './disk.ts';
 import { readArchiveMark, readSystemIdentifier } from './archive-contents/mark.ts';
+import { noteCompression } from './archive-contents/compression-note.ts';
+import { compareWithStoredFile, compressSegment, DamagedFileError } from './archive-contents/stored-file.ts';
 import { queueInheritedSegments } from './inherited-segments.ts';
 import { getErrorCode } from '../lib/host/system-error.ts';
 import { ExpectedError, formatError, type WalOutcome } from './outcome.ts';
@@ -29,6 +32,8 @@ export type ArchiveCommandArguments = {
    * The host name and pid of the caller. The name of the temporary copy contains this value, so that two callers do not use the same file.
    */
   readonly writer: string;
+  /** Applies only to segments. */
+  readonly compression?: Compression | undefined;
 };
 
 /**
@@ -86,12 +91,12 @@ function findSystemOfWalFile(path: string, disk: FileSystem): string | undefined
 
 /** Copies the file under a temporary name, then links the copy to its final name. If the archive has the file already, only flushes it. */
 function placeInArchive(request: ArchiveCommandArguments, header: WalHeader | undefined, disk: FileSystem): void {
-  const { path, name, directory, writer } = request;
+  const { name, directory, writer } = request;
   const target = join(directory, name);
   if (isArchivedAlready(request, header, disk)) return syncFile(disk, target, directory);
   const part = join(directory, `.${name}.${writer}${unfinishedSuffix}`);
   try {
-    copyBytes(disk, { from: path, to: part, flags: 'wx', sync: true });
+    writeCopy({ ...request, part }, header, disk);
     // The target file may exist by now. Either another process has archived it meanwhile, or the NFS client has repeated a link request
     // whose answer was lost.
     if (!linkUnlessTargetExists(disk, part, target) && !isArchivedAlready(request, header, disk))
@@ -100,6 +105,21 @@ function placeInArchive(request: ArchiveCommandArguments, header: WalHeader | un
     cleanUp(() => disk.unlinkSync(part));
   }
   syncFile(disk, target, directory);
+}
+
+function writeCopy(
+  { path, directory, compression, part }: ArchiveCommandArguments & { readonly part: string },
+  header: WalHeader | undefined,
+  disk: FileSystem,
+): void {
+  const target = { to: part, flags: 'wx', sync: true };
+  const compressed =
+    compression === 'zstd' && header !== undefined
+      ? compressSegment(readFirstBytes(disk, path, header.segmentBytes))
+      : undefined;
+  if (compressed === undefined) return void copyBytes(disk, { ...target, from: path });
+  noteCompression(disk, directory);
+  writeBytes(disk, compressed, target);
 }
 
 /** Creates the hard link `to`. Returns false if that name exists. A link is used because rename(2) would replace an existing file. */
@@ -149,9 +169,11 @@ function isArchivedAlready(
 
 function compareFiles(disk: FileSystem, path: string, target: string) {
   try {
-    return findDifference(disk, path, target) ?? 'alike';
+    return compareWithStoredFile(disk, path, target) ?? 'alike';
   } catch (error) {
     if (getErrorCode(error) === 'ENOENT' && (error as NodeJS.ErrnoException).path === target) return 'absent';
+    if (error instanceof DamagedFileError)
+      throw new ExpectedError(`${error.message}. Move that file out of the archive`);
     throw error;
   }
 }

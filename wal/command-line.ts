@@ -1,6 +1,7 @@
 // Reads the command lines of cfha wal archive and cfha wal restore.
 import { parseArgs } from 'node:util';
 import { getErrorCode } from '../lib/host/system-error.ts';
+import { parseCompression, type Compression } from '../meta/wal-archive.ts';
 
 /** A parsed call of `cfha wal archive %p %f` or `cfha wal restore %f %p`. */
 export type WalFileCommand = {
@@ -9,6 +10,8 @@ export type WalFileCommand = {
   readonly directory: string | undefined;
   /** For `restore` in a pair of sites: the directory with this site's read-only copy of the other site's archive. */
   readonly mirror?: string | undefined;
+  /** For `archive`. */
+  readonly compression?: Compression | undefined;
 };
 
 /**
@@ -26,12 +29,14 @@ export function parseWalFileCommand([command, action, ...args]: readonly string[
 function parseArguments(
   args: readonly string[],
   action: WalFileCommand['action'],
-): Pick<WalFileCommand, 'directory' | 'mirror'> & { words: readonly string[] } {
+): Pick<WalFileCommand, 'directory' | 'mirror' | 'compression'> & { words: readonly string[] } {
   try {
-    const options = { directory: { type: 'string' }, mirror: { type: 'string' } } as const;
+    const text = { type: 'string' } as const;
+    const options = { directory: text, mirror: text, compression: text };
     const { positionals, values } = parseArgs({ args: [...args], options, allowPositionals: true });
-    const isValid = action === 'restore' || values.mirror === undefined;
-    return { words: isValid ? positionals : [], directory: values.directory, mirror: values.mirror };
+    const compression = action === 'archive' ? parseCompression(values.compression) : undefined;
+    const isValid = compression === values.compression && (action === 'restore' || values.mirror === undefined);
+    return { words: isValid ? positionals : [], directory: values.directory, mirror: values.mirror, compression };
   } catch (error) {
     if (getErrorCode(error)?.startsWith('ERR_PARSE_ARGS') !== true) throw error;
     return { words: [], directory: undefined };

@@ -90,18 +90,30 @@ export function readFileSize(disk: FileSystem, path: string): number {
   return withOpenFile(disk, [path], (handle) => disk.fstatSync(handle).size);
 }
 
-/** Copies a file, and returns the number of bytes. `flags`: how the target is opened. `sync`: whether the copy is flushed with fsync. */
-export function copyBytes(
-  disk: FileSystem,
-  { from, to, flags, sync }: { from: string; to: string; flags: string; sync: boolean },
-): number {
+/** `flags`: how the target is opened. `sync`: whether the target is flushed with fsync. */
+type WriteTarget = { readonly to: string; readonly flags: string; readonly sync: boolean };
+export type FileCopy = WriteTarget & { readonly from: string };
+
+/** On a full disk, one call may write only a part of the bytes. */
+function writeAll(disk: FileSystem, handle: number, bytes: Buffer): void {
+  for (let done = 0; done < bytes.length;) done += disk.writeSync(handle, bytes, done, bytes.length - done, null);
+}
+
+export function writeBytes(disk: FileSystem, bytes: Buffer, { to, flags, sync }: WriteTarget): void {
+  withOpenFile(disk, [to, flags], (handle) => {
+    writeAll(disk, handle, bytes);
+    if (sync) disk.fsyncSync(handle);
+  });
+}
+
+/** Copies a file, and returns the number of bytes. */
+export function copyBytes(disk: FileSystem, { from, to, flags, sync }: FileCopy): number {
   return withOpenFile(disk, [from], (source) =>
     withOpenFile(disk, [to, flags], (target) => {
       const buffer = Buffer.alloc(chunkBytes);
       let bytes = 0;
       for (let read = fillBuffer(disk, source, buffer); read > 0; read = fillBuffer(disk, source, buffer)) {
-        // On a full disk, one call may write only a part of the bytes.
-        for (let done = 0; done < read;) done += disk.writeSync(target, buffer, done, read - done, null);
+        writeAll(disk, target, buffer.subarray(0, read));
         bytes += read;
       }
       if (sync) disk.fsyncSync(target);
@@ -110,12 +122,11 @@ export function copyBytes(
   );
 }
 
-/** Returns the position of the first difference between two files, and both sizes; undefined if they are equal. */
-export function findDifference(
-  disk: FileSystem,
-  a: string,
-  b: string,
-): { at: number; sizes: [number, number] } | undefined {
+/** The position of the first difference between two files, and both sizes. */
+export type Difference = { readonly at: number; readonly sizes: readonly [number, number] };
+
+/** Returns undefined if the files are equal. */
+export function findDifference(disk: FileSystem, a: string, b: string): Difference | undefined {
   return withOpenFile(disk, [a], (first) =>
     withOpenFile(disk, [b], (second) => {
       const sizes: [number, number] = [disk.fstatSync(first).size, disk.fstatSync(second).size];
@@ -133,7 +144,7 @@ export function findDifference(
   );
 }
 
-function findFirstDifference(a: Buffer, b: Buffer): number | undefined {
+export function findFirstDifference(a: Buffer, b: Buffer): number | undefined {
   if (a.equals(b)) return undefined;
   const shorter = Math.min(a.length, b.length);
   for (let n = 0; n < shorter; n++) if (a[n] !== b[n]) return n;
@@ -161,11 +172,7 @@ export function syncDirectory(disk: FileSystem, directory: string): void {
 /** Replaces a small text file atomically. */
 export function replaceTextFile(disk: FileSystem, path: string, text: string): void {
   const part = `${path}${unfinishedSuffix}`;
-  withOpenFile(disk, [part, 'w'], (handle) => {
-    const bytes = Buffer.from(text);
-    for (let done = 0; done < bytes.length;) done += disk.writeSync(handle, bytes, done, bytes.length - done, null);
-    disk.fsyncSync(handle);
-  });
+  writeBytes(disk, Buffer.from(text), { to: part, flags: 'w', sync: true });
   disk.renameSync(part, path);
 }
 

@@ -1,7 +1,8 @@
 // Runs `cfha wal archive %p %f` and `cfha wal restore %f %p`. PostgreSQL calls these commands for every WAL file, so they must start fast.
 // Like the resource agent, they are part of the executable's V8 startup snapshot, and load no modules.
 import { hostname } from 'node:os';
-import { archiveFile } from './archive.ts';
+import type { ArchiveCommandArguments } from './archive.ts';
+import { archiveWithBacklog } from './backlog.ts';
 import type { WalFileCommand } from './command-line.ts';
 import { cleanLine, cleanLines } from '../lib/host/foreign-text.ts';
 import { primaryHistoryVariable } from '../lib/postgres/wal/timeline-fit.ts';
@@ -20,7 +21,7 @@ export function runWalFileCommand(call: WalFileCommand, disk: FileSystem = nodeF
 }
 
 function transferWalFile(
-  { action, arguments: [first, second], directory: given, mirror }: WalFileCommand,
+  { action, arguments: [first, second], mirror, ...options }: WalFileCommand,
   disk: FileSystem,
 ): WalOutcome {
   const standby = isCalledByStandby(disk);
@@ -29,10 +30,10 @@ function transferWalFile(
       throw new ExpectedError(
         'run cfha wal as the service user: PostgreSQL cannot read files that root writes into the archive',
       );
-    const directory = given ?? readArchiveDirectory(disk);
+    const archive = selectArchive(options, disk);
     const writer = `${hostname()}.${process.pid}`;
-    if (action === 'archive') return archiveFile({ path: first, name: second, directory, writer }, disk);
-    return restoreRequestedFile({ name: first, path: second, directory, standby }, mirror, disk);
+    if (action === 'archive') return archiveWithBacklog({ ...archive, path: first, name: second, writer }, disk);
+    return restoreRequestedFile({ name: first, path: second, directory: archive.directory, standby }, mirror, disk);
   } catch (error) {
     return { code: action === 'archive' || standby ? 1 : 255, says: formatError(error) };
   }
@@ -65,11 +66,15 @@ function findRequestingServer(standby: boolean, disk: FileSystem): RequestingSer
   return standby ? readRequestingServer(disk, process.env[primaryHistoryVariable]) : undefined;
 }
 
-function readArchiveDirectory(disk: FileSystem): string {
-  const { directory } = readWalSettings(disk);
+/** The settings describe their own archive, so they are not read if an option names the directory. */
+function selectArchive(
+  options: Pick<WalFileCommand, 'directory' | 'compression'>,
+  disk: FileSystem,
+): Pick<ArchiveCommandArguments, 'directory' | 'compression'> {
+  const { directory, compression } = options.directory === undefined ? readWalSettings(disk) : options;
   if (directory === undefined)
     throw new ExpectedError(
       `no archive directory is configured: set directory = … in ${settingsFile}, or use --directory`,
     );
-  return directory;
+  return { directory, compression: options.compression ?? compression };
 }

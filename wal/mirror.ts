@@ -1,11 +1,12 @@
 // Implements restore_command for a site of a pair, which has two archives: its own, and a read-only copy (mirror) of the other site's
 // archive. Either archive may be missing or out of date, or may hold WAL that a failover has abandoned. docs/decisions/0035.
 import { join } from 'node:path';
-import { parseWalHeader, walHeaderBytes, type WalHeader } from '../lib/postgres/wal/wal-header.ts';
+import type { WalHeader } from '../lib/postgres/wal/wal-header.ts';
 import { parseWalName } from '../lib/postgres/wal/wal-names.ts';
 import { isOwnSegment, isOwnTimeline, readHistory, readServerHistory } from './archive-contents/lineage.ts';
 import { readSystemIdentifier } from './archive-contents/mark.ts';
-import { readFirstBytes, type FileSystem } from './disk.ts';
+import { readStoredHeader } from './archive-contents/stored-file.ts';
+import type { FileSystem } from './disk.ts';
 import { ExpectedError, formatError, type WalOutcome } from './outcome.ts';
 import { restoreFile, selectErrorExitCode, type RestoreRequest } from './restore.ts';
 
@@ -66,7 +67,7 @@ function isAbandonedSegment({ name, directory, data }: MirrorRequest, disk: File
 
 /** Returns the header of a segment. Throws unless the file is WAL of the system `systemId`. */
 function readVerifiedHeader(disk: FileSystem, file: string, systemId: string): WalHeader {
-  const header = parseWalHeader(readFirstBytes(disk, file, walHeaderBytes));
+  const header = readStoredHeader(disk, file);
   if (header === undefined) throw new ExpectedError(`${file} is not a WAL segment`);
   if (header.systemId !== systemId)
     throw new ExpectedError(`${file} is WAL of system ${header.systemId}, which is not the system of this server`);

@@ -3,8 +3,9 @@
 import { join } from 'node:path';
 import { parseWalHeader, walHeaderBytes } from '../lib/postgres/wal/wal-header.ts';
 import { parseWalName, type WalName } from '../lib/postgres/wal/wal-names.ts';
-import { copyBytes, readFirstBytes, cleanUp, unfinishedSuffix, type FileSystem } from './disk.ts';
+import { readFirstBytes, cleanUp, unfinishedSuffix, type FileSystem } from './disk.ts';
 import { readArchiveMark } from './archive-contents/mark.ts';
+import { copyStoredFile } from './archive-contents/stored-file.ts';
 import { findReasonToWithhold, type RequestingServer } from './archive-contents/histories.ts';
 import { getErrorCode } from '../lib/host/system-error.ts';
 import { ExpectedError, formatError, type WalOutcome } from './outcome.ts';
@@ -72,7 +73,7 @@ function copyAndVerifyFile(request: RestoreRequest, disk: FileSystem): boolean {
 /** Copies a file and returns its size; undefined if the archive lacks the file. */
 function copyFromArchive(disk: FileSystem, from: string, to: string): number | undefined {
   try {
-    return copyBytes(disk, { from, to, flags: 'w', sync: false });
+    return copyStoredFile(disk, { from, to, flags: 'w', sync: false });
   } catch (error) {
     if (getErrorCode(error) === 'ENOENT' && (error as NodeJS.ErrnoException).path === from) return undefined;
     throw error;

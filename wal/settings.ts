@@ -1,15 +1,18 @@
-// Reads /etc/cfha/wal.conf: the directory of the archive and the retention times. Each line has the form `key = value`, and # starts a
+// Reads /etc/cfha/wal.conf: the archive's directory, compression and retention times. Each line has the form `key = value`, and # starts a
 // comment. Every archive_command reads the file, so the format must be fast to parse.
 import { decodeSavedText, hiddenCharacter, revealHiddenCharacters } from '../lib/host/files/saved-text.ts';
 import { getErrorCode } from '../lib/host/system-error.ts';
 import { limits } from '../lib/limits.ts';
 import { getOwn } from '../lib/own-property.ts';
 import { parseDurationIn } from '../lib/units/duration.ts';
+import { compressions, parseCompression, type Compression } from '../meta/wal-archive.ts';
 import { readWithinLimit, type FileSystem } from './disk.ts';
 import { ExpectedError } from './outcome.ts';
 
 export type WalSettings = {
   readonly directory: string | undefined;
+  /** How new segments are stored. */
+  readonly compression: Compression;
   /** For how many days the archive retains every WAL segment, even if no standby or slot needs the segment. */
   readonly keepDays: number;
   /**
@@ -27,6 +30,7 @@ export const settingsFile = '/etc/cfha/wal.conf';
 
 export const defaultSettings: WalSettings = {
   directory: undefined,
+  compression: 'none',
   keepDays: 3,
   standbyDays: 7,
   data: undefined,
@@ -46,6 +50,7 @@ const settingReaders: Readonly<Record<keyof WalSettings, { read: ValueParser; ex
   standbyDays: { read: parseDays, expects: 'a whole number of days from 1 to 9999' },
   data: { read: parsePath, expects: 'an absolute path' },
   user: { read: (value) => (/^[a-z_][a-z0-9_.-]*$/.test(value) ? value : undefined), expects: 'a user’s name' },
+  compression: { read: parseCompression, expects: compressions.join(' or ') },
 };
 
 /** Only a missing file gives the defaults. An unreadable one is an error, because it may ask to retain WAL for longer. */

@@ -17,6 +17,8 @@ export type WalStatus = {
   readonly directory: string;
   readonly files: number;
   readonly bytes: number;
+  /** The number of compressed segments. */
+  readonly compressed: number;
   /** The timeline whose history a restore follows. `oldest`, `newest`, `backups` and `gaps` describe only that history. */
   readonly timeline: number | undefined;
   readonly oldest: FileNameAndTime | undefined;
@@ -76,6 +78,7 @@ export function buildWalStatus(seen: StatusFacts): WalStatus {
     directory,
     files: listing.files.length,
     bytes: listing.files.reduce((sum, { bytes }) => sum + bytes, 0),
+    compressed: listing.files.filter(({ compressed }) => compressed !== undefined).length,
     timeline: seen.history?.timeline,
     ...describeRange(segments),
     backups,
@@ -183,7 +186,7 @@ function listArchiverRemedies({ archiver: { failing, stalledSeconds } }: ServerW
 export function formatWalStatus(status: WalStatus): string {
   const { oldest, newest, gaps, server, daysUntilFull } = status;
   const lines = [
-    `${status.directory}: ${status.files} files, ${formatSize(status.bytes)}`,
+    `${status.directory}: ${status.files} files${status.compressed > 0 ? ` (${status.compressed} compressed)` : ''}, ${formatSize(status.bytes)}`,
     `oldest:  ${oldest === undefined ? 'none' : `${oldest.name}, ${oldest.at}`}`,
     `newest:  ${newest === undefined ? 'none' : `${newest.name}, ${newest.at}`}`,
     `backups: ${formatBackups(status)}`,

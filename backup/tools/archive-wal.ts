@@ -4,10 +4,12 @@ import type { Job } from '../../lib/jobs/job.ts';
 import type { SegmentRun } from '../../lib/postgres/wal/segment-runs.ts';
 import type { Backup } from '../../wal/archive-contents/backups.ts';
 import { listArchive } from '../../wal/archive-contents/listing.ts';
+import { readStoredHeader } from '../../wal/archive-contents/stored-file.ts';
+import { nodeFileSystem } from '../../wal/disk.ts';
 import { describeMissingSegments, findArchiveEnd, listRunsAfter } from '../rules/coverage.ts';
 import type { Lineage } from '../rules/target.ts';
-import { readSegmentSize } from '../wal-survey.ts';
-import { findReplayObstacle, type SegmentDirectory } from './replay-obstacle.ts';
+import type { SegmentDirectory } from './replay-obstacle.ts';
+import { checkStoredRun } from './stored-run.ts';
 import type { Damage } from './tool.ts';
 
 type WalSinceBackup = { readonly backup: Backup; readonly lineage: Lineage };
@@ -30,7 +32,7 @@ export async function checkArchivedWal(
     .sort();
   const last = segments.at(-1);
   if (last === undefined) return [];
-  const segmentBytes = readSegmentSize(join(directory, last));
+  const segmentBytes = readStoredHeader(nodeFileSystem, join(directory, last))?.segmentBytes;
   if (segmentBytes === undefined) return [{ code: 'BACKUP_DAMAGED', says: `${last} in ${label} is not a WAL segment` }];
   const archive = { directory, label, segmentBytes, present: new Set(segments) };
   const damage: Damage[] = [];
@@ -52,5 +54,5 @@ async function checkSegmentRun(job: Job, run: SegmentRun, archive: ArchivedSegme
     run.names.filter((name) => !present.has(name)),
     label,
   );
-  return gap === undefined ? findReplayObstacle(job, run, archive) : [{ code: 'BACKUP_DAMAGED', says: gap }];
+  return gap === undefined ? checkStoredRun(job, run, archive) : [{ code: 'BACKUP_DAMAGED', says: gap }];
 }

@@ -8,8 +8,8 @@ import type { Backup } from '../../wal/archive-contents/backups.ts';
 import { findSegmentStart } from '../rules/coverage.ts';
 import { readSegmentSize } from '../wal-survey.ts';
 import { withTemporaryDirectory } from '../work-directory.ts';
-import { findReplayObstacle } from './replay-obstacle.ts';
 import { buildBackupDataPath } from './stored-backup.ts';
+import { checkStoredRun } from './stored-run.ts';
 import type { Damage } from './tool.ts';
 
 const locateOwnWal = (archive: string, { id }: Backup): string => join(buildBackupDataPath(archive, id), 'pg_wal');
@@ -17,7 +17,7 @@ const locateOwnWal = (archive: string, { id }: Backup): string => join(buildBack
 export const hasOwnSegment = (archive: string, backup: Backup, name: string): boolean =>
   !isMissing(join(locateOwnWal(archive, backup), name));
 
-/** Reads the WAL of a verified backup as a plain restore_command would get it: each segment from the archive, or else from the backup. */
+/** Reads the WAL of a verified backup as a restore_command would get it: each segment from the archive, or else from the backup. */
 export async function checkArchivedCopies(job: Job, archive: string, backup: Backup): Promise<readonly Damage[]> {
   const [own, { timeline, end }] = [locateOwnWal(archive, backup), backup];
   const segments = listDirectory(own)
@@ -32,6 +32,6 @@ export async function checkArchivedCopies(job: Job, archive: string, backup: Bac
     for (const name of names)
       replaceWithSymlink(join(directory, name), join(isMissing(join(archive, name)) ? own : archive, name));
     const run = { timeline, names, from: findSegmentStart(first, segmentBytes), to: end };
-    return findReplayObstacle(job, run, { directory, label: archive, segmentBytes });
+    return checkStoredRun(job, run, { directory, label: archive, segmentBytes });
   });
 }

@@ -3,6 +3,7 @@ import { splitCommandLine } from '../../lib/host/processes/shell.ts';
 import { buildUnprivilegedSandbox } from '../../lib/host/unit-sandbox.ts';
 import { quoteConfigValue } from '../../lib/postgres/settings/config-text.ts';
 import { formatUnit, startWithTimers } from '../../lib/host/system-files/unit-text.ts';
+import { aheadVariable, compressionRecordFile, type Compression } from '../../meta/wal-archive.ts';
 import type { NodeLayout } from '../inventory/node-layout.ts';
 import { executablePath } from '../inventory/paths.ts';
 import type { RegionSpec } from '../region-file/schema.ts';
@@ -13,9 +14,17 @@ import { findRepository, listRepositoryCommands, type Repository } from '../repo
  * `repository`: pgBackRest, as bootstrap has set it up.
  */
 export type WalArchive =
-  | { readonly by: 'cfha'; readonly directory: string; readonly keepDays: number }
+  | {
+      readonly by: 'cfha';
+      readonly directory: string;
+      readonly keepDays: number;
+      readonly compression?: Compression | undefined;
+    }
   | { readonly by: 'repository'; readonly repository: Repository }
   | { readonly by: 'own'; readonly archiveCommand: string; readonly restoreCommand: string };
+
+/** A WAL archive that `cfha wal` manages, not an administrator's own archive_command. */
+export type CfhaArchive = Extract<WalArchive, { by: 'cfha' }>;
 
 export function findWalArchive(spec: RegionSpec): WalArchive | undefined {
   const repository = findRepository(spec);
@@ -27,10 +36,11 @@ function readArchiveKeys({ postgres: { archive } }: RegionSpec): WalArchive | un
     directory,
     keep_days,
     keepDays,
+    compression,
     archive_command: archiveCommand,
     restore_command: restoreCommand,
   } = archive ?? {};
-  if (directory !== undefined) return { by: 'cfha', directory, keepDays: keep_days ?? keepDays ?? 3 };
+  if (directory !== undefined) return { by: 'cfha', directory, keepDays: keep_days ?? keepDays ?? 3, compression };
   if (archiveCommand === undefined || restoreCommand === undefined) return undefined;
   return { by: 'own', archiveCommand, restoreCommand };
 }
@@ -39,7 +49,10 @@ function listArchiveCommands(archive: WalArchive): { archive: string; restore: s
   if (archive.by === 'repository') return listRepositoryCommands(archive.repository);
   return archive.by === 'own'
     ? { archive: archive.archiveCommand, restore: archive.restoreCommand }
-    : { archive: `${executablePath} wal archive %p %f`, restore: `${executablePath} wal restore %f %p` };
+    : {
+        archive: `${aheadVariable}=on ${executablePath} wal archive %p %f`,
+        restore: `${executablePath} wal restore %f %p`,
+      };
 }
 
 export function findRestoreCommand(spec: RegionSpec): string | undefined {
@@ -77,30 +90,40 @@ export const pruneTimerUnit = 'cfha-wal-prune.timer';
 const walConfFile = '/etc/cfha/wal.conf';
 export const pruneServiceFile = '/etc/systemd/system/cfha-wal-prune.service';
 export const pruneTimerFile = `/etc/systemd/system/${pruneTimerUnit}`;
-export const archiveFilePaths = [walConfFile, pruneServiceFile, pruneTimerFile];
+export const archiveFilePaths = [walConfFile, pruneServiceFile, pruneTimerFile, compressionRecordFile];
 
 type ArchiveConfigFile = { path: string; mode: string; owner: string; content: string; description: string };
+
+const file = (path: string, content: string, description: string): ArchiveConfigFile => ({
+  path,
+  mode: '0644',
+  owner: 'root',
+  description,
+  content: `# Written by cfha bootstrap: change the region file, not this one.\n${content}`,
+});
+
+export const compressionRecord = file(
+  compressionRecordFile,
+  '# The WAL archive may have compressed segments. While this file exists, cfha refuses a downgrade to a version that cannot read them.\n',
+  'the record of compressed WAL',
+);
 
 /** Returns the settings of `cfha wal`, and the service and timer that prune the archive. Every node gets these files. */
 export function listArchiveConfigFiles(spec: RegionSpec, layout: NodeLayout): readonly ArchiveConfigFile[] {
   const archive = findWalArchive(spec);
   if (archive?.by !== 'cfha') return [];
-  const file = (path: string, content: string, description: string): ArchiveConfigFile => ({
-    path,
-    mode: '0644',
-    owner: 'root',
-    description,
-    content: `# Written by cfha bootstrap: change the region file, not this one.\n${content}`,
-  });
   return [
-    file(walConfFile, formatWalConf(archive.directory, archive.keepDays, layout), 'the settings of the WAL archive'),
+    ...(archive.compression === 'zstd' ? [compressionRecord] : []),
+    file(walConfFile, formatWalConf(archive, layout), 'the settings of the WAL archive'),
     file(pruneServiceFile, formatPruneService(archive.directory), 'the service that prunes the WAL archive'),
     file(pruneTimerFile, pruneTimerText, 'the timer that prunes the WAL archive'),
   ];
 }
 
-function formatWalConf(directory: string, keepDays: number, { data }: NodeLayout): string {
-  return `directory = ${directory}\nkeepDays = ${String(keepDays)}\ndata = ${data}\n`;
+/** An earlier cfha refuses the key `compression`, so the file has that key only if it is needed. */
+function formatWalConf({ directory, keepDays, compression }: CfhaArchive, { data }: NodeLayout): string {
+  const compressing = compression === 'zstd' ? `compression = ${compression}\n` : '';
+  return `directory = ${directory}\nkeepDays = ${String(keepDays)}\ndata = ${data}\n${compressing}`;
 }
 
 export const formatPruneService = (directory: string): string =>

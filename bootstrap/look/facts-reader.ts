@@ -62,6 +62,7 @@ export function parseHostFacts(result: Result, resource: string): { host: HostFa
     logDirectory: answer.one('log-directory'),
     vipAnswers: answer.one('vip') === 'answers',
     archive: parseArchiveIdentity(decodeBase64(answer.one('archive'))),
+    compressedWal: (['present', 'absent'] as const).find((state) => answer.one('compressed-wal') === state),
     ...(answer.one('backup') === undefined ? {} : { hasBackup: true }),
     repository: answer
       .all('repository')

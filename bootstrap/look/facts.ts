@@ -184,6 +184,8 @@ export type HostFacts = {
   readonly vipAnswers: boolean;
   /** The content of cfha-archive.json, which identifies the WAL archive; undefined if the service user cannot read that file. */
   readonly archive?: { readonly systemId: string; readonly id: string } | undefined;
+  /** Whether that archive may have compressed segments; undefined if the archive cannot be read. */
+  readonly compressedWal?: 'present' | 'absent' | undefined;
   /** Set if that archive has a backup of `cfha backup`. */
   readonly hasBackup?: true;
   /** What the node sees of `backup.repository`; undefined before pgBackRest is configured. */

@@ -2,6 +2,7 @@
 // each desired state (goal). The script changes nothing, and runs again after the commands of each goal.
 import { ownerShellFunctions } from '../../lib/host/files/owner-script.ts';
 import { formatAssignments } from '../../lib/host/processes/shell.ts';
+import { compressionNoteName, compressionRecordFile } from '../../meta/wal-archive.ts';
 import {
   archiveFilePaths,
   findWalArchive,
@@ -70,6 +71,7 @@ fi
 
 ${logDirectoryScript}${dataAndServerFactsScript}[ -n "$archive" ] && echo "archive $(as_user "$user" timeout 20 head -c 65536 "$archive/cfha-archive.json" 2>/dev/null | base64 -w0)"
 [ -n "$archive" ] && as_user "$user" timeout 20 sh -c 'set -- "$1"/backups/[0-9]*/backup.json; [ -f "$1" ]' backups "$archive" && echo 'backup yes'
+[ -n "$archive" ] && echo "compressed-wal $(as_user "$user" timeout 20 sh -c 'if [ -e "$1/${compressionNoteName}" ]; then echo present; elif [ -r "$1/cfha-archive.json" ]; then echo absent; fi' note "$archive")"
 [ -z "$programs" ] || printf '%s\\n' "$programs" | while IFS= read -r program; do
   as_user "$user" test -x "$program" && echo "runs $program"
 done
@@ -170,7 +172,7 @@ export function formatHostFactsScript(
 ): string {
   const archiveFiles =
     findRepository(spec) === undefined
-      ? listArchiveConfigFiles(spec, layout).map(({ path }) => path)
+      ? new Set([...listArchiveConfigFiles(spec, layout).map(({ path }) => path), compressionRecordFile])
       : [...archiveFilePaths, ...Object.values(repositoryFiles)];
   const variables = {
     files: [...listComparedFiles(spec, layout), ...archiveFiles, ...jobFilePaths, sbdSettingsPath(layout)].join('\n'),

@@ -103,10 +103,17 @@ function findPackageProblems(top: UntypedMapping): Problem[] {
 function findArchiveProblems(postgres: UntypedMapping): Problem[] {
   if (postgres['archive'] === undefined) return [];
   const archive = toMapping(postgres['archive']);
-  const given = ['directory', 'mount', 'space', 'keep_days', 'keepDays', 'archive_command', 'restore_command'].filter(
-    (key) => getOwn(archive, key) !== undefined,
-  );
-  const essential = given.filter((key) => key !== 'mount' && key !== 'space');
+  const given = [
+    'directory',
+    'mount',
+    'space',
+    'compression',
+    'keep_days',
+    'keepDays',
+    'archive_command',
+    'restore_command',
+  ].filter((key) => getOwn(archive, key) !== undefined);
+  const essential = given.filter((key) => !['mount', 'space', 'compression'].includes(key));
   const forms = ['directory', 'directory,keep_days', 'directory,keepDays', 'archive_command,restore_command'];
   return [
     ...(forms.includes(essential.join()) && (essential.length === given.length || given[0] === 'directory')
@@ -115,7 +122,8 @@ function findArchiveProblems(postgres: UntypedMapping): Problem[] {
           {
             path: 'postgres.archive',
             given: given.join(' and ') || 'none of its keys',
-            expected: 'directory, with or without mount, space and keep_days; or archive_command and restore_command',
+            expected:
+              'directory, with or without mount, space, compression and keep_days; or archive_command and restore_command',
           },
         ]),
   ];

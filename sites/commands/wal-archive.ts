@@ -8,9 +8,9 @@ import { exists } from '../../lib/host/files/disk.ts';
 import { getOwnPid } from '../../lib/host/processes/processes.ts';
 import { initArchive } from '../../wal/archive-changes.ts';
 import { markFileName } from '../../wal/archive-contents/mark.ts';
-import { archiveFile } from '../../wal/archive.ts';
+import { archiveWithBacklog } from '../../wal/backlog.ts';
 import { nodeFileSystem } from '../../wal/disk.ts';
-import { formatError } from '../../wal/outcome.ts';
+import { formatError, type WalOutcome } from '../../wal/outcome.ts';
 import { addRenameFallback } from '../archive/file-system.ts';
 import { hasHadOwnArchive } from '../archive/records.ts';
 import { recordWriter } from '../archive/writers.ts';
@@ -27,13 +27,15 @@ export function archiveWalFile(options: ArchiveOptions, [path, name]: readonly s
     say(excuse);
     return 0;
   }
-  const problem =
+  const { code, says } =
     path === undefined || name === undefined
-      ? 'archive-wal needs two arguments: %p %f'
+      ? fail('archive-wal needs two arguments: %p %f')
       : copyToArchive(options, { path, name });
-  if (problem !== undefined) say(['ERROR', problem]);
-  return problem === undefined ? 0 : 1;
+  if (says !== undefined) say([code === 0 ? 'WARNING' : 'ERROR', says]);
+  return code === 0 ? 0 : 1;
 }
+
+const fail = (says: string): WalOutcome => ({ code: 1, says });
 
 /**
  * Returns a log line if this host skips archiving; otherwise undefined. A second site may have been set up without an archive. Such a site
@@ -50,19 +52,22 @@ function findReasonNotToArchive({ spec: { first, archive }, site }: ArchiveOptio
 const describeUnwritable = (directory: string): string =>
   `${directory} is missing or not writable: mount it, or change its owner to PostgreSQL’s user`;
 
-/** Returns why the copy failed; undefined if the archive has the file. Initialises the archive if this is its first file. */
-function copyToArchive({ spec: { archive, postgres }, site }: ArchiveOptions, file: { path: string; name: string }) {
-  if (archive === undefined) return 'archive.write is not set in global.yaml';
+/** Initialises the archive if this is its first file. */
+function copyToArchive(
+  { spec: { archive, postgres }, site }: ArchiveOptions,
+  file: { path: string; name: string },
+): WalOutcome {
+  if (archive === undefined) return fail('archive.write is not set in global.yaml');
   const directory = archive.write;
-  if (!isWritableDirectory(directory)) return describeUnwritable(directory);
+  if (!isWritableDirectory(directory)) return fail(describeUnwritable(directory));
   try {
     if (!exists(join(directory, markFileName))) initArchive(directory, postgres.data);
     if (site !== undefined) recordWriter(directory, site);
   } catch (error) {
-    return `${directory} cannot become the archive: ${formatError(error)}`;
+    return fail(`${directory} cannot become the archive: ${formatError(error)}`);
   }
   const writer = `${hostname()}.${getOwnPid()}`;
-  return archiveFile({ ...file, directory, writer }, addRenameFallback(nodeFileSystem)).says;
+  return archiveWithBacklog({ ...file, directory, writer }, addRenameFallback(nodeFileSystem));
 }
 
 function isWritableDirectory(directory: string): boolean {

@@ -2,14 +2,18 @@
 import { readdirSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Lsn } from '../../lib/postgres/wal/lsn.ts';
+import { isSegmentSize } from '../../lib/postgres/wal/wal-header.ts';
 import { parseWalName, type WalName } from '../../lib/postgres/wal/wal-names.ts';
-import { unfinishedSuffix } from '../disk.ts';
+import { nodeFileSystem, unfinishedSuffix } from '../disk.ts';
 import { getErrorCode } from '../../lib/host/system-error.ts';
 import { readBackupHistoryFile, type BackupPurpose } from './backup-purpose.ts';
+import { inspectCompressed, type CompressedSegment } from './stored-file.ts';
 
 export type WalFile = {
   readonly name: string;
+  /** The size on the archive's disk. */
   readonly bytes: number;
+  readonly compressed?: CompressedSegment;
   /** The time when the file was archived, in ms since 1970. */
   readonly at: number;
   readonly wal: WalName;
@@ -30,16 +34,22 @@ export function listArchive(directory: string): ArchiveListing {
   const found = readdirSync(directory).flatMap((name) => {
     const wal = parseWalName(name);
     if (wal === undefined && !isUnfinishedCopy(name)) return [];
-    const stat = readFileStat(join(directory, name));
+    const stat = unlessRemoved(() => statSync(join(directory, name)));
     return stat?.isFile() === true ? [{ name, wal, bytes: stat.size, at: stat.mtimeMs }] : [];
   });
-  const files = found.flatMap(({ wal, ...file }) => (wal === undefined ? [] : addPurpose(directory, { ...file, wal })));
+  const files = found.flatMap(({ wal, ...file }) => (wal === undefined ? [] : addDetails(directory, { ...file, wal })));
   return { files: files.sort(compareWalPositions), parts: found.filter(({ wal }) => wal === undefined) };
+}
+
+function addDetails(directory: string, file: WalFile): WalFile | [] {
+  if (file.wal.kind === 'backup') return addPurpose(directory, file);
+  if (!isSegmentFile(file) || isSegmentSize(file.bytes)) return file;
+  const compressed = unlessRemoved(() => inspectCompressed(nodeFileSystem, join(directory, file.name)));
+  return compressed === undefined ? file : { ...file, compressed };
 }
 
 /** Adds the purpose to a backup history file. Omits the file of a copy that is no backup, so that nothing counts it as one. */
 function addPurpose(directory: string, file: WalFile): WalFile | [] {
-  if (file.wal.kind !== 'backup') return file;
   const { purpose, end } = readBackupHistoryFile(join(directory, file.name));
   return purpose === 'copy' ? [] : { ...file, purpose, end };
 }
@@ -48,10 +58,10 @@ function isUnfinishedCopy(name: string): boolean {
   return name.startsWith('.') && name.endsWith(unfinishedSuffix);
 }
 
-/** Returns the stat(2) result of a file; undefined if the file was removed after the directory was listed. */
-function readFileStat(path: string) {
+/** Returns undefined if the file was removed after the directory was listed. */
+function unlessRemoved<T>(read: () => T): T | undefined {
   try {
-    return statSync(path);
+    return read();
   } catch (error) {
     if (getErrorCode(error) === 'ENOENT') return undefined;
     throw error;
@@ -71,4 +81,10 @@ function compareWalPositions(a: WalFile, b: WalFile): number {
 /** Returns true for files with WAL: segments, and the partial last segment of an abandoned timeline. */
 export function isSegmentFile({ wal: { kind } }: WalFile): boolean {
   return kind === 'segment' || kind === 'partial';
+}
+
+/** Returns true if a file has the size of a whole segment. Only a reader of the content finds other damage. */
+export function hasWholeSegment({ bytes, compressed }: WalFile, segmentBytes: number): boolean {
+  if (compressed === undefined) return bytes === segmentBytes;
+  return bytes === compressed.fileBytes && compressed.header.segmentBytes === segmentBytes;
 }

@@ -5,7 +5,7 @@ import { buildSegmentName } from '../../lib/postgres/wal/timeline-history.ts';
 import { calculateSegmentNumber } from '../../lib/postgres/wal/wal-names.ts';
 import type { BackupCatalog } from './backups.ts';
 import { isOwnBackup, isOwnSegment } from './lineage.ts';
-import { getWalPosition, isSegmentFile, type ArchiveListing, type WalFile } from './listing.ts';
+import { getWalPosition, hasWholeSegment, isSegmentFile, type ArchiveListing, type WalFile } from './listing.ts';
 
 /** `missing`: the number of segments that the archive lacks between the files `after` and `before`. */
 export type WalGap = { readonly after: string; readonly before: string; readonly missing: number };
@@ -30,10 +30,10 @@ export type RecordedBackup = {
 /** Returns the segments that a recovery reads: none that is partial, truncated or of an abandoned timeline. */
 export function listReadableSegments({ listing, history, segmentBytes }: ReachFacts): readonly WalFile[] {
   return listing.files.filter(
-    ({ name, wal, bytes }) =>
-      wal.kind === 'segment' &&
-      bytes === segmentBytes &&
-      (history === undefined || isOwnSegment(history, name, segmentBytes)),
+    (file) =>
+      file.wal.kind === 'segment' &&
+      hasWholeSegment(file, segmentBytes) &&
+      (history === undefined || isOwnSegment(history, file.name, segmentBytes)),
   );
 }
 

@@ -1,7 +1,5 @@
 // Checks the WAL in the archive of pgBackRest or Barman: finds missing segments, and reads each record of the others with pg_waldump.
-import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { deleteFile } from '../../../lib/host/files/disk.ts';
 import type { Job } from '../../../lib/jobs/job.ts';
 import type { Lsn } from '../../../lib/postgres/wal/lsn.ts';
 import type { SegmentRun } from '../../../lib/postgres/wal/segment-runs.ts';
@@ -9,15 +7,13 @@ import type { Backup } from '../../../wal/archive-contents/backups.ts';
 import {
   describeMissingSegments,
   findArchiveEnd,
-  findSegmentStart,
   listMissingSegments,
   listRunsAfter,
   type ArchivedWal,
 } from '../../rules/coverage.ts';
 import { isInTimelineHistory, type Lineage } from '../../rules/target.ts';
 import { surveyWal } from '../../wal-survey.ts';
-import { withTemporaryDirectory } from '../../work-directory.ts';
-import { findReplayObstacle } from '../replay-obstacle.ts';
+import { readRunInWindows } from '../segment-windows.ts';
 import type { Damage } from '../tool.ts';
 import type { WalAccess } from './archive.ts';
 import { catchToolError, ToolError } from './program.ts';
@@ -57,10 +53,11 @@ export async function checkToolWal(job: Job, access: WalAccess, range: WalRange)
   const needed = runs.flatMap((run) => run.names);
   const damage = [...(await findGap(needed, access.listWal, 'the archive'))];
   if (damage.length > 0) return damage;
+  const fetch = async (name: string, path: string): Promise<string | undefined> =>
+    (await access.fetchWal(name, path)) ? undefined : `the archive lacks ${name}`;
+  const source = { fetch, label: 'the archive', segmentBytes: wal.segmentBytes };
   for (const run of runs) {
-    const found = await catchToolError(
-      withTemporaryDirectory((directory) => readRun(job, run, { access, directory, segmentBytes: wal.segmentBytes })),
-    );
+    const found = await catchToolError(readRunInWindows(job, run, source));
     damage.push(...(found instanceof ToolError ? [buildDamage(found.message)] : found));
   }
   return damage;
@@ -78,31 +75,4 @@ function listNeededRuns(job: Job, wal: ArchivedWal, { backup, backups, lineage }
   const first = later.find((one) => !alone.includes(one)) ?? { ...backup, start: backup.end };
   const end = later.reduce((latest, one) => (one.end > latest ? one.end : latest), findArchiveEnd(wal, lineage));
   return [...alone.flatMap((one) => listRuns(one, one.end)), ...listRuns(first, end)];
-}
-
-/** The amount of WAL that lies in the temporary directory at one time. */
-const windowBytes = 128 * 1024 ** 2;
-
-type Reading = { readonly access: WalAccess; readonly directory: string; readonly segmentBytes: number };
-
-/**
- * Returns the first damage in a run. The segments are copied and read in windows. A window starts with the last segment of the previous one,
- * because pg_waldump skips a record that crosses its range.
- */
-async function readRun(job: Job, run: SegmentRun, reading: Reading): Promise<readonly Damage[]> {
-  const { access, directory, segmentBytes } = reading;
-  const windowLength = Math.max(2, windowBytes / segmentBytes);
-  let [from, copied] = [run.from, 0];
-  for (const [index, name] of run.names.entries()) {
-    if (!(await access.fetchWal(name, join(directory, name)))) return [buildDamage(`the archive lacks ${name}`)];
-    const next = run.names[index + 1];
-    if (++copied < windowLength && next !== undefined) continue;
-    const names = run.names.slice(index + 1 - copied, index + 1);
-    const span = { ...run, names, from, to: next === undefined ? run.to : findSegmentStart(next, segmentBytes) };
-    const damage = await findReplayObstacle(job, span, { ...reading, label: 'the archive' });
-    if (damage.length > 0) return damage;
-    for (const read of names.slice(0, -1)) deleteFile(join(directory, read));
-    [from, copied] = [findSegmentStart(name, segmentBytes), 1];
-  }
-  return [];
 }

@@ -1,5 +1,5 @@
 // Goals for the WAL archive: its settings on every node, one directory that all nodes share, and the timer that prunes it.
-import { findWalArchive, listArchivePrograms, pruneTimerUnit, type WalArchive } from '../../files/wal-archive.ts';
+import { findWalArchive, listArchivePrograms, pruneTimerUnit, type CfhaArchive } from '../../files/wal-archive.ts';
 import type { RegionContext } from '../../context.ts';
 import { getHostFacts, type Facts } from '../../look/facts.ts';
 import type { Goal } from '../goal.ts';
@@ -13,6 +13,7 @@ import {
   listProblemsOnNodes,
   listNodeNames,
 } from './nodes.ts';
+import { requireCompressionRecord } from './compression-record.ts';
 import { asServiceUserArgv } from './data/standby-data.ts';
 import { buildRepositoryConfiguredGoal, buildStanzaCreatedGoal } from '../../repository/goals.ts';
 
@@ -74,14 +75,13 @@ function buildArchiveConfiguredGoal(context: RegionContext, { directory }: CfhaA
   };
 }
 
-/** A WAL archive that `cfha wal` manages, not an administrator's own archive_command. */
-type CfhaArchive = Extract<WalArchive, { by: 'cfha' }>;
-
 /**
  * The goal that the WAL archive has the system identifier of the region's PostgreSQL, and that all nodes see the same directory.
  * `cfha wal init` writes that identifier and an id of the archive into cfha-archive.json.
  */
-function buildArchiveReadyGoal({ spec, layout: { first } }: RegionContext, { directory }: CfhaArchive): Goal {
+function buildArchiveReadyGoal(context: RegionContext, { directory, compression }: CfhaArchive): Goal {
+  const [{ spec }, { first }] = [context, context.layout];
+  const record = requireCompressionRecord(context, compression);
   const marked = (facts: Facts) => getHostFacts(facts, first.name).archive;
   const ofFirst = (facts: Facts): string[] => {
     const { archive, data } = getHostFacts(facts, first.name);
@@ -102,7 +102,7 @@ function buildArchiveReadyGoal({ spec, layout: { first } }: RegionContext, { dir
   return {
     id: 'archive/ready',
     title: `${directory} is the region’s WAL archive, the same one on all nodes`,
-    lacks: (facts) => [...ofFirst(facts), ...ofOthers(facts)],
+    lacks: (facts) => [...ofFirst(facts), ...ofOthers(facts), ...record.lacks(facts)],
     commands: (facts) =>
       marked(facts) === undefined
         ? [
@@ -112,7 +112,7 @@ function buildArchiveReadyGoal({ spec, layout: { first } }: RegionContext, { dir
               run: asServiceUserArgv(executablePath, 'wal', 'init'),
             },
           ]
-        : [],
+        : record.commands(facts),
   };
 }
 

@@ -1,6 +1,6 @@
 // Findings about the cfha that a run would replace on a node: its version, its state format, and its package. The state format is the
 // version number of the attributes and files that cfha leaves on a node.
-import { isNewerBuild, type Build } from '../../../meta/program-version.ts';
+import { isNewerBuild, readableStateFormat, type Build } from '../../../meta/program-version.ts';
 import type { RegionContext } from '../../context.ts';
 import { executablePath } from '../../inventory/paths.ts';
 import type { Facts } from '../../look/facts.ts';
@@ -36,10 +36,9 @@ export function listExecutableFindings(
   if (build === undefined || own === undefined) return packaged;
   // A downgrade is forbidden if the installed cfha writes its attributes and files in a newer format, which this cfha could misread.
   // EXECUTABLE_PACKAGED is then left out, because that warning would advise installing this older cfha as a package.
-  if (build.stateFormat > own.stateFormat)
-    return [
-      { code: 'STATE_FORMAT_NEWER', host, found: build.name, format: build.stateFormat, readable: own.stateFormat },
-    ];
+  const readable = Math.max(own.stateFormat, readableStateFormat);
+  if (build.stateFormat > readable)
+    return [{ code: 'STATE_FORMAT_NEWER', host, found: build.name, format: build.stateFormat, readable }];
   return isNewerBuild(build, own)
     ? [{ code: 'DOWNGRADE', host, found: build.name, own: own.name }, ...packaged]
     : packaged;

@@ -1,7 +1,8 @@
 // Declares the region-file key `postgres.archive`: a directory that all nodes share, or an administrator's own archive commands.
 import { duration } from '../../../lib/config-file/unit-values.ts';
 import { mountSchema, sizeSchema } from './storage.ts';
-import { key, mapping, serverPath, text } from '../../../lib/config-file/values.ts';
+import { key, mapping, oneOf, serverPath, text } from '../../../lib/config-file/values.ts';
+import { compressions } from '../../../meta/wal-archive.ts';
 
 const buildCommandSchema = (has: string, pattern: RegExp) =>
   text(`a command on one line that begins with the absolute path of a program and has ${has}`, pattern);
@@ -24,6 +25,11 @@ export const archiveSchema = mapping({
   ),
   keep_days: key(duration('days', [1, 3650]).optional(), 'minimum number of days for which WAL is retained', '3'),
   keepDays: key(duration('days', [1, 3650]).optional(), 'alias of `keep_days`, as in `wal.conf`', '`keep_days`'),
+  compression: key(
+    oneOf(compressions).optional(),
+    'how new segments are stored ([compression](wal.md#compression))',
+    '`none`',
+  ),
   archive_command: key(
     buildCommandSchema('%p', /^["']?\/[^\n\r\0]*%p[^\n\r\0]*$/).optional(),
     'instead of a directory: PostgreSQL’s archive_command, for example of pgBackRest, WAL-G or Barman',

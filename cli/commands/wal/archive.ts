@@ -1,4 +1,5 @@
 // cfha wal archive and restore. To start faster, cli/entry.ts runs a valid call directly. This file gives the help and the usage errors.
+import { aheadVariable, compressions } from '../../../meta/wal-archive.ts';
 import { declareCommand } from '../../declaration.ts';
 import { declareText } from '../../options/values.ts';
 import { directoryOption } from './options.ts';
@@ -13,15 +14,24 @@ export const archiveDeclaration = declareCommand({
     path: { type: 'string', demandOption: true, describe: 'Path of the file: %p' },
     name: { type: 'string', demandOption: true, describe: 'Name of the file: %f' },
   },
-  options: { directory: directoryOption },
-  examples: [["archive_command = 'cfha wal archive %p %f'", 'in postgresql.conf']],
+  options: {
+    directory: directoryOption,
+    compression: {
+      ...declareText('How a segment is stored; default: from /etc/cfha/wal.conf, or none with --directory'),
+      choices: compressions,
+    },
+  },
+  examples: [
+    ["archive_command = 'cfha wal archive %p %f'", 'in postgresql.conf'],
+    [`archive_command = '${aheadVariable}=on cfha wal archive %p %f'`, 'also archive the segments that wait'],
+  ],
   exitCodes: {
     0: 'the file is in the archive and on its disk',
     1: 'the file is not in the archive; PostgreSQL tries again',
   },
-  run: async ({ path, name, directory }) => {
+  run: async ({ path, name, directory, compression }) => {
     const { runWalFileCommand: runFileCall } = await import('../../../wal/file-call.ts');
-    return runFileCall({ action: 'archive', arguments: [path, name], directory });
+    return runFileCall({ action: 'archive', arguments: [path, name], directory, compression });
   },
 });
 

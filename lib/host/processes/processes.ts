@@ -2,6 +2,7 @@
 import { existsSync, readFileSync, readdirSync, readlinkSync, realpathSync } from 'node:fs';
 import { basename } from 'node:path';
 import { readOrUndefined } from '../files/bounded-read.ts';
+import { getOwn } from '../../own-property.ts';
 
 /** A process of this host. `startTicks`: the start time in clock ticks since boot, which distinguishes two processes with the same pid. */
 export type Process = { readonly pid: number; readonly startTicks: string; readonly parent: number };
@@ -96,6 +97,17 @@ function listPids(): readonly number[] {
 /** Whether this process can open /dev/tty. True if that is unknown. */
 export function hasControllingTerminal(): boolean {
   return splitProcessStat(readOrUndefined(() => readFileSync('/proc/self/stat', 'utf8')) ?? '')[4] !== '0';
+}
+
+/** Returns true if the process with this pid runs, and has started this one, directly or through others. */
+export function isOwnAncestor(pid: number): boolean {
+  for (let one = findProcess(process.ppid); one !== undefined; one = findProcess(one.parent))
+    if (one.pid === pid) return true;
+  return false;
+}
+
+export function readOwnVariable(name: string): string | undefined {
+  return getOwn(process.env, name);
 }
 
 export function getOwnPid(): number {

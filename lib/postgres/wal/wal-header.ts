@@ -13,6 +13,10 @@ export type WalHeader = {
 
 export const walHeaderBytes = 40;
 
+/** Returns true for the sizes that initdb accepts: the powers of two from 1 MB to 1 GB. */
+export const isSegmentSize = (bytes: number): boolean =>
+  bytes >= 1 << 20 && bytes <= 1 << 30 && (bytes & (bytes - 1)) === 0;
+
 /** The flag XLP_LONG_HEADER, which the first page of every segment has. */
 const longHeaderFlag = 0x0002;
 
@@ -24,8 +28,8 @@ export function parseWalHeader(bytes: Buffer): WalHeader | undefined {
   if (bytes.length < walHeaderBytes) return undefined;
   const magic = bytes.readUInt16LE(0);
   const segmentBytes = bytes.readUInt32LE(32);
-  const isPowerOfTwo = segmentBytes >= 1 << 20 && segmentBytes <= 1 << 30 && (segmentBytes & (segmentBytes - 1)) === 0;
-  if (magic >> 9 !== 0xd0 >> 1 || (bytes.readUInt16LE(2) & longHeaderFlag) === 0 || !isPowerOfTwo) return undefined;
+  if (magic >> 9 !== 0xd0 >> 1 || (bytes.readUInt16LE(2) & longHeaderFlag) === 0 || !isSegmentSize(segmentBytes))
+    return undefined;
   return {
     timeline: bytes.readUInt32LE(4),
     address: bytes.readBigUInt64LE(8),

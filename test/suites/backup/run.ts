@@ -3,6 +3,7 @@ import { makeWorld, stopWorld } from '../../harness/backup/servers.ts';
 import { onServers } from '../../harness/suite/on-servers.ts';
 import { runSuite } from '../../harness/suite/suite.ts';
 import { cases } from './cases.ts';
+import { compressionCases } from './compression-cases.ts';
 import { serverDamageCases } from './damage/server-cases.ts';
 import { storeDamageCases } from './damage/store-cases.ts';
 import { toolDamageCases } from './damage/tool-cases.ts';
@@ -18,6 +19,7 @@ import { toolCases } from './tools.ts';
 await runSuite({
   cases: [
     ...cases,
+    ...compressionCases,
     ...tablespaceCases,
     ...tableCases,
     ...targetCases,

@@ -29,7 +29,7 @@ export async function endSite({ root, servers }: Site): Promise<void> {
 
 const settings = (archive: string): string => `
 archive_mode = on
-archive_command = '${cfha()} wal archive %p %f --directory ${archive}'
+archive_command = 'CFHA_WAL_AHEAD=on ${cfha()} wal archive %p %f --directory ${archive}'
 restore_command = '${cfha()} wal restore %f %p --directory ${archive}'
 wal_keep_size = 0
 min_wal_size = 2MB

@@ -290,7 +290,7 @@ export class PretendHosts implements SideEffects {
     check: succeeds,
     crm_attribute: succeeds,
     'corosync-cfgtool': succeeds,
-    rm: succeeds,
+    rm: ({ host, args }) => void Reflect.deleteProperty(host.files, args.at(-1) ?? ''),
     prepare: ({ host }) => void (host.unfinished = false),
     initdb: ({ host }) => (host.unfinished ? 'directory is not empty' : void (host.unfinished = true)),
     unpack: ({ host }) => (host.unfinished ? 'directory is not empty' : void (host.unfinished = true)),

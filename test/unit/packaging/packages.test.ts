@@ -3,7 +3,7 @@ import { describe, expect, it, test } from '@jest/globals';
 import { agentAliasPath, agentPath, executablePath } from '../../../bootstrap/inventory/paths.ts';
 import { beforeRemovalScript, listPackagedFiles, formatVersion } from '../../../packaging/package-contents.ts';
 import { listPackageFolders } from '../../../packaging/build-record.ts';
-import { formatControlFile, prermScript } from '../../../packaging/deb.ts';
+import { formatControlFile, postrmScript, prermScript } from '../../../packaging/deb.ts';
 import { formatSpecFile } from '../../../packaging/rpm.ts';
 
 const folders: Readonly<Record<string, readonly string[]>> = {
@@ -67,6 +67,21 @@ describe('a package', () => {
       'node_modules/a/node_modules/@b/c/z.js',
     ];
     expect(listPackageFolders(sources)).toEqual(['node_modules/a', 'node_modules/a/node_modules/@b/c']);
+  });
+});
+
+describe('after dpkg has unpacked another version', () => {
+  // The script gets the record's place, and a command in place of the unpacked cfha.
+  it.each([
+    ['cfha 1.0.0 (commit 0a1b, state format 1, Node v26.1.0)', '/', 1],
+    ['cfha 0.1.0 (commit 0a1b, Node v26.1.0)', '/', 1],
+    ['cfha 1.1.0 (commit 0a1b, state format 2, Node v26.1.0)', '/', 0],
+    ['cfha 1.0.0 (commit 0a1b, state format 1, Node v26.1.0)', '/nonexistent', 0],
+  ])('%s, with the record of compressed WAL at %s', (version, record, code) => {
+    const input = postrmScript
+      .replace('/etc/cfha/wal-compressed', record)
+      .replace('/usr/sbin/cfha', `echo '${version}'`);
+    expect(spawnSync('sh', ['-s', 'upgrade', '1.0.0'], { input }).status).toBe(code);
   });
 });
 

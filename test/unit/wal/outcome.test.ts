@@ -77,9 +77,9 @@ it('a note without a position or a time is none', () => {
 
 describe('wal.conf', () => {
   it('has times, paths and a user', () => {
-    const text = 'directory = /a\nkeepDays = 24h\nstandbyDays = 9999\ndata = /d\nuser = a.b-c_1\n';
-    expect(parseWalSettings(text)).toEqual({ directory: '/a', keepDays: 1, standbyDays: 9999, data: '/d', user: 'a.b-c_1' });
-    expect(parseWalSettings('')).toEqual({ directory: undefined, keepDays: 3, standbyDays: 7, data: undefined, user: 'postgres' });
+    const text = 'directory = /a\nkeepDays = 24h\nstandbyDays = 9999\ndata = /d\nuser = a.b-c_1\ncompression = zstd\n';
+    expect(parseWalSettings(text)).toEqual({ directory: '/a', keepDays: 1, standbyDays: 9999, data: '/d', user: 'a.b-c_1', compression: 'zstd' });
+    expect(parseWalSettings('')).toEqual({ directory: undefined, keepDays: 3, standbyDays: 7, data: undefined, user: 'postgres', compression: 'none' });
   });
 
   it.each([

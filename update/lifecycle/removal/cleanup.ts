@@ -1,4 +1,5 @@
 // Removes the cluster and cfha from the nodes. Files are removed by name, because an administrator may keep others in the same folders.
+import { compressionRecordFile } from '../../../meta/wal-archive.ts';
 import {
   agentAliasPath,
   agentPath,
@@ -40,7 +41,7 @@ export async function removeCluster(region: ReachedRegion): Promise<void> {
   await runOnAll(region, scriptArgv(removeClusterScript));
 }
 
-const removeFilesScript = `rm -rf -- "$@" /etc/cfha/fencing*[.-]password /etc/cfha/feed-service.* /etc/cfha/wal.conf /var/lib/cfha/cfpgsql
+const removeFilesScript = `rm -rf -- "$@" /etc/cfha/fencing*[.-]password /etc/cfha/feed-service.* /etc/cfha/wal.conf ${compressionRecordFile} /var/lib/cfha/cfpgsql
 rm -f /var/lib/pcsd/known-hosts /var/lib/pcsd/pcs_users.conf
 usermod --password '!' hacluster
 if id cfha_health >/dev/null 2>&1; then userdel cfha_health; fi`;

@@ -1,5 +1,11 @@
 import { describe, expect, it } from '@jest/globals';
-import { formatArchiveSettings, listArchiveConfigFiles } from '../../../../bootstrap/files/wal-archive.ts';
+import { withSizeAndHash } from '../../../../bootstrap/context.ts';
+import type { HostFacts } from '../../../../bootstrap/look/facts.ts';
+import {
+  compressionRecord,
+  formatArchiveSettings,
+  listArchiveConfigFiles,
+} from '../../../../bootstrap/files/wal-archive.ts';
 import { findConsistencyProblems } from '../../../../bootstrap/region-file/consistency.ts';
 import { formatHostFactsScript } from '../../../../bootstrap/look/look-script.ts';
 import { buildDesiredConfiguration } from '../../../../bootstrap/plan/cib/desired-configuration.ts';
@@ -50,7 +56,9 @@ describe('a region with a WAL archive', () => {
 
   it('has it in the server’s settings, in those of the agent, and in wal.conf as cfha wal reads it', () => {
     const { spec, layout } = shared;
-    expect(formatArchiveSettings(spec)).toContain(`archive_command = '/usr/sbin/cfha wal archive %p %f'\n`);
+    expect(formatArchiveSettings(spec)).toContain(
+      `archive_command = 'CFHA_WAL_AHEAD=on /usr/sbin/cfha wal archive %p %f'\n`,
+    );
     const [database] = buildDesiredConfiguration(spec, layout).resources.filter(({ id }) => id === 'postgresql');
     expect(database?.attributes['restore_command']).toBe('/usr/sbin/cfha wal restore %f %p');
     const [conf, service, timer] = listArchiveConfigFiles(spec, layout);
@@ -101,11 +109,44 @@ describe('an administrator’s own commands', () => {
   });
 });
 
+describe('the record of compressed WAL', () => {
+  const compressing = aContext(aSpec(withArchive({ directory: '/srv/wal', compression: 'zstd' })));
+
+  /** Bootstraps a region whose archive then has, or lacks, compressed segments. Returns whether each node has the record. */
+  async function listRecords(context: typeof shared, compressedWal: HostFacts['compressedWal'], hasRecord: boolean) {
+    const hosts = new PretendHosts(context);
+    await run(context, hosts);
+    for (const host of Object.values(hosts.hosts)) {
+      host.compressedWal = compressedWal;
+      if (hasRecord) host.files = { ...host.files, [compressionRecord.path]: withSizeAndHash(compressionRecord) };
+    }
+    expect(await run(context, hosts)).toMatchObject({ ended: 'done' });
+    return Object.values(hosts.hosts).map(({ files }) => Object.hasOwn(files, compressionRecord.path));
+  }
+
+  it('is written before the setting that compresses', () => {
+    const [record, conf] = listArchiveConfigFiles(compressing.spec, compressing.layout);
+    expect(record).toBe(compressionRecord);
+    expect(parseWalSettings(conf?.content ?? '').compression).toBe('zstd');
+  });
+
+  it.each<[string, typeof shared, HostFacts['compressedWal'], boolean, boolean]>([
+    ['stays while the region compresses', compressing, 'absent', true, true],
+    ['stays while old segments are compressed', shared, 'present', true, true],
+    ['stays while the archive cannot be read', shared, undefined, true, true],
+    ['comes with an archive that another region has compressed', shared, 'present', false, true],
+    ['goes with the last compressed segment', shared, 'absent', true, false],
+  ])('%s', async (_, ...[context, compressedWal, before, after]) =>
+    expect(await listRecords(context, compressedWal, before)).toEqual([after, after]),
+  );
+});
+
 describe('what is wrong between the keys', () => {
   it.each([
     [{ directory: '/srv/wal' }],
     [{ directory: '/srv/wal', keep_days: 7 }],
     [{ directory: '/srv/wal', keepDays: 7 }],
+    [{ directory: '/srv/wal', compression: 'zstd' }],
     [own],
   ])('%j is right', (archive) => expect(findConsistencyProblems({ ...aFile, ...withArchive(archive) })).toEqual([]));
 
@@ -116,6 +157,7 @@ describe('what is wrong between the keys', () => {
     [{ directory: '/srv/wal', ...own }],
     [{ directory: '/srv/wal', keep_days: 7, keepDays: 8 }],
     [{ keep_days: 1, ...own }],
+    [{ compression: 'zstd', ...own }],
   ])('%j is not', (archive) =>
     expect(findConsistencyProblems({ ...aFile, ...withArchive(archive) })).toMatchObject([
       { path: 'postgres.archive' },

@@ -122,6 +122,14 @@ describe('the installed cfha', () => {
     expect(found.map(({ code }) => code)).toEqual(codes);
   });
 
+  it('has format 2 only with compressed WAL, and this cfha may replace it from a host without', () => {
+    const [plain, compressed] = [false, true].map((hasCompressedWal) =>
+      parseVersionLine(formatVersionLine('v26.1.0', { hasCompressedWal })),
+    );
+    expect([plain?.stateFormat, compressed?.stateFormat]).toEqual([1, 2]);
+    expect(listExecutableFindings('db1', { build: compressed, installer: undefined }, plain)).toEqual([]);
+  });
+
   it('prints a version that it can parse', () => {
     expect(parseVersionLine(formatVersionLine('v26.1.0'))).toMatchObject({
       name: '0.0.0-source (commit source)',
