@@ -7,6 +7,7 @@ import type { Kind } from '../../harness/region/region-file.ts';
 import { begin, ensureExecutable, openStage, stageOn, untilHealthy, type Stage } from '../../harness/region/stage.ts';
 import { installPackages } from '../../harness/suite/debian-packages.ts';
 import { openTestbed } from '../../harness/testbed/testbed.ts';
+import { benchArchive } from './archive/archive.ts';
 import { benchBootstrap } from './bootstrap.ts';
 import { benchFailover, benchThreeNodes, needsThreeNodes, type Extent } from './failover/comparison.ts';
 import { benchMonitor } from './monitor.ts';
@@ -21,6 +22,8 @@ const usage = `scripts/bench NAME [--json] [--rounds 20] [--minutes N] [--name b
   monitor      the steady monitor: wall and CPU time on primary and standby, and processes started
   serve        the endpoint at 1000 requests a second (for as many seconds as --rounds), and while its server hangs
   rejoin       a diverged former primary until it streams: rewound by our agent, cloned by hand (on this machine)
+  archive      a backlog of half the smallest size beside cp (5 rounds), then backup and restore beside pgBackRest (on this machine;
+               --case backlog or backup; --sizes 1,10 needs three times the largest as free space in /var/tmp)
 
   --json       one object: {"bench": …, "figures": [{"name", "unit", "ours", "upstream", "ratio", "n", "goal"?, "met"?}]}
   --rounds N   calls of each agent (default 20, not fewer for figures to be kept)
@@ -42,12 +45,14 @@ const benches: Readonly<Record<string, Bench>> = {
   bootstrap: onOwnStage({}, (stage, { rounds }) => benchBootstrap(stage, Number(rounds || '1'))),
   monitor: onStage(benchMonitor),
   serve: onStage(benchServe),
+  archive: ({ rounds, sizes, case: texts }) =>
+    benchArchive({ rounds: Number(rounds || '5'), gigabytes: (sizes || '1,10').split(',').map(Number), texts, say }),
   rejoin: ({ sizes, diverged }) =>
-    benchRejoin({ gigabytes: sizes.split(',').map(Number), megabytes: Number(diverged), say }),
+    benchRejoin({ gigabytes: (sizes || '1,5,20').split(',').map(Number), megabytes: Number(diverged), say }),
 };
 
 /** Those that need no testbed run in a process namespace of their own. */
-const here = new Set(['rejoin']);
+const here = new Set(['rejoin', 'archive']);
 
 const say = (line: string): void => void process.stderr.write(`${line}\n`);
 
@@ -63,7 +68,7 @@ function read() {
       running: { type: 'boolean', default: false },
       keep: { type: 'boolean', default: false },
       diverged: { type: 'string', default: '1' },
-      sizes: { type: 'string', default: '1,5,20' },
+      sizes: { type: 'string', default: '' },
       help: { type: 'boolean', short: 'h', default: false },
     },
   });
