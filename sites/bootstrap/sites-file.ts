@@ -1,6 +1,5 @@
 // Parses a sites file, and derives from it the two descriptions that a run needs: global.yaml, and a region of two servers. The region is
 // the input for the code that is shared with `cfha bootstrap`.
-import { aheadVariable } from '../../meta/wal-archive.ts';
 import { join } from 'node:path';
 import { formatYaml } from '../../lib/config-file/yaml/writer.ts';
 import { authorityFilePath, executablePath } from '../../bootstrap/inventory/paths.ts';
@@ -80,7 +79,7 @@ function findMountConflicts({ archive, first, second }: SitesFileKeys): readonly
 
 function deriveRegionSpec(keys: SitesFileKeys): PairRegionSpec {
   const { pair, witnesses, archive, ssh, packages, tls, firewall, storage, postgres, accept } = keys;
-  const command = `${aheadVariable}=on ${executablePath} sites archive-wal %p %f`;
+  const command = `${executablePath} sites archive-wal %p %f`;
   const archiving = archive === undefined ? {} : { archive_mode: 'on', archive_command: command };
   const sites = siteNames.map((site) => keys[site]);
   const mounts = Object.fromEntries(sites.map((site) => [site.host, site.mounts]));
