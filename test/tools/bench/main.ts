@@ -10,6 +10,7 @@ import { openTestbed } from '../../harness/testbed/testbed.ts';
 import { benchArchive } from './archive/archive.ts';
 import { benchBootstrap } from './bootstrap.ts';
 import { benchFailover, benchThreeNodes, needsThreeNodes, type Extent } from './failover/comparison.ts';
+import { benchIdle } from './idle.ts';
 import { benchMonitor } from './monitor.ts';
 import { benchRejoin } from './rejoin.ts';
 import { benchServe } from './serve.ts';
@@ -20,6 +21,7 @@ const usage = `scripts/bench NAME [--json] [--rounds 20] [--minutes N] [--name b
   floor        failovers, cluster start and idle load with our agent, pgsql and an agent that returns at once (10 rounds of 6 minutes or more)
   bootstrap    from bare servers to a healthy region: seconds, goal by goal (as many rounds as --rounds, 1 if not given)
   monitor      the steady monitor: wall and CPU time on primary and standby, and processes started
+  idle         CPU and memory of each service on an idle primary and standby (for as many minutes as --rounds, 3 if not given)
   serve        the endpoint at 1000 requests a second (for as many seconds as --rounds), and while its server hangs
   rejoin       a diverged former primary until it streams: rewound by our agent, cloned by hand (on this machine)
   archive      a backlog of half the smallest size beside cp (5 rounds), then backup and restore beside pgBackRest (on this machine;
@@ -44,6 +46,7 @@ const benches: Readonly<Record<string, Bench>> = {
   floor: (options) => benchFloor('floor', options),
   bootstrap: onOwnStage({}, (stage, { rounds }) => benchBootstrap(stage, Number(rounds || '1'))),
   monitor: onStage(benchMonitor),
+  idle: (options) => onStage(benchIdle)({ ...options, rounds: options.rounds || '3' }),
   serve: onStage(benchServe),
   archive: ({ rounds, sizes, case: texts }) =>
     benchArchive({ rounds: Number(rounds || '5'), gigabytes: (sizes || '1,10').split(',').map(Number), texts, say }),
