@@ -1,7 +1,7 @@
 // The executable runs as the resource agent if it is started under the name cfpgsql, and as cfha under any other name. To start faster, the
 // executable contains a snapshot of V8's heap with the agent, `cfha wal archive` and `cfha wal restore`. The build loads this code and runs
-// the agent's monitor, so that the snapshot contains compiled code (docs/decisions/0011). The rest of cfha is a separate bundle in the same
-// executable. https://nodejs.org/docs/latest-v26.x/api/v8.html#startup-snapshot-api
+// the agent's monitor, so that the snapshot contains compiled code (docs/decisions/0011). The services and the rest of cfha are separate
+// bundles in the same executable. https://nodejs.org/docs/latest-v26.x/api/v8.html#startup-snapshot-api
 import { basename } from 'node:path';
 import { startupSnapshot } from 'node:v8';
 import { main as agent } from '../agent/main.ts';
@@ -10,6 +10,7 @@ import { prefetchVariableName } from '../meta/launcher.ts';
 import { parseWalFileCommand } from '../wal/command-line.ts';
 import { runWalFileCommand } from '../wal/file-call.ts';
 import type * as cfha from './main.ts';
+import type { StartService } from './services/call.ts';
 
 startupSnapshot.setDeserializeMainFunction(() => {
   const args = process.argv.slice(2);
@@ -27,20 +28,33 @@ startupSnapshot.setDeserializeMainFunction(() => {
     );
   else
     runToCompletion(
-      () => loadCfhaBundle().main(),
+      () => startService(args) ?? (loadBundle('cfha') as typeof cfha).main(),
       (code) => (process.exitCode = code),
     );
 });
 
-/** Loads the bundle that scripts/build.ts embeds in the executable. */
-function loadCfhaBundle(): typeof cfha {
+/** Returns undefined if the call is not that of a service with a bundle in services/. */
+function startService([command, ...args]: readonly string[]): ReturnType<StartService> {
+  const bundle = selectServiceBundle(command, args[0]);
+  if (bundle === undefined || basename(process.argv0) !== 'cfha') return undefined;
+  return (loadBundle(bundle) as { startService: StartService }).startService(args);
+}
+
+function selectServiceBundle(command = '', firstOption = ''): string | undefined {
+  if (command === 'watcher') return firstOption === '--storage-guard' ? 'storage-guard' : 'watcher';
+  if (command === 'status' && firstOption === '--record') return 'recorder';
+  return command === 'serve' ? 'endpoint' : undefined;
+}
+
+/** Returns the exports of a bundle that scripts/build.ts embeds in the executable. */
+function loadBundle(name: string): unknown {
   const { getAsset } = process.getBuiltinModule('node:sea');
   const { compileFunction } = process.getBuiltinModule('node:vm');
   const { createRequire } = process.getBuiltinModule('node:module');
-  const run = compileFunction(getAsset('cfha.cjs', 'utf8'), ['module', 'require', '__filename'], {
-    filename: 'cfha.cjs',
-  }) as (module: { exports: typeof cfha }, require: NodeJS.Require, filename: string) => void;
-  const module = { exports: {} as typeof cfha };
+  const run = compileFunction(getAsset(`${name}.cjs`, 'utf8'), ['module', 'require', '__filename'], {
+    filename: `${name}.cjs`,
+  }) as (module: { exports: unknown }, require: NodeJS.Require, filename: string) => void;
+  const module = { exports: {} };
   run(module, createRequire(process.execPath), process.execPath);
   return module.exports;
 }

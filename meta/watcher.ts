@@ -50,3 +50,9 @@ export const watcherReplyTimeoutSeconds = 1;
 export const defaultStorageLimitSeconds = 30;
 /** The guards need this time to notice a stall and to tell each other. */
 export const minStorageLimitSeconds = 15;
+
+export const selectDefaultStorageLimit = (reportOnly: boolean): number => (reportOnly ? 0 : defaultStorageLimitSeconds);
+
+/** 0 turns the fencing off. */
+export const isValidStorageLimit = (seconds: number): boolean =>
+  seconds === 0 || (Number.isInteger(seconds) && seconds >= minStorageLimitSeconds);

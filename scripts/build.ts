@@ -55,7 +55,16 @@ const lazyTlsPlugin: Plugin = {
   },
 };
 
-/** Bundles the sources into two files: entry.cjs for the start-up snapshot, and cfha.cjs with all commands. */
+/** The sources of the bundles that cli/entry.ts loads on demand: all commands, and each service alone. */
+const assetSources = {
+  cfha: 'cli/main.ts',
+  watcher: 'cli/services/watcher.ts',
+  'storage-guard': 'cli/services/storage-guard.ts',
+  recorder: 'cli/services/recorder.ts',
+  endpoint: 'cli/services/endpoint.ts',
+};
+
+/** Bundles the sources into entry.cjs for the start-up snapshot, and one file for each asset. */
 async function bundlePrograms(outdir: string): Promise<BuildRecord> {
   const [commit, committed] = describeCommit();
   const options: BuildOptions & { metafile: true } = {
@@ -88,7 +97,7 @@ async function bundlePrograms(outdir: string): Promise<BuildRecord> {
       entryPoints: { entry: join(repositoryFolder, 'cli/entry.ts') },
       plugins: [lazyCryptoPlugin, lazyTlsPlugin],
     }),
-    build({ ...options, entryPoints: { cfha: join(repositoryFolder, 'cli/main.ts') }, plugins: [lazyCryptoPlugin] }),
+    build({ ...options, entryPoints: assetSources, plugins: [lazyCryptoPlugin] }),
   ]);
   return { commit, ...collectBundleMetadata(results.flatMap(({ metafile }) => Object.entries(metafile.outputs))) };
 }
@@ -154,7 +163,9 @@ try {
       output: join(workFolder, 'cfha'),
       executable: join(workFolder, 'node'),
       useSnapshot: true,
-      assets: { 'cfha.cjs': join(workFolder, 'cfha.cjs') },
+      assets: Object.fromEntries(
+        Object.keys(assetSources).map((name) => [`${name}.cjs`, join(workFolder, `${name}.cjs`)]),
+      ),
       disableExperimentalSEAWarning: true,
       // The agent runs too briefly to profit from V8's baseline compiler, and starts faster with fewer V8 threads.
       execArgv: ['--v8-pool-size=1', '--no-sparkplug', '--disable-sigusr1', '--no-rehash-snapshot'],

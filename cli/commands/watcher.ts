@@ -1,5 +1,10 @@
-// cfha watcher
-import { defaultStorageLimitSeconds, minStorageLimitSeconds } from '../../meta/watcher.ts';
+// cfha watcher. The calls of its units take a shorter way, through cli/services/.
+import {
+  defaultStorageLimitSeconds,
+  isValidStorageLimit,
+  minStorageLimitSeconds,
+  selectDefaultStorageLimit,
+} from '../../meta/watcher.ts';
 import { declareCommand } from '../declaration.ts';
 import { unattendedOptions } from '../options/job.ts';
 import { declareDuration, declareSwitch, declareText } from '../options/values.ts';
@@ -40,8 +45,7 @@ export const watcherDeclaration = declareCommand({
   check: ({ 'storage-limit': limit = 0, install, plan, json }) =>
     (plan || json) && install !== true
       ? '--plan and --json need --install'
-      : limit === 0 ||
-        (Number.isInteger(limit) && limit >= minStorageLimitSeconds) ||
+      : isValidStorageLimit(limit) ||
         `--storage-limit must be 0, or a whole number of at least ${minStorageLimitSeconds}`,
   examples: [['cfha watcher', 'as root on each node; cfha bootstrap installs the unit']],
   exitCodes: {
@@ -50,11 +54,15 @@ export const watcherDeclaration = declareCommand({
     3: 'with --measure-only: the watcher has taken over',
   },
   run: async ({ resource, reportOnly, powerOn, storageGuard, install, measureOnly, ...options }, { output }) => {
-    const { storageLimit = reportOnly ? 0 : defaultStorageLimitSeconds } = options;
+    const { storageLimit = selectDefaultStorageLimit(reportOnly) } = options;
     const { installMeasurements, runMeasurements } = await import('../../operate/measurements/service.ts');
     if (install === true) return installMeasurements(resource, options, output);
     if (measureOnly === true) return runMeasurements(resource, output);
+    if (storageGuard) {
+      const { runStorageGuard } = await import('../../operate/storage/guard.ts');
+      return runStorageGuard({ resource, limitSeconds: storageLimit }, output);
+    }
     const { runWatcher } = await import('../../operate/watcher/command.ts');
-    return runWatcher({ resource, reportOnly, powerOn, storageLimit, storageGuard }, output);
+    return runWatcher({ resource, reportOnly, powerOn, storageLimit }, output);
   },
 });

@@ -7,13 +7,14 @@ import {
   renewMeasurementStamp,
   withdrawMeasurementsArgv,
 } from '../../lib/pacemaker/measurement-attribute.ts';
+import type { CibListener } from '../watcher/overheard-cib.ts';
 import type { WatcherContext } from '../watcher/region.ts';
 import { encodeEntries } from './exchange.ts';
 import { describeRoles, startMeasuring, type MeasureContext, type Measurer } from './measurer.ts';
 
 /** The time between two looks at the results. A look starts no process unless something is due. */
 const tickMs = 1000;
-/** The time after which the CIB is read again. */
+/** The age at which a reading of the CIB is replaced. */
 const steadyMs = 5000;
 /** The same for `unsettledForMs` after a change of roles, because further changes follow. */
 const unsettledMs = 2000;
@@ -23,9 +24,11 @@ const resendMs = 30_000;
 /** Measurements use the last CIB for this time, if Pacemaker gives no newer one. */
 const maxRegionAgeMs = 15_000;
 
+type PublisherContext = WatcherContext & { readonly readOverheardCib?: CibListener['readSince'] };
+
 /** Measures and publishes until the signal is aborted, and then withdraws the results. `directory`: where the stamp is kept. */
 export async function publishMeasurements(
-  context: WatcherContext,
+  context: PublisherContext,
   measurers: readonly Measurer[],
   directory: string,
 ): Promise<void> {
@@ -35,9 +38,14 @@ export async function publishMeasurements(
   let readMs = 0;
   let changedMs = monotonicMs();
   let roles = '';
+  let ageMs = 0;
+  const selectMaxAgeMs = (): number => (monotonicMs() - changedMs < unsettledForMs ? unsettledMs : steadyMs);
   const follow = async (): Promise<void> => {
-    region = { ...context, ...(await context.readRegion()) };
-    readMs = monotonicMs();
+    const overheard = context.readOverheardCib?.(Math.max(readMs, monotonicMs() - selectMaxAgeMs()));
+    ageMs = 0;
+    region = { ...context, ...(await context.readRegion(overheard?.result)) };
+    readMs = overheard?.atMs ?? monotonicMs();
+    ageMs = monotonicMs() - readMs;
     if (roles !== describeRoles(region)) changedMs = readMs;
     roles = describeRoles(region);
   };
@@ -52,7 +60,7 @@ export async function publishMeasurements(
     renewMeasurementStamp(directory);
   };
   await Promise.all([
-    repeatTask(follow, () => (monotonicMs() - changedMs < unsettledForMs ? unsettledMs : steadyMs), context),
+    repeatTask(follow, () => Math.max(0, selectMaxAgeMs() - ageMs), context),
     repeatTask(publish, () => tickMs, context),
   ]);
   await context.exec({ argv: withdrawMeasurementsArgv, timeoutMs: 2000 });

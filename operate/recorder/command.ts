@@ -11,7 +11,7 @@ import { waitForStopSignal } from '../../lib/host/processes/signals.ts';
 import { createSpawnExec } from '../../lib/host/processes/spawn.ts';
 import { repeatTask } from '../../lib/host/task-loop.ts';
 import type { Output } from '../../lib/host/terminal.ts';
-import { buildRegionView } from '../../lib/pacemaker/cib/region-view.ts';
+import { buildRegionView, findNode } from '../../lib/pacemaker/cib/region-view.ts';
 import { parseCibadminOutput } from '../../lib/pacemaker/cib/sections.ts';
 import {
   formatStatusRecord,
@@ -80,7 +80,7 @@ export async function recordStatusCommand(resource: string | undefined, { out, e
   const outbox = openOutbox(exec, out);
   const recordStatus = async (): Promise<void> => {
     const at = monotonicMs();
-    recorderState.present = await observeRegion(resource, exec);
+    recorderState.present = await observeRegion(resource, exec, recorderState.present);
     writeStatusRecord(recorderState, at);
     outbox.collect(buildEventFacts(recorderState), readCorosyncConf()?.name ?? '');
     const argv = 'report' in recorderState.present ? recorderState.present.report : undefined;
@@ -104,11 +104,17 @@ export async function recordStatusCommand(resource: string | undefined, { out, e
   return 0;
 }
 
-async function observeRegion(resource: string | undefined, exec: Exec): Promise<RecorderState['present']> {
+async function observeRegion(
+  resource: string | undefined,
+  exec: Exec,
+  last: RecorderState['present'],
+): Promise<RecorderState['present']> {
   try {
     const cib = parseCibadminOutput(await queryCib(exec));
     const view = buildRegionView(cib, resource, timeOfDayMs());
-    const facts = await collectStatusFacts(view, exec);
+    // A node keeps its name for as long as it is a member.
+    const knownNode = 'node' in last && findNode(view, last.node)?.online === true ? last.node : undefined;
+    const facts = await collectStatusFacts(view, exec, knownNode);
     const regionState = buildRegionState(view, facts);
     const { node, server: state } = regionState.own;
     const report = planProblemCodesUpdate(view, facts, node);

@@ -43,10 +43,13 @@ export async function readRegionStatus(view: View, exec: Exec): Promise<RegionSt
   return judgeRegion(view, await collectStatusFacts(view, exec));
 }
 
-/** Reads the facts that are not in the CIB. The sources are read at the same time, and each has its own time limit. */
-export async function collectStatusFacts(view: View, exec: Exec): Promise<FactsOutsideCib> {
+/**
+ * Reads the facts that are not in the CIB. The sources are read at the same time, and each has its own time limit. `knownNode`: this node's
+ * name, if the caller has it.
+ */
+export async function collectStatusFacts(view: View, exec: Exec, knownNode?: string): Promise<FactsOutsideCib> {
   const [own, fencings, silent, measurements] = await Promise.all([
-    collectOwnFacts(view, exec),
+    collectOwnFacts(view, exec, knownNode),
     readFenceHistory(view, exec),
     findUnresponsiveNodes(view, exec),
     readMeasurements(exec),
@@ -71,8 +74,8 @@ export function readCorosyncConf(): CorosyncConf | undefined {
 type OwnFacts = Omit<FactsOutsideCib, 'fencing' | 'now'>;
 
 /** Touches the data disk, the agent's tmpdir and the servers only if this node's disk does not hang. */
-async function collectOwnFacts(view: View, exec: Exec): Promise<OwnFacts> {
-  const node = await readLocalName(exec);
+async function collectOwnFacts(view: View, exec: Exec, knownNode: string | undefined): Promise<OwnFacts> {
+  const node = knownNode ?? (await readLocalName(exec));
   const parameters = readAgentParameters(view);
   const { reports: storage, ownHang } = await lookAtStorage(parameters, exec, { access: 'write', knownNode: node });
   if (ownHang !== undefined) {

@@ -3,11 +3,16 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { monotonicMs } from '../../lib/host/clock.ts';
 import { stayServiceUser } from '../../lib/host/files/as-owner.ts';
-import { findUser, type User } from '../../lib/host/identity.ts';
+import { cleanLine } from '../../lib/host/foreign-text.ts';
+import { findUser, getOwnIdentity, type User } from '../../lib/host/identity.ts';
 import { OperationalError, type Exec } from '../../lib/host/processes/exec.ts';
+import { waitForStopSignal } from '../../lib/host/processes/signals.ts';
+import { createSpawnExec } from '../../lib/host/processes/spawn.ts';
 import { openExpiryFile } from '../../lib/host/storage/expiry-file.ts';
 import { openWriteCounter } from '../../lib/host/storage/write-counter.ts';
 import { repeatTask } from '../../lib/host/task-loop.ts';
+import type { Output } from '../../lib/host/terminal.ts';
+import { findValueForNode } from '../../lib/pacemaker/node-name.ts';
 import { describeSessionFailure } from '../../lib/postgres/client/failure.ts';
 import { locateMonitorChannel, watcherDirectory } from '../../meta/watcher.ts';
 import { buildPrimaryTarget } from '../commit/primary-target.ts';
@@ -39,6 +44,11 @@ type Guard = WatcherContext & {
   readonly storage: OwnStorage;
   region: Region;
   reports: StorageReports;
+  /** In the past while a test is under way. */
+  nextTestMs: number;
+  sent: { readonly value: string; readonly state: string; readonly atMs: number };
+  /** This node's report as Pacemaker had it at the last reading. */
+  seenReport?: string | undefined;
   primaryWal: { readonly seconds: number; readonly atMs: number; readonly of?: string; readonly flushed?: unknown };
   /** Undefined until a measurement during the present stall has ended. */
   missingBytes: StorageReport['missingBytes'];
@@ -48,27 +58,38 @@ const testPauseMs = 2000;
 const tickMs = 500;
 /** The pause between two readings of the reports while no storage waits. A report has the length of its stall, so this delays no fencing. */
 const quietPollMs = 8000;
-/** While nothing changes, the CIB is read and the report is sent this often. A restart of Pacemaker loses the report. */
+/** While nothing changes, the CIB is read this often. */
 const refreshMs = 15_000;
+/** An unchanged report that Pacemaker is seen to have is still sent this often, in case another node has missed it. */
+const resendMs = 60_000;
 const maxWalAnswerAgeMs = 3000;
+/** The pause between two renewals of the hold while no storage waits. A stall is noticed more than this time before a hold is due. */
+const quietHoldMs = 4000;
 const holdValidSeconds = 10;
 /** The pause after a refused login, because the primary logs each one. */
 const refusedPauseMs = 600_000;
 
-/** Runs until the signal is aborted. Returns the exit code: 1 if the guard could not start. */
-export async function runStorageGuard(context: WatcherContext, options: GuardOptions): Promise<0 | 1> {
+/** Runs until a signal ends the process. Returns the exit code: 1 if the guard could not start. */
+export async function runStorageGuard(options: GuardOptions, { out }: Output): Promise<0 | 1> {
+  const stopped = new AbortController();
+  const log = (line: string): void => out(`cfha watcher: ${cleanLine(line)}\n`);
+  void waitForStopSignal().then(() => stopped.abort());
   try {
-    await guardStorage(context, options);
+    if (getOwnIdentity().uid !== 0) throw new OperationalError('only root can report to Pacemaker');
+    await guardStorage({ exec: createSpawnExec(), log, signal: stopped.signal }, options);
     return 0;
   } catch (error) {
     if (!(error instanceof OperationalError)) throw error;
-    context.log(error.message);
+    log(error.message);
     return 1;
   }
 }
 
 /** The process keeps the effective identity of the service user, whose directories it tests. */
-async function guardStorage(given: WatcherContext, { resource, limitSeconds }: GuardOptions): Promise<void> {
+async function guardStorage(
+  given: Omit<WatcherContext, 'readRegion'>,
+  { resource, limitSeconds }: GuardOptions,
+): Promise<void> {
   const exec: Exec = (command) => given.exec({ ...command, as: { uid: 0, gid: 0 } });
   const context = { ...given, exec, readRegion: createRegionReader(resource, exec, { anyAgent: limitSeconds === 0 }) };
   const region = await context.readRegion();
@@ -86,20 +107,39 @@ async function guardStorage(given: WatcherContext, { resource, limitSeconds }: G
     storage,
     region,
     reports: {},
+    nextTestMs: 0,
+    sent: { value: '', state: '', atMs: 0 },
     primaryWal: { seconds: 0, atMs: 0 },
     missingBytes: undefined,
   };
   const repeat = (task: () => Promise<void>, pauseMs: number): Promise<void> => repeatTask(task, () => pauseMs, guard);
   // These tasks may hang with the disk, so the end of the guard does not wait for them.
-  void repeat(() => storage.test(readAgentParameters(guard.region.view).pgdata), testPauseMs);
+  void repeat(() => testStorage(guard), testPauseMs);
   void repeatTask(createJudge(guard), () => (isAnyStorageWaiting(guard) ? 2 * tickMs : quietPollMs), guard);
   if (holdFor !== undefined) {
     void repeat(() => measureLoss(guard), testPauseMs);
     void repeat(createWalWatch(guard), testPauseMs);
-    void repeat(() => Promise.try(() => holdFor(isMonitorHeld(guard) ? holdValidSeconds : 0)), 2 * tickMs);
+    const renewHold = () => Promise.try(() => holdFor(isMonitorHeld(guard) ? holdValidSeconds : 0));
+    void repeatTask(renewHold, () => (isAnyStorageWaiting(guard) ? 2 * tickMs : quietHoldMs), guard);
   }
-  await repeat(createPublisher(guard), tickMs);
+  await repeatTask(
+    () => publishReport(guard),
+    () => selectReportPauseMs(guard),
+    guard,
+  );
   await exec({ argv: publishReportArgv(), timeoutMs: 2000 });
+}
+
+async function testStorage(guard: Guard): Promise<void> {
+  await guard.storage.test(readAgentParameters(guard.region.view).pgdata);
+  guard.nextTestMs = monotonicMs() + testPauseMs;
+}
+
+/** Between two tests, only news about another node can change the report. */
+function selectReportPauseMs(guard: Guard): number {
+  const isSent = guard.sent.value === formatReport(buildOwnReport(guard));
+  const isQuiet = isSent && !isAnyStorageWaiting(guard) && findWatchedPrimary(guard.region) === undefined;
+  return tickMs + (isQuiet ? Math.max(0, guard.nextTestMs - monotonicMs()) : 0);
 }
 
 function buildOwnReport({ storage, limitSeconds, primaryWal, missingBytes = 0 }: Guard): StorageReport {
@@ -120,20 +160,22 @@ function isMonitorHeld(guard: Guard): boolean {
   return shouldHoldMonitor({ view: guard.region.view, reports: listReports(guard) }, guard.region.node);
 }
 
-/** Pacemaker logs each change of the report, so a wait that has outlasted the limit is counted on less often. */
-function createPublisher(guard: Guard): () => Promise<void> {
-  let sent = { value: '', state: '', atMs: 0 };
-  return async () => {
-    const report = buildOwnReport(guard);
-    const [value, ageMs] = [formatReport(report), monotonicMs() - sent.atMs];
-    const changePauseMs = report.seconds > guard.limitSeconds + 10 ? 5000 : 0;
-    if (ageMs < (value === sent.value ? refreshMs : changePauseMs)) return;
-    const { code } = await guard.exec({ argv: publishReportArgv(value), timeoutMs: 3000 });
-    if (report.state !== sent.state) guard.log(`the storage of this node: ${report.state} ${report.detail}`.trim());
-    sent = { value, state: report.state, atMs: monotonicMs() };
-    if (code !== 0 && report.state !== 'idle')
-      throw new OperationalError('Pacemaker has not accepted the report on the storage');
-  };
+/**
+ * Pacemaker logs each change of the report, so a wait that has outlasted the limit is counted on less often. A restart of Pacemaker loses
+ * the report, so the report is repeated sooner unless the last reading has shown it.
+ */
+async function publishReport(guard: Guard): Promise<void> {
+  const { sent, seenReport } = guard;
+  const report = buildOwnReport(guard);
+  const [value, ageMs] = [formatReport(report), monotonicMs() - sent.atMs];
+  const changePauseMs = report.seconds > guard.limitSeconds + 10 ? 5000 : 0;
+  const repeatPauseMs = value === seenReport ? resendMs : refreshMs;
+  if (ageMs < (value === sent.value ? repeatPauseMs : changePauseMs)) return;
+  const { code } = await guard.exec({ argv: publishReportArgv(value), timeoutMs: 3000 });
+  if (report.state !== sent.state) guard.log(`the storage of this node: ${report.state} ${report.detail}`.trim());
+  guard.sent = { value, state: report.state, atMs: monotonicMs() };
+  if (code !== 0 && report.state !== 'idle')
+    throw new OperationalError('Pacemaker has not accepted the report on the storage');
 }
 
 function createJudge(guard: Guard): () => Promise<void> {
@@ -144,6 +186,8 @@ function createJudge(guard: Guard): () => Promise<void> {
     const isCibFresh = isAnyStorageWaiting(guard) || monotonicMs() >= dueMs;
     if (isCibFresh) [guard.region, dueMs] = [await guard.readRegion(), monotonicMs() + refreshMs];
     const reports = await readStorageReports(guard.exec, 2000);
+    const own = findValueForNode(reports, guard.region.node);
+    guard.seenReport = own && formatReport(own);
     if (Object.keys(reports).length === 0) return;
     guard.reports = reports;
     const facts = {

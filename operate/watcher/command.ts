@@ -14,8 +14,8 @@ import { locateMonitorChannel, watcherDirectory } from '../../meta/watcher.ts';
 import { createMeasurers } from '../measurements/measurers.ts';
 import { publishMeasurements } from '../measurements/publisher.ts';
 import { superviseStorageGuard } from '../storage/guard-process.ts';
-import { runStorageGuard } from '../storage/guard.ts';
 import { answerMonitors, createMonitorCheck, leaveSomeMonitorsToAgent } from './monitors.ts';
+import { createCibListener } from './overheard-cib.ts';
 import { watchPeer } from './peer.ts';
 import { watchPostmaster } from './postmaster.ts';
 import { watchFencings } from './power-on.ts';
@@ -28,8 +28,6 @@ export type WatcherOptions = {
   readonly powerOn: boolean;
   /** The seconds without progress after which this standby fences the primary; 0: never. */
   readonly storageLimit: number;
-  /** True in the watcher's child process. */
-  readonly storageGuard: boolean;
 };
 
 const retryMs = 3000;
@@ -41,7 +39,7 @@ const powerOnRetryMs = 30_000;
 
 /** Runs until a signal ends the process. Exit code 0: ended by a signal; 1: not root. */
 export async function runWatcher(
-  { resource, reportOnly, powerOn, storageLimit, storageGuard }: WatcherOptions,
+  { resource, reportOnly, powerOn, storageLimit }: WatcherOptions,
   { out, err }: Output,
 ): Promise<0 | 1> {
   if (getOwnIdentity().uid !== 0) {
@@ -55,7 +53,7 @@ export async function runWatcher(
   const context = { exec, log, signal, readRegion: createRegionReader(resource, exec) };
   const repeat = (task: () => Promise<void>, pauseMs = retryMs) => repeatTask(task, () => pauseMs, { log, signal });
   void waitForStopSignal().then(() => stopped.abort());
-  if (storageGuard) return runStorageGuard(context, { resource, limitSeconds: storageLimit });
+  const { overhear, readSince: readOverheardCib } = createCibListener();
   await Promise.all([
     repeat(() => superviseStorageGuard(context, storageLimit)),
     repeat(() => watchPostmaster(context, !reportOnly)),
@@ -64,7 +62,7 @@ export async function runWatcher(
       : repeat(() =>
           answerMonitors(
             locateMonitorChannel(watcherDirectory, resource),
-            leaveSomeMonitorsToAgent(createMonitorCheck(log)),
+            leaveSomeMonitorsToAgent(createMonitorCheck(log, overhear)),
             context,
           ),
         ),
@@ -72,7 +70,7 @@ export async function runWatcher(
     powerOn ? repeat(() => watchFencings(context), powerOnRetryMs) : undefined,
     // Measurements also serve a region that has returned to the pgsql agent. The two tasks check the agent before they move anything.
     publishMeasurements(
-      { ...context, readRegion: createRegionReader(resource, exec, { anyAgent: true }) },
+      { ...context, readRegion: createRegionReader(resource, exec, { anyAgent: true }), readOverheardCib },
       [...createMeasurers(), workMeasurer, createReadersTask(context.readRegion), createReturnTask()],
       watcherDirectory,
     ),

@@ -1,6 +1,6 @@
 // Reads the CIB for the watcher (cfha-watcher.service), which shortens failovers.
 import { timeOfDayMs } from '../../lib/host/clock.ts';
-import { OperationalError, type Exec } from '../../lib/host/processes/exec.ts';
+import { OperationalError, type Exec, type Result } from '../../lib/host/processes/exec.ts';
 import { readLocalName } from '../../lib/pacemaker/attributes.ts';
 import { descendants } from '../../lib/pacemaker/cib/element.ts';
 import { buildRegionView } from '../../lib/pacemaker/cib/region-view.ts';
@@ -13,7 +13,8 @@ export type WatcherContext = {
   readonly exec: Exec;
   readonly log: (line: string) => void;
   readonly signal: AbortSignal;
-  readonly readRegion: () => Promise<LocalView & { readonly cib: Cib }>;
+  /** `queried`: the output of an earlier query of the CIB, which replaces a new one. */
+  readonly readRegion: (queried?: Result) => Promise<LocalView & { readonly cib: Cib }>;
 };
 
 /**
@@ -26,8 +27,8 @@ export function createRegionReader(
   { anyAgent = false } = {},
 ): WatcherContext['readRegion'] {
   let node = '';
-  return async () => {
-    const cib = parseCibadminOutput(await queryCib(exec));
+  return async (queried) => {
+    const cib = parseCibadminOutput(queried ?? (await queryCib(exec)));
     const view = buildRegionView(cib, resource, timeOfDayMs());
     const primitives = descendants(cib.resources, 'primitive').map(readPrimitive);
     if (!anyAgent && !primitives.some(({ id, agent }) => id === view.resource && isOwnAgent(agent)))

@@ -5,6 +5,7 @@ export type Mount = Readonly<{ device: string; point: string; source: string; op
 
 /** The kernel writes white space and backslashes as octal escapes. */
 export function decodeMountText(text: string): string {
+  if (!text.includes('\\')) return text;
   return text.replaceAll(/\\([0-7]{3})/g, (_, octal: string) => String.fromCharCode(Number.parseInt(octal, 8)));
 }
 

@@ -13,14 +13,18 @@ export function openWriteCounter(): WriteCounter {
   const mountStats = openSync('/proc/self/mountstats', 'r');
   return (device) => {
     const numbers = formatDeviceNumbers(device);
+    const direct = readText(`/sys/dev/block/${numbers}/stat`);
+    if (direct !== undefined) return findCompletedWrites(direct);
     const mounts = parseMountTable(readFileSync('/proc/self/mountinfo', 'utf8'));
     const { point, source } = mounts.find((one) => one.device === numbers) ?? { point: '', source: '' };
     // Btrfs has numbers of its own, but names its disk as the source.
     const disk = source.startsWith('/dev/') ? basename(realPath(source)) : 'none';
-    const stat = readText(`/sys/dev/block/${numbers}/stat`) ?? readText(`/sys/class/block/${disk}/stat`);
-    return stat === undefined ? findNfsWrittenBytes(readFromStart(mountStats), point) : stat.trim().split(/\s+/)[4];
+    const stat = readText(`/sys/class/block/${disk}/stat`);
+    return stat === undefined ? findNfsWrittenBytes(readFromStart(mountStats), point) : findCompletedWrites(stat);
   };
 }
+
+const findCompletedWrites = (stat: string): string | undefined => stat.trim().split(/\s+/)[4];
 
 /** Returns `MAJOR:MINOR`, as makedev(3) encodes them. */
 export function formatDeviceNumbers(device: bigint): string {
@@ -38,7 +42,7 @@ export function findNfsWrittenBytes(mountStats: string, path: string): string | 
 function readFromStart(handle: number): string {
   const chunks: Buffer[] = [];
   for (let position = 0; ;) {
-    const chunk = Buffer.alloc(64 * 1024);
+    const chunk = Buffer.allocUnsafe(16 * 1024);
     const count = readSync(handle, chunk, { position });
     if (count === 0) return Buffer.concat(chunks).toString();
     chunks.push(chunk.subarray(0, count));

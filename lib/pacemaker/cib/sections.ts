@@ -53,13 +53,17 @@ export function parseCib(text: string): Cib {
   };
 }
 
+/** A service reads the same text again and again while nothing changes. */
+let lastParsed: { readonly text: string; readonly cib: Cib } | undefined;
+
 /**
  * Returns the sections of the CIB that `cibadmin --query` has printed. Throws `OperationalError` if cibadmin failed, or printed no nodes or
  * no status.
  */
 export function parseCibadminOutput(result: Result): Cib {
   expectCibadminSuccess(result);
-  const cib = parseCib(result.stdout);
+  if (lastParsed?.text !== result.stdout) lastParsed = { text: result.stdout, cib: parseCib(result.stdout) };
+  const { cib } = lastParsed;
   if (cib.nodes === undefined || cib.status === undefined)
     throw new OperationalError('cibadmin printed an incomplete CIB');
   return cib;

@@ -1,0 +1,19 @@
+// The bundle of cfha-watcher.service and cfha-measure.service.
+import { standardOutput } from '../../lib/host/terminal.ts';
+import { isValidStorageLimit, selectDefaultStorageLimit } from '../../meta/watcher.ts';
+import { runMeasurements } from '../../operate/measurements/service.ts';
+import { runWatcher } from '../../operate/watcher/command.ts';
+import { flag, parseWholeNumber, readServiceOptions, text, type StartService } from './call.ts';
+
+const options = { resource: text, 'storage-limit': text, 'report-only': flag, 'power-on': flag, 'measure-only': flag };
+
+export const startService: StartService = (args) => {
+  const given = readServiceOptions(args, options);
+  if (given === undefined) return undefined;
+  const { resource, 'report-only': reportOnly = false, 'power-on': powerOn = false, 'storage-limit': limit } = given;
+  const storageLimit = limit === undefined ? selectDefaultStorageLimit(reportOnly) : parseWholeNumber(limit);
+  if (!isValidStorageLimit(storageLimit)) return undefined;
+  return given['measure-only'] === true
+    ? runMeasurements(resource, standardOutput)
+    : runWatcher({ resource, reportOnly, powerOn, storageLimit }, standardOutput);
+};
