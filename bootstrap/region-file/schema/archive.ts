@@ -27,7 +27,7 @@ export const archiveSchema = mapping({
   keepDays: key(duration('days', [1, 3650]).optional(), 'alias of `keep_days`, as in `wal.conf`', '`keep_days`'),
   compression: key(
     oneOf(compressions).optional(),
-    'how new segments are stored ([compression](wal.md#compression))',
+    'how new segments are stored ([compression](operate/wal.md#compression))',
     '`none`',
   ),
   archive_command: key(
