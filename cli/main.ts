@@ -4,7 +4,7 @@ import { basename } from 'node:path';
 import { closeInheritedTerminals } from '../lib/host/isolation/own-session.ts';
 import { formatUnhandledError } from '../lib/host/processes/snapshot-start.ts';
 import { formatVersionLine } from '../meta/program-version.ts';
-import { compressionRecordFile } from '../meta/wal-archive.ts';
+import { compressionRecordFile } from '../meta/wal/archive.ts';
 import { findJobByScriptName } from '../sites/paths.ts';
 import { createParser, parseCommandLine } from './command-line.ts';
 import { formatHelp } from './help.ts';

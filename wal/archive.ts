@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { formatLsn } from '../lib/postgres/wal/lsn.ts';
 import { parseWalHeader, walHeaderBytes, type WalHeader } from '../lib/postgres/wal/wal-header.ts';
 import { parseWalName, type WalName } from '../lib/postgres/wal/wal-names.ts';
-import type { Compression } from '../meta/wal-archive.ts';
+import type { Compression } from '../meta/wal/archive.ts';
 import {
   copyBytes,
   readFirstBytes,

@@ -6,7 +6,7 @@ import { readTextIfSmall } from '../lib/host/files/bounded-read.ts';
 import { isOwnAncestor, readOwnVariable } from '../lib/host/processes/processes.ts';
 import { parsePidFile } from '../lib/postgres/server/pidfile.ts';
 import { isSegmentName } from '../lib/postgres/wal/wal-files.ts';
-import { aheadVariable } from '../meta/wal-archive.ts';
+import { aheadVariable } from '../meta/wal/archive.ts';
 import { archiveFile, type ArchiveCommandArguments } from './archive.ts';
 import type { FileSystem } from './disk.ts';
 import { ExpectedError, formatError, type WalOutcome } from './outcome.ts';

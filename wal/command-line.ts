@@ -1,7 +1,7 @@
 // Reads the command lines of cfha wal archive and cfha wal restore.
 import { parseArgs } from 'node:util';
 import { getErrorCode } from '../lib/host/system-error.ts';
-import { parseCompression, type Compression } from '../meta/wal-archive.ts';
+import { parseCompression, type Compression } from '../meta/wal/archive.ts';
 
 /** A parsed call of `cfha wal archive %p %f` or `cfha wal restore %f %p`. */
 export type WalFileCommand = {

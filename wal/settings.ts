@@ -5,7 +5,7 @@ import { getErrorCode } from '../lib/host/system-error.ts';
 import { limits } from '../lib/limits.ts';
 import { getOwn } from '../lib/own-property.ts';
 import { parseDurationIn } from '../lib/units/duration.ts';
-import { compressions, parseCompression, type Compression } from '../meta/wal-archive.ts';
+import { compressions, parseCompression, type Compression } from '../meta/wal/archive.ts';
 import { readWithinLimit, type FileSystem } from './disk.ts';
 import { ExpectedError } from './outcome.ts';
 

@@ -3,7 +3,7 @@ import { splitCommandLine } from '../../lib/host/processes/shell.ts';
 import { buildUnprivilegedSandbox } from '../../lib/host/unit-sandbox.ts';
 import { quoteConfigValue } from '../../lib/postgres/settings/config-text.ts';
 import { formatUnit, startWithTimers } from '../../lib/host/system-files/unit-text.ts';
-import { aheadVariable, compressionRecordFile, type Compression } from '../../meta/wal-archive.ts';
+import { aheadVariable, compressionRecordFile, type Compression } from '../../meta/wal/archive.ts';
 import type { NodeLayout } from '../inventory/node-layout.ts';
 import { executablePath } from '../inventory/paths.ts';
 import type { RegionSpec } from '../region-file/schema.ts';

@@ -4,7 +4,7 @@ import { listFenceDevices, fencePasswordPath, fencePasswordScriptPath } from './
 import type { RegionSpec } from '../region-file/schema.ts';
 import { monitoringFile } from '../../lib/pacemaker/status-record.ts';
 
-export { compressionRecordFile } from '../../meta/wal-archive.ts';
+export { compressionRecordFile } from '../../meta/wal/archive.ts';
 
 /** The paths that depend on the node's distribution. node-layout.ts finds them. */
 type NodePaths = Readonly<Record<'data' | 'home' | 'passfile', string>>;

@@ -2,7 +2,7 @@
 // each desired state (goal). The script changes nothing, and runs again after the commands of each goal.
 import { ownerShellFunctions } from '../../lib/host/files/owner-script.ts';
 import { formatAssignments } from '../../lib/host/processes/shell.ts';
-import { compressionNoteName, compressionRecordFile } from '../../meta/wal-archive.ts';
+import { compressionNoteName, compressionRecordFile } from '../../meta/wal/archive.ts';
 import {
   archiveFilePaths,
   findWalArchive,

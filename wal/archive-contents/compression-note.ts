@@ -2,7 +2,7 @@
 // listing that an earlier version could not read the archive.
 import { join } from 'node:path';
 import { syncDirectory, writeBytes, type FileSystem } from '../disk.ts';
-import { compressionNoteName } from '../../meta/wal-archive.ts';
+import { compressionNoteName } from '../../meta/wal/archive.ts';
 
 export const buildCompressionNotePath = (archive: string): string => join(archive, compressionNoteName);
 

@@ -2,7 +2,7 @@
 import { duration } from '../../../lib/config-file/unit-values.ts';
 import { mountSchema, sizeSchema } from './storage.ts';
 import { key, mapping, oneOf, serverPath, text } from '../../../lib/config-file/values.ts';
-import { compressions } from '../../../meta/wal-archive.ts';
+import { compressions } from '../../../meta/wal/archive.ts';
 
 const buildCommandSchema = (has: string, pattern: RegExp) =>
   text(`a command on one line that begins with the absolute path of a program and has ${has}`, pattern);

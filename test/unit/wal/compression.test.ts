@@ -2,7 +2,7 @@ import { randomBytes } from 'node:crypto';
 import { existsSync, readFileSync, rmSync, statSync, truncateSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, it } from '@jest/globals';
-import type { Compression } from '../../../meta/wal-archive.ts';
+import type { Compression } from '../../../meta/wal/archive.ts';
 import { removeOutdatedCompressionNote } from '../../../wal/archive-changes.ts';
 import { listArchive } from '../../../wal/archive-contents/listing.ts';
 import { listReadableSegments } from '../../../wal/archive-contents/reach.ts';

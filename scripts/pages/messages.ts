@@ -6,11 +6,15 @@ import {
   preflightNotes,
   preflightWarnings,
   runFailures,
-} from '../bootstrap/messages/messages.ts';
-import { messagesPage, owners, type Owner } from '../cli/codes/catalogues.ts';
-import { documentedMessages, listMessagesOf } from '../cli/message-list.ts';
-import { formatAnchor, type DocumentedMessage, type MessageReference } from '../operate/messages/documented-message.ts';
-import { formatTable, replaceRepeatedCells, type Row } from './markdown-table.ts';
+} from '../../bootstrap/messages/messages.ts';
+import { messagesPage, owners, type Owner } from '../../cli/codes/catalogues.ts';
+import { documentedMessages, listMessagesOf } from '../../cli/message-list.ts';
+import {
+  formatAnchor,
+  type DocumentedMessage,
+  type MessageReference,
+} from '../../operate/messages/documented-message.ts';
+import { formatTable, replaceRepeatedCells, type Row } from '../markdown-table.ts';
 
 type Messages = readonly DocumentedMessage[];
 

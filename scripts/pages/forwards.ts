@@ -1,5 +1,5 @@
 // Generates the pages at the addresses that released versions print. Each leads to the present page, and has the anchors that they print.
-import { staticChecks } from '../verify/static/checks.ts';
+import { staticChecks } from '../../verify/static/checks.ts';
 
 /** `sections`: the former headings, each with its present address. All addresses start at docs/. */
 type Forward = Readonly<{ to: string; sections?: Readonly<Record<string, string>> }>;

@@ -4,11 +4,11 @@ import {
   formatProblemCondition,
   formatSiteProblemCondition,
   type AlertDeclaration,
-} from '../health/metrics/alerts.ts';
-import { metrics, type MetricName } from '../health/metrics/declarations.ts';
-import type { MetricDeclaration } from '../health/metrics/samples.ts';
-import { siteProblems } from '../meta/site-problems.ts';
-import { formatTable } from './markdown-table.ts';
+} from '../../health/metrics/alerts.ts';
+import { metrics, type MetricName } from '../../health/metrics/declarations.ts';
+import type { MetricDeclaration } from '../../health/metrics/samples.ts';
+import { siteProblems } from '../../meta/site-problems.ts';
+import { formatTable } from '../markdown-table.ts';
 
 type Alert = readonly [name: string, AlertDeclaration];
 

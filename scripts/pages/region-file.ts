@@ -1,9 +1,9 @@
 // Generates docs/reference/region-file.md. The page defines two frequent types once, the password source and the safe path.
-import { listRegionFileKeys } from '../bootstrap/region-file/key-list.ts';
-import { listFileKeys, type FileKey } from '../lib/config-file/key-list.ts';
-import { pathPunctuation } from '../lib/config-file/path-rules.ts';
-import { absolutePath, keyDescriptions, passwordSourceSchema } from '../lib/config-file/values.ts';
-import { formatTable, type Row } from './markdown-table.ts';
+import { listRegionFileKeys } from '../../bootstrap/region-file/key-list.ts';
+import { listFileKeys, type FileKey } from '../../lib/config-file/key-list.ts';
+import { pathPunctuation } from '../../lib/config-file/path-rules.ts';
+import { absolutePath, keyDescriptions, passwordSourceSchema } from '../../lib/config-file/values.ts';
+import { formatTable, type Row } from '../markdown-table.ts';
 
 const passwordSourceKeys = listFileKeys(passwordSourceSchema);
 const safePathRule = keyDescriptions.get(absolutePath)?.must;
