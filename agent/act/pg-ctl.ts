@@ -9,10 +9,12 @@ import { quoted } from '../../lib/host/processes/shell.ts';
 import { describeFailedStartInLog, listTablespaceDirectories } from '../../lib/postgres/recovery/log-cause.ts';
 import { switchFirstSegment } from '../../lib/postgres/server/archiver.ts';
 import { promoteServerArgv, startServerArgv, type StartOptions } from '../../lib/postgres/server/ctl.ts';
+import { waitForPromotion } from '../../lib/postgres/server/promotion-wait.ts';
 import { removeStaleSocket } from '../../lib/postgres/server/stale-socket.ts';
 import { timeLeftMs, type ActionContext } from '../context.ts';
-import { isServerAlive } from '../look/files.ts';
+import { isServerAlive, readOwnPidFile } from '../look/files.ts';
 import { buildRestoreCommandEnvironment, renameForeignHistoryFiles } from '../look/foreign-timelines.ts';
+import { buildAgentConnectionTarget } from '../look/local-connection.ts';
 import { addDiskCause, markServerLog, readServerLog } from '../look/recovery/cause.ts';
 import type { RecoveryMemory } from '../look/recovery/facts.ts';
 import type { Reason } from '../reasons.ts';
@@ -23,7 +25,7 @@ import { buildServerEnvironment, buildServerPath, withOomProtection } from './se
 import { buildSuperuserTarget, stopServer } from './server.ts';
 import { runDirectory } from './stats-directory.ts';
 
-/** How long pg_ctl waits. After that, the rules judge whether the recovery advances. */
+/** How long a step waits. After that, the rules judge whether the recovery advances. */
 const waitSeconds = { start: 5, promote: 1 } as const;
 
 /** pg_ctl has the same exit code for a failure and for the end of its wait, and its messages may be translated. */
@@ -155,26 +157,36 @@ function buildOverrideWarning(overrides: readonly SettingOverride[]): Reason {
   };
 }
 
-/** Runs `pg_ctl promote`, and meanwhile ends the sessions that block WAL replay. */
+/** Runs `pg_ctl promote`, and waits briefly for the promotion. Meanwhile ends the sessions that block WAL replay. */
 export async function promoteServer(
   step: NamedStep<'promote server' | 'continue promotion'>,
   context: ActionContext,
   memory: RecoveryMemory,
 ): Promise<StepOutcome> {
   const { pgctl, pgdata } = context.call.parameters;
-  const argv = promoteServerArgv({ pgctl, data: pgdata, seconds: waitSeconds.promote });
-  const startedMs = monotonicMs();
-  const { result, ended } = await endConflictsUntilPromoted(
+  const result = await runInServerEnvironment(context, promoteServerArgv({ pgctl, data: pgdata }));
+  memory.order = { to: 'promote', isDone: false };
+  if (result.code !== 0) return judgeRefusedPromotion(step, result, context);
+  const { result: isPromoted, ended } = await endConflictsUntilPromoted(
     buildSuperuserTarget(context),
-    runInServerEnvironment(context, argv),
+    watchPromotion(context),
   );
-  const isFirst = step.do === 'promote server';
-  memory.order = { to: 'promote', isDone: isFirst && result.code === 0 };
+  memory.order = { to: 'promote', isDone: step.do === 'promote server' && isPromoted };
   const remark: StepOutcome = ended > 0 ? { remark: { code: 'SESSIONS_ENDED', count: ended } } : {};
-  if (memory.order.isDone) return { ...remark, ...(await archiveFirstSegment(context)) };
-  if (result.code === 0 || hasWaitedInVain(result, startedMs, waitSeconds.promote)) return remark;
-  return judgeRefusedPromotion(step, result, context);
+  return memory.order.isDone ? { ...remark, ...(await archiveFirstSegment(context)) } : remark;
 }
+
+/** Returns true as soon as the server is a primary. If the server does not answer, the next snapshot has the cause. */
+async function watchPromotion(context: ActionContext): Promise<boolean> {
+  const timeoutMs = waitSeconds.promote * 1000;
+  const seen = await waitForPromotion({ ...buildAgentConnectionTarget(context, readOwnPidFile(context)), timeoutMs });
+  if ('isPromoted' in seen) return seen.isPromoted;
+  await sleep(unansweredPauseMs);
+  return false;
+}
+
+/** Keeps the agent from repeating its request without a pause. */
+const unansweredPauseMs = 200;
 
 /** If the server has ended, the next snapshot has the cause. A repeated request is also refused if the promotion has just succeeded. */
 async function judgeRefusedPromotion(

@@ -5,7 +5,7 @@ import { query, type ConnectionTarget } from '../../lib/postgres/client/session.
 
 const pollMs = 500;
 
-/** Ends conflicting sessions while pg_ctl waits for the promotion. Returns the result of the promotion and the number of ended sessions. */
+/** Ends conflicting sessions while the agent waits for the promotion. Returns the result of the promotion and the number of ended sessions. */
 export async function endConflictsUntilPromoted<T>(
   owner: ConnectionTarget,
   promotion: Promise<T>,

@@ -18,8 +18,8 @@ export const archiveStallSql = `(select extract(epoch from now() - oldest)::int
  or (oldest is not null and greatest(oldest, last_archived_time) < now() - interval '1 min')
  or (files >= 32 and oldest < now() - interval '3 s' and coalesce(last_archived_time < oldest + interval '1 s', true))))`;
 
-/** How long a promotion waits for the switch, in ms. The server completes a slower switch without its client. */
-const switchWaitMs = 200;
+/** How long a promotion waits for the switch, in ms: long enough for a refusal. The server completes the switch without its client. */
+const switchWaitMs = 20;
 
 /**
  * Ends the current segment of a server that has just been promoted, so that the segment is archived at once. Until then no restore can

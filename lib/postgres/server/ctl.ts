@@ -40,6 +40,7 @@ export function startServerArgv({
   ];
 }
 
-export function promoteServerArgv({ pgctl, data, seconds }: Pick<StartOptions, 'pgctl' | 'data' | 'seconds'>): Argv {
-  return [pgctl, '-D', data, '-w', '-t', `${seconds}`, 'promote'];
+/** Returns the command that requests a promotion, and does not wait for it (promotion-wait.ts). */
+export function promoteServerArgv({ pgctl, data }: Pick<StartOptions, 'pgctl' | 'data'>): Argv {
+  return [pgctl, '-D', data, '-W', 'promote'];
 }
