@@ -159,6 +159,14 @@ export function isReplicated(call: Pick<AgentCall, 'parameters'>): boolean {
   return call.parameters.rep_mode === 'sync' || call.parameters.rep_mode === 'async';
 }
 
+/**
+ * Returns true if the agent acts on the notifications after a demotion and a promotion. Pacemaker waits for them, and so do the clients. Two
+ * nodes with election=published need neither: the promotion deletes the new primary's position, and the standby's next monitor its own.
+ */
+export function needsRoleNotifications({ parameters, members }: Pick<AgentCall, 'parameters' | 'members'>): boolean {
+  return parameters.election !== 'published' || members.length > 2;
+}
+
 /** Returns the other nodes of node_list, in the order of that list. */
 export function listPeers(call: AgentCall): readonly string[] {
   return call.members.filter((name) => name !== call.node);

@@ -6,7 +6,7 @@ import { decide, type Action } from './decide.ts';
 import type { Decision } from './decision.ts';
 import type { Reason } from './reasons.ts';
 import type { Snapshot } from './snapshot.ts';
-import { describeStep, type Step } from './steps.ts';
+import { describeStep, isOverlapping, type Step } from './steps.ts';
 
 /**
  * The loop reads and changes the server and the cluster through this interface. The simulator in test/harness/simulation has its own
@@ -21,11 +21,15 @@ export interface NodeInterface {
 
 export type ActionResult = { readonly exit: ExitCodeName; readonly because?: Reason };
 
-/** A request of the loop to its caller: take a snapshot, log a decision, or execute a step. */
+/**
+ * A request of the loop to its caller: take a snapshot, log a decision, or execute a step. `begin` starts a step without waiting for it, and
+ * `join` waits for all such steps.
+ */
 export type LoopRequest =
   | { readonly turn: 'look' }
   | { readonly turn: 'report'; readonly decision: Decision; readonly snapshot: Snapshot }
-  | { readonly turn: 'act'; readonly step: Step };
+  | { readonly turn: 'act' | 'begin'; readonly step: Step }
+  | { readonly turn: 'join' };
 
 /** The caller's reply: a snapshot for `look`; for `act`, the reason if the step has failed. */
 export type LoopReply = Snapshot | Reason | undefined;
@@ -43,29 +47,51 @@ export function* generateLoopRequests(
     const decision = areSameSteps(now, before) ? endWithoutProgress(decided) : decided;
     before = now;
     yield { turn: 'report', decision, snapshot };
-    for (const step of decision.steps) {
-      const because = (yield { turn: 'act', step }) as Reason | undefined;
-      // If a directory cannot be created, the exit code `permission` lets Pacemaker try another node, as with the pgsql agent.
-      if (because !== undefined) return { exit: step.do === 'make directories' ? 'permission' : 'generic', because };
-    }
+    const failure = yield* generateStepRequests(decision.steps);
+    if (decision.steps.some(isOverlapping)) yield { turn: 'join' };
+    if (failure !== undefined) return failure;
     const { then, because } = decision;
     if (then !== 'look again') return because === undefined ? { exit: then } : { exit: then, because };
   }
 }
 
+/** Requests the steps in their order. Returns the result of the action if a step fails. */
+function* generateStepRequests(steps: readonly Step[]): Generator<LoopRequest, ActionResult | undefined, LoopReply> {
+  for (const step of steps) {
+    const because = (yield { turn: isOverlapping(step) ? 'begin' : 'act', step }) as Reason | undefined;
+    // If a directory cannot be created, the exit code `permission` lets Pacemaker try another node, as with the pgsql agent.
+    if (because !== undefined) return { exit: step.do === 'make directories' ? 'permission' : 'generic', because };
+  }
+  return undefined;
+}
+
 export async function runAction(action: Action, call: AgentCall, nodeInterface: NodeInterface): Promise<ActionResult> {
   const turns = generateLoopRequests(action, call);
+  const overlapping: Promise<unknown>[] = [];
   let next = turns.next();
-  while (next.done !== true) next = turns.next(await answerRequest(next.value, nodeInterface));
+  while (next.done !== true) next = turns.next(await answerRequest(next.value, nodeInterface, overlapping));
   return next.value;
 }
 
-async function answerRequest(turn: LoopRequest, nodeInterface: NodeInterface): Promise<LoopReply> {
+async function answerRequest(
+  turn: LoopRequest,
+  nodeInterface: NodeInterface,
+  overlapping: Promise<unknown>[],
+): Promise<LoopReply> {
   switch (turn.turn) {
     case 'look':
       return nodeInterface.look();
     case 'act':
       return nodeInterface.act(turn.step);
+    case 'begin': {
+      const running = nodeInterface.act(turn.step);
+      running.catch(() => undefined); // `join` gets the error
+      overlapping.push(running);
+      return undefined;
+    }
+    case 'join':
+      await Promise.all(overlapping.splice(0));
+      return undefined;
     case 'report':
       nodeInterface.report(turn.decision, turn.snapshot);
       return undefined;

@@ -131,12 +131,16 @@ async function performAction(
     canTakeSnapshotEarly(action, baseContext, isStatusAction) && problems.length === 0
       ? startFirstSnapshot(createNodeInterface({ ...baseContext, action: 'monitor' }, writeLogLine))
       : undefined;
-  if (nodeInterface === undefined) prefetched?.discard();
-  else await yieldToEventLoop();
+  if (nodeInterface !== undefined) await yieldToEventLoop();
   const problem = findValidationFailure(action, problems, { call, user, callerUid: getCallerUid() });
-  if (problem === undefined) return performValidatedAction(action, baseContext, { isStatusAction, nodeInterface });
-  await nodeInterface?.look().catch(() => undefined); // so that no child process outlives the agent
-  return { exit: problem.exit, because: problem.reason };
+  try {
+    if (problem === undefined)
+      return await performValidatedAction(action, baseContext, { isStatusAction, nodeInterface });
+    await nodeInterface?.look().catch(() => undefined);
+    return { exit: problem.exit, because: problem.reason };
+  } finally {
+    prefetched?.discard(); // so that no child process outlives the agent
+  }
 }
 
 type ValidatedActionOptions = {

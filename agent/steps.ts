@@ -21,7 +21,7 @@ export type SettingOverride = { readonly name: string; readonly value: string; r
 export type Step =
   /**
    * `must`: the action fails if the attribute cannot be written, because later steps rely on it. Without `must`, a failed write is only
-   * logged, and the next monitor tries again.
+   * logged, and the next monitor tries again. `overlaps`: see `overlapWrites`.
    */
   | {
       readonly do: 'set attribute';
@@ -29,6 +29,7 @@ export type Step =
       readonly key: AttributeKey;
       readonly value: string | undefined;
       readonly must?: true;
+      readonly overlaps?: true;
     }
   | { readonly do: 'write file'; readonly file: AgentFileName; readonly content: string }
   | { readonly do: 'remove file'; readonly file: AgentFileName }
@@ -117,6 +118,19 @@ export type Step =
   | { readonly do: 'ban this node' }
   /** `rereadsCib`: the next snapshot reads the CIB again, because the action waits for attributes of other nodes. */
   | { readonly do: 'wait'; readonly ms: number; readonly rereadsCib?: true };
+
+/**
+ * Lets the following steps start while these attributes are written. The next snapshot and the end of the action wait for the writes. A
+ * write with `must` never overlaps. So no step can rely on an overlapping write, which might just as well have failed. The following steps
+ * must not write the same attributes.
+ */
+export function overlapWrites(steps: readonly Step[]): readonly Step[] {
+  return steps.map((step) => (step.do === 'set attribute' && step.must !== true ? { ...step, overlaps: true } : step));
+}
+
+export function isOverlapping(step: Step): boolean {
+  return step.do === 'set attribute' && step.overlaps === true;
+}
 
 /** Describes a step in one line, for logs and generated pages. File contents are left out, because they may include a password. */
 export function describeStep(step: Step): string {

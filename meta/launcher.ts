@@ -25,6 +25,8 @@ case $1/\${OCF_RESKEY_CRM_meta_on_node:+$OCF_RESKEY_CRM_meta_notify_type-$OCF_RE
   # With election=published, three or more nodes hold an election. Otherwise only the other nodes publish their positions.
   notify/post-demote)
     if [[ $OCF_RESKEY_election == published ]]; then has_three_nodes; else ! has_this_node "$OCF_RESKEY_CRM_meta_notify_demote_uname"; fi || exit 0 ;;
+  # Two nodes with election=published delete their positions without this notification.
+  notify/post-promote) [[ $OCF_RESKEY_election != published ]] || has_three_nodes || exit 0 ;;
   # Only a synchronous region of three or more nodes compares those positions.
   notify/pre-promote) { [[ $OCF_RESKEY_rep_mode == sync ]] && has_three_nodes; } || exit 0 ;;
 esac`;
@@ -51,8 +53,9 @@ OCF_RESOURCE_PROVIDER=${agentAlias.provider} OCF_RESOURCE_TYPE=${agentAlias.type
 /**
  * Returns the bash script that is installed as the resource agent. The script runs the executable by `exec`, under the name cfpgsql. For a
  * recurring monitor the script first asks the service cfha-watcher for the result, if that service runs. Without a result from the watcher,
- * the script starts the query of this node's CIB (cibadmin(8)). The query runs while the executable loads, and so adds no time: loading
- * takes about twice as long. A symbolic link named cfpgsql to the executable also works as the agent, but is slower than this script.
+ * and for the actions of a failover, the script starts the query of this node's CIB (cibadmin(8)). The query runs while the executable
+ * loads, and so adds no time: loading takes about twice as long. A symbolic link named cfpgsql to the executable also works as the agent,
+ * but is slower than this script.
  */
 export function buildLauncherScript(executable: string, directory = watcherDirectory): string {
   const { requests, replies, program, hold } = locateMonitorChannel(directory, '${OCF_RESOURCE_INSTANCE%%:*}');
@@ -77,7 +80,7 @@ become_agent() {
   export GLIBC_TUNABLES=glibc.malloc.hugetlb=1:glibc.malloc.top_pad=8388608
   exec -a "\${0%/*}/cfpgsql" ${executable} "$@"
 }
-become_monitor() {
+become_agent_with_cib() {
   # cibadmin reads the CIB while the executable starts. cibadmin gets none of the resource's parameters, which may include a password.
   exec {asked}< <(unset "\${!OCF_RESKEY_@}"; LC_ALL=C exec cibadmin --query 2>/dev/null)
   export ${prefetchVariableName}="$asked $!"
@@ -91,8 +94,10 @@ if [[ $1 == monitor && \${OCF_RESKEY_CRM_meta_interval:-0} != 0 && $OCF_RESKEY_r
     ask_watcher 2>/dev/null 3<>"${requests}" 4<>"${replies}"
   fi
   [[ -e "${hold}" ]] && supervise_monitor "$@"
-  become_monitor "$@"
+  become_agent_with_cib "$@"
 fi
+# Clients wait for these actions.
+[[ $1 =~ ^(promote|demote|stop|notify)$ && $OCF_RESKEY_rep_mode == *sync ]] && become_agent_with_cib "$@"
 become_agent "$@"
 `;
 }
@@ -112,7 +117,7 @@ report_unchanged_role() {
 # Exits with the agent's code, unless the storage starts to hang meanwhile. The agent may be killed between any two of its steps.
 supervise_monitor() {
   local agent code part
-  exec 3< <(become_monitor "$@" >&2 & echo "$!"; wait "$!" 2>/dev/null; echo "$?")
+  exec 3< <(become_agent_with_cib "$@" >&2 & echo "$!"; wait "$!" 2>/dev/null; echo "$?")
   read -r -u 3 agent
   until read -r -t 1 -u 3 part; do
     (($? > 128)) || exit "\${code:-${exitCodes.generic.code}}"

@@ -1,5 +1,5 @@
 // Selects the queries that an action needs: to the server, to the CIB, to both or to none.
-import { isReplicated, type AgentCall } from '../invocation.ts';
+import { isReplicated, needsRoleNotifications, type AgentCall } from '../invocation.ts';
 import type { Action } from '../decide.ts';
 
 /** `session`: the action queries the PostgreSQL server. `cluster`: the action reads the CIB. */
@@ -36,10 +36,10 @@ function selectNotifyQueries(call: AgentCall): RequiredQueries {
       return selectAllQueriesIf(promoted[0] === call.node);
     case 'post-demote':
       return selectAllQueriesIf(
-        call.parameters.election === 'published' ? call.members.length > 2 : !demoting.includes(call.node),
+        call.parameters.election === 'published' ? needsRoleNotifications(call) : !demoting.includes(call.node),
       );
     case 'post-promote':
-      return { session: false, cluster: true };
+      return { session: false, cluster: needsRoleNotifications(call) };
     case 'pre-promote':
       return { session: false, cluster: call.parameters.rep_mode === 'sync' && call.members.length > 2 };
     case 'pre-start':

@@ -1,5 +1,5 @@
 // Decides what this node does when Pacemaker reports a change of another node. Pacemaker ignores the exit code of notify.
-import { isReplicated, type AgentCall, type Notification } from '../invocation.ts';
+import { isReplicated, needsRoleNotifications, type AgentCall, type Notification } from '../invocation.ts';
 import { exit, exitAfter, type Decision, type Rule, type RuleArguments } from '../decision.ts';
 import { getServerStatus, hasPromotedNode, type Snapshot } from '../snapshot.ts';
 import type { Step } from '../steps.ts';
@@ -67,6 +67,7 @@ function needsBaselineComparison({ snapshot, call }: RuleArguments): boolean {
 }
 
 function deleteElectionAttributes(snapshot: Snapshot, call: AgentCall): Decision {
+  if (!needsRoleNotifications(call)) return exit('success');
   const promoting = call.notification?.promoting.includes(call.node) === true;
   return exitAfter('success', [
     ...deletePublishedPosition(snapshot, call),

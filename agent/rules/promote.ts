@@ -1,18 +1,18 @@
 // Decides how a standby is promoted: the checks and node attributes before the promotion, the promotion itself, and the node attributes
 // after it.
 import type { ServerStatus } from '../../lib/postgres/server/queries.ts';
-import { listPeers, type AgentCall } from '../invocation.ts';
+import { listPeers, needsRoleNotifications, type AgentCall } from '../invocation.ts';
 import { exit, exitAfter, lookAgainAfter, waitOrFail, type RuleArguments, type Decision } from '../decision.ts';
 import type { Reason } from '../reasons.ts';
 import { getServerStatus, type Snapshot } from '../snapshot.ts';
-import type { Step } from '../steps.ts';
+import { overlapWrites, type Step } from '../steps.ts';
 import { findWhyPeerMayBePromoted, needsPromotionProof, findConcurrentPromotion } from './sync/record-proof.ts';
 import { restartWithoutArchive } from './settings/recovery-archive.ts';
 import { setOwnAttribute, readAttribute } from './attributes.ts';
 import { banThisNode, electThisNode } from './promotion-score.ts';
 import { deleteElectionFiles } from './election/election.ts';
 import { findPromotionRefusal } from './election/eligibility.ts';
-import { formatWalEnd } from './election/published-wal-end.ts';
+import { deletePublishedPosition, formatWalEnd } from './election/published-wal-end.ts';
 import { awaitDemotionWal } from './election/handover.ts';
 import { deleteGivenUpMark } from './election/given-up.ts';
 import {
@@ -100,15 +100,20 @@ function promoteCandidate({ answer, position }: PromotionCandidate, snapshot: Sn
     ...deleteGivenUpMark({ snapshot, call }),
     ...deleteLaterPromotionsIfLossAccepted({ answer, position }, { snapshot, call }),
     { do: 'write file', file: 'PGSQL.lock', content: '' },
-    ...setOwnAttribute(snapshot, call, { key: 'baseline', value: position }),
   ];
+  const baseline = setOwnAttribute(snapshot, call, { key: 'baseline', value: position });
   // This restart comes after all checks and records, because its recovery may outlast the action.
   const repair = restartBeforePromotion(snapshot, call);
-  if (repair === undefined)
-    return { ...lookAgainAfter(...records, ...(call.parameters.restart_on_promote ? restart : promote)), because };
+  if (repair === undefined) {
+    // Only a promotion by a restart needs `baseline` beforehand (`resumePromotion`).
+    const last = call.parameters.restart_on_promote
+      ? [...baseline, ...restart]
+      : [...overlapWrites(baseline), ...promote];
+    return { ...lookAgainAfter(...records, ...last), because };
+  }
   return isPromotionOrdered(snapshot)
-    ? { ...repair, steps: [...records, ...repair.steps] }
-    : { ...lookAgainAfter(...records), because };
+    ? { ...repair, steps: [...records, ...baseline, ...repair.steps] }
+    : { ...lookAgainAfter(...records, ...baseline), because };
 }
 
 /**
@@ -190,10 +195,10 @@ export function finishPromotion(snapshot: Snapshot, call: AgentCall): Decision {
     ...createMissingSlots(answer, call),
     ...record,
     ...setOwnAttribute(snapshot, call, { key: 'dataStatus', value: 'LATEST' }),
-    ...(record.length > 0 ? [] : setOwnAttribute(snapshot, call, { key: 'promoting', value: undefined })),
-    ...setOwnAttribute(snapshot, call, { key: 'lineage', value: undefined }),
-    // The attribute `handover` is the end of WAL at this node's last demotion. That value is obsolete once this node writes new WAL.
-    ...setOwnAttribute(snapshot, call, { key: 'handover', value: undefined }),
+    ...overlapWrites([
+      ...(record.length > 0 ? [] : setOwnAttribute(snapshot, call, { key: 'promoting', value: undefined })),
+      ...deleteFormerWalEnds(snapshot, call),
+    ]),
     ...slots.steps, // these steps depend on the attribute `acceptLoss`, which the next step deletes
     ...setOwnAttribute(snapshot, call, { key: 'acceptLoss', value: undefined }),
     ...deleteStandbyObstacle(snapshot, call),
@@ -201,4 +206,17 @@ export function finishPromotion(snapshot: Snapshot, call: AgentCall): Decision {
     ...setOwnAttribute(snapshot, call, { key: 'status', value: 'PRI' }),
   ];
   return exitAfter('success', steps, slots.because);
+}
+
+/**
+ * Returns the steps that delete the ends of WAL that this node has published for an election, or at its last demotion (`handover`). Both are
+ * obsolete once this node writes new WAL. Where the notification post-promote runs, it deletes the position.
+ */
+function deleteFormerWalEnds(snapshot: Snapshot, call: AgentCall): readonly Step[] {
+  return [
+    ...(needsRoleNotifications(call)
+      ? setOwnAttribute(snapshot, call, { key: 'lineage', value: undefined })
+      : deletePublishedPosition(snapshot, call)),
+    ...setOwnAttribute(snapshot, call, { key: 'handover', value: undefined }),
+  ];
 }

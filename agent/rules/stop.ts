@@ -3,7 +3,7 @@
 import { isReplicated, type AgentCall } from '../invocation.ts';
 import { exitAfter, lookAgainAfter, type Decision } from '../decision.ts';
 import type { Snapshot } from '../snapshot.ts';
-import type { Step } from '../steps.ts';
+import { overlapWrites, type Step } from '../steps.ts';
 import { setOwnAttribute, readAttribute } from './attributes.ts';
 import { withdrawPeerConsents } from './election/lag.ts';
 import { banThisNode } from './promotion-score.ts';
@@ -94,22 +94,29 @@ export function finishDemotion(snapshot: Snapshot, call: AgentCall): Decision {
     // The attribute `status` is written only once, without the intermediate value STOP, because each write starts a process and so prolongs
     // the clients' outage.
     const alone = setOwnAttribute(snapshot, call, { key: 'status', value: 'HS:alone' });
+    const published = overlapWrites([...publishHandover(snapshot, call), ...alone]);
     const prepared = prepareStandbyStart(snapshot, call).filter(
       (step) => step.do !== 'set attribute' || step.key !== 'status',
     );
     // Clients cannot write during a demotion, so the action ends before the server is ready. The next monitor waits until the server is
     // ready.
     const start: Step = { do: 'start server', unattended: true, ...buildSettingOverrides({ snapshot, call }) };
-    return exitAfter('success', [...publishHandover(snapshot, call), ...alone, ...prepared, unlock, start]);
+    return exitAfter('success', [...published, ...prepared, unlock, start]);
   }
+  return recordStoppedDemotion(snapshot, call);
+}
+
+/** Ends a demotion that leaves the server stopped. */
+function recordStoppedDemotion(snapshot: Snapshot, call: AgentCall): Decision {
   const promotion = concludePromotion({ snapshot, call });
-  const steps: readonly Step[] = [
-    ...promotion.steps,
-    ...(isDemotedToStandby(call) && !isRogue ? publishHandover(snapshot, call) : []),
+  const writes: readonly Step[] = [
+    ...(isDemotedToStandby(call) && !hasRogueData({ snapshot, call }) ? publishHandover(snapshot, call) : []),
     ...banThisNode({ snapshot, call }),
     ...setOwnAttribute(snapshot, call, { key: 'baseline', value: undefined }),
     ...setOwnAttribute(snapshot, call, { key: 'status', value: 'STOP' }),
   ];
+  // Without demote_to=standby, the writes keep the order that they have with the pgsql agent.
+  const steps = [...promotion.steps, ...(isDemotedToStandby(call) ? overlapWrites(writes) : writes)];
   return exitAfter('success', steps, promotion.because);
 }
 

@@ -16,8 +16,9 @@ const settingsReadConditions: Readonly<Record<string, SettingsReadCondition>> = 
     (isServerStopped(snapshot) || isArchiveUnresponsive('start', snapshot, call)) &&
     call.parameters.rep_mode !== 'none' &&
     snapshot.job?.state !== 'runs',
+  // After a crash a demotion starts no server.
   demote: (snapshot, call) =>
-    isServerStopped(snapshot) && isReplicated(call) && call.parameters.demote_to === 'standby',
+    snapshot.cleanShutdown === true && isReplicated(call) && call.parameters.demote_to === 'standby',
   promote: (snapshot, call) =>
     isReplicated(call) &&
     (call.parameters.restart_on_promote ||

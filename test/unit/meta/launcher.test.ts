@@ -75,10 +75,10 @@ describe('the launcher', () => {
       )) {
         const call = { ...readAgentCall(variables, readParameters(variables).parameters, 0), node: 'db1' };
         const { pid, stdout, status } = called('notify', { variables });
-        expect([variables, status, stdout]).toEqual([
+        expect([variables, status, stdout.split('\n')[0]]).toEqual([
           variables,
           0,
-          selectQueries('notify', call).cluster ? `${pid} args notify\n` : '',
+          selectQueries('notify', call).cluster ? `${pid} args notify` : '',
         ]);
       }
     },
@@ -100,7 +100,13 @@ describe('the launcher', () => {
     ['async', {}],
   ])('asks in mode %s', (_, given) => expect(called('monitor', given).stdout).toContain('asked'));
 
+  it.each(['promote', 'demote', 'stop', 'notify'])('asks the cluster before %s, for which clients wait', (action) => {
+    const { pid, stdout } = called(action, { interval: '0' });
+    expect(stdout).toBe(`${pid} args ${action}\nasked --query by ${pid} with  of /usr/sbin\n`);
+  });
+
   it.each([
+    ['the stop of a database that is not replicated', 'stop', { mode: 'none' }],
     ['a probe', 'monitor', { interval: '0' }],
     ['another action', 'start', {}],
     ['no action', '', {}],

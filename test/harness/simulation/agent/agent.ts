@@ -51,6 +51,9 @@ export type Running = {
   looks: number;
   /** For how many looks in a row the node's CIB has had no running standby, whether the agent has read it or not. */
   looksAlone: number;
+  /** How many overlapping steps still run, and what continues when none does. */
+  overlapping: number;
+  joined?: () => void;
   over: boolean;
 };
 
@@ -77,6 +80,7 @@ export function perform(world: World, node: Node, work: { order: Order; done: (o
     again: false,
     looks: 0,
     looksAlone: 0,
+    overlapping: 0,
     over: false,
   };
   after(running, span(world, 10, 60), () => advance(running, undefined));
@@ -112,10 +116,23 @@ function advance(running: Running, reply: LoopReply): void {
     if (next.done === true) return end(running, outcomeOf(running, next.value));
     const turn = next.value;
     if (turn.turn !== 'report' && isKilled(running)) return end(running, { exit: 'generic', code: 'KILLED' });
-    if (turn.turn === 'look') return look(running);
-    if (turn.turn === 'act') return act(running, turn.step);
+    if (turn.turn !== 'report') return take(running, turn);
     running.world.counts.lostReceivers += countLostReceivers(turn, running.call);
     given = undefined;
+  }
+}
+
+function take(running: Running, turn: Exclude<LoopRequest, { turn: 'report' }>): void {
+  switch (turn.turn) {
+    case 'look':
+      return look(running);
+    case 'act':
+      return act(running, turn.step);
+    case 'begin':
+      begin(running, turn.step);
+      return advance(running, undefined);
+    case 'join':
+      return join(running);
   }
 }
 
@@ -188,8 +205,39 @@ function confirmed({ world, node }: Running, found: Snapshot): Snapshot {
 }
 
 function act(running: Running, step: Step): void {
+  if (step.do === 'await primary') return act(running, { do: 'wait', ms: 2000, rereadsCib: true });
+  if (step.do === 'wait') {
+    running.again ||= step.rereadsCib === true;
+    return after(running, step.ms, () => advance(running, undefined));
+  }
+  const done: Carried['done'] = (failed) => after(running, 0, () => advance(running, failed));
+  after(running, span(running.world, 2, 60), () => execute(running, step, done));
+}
+
+/** An overlapping step may take effect after any of the following steps, or never if the agent is killed. */
+function begin(running: Running, step: Step): void {
+  running.overlapping++;
+  after(running, span(running.world, 2, 300), () => {
+    if (running.over) return;
+    execute(running, step, () => {
+      if (--running.overlapping === 0) running.joined?.();
+    });
+  });
+}
+
+function join(running: Running): void {
+  const resume = (): void => {
+    delete running.joined;
+    after(running, 0, () => advance(running, undefined));
+  };
+  if (running.overlapping === 0) resume();
+  else running.joined = resume;
+}
+
+function execute(running: Running, step: Step, done: Carried['done']): void {
   const { world, node } = running;
-  const carried: Carried = {
+  if (world.story !== undefined) tell(world, node.name, `${running.action}: ${describeStep(step)}`);
+  carryOut(step, {
     world,
     node,
     enter: (cluster) => {
@@ -198,17 +246,6 @@ function act(running: Running, step: Step): void {
     ordered: (order) => {
       running.order = order;
     },
-    done: (failed) => {
-      after(running, 0, () => advance(running, failed));
-    },
-  };
-  if (step.do === 'await primary') return act(running, { do: 'wait', ms: 2000, rereadsCib: true });
-  if (step.do === 'wait') {
-    running.again ||= step.rereadsCib === true;
-    return after(running, step.ms, () => advance(running, undefined));
-  }
-  after(running, span(world, 2, 60), () => {
-    if (world.story !== undefined) tell(world, node.name, `${running.action}: ${describeStep(step)}`);
-    carryOut(step, carried);
+    done,
   });
 }

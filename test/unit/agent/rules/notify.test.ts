@@ -85,6 +85,14 @@ it('after a promotion the positions of the election are deleted, and the baselin
   expect([after('db1'), after('db2')]).toEqual([steps, [...steps, 'delete baseline of db1']]);
 });
 
+it('two nodes with election=published need no notification of a promotion', () => {
+  const given = { node_list: 'db1 db2', election: 'published' };
+  // The agent has not read the CIB then, and would write every attribute that a rule names.
+  expect(notify('post-promote', { names: { promote: 'db2' }, given, changes: { cluster: undefined } })).toEqual(
+    nothing,
+  );
+});
+
 describe('after a demotion', () => {
   it('a standby publishes its position', () =>
     expect(notify('post-demote', { names: { demote: 'db2' } })).toEqual({
