@@ -103,7 +103,9 @@ export function postmaster(side: Side, node: string): number | undefined {
   const data = dataFolder(side, node);
   const pids = readdirSync('/proc').filter((name) => /^\d+$/.test(name) && workingFolder(name) === data);
   const inside = new Set(pids.map(Number));
-  return [...inside].find((pid) => commandLine(pid).includes('postgres') && !inside.has(parent(pid)));
+  // A child that has just ended, such as a WAL receiver without a primary, has no parent any more.
+  const isOutside = (pid: number): boolean => pid !== -1 && !inside.has(pid);
+  return [...inside].find((pid) => commandLine(pid).includes('postgres') && isOutside(parent(pid)));
 }
 
 function workingFolder(pid: string): string {
