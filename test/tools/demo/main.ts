@@ -4,7 +4,7 @@ import { primaryOf, unhealthy } from '../../harness/region/seen.ts';
 import { ensureExecutable, openStage, type Stage } from '../../harness/region/stage.ts';
 import { survive, untilFollows, type Survived } from '../../harness/region/survived.ts';
 import { openTestbed } from '../../harness/testbed/testbed.ts';
-import { expect } from '../../harness/waiting.ts';
+import { expect, untilFits } from '../../harness/waiting.ts';
 
 const usage = `scripts/demo [--name demo]      shows a region from bare servers to a survived failure, and leaves it running
 scripts/demo --down             removes everything
@@ -96,16 +96,26 @@ async function demo(): Promise<void> {
   await untilFollows(stage, survived.before);
   say(
     indented(`It has power again, and is back as a standby, by itself. Before it started it asked ${survived.after} what became
-of its own WAL: what the new primary never got was kept and rewound (docs/decisions/0007, 0008).`),
+of its own WAL: what the new primary never got was kept and rewound (docs/concepts/failover.md).`),
   );
-  await show(stage);
   lookAround(name);
+  await showStatus(stage);
+}
+
+/** The standby publishes its first measurements some seconds after it has started. */
+async function showStatus({ on, cfha, region }: Stage): Promise<void> {
+  title(`cfha status ${region.path}`);
+  const readStatus = () => on('admin', [cfha, 'status', region.path]);
+  const { stdout } = await untilFits('a failover works again', readStatus, (status) =>
+    /Failover works: +yes/.test(status.stdout),
+  );
+  say(indented(stdout.trimEnd()));
 }
 
 function lookAround(name: string): void {
   const option = name === 'default' ? '' : ` --name ${name}`;
   title('Look around');
-  say(`   scripts/testbed exec${option} db2 crm_mon -Afr
+  say(`   scripts/testbed exec${option} db2 cfha history
    scripts/testbed exec${option} db2 pcs status --full
    scripts/testbed exec${option} db2 runuser -u postgres -- psql vmdb_production
    scripts/testbed fence-log${option}
