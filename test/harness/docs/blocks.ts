@@ -4,9 +4,13 @@ const hostsByComment = { '# on each server': 'servers', "# on the administrator'
 
 export type Block = Readonly<{ hosts: (typeof hostsByComment)[keyof typeof hostsByComment]; script: string }>;
 
+export function listScripts(page: string): readonly string[] {
+  return [...page.matchAll(/^ *```.*\n([^]*?)^ *```$/gm)].map(([, script = '']) => script);
+}
+
 /** Returns all fenced blocks of a page. Throws if one names no hosts, so that no block escapes the test. */
 export function readBlocks(page: string): readonly Block[] {
-  return [...page.matchAll(/^ *```.*\n([^]*?)^ *```$/gm)].map(([, script = '']) => {
+  return listScripts(page).map((script) => {
     const hosts = Object.entries(hostsByComment).find(([comment]) => script.startsWith(`${comment}\n`))?.[1];
     if (hosts === undefined) throw new Error(`this block does not name its hosts:\n${script}`);
     return { hosts, script };

@@ -171,7 +171,7 @@ export const parts: readonly Part[] = [
   }),
   suite('ansible', 'the Ansible role cfha, and the role ha_cluster beside it', { testbed: 'test', fullOnly: true }),
   suite('saturation', 'a saturated server is not a dead one', { testbed: 'test', fullOnly: true, timed: true }),
-  suite('docs', 'the commands of docs/start/getting-started.md, as printed, on bare servers', {
+  suite('docs', 'the commands of getting started and of the recovery pages, as printed', {
     testbed: 'own',
     fullOnly: true,
   }),

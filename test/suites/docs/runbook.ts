@@ -1,0 +1,78 @@
+// Follows a recovery page on a region, section by section. The first line of each code block names the place for the other lines.
+import { readFileSync, writeFileSync } from 'node:fs';
+import { basename, join } from 'node:path';
+import { parse, stringify } from 'yaml';
+import { root } from '../../harness/checkout.ts';
+import { listScripts } from '../../harness/docs/blocks.ts';
+import type { Stage } from '../../harness/region/stage.ts';
+import { expect, untilFits } from '../../harness/waiting.ts';
+
+/** Does what the code blocks below a heading say, and returns the output. */
+export type Follow = (heading: string) => Promise<string>;
+
+const hostsByComment: ReadonlyMap<string, string> = new Map([
+  ["# on the administrator's host", 'admin'],
+  ['# on db1', 'db1'],
+  ['# on db2', 'db2'],
+]);
+
+/** `play` does what the page leaves to the administrator's hands, and must follow each section that has a code block. */
+export async function followRunbook(
+  stage: Stage,
+  page: string,
+  play: (follow: Follow) => Promise<void>,
+): Promise<void> {
+  const unfollowed = readSections(readFileSync(join(root, page), 'utf8'));
+  await play(async (heading) => {
+    const scripts = unfollowed.get(heading);
+    expect(scripts !== undefined, `${page} has no code below "${heading}"`);
+    unfollowed.delete(heading);
+    let output = '';
+    for (const script of scripts) output += await runBlock(stage, script);
+    return output;
+  });
+  expect(unfollowed.size === 0, `the test leaves out sections of ${page}: ${[...unfollowed.keys()].join('; ')}`);
+}
+
+/** Returns the code blocks of each section that has some. */
+function readSections(page: string): Map<string, readonly string[]> {
+  const sections = page.split(/^##+ /m).map((text) => [text.split('\n', 1).join(), listScripts(text)] as const);
+  return new Map(sections.filter(([, scripts]) => scripts.length > 0));
+}
+
+async function runBlock(stage: Stage, script: string): Promise<string> {
+  const [place = '', ...commands] = script.trimEnd().split(/(?<!\\)\n/);
+  if (place === '# in region.yaml') {
+    addKeys(stage.region.path, script);
+    return '';
+  }
+  const host = hostsByComment.get(place);
+  expect(host !== undefined, `this block does not name its place:\n${script}`);
+  let output = '';
+  for (const command of commands) output += await runCommand(stage, host, command);
+  return output;
+}
+
+type Keys = Readonly<Record<string, object>>;
+
+function addKeys(file: string, yaml: string): void {
+  const keys = parse(readFileSync(file, 'utf8')) as Keys;
+  const added = Object.entries(parse(yaml) as Keys).map(([name, inner]) => [name, { ...keys[name], ...inner }]);
+  writeFileSync(file, stringify({ ...keys, ...Object.fromEntries(added) }));
+}
+
+/** A command must exit with 0. One whose comment ends with `says "TEXT"` is instead repeated until it prints that text. */
+async function runCommand({ on, say, region }: Stage, host: string, command: string): Promise<string> {
+  // The folder of the region file has the administrator's cfha.
+  const prelude = host === 'admin' ? 'cd "$0"; PATH=$0:$PATH' : 'cd /';
+  const script = `${prelude}; exec 2>&1\n${command.replaceAll('region.yaml', basename(region.path))}`;
+  const run = () => on(host, ['bash', '--norc', '-e', '-o', 'pipefail', '-c', script, region.folder]);
+  const awaited = / # .*says "(.+)"$/.exec(command)?.[1];
+  say(`${host}$ ${command}`);
+  const { code, stdout } = await (awaited === undefined
+    ? run()
+    : untilFits(`the command says "${awaited}"`, run, (one) => one.stdout.replaceAll(/ +/g, ' ').includes(awaited)));
+  say(stdout.trimEnd());
+  expect(awaited !== undefined || code === 0, `${command}: exit code ${code}`);
+  return stdout;
+}
