@@ -46,6 +46,9 @@ export function locateMonitorChannel(directory: string, resource: string): Monit
 /** The launcher waits this long for the watcher's reply, and then starts the agent. */
 export const watcherReplyTimeoutSeconds = 1;
 
+/** The default of `cluster.failure_timeout`. With a longer timeout, the watcher clears no failure. */
+export const defaultFailureTimeoutSeconds = 60;
+
 /** A standby fences a primary whose storage has made no progress for this time, unless `cluster.storage_timeout` has another value. */
 export const defaultStorageLimitSeconds = 30;
 /** The guards need this time to notice a stall and to tell each other. */

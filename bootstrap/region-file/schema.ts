@@ -4,7 +4,11 @@ import type * as z from 'zod';
 import { declareSshKeys } from '../../lib/config-file/ssh-values.ts';
 import { preferredPrimaryKey, readersVipKey } from '../placement/schema.ts';
 import { duration } from '../../lib/config-file/unit-values.ts';
-import { defaultStorageLimitSeconds, minStorageLimitSeconds } from '../../meta/watcher.ts';
+import {
+  defaultFailureTimeoutSeconds,
+  defaultStorageLimitSeconds,
+  minStorageLimitSeconds,
+} from '../../meta/watcher.ts';
 import { acceptableCodes } from '../messages/messages.ts';
 import { isHostNameOrDomain } from './schema/access.ts';
 import { agentSchema } from './schema/agent.ts';
@@ -141,7 +145,7 @@ export const regionFileSchema = mapping({
       ),
       watcher: key(
         trueOrFalse.default(true),
-        'the service [`cfha watcher`](operate/tuning.md#the-watcher) reports a dead postmaster to Pacemaker at once; unless `failover` is safe, it also kills a frozen primary, and skips the fencing delay for a machine that is off',
+        'the service [`cfha watcher`](operate/tuning.md#the-watcher) reports a dead postmaster to Pacemaker at once, and lets a failed node rejoin; unless `failover` is safe, it also kills a frozen primary, and skips the fencing delay for a machine that is off',
         'true',
       ),
       storage_timeout: key(
@@ -165,9 +169,9 @@ export const regionFileSchema = mapping({
         '1',
       ),
       failure_timeout: key(
-        duration('seconds', [0, 86_400]).default(60),
-        'failure-timeout: seconds after which a failure of PostgreSQL is cleared, so that the node can run PostgreSQL again; 0: an administrator clears it',
-        '60',
+        duration('seconds', [0, 86_400]).default(defaultFailureTimeoutSeconds),
+        `failure-timeout: seconds after which a failure of PostgreSQL is cleared, so that the node can run PostgreSQL again; up to ${defaultFailureTimeoutSeconds}, the watcher [clears it sooner](operate/tuning.md#a-failed-node-rejoins-at-once); 0: an administrator clears it`,
+        String(defaultFailureTimeoutSeconds),
       ),
       resources: key(
         resourcesSchema.prefault({}),

@@ -289,6 +289,12 @@ export const metrics = {
     label: 'node',
     read: createNodeReader(({ failures }) => failures),
   },
+  cfha_node_last_failure_timestamp_seconds: {
+    type: 'gauge',
+    help: 'When PostgreSQL last failed on the node, as the watcher has recorded, in seconds since 1970; 0 after a day without a failure',
+    label: 'node',
+    read: createNodeReader(({ last_failure: last }) => (last == null ? 0 : Date.parse(last.at) / 1000)),
+  },
   cfha_certificate_expiry_timestamp_seconds: {
     type: 'gauge',
     help: 'When the TLS certificate of this server expires, in seconds since 1970',

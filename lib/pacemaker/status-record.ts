@@ -31,6 +31,8 @@ export type NodeRecord = {
   /** The replication mode of a streaming standby; null for other nodes. */
   readonly sync: 'async' | 'sync' | 'quorum' | null;
   readonly failures: number;
+  /** The last failure of the past day that the watcher has recorded. */
+  readonly last_failure?: { readonly at: string } | null;
   readonly rejoining: boolean;
   /** True for a delayed reader that waits only for its delay. */
   readonly replay_on_time?: boolean;

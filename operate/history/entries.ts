@@ -7,6 +7,7 @@ import { findLoss } from './loss.ts';
 import { isPromotionPlan, parsePlannedPrimary, type LoggedEvent } from './signs.ts';
 import { type PhaseName, type Phase, type HistoryEntry, automaticInitiator } from './entry.ts';
 import { findMessageEntries } from './message-entries.ts';
+import { findStandbyFailures } from './standby-failures.ts';
 import { findStandaloneFencings } from './fencing-entries.ts';
 
 /** The longest time from an administrator's confirmation of a plan to the role change that the plan causes. */
@@ -25,7 +26,11 @@ export function findHistoryEntries(events: readonly LoggedEvent[]): readonly His
     const later = events.filter(({ atMs }) => atMs > promotion.atMs && atMs <= (after?.atMs ?? Infinity));
     return buildPromotionEntry(promotion, { ...findFormerPrimary(before?.node, during), later });
   });
-  const others = [...findStandaloneFencings(events, changes), ...findMessageEntries(events)];
+  const others = [
+    ...findStandaloneFencings(events, changes),
+    ...findMessageEntries(events),
+    ...findStandbyFailures(events),
+  ];
   return [...changes, ...others].toSorted((a, b) => a.atMs - b.atMs);
 }
 

@@ -29,6 +29,7 @@ const nodeSchema = z.looseObject({
   lag_bytes: z.number().nullable(),
   lag_seconds: z.number().nullish(),
   failures: z.number().or(z.string()),
+  last_failure: z.looseObject({ at: z.string(), in_a_row: z.number(), cause: z.string() }).nullish(),
 });
 
 export const statusSchema = z.looseObject({

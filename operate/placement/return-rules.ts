@@ -2,6 +2,7 @@
 import * as z from 'zod';
 import { getOwn } from '../../lib/own-property.ts';
 import { findNode, getAttribute, isStreaming, type NodeView, type View } from '../../lib/pacemaker/cib/region-view.ts';
+import { readLastFailure } from '../../lib/pacemaker/last-failure.ts';
 import type { Preference } from '../../lib/pacemaker/placement/preference.ts';
 import { formatWindow, isWindowOpen } from '../../lib/units/time-window.ts';
 import { readTopic, type Measurements, type Topic } from '../measurements/topic.ts';
@@ -106,7 +107,11 @@ export function findReasonToWait(
 ): string | undefined {
   const obstacle = findReturnObstacle(facts);
   if (obstacle !== undefined) return obstacle;
-  const seconds = facts.preference.healthy_for * 4 ** countReturns(findNode(facts.view, node));
-  if (lookedMs - healthyMs < seconds * 1000) return `${node} must first be healthy for ${seconds} s`;
+  const preferred = findNode(facts.view, node);
+  const seconds = facts.preference.healthy_for * 4 ** countReturns(preferred);
+  // A node can fail and rejoin between two looks.
+  const sinceFailureMs = facts.nowMs - (readLastFailure(preferred?.attributes)?.at ?? -Infinity) * 1000;
+  if (Math.min(lookedMs - healthyMs, sinceFailureMs) < seconds * 1000)
+    return `${node} must first be healthy for ${seconds} s`;
   return lookedMs - quietMs < minQuietMs ? 'other work has only just ended' : undefined;
 }

@@ -1,6 +1,8 @@
 // The state of each node of a region. Pure.
 import { getOwn } from '../../lib/own-property.ts';
 import { findNode, getAttribute, isStreaming, type NodeView, type View } from '../../lib/pacemaker/cib/region-view.ts';
+import { readLastFailure } from '../../lib/pacemaker/last-failure.ts';
+import { unitMs } from '../../lib/units/duration.ts';
 import { isSameNode } from '../../lib/pacemaker/node-name.ts';
 import type { NodeRecord } from '../../lib/pacemaker/status-record.ts';
 import { isSynchronousStatus } from '../../meta/attributes.ts';
@@ -30,7 +32,15 @@ export function buildNodeState(view: View, node: NodeView, facts: FactsOutsideCi
     lag_bytes: lag?.bytes,
     lag_seconds: lag?.seconds,
     failures: Number.isFinite(node.failures) ? node.failures : ('INFINITY' as const),
+    last_failure: describeLastFailure(node, facts.now),
   };
+}
+
+/** Returns the last failure that the watcher has recorded; undefined after a day. */
+function describeLastFailure({ attributes }: NodeView, now: Date) {
+  const last = readLastFailure(attributes);
+  if (last === undefined || now.getTime() - last.at * 1000 > unitMs.days) return undefined;
+  return { at: new Date(last.at * 1000).toISOString(), in_a_row: last.inRow, cause: last.cause };
 }
 
 function findAddress(node: NodeView, { corosync }: FactsOutsideCib): string | undefined {

@@ -2,7 +2,7 @@
 import { wrapWords } from '../../lib/host/text-box.ts';
 import { formatSize } from '../../lib/units/size.ts';
 import { unknownWriteCode } from '../../meta/status-problems.ts';
-import type { ReportedProblem, StatusObject } from '../observation/status-object.ts';
+import type { ReportedNode, ReportedProblem, StatusObject } from '../observation/status-object.ts';
 import { formatNodeTable, isSynchronous } from './node-table.ts';
 import { readAnswer } from './answer.ts';
 
@@ -35,6 +35,7 @@ export function listAnswers(status: StatusObject): readonly Answer[] {
     ...answer('Writable', addCode(status.write ?? describeWritability(status), status.not_writable)),
     ...answer('Lost on a failure now', status.loss ?? describeLoss(status)),
     ...answer('Failover works', ...describeFailover(status)),
+    ...answer('Last failure', ...status.nodes.map(describeLastFailure)),
     ...answer('Readers', status.readers_vip?.says),
     ...answer('Preferred primary', status.preferred_primary?.says),
     ...answer('Backups', status.last_backup),
@@ -45,6 +46,11 @@ export function listAnswers(status: StatusObject): readonly Answer[] {
 }
 
 const addCode = (line: string, code: string | null): string => (code === null ? line : `${line} [${code}]`);
+
+function describeLastFailure({ name, last_failure: last }: ReportedNode): string | undefined {
+  if (last == null) return undefined;
+  return `${name} at ${last.at}${last.in_a_row > 1 ? ` (${last.in_a_row} in a row)` : ''}: ${last.cause}`;
+}
 
 function describeWritability({ writable, not_writable: reason, primary, address }: StatusObject): string {
   if (!writable) return reason === unknownWriteCode ? 'unknown' : 'no';

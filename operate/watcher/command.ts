@@ -1,6 +1,6 @@
 // cfha watcher, the unit cfha-watcher.service: shortens a failover by some seconds. The watcher reports a dead postmaster to Pacemaker,
 // kills a frozen one, and fences a primary whose node is powered off. Pacemaker alone would first wait for the next monitor, or for
-// priority-fencing-delay. See docs/operate/tuning.md.
+// priority-fencing-delay. The watcher also lets a failed node rejoin before failure-timeout. See docs/operate/tuning.md.
 import { cleanLine } from '../../lib/host/foreign-text.ts';
 import { createReadersTask } from '../placement/readers-task.ts';
 import { createReturnTask } from '../placement/return-task.ts';
@@ -14,6 +14,7 @@ import { locateMonitorChannel, watcherDirectory } from '../../meta/watcher.ts';
 import { createMeasurers } from '../measurements/measurers.ts';
 import { publishMeasurements } from '../measurements/publisher.ts';
 import { superviseStorageGuard } from '../storage/guard-process.ts';
+import { createFailureClearer } from './clearing.ts';
 import { answerMonitors, createMonitorCheck, leaveSomeMonitorsToAgent } from './monitors.ts';
 import { createCibListener } from './overheard-cib.ts';
 import { watchPeer } from './peer.ts';
@@ -54,9 +55,10 @@ export async function runWatcher(
   const repeat = (task: () => Promise<void>, pauseMs = retryMs) => repeatTask(task, () => pauseMs, { log, signal });
   void waitForStopSignal().then(() => stopped.abort());
   const { overhear, readSince: readOverheardCib } = createCibListener();
+  const clearFailure = createFailureClearer(context);
   await Promise.all([
     repeat(() => superviseStorageGuard(context, storageLimit)),
-    repeat(() => watchPostmaster(context, !reportOnly)),
+    repeat(() => watchPostmaster(context, !reportOnly).then(clearFailure)),
     resource === undefined
       ? undefined
       : repeat(() =>

@@ -41,17 +41,20 @@ type WatchedServer = {
   readonly address: { readonly host: string; readonly port: number };
 };
 
+/** `crashed`: the postmaster has died without a shutdown. `absent`: it has shut down, or none was running. */
+export type PostmasterEnd = 'crashed' | 'absent';
+
 /**
  * Watches the present postmaster until it exits. Returns at once if no postmaster runs. Throws OperationalError if Pacemaker does not
  * answer.
  */
-export async function watchPostmaster(context: WatcherContext, killsFrozen: boolean): Promise<void> {
+export async function watchPostmaster(context: WatcherContext, killsFrozen: boolean): Promise<PostmasterEnd> {
   const server = await findRunningPostmaster(context);
-  if (server === undefined) return;
+  if (server === undefined) return 'absent';
   context.log(`watching the postmaster ${server.postmaster.pid}`);
   for (let lastRunningMs = monotonicMs(); ; await sleep(pollMs, undefined, { signal: context.signal })) {
     const state = readProcessState(server.postmaster);
-    if (state === undefined) return reportDeadPostmaster(server, context);
+    if (state === undefined) return handleExit(server, context);
     // Only the state T means stopped by a signal. A process that waits for a disk has the state D, and a process in a debugger has the
     // state t.
     if (state !== 'T' || !killsFrozen) lastRunningMs = monotonicMs();
@@ -74,6 +77,12 @@ async function findRunningPostmaster({ readRegion, exec }: WatcherContext): Prom
 
 function readPostmasterPid({ identity, user }: Pick<WatchedServer, 'identity' | 'user'>): number | undefined {
   return parsePidFile(asServiceUser(user, () => readTextIfSmall(`${identity.data}/postmaster.pid`, 4096)) ?? '')?.pid;
+}
+
+async function handleExit(server: WatchedServer, context: WatcherContext): Promise<PostmasterEnd> {
+  if (readPostmasterPid(server) !== server.postmaster.pid) return 'absent';
+  await reportDeadPostmaster(server, context);
+  return 'crashed';
 }
 
 /**

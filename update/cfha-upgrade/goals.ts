@@ -2,6 +2,7 @@
 // functions here have no side effects.
 import { getOwn } from '../../lib/own-property.ts';
 import { sumFailCounts } from '../../lib/pacemaker/cib/operations.ts';
+import { readLastFailure } from '../../lib/pacemaker/last-failure.ts';
 import type { RegionContext } from '../../bootstrap/context.ts';
 import { monitoringUnits } from '../../bootstrap/files/monitoring.ts';
 import { findClusterFacts, getHostFacts, type Facts } from '../../bootstrap/look/facts.ts';
@@ -68,15 +69,17 @@ function buildNoOutdatedServiceGoal(context: RegionContext, node: string): Goal 
 
 /**
  * Returns why the upgrade must not begin or continue. A fail count stops the upgrade, because it shows a failure even after the region has
- * recovered. A node without a recurring monitor stops it too. Pacemaker would not call the new resource agent there, so a failure of that
- * agent would stay hidden.
+ * recovered. So does a failure that the watcher has cleared since `first`. A node without a recurring monitor stops it too. Pacemaker would
+ * not call the new resource agent there, so a failure of that agent would stay hidden.
  */
-export function listUpgradeObstacles(context: RegionContext, facts: Facts): string[] {
+export function listUpgradeObstacles(context: RegionContext, facts: Facts, first = facts): string[] {
   const cluster = findClusterFacts(facts);
   const members = Object.values(cluster?.status.nodes ?? {});
   const unlisted = members.filter(({ name }) => !listNodeNames(context).some((other) => isSameNode(name, other)));
   const failed = members.filter(
-    ({ attributes }) => sumFailCounts(attributes.reboot, context.spec.cluster.resources.postgresql) > 0,
+    ({ name, attributes }) =>
+      sumFailCounts(attributes.reboot, context.spec.cluster.resources.postgresql) > 0 ||
+      readLastFailureTime(facts, name) > readLastFailureTime(first, name),
   );
   return [
     ...unlisted.map(({ name }) => `${name}: the region file lacks this node of the cluster`),
@@ -86,4 +89,9 @@ export function listUpgradeObstacles(context: RegionContext, facts: Facts): stri
       .map((name) => `${name}: Pacemaker does not monitor PostgreSQL`),
     ...buildRegionHealthyGoal(context).lacks(facts),
   ];
+}
+
+function readLastFailureTime(facts: Facts, name: string): number {
+  const node = Object.values(findClusterFacts(facts)?.status.nodes ?? {}).find((one) => one.name === name);
+  return readLastFailure(node?.attributes.reboot)?.at ?? 0;
 }

@@ -84,7 +84,7 @@ export async function upgradeNodes(
     const seconds = calculateObservationSeconds(context);
     const goal = { id: `${node}/observed`, title: `${node}: the region stays healthy for ${seconds} s` };
     report({ goal, n: of, of }, 'started', []);
-    const observed = await observeRegion(context, node, sideEffects);
+    const observed = await observeRegion(context, { host: node, first }, sideEffects);
     if ('ended' in observed) return observed;
     report({ goal, n: of, of }, 'reached', []);
     ({ facts } = observed);
@@ -103,7 +103,7 @@ function calculateObservationSeconds({ spec }: RegionContext): number {
 
 async function observeRegion(
   context: RegionContext,
-  host: string,
+  { host, first }: { readonly host: string; readonly first: Facts },
   sideEffects: SideEffects,
 ): Promise<{ facts: Facts } | Exclude<GoalLoopOutcome, { ended: 'done' }>> {
   const deadline = sideEffects.seconds() + calculateObservationSeconds(context);
@@ -112,7 +112,7 @@ async function observeRegion(
     const isLastPoll = sideEffects.seconds() >= deadline;
     const seen = await sideEffects.collectFacts();
     if ('lost' in seen) return { ended: 'failed', report: seen.lost };
-    const because = listUpgradeObstacles(context, seen.facts).join('; ');
+    const because = listUpgradeObstacles(context, seen.facts, first).join('; ');
     if (because !== '') return { ended: 'failed', report: { code: 'UPGRADE_STOPPED', host, because } };
     if (isLastPoll) return seen;
     await sideEffects.wait(2, `the monitors of ${host} must succeed with the new executable`);

@@ -1,4 +1,5 @@
 // Finds why a node does not run PostgreSQL or cannot be promoted, and the remedy.
+import { hasClearableFailure } from '../../watcher/clearing-rules.ts';
 import { isSameNode } from '../../../lib/pacemaker/node-name.ts';
 import { parseScore, parseDurationSeconds, isTrue } from '../../../lib/pacemaker/cib/values.ts';
 import { describeDivergedWal } from './refused-start.ts';
@@ -133,8 +134,9 @@ function describeNextStart(view: View, node: NodeView, now: Date): string {
   if (seconds === 0 || node.failedAt === undefined)
     return '; Pacemaker does not start it there until you run cfha cleanup';
   const left = Math.round(node.failedAt + seconds - now.getTime() / 1000);
+  const sooner = hasClearableFailure(view, node) ? ', or sooner if the watcher clears the failure' : '';
   return left > 0
-    ? `; Pacemaker tries again in about ${left} s (failure-timeout)`
+    ? `; Pacemaker tries again in about ${left} s (failure-timeout)${sooner}`
     : '; Pacemaker tries again at its next check (failure-timeout has expired)';
 }
 

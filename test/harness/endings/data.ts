@@ -7,7 +7,8 @@ import { limitWal } from './disk.ts';
 import type { Ending } from './ending.ts';
 
 async function waitForRefusal(stage: Stage, on: string, reason: string): Promise<void> {
-  const refused = async () => (await stage.on(on, ['crm_mon', '-1rf'])).stdout.includes(reason);
+  // A failure that the watcher has cleared remains in a node attribute.
+  const refused = async () => (await stage.on(on, ['crm_mon', '-1Arf'])).stdout.includes(reason);
   await waitUntil(`Pacemaker shows: ${reason}`, refused, 90);
 }
 

@@ -55,3 +55,14 @@ export async function waitUntilStreaming(stage: Stage, node: string): Promise<vo
     (await stage.look())?.attributes[node]?.['postgresql-data-status']?.startsWith('STREAMING');
   await waitUntil(`${node} streams`, streams, 60);
 }
+
+/** Keeps a node whose PostgreSQL fails during the work stopped, and clears its failure afterwards. */
+export async function whileFailuresLast<T>(stage: Stage, on: string, work: () => Promise<T>): Promise<T> {
+  const timeout = 'crm_resource --resource=postgresql --meta';
+  const before = (await shell(stage, on, `${timeout} --get-parameter=failure-timeout`)).trim();
+  await shell(stage, on, `${timeout} --set-parameter=failure-timeout --parameter-value=0`);
+  const result = await work();
+  await shell(stage, on, `${timeout} --set-parameter=failure-timeout --parameter-value=${before}`);
+  await shell(stage, on, 'crm_resource --cleanup --resource=postgresql-clone');
+  return result;
+}

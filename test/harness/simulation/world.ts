@@ -94,6 +94,10 @@ export type Lrm = {
   failed: boolean;
   /** After a failure: not here until then (migration-threshold=1, failure-timeout). */
   bannedUntil: number;
+  /** The failure behind that ban: its time in seconds, and its fail count. */
+  failure?: { readonly at: number; readonly count: number } | undefined;
+  /** True from a failed start until the stop that follows it. */
+  hasFailedStart?: boolean;
   /** An administrator's or the agent's ban. */
   keptOff: boolean;
   /** Could not be stopped: only fencing helps. */
@@ -275,7 +279,7 @@ export function aServer(): Server {
 
 export function aLrm(): Lrm {
   const not = { failed: false, keptOff: false, stuck: false, busy: false, probed: false };
-  return { role: 'stopped', bannedUntil: 0, queue: [], watch: 0, ...not };
+  return { role: 'stopped', bannedUntil: 0, failure: undefined, hasFailedStart: false, queue: [], watch: 0, ...not };
 }
 
 type Frame = { readonly schedule: Schedule; readonly variant: Variant; readonly told: boolean };

@@ -4,34 +4,18 @@ import { totemUpdateArgv } from '../../../lib/pacemaker/pcs.ts';
 import { watcherDirectory } from '../../../meta/watcher.ts';
 import { stallDisk, giveOwnDisks, takeAllConnections } from '../../harness/endings/loads.ts';
 import { captureMonitor, isAnsweredByWatcher } from '../../harness/region/captured-call.ts';
-import { primaryOf } from '../../harness/region/seen.ts';
 import { expectBootstrap, untilHealthy, withRegionFile, type Stage } from '../../harness/region/stage.ts';
 import { expectKept, survive, untilMoreRows, type Survived } from '../../harness/region/survived.ts';
 import { waitForPower, waitForPrimary } from '../../harness/region/until.ts';
-import { data, shell } from '../../harness/region/words.ts';
+import { shell } from '../../harness/region/words.ts';
 import { onTestbed, type RegionCase } from '../../harness/suite/on-testbed.ts';
 import { runSuite } from '../../harness/suite/suite.ts';
 import { withClient } from '../../harness/testbed/client-process.ts';
 import { addressOf } from '../../harness/testbed/layout.ts';
 import { expect, staysWhile, waitUntil } from '../../harness/waiting.ts';
+import { backOff, rejoinAtOnce } from './rejoining.ts';
 import { saturate } from './saturation.ts';
-
-const readWatcherLog = (stage: Stage, node: string): Promise<string> =>
-  shell(stage, node, 'journalctl -b -o cat --unit=cfha-watcher');
-
-const waitForLine = (stage: Stage, node: string, line: RegExp) =>
-  waitUntil(`the watcher of ${node} logs ${line.source}`, async () => line.test(await readWatcherLog(stage, node)), 60);
-
-/** Returns the primary, once its watcher has found the postmaster. */
-async function waitForWatcher(stage: Stage): Promise<string> {
-  const primary = primaryOf(await untilHealthy(stage, 180)) ?? '';
-  const pid = (await shell(stage, primary, `head -n1 ${data}/postmaster.pid`)).trim();
-  await waitForLine(stage, primary, new RegExp(`watching the postmaster ${pid}\\n`));
-  return primary;
-}
-
-const signalPostmaster = (stage: Stage, node: string, signal: string) =>
-  shell(stage, node, `kill -${signal} $(head -n1 ${data}/postmaster.pid)`);
+import { readWatcherLog, signalPostmaster, waitForLine, waitForWatcher } from './watcher-log.ts';
 
 async function surviveWatched(stage: Stage, harm: (primary: string) => Promise<unknown>): Promise<Survived> {
   await waitForWatcher(stage);
@@ -48,7 +32,7 @@ async function reportDeath(stage: Stage): Promise<void> {
   const reports = (await readWatcherLog(stage, before)).match(/reporting it/g) ?? [];
   expect(reports.length === 1, `${reports.length} reports`);
   const { stdout: status } = await stage.on(after, ['cfha', 'status']);
-  const history = await shell(stage, before, 'cfha history --last');
+  const history = await shell(stage, before, 'cfha history');
   stage.say(status + history);
   for (const text of [status, history]) expect(text.includes('the postmaster has died'), 'the cause is not named');
 }
@@ -218,6 +202,8 @@ const cases: readonly RegionCase[] = [
     name: 'monitors: the watcher answers them, and the agent runs for a step, a stopped watcher and a new executable',
     play: (stage) => expectNoAction(stage, (primary) => answerMonitors(stage, primary)),
   },
+  { level: 'full', name: 'rejoin: a crashed primary and a crashed standby return at once', play: rejoinAtOnce },
+  { level: 'full', name: 'back-off: a server that crashes repeatedly waits longer each time', play: backOff },
   { level: 'full', name: 'frozen: the watcher kills a stopped primary, and no node is fenced', play: killFrozenServer },
   { level: 'full', name: 'plug: a machine that is off is fenced once, without the delay', play: skipDelay },
   {

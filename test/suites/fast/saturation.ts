@@ -2,6 +2,7 @@
 import { spawn } from 'node:child_process';
 import { availableParallelism } from 'node:os';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { readLastFailure } from '../../../lib/pacemaker/last-failure.ts';
 import { between, pick, seeded } from '../../harness/random.ts';
 import { primaryOf } from '../../harness/region/seen.ts';
 import { untilHealthy, type Stage } from '../../harness/region/stage.ts';
@@ -82,8 +83,11 @@ async function keepBusy(stage: Stage, endMs: number): Promise<string> {
 
 async function awaitReaction(stage: Stage, primary: string, { on, script }: Crash): Promise<void> {
   const standby = stage.otherThan(primary);
-  await shell(stage, on === 'primary' ? primary : standby, script);
-  await waitUntil('Pacemaker records the failure', async () => ((await stage.look())?.failures.length ?? 0) > 0, 120);
+  const node = on === 'primary' ? primary : standby;
+  const readLast = async () => readLastFailure((await stage.look())?.attributes[node])?.at ?? 0;
+  const before = await readLast();
+  await shell(stage, node, script);
+  await waitUntil('the failure is recorded', async () => (await readLast()) > before, 240);
   await waitForPrimary(stage, on === 'primary' ? standby : primary);
 }
 

@@ -8,7 +8,7 @@ import { cloneRepository, type Packages } from '../../harness/packages/packages.
 import { expectCurrentService, expectMixedVersionsWarning, expectUpgrade } from '../../harness/packages/upgrade.ts';
 import { untilPrimary } from '../../harness/region/kinds/jobs.ts';
 import { begin, expectBootstrap, untilHealthy, type Stage } from '../../harness/region/stage.ts';
-import { shell } from '../../harness/region/words.ts';
+import { shell, whileFailuresLast } from '../../harness/region/words.ts';
 import { whileUndisturbed } from '../../harness/region/writing.ts';
 import { expect, waitUntil } from '../../harness/waiting.ts';
 import { root } from '../../harness/checkout.ts';
@@ -70,11 +70,13 @@ async function expectStopAtFailure(later: Stage, primary: string): Promise<void>
     await waitUntil(`${standby} has the later version`, () => hasLaterVersion(later, standby), 120);
     await later.must(standby, ['crm_resource', '--fail', '--resource=postgresql', `--node=${standby}`]);
   };
-  const [output] = await Promise.all([expectUpgrade(later, 1), failStandby()]);
-  expect(output.includes(`UPGRADE_STOPPED: ${standby}`), 'no UPGRADE_STOPPED');
-  expect(!(await hasLaterVersion(later, primary)), 'the primary was upgraded after the failure');
-  await expectRefusal(later, 'UPGRADE_UNHEALTHY');
-  await shell(later, primary, 'crm_resource --cleanup --resource=postgresql && crm_resource --wait --timeout=120s');
+  await whileFailuresLast(later, primary, async () => {
+    const [output] = await Promise.all([expectUpgrade(later, 1), failStandby()]);
+    expect(output.includes(`UPGRADE_STOPPED: ${standby}`), 'no UPGRADE_STOPPED');
+    expect(!(await hasLaterVersion(later, primary)), 'the primary was upgraded after the failure');
+    await expectRefusal(later, 'UPGRADE_UNHEALTHY');
+  });
+  await shell(later, primary, 'crm_resource --wait --timeout=120s');
   await untilHealthy(later, 120);
   await expectMixedVersionsWarning(later);
 }

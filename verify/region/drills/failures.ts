@@ -52,7 +52,7 @@ export const serverFailureDrills: readonly RegionDrill[] = [
     says: 'the primary’s postmaster is killed, and the standby is promoted',
     breaks: 'kill -9 to the primary’s postmaster',
     clients: 'about two seconds; up to fifteen without cfha-watcher.service',
-    undone: 'the cluster starts the server again as a standby, after failure-timeout (60 s)',
+    undone: 'the cluster starts the server again as a standby, at the latest after failure-timeout (60 s)',
     source: 'SUSE’s cluster test suite SAPHanaSR-tester; fault 1 in docs/internals/faults.md',
     faults: [1],
     steps: (s) => [buildKillPostmasterStep(s), buildFailoverWaitStep(s), buildWriteWaitStep()],

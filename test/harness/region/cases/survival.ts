@@ -37,14 +37,25 @@ const serverKilled: RegionCase = {
   ends: 'otherwise',
   play: async (stage) => {
     const kill = ['sh', '-c', 'kill -9 $(head -n1 /var/lib/postgresql/*/main/postmaster.pid)'];
+    // Neither Pacemaker nor the watcher may clear the failure.
+    await stage.must(stage.nodes[0], [
+      'crm_resource',
+      '-r',
+      'postgresql',
+      '--meta',
+      '-p',
+      'failure-timeout',
+      '-v',
+      '0',
+    ]);
     const survived = await survive(stage, async (primary) => {
       await stage.must(primary, kill);
     });
     // asynchronous: a commit may be acknowledged while the WAL sender has died already (measured upstream: 1 run in 3)
     expectKept(survived, 1);
     expect(survived.fenced.length === 0, 'a node was fenced for a server that only died');
-    // Without this, the node would return only after the failure has expired.
-    await stage.must(survived.after, ['cfha', 'cleanup', '--yes']);
+    const said = await stage.must(survived.after, ['cfha', 'cleanup', '--yes']);
+    expect(said.includes(`PostgreSQL runs on ${survived.before} again`), `cfha cleanup had nothing to clear:\n${said}`);
     await untilFollows(stage, survived.before);
   },
 };

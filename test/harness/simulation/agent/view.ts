@@ -7,6 +7,7 @@ import { span, type Node, type World } from '../world.ts';
 export function buildView(world: World, { copy }: Node): View {
   const nodes = world.nodes.map(({ name, lrm }): NodeView => {
     const { online = false, role, reader, attributes } = copy.nodes[name] ?? {};
+    const failure = lrm.bannedUntil > world.now ? lrm.failure : undefined;
     return {
       name,
       online,
@@ -14,10 +15,10 @@ export function buildView(world: World, { copy }: Node): View {
       reader,
       standby: false,
       attributes: { ...attributes?.forever, ...attributes?.reboot },
-      failures: Number(lrm.failed),
+      failures: failure?.count ?? Number(lrm.failed),
       failing: lrm.failed,
       reason: undefined,
-      failedAt: undefined,
+      failedAt: failure?.at,
       pendingOperation: undefined,
       monitored: role !== undefined,
     };
@@ -26,7 +27,7 @@ export function buildView(world: World, { copy }: Node): View {
     resource: 'pg',
     clone: 'pg-clone',
     parameters: {},
-    meta: { 'migration-threshold': '1' },
+    meta: { 'migration-threshold': '1', 'failure-timeout': '60s' },
     nodes,
     quorate: true,
     maintenance: false,

@@ -1,7 +1,11 @@
 // The watcher, with its real rules. Each of its commands takes effect some time after the decision, when the facts may have changed.
+import { formatLastFailure, lastFailureAttribute } from '../../../../lib/pacemaker/last-failure.ts';
+import { findClearingStep } from '../../../../operate/watcher/clearing-rules.ts';
 import { findFenceablePrimary, findReasonNotToReport } from '../../../../operate/watcher/rules.ts';
 import { fail } from '../cluster/executor.ts';
 import { orderFencing } from '../cluster/fencing.ts';
+import { controllerOf } from '../cluster/membership.ts';
+import { write } from '../cluster/store.ts';
 import { onNode, span, tell, type Node, type World } from '../world.ts';
 import { buildView, drawCommandMs } from './view.ts';
 
@@ -20,6 +24,31 @@ export function reportDeadPostmaster(world: World, node: Node): void {
 
 function deliverReport(world: World, node: Node): void {
   if (node.stack && node.lrm.role !== 'stopped') fail(world, node, 'reported by the watcher');
+}
+
+/** Clears the failure of a stopped server when another node serves, and after its back-off. */
+export function clearFailure(world: World, node: Node): void {
+  if (world.schedule.watcher !== true) return;
+  const decide = (): void => {
+    if (!node.stack) return;
+    const step = findClearingStep({ view: buildView(world, node), node: node.name }, world.now);
+    if (step.record !== undefined)
+      write(world, node, { ...lastFailureAttribute, node: node.name, value: formatLastFailure(step.record) });
+    if (step.do === 'clear') onNode(world, node, { ms: drawCommandMs(world), run: () => deliverCleanup(world, node) });
+    else if (step.do !== 'nothing') onNode(world, node, { ms: step.do === 'wait' ? 400 : 3000, run: decide });
+  };
+  onNode(world, node, { ms: 400, run: decide });
+}
+
+/** `crm_resource --cleanup` also erases the history, so Pacemaker probes the node again. */
+function deliverCleanup(world: World, node: Node): void {
+  const { lrm } = node;
+  const controller = controllerOf(world, node);
+  if (!node.stack || controller === undefined || lrm.bannedUntil <= world.now) return;
+  tell(world, node.name, 'its watcher clears the failure');
+  lrm.bannedUntil = 0;
+  lrm.probed = false;
+  world.hooks.evaluate(controller);
 }
 
 /** Lets each other node query the power state of an unresponsive node, and fence that node without delay if it is off. */

@@ -1,6 +1,7 @@
 // Pacemaker's controller: what is done next in a partition, one kind of operation at a time, with notifications around it.
 import type { Notification } from '../../../../agent/invocation.ts';
 import type { Outcome } from '../agent/agent.ts';
+import { clearFailure } from '../agent/watcher.ts';
 import { checkPromoted } from '../invariants.ts';
 import { onNode, span, tell, type Node, type World } from '../world.ts';
 import { enqueue, fail, take, unwatch, watch } from './executor.ts';
@@ -235,6 +236,7 @@ function concluded(world: World, node: Node, { operation, outcome }: Concluded):
   if (!good) {
     tell(world, node.name, `${operation} fails`);
     if (operation !== 'stop') lrm.failed = true;
+    if (operation === 'start') lrm.hasFailedStart = true;
   }
   switch (operation) {
     case 'start':
@@ -254,7 +256,7 @@ function concluded(world: World, node: Node, { operation, outcome }: Concluded):
   if (good && !lrm.failed) watch(world, node);
 }
 
-/** migration-threshold=1 with failure-timeout=60s: not here for a minute after a failure. */
+/** migration-threshold=1 with failure-timeout=60s: not here for a minute after a failure, unless the watcher clears it. */
 function stopped(world: World, node: Node, good: boolean): void {
   const { lrm } = node;
   node.vip = false;
@@ -266,5 +268,8 @@ function stopped(world: World, node: Node, good: boolean): void {
   if (!lrm.failed) return;
   lrm.failed = false;
   lrm.bannedUntil = world.now + 60_000;
+  lrm.failure = { at: Math.floor(world.now / 1000), count: lrm.hasFailedStart === true ? Infinity : 1 };
+  lrm.hasFailedStart = false;
   onNode(world, node, { ms: 60_100, run: () => evaluateSoon(world, node) });
+  clearFailure(world, node);
 }

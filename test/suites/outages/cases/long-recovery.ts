@@ -2,7 +2,7 @@
 // delay once the monitors have continued the recovery, so no case depends on the speed of the machine.
 import { untilPrimary } from '../../../harness/region/kinds/jobs.ts';
 import { untilHealthy, type Stage } from '../../../harness/region/stage.ts';
-import { sql } from '../../../harness/region/words.ts';
+import { sql, whileFailuresLast } from '../../../harness/region/words.ts';
 import { expectNoLoss } from '../../../harness/region/writing.ts';
 import type { RegionCase } from '../../../harness/suite/on-testbed.ts';
 import { becomesTrue, expect } from '../../../harness/waiting.ts';
@@ -137,13 +137,14 @@ async function recoverInPlaceThenStall(stage: Stage): Promise<void> {
 async function nameCauses(stage: Stage): Promise<void> {
   const primary = await untilPrimary(stage);
   const standby = stage.otherThan(primary);
-  await shell(
-    stage,
-    standby,
-    `echo 'work_mem = much' >>${stage.paths.data}/postgresql.auto.conf; kill -KILL ${startupPid}`,
-  );
-  await untilSaid(stage, primary, /startup process .* was terminated by signal 9/);
-  await stage.must(primary, ['pcs', 'resource', 'cleanup', 'postgresql']);
+  await whileFailuresLast(stage, primary, async () => {
+    await shell(
+      stage,
+      standby,
+      `echo 'work_mem = much' >>${stage.paths.data}/postgresql.auto.conf; kill -KILL ${startupPid}`,
+    );
+    await untilSaid(stage, primary, /startup process .* was terminated by signal 9/);
+  });
   await untilSaid(stage, primary, /did not start: .*work_mem/);
 }
 

@@ -137,3 +137,19 @@ it.each([
   };
   expect(findLastEntry(of('lost', 8990), promoting, rewinding)?.loss).toEqual({ bytes: 144, says });
 });
+
+it('tells of a standby that has failed and streams again, unless a failover does', () => {
+  const failed = (node: string): LoggedEvent => ({
+    kind: 'failed',
+    node,
+    operation: 'monitor',
+    because: 'not running',
+    atMs: 9000,
+  });
+  const listCauses = (...events: readonly LoggedEvent[]) =>
+    findHistoryEntries([of('promoted', 0), ...events]).flatMap(({ kind, cause }) => (kind === 'rejoin' ? cause : []));
+  expect(listCauses(failed('db2'), of('streaming', 15, 'db2'), of('streaming', 30, 'db2'))).toEqual([
+    'PostgreSQL failed on db2 (not running), and streams again',
+  ]);
+  expect(listCauses(failed('db1'), of('promoted', 11, 'db2'), of('streaming', 15))).toEqual([]);
+});

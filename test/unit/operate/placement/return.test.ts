@@ -91,3 +91,9 @@ it.each([
     isWindowOpen({ days: ['sat', 'sun'], hours: '22:00-04:00', time_zone: 'Europe/Berlin' }, Date.parse(time)),
   ).toBe(isOpen);
 });
+
+it('counts from a failure that was cleared between two looks', () => {
+  const attributes = { ...standby('db2').attributes, 'cfha-last-failure': '500 1 the postmaster has died' };
+  const view = withNode(aView(), standby('db2', { attributes }));
+  expect(findStart((second) => (second > 500 ? { view } : {}))).toBe(1100);
+});

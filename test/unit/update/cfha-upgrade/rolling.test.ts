@@ -88,6 +88,19 @@ describe('an upgrade', () => {
     );
   });
 
+  it('stops at a failure that the watcher has cleared meanwhile, and not at an earlier one', async () => {
+    const { facts } = await buildRegion();
+    const failed = withCluster(facts, (cluster) => {
+      const { db2 } = cluster.status.nodes;
+      if (db2 === undefined) return cluster;
+      const reboot = { ...db2.attributes.reboot, 'cfha-last-failure': '1800000000 1 the postmaster has died' };
+      const nodes = { ...cluster.status.nodes, db2: { ...db2, attributes: { ...db2.attributes, reboot } } };
+      return { ...cluster, status: { ...cluster.status, nodes } };
+    });
+    expect(listUpgradeObstacles(later, failed, facts)).toEqual(['db2: Pacemaker has recorded a failure of PostgreSQL']);
+    expect(listUpgradeObstacles(later, failed, failed)).toEqual([]);
+  });
+
   it('needs the monitors of all nodes of the region', async () => {
     const { facts } = await buildRegion();
     const paused = withCluster(facts, (cluster) => ({ ...cluster, unmonitored: ['db1', 'removed'] }));
