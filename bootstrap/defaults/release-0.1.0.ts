@@ -5,6 +5,7 @@ import { listRegionRules } from '../access/region-rules.ts';
 import { formatRegionMarkerLine } from '../files/server-settings.ts';
 import { listCorosyncTimeouts } from '../inventory/corosync-timeouts.ts';
 import { firewallScriptPath } from '../inventory/paths.ts';
+import { listStartProperties } from '../plan/cib/desired-configuration.ts';
 import { listAgentParameters } from '../region-file/schema.ts';
 import { formatFormerFirewallScript } from './firewall-0.1.0.ts';
 import { renewFiles, type ChangedDefault, type EarlierRelease } from './release.ts';
@@ -34,9 +35,9 @@ const setConsensus: ChangedDefault = ({ corosync }, { spec }) => {
   return spec.cluster.failover === 'normal' ? { corosync: { ...corosync, consensus } } : {};
 };
 
-const setDeadtime: ChangedDefault = ({ cluster }) => {
+const setDeadtime: ChangedDefault = ({ cluster }, { spec }) => {
   if (cluster === undefined) return {};
-  const properties = { 'dc-deadtime': '3s', ...cluster.configuration.properties };
+  const properties = { ...listStartProperties(spec), ...cluster.configuration.properties };
   return { cluster: { ...cluster, configuration: { ...cluster.configuration, properties } } };
 };
 

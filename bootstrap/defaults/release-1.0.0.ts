@@ -6,6 +6,7 @@ import { formatLogReopening } from '../files/server-log.ts';
 import { formatServerSettings } from '../files/server-settings.ts';
 import { listCorosyncTimeouts } from '../inventory/corosync-timeouts.ts';
 import { fenceDirectoryDropInPath } from '../inventory/paths.ts';
+import { selectFencingDelay } from '../inventory/quorum-device.ts';
 import type { HostFacts } from '../look/facts.ts';
 import { renewFiles, type ChangedDefault, type EarlierRelease } from './release.ts';
 
@@ -55,11 +56,29 @@ const sizeLikeAppliance: ChangedDefault = (host, { spec, layout, serverFiles }) 
   );
 };
 
+/** The release set `fencing.delay` beside a quorum device too. */
+const dropFencingDelay: ChangedDefault = ({ cluster, corosync }, { spec }) => {
+  if (cluster?.configuration.properties['priority-fencing-delay'] !== `${spec.fencing.delay}s`) return {};
+  const { configuration } = cluster;
+  const properties = {
+    ...configuration.properties,
+    'priority-fencing-delay': `${selectFencingDelay(spec, corosync)}s`,
+  };
+  return { cluster: { ...cluster, configuration: { ...configuration, properties } } };
+};
+
 export const release100: EarlierRelease = {
   hasBuilt: ({ hosts }, { spec }) =>
     spec.pair === undefined
       ? Object.values(hosts).every(({ files }) => files[fenceDirectoryDropInPath] === undefined)
       : Object.values(hosts).some(lacksGrant),
-  unknownGoals: ['cluster/fence-directory', 'cluster/link-timers', 'backup/taken'],
-  changedDefaults: [grantArchiveStatus, raiseConsensus, signalLogger, labelMoreThanData, sizeLikeAppliance],
+  unknownGoals: ['cluster/fence-directory', 'cluster/link-timers', 'cluster/quorum-heuristic', 'backup/taken'],
+  changedDefaults: [
+    grantArchiveStatus,
+    raiseConsensus,
+    signalLogger,
+    labelMoreThanData,
+    sizeLikeAppliance,
+    dropFencingDelay,
+  ],
 };

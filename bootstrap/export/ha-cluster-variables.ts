@@ -1,6 +1,7 @@
 // The variables of the Ansible role ha_cluster (linux-system-roles) that describe the cluster of a region: Corosync, fencing, resources and
 // constraints. The variables are derived from the configuration that bootstrap pushes to Pacemaker, so the role and bootstrap build the
 // same cluster.
+import { listQuorumHeuristics } from '../inventory/quorum-device.ts';
 import { isSecretName } from '../../lib/host/secrets/names.ts';
 import type { Values } from '../../lib/pacemaker/cib/element.ts';
 import type { Dialect } from '../../lib/pacemaker/dialect.ts';
@@ -77,14 +78,19 @@ function buildNodeVariables({ name, address, second_address: second }: Node): Va
   };
 }
 
-function buildQuorumVariables({ quorum }: RegionSpec): Variables {
+function buildQuorumVariables(spec: RegionSpec): Variables {
+  const { quorum } = spec;
   if (quorum === undefined) return {};
   const { host, address, algorithm } = quorum;
   const means = `password of the user hacluster on ${host}`;
   return {
     ha_cluster_hacluster_qdevice_password: { vault: 'vault_hacluster_qdevice_password', means },
     ha_cluster_quorum: {
-      device: { model: 'net', model_options: toNameValueList({ host, algorithm, 'pcs-address': address }) },
+      device: {
+        model: 'net',
+        model_options: toNameValueList({ host, algorithm, 'pcs-address': address }),
+        heuristics_options: toNameValueList(listQuorumHeuristics(spec)),
+      },
     },
   };
 }

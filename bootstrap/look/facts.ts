@@ -226,6 +226,10 @@ export function isDebianDefaultCluster(found: CorosyncFacts | undefined): boolea
  * default cluster is ignored.
  */
 export function findClusterFacts(facts: Facts): HostFacts['cluster'] {
-  return Object.values(facts.hosts).find((host) => host.cluster !== undefined && !isDebianDefaultCluster(host.corosync))
-    ?.cluster;
+  return findClusterHost(facts)?.cluster;
+}
+
+/** Returns the facts of the node that speaks for the cluster in `findClusterFacts`. */
+export function findClusterHost({ hosts }: Facts): HostFacts | undefined {
+  return Object.values(hosts).find((host) => host.cluster !== undefined && !isDebianDefaultCluster(host.corosync));
 }

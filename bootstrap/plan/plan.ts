@@ -18,7 +18,11 @@ import { buildBackupTakenGoals } from './goals/data/first-backup.ts';
 import * as nodes from './goals/nodes.ts';
 import { buildInstanceInitialisedGoal } from './goals/data/first-instance.ts';
 import * as postgres from './goals/data/standby-data.ts';
-import { buildSecondRingPresentGoals, buildQuorumDevicePresentGoals } from './goals/corosync/quorum.ts';
+import {
+  buildPrimaryPreferredGoals,
+  buildSecondRingPresentGoals,
+  buildQuorumDevicePresentGoals,
+} from './goals/corosync/quorum.ts';
 import * as provision from './goals/storage-and-routes.ts';
 import { buildLinkTimersGoal } from './goals/corosync/link-timers.ts';
 import { buildSbdGoals } from './goals/corosync/sbd.ts';
@@ -70,6 +74,7 @@ export function listGoals(context: RegionContext): Goal[] {
     buildSecondRingPresentGoals,
     buildLinkTimersGoal,
     buildQuorumDevicePresentGoals,
+    buildPrimaryPreferredGoals,
     buildAgentAdoptedGoals,
     ...resources,
     configuration.buildResourceParametersSetGoal,

@@ -107,6 +107,14 @@ export const quorumDeviceUpdateArgv = (host: string, algorithm: string, timeouts
   `host=${host}`,
   `algorithm=${algorithm}`,
 ];
+export const quorumHeuristicsArgv = (options: Values): Argv => [
+  'pcs',
+  'quorum',
+  'device',
+  'update',
+  'heuristics',
+  ...formatOptions(options),
+];
 export const clusterStartArgv = (seconds: number): Argv => [
   'pcs',
   'cluster',

@@ -40,10 +40,15 @@ export function calculateGapLimits(cib: CibFacts, nodes: readonly NodeFacts[]): 
   };
 }
 
-/** Returns the seconds until Corosync reports a lost node: the token timeout and the consensus timeout. */
+/**
+ * Returns the seconds until Corosync reports a lost node: the token timeout and the consensus timeout. A quorum device votes only when it
+ * has given up that node, after 1.2 times its own timeout.
+ */
 function calculateLossDetectionSeconds({ corosync }: NodeFacts): number {
   const tokenMs = Number(corosync['runtime.config.totem.token'] ?? 3000);
-  return (tokenMs + Number(corosync['runtime.config.totem.consensus'] ?? 1.2 * tokenMs)) / 1000;
+  const voteMs =
+    corosync['quorum.device.model'] === undefined ? 0 : 1.2 * Number(corosync['quorum.device.timeout'] ?? 10_000);
+  return Math.max(voteMs, tokenMs + Number(corosync['runtime.config.totem.consensus'] ?? 1.2 * tokenMs)) / 1000;
 }
 
 /**

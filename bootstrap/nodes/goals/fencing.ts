@@ -6,12 +6,12 @@ import {
   listFenceDevices,
   listFencingLevels,
 } from '../../inventory/fence-devices.ts';
-import { findClusterFacts, type Facts } from '../../look/facts.ts';
+import { findClusterFacts, findClusterHost, type Facts } from '../../look/facts.ts';
 import type { Configuration } from '../../../lib/pacemaker/cib/configuration.ts';
 import {
   findCibDifferences,
+  findDeadtimeDifferences,
   findFencingLevelDifferences,
-  findNvpairDifferences,
   type CibDifference,
 } from '../../plan/cib/configuration-differences.ts';
 import { buildDesiredConfiguration } from '../../plan/cib/desired-configuration.ts';
@@ -23,11 +23,11 @@ import type { StepContext } from './step.ts';
 
 export function requireConfiguration(
   { all }: StepContext,
-  compare: (found: Configuration) => CibDifference[],
+  compare: (found: Configuration, facts: Facts) => CibDifference[],
 ): Omit<Goal, 'id' | 'title'> {
   const find = (facts: Facts): CibDifference[] | undefined => {
     const cluster = findClusterFacts(facts);
-    return cluster && compare(cluster.configuration);
+    return cluster && compare(cluster.configuration, facts);
   };
   return {
     withinSeconds: 30,
@@ -38,20 +38,17 @@ export function requireConfiguration(
 
 export function buildFenceableGoal(step: StepContext): Goal {
   const { spec, layout } = step.all;
-  const desired = buildDesiredConfiguration(spec, layout);
-  const wanted = { ...desired, clone: { ...desired.clone, meta: {} }, preference: {}, levels: [] };
   return {
     id: 'configured',
     title: `Pacemaker knows how to fence ${step.node}`,
-    ...requireConfiguration(step, (found) => [
-      ...findCibDifferences(wanted, found).filter(({ restarts }) => restarts === undefined),
-      // With the short wait of two nodes, the first two of three would fence the third at each start.
-      ...(found.properties['dc-deadtime'] === '3s' && spec.nodes.length > 2
-        ? findNvpairDifferences('property', [{ 'dc-deadtime': '' }, found.properties], (pcs, pairs) =>
-            pcs.properties(pairs),
-          )
-        : []),
-    ]),
+    ...requireConfiguration(step, (found, facts) => {
+      const desired = buildDesiredConfiguration(spec, layout, findClusterHost(facts)?.corosync);
+      const wanted = { ...desired, clone: { ...desired.clone, meta: {} }, preference: {}, levels: [] };
+      return [
+        ...findCibDifferences(wanted, found).filter(({ restarts }) => restarts === undefined),
+        ...findDeadtimeDifferences(spec, found),
+      ];
+    }),
   };
 }
 

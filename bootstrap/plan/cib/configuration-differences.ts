@@ -1,6 +1,7 @@
 // Compares Pacemaker's configuration with the region file, and returns pcs commands for each difference. A new region is compared with an
 // empty configuration. The comparison ignores what an administrator has added: resources, operations, and options of fence devices and
 // virtual IPs.
+import type { RegionSpec } from '../../region-file/schema.ts';
 import type { Argv } from '../../../lib/host/processes/exec.ts';
 import { formatLocationRule, isReadersVip } from '../../../lib/pacemaker/placement/readers-vip.ts';
 import { hideSecretsInSetting } from '../../../lib/host/log.ts';
@@ -56,6 +57,16 @@ function findQuorumPolicyDifferences({ properties: found }: Configuration): CibD
   const unsafe = ['ignore', 'freeze'].includes((found['no-quorum-policy'] ?? '').toLowerCase());
   return unsafe
     ? findNvpairDifferences('property', [{ 'no-quorum-policy': 'stop' }, found], (pcs, pairs) => pcs.properties(pairs))
+    : [];
+}
+
+/** With the short wait of two votes, the first nodes that have quorum at a start would fence a node that is only seconds later. */
+export function findDeadtimeDifferences(
+  { nodes, quorum }: RegionSpec,
+  { properties: found }: Configuration,
+): CibDifference[] {
+  return found['dc-deadtime'] === '3s' && (nodes.length > 2 || quorum !== undefined)
+    ? findNvpairDifferences('property', [{ 'dc-deadtime': '' }, found], (pcs, pairs) => pcs.properties(pairs))
     : [];
 }
 

@@ -11,6 +11,8 @@ import type { ResourceOperation } from '../../../lib/pacemaker/pcs.ts';
 import type { ParameterName } from '../../../meta/parameters.ts';
 import { findRestoreCommand } from '../../files/wal-archive.ts';
 import type { NodeLayout } from '../../inventory/node-layout.ts';
+import { selectFencingDelay } from '../../inventory/quorum-device.ts';
+import type { CorosyncConf } from '../../../lib/pacemaker/corosync/conf.ts';
 import { listReadersIps, findReplicationAddress, listVirtualIps, type VirtualIp } from '../../inventory/virtual-ips.ts';
 import {
   listFenceDevices,
@@ -55,15 +57,21 @@ export type DesiredConfiguration = {
   readonly levels: readonly FencingLevel[];
 };
 
-/** Returns the Pacemaker configuration for a region file. docs/reference/goals.md has the reason for each value. */
-export function buildDesiredConfiguration(spec: RegionSpec, layout: NodeLayout): DesiredConfiguration {
+/**
+ * Returns the Pacemaker configuration for a region file. docs/reference/goals.md has the reason for each value. `corosync`: that of the present
+ * cluster, for a caller that changes its properties.
+ */
+export function buildDesiredConfiguration(
+  spec: RegionSpec,
+  layout: NodeLayout,
+  corosync?: CorosyncConf,
+): DesiredConfiguration {
   const { clone, postgresql } = spec.cluster.resources;
   return {
     properties: {
       'stonith-enabled': 'true',
       'stonith-max-attempts': 'INFINITY',
-      // With a watchdog level only one partition has quorum, so there is no race that a delay could decide.
-      'priority-fencing-delay': `${String(spec.fencing.watchdog === undefined ? spec.fencing.delay : 0)}s`,
+      'priority-fencing-delay': `${String(selectFencingDelay(spec, corosync))}s`,
       ...listStartProperties(spec),
     },
     defaults: { 'resource-stickiness': String(spec.cluster.stickiness) },
@@ -96,7 +104,7 @@ export function buildDesiredConfiguration(spec: RegionSpec, layout: NodeLayout):
  * before it elects one. With three nodes, the first two have quorum and would fence the third if it had not joined by then. A cluster of
  * two nodes needs no such wait: it has no quorum until both nodes are present, and without quorum no node is fenced.
  */
-function listStartProperties({ nodes, cluster, quorum }: RegionSpec): Values {
+export function listStartProperties({ nodes, cluster, quorum }: RegionSpec): Values {
   const hasTwoVotes = nodes.length === 2 && quorum === undefined;
   return hasTwoVotes && cluster.failover !== 'safe' ? { 'dc-deadtime': '3s' } : {};
 }

@@ -11,7 +11,7 @@ import { attributes } from '../../../meta/attributes.ts';
 import type { RegionContext } from '../../context.ts';
 import { includeCfhaConfArgv } from '../../files/data-directory.ts';
 import { adoptionFiles, adoptionFolder, executablePath } from '../../inventory/paths.ts';
-import { findClusterFacts, getHostFacts, type Facts } from '../../look/facts.ts';
+import { findClusterFacts, findClusterHost, getHostFacts, type Facts } from '../../look/facts.ts';
 import {
   findCibDifferences,
   isFixableDuringAdoption,
@@ -79,7 +79,9 @@ const findCurrentAgent = ({ spec }: RegionContext, facts: Facts): string | undef
 /** Returns the CIB differences that `cfha adopt` corrects in the same step in which it replaces the resource agent. */
 function findDifferencesFixedByAdoption({ spec, layout }: RegionContext, facts: Facts): CibDifference[] {
   const found = findClusterFacts(facts)?.configuration ?? emptyConfiguration;
-  return findCibDifferences(buildDesiredConfiguration(spec, layout), found).filter(isFixableDuringAdoption);
+  return findCibDifferences(buildDesiredConfiguration(spec, layout, findClusterHost(facts)?.corosync), found).filter(
+    isFixableDuringAdoption,
+  );
 }
 
 /**

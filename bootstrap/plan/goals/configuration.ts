@@ -5,10 +5,11 @@ import { getOwn } from '../../../lib/own-property.ts';
 import { emptyConfiguration } from '../../../lib/pacemaker/cib/configuration.ts';
 import * as pcs from '../../../lib/pacemaker/pcs.ts';
 import type { RegionContext } from '../../context.ts';
-import { findClusterFacts, type Facts } from '../../look/facts.ts';
+import { findClusterFacts, findClusterHost, type Facts } from '../../look/facts.ts';
 import type { Command, Goal } from '../goal.ts';
 import {
   findCibDifferences,
+  findDeadtimeDifferences,
   isFixableDuringAdoption,
   listEditCommands,
   type CibDifference,
@@ -23,7 +24,8 @@ import { findNodeRoleDifferences } from '../cib/role-differences.ts';
 function findConfigurationDifferences({ spec, layout, adoption }: RegionContext, facts: Facts): CibDifference[] {
   const configuration = findClusterFacts(facts)?.configuration ?? emptyConfiguration;
   const all = [
-    ...findCibDifferences(buildDesiredConfiguration(spec, layout), configuration),
+    ...findCibDifferences(buildDesiredConfiguration(spec, layout, findClusterHost(facts)?.corosync), configuration),
+    ...findDeadtimeDifferences(spec, configuration),
     ...findNodeRoleDifferences(spec, configuration),
   ];
   const agent = getOwn(configuration.resources, spec.cluster.resources.postgresql)?.agent;

@@ -108,7 +108,7 @@ export const fencingSchema = mapping({
   ),
   delay: key(
     duration('seconds', [0, 120]).default(5),
-    'priority-fencing-delay: seconds before the node of the primary is fenced, so that two nodes that lose their connection do not fence each other; unused with `watchdog`',
+    'priority-fencing-delay: seconds before the node of the primary is fenced, so that two nodes that lose their connection do not fence each other; unused with `quorum` or `watchdog`',
     '5',
   ),
   power_on: key(

@@ -13,6 +13,8 @@ export type CorosyncConf = {
   readonly device?: { readonly host: string; readonly algorithm: string };
   /** The options timeout and sync_timeout of the quorum device, if one of them is set. */
   readonly deviceTimeouts?: Readonly<Record<string, string>>;
+  /** The options of the quorum device's heuristics, if it has any. */
+  readonly heuristics?: Readonly<Record<string, string>>;
   /** The token timeout in milliseconds; undefined: Corosync's default. */
   readonly token?: number;
   /** The consensus timeout in milliseconds; undefined: 1.2 times the token timeout. */
@@ -39,6 +41,7 @@ export function parseCorosyncConf(text: string): CorosyncConf {
     ...readQuorumOptions(root),
     ...readQuorumDevice(root),
     ...readDeviceTimeouts(root),
+    ...readHeuristics(root),
   };
 }
 
@@ -83,6 +86,11 @@ function readDeviceTimeouts(root: Section): Pick<CorosyncConf, 'deviceTimeouts'>
   const device = mergeValues(listSections(root, 'quorum', 'device'));
   const all = Object.entries(device).filter(([name]) => name.endsWith('timeout'));
   return all.length === 0 ? {} : { deviceTimeouts: Object.fromEntries(all) };
+}
+
+function readHeuristics(root: Section): Pick<CorosyncConf, 'heuristics'> {
+  const heuristics = mergeValues(listSections(root, 'quorum', 'device', 'heuristics'));
+  return Object.keys(heuristics).length === 0 ? {} : { heuristics };
 }
 
 function readMilliseconds(key: 'token' | 'consensus', value: string | undefined): Pick<CorosyncConf, typeof key> {

@@ -13,6 +13,7 @@ import { runSuite } from '../../harness/suite/suite.ts';
 import { withClient } from '../../harness/testbed/client-process.ts';
 import { addressOf } from '../../harness/testbed/layout.ts';
 import { expect, staysWhile, waitUntil } from '../../harness/waiting.ts';
+import { cutBesideQuorumDevice } from './quorum-device.ts';
 import { backOff, rejoinAtOnce } from './rejoining.ts';
 import { saturate } from './saturation.ts';
 import { readWatcherLog, signalPostmaster, waitForLine, waitForWatcher } from './watcher-log.ts';
@@ -220,6 +221,13 @@ const cases: readonly RegionCase[] = [
     level: 'full',
     name: 'cuts: of two nodes that can both fence, the primary always survives',
     play: (stage, { flags }) => cutRepeatedly(stage, flags.includes('short') ? 3 : 20),
+  },
+  {
+    level: 'full',
+    nodes: 3,
+    from: 'bare',
+    name: 'device: beside a quorum device the primary wins a split, and a cut-off one is fenced without a delay',
+    play: cutBesideQuorumDevice,
   },
   {
     level: 'full',

@@ -401,7 +401,9 @@ export class PretendHosts implements SideEffects {
           nodes: before.nodes.map((node) => ({ ...node, second: pairs(args)[node.name] ?? '' })),
         }));
       case 'quorum device':
-        return this.quorumDevice(host, pairs(args));
+        return args.includes('heuristics')
+          ? this.corosync((before) => ({ ...before, heuristics: { ...before.heuristics, ...pairs(args) } }))
+          : this.quorumDevice(host, pairs(args));
       case 'cluster start':
       case 'cluster enable':
         return host.corosync === undefined ? 'no cluster' : this.units(args.includes('start'));

@@ -37,6 +37,7 @@ describe('a region with two rings, several addresses and a quorum device', () =>
       consensus: 1200,
       links: { 0: timers, 1: timers },
       device: { host: 'arbiter', algorithm: 'ffsplit' },
+      heuristics: { mode: 'sync', exec_cfha_primary: '/bin/sh -c "ip -o address show to 10.77.0.100 | grep -q ."' },
     });
     expect(await run(whole)).toMatchObject({ ended: 'done', executed: 0 });
     await endsTheSame(whole, () => new PretendHosts(context), run);
@@ -47,7 +48,7 @@ describe('a region with two rings, several addresses and a quorum device', () =>
     await run(hosts, aContext(aSpec({ ...everything, nodes: aFile.nodes, quorum: undefined })));
     hosts.story.length = 0;
     expect(await run(hosts)).toMatchObject({ ended: 'done' });
-    const added = hosts.story.filter((line) => !/pg_hba|reload/.test(line));
+    const added = hosts.story.filter((line) => !/pg_hba|reload|CIB|private file/.test(line));
     const names = ['db1', 'db2'].map((name) => `${name}: add arbiter to /etc/hosts`);
     expect(added).toEqual([
       ...names,
@@ -56,7 +57,29 @@ describe('a region with two rings, several addresses and a quorum device', () =>
       'db2: set the timers of Corosync’s links',
       'db1: authenticate arbiter',
       'db1: add the quorum device',
+      'db1: set the quorum device’s heuristic',
+      'db1: change the copy: property set priority-fencing-delay=0s',
+      'db1: change the copy: property set dc-deadtime=',
+      'db1: push the changes to the cluster',
     ]);
+  });
+
+  it.each<[string, object, string]>([
+    ['decides', {}, '0s'],
+    ['is not added yet', { device: undefined }, '5s'],
+    ['leaves a lost node its vote', { device: { host: 'arbiter', algorithm: 'lms' }, waitForAll: true }, '5s'],
+  ])('has the right fencing delay if the device %s', (_, differences, delay) => {
+    const device = { host: 'arbiter', algorithm: 'ffsplit' };
+    const present = { name: 'dc1', nodes: [], twoNode: false, waitForAll: false, device, ...differences };
+    expect(buildDesiredConfiguration(spec, context.layout, present).properties['priority-fencing-delay']).toBe(delay);
+  });
+
+  it('keeps an administrator’s heuristics', async () => {
+    const hosts = new PretendHosts(context);
+    await run(hosts);
+    for (const host of Object.values(hosts.hosts))
+      host.corosync &&= { ...host.corosync, heuristics: { mode: 'on', exec_ping: '/bin/ping -c 1 gateway' } };
+    expect(await run(hosts)).toMatchObject({ ended: 'done', executed: 0 });
   });
 
   it('resolves the quorum device’s host to an address of the family that the region file has', () => {

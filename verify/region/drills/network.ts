@@ -54,7 +54,7 @@ export const networkDiskAndLoadDrills: readonly RegionDrill[] = [
     says: 'Corosync’s traffic is blocked, first in both directions and then in one: one node is fenced, and there is never a second primary',
     breaks: 'the standby’s cluster traffic (UDP 5405-5412) is dropped; PostgreSQL’s is not',
     clients:
-      'not at all, since the primary fences first (priority-fencing-delay); in synchronous mode until the standby is fenced',
+      'not at all, since the primary fences first (priority-fencing-delay, or the quorum device’s vote); in synchronous mode until the standby is fenced',
     undone: 'the firewall rule is removed, by cfha or by the reboot of the fenced node',
     source: 'crmsh’s test crash_test --split-brain-iptables; faults 25 and 27 in docs/internals/faults.md',
     faults: [25, 27, 34],

@@ -1,7 +1,7 @@
 // Checks of fencing, which every failover needs.
 import { isTrue, parseScore, parseDurationSeconds } from '../../../lib/pacemaker/cib/values.ts';
 import { listFenceDevices, readFencingProperty } from '../cib-queries.ts';
-import type { CibFacts } from '../facts.ts';
+import type { CibFacts, NodeFacts } from '../facts.ts';
 import { passIf, failIfProblems, createInapplicableVerdict, type Check } from '../check.ts';
 import { listNodePlugs } from '../../../lib/pacemaker/fencing/device.ts';
 import { listFenceObstacles } from '../../../lib/pacemaker/fencing/levels.ts';
@@ -22,6 +22,15 @@ function describeFencingDelay(cib: CibFacts): string | undefined {
     ({ attributes: a }) => (a['pcmk_delay_max'] ?? a['pcmk_delay_base']) !== undefined,
   );
   return delayed && `${delayed.id} has a pcmk_delay`;
+}
+
+/** With lms and wait_for_all, a node that loses the device keeps its vote. With no-quorum-policy=ignore, a node fences without quorum. */
+function doesQuorumDeviceDecide({ properties }: CibFacts, nodes: readonly NodeFacts[]): boolean {
+  const decides = ({ corosync }: NodeFacts): boolean =>
+    corosync['quorum.device.model'] !== undefined &&
+    corosync['runtime.votequorum.two_node'] !== '1' &&
+    !(corosync['quorum.device.net.algorithm'] === 'lms' && corosync['quorum.wait_for_all'] === '1');
+  return nodes.length > 0 && nodes.every(decides) && properties['no-quorum-policy']?.toLowerCase() !== 'ignore';
 }
 
 // A stonith-max-attempts of at least this value counts as unlimited. Even if the fence device fails immediately each time, Pacemaker needs
@@ -116,12 +125,14 @@ export const fencingChecks: readonly Check[] = [
     asks: 'configuration',
     says: 'after a partition, two nodes do not fence each other at the same moment',
     source: 'access.redhat.com/solutions/91653; SUSE’s cluster checker Trento (priority-fencing-delay)',
-    judge: ({ cib }) => {
+    judge: ({ cib, nodes }) => {
       if (cib.view.nodes.length !== 2)
         return createInapplicableVerdict(
           `${String(cib.view.nodes.length)} nodes: only the partition with the majority can fence`,
         );
       if (cib.view.watchdogFencing === true) return createInapplicableVerdict('the node without quorum resets itself');
+      if (doesQuorumDeviceDecide(cib, nodes))
+        return createInapplicableVerdict('only the node with the vote of the quorum device can fence');
       const delay = describeFencingDelay(cib);
       return passIf(
         delay !== undefined,

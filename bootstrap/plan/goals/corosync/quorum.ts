@@ -5,6 +5,7 @@ import { getOwn } from '../../../../lib/own-property.ts';
 import { isSameNode } from '../../../../lib/pacemaker/node-name.ts';
 import * as pcs from '../../../../lib/pacemaker/pcs.ts';
 import { listSecondRingAddresses } from '../../../inventory/virtual-ips.ts';
+import { listQuorumHeuristics, primaryHeuristic } from '../../../inventory/quorum-device.ts';
 import { quorumDeviceTimeouts } from '../../../inventory/watchdog-level.ts';
 import type { RegionContext } from '../../../context.ts';
 import { getHostFacts, type Facts, type HostFacts } from '../../../look/facts.ts';
@@ -107,6 +108,32 @@ export function buildQuorumDevicePresentGoals({ spec, layout, passwords }: Regio
             run: ['systemctl', 'enable', '--now', quorumDeviceUnit] as const,
           }));
       },
+      withinSeconds: 30,
+    },
+  ];
+}
+
+/** The goal that the quorum device prefers the primary. An administrator's heuristics stay as they are, because all tests must pass together. */
+export function buildPrimaryPreferredGoals({ spec, layout }: RegionContext): Goal[] {
+  if (spec.quorum === undefined) return [];
+  const first = layout.first.name;
+  const wanted = listQuorumHeuristics(spec);
+  const lacks = (facts: Facts): string[] => {
+    const found = getHostFacts(facts, first).corosync?.heuristics ?? {};
+    const isForeign = Object.keys(found).some((name) => name.startsWith('exec_') && name !== primaryHeuristic);
+    const isWanted = Object.entries(wanted).every(([name, value]) => getOwn(found, name) === value);
+    return isForeign || isWanted
+      ? []
+      : [`${first}: corosync.conf lacks the heuristic ${primaryHeuristic} for the virtual IP`];
+  };
+  return [
+    {
+      id: 'cluster/quorum-heuristic',
+      title: 'in a split, the quorum device votes for the primary',
+      lacks,
+      commands: () => [
+        { on: first, summary: 'set the quorum device’s heuristic', run: pcs.quorumHeuristicsArgv(wanted) },
+      ],
       withinSeconds: 30,
     },
   ];

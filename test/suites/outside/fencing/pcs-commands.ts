@@ -79,15 +79,17 @@ async function changeLevels(release: Release): Promise<void> {
 
 async function changeCorosync(release: Release): Promise<void> {
   const nodes = [1, 2].map((n) => ({ name: `db${n}`, address: `127.0.0.${n}`, second_address: `127.0.1.${n}` }));
+  const heuristics = { mode: 'sync', exec_cfha_primary: '/bin/sh -c "ip -o address show to fd77::100 | grep -q ."' };
   const commands = [
     pcs.clusterSetupArgv('dc1', nodes, { token: '1000', consensus: '600' }),
     pcs.totemUpdateArgv({ token: '5000', consensus: '' }),
     pcs.quorumDeviceAddArgv('127.0.0.3', 'ffsplit', { timeout: '5000' }),
     pcs.quorumDeviceUpdateArgv('127.0.0.4', 'lms', { timeout: '' }),
+    pcs.quorumHeuristicsArgv(heuristics),
   ];
   for (const argv of commands) await release.shell(formatCommandLine([...argv, '--corosync_conf=/run/corosync.conf']));
   const text = await release.shell('cat /run/corosync.conf');
-  assert.partialDeepStrictEqual(parseCorosyncConf(text), { token: 5000, nodes: [{ second: '127.0.1.1' }] });
+  assert.partialDeepStrictEqual(parseCorosyncConf(text), { token: 5000, heuristics, nodes: [{ second: '127.0.1.1' }] });
   assert.match(text, /host: 127.0.0.4/);
   assert.doesNotMatch(text, /consensus|\btimeout/);
 }

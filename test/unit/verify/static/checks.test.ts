@@ -271,3 +271,19 @@ describe('the static checks', () => {
     expect(text).toContain('source: CloudForms reference architecture');
   });
 });
+
+it.each([
+  ['ffsplit', '1', false],
+  ['lms', '0', false],
+  ['lms', '1', true],
+])('two nodes without a delay, with a quorum device (%s, wait_for_all %s): a race is %s', (algorithm, waits, races) => {
+  const corosync = {
+    'quorum.device.model': 'net',
+    'quorum.device.net.algorithm': algorithm,
+    'quorum.wait_for_all': waits,
+  };
+  const { cib, ...others } = facts();
+  const properties = { ...cib.properties, 'priority-fencing-delay': '0s' };
+  const found = broken({ ...others, cib: { ...cib, properties }, nodes: two({ corosync }, { corosync }) });
+  expect(found.includes('FENCING_RACE')).toBe(races);
+});

@@ -1,0 +1,33 @@
+// How a quorum device decides a split of the cluster. See docs/operate/tuning.md.
+import type { CorosyncConf } from '../../lib/pacemaker/corosync/conf.ts';
+import type { RegionSpec } from '../region-file/schema.ts';
+import { getClientAddress } from './virtual-ips.ts';
+
+export const primaryHeuristic = 'exec_cfha_primary';
+
+/**
+ * Returns the heuristics that give the device's vote to the node with the virtual IP; without them the lowest node id wins. Pacemaker
+ * cannot be asked during a split, and a test of a file could hang with the disk.
+ */
+export function listQuorumHeuristics(spec: RegionSpec): Readonly<Record<string, string>> {
+  return {
+    mode: 'sync',
+    [primaryHeuristic]: `/bin/sh -c "ip -o address show to ${getClientAddress(spec)} | grep -q ."`,
+  };
+}
+
+/** True if at most one partition can have quorum. With lms and wait_for_all, a node that loses the device keeps the device's vote. */
+function hasDecidingDevice({ device, twoNode, waitForAll }: CorosyncConf): boolean {
+  return device !== undefined && !twoNode && !(device.algorithm === 'lms' && waitForAll);
+}
+
+/**
+ * Returns priority-fencing-delay in seconds. Where only one partition has quorum, there is no race that a delay could decide. Three nodes
+ * keep the delay for the day when one leaves; Pacemaker itself skips it for a majority. `present`: the corosync.conf of a cluster that
+ * exists, which keeps its delay until its device decides.
+ */
+export function selectFencingDelay({ fencing, quorum }: RegionSpec, present: CorosyncConf | undefined): number {
+  const isDecided =
+    quorum === undefined ? fencing.watchdog !== undefined : present === undefined || hasDecidingDevice(present);
+  return isDecided ? 0 : fencing.delay;
+}
