@@ -9,7 +9,14 @@ export type Figure = Readonly<{
   ratio?: number;
   n: number;
   goal?: string;
+  /** Not there if the goal depends on a peer that was not measured. */
   met?: boolean;
+  /** The greatest value that meets the goal. */
+  limit?: number;
+  /** The medians of everything that the same run compares with, by name. */
+  peers?: Readonly<Record<string, number>>;
+  /** Ours divided by each peer. */
+  ratios?: Readonly<Record<string, number>>;
   /** What Pacemaker needs with an agent that returns at once. */
   floor?: number;
   /** The least and the greatest of our values. */
@@ -21,7 +28,10 @@ export type Figure = Readonly<{
 /** A figure of both sides. */
 export type Compared = Figure & Readonly<{ upstream: number; ratio: number }>;
 
-export type Report = Readonly<{ bench: string; figures: readonly Figure[] }>;
+/** A row, a peer's part of a row, or a whole bench that has no figure. */
+export type Unmeasured = Readonly<{ name: string; reason: string }>;
+
+export type Report = Readonly<{ bench: string; figures: readonly Figure[]; unmeasured?: readonly Unmeasured[] }>;
 
 /** What a figure must be: the words, and whether it is so. */
 export type Goal = Readonly<{ text: string; met: (figure: Compared) => boolean }>;
@@ -60,35 +70,72 @@ export function missed({ figures }: Report): readonly Figure[] {
   return figures.filter((f) => f.met === false);
 }
 
-/** The report for people. */
-export function reportTable(report: Report): string {
-  const head = [
-    '',
-    'ours',
-    'upstream',
-    'ratio',
-    ...(report.figures.some((f) => f.floor !== undefined) ? ['floor'] : []),
-    'n',
-    'goal',
-  ];
-  const rows = report.figures.map((f) => {
-    const withUnit = (value: number | undefined): string => (value === undefined ? '' : `${value} ${f.unit}`);
-    return [
-      f.name,
-      withUnit(f.ours) + (f.range === undefined ? '' : ` (${f.range.join(' to ')})`),
-      withUnit(f.upstream),
-      String(f.ratio ?? ''),
-      ...(head.includes('floor') ? [withUnit(f.floor)] : []),
-      String(f.n),
-      f.goal === undefined ? '' : `${f.goal}: ${f.met === true ? 'met' : 'MISSED'}`,
-    ];
-  });
-  const widths = head.map((_, column) => Math.max(...[head, ...rows].map((row) => (row[column] ?? '').length)));
-  const lines = [head, ...rows].map((row) => row.map((cell, i) => cell.padEnd(widths[i] ?? 0)).join('  '));
+/** Returns 2 if a row or a goal lacks its measurement, else 1 if a goal is missed, else 0. */
+export function findExitCode(report: Report): number {
+  const isOpen = ({ goal, met }: Figure): boolean => goal !== undefined && met === undefined;
+  if ((report.unmeasured ?? []).length > 0 || report.figures.some(isOpen)) return 2;
+  return missed(report).length > 0 ? 1 : 0;
+}
+
+export const describeError = (error: unknown): string => (error instanceof Error ? error.message : String(error));
+
+/** Runs benches in turn, and returns one report. A bench that fails is listed as not measured, and the others still run. */
+export async function combineBenches(
+  bench: string,
+  parts: readonly (readonly [name: string, run: () => Promise<Report>])[],
+): Promise<Report> {
+  const figures: Figure[] = [];
+  const unmeasured: Unmeasured[] = [];
+  for (const [name, run] of parts) {
+    try {
+      const report = await run();
+      figures.push(...report.figures);
+      unmeasured.push(...(report.unmeasured ?? []));
+    } catch (error) {
+      unmeasured.push({ name, reason: describeError(error) });
+    }
+  }
+  return { bench, figures, unmeasured };
+}
+
+type Column = readonly [head: string, cell: (figure: Figure) => string];
+
+const withUnit = (value: number | undefined, unit: string): string => (value === undefined ? '' : `${value} ${unit}`);
+
+// prettier-ignore
+const columns: readonly Column[] = [
+  ['',                        (f) => f.name],
+  ['ours',                    (f) => withUnit(f.ours, f.unit) + (f.range === undefined ? '' : ` (${f.range.join(' to ')})`)],
+  ['upstream',                (f) => withUnit(f.upstream, f.unit)],
+  ['ratio',                   (f) => String(f.ratio ?? '')],
+  ['n',                       (f) => String(f.n)],
+  ['goal',                    formatGoal],
+  ['peers (ours / the peer)', formatPeers],
+];
+
+function formatGoal({ goal, limit, unit, met }: Figure): string {
+  if (goal === undefined) return '';
+  if (met === undefined) return `${goal}: NOT JUDGED`;
+  return `${goal}${limit === undefined ? '' : ` = ${withUnit(limit, unit)}`}: ${met ? 'met' : 'MISSED'}`;
+}
+
+function formatPeers({ peers = {}, ours, unit }: Figure): string {
+  return Object.entries(peers)
+    .map(([peer, value]) => `${peer} ${withUnit(value, unit)} (${rounded(ours / value, 2)})`)
+    .join(', ');
+}
+
+/** The report for people. A column without any value is left out. */
+export function reportTable({ bench, figures, unmeasured = [] }: Report): string {
+  const used = columns.filter(([, cell]) => figures.some((f) => cell(f) !== ''));
+  const rows = [used.map(([head]) => head), ...figures.map((f) => used.map(([, cell]) => cell(f)))];
+  const widths = used.map((_, column) => Math.max(...rows.map((row) => (row[column] ?? '').length)));
+  const lines = rows.map((row) => row.map((cell, i) => cell.padEnd(widths[i] ?? 0)).join('  '));
   return [
-    `bench ${report.bench}`,
+    `bench ${bench}`,
     ...lines.map((line) => line.trimEnd()),
-    ...report.figures.flatMap(formatPhases),
+    ...figures.flatMap(formatPhases),
+    ...unmeasured.map(({ name, reason }) => `${name}: NOT MEASURED: ${reason}`),
   ].join('\n');
 }
 

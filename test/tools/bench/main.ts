@@ -1,24 +1,29 @@
 // scripts/bench: ours and upstream's, measured in one run.
+import { spawn } from 'node:child_process';
+import { text as readText } from 'node:stream/consumers';
 import { parseArgs } from 'node:util';
 import { upstreamAgent } from '../../harness/agent/programs.ts';
-import { missed, reportTable, type Figure, type Report } from '../../harness/figures.ts';
+import { combineBenches, describeError, findExitCode, reportTable, type Report } from '../../harness/figures.ts';
 import { enclosed } from '../../harness/postgres/rig.ts';
 import type { Kind } from '../../harness/region/region-file.ts';
 import { begin, ensureExecutable, openStage, stageOn, untilHealthy, type Stage } from '../../harness/region/stage.ts';
 import { installPackages } from '../../harness/suite/debian-packages.ts';
+import { exitCode } from '../../harness/testbed/processes.ts';
 import { openTestbed } from '../../harness/testbed/testbed.ts';
 import { benchArchive } from './archive/archive.ts';
 import { benchBootstrap } from './bootstrap.ts';
-import { benchFailover, benchThreeNodes, needsThreeNodes, type Extent } from './failover/comparison.ts';
+import { benchFailover } from './failover/comparison.ts';
+import { chooseWorks, subjects, type Choice, type Subject } from './failover/rows.ts';
 import { benchIdle } from './idle.ts';
 import { benchMonitor } from './monitor.ts';
 import { benchRejoin } from './rejoin.ts';
 import { benchServe } from './serve.ts';
 
-const usage = `scripts/bench NAME [--json] [--rounds 20] [--minutes N] [--name bench] [--running] [--keep] [--case TEXT]... [--sizes 1,5,20] [--diverged 1]
+const usage = `scripts/bench NAME [--json] [--rounds 20] [--minutes N] [--name bench] [--running] [--keep] [--case TEXT]... [--subject NAME]... [--sizes 1,5,20] [--diverged 1]
 
-  all          floor, then monitor
-  floor        failovers, cluster start and idle load with our agent, pgsql and an agent that returns at once (10 rounds of 6 minutes or more)
+  all          floor and scale, then archive, monitor and idle
+  floor        failovers, cluster start and idle load of cfha, an agent that returns at once, Patroni and pgsql (10 rounds)
+  scale        crash, power loss and switchover of cfha under pgbench, beside the same without load (10 rounds)
   bootstrap    from bare servers to a healthy region: seconds, goal by goal (as many rounds as --rounds, 1 if not given)
   monitor      the steady monitor: wall and CPU time on primary and standby, and processes started
   idle         CPU and memory of each service on an idle primary and standby (for as many minutes as --rounds, 3 if not given)
@@ -27,31 +32,36 @@ const usage = `scripts/bench NAME [--json] [--rounds 20] [--minutes N] [--name b
   archive      a backlog of half the smallest size beside cp (5 rounds), then backup and restore beside pgBackRest (on this machine;
                --case backlog or backup; --sizes 1,10 needs three times the largest as free space in /var/tmp)
 
-  --json       one object: {"bench": …, "figures": [{"name", "unit", "ours", "upstream", "ratio", "n", "goal"?, "met"?}]}
-  --rounds N   calls of each agent (default 20, not fewer for figures to be kept)
-  --minutes N  floor starts no round that would end after this time
-  --case TEXT  only the faults of floor whose names contain the text
-  --name NAME  the testbed (default: bench)
+  --json       one object: {"bench": …, "figures": [{"name", "unit", "ours", "upstream", "ratio", "n", "goal"?, "limit"?, "met"?,
+               "peers"?, "ratios"?}], "unmeasured"?: [{"name", "reason"}]}
+  --rounds N   calls of each agent (default 20, not fewer for figures to be kept); with 0, floor and scale only prepare their disks
+  --minutes N  floor and scale start no fault after this time
+  --case TEXT  only the fault of this name, or those whose names contain the text; in all, also the bench of this name
+  --subject NAME  only these of ${subjects.join(', ')}; ours always plays
+  --name NAME  the testbed (default: bench); other regions are NAME3, NAME-quorum, NAME-1gb and so on
   --running    measure the region that the testbed has now, and leave everything as it is
-  --keep       leave the testbed there
+  --keep       leave the testbeds there, so that the next run need not prepare them
   --diverged N megabytes that only the former primary has, for rejoin (default 1: only this has a goal)
   --sizes LIST gigabytes of data for rejoin (default 1,5,20; needs twice the largest as free space in /var/tmp)
+               and for scale (default 1,10; each needs twice its size and 8 GB in /var/lib)
 
-Exit code: 0 all goals met, 1 a goal missed, 2 could not measure.`;
+Exit code: 0 all goals met, 1 a goal missed, 2 a row or the peer of a goal was not measured.`;
 
 type Bench = (options: Options) => Promise<Report>;
 
 const benches: Readonly<Record<string, Bench>> = {
-  all: (options) => benchFloor('all', options),
-  floor: (options) => benchFloor('floor', options),
+  all: benchAll,
+  floor: (options) => benchChoice('floor', readChoice(options, { hasSmall: true, sizes: '' }), options),
+  scale: (options) =>
+    benchChoice('scale', readChoice(options, { hasSmall: false, sizes: options.sizes || '1,10' }), options),
   bootstrap: onOwnStage({}, (stage, { rounds }) => benchBootstrap(stage, Number(rounds || '1'))),
   monitor: onStage(benchMonitor),
   idle: (options) => onStage(benchIdle)({ ...options, rounds: options.rounds || '3' }),
   serve: onStage(benchServe),
   archive: ({ rounds, sizes, case: texts }) =>
-    benchArchive({ rounds: Number(rounds || '5'), gigabytes: (sizes || '1,10').split(',').map(Number), texts, say }),
+    benchArchive({ rounds: Number(rounds || '5'), gigabytes: readSizes(sizes || '1,10'), texts, say }),
   rejoin: ({ sizes, diverged }) =>
-    benchRejoin({ gigabytes: (sizes || '1,5,20').split(',').map(Number), megabytes: Number(diverged), say }),
+    benchRejoin({ gigabytes: readSizes(sizes || '1,5,20'), megabytes: Number(diverged), say }),
 };
 
 /** Those that need no testbed run in a process namespace of their own. */
@@ -67,6 +77,7 @@ function read() {
       rounds: { type: 'string', default: '' },
       minutes: { type: 'string', default: '' },
       case: { type: 'string', multiple: true, default: [] },
+      subject: { type: 'string', multiple: true, default: [] },
       name: { type: 'string', default: 'bench' },
       running: { type: 'boolean', default: false },
       keep: { type: 'boolean', default: false },
@@ -113,30 +124,70 @@ function onOwnStage(kind: Kind, bench: (stage: Stage, options: Options) => Promi
   };
 }
 
-async function benchFloor(bench: 'all' | 'floor', options: Options): Promise<Report> {
-  const three = await measureThreeNodes(options);
-  return onOwnStage({ failover: 'normal' }, async (stage) => {
-    const figures = [...(await benchFailover(stage, readExtent(options))), ...three];
-    if (bench === 'floor') return { bench, figures };
-    await begin(stage, 'bootstrapped');
-    return { bench, figures: [...figures, ...(await benchMonitor(stage, 20)).figures] };
-  })(options);
+function readNumber(option: string, text: string): number {
+  if (!/^\d+(\.\d+)?$/.test(text)) throw new Error(`--${option} ${text}: expected a number`);
+  return Number(text);
 }
 
-function readExtent({ rounds, minutes, case: texts }: Options): Extent {
-  return { rounds: Number(rounds || '10'), minutes: Number(minutes || 'Infinity'), texts };
+function readSizes(list: string): readonly number[] {
+  const sizes = list === '' ? [] : list.split(',').map((text) => readNumber('sizes', text));
+  if (sizes.includes(0)) throw new Error(`--sizes ${list}: expected numbers above 0`);
+  return [...new Set(sizes)];
 }
 
-/** Uses a second testbed, which is down afterwards, so that it does not disturb the other measurements. */
-async function measureThreeNodes(options: Options): Promise<readonly Figure[]> {
-  if (!needsThreeNodes(readExtent(options))) return [];
-  const name = `${options.name}3`;
-  try {
-    await ensureExecutable(say);
-    return await benchThreeNodes(await openStage(name, say, { nodes: 3, failover: 'fast' }), readExtent(options));
-  } finally {
-    await openTestbed(name).down({ wipe: !options.keep });
-  }
+function readSubject(text: string): Subject {
+  const subject = subjects.find((name) => name === text);
+  if (subject === undefined) throw new Error(`--subject ${text}: expected one of ${subjects.join(', ')}`);
+  return subject;
+}
+
+function readChoice(options: Options, { hasSmall, sizes }: Readonly<{ hasSmall: boolean; sizes: string }>): Choice {
+  const wanted = options.subject.length === 0 ? subjects : ['ours' as const, ...options.subject.map(readSubject)];
+  return { hasSmall, gigabytes: readSizes(sizes), texts: options.case, subjects: wanted };
+}
+
+/** Checks the options, and returns the run. */
+function planChoice(bench: string, choice: Choice, { name, keep, ...options }: Options): () => Promise<Report> {
+  const unknown = choice.texts.find((text) => chooseWorks({ ...choice, texts: [text] }).length === 0);
+  if (unknown !== undefined) throw new Error(`--case ${unknown}: no fault of ${bench} has such a name`);
+  const rounds = readNumber('rounds', options.rounds || '10');
+  const minutes = options.minutes === '' ? Infinity : readNumber('minutes', options.minutes);
+  const extent = { name, keep, rounds, minutes, works: chooseWorks(choice) };
+  return async () => ({ bench, ...(await benchFailover(extent, say)) });
+}
+
+function benchChoice(bench: string, choice: Choice, options: Options): Promise<Report> {
+  return planChoice(bench, choice, options)();
+}
+
+/** The benches of `all` beside the failovers. Each has its own meaning of --rounds, so it runs with its default. */
+const furtherBenches = ['archive', 'monitor', 'idle'];
+
+/** Runs a bench as a program of its own, which enters its process namespace. */
+async function runApart(name: string, { sizes }: Options): Promise<Report> {
+  const args = [import.meta.filename, name, '--json', `--sizes=${sizes}`];
+  const child = spawn(process.execPath, args, { stdio: ['ignore', 'pipe', 'inherit'] });
+  const [code, output] = await Promise.all([exitCode(child), readText(child.stdout)]);
+  if (output === '') throw new Error(`scripts/bench ${name}: exit code ${code}`);
+  return JSON.parse(output) as Report;
+}
+
+async function benchAll(options: Options): Promise<Report> {
+  const isWhole = options.case.length === 0;
+  const choice = readChoice(options, { hasSmall: true, sizes: options.sizes || '1,10' });
+  // `idle` names both a bench and rows of floor.
+  const texts = options.case.filter((text) => text === 'idle' || !furtherBenches.includes(text));
+  const failovers = isWhole || texts.length > 0 ? [planChoice('all', { ...choice, texts }, options)] : [];
+  const further = Object.entries(benches).filter(
+    ([name]) => furtherBenches.includes(name) && (isWhole || options.case.includes(name)),
+  );
+  return combineBenches('all', [
+    ...failovers.map((run) => ['failovers', run] as const),
+    ...further.map(
+      ([name, bench]) =>
+        [name, () => (here.has(name) ? runApart(name, options) : bench({ ...options, rounds: '' }))] as const,
+    ),
+  ]);
 }
 
 async function main(): Promise<number> {
@@ -158,10 +209,10 @@ async function main(): Promise<number> {
 
 function tell(report: Report, { json }: Options): number {
   process.stdout.write(`${json ? JSON.stringify(report) : reportTable(report)}\n`);
-  return missed(report).length > 0 ? 1 : 0;
+  return findExitCode(report);
 }
 
 process.exitCode = await main().catch((error: unknown) => {
-  say(`scripts/bench: ${error instanceof Error ? error.message : String(error)}`);
+  say(`scripts/bench: ${describeError(error)}`);
   return 2;
 });

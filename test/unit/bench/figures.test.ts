@@ -1,5 +1,5 @@
 import { describe, expect, test } from '@jest/globals';
-import { figure, median, missed, reportTable } from '../../harness/figures.ts';
+import { combineBenches, figure, findExitCode, median, missed, reportTable } from '../../harness/figures.ts';
 import { readExecve } from '../../harness/region/captured-call.ts';
 import { countStarted } from '../../tools/bench/monitor.ts';
 
@@ -25,6 +25,19 @@ describe('figures', () => {
     const report = { bench: 'b', figures: [figure({ name: 'a', unit: 's', goal }, [2], [4])] };
     expect(missed(report)).toHaveLength(1);
     expect(reportTable(report)).toMatch(/a\s+2 s\s+4 s\s+0\.5\s+1\s+ratio at most 0\.25: MISSED/);
+    expect(findExitCode(report)).toBe(1);
+  });
+
+  test('a bench that fails is named, and the next one still runs', async () => {
+    const figures = [{ name: 'a', unit: 's', ours: 1, n: 1, peers: { patroni: 4 } }];
+    const report = await combineBenches('all', [
+      ['first', () => Promise.reject(new Error('no disk'))],
+      ['second', () => Promise.resolve({ bench: 'second', figures })],
+    ]);
+    expect(report).toEqual({ bench: 'all', figures, unmeasured: [{ name: 'first', reason: 'no disk' }] });
+    expect(reportTable(report)).toMatch(/a\s+1 s\s+1\s+patroni 4 s \(0\.25\)\nfirst: NOT MEASURED: no disk$/);
+    expect(findExitCode(report)).toBe(2);
+    expect(findExitCode({ bench: 'second', figures })).toBe(0);
   });
 });
 

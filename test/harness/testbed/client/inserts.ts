@@ -7,8 +7,8 @@ import { sleep } from '../processes.ts';
 import { reportOf, type Report } from './gaps.ts';
 import { watchBeats } from './stalls.ts';
 
-const defaultEveryMs = 20;
-const pauseMs = 100; // between attempts to connect
+export const defaultEveryMs = 20;
+export const pauseMs = 100; // between attempts to connect
 const handshakeMs = 100;
 const patienceMs = 60_000; // for reading back, after the run
 
@@ -53,7 +53,7 @@ async function expectHandshake({ host, port }: DatabaseTarget): Promise<void> {
 type Line = ReturnType<typeof openLine>;
 
 /** A connection that is made again when it is needed and gone. */
-function openLine({ target, say }: InsertOptions) {
+export function openLine({ target, say }: Pick<InsertOptions, 'target' | 'say'>) {
   let session: Session | undefined;
   let everConnected = false;
   let lastError = 'no attempt made';

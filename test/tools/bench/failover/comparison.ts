@@ -1,116 +1,126 @@
-// scripts/bench floor: failovers of our agent, of pgsql and of Pacemaker alone, in turn on the same nodes.
-import { median, rounded, type Figure } from '../../../harness/figures.ts';
-import { begin, untilHealthy, type Stage } from '../../../harness/region/stage.ts';
-import {
-  faults,
-  measureIdleLoad,
-  measureOutage,
-  measureUptime,
-  threeNodePlug,
-  type Fault,
-  type Outage,
-} from './faults.ts';
-import { bootSubject, prepareSubjects, subjects, type Subject } from './subjects.ts';
+// The failover bench: cfha, Pacemaker alone, Patroni and pgsql take turns, round after round. One testbed is up at a time.
+import { describeError, type Report } from '../../../harness/figures.ts';
+import { ensureExecutable, openStage, type Say, type Stage } from '../../../harness/region/stage.ts';
+import { openTestbed } from '../../../harness/testbed/testbed.ts';
+import type { Cluster } from './cluster.ts';
+import { stopEtcd } from './etcd.ts';
+import { playWork } from './faults.ts';
+import { bootAgent, openPacemaker } from './pacemaker.ts';
+import { bootPatroni } from './patroni.ts';
+import { bootRegion, nameTestbed, stopRegion } from './regions.ts';
+import { planRound, startRow, type Region, type Subject, type Turn, type Work } from './rows.ts';
+import { summarise, type Result } from './summary.ts';
 
-type Medians = Readonly<Record<Subject, number>>;
-type Row = Readonly<{ name: string; unit: string; goal: string; isMet: (medians: Medians) => boolean }>;
+/** `minutes`: no work starts after this time. With 0 rounds, each subject only boots once, which prepares its disks. */
+export type Extent = Readonly<{ name: string; works: readonly Work[]; rounds: number; minutes: number; keep: boolean }>;
 
-const start = 'cluster start';
-const idle = ['idle primary', 'idle standby'] as const;
+type Run = Readonly<{
+  round: number;
+  say: Say;
+  record: (result: Result) => void;
+  hasTime: () => boolean;
+}>;
 
-// prettier-ignore
-const rows: readonly Row[] = [
-  { name: faults.plug.name,     unit: 's', goal: 'floor + 1.0',               isMet: ({ ours, floor }) => ours <= floor + 1 },
-  { name: faults.fastPlug.name, unit: 's', goal: 'floor + 1.0, and 5.0',      isMet: ({ ours, floor }) => ours <= Math.min(floor + 1, 5) },
-  { name: threeNodePlug.name,   unit: 's', goal: '7',                         isMet: ({ ours }) => ours <= 7 },
-  { name: faults.killed.name,   unit: 's', goal: 'floor + 0.5, and 0.3 pgsql', isMet: ({ ours, floor, pgsql }) => ours <= Math.min(floor + 0.5, 0.3 * pgsql) },
-  { name: faults.cut.name,      unit: 's', goal: 'floor + 1.5',               isMet: ({ ours, floor }) => ours <= floor + 1.5 },
-  { name: faults.frozen.name,   unit: 's', goal: '20',                        isMet: ({ ours }) => ours <= 20 },
-  { name: faults.planned.name,  unit: 's', goal: 'floor + 0.3, and 0.3 pgsql', isMet: ({ ours, floor, pgsql }) => ours <= Math.min(floor + 0.3, 0.3 * pgsql) },
-  { name: start,                unit: 's', goal: '0.3 pgsql',                 isMet: ({ ours, pgsql }) => ours <= 0.3 * pgsql },
-  { name: idle[0],              unit: '%', goal: 'floor + 4',                 isMet: ({ ours, floor }) => ours <= floor + 4 },
-  { name: idle[1],              unit: '%', goal: 'floor + 3',                 isMet: ({ ours, floor }) => ours <= floor + 3 },
-];
-
-type Sample = Readonly<{ name: string; subject: Subject; value: number; phases?: Outage['phases'] }>;
-
-/** `minutes`: no round starts that would end after this time. `texts`: only faults with such a name, or part of a name; all without a text. */
-export type Extent = Readonly<{ rounds: number; minutes: number; texts: readonly string[] }>;
-
-const isChosen = ({ name }: Fault, { texts }: Extent): boolean =>
-  texts.length === 0 ||
-  texts.some((text) => (rows.some((row) => row.name === text) ? name === text : name.includes(text)));
-
-/** Measures the faults of two nodes. Each fault meets freshly booted nodes. */
-export async function benchFailover(stage: Stage, extent: Extent): Promise<readonly Figure[]> {
-  const chosen = Object.values<Fault>(faults).filter((fault) => isChosen(fault, extent));
-  if (chosen.length > 0) await prepareSubjects(stage);
-  const endMs = performance.now() + extent.minutes * 60_000;
-  const samples: Sample[] = [];
-  for (let round = 0, roundMs = 0; round < extent.rounds && performance.now() + roundMs < endMs; round++) {
-    const startMs = performance.now();
-    for (const fault of chosen)
-      for (const subject of selectSubjects(fault, round)) samples.push(...(await playFault(stage, subject, fault)));
-    roundMs = performance.now() - startMs;
-    stage.say(`round ${round + 1}: ${(roundMs / 1000).toFixed(0)} s`);
-  }
-  return rows.flatMap((row) => summarise(row, samples) ?? []);
-}
-
-/** A failover with pgsql takes a minute, with its boot. So pgsql plays only the first round of a fault whose goal does not depend on it. */
-function selectSubjects(fault: Fault, round: number): readonly Subject[] {
-  if (fault === faults.frozen) return ['ours'];
-  return round === 0 || fault.comparesWithPgsql === true ? subjects : ['ours', 'floor'];
-}
-
-/** Measures the loss of the primary among three nodes, which needs an election. The fenced node rejoins before the next round. */
-export async function benchThreeNodes(stage: Stage, extent: Extent): Promise<readonly Figure[]> {
-  const { name } = threeNodePlug;
-  const samples: Sample[] = [];
-  await begin(stage, 'bootstrapped');
-  for (let round = 0; round < extent.rounds; round++) {
-    const primary = (await untilHealthy(stage, 240)).promoted[0] ?? '';
-    const { seconds, phases } = await measureOutage({ stage, subject: 'ours', primary }, threeNodePlug);
-    stage.say(`${name}: ${seconds.toFixed(1)} s`);
-    samples.push({ name, subject: 'ours', value: seconds, phases });
-  }
-  return rows.flatMap((row) => summarise(row, samples) ?? []);
-}
-
-export const needsThreeNodes = (extent: Extent): boolean => isChosen(threeNodePlug, extent);
-
-async function playFault(stage: Stage, subject: Subject, fault: Fault): Promise<readonly Sample[]> {
-  const scene = { stage, subject, primary: await bootSubject(stage, subject) };
-  const started = { name: start, subject, value: await measureUptime(scene) };
-  const loads = fault === faults.killed ? await measureIdleLoad(scene) : [];
-  const { seconds, phases } = await measureOutage(scene, fault);
-  stage.say(`${fault.name}, ${subject}: ${seconds.toFixed(1)} s`);
-  const idling = loads.map((value, n) => ({ name: idle[n] ?? '', subject, value }));
-  return [started, ...idling, { name: fault.name, subject, value: seconds, phases }];
-}
-
-function summarise({ name, unit, goal, isMet }: Row, all: readonly Sample[]): Figure | undefined {
-  const select = (wanted: Subject) => all.filter((one) => one.name === name && one.subject === wanted);
-  const [ours = [], pgsql = [], floor = []] = subjects.map((subject) => select(subject).map(({ value }) => value));
-  if (ours.length === 0) return undefined;
-  const middle = (values: readonly number[]): number => (values.length === 0 ? NaN : rounded(median(values), 2));
-  const medians = { ours: middle(ours), pgsql: middle(pgsql), floor: middle(floor) };
-  const others = { upstream: medians.pgsql, ratio: rounded(medians.ours / medians.pgsql, 2), floor: medians.floor };
-  return {
-    name,
-    unit,
-    ours: medians.ours,
-    n: ours.length,
-    goal: `at most ${goal}`,
-    met: isMet(medians),
-    range: [rounded(Math.min(...ours), 2), rounded(Math.max(...ours), 2)],
-    ...(pgsql.length === 0 ? {} : others),
-    phases: { ours: summarisePhases(select('ours')), floor: summarisePhases(select('floor')) },
+export async function benchFailover(extent: Extent, say: Say): Promise<Omit<Report, 'bench'>> {
+  const { name, works, rounds } = extent;
+  await ensureExecutable(say);
+  const startMs = performance.now();
+  const results: Result[] = [];
+  const sayWithTime: Say = (line) =>
+    say(`[${((performance.now() - startMs) / 1000).toFixed(0).padStart(4)} s] ${line}`);
+  const record = (result: Result): void => {
+    results.push(result);
+    sayWithTime(formatResult(result));
   };
+  const hasTime = (): boolean => performance.now() < startMs + extent.minutes * 60_000;
+  await using stack = new AsyncDisposableStack();
+  for (const region of new Set(planRound(works, 0).map((turn) => turn.region)))
+    stack.defer(() => openTestbed(nameTestbed(name, region)).down({ wipe: !extent.keep }));
+  for (let round = 0; round < Math.max(rounds, 1) && hasTime(); round++) {
+    const turns = planRound(works, round).map((turn) => (rounds === 0 ? { ...turn, works: [] } : turn));
+    await playRound(name, turns, { round, say: sayWithTime, record, hasTime });
+  }
+  return summarise(
+    rounds === 0 ? [] : works,
+    results.filter((result) => rounds > 0 || 'reason' in result),
+  );
 }
 
-function summarisePhases(samples: readonly Sample[]): Outage['phases'] {
-  const names = new Set(samples.flatMap(({ phases = {} }) => Object.keys(phases)));
-  const measure = (name: string): number => rounded(median(samples.flatMap(({ phases }) => phases?.[name] ?? [])), 2);
-  return Object.fromEntries([...names].map((name) => [name, measure(name)]));
+function formatResult(result: Result): string {
+  const head = `${result.name}, ${result.subject}`;
+  if ('reason' in result) return `${head}: NOT MEASURED: ${result.reason}`;
+  const phases = Object.entries(result.phases ?? {}).map(([phase, seconds]) => `${phase} +${seconds.toFixed(2)}`);
+  return `${head}: ${result.value.toFixed(2)}${phases.length === 0 ? '' : ` (${phases.join(', ')})`}`;
+}
+
+async function playRound(name: string, turns: readonly Turn[], run: Run): Promise<void> {
+  const regions = Map.groupBy(turns, ({ region }) => region);
+  for (const [region, own] of regions) {
+    const testbed = nameTestbed(name, region);
+    let pair: Promise<Stage> | undefined;
+    for (const turn of own.filter(run.hasTime)) {
+      if (region === 'pair') await playOnPair(() => (pair ??= openStage(testbed, run.say)), turn, run);
+      else await playInRegion([testbed, region], turn, run);
+    }
+    if (regions.size > 1 || region !== 'pair') await openTestbed(testbed).down();
+  }
+}
+
+/** Returns whether every row of the work has its sample. */
+async function tryWork(cluster: Cluster, work: Work, { record }: Run): Promise<boolean> {
+  const results = await playWork(cluster, work).catch((error: unknown) => listFailures(cluster.subject, [work], error));
+  results.forEach(record);
+  return results.every((result) => 'value' in result);
+}
+
+function listFailures(subject: Subject, works: readonly Work[], error: unknown): readonly Result[] {
+  const names = works.length === 0 ? ['disks'] : works.flatMap(({ rows }) => rows.map(({ name }) => name));
+  return names.map((name) => ({ name, subject, reason: describeError(error) }));
+}
+
+async function bootOnPair(stage: Stage, subject: Subject, { round, record }: Run): Promise<Cluster> {
+  if (subject !== 'ours' && subject !== 'floor' && subject !== 'pgsql') return bootPatroni(stage, subject, round);
+  await stopEtcd(stage.testbed);
+  record({ name: startRow.name, subject, value: await bootAgent(stage, subject) });
+  return openPacemaker(stage, subject);
+}
+
+/** One boot serves all works. A subject boots again after a failed work, and pgsql after each fault, from which it does not heal. */
+async function playOnPair(open: () => Promise<Stage>, { subject, works }: Turn, run: Run): Promise<void> {
+  const left = [...works];
+  try {
+    while (run.hasTime()) {
+      await playUntilBroken(await bootOnPair(await open(), subject, run), left, run);
+      if (left.length === 0) return;
+    }
+  } catch (error) {
+    listFailures(subject, left, error).forEach(run.record);
+  }
+}
+
+/** Takes the works that it plays from `left`. */
+async function playUntilBroken(cluster: Cluster, left: Work[], run: Run): Promise<void> {
+  for (const work of [...left]) {
+    if (!run.hasTime()) return;
+    left.shift();
+    const isMeasured = await tryWork(cluster, work, run);
+    if (!isMeasured || (cluster.subject === 'pgsql' && work.action !== 'idle')) return;
+  }
+}
+
+/** Such a region has no save to return to, so each work finds it as the previous one has left it. */
+async function playInRegion(
+  [testbed, region]: readonly [string, Exclude<Region, 'pair'>],
+  { subject, works }: Turn,
+  run: Run,
+): Promise<void> {
+  const left = [...works];
+  try {
+    const stage = await bootRegion(testbed, region, run.say);
+    const cluster = openPacemaker(stage, 'ours');
+    while (left.length > 0 && run.hasTime()) await playUntilBroken(cluster, left, run);
+    await stopRegion(stage);
+  } catch (error) {
+    listFailures(subject, left, error).forEach(run.record);
+  }
 }

@@ -1,108 +1,109 @@
-// The faults of the bench, and how long each keeps clients from writing.
+// Plays one work on a booted subject: a fault, or an idle time.
 import { readFileSync } from 'node:fs';
 import { findFailoverPhases, parseJournal, type LogLine } from '../../../../verify/measure/phases.ts';
+import { describeError } from '../../../harness/figures.ts';
 import type { Stage } from '../../../harness/region/stage.ts';
-import { untilMoreRows } from '../../../harness/region/survived.ts';
-import { data, shell } from '../../../harness/region/words.ts';
+import { shell } from '../../../harness/region/words.ts';
 import { groupsOf } from '../../../harness/testbed/host/cgroups.ts';
+import { whileLocked } from '../../../harness/testbed/host/lock.ts';
+import { boot } from '../../../harness/testbed/lifecycle.ts';
 import { sleep } from '../../../harness/testbed/processes.ts';
+import { firmwareSeconds } from '../../../harness/testbed/vcenter/vcenter.ts';
 import { expect } from '../../../harness/waiting.ts';
-import { useFastTimeouts, type Subject } from './subjects.ts';
+import { startClient, type Client } from './client.ts';
+import type { Cluster } from './cluster.ts';
+import { startLoad } from './load.ts';
+import { idleNames, nameProtection, type Cause, type Work } from './rows.ts';
+import type { Phases, Result } from './summary.ts';
+import { findTakeover, measureWait, type Takeover } from './writes.ts';
 
-export type Scene = Readonly<{ stage: Stage; subject: Subject; primary: string }>;
+type Scene = Cluster & Readonly<{ name: string; cause: Cause; primary: string }>;
 
-export type Fault = Readonly<{
-  name: string;
-  prepare?: (scene: Scene) => Promise<unknown>;
-  cause: (scene: Scene) => Promise<unknown>;
-  /** Clients write until the demotion, so the gap begins there. */
-  isPlanned?: true;
-  /** The goal is a ratio to pgsql, so pgsql plays every round. */
-  comparesWithPgsql?: true;
-}>;
+const causes: Readonly<Record<Cause, (scene: Scene) => Promise<unknown>>> = {
+  crash: ({ crash, primary }) => crash(primary),
+  switchover: ({ switchOver, primary }) => switchOver(primary),
+  plug: ({ stage, primary }) => stage.testbed.power('off', primary),
+  cut: ({ stage, primary }) => stage.testbed.net('cut', primary),
+  freeze: ({ stage, primary }) => shell(stage, primary, 'pkill -STOP -u postgres'),
+};
 
-/** The floor never waits for a machine that is off. */
-async function removeDelayOfFloor({ stage, subject, primary }: Scene): Promise<void> {
-  if (subject === 'floor') await shell(stage, primary, 'crm_attribute --name priority-fencing-delay --update 0');
+export async function playWork(cluster: Cluster, work: Work): Promise<readonly Result[]> {
+  const { name, action, region } = work;
+  const primary = await cluster.prepare(work);
+  if (action === 'idle') return measureIdleLoad(cluster, primary);
+  const scene = { ...cluster, name, cause: action, primary };
+  if (cluster.subject === 'floor') return [await measureInJournals(scene)];
+  await using stack = new AsyncDisposableStack();
+  if (typeof region === 'number') stack.use(await startLoad(cluster.stage, primary, region));
+  return await measureWithClient(scene, stack.use(await startClient(cluster.stage, primary)));
 }
 
-const pullPlug = ({ stage, primary }: Scene) => stage.testbed.power('off', primary);
-const byAgent = (commands: (primary: string) => Readonly<Record<Subject, string>>) => (scene: Scene) =>
-  shell(scene.stage, scene.primary, commands(scene.primary)[scene.subject]);
-const kill = `kill -KILL $(head -n1 ${data}/postmaster.pid)`;
-const ban = (node: string): string => `crm_resource --ban --promoted --resource postgresql-clone --node ${node} 2>&1`;
-
-export const faults = {
-  planned: {
-    name: 'planned switchover',
-    isPlanned: true,
-    comparesWithPgsql: true,
-    cause: byAgent((node) => ({ ours: 'cfha switchover --yes', pgsql: ban(node), floor: ban(node) })),
-  },
-  killed: {
-    name: 'postmaster killed',
-    comparesWithPgsql: true,
-    cause: byAgent((node) => ({ ours: kill, pgsql: kill, floor: `crm_resource --fail -r postgresql -N ${node}` })),
-  },
-  plug: { name: 'plug pulled, normal', prepare: removeDelayOfFloor, cause: pullPlug },
-  fastPlug: {
-    name: 'plug pulled, fast',
-    prepare: (scene) => useFastTimeouts(scene.stage).then(() => removeDelayOfFloor(scene)),
-    cause: pullPlug,
-  },
-  cut: {
-    name: 'network cut, fast',
-    prepare: ({ stage }) => useFastTimeouts(stage),
-    cause: ({ stage, primary }) => stage.testbed.net('cut', primary),
-  },
-  frozen: {
-    name: 'postmaster frozen',
-    cause: ({ stage, primary }) => shell(stage, primary, 'pkill -STOP -u postgres'),
-  },
-} as const satisfies Record<string, Fault>;
-
-/** The region of three nodes has the profile `fast` already. */
-export const threeNodePlug: Fault = { name: 'plug pulled, fast, three nodes', cause: pullPlug };
-
-/** `phases`: seconds of each phase, from the journals. */
-export type Outage = Readonly<{ seconds: number; phases: Readonly<Record<string, number>> }>;
-
-/**
- * Causes a fault, and returns the client's longest gap. The floor has no database, so its gap ends when the virtual IP has started: without
- * the time that a client needs to connect.
- */
-export async function measureOutage(scene: Scene, fault: Fault): Promise<Outage> {
-  const { stage, subject, primary } = scene;
-  await fault.prepare?.(scene);
-  await shell(stage, primary, 'crm_resource --wait --timeout=90s');
-  if (subject === 'floor') return measureInJournals(scene, fault);
-  const client = stage.client(300);
-  try {
-    await untilMoreRows(stage, primary, 50);
-    const { phases, successor } = await measureInJournals(scene, fault);
-    await untilMoreRows(stage, successor, 20);
-    return { seconds: (await client.stop()).longestGap, phases };
-  } finally {
-    await client.stop();
-  }
+/** Gives the former primary its cable and its power back, unless fencing has done so. Either way it boots after the firmware's time. */
+async function repair({ stage: { testbed }, primary }: Scene): Promise<void> {
+  await testbed.net('heal', primary);
+  await whileLocked(testbed.layout.lock, () => boot(testbed.layout, primary, firmwareSeconds));
 }
 
-async function measureInJournals(scene: Scene, fault: Fault): Promise<Outage & { successor: string }> {
-  const { stage, primary } = scene;
+/** The client writes so often before the fault, and after the end of the outage. */
+const steadyWrites = 25;
+
+async function measureWithClient(scene: Scene, client: Client): Promise<readonly Result[]> {
+  const { name, subject, cause, primary } = scene;
+  const { writes } = client;
+  const { server } = await client.waitFor('the client writes', () => writes[steadyWrites]);
+  if (cause !== 'switchover') await scene.waitForMoment?.(primary);
   const brokenMs = Date.now();
-  await fault.cause(scene);
-  const standbys = stage.nodes.filter((node) => node !== primary);
-  const successor = await Promise.any(standbys.map((node) => waitForVip(stage, node, brokenMs)));
-  const lines = await readJournal(stage, successor, brokenMs);
-  if (fault.isPlanned) lines.push(...(await readJournal(stage, primary, brokenMs)));
-  const beganMs = fault.isPlanned ? findDemotionStart(lines) : brokenMs;
-  const phases = findFailoverPhases({ lines, brokenMs: beganMs, firstWriteMs: undefined, vip: 'pgvip' });
-  const movedMs = phases.find(({ phase }) => phase === 'VIP moved')?.atMs ?? NaN;
-  return {
-    successor,
-    seconds: (movedMs - beganMs) / 1000,
-    phases: Object.fromEntries(phases.map(({ phase, tookMs }) => [phase, tookMs / 1000])),
+  // A switchover's command may return long after the takeover, or fail before it.
+  const caused = causes[cause](scene);
+  const takenOver = client.waitFor('another server takes writes', () => findTakeover(writes, server));
+  const takeover = await Promise.race([takenOver, caused.then(() => takenOver)]);
+  const count = writes.length;
+  await repair(scene);
+  const protection = await measureProtection(scene, client, takeover);
+  await client.waitFor('the client writes on', () => writes[count + steadyWrites]);
+  const value = measureWait(writes, brokenMs);
+  await caused;
+  const phases = subject === 'ours' ? await readPhases(scene, brokenMs, takeover) : {};
+  return [{ name, subject, value, phases }, ...protection];
+}
+
+/** Measures from the last write on the former primary until a standby streams from its successor, and could be promoted. */
+async function measureProtection(scene: Scene, client: Client, { lastWriteMs }: Takeover): Promise<readonly Result[]> {
+  const { isEligible, subject } = scene;
+  if (isEligible === undefined) return [];
+  const name = nameProtection(scene.name);
+  const findMoment = async (): Promise<number | undefined> => {
+    const standby = client.writes.at(-1)?.standbys.find((node) => scene.stage.nodes.includes(node));
+    return standby !== undefined && (await isEligible(standby)) ? Date.now() : undefined;
   };
+  return client.waitFor('a standby streams and is eligible', findMoment).then(
+    (atMs) => [{ name, subject, value: (atMs - lastWriteMs) / 1000 }],
+    (error: unknown) => [{ name, subject, reason: describeError(error) }],
+  );
+}
+
+async function readPhases(scene: Scene, brokenMs: number, { lastWriteMs, firstWriteMs }: Takeover): Promise<Phases> {
+  const lines = await readJournals(scene, brokenMs);
+  const beganMs = scene.cause === 'switchover' ? lastWriteMs : brokenMs;
+  return toSeconds(findFailoverPhases({ lines, brokenMs: beganMs, firstWriteMs, vip: 'pgvip' }));
+}
+
+const toSeconds = (phases: ReturnType<typeof findFailoverPhases>): Phases =>
+  Object.fromEntries(phases.map(({ phase, tookMs }) => [phase, tookMs / 1000]));
+
+/** The floor has no database, so its gap ends when the virtual IP has started: without the time that a client needs to connect. */
+async function measureInJournals(scene: Scene): Promise<Result> {
+  const { stage, name, subject, cause, primary } = scene;
+  const brokenMs = Date.now();
+  await causes[cause](scene);
+  await waitForVip(stage, stage.otherThan(primary), brokenMs);
+  const lines = await readJournals(scene, brokenMs);
+  await repair(scene);
+  const beganMs = cause === 'switchover' ? findDemotionStart(lines) : brokenMs;
+  const phases = findFailoverPhases({ lines, brokenMs: beganMs, firstWriteMs: undefined, vip: 'pgvip' });
+  const moved = phases.find(({ phase }) => phase === 'VIP moved');
+  expect(moved !== undefined, 'the journals have no start of the virtual IP');
+  return { name, subject, value: (moved.atMs - beganMs) / 1000, phases: toSeconds(phases) };
 }
 
 function findDemotionStart(lines: readonly LogLine[]): number {
@@ -111,25 +112,25 @@ function findDemotionStart(lines: readonly LogLine[]): number {
   return line.atMs;
 }
 
-async function readJournal(stage: Stage, node: string, sinceMs: number): Promise<LogLine[]> {
-  const text = await stage.must(node, ['journalctl', '-o', 'short-unix', `--since=@${Math.floor(sinceMs / 1000)}`]);
-  return [...parseJournal(node, text, 0)];
+const since = (ms: number): string => `--since=@${(ms / 1000).toFixed(3)}`;
+
+/** Reads the former primary's journal only after a switchover. */
+async function readJournals({ stage, cause, primary }: Scene, sinceMs: number): Promise<readonly LogLine[]> {
+  const nodes = stage.nodes.filter((node) => node !== primary || cause === 'switchover');
+  const read = async (node: string) =>
+    parseJournal(node, await stage.must(node, ['journalctl', '-o', 'short-unix', since(sinceMs)]), 0);
+  return (await Promise.all(nodes.map(read))).flat();
 }
 
-/** Returns the node, once it has the virtual IP. The wait starts no programs, which would slow the failover down. */
-async function waitForVip(stage: Stage, node: string, sinceMs: number): Promise<string> {
-  const follow = `journalctl -f -n all -o cat --since=@${Math.floor(sinceMs / 1000)}`;
+/** The wait starts no programs, which would slow the failover down. */
+async function waitForVip(stage: Stage, node: string, sinceMs: number): Promise<void> {
+  const follow = `journalctl -f -n all -o cat ${since(sinceMs)}`;
   const moved = `Result of start operation for pgvip on ${node}: ok`;
   await stage.must(node, ['bash', '-c', `grep -qim1 '${moved}' <(timeout 200 ${follow} 2>&1) && kill $!`]);
-  return node;
 }
 
-/** Both monitors run a whole number of times in this window. */
-const idleMs = 12_000;
-
-/** Returns the use of the processors by each whole node, in percent of one. */
-export async function measureIdleLoad({ stage, primary }: Scene): Promise<readonly number[]> {
-  await shell(stage, primary, 'crm_resource --wait --timeout=90s; systemctl is-system-running --wait || true');
+/** Measures the use of the processors by each whole node, in percent of one. */
+async function measureIdleLoad({ stage, subject, idleMs }: Cluster, primary: string): Promise<readonly Result[]> {
   const read = (): readonly number[] =>
     [primary, stage.otherThan(primary)].map((node) => {
       const text = readFileSync(`${groupsOf(stage.testbed.layout, node)[0]}/cpu.stat`, 'utf8');
@@ -137,12 +138,6 @@ export async function measureIdleLoad({ stage, primary }: Scene): Promise<readon
     });
   const before = read();
   await sleep(idleMs);
-  return read().map((usec, n) => (usec - (before[n] ?? NaN)) / 10 / idleMs);
-}
-
-/** Returns the seconds from the start of Pacemaker until now. */
-export async function measureUptime({ stage, primary }: Scene): Promise<number> {
-  const nowMs = Date.now();
-  const text = await stage.must(primary, ['journalctl', '-b', '-o', 'short-unix', '--unit=pacemaker']);
-  return (nowMs - (parseJournal(primary, text, 0)[0]?.atMs ?? NaN)) / 1000;
+  const after = read();
+  return idleNames.map((name, n) => ({ name, subject, value: ((after[n] ?? NaN) - (before[n] ?? NaN)) / 10 / idleMs }));
 }

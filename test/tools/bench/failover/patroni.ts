@@ -1,0 +1,114 @@
+// Patroni as a subject, on the nodes of the plain pair.
+import type { Stage } from '../../../harness/region/stage.ts';
+import { shell, sql } from '../../../harness/region/words.ts';
+import { addressOf } from '../../../harness/testbed/layout.ts';
+import { sleep } from '../../../harness/testbed/processes.ts';
+import { expect, waitUntil } from '../../../harness/waiting.ts';
+import { killPostmaster, type Cluster } from './cluster.ts';
+import { startEtcd } from './etcd.ts';
+import { ensurePackages } from './patroni-packages.ts';
+import { createDatabase, installPatroni, restPort, timings } from './patroni-setup.ts';
+import type { Patroni } from './rows.ts';
+
+const save = 'patroni';
+
+type Answer = Readonly<{ isOk: boolean; body: string }>;
+
+/** Sends a request, such as `GET /primary`, to a node's REST API. */
+async function ask(stage: Stage, node: string, [request, body]: readonly [string, object?]): Promise<Answer> {
+  const content = body === undefined ? '' : JSON.stringify(body);
+  const input = `${request} HTTP/1.0\r\nContent-Length: ${content.length}\r\n\r\n${content}`;
+  const { stdout, stderr } = await stage.on(node, ['nc', '-w', '60', addressOf(node), String(restPort)], { input });
+  return { isOk: /^HTTP\/\S+ 200/.test(stdout), body: stdout.split('\r\n\r\n')[1] ?? stderr };
+}
+
+async function order(stage: Stage, node: string, request: readonly [string, object?]): Promise<string> {
+  const { isOk, body } = await ask(stage, node, request);
+  expect(isOk, `${node}: ${request[0]}: ${body}`);
+  return body;
+}
+
+/** The lag is Patroni's default of maximum_lag_on_failover. */
+async function isEligible(stage: Stage, standby: string): Promise<boolean> {
+  if ((await ask(stage, standby, ['GET /replica?lag=1048576'])).isOk) return true;
+  await sleep(150);
+  return false;
+}
+
+function waitForPrimary(stage: Stage): Promise<string> {
+  const streams = "select count(*) from pg_stat_replication where state = 'streaming'";
+  const isReady = async (node: string): Promise<boolean> =>
+    (await ask(stage, node, ['GET /primary'])).isOk &&
+    (await isEligible(stage, stage.otherThan(node))) &&
+    (await sql(stage, node, streams)).trim() === '1';
+  const find = async (): Promise<string | undefined> => {
+    for (const node of stage.nodes) if (await isReady(node)) return node;
+    return undefined;
+  };
+  return waitUntil('Patroni has a primary and a streaming standby', find, 180);
+}
+
+/** Saves the disks with Patroni stopped. The disks hold nothing of cfha, so they outlive its builds. */
+async function prepareDisks(stage: Stage): Promise<void> {
+  stage.say('installing Patroni');
+  const { forNodes } = await ensurePackages(stage.testbed.layout);
+  await stage.testbed.load('bare');
+  await startEtcd(stage.testbed);
+  await Promise.all(stage.nodes.map((node) => installPatroni(stage, node, forNodes)));
+  const primary = await waitForPrimary(stage);
+  await createDatabase(stage, primary);
+  const replayed = 'select bool_and(replay_lsn = pg_current_wal_lsn()) from pg_stat_replication';
+  await waitUntil('the standby has the database', async () => (await sql(stage, primary, replayed)).trim() === 't', 60);
+  for (const node of [stage.otherThan(primary), primary]) await shell(stage, node, 'systemctl stop patroni');
+  await stage.testbed.save(save);
+}
+
+/** Returns when both nodes run with the timings: each writes them to its data directory then. */
+async function useTimings(stage: Stage, subject: Patroni): Promise<void> {
+  await order(stage, await waitForPrimary(stage), ['PATCH /config', timings[subject]]);
+  const isApplied = async (node: string): Promise<boolean> => {
+    const text = await stage.must(node, ['cat', `${stage.paths.data}/patroni.dynamic.json`]);
+    const applied = new Map(Object.entries(JSON.parse(text) as object));
+    return Object.entries(timings[subject]).every(([name, value]) => applied.get(name) === value);
+  };
+  for (const node of stage.nodes) await waitUntil(`${node} has the timings`, () => isApplied(node), 60);
+}
+
+/**
+ * Patroni notices a fault in its next loop, so the wait depends on the moment. The first round takes the middle of the loop. The golden
+ * ratio spreads any number of further rounds evenly.
+ */
+export const findLoopFraction = (round: number): number => (0.5 + (round * (Math.sqrt(5) - 1)) / 2) % 1;
+
+/** Each loop logs a line, which starts with "no action" while the cluster is idle. */
+async function waitForMoment(
+  stage: Stage,
+  primary: string,
+  [loopMs, fraction]: readonly [number, number],
+): Promise<void> {
+  const lastLoop = "journalctl -b -o short-unix --unit=patroni | grep 'INFO: no action' | tail -n1 | cut -d' ' -f1";
+  const readLastMs = async () => Number.parseFloat(await shell(stage, primary, lastLoop)) * 1000 || undefined;
+  const lastMs = await waitUntil(`Patroni is idle on ${primary}`, readLastMs, 120);
+  await sleep(loopMs - ((Date.now() - lastMs + (1 - fraction) * loopMs) % loopMs));
+}
+
+export async function bootPatroni(stage: Stage, subject: Patroni, round: number): Promise<Cluster> {
+  const { testbed } = stage;
+  if (!testbed.status().saves.includes(save)) await prepareDisks(stage);
+  // Nodes that still run would register in the new etcd.
+  for (const node of stage.nodes) await testbed.power('off', node);
+  await startEtcd(testbed);
+  await testbed.load(save);
+  await useTimings(stage, subject);
+  const loopMs = timings[subject].loop_wait * 1000;
+  return {
+    stage,
+    subject,
+    idleMs: 10_000,
+    prepare: () => waitForPrimary(stage),
+    waitForMoment: (primary) => waitForMoment(stage, primary, [loopMs, findLoopFraction(round)]),
+    switchOver: (leader) => order(stage, leader, ['POST /switchover', { leader, candidate: stage.otherThan(leader) }]),
+    crash: (primary) => killPostmaster(stage, primary),
+    isEligible: (standby) => isEligible(stage, standby),
+  };
+}

@@ -1,0 +1,160 @@
+// The rows of the failover bench: what is done to whom, and the goals.
+
+export const patronis = ['patroni', 'patroni-tuned', 'patroni-ttl3'] as const;
+export const subjects = ['ours', 'floor', ...patronis, 'pgsql'] as const;
+export type Subject = (typeof subjects)[number];
+export type Patroni = (typeof patronis)[number];
+
+/** The region in which cfha plays. A number is the gigabytes of a pair under load. The other subjects always have the plain pair. */
+export type Region = 'pair' | 'quorum device' | 'three nodes' | number;
+
+export type Cause = 'crash' | 'switchover' | 'plug' | 'cut' | 'freeze';
+
+/** `peer` returns the median of a subject or of the row's baseline, and NaN if the run has none. */
+type Goal = Readonly<{ text: string; limit: (peer: (name: string) => number) => number }>;
+
+/** `baseline`: another row, whose figure of cfha is a peer of this row. */
+export type Row = Readonly<{
+  name: string;
+  unit: string;
+  goal?: Goal;
+  baseline?: Readonly<{ peer: string; row: string }>;
+}>;
+
+/** One thing that a booted subject does. `isFast`: with the timeouts of `failover: fast`. */
+export type Work = Readonly<{
+  name: string;
+  action: Cause | 'idle';
+  isFast?: true;
+  region: Region;
+  subjects: readonly Subject[];
+  rows: readonly Row[];
+}>;
+
+const plus = (name: string, more: number): Goal => ({
+  text: `${name} + ${more.toFixed(1)}`,
+  limit: (peer) => peer(name) + more,
+});
+const times = (factor: number, name: string): Goal => ({
+  text: `${factor} × ${name}`,
+  limit: (peer) => factor * peer(name),
+});
+const fixed = (limit: number): Goal => ({ text: String(limit), limit: () => limit });
+const both = (a: Goal, b: Goal): Goal => ({
+  text: `${a.text}, and ${b.text}`,
+  limit: (peer) => Math.min(a.limit(peer), b.limit(peer)),
+});
+
+export const nameProtection = (fault: string): string => `${fault}: protected again`;
+
+type Fault = Omit<Work, 'rows' | 'region'> &
+  Pick<Row, 'goal' | 'baseline'> &
+  Readonly<{ region?: Region; protection?: Goal }>;
+
+/** A fault has two rows: the clients' wait, and the time until a failover would work again. */
+function defineFault({ name, action, isFast, region = 'pair', subjects, protection, ...wait }: Fault): Work {
+  const rows = [
+    { name, unit: 's', ...wait },
+    { name: nameProtection(name), unit: 's', ...(protection && { goal: protection }) },
+  ];
+  return { name, action, region, subjects, rows, ...(isFast && { isFast }) };
+}
+
+export const idleNames = ['idle primary', 'idle standby'] as const;
+
+/** Each boot of the plain pair under Pacemaker is a sample. */
+export const startRow: Row = { name: 'cluster start', unit: 's', goal: times(0.3, 'pgsql') };
+
+const onPacemaker = ['ours', 'floor', 'pgsql'] as const;
+
+/** Only a lost node waits for the end of Patroni's lease, so the other faults need no second tuning. */
+const withoutTtl3 = subjects.filter((subject) => subject !== 'patroni-ttl3');
+
+const [killed, planned, plug] = ['postmaster killed', 'planned switchover', 'plug pulled, normal'];
+
+/** In the order of play. The fast timeouts stay until the next boot, so their faults come last. */
+const smallWorks: readonly Work[] = [
+  {
+    name: 'idle',
+    action: 'idle',
+    region: 'pair',
+    subjects: withoutTtl3,
+    rows: [
+      { name: idleNames[0], unit: '%', goal: plus('floor', 1) },
+      { name: idleNames[1], unit: '%', goal: plus('floor', 3) },
+    ],
+  },
+  // prettier-ignore
+  ...([
+    { name: planned, action: 'switchover', subjects: withoutTtl3, goal: times(0.7, 'patroni') },
+    { name: killed, action: 'crash', subjects: withoutTtl3, goal: plus('floor', 0.5), protection: times(0.7, 'patroni') },
+    { name: plug, action: 'plug', subjects, goal: plus('floor', 1) },
+    { name: 'network cut, quorum device', action: 'cut', region: 'quorum device', subjects: ['ours', ...patronis],
+      goal: plus('power loss', 2), baseline: { peer: 'power loss', row: plug } },
+    { name: 'postmaster frozen', action: 'freeze', subjects: ['ours'], goal: fixed(20) },
+    { name: 'network cut, fast', action: 'cut', isFast: true, subjects: onPacemaker, goal: plus('floor', 1.5) },
+    { name: 'plug pulled, fast', action: 'plug', isFast: true, subjects: onPacemaker, goal: both(plus('floor', 1), fixed(5)) },
+    { name: 'plug pulled, fast, three nodes', action: 'plug', region: 'three nodes', subjects: ['ours'], goal: fixed(7) },
+  ] satisfies Fault[]).map(defineFault),
+];
+
+function listWorksAtScale(gigabytes: number): readonly Work[] {
+  return smallWorks
+    .filter(({ name }) => [planned, killed, plug].includes(name))
+    .map(({ name, action }) =>
+      defineFault({
+        name: `${name}, ${gigabytes} GB under load`,
+        action,
+        region: gigabytes,
+        subjects: ['ours'],
+        goal: times(1.5, 'idle'),
+        baseline: { peer: 'idle', row: name },
+      }),
+    );
+}
+
+/** `hasSmall`: the rows of an empty database. `texts`: a work's whole name, or a part of several names; all works without a text. */
+export type Choice = Readonly<{
+  hasSmall: boolean;
+  gigabytes: readonly number[];
+  texts: readonly string[];
+  subjects: readonly Subject[];
+}>;
+
+/** Returns the chosen works with the chosen subjects. A baseline that is not chosen is added, for cfha alone. */
+export function chooseWorks({ hasSmall, gigabytes, texts, subjects: wanted }: Choice): readonly Work[] {
+  const atScale = gigabytes.flatMap(listWorksAtScale);
+  const offered = hasSmall ? [...smallWorks, ...atScale] : atScale;
+  const findWorks = (text: string): readonly Work[] => {
+    const exact = offered.filter(({ name }) => name === text);
+    return exact.length > 0 ? exact : offered.filter(({ name }) => name.includes(text));
+  };
+  const chosen = texts.length === 0 ? offered : texts.flatMap(findWorks);
+  const baselines = chosen.flatMap(({ rows }) => rows.flatMap(({ baseline }) => baseline?.row ?? []));
+  return [...smallWorks, ...atScale]
+    .map((work) => {
+      if (chosen.includes(work)) return work;
+      const rows = work.rows.map(({ name, unit }) => ({ name, unit }));
+      return { ...work, rows, subjects: baselines.includes(work.name) ? (['ours'] as const) : [] };
+    })
+    .map((work) => ({ ...work, subjects: work.subjects.filter((subject) => wanted.includes(subject)) }))
+    .filter((work) => work.subjects.length > 0);
+}
+
+/** What one subject does after one boot. */
+export type Turn = Readonly<{ subject: Subject; region: Region; works: readonly Work[] }>;
+
+/** Returns the turns of a round, region by region. pgsql needs a boot for each fault and has no goal, so it plays only the first round. */
+export function planRound(works: readonly Work[], round: number): readonly Turn[] {
+  const regions = new Set<Region>(['pair', ...works.map(({ region }) => region)]);
+  const findRegion = (work: Work, subject: Subject): Region => (subject === 'ours' ? work.region : 'pair');
+  return [...regions]
+    .flatMap((region) =>
+      subjects.map((subject) => ({
+        subject,
+        region,
+        works: works.filter((work) => work.subjects.includes(subject) && findRegion(work, subject) === region),
+      })),
+    )
+    .filter(({ subject, works: own }) => own.length > 0 && (subject !== 'pgsql' || round === 0));
+}

@@ -1,0 +1,158 @@
+import { describe, expect, test } from '@jest/globals';
+import { findExitCode } from '../../harness/figures.ts';
+import { isPromotable } from '../../tools/bench/failover/pacemaker.ts';
+import { findLoopFraction } from '../../tools/bench/failover/patroni.ts';
+import { chooseWorks, planRound, subjects, type Choice, type Subject } from '../../tools/bench/failover/rows.ts';
+import { summarise, type Result } from '../../tools/bench/failover/summary.ts';
+import { findTakeover, measureWait } from '../../tools/bench/failover/writes.ts';
+
+const choose = (choice: Partial<Choice>) =>
+  chooseWorks({ hasSmall: true, gigabytes: [], texts: [], subjects, ...choice });
+const names = (list: readonly { name: string }[]) => list.map(({ name }) => name);
+const samples = (name: string, subject: Subject, ...values: number[]): Result[] =>
+  values.map((value) => ({ name, subject, value }));
+
+const [killed, planned, plug] = ['postmaster killed', 'planned switchover', 'plug pulled, normal'];
+const cut = 'network cut, quorum device';
+
+describe('the choice of works', () => {
+  test('a whole name chooses one work, and a part chooses all that have it', () => {
+    expect(names(choose({ texts: ['plug pulled, fast'] }))).toEqual(['plug pulled, fast']);
+    expect(names(choose({ texts: ['killed'], gigabytes: [1] }))).toEqual([killed, `${killed}, 1 GB under load`]);
+    expect(choose({ texts: ['earthquake'] })).toEqual([]);
+  });
+
+  test('a baseline that is not chosen is played by cfha alone, and has no goal', () => {
+    const [baseline, atScale] = choose({ hasSmall: false, gigabytes: [10], texts: ['plug'] });
+    expect(baseline).toMatchObject({ name: plug, subjects: ['ours'] });
+    expect(baseline?.rows.map(({ goal }) => goal)).toEqual([undefined, undefined]);
+    expect(atScale).toMatchObject({ name: `${plug}, 10 GB under load`, region: 10 });
+  });
+
+  test('the fast timeouts come after every other fault of the pair', () => {
+    const isFast = (planRound(choose({}), 0)[0]?.works ?? []).map((work) => work.isFast === true);
+    expect(isFast).toEqual([false, false, false, false, false, true, true]);
+  });
+
+  test('a subject boots once in a round, Patroni always on the pair, and pgsql only in the first round', () => {
+    const works = choose({ texts: [killed, cut], subjects: ['ours', 'patroni', 'pgsql'] });
+    const plan = (round: number) =>
+      planRound(works, round).map((turn) => [turn.subject, turn.region, names(turn.works)]);
+    expect(plan(1)).toEqual([
+      ['ours', 'pair', [killed, plug]],
+      ['patroni', 'pair', [killed, cut]],
+      ['ours', 'quorum device', [cut]],
+    ]);
+    expect(plan(0)).toContainEqual(['pgsql', 'pair', [killed]]);
+  });
+});
+
+describe('the summary', () => {
+  const summariseRow = (name: string, results: readonly Result[]) =>
+    summarise(choose({ gigabytes: [1] }), results).figures.find((figure) => figure.name === name);
+
+  test('a row has the medians, the ratio to each peer, and its goal', () => {
+    const results = [
+      ...samples(killed, 'ours', 1, 3, 1.1),
+      ...samples(killed, 'floor', 0.6),
+      ...samples(killed, 'patroni', 4, 7),
+      ...samples(killed, 'pgsql', 4.4),
+    ];
+    expect(summariseRow(killed, results)).toMatchObject({
+      ours: 1.1,
+      n: 3,
+      range: [1, 3],
+      upstream: 4.4,
+      ratio: 0.25,
+      floor: 0.6,
+      goal: 'at most floor + 0.5',
+      limit: 1.1,
+      met: true,
+      peers: { floor: 0.6, patroni: 5.5, pgsql: 4.4 },
+      ratios: { floor: 1.83, patroni: 0.2, pgsql: 0.25 },
+    });
+  });
+
+  test.each<[string, Result[], number]>([
+    [`${killed}: protected again`, samples(`${killed}: protected again`, 'patroni', 10), 7],
+    [planned, samples(planned, 'patroni', 1.3), 0.91],
+    [plug, samples(plug, 'floor', 4.3), 5.3],
+    ['plug pulled, fast', samples('plug pulled, fast', 'floor', 4.5), 5],
+    [cut, samples(plug, 'ours', 5), 7],
+    ['idle primary', samples('idle primary', 'floor', 2.4), 3.4],
+    [`${killed}, 1 GB under load`, samples(killed, 'ours', 2), 3],
+  ])('%s is met up to its limit', (name, peers, limit) => {
+    const judge = (value: number) => summariseRow(name, [...peers, ...samples(name, 'ours', value)]);
+    expect(judge(limit)).toMatchObject({ limit, met: true });
+    expect(judge(limit + 0.01)).toMatchObject({ limit, met: false });
+  });
+
+  test('a goal without its peer is neither met nor missed', () => {
+    const results = [...samples(planned, 'ours', 1), ...samples(`${planned}: protected again`, 'ours', 4)];
+    const report = { bench: 'floor', ...summarise(choose({ texts: [planned] }), results) };
+    expect(report.figures[0]).toHaveProperty('goal', 'at most 0.7 × patroni');
+    expect(report.figures[0]).not.toHaveProperty('met');
+    expect(report.unmeasured).toEqual([]);
+    expect(findExitCode(report)).toBe(2);
+  });
+
+  test('a row that failed or was not played is named, and the others keep their figures', () => {
+    const failure = { name: `${killed}: protected again`, subject: 'ours', reason: 'no standby' } as const;
+    const { figures, unmeasured } = summarise(choose({ texts: [killed, 'frozen'] }), [
+      ...samples(killed, 'ours', 1),
+      failure,
+    ]);
+    expect(names(figures)).toEqual([killed]);
+    expect(unmeasured).toEqual([
+      { name: failure.name, reason: 'ours: no standby' },
+      { name: 'postmaster frozen', reason: 'ours: not played' },
+      { name: 'postmaster frozen: protected again', reason: 'ours: not played' },
+    ]);
+  });
+});
+
+describe('the writes', () => {
+  const on = (server: string, ...times: number[]) => times.map((atMs) => ({ atMs, server, standbys: [] }));
+
+  test('a pause of the same server is no takeover', () => {
+    expect(findTakeover(on('a', 0, 5000), 'a')).toBeUndefined();
+    expect(findTakeover([...on('a', 0, 20), ...on('b', 900, 920)], 'a')).toEqual({
+      lastWriteMs: 20,
+      firstWriteMs: 900,
+    });
+  });
+
+  test('the wait ignores a pause before the fault, and includes one after the takeover', () => {
+    expect(measureWait([...on('a', 0, 5000), ...on('b', 6000, 6020)], 5010)).toBe(1);
+    expect(measureWait([...on('a', 0, 5000), ...on('b', 6000, 8000)], 5010)).toBe(2);
+  });
+});
+
+describe('a standby under Pacemaker', () => {
+  const status = ({ score = '100', data = 'STREAMING|ASYNC', more = '' }) => `Node Attributes:
+  * Node: db2:
+    * master-postgresql                 : ${score}
+    * postgresql-data-status            : ${data}
+
+${more}`;
+  const ban = `Negative Location Constraints:
+  * cli-ban-postgresql-clone-on-db2\tprevents postgresql-clone from running in Promoted role on db2\n`;
+
+  test.each([
+    [{}, true],
+    [{ score: '-INFINITY' }, false],
+    [{ data: 'DISCONNECT' }, false],
+    [{ more: ban }, false],
+  ])('%j is eligible: %s', (state, isEligible) => {
+    expect(isPromotable(status(state), 'db2', 2)).toBe(isEligible);
+  });
+
+  test('of several standbys, none needs a score', () => {
+    expect(isPromotable(status({ score: '-INFINITY' }), 'db2', 3)).toBe(true);
+  });
+});
+
+test("the faults begin in the middle of Patroni's loop, and five rounds meet each fifth of it", () => {
+  expect(findLoopFraction(0)).toBe(0.5);
+  expect([0, 1, 2, 3, 4].map((round) => Math.floor(findLoopFraction(round) * 5)).toSorted()).toEqual([0, 1, 2, 3, 4]);
+});
