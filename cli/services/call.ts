@@ -15,9 +15,9 @@ export const flag = { type: 'boolean' } as const;
 /** Returns the options of a call; undefined if the call has anything else, an empty value, or an option twice. */
 export function readServiceOptions<D extends Declared>(args: readonly string[], options: D): Given<D> | undefined {
   try {
-    const { values, tokens } = parseArgs({ args: [...args], options: options as Declared, tokens: true });
+    const { values, tokens } = parseArgs({ args: [...args], options, tokens: true });
     const given = Object.values(values);
-    return given.length === tokens.length && !given.includes('') ? (values as Given<D>) : undefined;
+    return given.length === tokens.length && !given.includes('') ? values : undefined;
   } catch (error) {
     if (getErrorCode(error)?.startsWith('ERR_PARSE_ARGS') !== true) throw error;
     return undefined;

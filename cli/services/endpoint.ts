@@ -10,9 +10,18 @@ const optional = { address: text, allow: text, 'tls-cert': text, 'tls-key': text
 export const startService: StartService = (args) => {
   const given = readServiceOptions(args, { ...required, ...optional });
   if (given === undefined || Object.keys(required).some((name) => !Object.hasOwn(given, name))) return undefined;
-  const { user = '', socket = '', database = '', address = '', allow = '' } = given;
-  const { 'tls-cert': tlsCert = '', 'tls-key': tlsKey = '', 'tls-client-ca': tlsClientCa = '' } = given;
-  const ports = { port: parseWholeNumber(given.port), serverPort: parseWholeNumber(given['server-port']) };
-  const options: ServeOptions = { ...ports, user, socket, database, address, allow, tlsCert, tlsKey, tlsClientCa };
+  const read = (name: keyof typeof given): string => given[name] ?? '';
+  const options: ServeOptions = {
+    address: read('address'),
+    port: parseWholeNumber(given.port),
+    socket: read('socket'),
+    serverPort: parseWholeNumber(given['server-port']),
+    user: read('user'),
+    database: read('database'),
+    allow: read('allow'),
+    tlsCert: read('tls-cert'),
+    tlsKey: read('tls-key'),
+    tlsClientCa: read('tls-client-ca'),
+  };
   return findInvalidOption(options) === undefined ? serveCommand(options, isOwnGateOpen, standardOutput) : undefined;
 };

@@ -5,8 +5,9 @@ import { programVersion } from '../../meta/program-version.ts';
 import { selectRegion } from '../../lib/pacemaker/status-record.ts';
 import { isWritable } from '../answer.ts';
 import { isArchiveFailing } from '../../lib/postgres/server/warnings.ts';
-import { createSample, listSamples, createNodeReader, createRegionReader, createServerReader } from './samples.ts';
+import { createSample, listSamples, createRegionReader, createServerReader } from './samples.ts';
 import { createSummaryReader, type MetricDeclaration } from './samples.ts';
+import { nodeMetrics } from './node-declarations.ts';
 import { recoveryMetrics } from './recovery-declarations.ts';
 import { siteMetrics } from './site-declarations.ts';
 
@@ -277,24 +278,7 @@ export const metrics = {
     help: 'Number of PostgreSQL settings from the region file that another configuration file overrides on this node',
     read: createRegionReader(({ drift }) => drift),
   },
-  cfha_node_online: {
-    type: 'gauge',
-    help: '1 if the node is online in the cluster',
-    label: 'node',
-    read: createNodeReader(({ online }) => online),
-  },
-  cfha_node_failures: {
-    type: 'gauge',
-    help: 'Fail count of PostgreSQL on the node; at 1000000, Pacemaker does not start PostgreSQL there',
-    label: 'node',
-    read: createNodeReader(({ failures }) => failures),
-  },
-  cfha_node_last_failure_timestamp_seconds: {
-    type: 'gauge',
-    help: 'When PostgreSQL last failed on the node, as the watcher has recorded, in seconds since 1970; 0 after a day without a failure',
-    label: 'node',
-    read: createNodeReader(({ last_failure: last }) => (last == null ? 0 : Date.parse(last.at) / 1000)),
-  },
+  ...nodeMetrics,
   cfha_certificate_expiry_timestamp_seconds: {
     type: 'gauge',
     help: 'When the TLS certificate of this server expires, in seconds since 1970',

@@ -12,13 +12,18 @@ export function findStandbyFailures(events: readonly LoggedEvent[]): readonly Hi
     const { node, atMs } = event;
     const key = node.toLowerCase();
     const cause = causes.get(key);
-    if (event.kind === 'failed' && event.operation === 'monitor')
-      causes.set(key, `PostgreSQL failed on ${node} (${event.because ?? 'see its log'}), and streams again`);
+    const failure = describeFailedMonitor(event);
+    if (failure !== undefined) causes.set(key, failure);
     if (event.kind === 'streaming' || isMessageWithEntry(event)) causes.delete(key);
     return event.kind === 'streaming' && cause !== undefined
       ? [{ kind: 'rejoin', atMs, node, cause, by: automaticInitiator, phases: [] }]
       : [];
   });
+}
+
+function describeFailedMonitor(event: LoggedEvent): string | undefined {
+  if (event.kind !== 'failed' || event.operation !== 'monitor') return undefined;
+  return `PostgreSQL failed on ${event.node} (${event.because ?? 'see its log'}), and streams again`;
 }
 
 const isMessageWithEntry = (event: LoggedEvent): boolean =>

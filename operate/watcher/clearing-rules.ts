@@ -25,9 +25,13 @@ export function hasClearableFailure({ meta }: View, { failures }: NodeView): boo
  * the failed primary in place, or delay the promotion.
  */
 function isRecoveryComplete(view: View, own: NodeView): boolean {
-  const primary = findPrimaryNode(view);
   const hasStopped = own.role === undefined && own.pendingOperation === undefined && !own.failing;
-  if (!hasStopped || primary === undefined || !isPrimary(view, primary)) return false;
+  return hasStopped && hasServingPrimary(view);
+}
+
+function hasServingPrimary(view: View): boolean {
+  const primary = findPrimaryNode(view);
+  if (primary === undefined || !isPrimary(view, primary)) return false;
   const hasAddress = view.vip === undefined || findNode(view, view.vip.on ?? '') === primary;
   return hasAddress && primary.online && primary.pendingOperation === undefined;
 }
@@ -57,8 +61,11 @@ export function findClearingStep({ view, node }: LocalView, nowMs: number): Clea
   if (!isRecoveryComplete(view, own)) return { do: 'wait' };
   const failure = countFailure(own, own.failedAt);
   const isRecorded = readLastFailure(own.attributes)?.at === failure.at;
-  const waitSeconds = backOffSeconds[failure.inRow - 1] ?? Infinity;
-  // The time of a failure comes from the clock of the node that schedules, which may be ahead.
-  const isDue = Math.max(0, nowMs / 1000 - failure.at) >= waitSeconds;
-  return { do: isDue ? 'clear' : 'back off', ...(isRecorded ? {} : { record: failure }) };
+  return { do: selectStepByTime(failure, nowMs), ...(isRecorded ? {} : { record: failure }) };
+}
+
+/** The time of a failure comes from the clock of the node that schedules, which may be ahead. */
+function selectStepByTime({ at, inRow }: LastFailure, nowMs: number): 'clear' | 'back off' {
+  const waitSeconds = backOffSeconds[inRow - 1] ?? Infinity;
+  return Math.max(0, nowMs / 1000 - at) >= waitSeconds ? 'clear' : 'back off';
 }

@@ -16,9 +16,8 @@ import { parseFenceMetadata } from '../../../lib/pacemaker/fencing/metadata.ts';
 import { selectDialect } from '../../../lib/pacemaker/dialect.ts';
 import { emptyConfiguration, type Configuration } from '../../../lib/pacemaker/cib/configuration.ts';
 import type { Values } from '../../../lib/pacemaker/cib/element.ts';
-import { parametersUnknownToPgsql } from '../../../meta/parameters.ts';
 import { recordedRegion } from '../../harness/region/kinds/recorded.ts';
-import { edit, nodesOfSetup, withLinkTimers, withTotem, pairs } from './pretend-pcs.ts';
+import { edit, nodesOfSetup, withAgent, withLinkTimers, withTotem, pairs } from './pretend-pcs.ts';
 import { sourceEffects } from './pretend-sources.ts';
 import { called } from './pretend-calls.ts';
 
@@ -415,15 +414,6 @@ export class PretendHosts implements SideEffects {
         return args[0] === '-f' ? void (this.edited = edit(this.edited, args.slice(2))) : `unknown: ${args.join(' ')}`;
     }
   }
-}
-
-/** The same configuration with another agent for PostgreSQL, and without its parameters that upstream's agent lacks. */
-function withAgent(before: Configuration, agent: string): Configuration {
-  const { postgresql } = before.resources;
-  if (postgresql === undefined) return before;
-  const known = Object.entries(postgresql.attributes).filter(([name]) => !parametersUnknownToPgsql.includes(name));
-  const attributes = Object.fromEntries(known);
-  return { ...before, resources: { ...before.resources, postgresql: { ...postgresql, agent, attributes } } };
 }
 
 const accessAfter = ({ access }: Host, path: string, sent: string): string | undefined =>

@@ -2,6 +2,7 @@
 import type { CorosyncFacts } from '../../../bootstrap/look/facts.ts';
 import type { Configuration } from '../../../lib/pacemaker/cib/configuration.ts';
 import type { Values } from '../../../lib/pacemaker/cib/element.ts';
+import { parametersUnknownToPgsql } from '../../../meta/parameters.ts';
 
 export const pairs = (words: readonly string[]): Values =>
   Object.fromEntries(
@@ -128,4 +129,13 @@ function createdResource(kind: string, words: readonly string[]): Configuration[
     meta: pairs(parts.find((words_) => words_[0] === 'meta') ?? []),
     operations: parts.filter((p) => p[0] === 'op').map((p) => ({ name: p[1] ?? '', interval: '0s', ...pairs(p) })),
   };
+}
+
+/** The same configuration with another agent for PostgreSQL, and without its parameters that upstream's agent lacks. */
+export function withAgent(before: Configuration, agent: string): Configuration {
+  const { postgresql } = before.resources;
+  if (postgresql === undefined) return before;
+  const known = Object.entries(postgresql.attributes).filter(([name]) => !parametersUnknownToPgsql.includes(name));
+  const attributes = Object.fromEntries(known);
+  return { ...before, resources: { ...before.resources, postgresql: { ...postgresql, agent, attributes } } };
 }

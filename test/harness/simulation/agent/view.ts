@@ -3,11 +3,15 @@ import type { NodeView, View } from '../../../../lib/pacemaker/cib/region-view.t
 import { chance } from '../../random.ts';
 import { span, type Node, type World } from '../world.ts';
 
+function readFailure({ now }: World, lrm: Node['lrm']): Pick<NodeView, 'failures' | 'failedAt'> {
+  const failure = lrm.bannedUntil > now ? lrm.failure : undefined;
+  return { failures: failure?.count ?? Number(lrm.failed), failedAt: failure?.at };
+}
+
 /** Returns the region as the node's copy of the CIB shows it. */
 export function buildView(world: World, { copy }: Node): View {
   const nodes = world.nodes.map(({ name, lrm }): NodeView => {
     const { online = false, role, reader, attributes } = copy.nodes[name] ?? {};
-    const failure = lrm.bannedUntil > world.now ? lrm.failure : undefined;
     return {
       name,
       online,
@@ -15,10 +19,9 @@ export function buildView(world: World, { copy }: Node): View {
       reader,
       standby: false,
       attributes: { ...attributes?.forever, ...attributes?.reboot },
-      failures: failure?.count ?? Number(lrm.failed),
+      ...readFailure(world, lrm),
       failing: lrm.failed,
       reason: undefined,
-      failedAt: failure?.at,
       pendingOperation: undefined,
       monitored: role !== undefined,
     };

@@ -229,15 +229,17 @@ function startVip(world: World, [node]: readonly Node[], done: () => void): void
 
 type Concluded = { readonly operation: Operation; readonly outcome: Outcome };
 
+function recordFailure(world: World, { name, lrm }: Node, operation: Operation): void {
+  tell(world, name, `${operation} fails`);
+  if (operation !== 'stop') lrm.failed = true;
+  if (operation === 'start') lrm.hasFailedStart = true;
+}
+
 function concluded(world: World, node: Node, { operation, outcome }: Concluded): void {
   const { lrm } = node;
   const good = outcome.exit === 'success';
   unwatch(node);
-  if (!good) {
-    tell(world, node.name, `${operation} fails`);
-    if (operation !== 'stop') lrm.failed = true;
-    if (operation === 'start') lrm.hasFailedStart = true;
-  }
+  if (!good) recordFailure(world, node, operation);
   switch (operation) {
     case 'start':
       take(world, node, 'started');
