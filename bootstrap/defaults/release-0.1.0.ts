@@ -8,6 +8,7 @@ import { firewallScriptPath } from '../inventory/paths.ts';
 import { listStartProperties } from '../plan/cib/desired-configuration.ts';
 import { listAgentParameters } from '../region-file/schema.ts';
 import { formatFormerFirewallScript } from './firewall-0.1.0.ts';
+import { withoutWorkAhead } from './release-1.0.0.ts';
 import { renewFiles, type ChangedDefault, type EarlierRelease } from './release.ts';
 import { formerHeader, toFormerText } from './texts-0.1.0.ts';
 
@@ -15,7 +16,8 @@ const rewordFiles: ChangedDefault = (host, { spec, serverFiles, archiveFiles, fi
   renewFiles(
     host,
     [serverFiles, archiveFiles, firewallFiles, ...Object.values(routeFiles)].flatMap((files) => files ?? []),
-    ({ path, content }) => (path === firewallScriptPath ? formatFormerFirewallScript(spec) : toFormerText(content)),
+    ({ path, content }) =>
+      path === firewallScriptPath ? formatFormerFirewallScript(spec) : toFormerText(withoutWorkAhead(content)),
   );
 
 const markAccessRules: ChangedDefault = ({ access }, { spec, passwords, accessFile }) => {

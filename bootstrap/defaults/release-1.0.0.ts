@@ -1,6 +1,7 @@
 // The defaults that have changed since release 1.0.0.
 import { selinuxTypes } from '../../lib/postgres/selinux.ts';
 import { healthRole } from '../../lib/postgres/server/health-role.ts';
+import { aheadVariable } from '../../meta/wal/archive.ts';
 import { findLabelType, listLabelledFolders } from '../files/selinux.ts';
 import { formatLogReopening } from '../files/server-log.ts';
 import { formatServerSettings } from '../files/server-settings.ts';
@@ -52,9 +53,15 @@ const sizeLikeAppliance: ChangedDefault = (host, { spec, layout, serverFiles }) 
   const position = Object.keys(others).indexOf('wal_level') + 1;
   const settings = Object.fromEntries(Object.entries(others).toSpliced(position, 0, ['max_worker_processes', workers]));
   return renewFiles(host, serverFiles, () =>
-    formatServerSettings({ ...spec, postgres: { ...postgres, settings } }, layout),
+    withoutWorkAhead(formatServerSettings({ ...spec, postgres: { ...postgres, settings } }, layout)),
   );
 };
+
+/** Returns cfha.conf with the archive_command of the releases up to 1.0.0. */
+export const withoutWorkAhead = (content: string): string => content.replace(`${aheadVariable}=on `, '');
+
+const archiveAhead: ChangedDefault = (host, { serverFiles }) =>
+  renewFiles(host, serverFiles, ({ content }) => withoutWorkAhead(content));
 
 /** The release set `fencing.delay` beside a quorum device too. */
 const dropFencingDelay: ChangedDefault = ({ cluster, corosync }, { spec }) => {
@@ -79,6 +86,7 @@ export const release100: EarlierRelease = {
     signalLogger,
     labelMoreThanData,
     sizeLikeAppliance,
+    archiveAhead,
     dropFencingDelay,
   ],
 };
