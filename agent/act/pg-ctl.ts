@@ -9,7 +9,7 @@ import { quoted } from '../../lib/host/processes/shell.ts';
 import { describeFailedStartInLog, listTablespaceDirectories } from '../../lib/postgres/recovery/log-cause.ts';
 import { switchFirstSegment } from '../../lib/postgres/server/archiver.ts';
 import { promoteServerArgv, startServerArgv, type StartOptions } from '../../lib/postgres/server/ctl.ts';
-import { waitForPromotion } from '../../lib/postgres/server/promotion-wait.ts';
+import { waitForPromotion } from '../../lib/postgres/recovery/promotion-wait.ts';
 import { removeStaleSocket } from '../../lib/postgres/server/stale-socket.ts';
 import { timeLeftMs, type ActionContext } from '../context.ts';
 import { isServerAlive, readOwnPidFile } from '../look/files.ts';

@@ -24,12 +24,12 @@ type SegmentSource = {
  * crosses its range.
  */
 export function readRunInWindows(job: Job, run: SegmentRun, source: SegmentSource): Promise<readonly Damage[]> {
-  const { fetch, label, segmentBytes } = source;
+  const { label, segmentBytes } = source;
   const windowLength = Math.max(2, windowBytes / segmentBytes);
   return withTemporaryDirectory(async (directory) => {
     let [from, copied] = [run.from, 0];
     for (const [index, name] of run.names.entries()) {
-      const says = await fetch(name, join(directory, name));
+      const says = await source.fetch(name, join(directory, name));
       if (says !== undefined) return [{ code: 'BACKUP_DAMAGED', says }];
       const next = run.names[index + 1];
       if (++copied < windowLength && next !== undefined) continue;

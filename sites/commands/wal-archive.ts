@@ -31,8 +31,9 @@ export function archiveWalFile(options: ArchiveOptions, [path, name]: readonly s
     path === undefined || name === undefined
       ? fail('archive-wal needs two arguments: %p %f')
       : copyToArchive(options, { path, name });
-  if (says !== undefined) say([code === 0 ? 'WARNING' : 'ERROR', says]);
-  return code === 0 ? 0 : 1;
+  const isArchived = code === 0;
+  if (says !== undefined) say([isArchived ? 'WARNING' : 'ERROR', says]);
+  return isArchived ? 0 : 1;
 }
 
 const fail = (says: string): WalOutcome => ({ code: 1, says });

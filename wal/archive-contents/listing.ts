@@ -34,7 +34,7 @@ export function listArchive(directory: string): ArchiveListing {
   const found = readdirSync(directory).flatMap((name) => {
     const wal = parseWalName(name);
     if (wal === undefined && !isUnfinishedCopy(name)) return [];
-    const stat = unlessRemoved(() => statSync(join(directory, name)));
+    const stat = statSync(join(directory, name), { throwIfNoEntry: false });
     return stat?.isFile() === true ? [{ name, wal, bytes: stat.size, at: stat.mtimeMs }] : [];
   });
   const files = found.flatMap(({ wal, ...file }) => (wal === undefined ? [] : addDetails(directory, { ...file, wal })));
@@ -44,7 +44,7 @@ export function listArchive(directory: string): ArchiveListing {
 function addDetails(directory: string, file: WalFile): WalFile | [] {
   if (file.wal.kind === 'backup') return addPurpose(directory, file);
   if (!isSegmentFile(file) || isSegmentSize(file.bytes)) return file;
-  const compressed = unlessRemoved(() => inspectCompressed(nodeFileSystem, join(directory, file.name)));
+  const compressed = inspectIfReadable(join(directory, file.name));
   return compressed === undefined ? file : { ...file, compressed };
 }
 
@@ -58,12 +58,12 @@ function isUnfinishedCopy(name: string): boolean {
   return name.startsWith('.') && name.endsWith(unfinishedSuffix);
 }
 
-/** Returns undefined if the file was removed after the directory was listed. */
-function unlessRemoved<T>(read: () => T): T | undefined {
+/** A file that was removed meanwhile, or that this user may not read, counts as no whole segment. The listing still has all other files. */
+function inspectIfReadable(path: string): CompressedSegment | undefined {
   try {
-    return read();
+    return inspectCompressed(nodeFileSystem, path);
   } catch (error) {
-    if (getErrorCode(error) === 'ENOENT') return undefined;
+    if (['ENOENT', 'EACCES'].includes(getErrorCode(error) ?? '')) return undefined;
     throw error;
   }
 }

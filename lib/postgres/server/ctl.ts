@@ -40,7 +40,7 @@ export function startServerArgv({
   ];
 }
 
-/** Returns the command that requests a promotion, and does not wait for it (promotion-wait.ts). */
+/** Returns the command that requests a promotion, and does not wait for it (recovery/promotion-wait.ts). */
 export function promoteServerArgv({ pgctl, data }: Pick<StartOptions, 'pgctl' | 'data'>): Argv {
   return [pgctl, '-D', data, '-W', 'promote'];
 }

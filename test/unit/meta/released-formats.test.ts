@@ -47,8 +47,8 @@ describe('the files of 0.9.0', () => {
     expect(protocol.parseVoterRecord(released.record)).toEqual(record);
   });
 
-  it('wal.conf has the same keys, and no others', () => {
+  it('wal.conf has the same keys, and asks for no compression', () => {
     const settings = { directory: '/srv/wal', keepDays: 4, standbyDays: 8, data: '/srv/data', user: 'pg' };
-    expect(parseWalSettings(released.walSettings)).toEqual(settings);
+    expect(parseWalSettings(released.walSettings)).toEqual({ ...settings, compression: 'none' });
   });
 });
