@@ -4,10 +4,11 @@ import { mkdirSync, statSync } from 'node:fs';
 import { hostname } from 'node:os';
 import { join } from 'node:path';
 import { timeOfDayMs } from '../lib/host/clock.ts';
+import { isSegmentSize } from '../lib/postgres/wal/wal-header.ts';
 import { nodeFileSystem, syncDirectory, unfinishedSuffix, replaceTextFile } from './disk.ts';
 import { buildCompressionNotePath } from './archive-contents/compression-note.ts';
 import { readArchivedHistory } from './archive-contents/lineage.ts';
-import { listArchive, type WalFile } from './archive-contents/listing.ts';
+import { isSegmentFile, listArchive, type WalFile } from './archive-contents/listing.ts';
 import { readArchiveMark, readSystemIdentifier, writeArchiveMark, type ArchiveMark } from './archive-contents/mark.ts';
 import type { ServerWalState } from './required-wal.ts';
 import { readStandbyNotes, removeNoteFile, writeNoteFile } from './archive-contents/standby-notes.ts';
@@ -103,12 +104,13 @@ export function removeArchivedFiles(directory: string, files: readonly WalFile[]
   syncDirectory(nodeFileSystem, directory);
 }
 
-/** Removes the note of compression if the archive has no compressed segment, and no copy is running. */
+/** Removes the note of compression if no copy is running, and every segment has a size that no compressed file has. */
 export function removeOutdatedCompressionNote(directory: string): void {
   const note = buildCompressionNotePath(directory);
   if (!nodeFileSystem.existsSync(note)) return;
   const { files, parts } = listArchive(directory);
-  if (parts.length === 0 && files.every(({ compressed }) => compressed === undefined)) removeIfPresent(note);
+  const isPlain = files.filter(isSegmentFile).every(({ bytes }) => isSegmentSize(bytes));
+  if (isPlain && parts.length === 0) removeIfPresent(note);
 }
 
 function removeIfPresent(path: string): void {

@@ -83,6 +83,13 @@ it('the archive has its note as long as it has a compressed segment', () => {
   expect(hasNote()).toBe(false);
 });
 
+it('the archive keeps its note while a segment is not provably plain', () => {
+  archive('zstd');
+  writeFileSync(stored(), readFileSync(stored()).fill(0, 0, 4));
+  removeOutdatedCompressionNote(at.directory);
+  expect(existsSync(stored('cfha-compressed'))).toBe(true);
+});
+
 it.each([
   ['archive', 'zstd', 'zstd'],
   ['archive', 'gzip', undefined],
