@@ -8,7 +8,7 @@ import { cleanLine } from '../host/foreign-text.ts';
 import { becomeUser, findUser, getOwnIdentity } from '../host/identity.ts';
 import { OperationalError } from '../host/processes/exec.ts';
 import { startLineInputProgram } from '../host/processes/long-running.ts';
-import { waitForStopSignal } from '../host/processes/signals.ts';
+import { createStopSignal } from '../host/processes/signals.ts';
 import { createSpawnExec } from '../host/processes/spawn.ts';
 import type { Output } from '../host/terminal.ts';
 import { readLocalName } from '../pacemaker/attributes.ts';
@@ -70,14 +70,13 @@ export async function runJob(
   output: Output,
   work: (job: Job) => Promise<number>,
 ): Promise<number> {
-  const stopped = new AbortController();
-  void waitForStopSignal().then(() => stopped.abort());
+  const signal = createStopSignal();
   try {
-    const { job, end } = await prepareJob(call, output, stopped.signal);
+    const { job, end } = await prepareJob(call, output, signal);
     return await work(job).finally(end);
   } catch (error) {
-    output.err(`cfha ${call.name}: ${stopped.signal.aborted ? 'interrupted' : describeError(error)}\n`);
-    return stopped.signal.aborted ? 130 : 1;
+    output.err(`cfha ${call.name}: ${signal.aborted ? 'interrupted' : describeError(error)}\n`);
+    return signal.aborted ? 130 : 1;
   }
 }
 

@@ -3,11 +3,8 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { monotonicMs } from '../../lib/host/clock.ts';
 import { stayServiceUser } from '../../lib/host/files/as-owner.ts';
-import { cleanLine } from '../../lib/host/foreign-text.ts';
 import { findUser, getOwnIdentity, type User } from '../../lib/host/identity.ts';
 import { OperationalError, type Exec } from '../../lib/host/processes/exec.ts';
-import { waitForStopSignal } from '../../lib/host/processes/signals.ts';
-import { createSpawnExec } from '../../lib/host/processes/spawn.ts';
 import { openExpiryFile } from '../../lib/host/storage/expiry-file.ts';
 import { openWriteCounter } from '../../lib/host/storage/write-counter.ts';
 import { repeatTask } from '../../lib/host/task-loop.ts';
@@ -17,7 +14,7 @@ import { describeSessionFailure } from '../../lib/postgres/client/failure.ts';
 import { locateMonitorChannel, watcherDirectory } from '../../meta/watcher.ts';
 import { buildPrimaryTarget } from '../commit/primary-target.ts';
 import { readAgentParameters } from '../status/agent-parameters.ts';
-import { createRegionReader, type WatcherContext } from '../watcher/region.ts';
+import { createProcessContext, createRegionReader, type WatcherContext } from '../watcher/region.ts';
 import { createFencer, createReportFollower } from './fencing.ts';
 import { measureMissingWal, readOwnFile } from './logins.ts';
 import { watchOwnStorage, type OwnStorage } from './own-storage.ts';
@@ -71,16 +68,14 @@ const refusedPauseMs = 600_000;
 
 /** Runs until a signal ends the process. Returns the exit code: 1 if the guard could not start. */
 export async function runStorageGuard(options: GuardOptions, { out }: Output): Promise<0 | 1> {
-  const stopped = new AbortController();
-  const log = (line: string): void => out(`cfha watcher: ${cleanLine(line)}\n`);
-  void waitForStopSignal().then(() => stopped.abort());
+  const context = createProcessContext(out);
   try {
     if (getOwnIdentity().uid !== 0) throw new OperationalError('only root can report to Pacemaker');
-    await guardStorage({ exec: createSpawnExec(), log, signal: stopped.signal }, options);
+    await guardStorage(context, options);
     return 0;
   } catch (error) {
     if (!(error instanceof OperationalError)) throw error;
-    log(error.message);
+    context.log(error.message);
     return 1;
   }
 }

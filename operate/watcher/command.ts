@@ -1,13 +1,10 @@
 // cfha watcher, the unit cfha-watcher.service: shortens a failover by some seconds. The watcher reports a dead postmaster to Pacemaker,
 // kills a frozen one, and fences a primary whose node is powered off. Pacemaker alone would first wait for the next monitor, or for
 // priority-fencing-delay. The watcher also lets a failed node rejoin before failure-timeout. See docs/operate/tuning.md.
-import { cleanLine } from '../../lib/host/foreign-text.ts';
 import { createReadersTask } from '../placement/readers-task.ts';
 import { createReturnTask } from '../placement/return-task.ts';
 import { workMeasurer } from '../placement/work-measurer.ts';
 import { getOwnIdentity } from '../../lib/host/identity.ts';
-import { waitForStopSignal } from '../../lib/host/processes/signals.ts';
-import { createSpawnExec } from '../../lib/host/processes/spawn.ts';
 import { repeatTask } from '../../lib/host/task-loop.ts';
 import type { Output } from '../../lib/host/terminal.ts';
 import { locateMonitorChannel, watcherDirectory } from '../../meta/watcher.ts';
@@ -20,7 +17,7 @@ import { createCibListener } from './overheard-cib.ts';
 import { watchPeer } from './peer.ts';
 import { watchPostmaster } from './postmaster.ts';
 import { watchFencings } from './power-on.ts';
-import { createRegionReader } from './region.ts';
+import { createProcessContext, createRegionReader } from './region.ts';
 
 /** `reportOnly`: the watcher neither kills a frozen postmaster nor skips a fencing's delay. `powerOn`: the watcher switches fenced machines on. */
 export type WatcherOptions = {
@@ -47,13 +44,9 @@ export async function runWatcher(
     err('cfha watcher: only root can report to Pacemaker; see systemctl status cfha-watcher\n');
     return 1;
   }
-  const exec = createSpawnExec();
-  const stopped = new AbortController();
-  const { signal } = stopped;
-  const log = (line: string): void => out(`cfha watcher: ${cleanLine(line)}\n`);
+  const { exec, log, signal } = createProcessContext(out);
   const context = { exec, log, signal, readRegion: createRegionReader(resource, exec) };
   const repeat = (task: () => Promise<void>, pauseMs = retryMs) => repeatTask(task, () => pauseMs, { log, signal });
-  void waitForStopSignal().then(() => stopped.abort());
   const { overhear, readSince: readOverheardCib } = createCibListener();
   const clearFailure = createFailureClearer(context);
   await Promise.all([

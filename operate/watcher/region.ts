@@ -1,6 +1,10 @@
 // Reads the CIB for the watcher (cfha-watcher.service), which shortens failovers.
 import { timeOfDayMs } from '../../lib/host/clock.ts';
+import { cleanLine } from '../../lib/host/foreign-text.ts';
 import { OperationalError, type Exec, type Result } from '../../lib/host/processes/exec.ts';
+import { createStopSignal } from '../../lib/host/processes/signals.ts';
+import { createSpawnExec } from '../../lib/host/processes/spawn.ts';
+import type { Output } from '../../lib/host/terminal.ts';
 import { readLocalName } from '../../lib/pacemaker/attributes.ts';
 import { descendants } from '../../lib/pacemaker/cib/element.ts';
 import { buildRegionView } from '../../lib/pacemaker/cib/region-view.ts';
@@ -16,6 +20,12 @@ export type WatcherContext = {
   /** `queried`: the output of an earlier query of the CIB, which replaces a new one. */
   readonly readRegion: (queried?: Result) => Promise<LocalView & { readonly cib: Cib }>;
 };
+
+/** Returns what each process of the watcher starts with. SIGTERM aborts the signal. */
+export function createProcessContext(out: Output['out']): Omit<WatcherContext, 'readRegion'> {
+  const log = (line: string): void => out(`cfha watcher: ${cleanLine(line)}\n`);
+  return { exec: createSpawnExec(), log, signal: createStopSignal() };
+}
 
 /**
  * Returns a function that reads the present CIB. That function throws `OperationalError` if the cluster does not answer, or if the agent of

@@ -7,7 +7,7 @@ import { makeDirectory, replaceFile } from '../../lib/host/files/disk.ts';
 import { cleanLine } from '../../lib/host/foreign-text.ts';
 import { getOwnIdentity } from '../../lib/host/identity.ts';
 import { OperationalError } from '../../lib/host/processes/exec.ts';
-import { waitForStopSignal } from '../../lib/host/processes/signals.ts';
+import { createStopSignal } from '../../lib/host/processes/signals.ts';
 import { createSpawnExec } from '../../lib/host/processes/spawn.ts';
 import { repeatTask } from '../../lib/host/task-loop.ts';
 import type { Output } from '../../lib/host/terminal.ts';
@@ -33,8 +33,7 @@ export function isSiteHost(): boolean {
 /** Rewrites the status file every five seconds, until a signal ends the process. Returns the exit code. */
 export async function recordStatusCommand(output: Output): Promise<0 | 2> {
   if (getOwnIdentity().uid !== 0) return printRefusal(output, '--record needs root: run sudo cfha serve --install');
-  const stop = new AbortController();
-  void waitForStopSignal().then(() => stop.abort());
+  const signal = createStopSignal();
   const log = (text: string): void => output.err(`${text}\n`);
   makeDirectory(siteRecordDirectory, { ...rootOwner, mode: 0o755 });
   let dueMs = 0;
@@ -42,7 +41,7 @@ export async function recordStatusCommand(output: Output): Promise<0 | 2> {
     dueMs = monotonicMs() + intervalMs;
     return recordStatus(log);
   };
-  await repeatTask(record, () => Math.max(minPauseMs, dueMs - monotonicMs()), { log, signal: stop.signal });
+  await repeatTask(record, () => Math.max(minPauseMs, dueMs - monotonicMs()), { log, signal });
   return 0;
 }
 

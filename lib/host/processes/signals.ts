@@ -11,3 +11,10 @@ export function waitForStopSignal(): Promise<void> {
     }
   });
 }
+
+/** Returns an AbortSignal that SIGTERM or SIGINT aborts. */
+export function createStopSignal(): AbortSignal {
+  const stopped = new AbortController();
+  void waitForStopSignal().then(() => stopped.abort());
+  return stopped.signal;
+}

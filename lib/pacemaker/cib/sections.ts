@@ -53,7 +53,7 @@ export function parseCib(text: string): Cib {
   };
 }
 
-/** A service reads the same text again and again while nothing changes. */
+/** The watcher's monitors, measurements and rules read the same text while nothing changes. They can share a `Cib`, which is immutable. */
 let lastParsed: { readonly text: string; readonly cib: Cib } | undefined;
 
 /**
