@@ -10,6 +10,9 @@ import { primaryOf } from '../seen.ts';
 import { untilHealthy, withRegionFile, type Stage } from '../stage.ts';
 import { describeReport, untilMoreRows } from '../survived.ts';
 
+/** The certificate of the CA that `tls.issue: internal` creates. */
+export const locateCa = ({ region }: Stage): string => join(region.folder, 'dc1-tls/ca.crt');
+
 /** Fails with another exit code, unless the code is undefined. Returns the standard output. */
 type Run = (code: number | undefined, command: string, ...more: readonly string[]) => Promise<string>;
 
@@ -64,7 +67,7 @@ async function operateEncryptedRegion(stage: Stage): Promise<void> {
   const run = prepare(stage);
   await run(0, 'bootstrap');
   expect((await run(0, 'bootstrap')).includes('nothing was executed'), 'a second run executes something');
-  const ca = join(stage.region.folder, 'dc1-tls/ca.crt');
+  const ca = locateCa(stage);
 
   const primary = await findPrimary(stage, 60);
   const during = stage.client(600, { ca });
@@ -113,7 +116,7 @@ async function addedAndRemoved(stage: Stage): Promise<void> {
   expect(refused.includes('"RESTART_NEEDED"'), `tls is added to a running region without --restart: ${refused}`);
   await run(0, 'bootstrap', '--restart');
   await run(0, 'bootstrap', '--check');
-  await withClient(stage.client(60, { ca: join(stage.region.folder, 'dc1-tls/ca.crt') }), async () =>
+  await withClient(stage.client(60, { ca: locateCa(stage) }), async () =>
     untilMoreRows(stage, await findPrimary(stage, 60), 50),
   );
 

@@ -1,5 +1,6 @@
 // cfha stop, cfha start and cfha remove.
 import { awkwardName } from '../../../harness/bootstrap/awkward-paths.ts';
+import { locateCa } from '../../../harness/region/kinds/tls.ts';
 import { runKilledAtEveryStep, untilPrimary, withArchive } from '../../../harness/region/kinds/jobs.ts';
 import { expectPlanOnHosts } from '../../../harness/region/node-contents.ts';
 import type { Stage } from '../../../harness/region/stage.ts';
@@ -16,7 +17,8 @@ const stopped = /the region is stopped.*cfha start/s;
 async function underClient(stage: Stage, work: (primary: string) => Promise<string>): Promise<void> {
   const primary = await untilPrimary(stage);
   const fencings = countFencings(stage);
-  const { missing } = await withClient(stage.client(3000), async () => {
+  const tls = stage.region.text.includes('\ntls:') ? { ca: locateCa(stage) } : {};
+  const { missing } = await withClient(stage.client(3000, tls), async () => {
     await untilMoreRows(stage, primary, 10);
     await untilMoreRows(stage, await work(primary), 10);
   });

@@ -1,6 +1,7 @@
 // One region from its first two nodes to its removal, in synchronous mode, with TLS, slots and the production database.
 import { rmSync } from 'node:fs';
 import { dirname } from 'node:path';
+import { locateCa } from '../../../harness/region/kinds/tls.ts';
 import type { Stage } from '../../../harness/region/stage.ts';
 import { sql } from '../../../harness/region/words.ts';
 import type { RegionCase } from '../../../harness/suite/on-testbed.ts';
@@ -8,7 +9,7 @@ import { expect, untilFits } from '../../../harness/waiting.ts';
 import { cfha, expectPlainServer } from '../ends/checks.ts';
 import { createProduction } from '../fixture.ts';
 import { dumpProductionData, readersAddress, withMembers } from './region.ts';
-import { caOf, findPrimary, killAndResume, tryFailover, underClient, untilWhole } from './trials.ts';
+import { findPrimary, killAndResume, tryFailover, underClient, untilWhole } from './trials.ts';
 
 /** A gap that is too long does not end the journey, so each chapter returns its problems. */
 type Chapter = (all: Stage) => Promise<readonly string[]>;
@@ -50,7 +51,7 @@ async function applyChange(stage: Stage, { what, line, middle, switchover }: Cha
 
 async function build(all: Stage): Promise<readonly string[]> {
   const stage = withMembers(all, ['db1', 'db2']);
-  rmSync(dirname(caOf(stage)), { recursive: true, force: true });
+  rmSync(dirname(locateCa(stage)), { recursive: true, force: true });
   await cfha(stage, 'bootstrap');
   await createProduction(all, 'db1');
   return dumpProductionData(stage, 'db1');
@@ -68,7 +69,7 @@ const grow: Chapter = async (all) => {
 };
 
 async function untilReaderAnswers(stage: Stage): Promise<void> {
-  const target = `host=${readersAddress} user=cloudforms dbname=vmdb_production sslmode=verify-full sslrootcert=${caOf(stage)} connect_timeout=5`;
+  const target = `host=${readersAddress} user=cloudforms dbname=vmdb_production sslmode=verify-full sslrootcert=${locateCa(stage)} connect_timeout=5`;
   const psql = ['env', `PGPASSWORD=${stage.region.passwords.cloudforms.secret}`, 'psql', '-XAtw', target];
   await untilFits(
     'a standby at the address of the readers',

@@ -1,5 +1,5 @@
 // What the journey does with each change: a kill, a writing client, and a failover afterwards.
-import { join } from 'node:path';
+import { locateCa } from '../../../harness/region/kinds/tls.ts';
 import { runUntil } from '../../../harness/region/kinds/jobs.ts';
 import { primaryOf } from '../../../harness/region/seen.ts';
 import type { Stage } from '../../../harness/region/stage.ts';
@@ -10,8 +10,6 @@ import { clientText, withClient } from '../../../harness/testbed/client-process.
 import type { Report } from '../../../harness/testbed/client/gaps.ts';
 import { expect, untilFits, waitUntil } from '../../../harness/waiting.ts';
 import { cfha, countFencings } from '../ends/checks.ts';
-
-export const caOf = ({ region }: Stage): string => join(region.folder, 'dc1-tls/ca.crt');
 
 export const findPrimary = (stage: Stage): Promise<string> =>
   waitUntil('a primary', () => stage.look().then((seen) => seen && primaryOf(seen)), 300);
@@ -36,7 +34,7 @@ export async function untilWhole(stage: Stage): Promise<string> {
 
 /** Throws if an acknowledged row is lost. `work` returns the primary at its end. */
 export async function underClient(stage: Stage, what: string, work: () => Promise<string>): Promise<Report> {
-  const report = await withClient(stage.client(7200, { ca: caOf(stage), everyMs: 100 }), async () => {
+  const report = await withClient(stage.client(7200, { ca: locateCa(stage), everyMs: 100 }), async () => {
     await untilMoreRows(stage, await findPrimary(stage), 10);
     await untilMoreRows(stage, await work(), 10);
   });

@@ -1,6 +1,6 @@
 // The readers' virtual IP, further certificate names and the preferred primary, on a running region with TLS.
 import assert from 'node:assert/strict';
-import { join } from 'node:path';
+import { locateCa } from '../../../harness/region/kinds/tls.ts';
 import { withTls } from '../../../harness/region/kinds/tls.ts';
 import { expectBootstrap, untilHealthy, withRegionFile, type Stage } from '../../../harness/region/stage.ts';
 import { waitForPrimary } from '../../../harness/region/until.ts';
@@ -13,8 +13,6 @@ import { untilFits } from '../../../harness/waiting.ts';
 const firstAddress = vipAddress.replace(/\d+$/, '101');
 const secondAddress = vipAddress.replace(/\d+$/, '102');
 const balancer = 'balancer.example.com';
-
-const locateCa = (stage: Stage): string => join(stage.region.folder, 'dc1-tls/ca.crt');
 
 function addKeys(stage: Stage, keys: Partial<Record<'vip' | 'tls' | 'cluster', string>>): Stage {
   const text = Object.entries(keys).reduce(
