@@ -12,11 +12,28 @@ export type Wanted = Readonly<{ name: string; size: string; filesystem?: readonl
 
 export type Disks = Readonly<{
   make: (wanted: Wanted) => Promise<Disk>;
-  /** The disk is there, as /dev/NAME; one that had the name is not any more. */
+  /** The disk is there, as /dev/NAME, until the node's next boot; one that had the name is not any more. */
   attach: (node: string, disk: Disk, name: string) => Promise<void>;
+  /** The same, also at each later boot. */
+  install: Disks['attach'];
 }>;
 
 const attaching = '[ -b "$1" ] || mknod "$1" b "$2" "$3"; ln -sfn "$1" "/dev/$4"';
+
+const installing = `cat >"/etc/systemd/system/disk-$4.service" <<END
+[Unit]
+DefaultDependencies=no
+Wants=local-fs-pre.target
+Before=local-fs-pre.target
+[Service]
+Type=oneshot
+ExecStart=-mknod $1 b $2 $3
+ExecStart=ln -sfn $1 /dev/$4
+[Install]
+WantedBy=sysinit.target
+END
+systemctl enable --quiet "disk-$4.service"
+${attaching}`;
 
 /** Plays with disks; at the end the nodes that had them are without power, and the disks are gone. */
 export async function withDisks<T>(testbed: Testbed, play: (disks: Disks) => Promise<T>): Promise<T> {
@@ -32,14 +49,16 @@ export async function withDisks<T>(testbed: Testbed, play: (disks: Disks) => Pro
     made.push(device);
     return { device, file };
   };
-  const attach: Disks['attach'] = async (node, { device }, name) => {
-    const numbers = (await must('stat', ['-c', '%Hr %Lr', device])).trim().split(' ');
-    const { code, stderr } = await testbed.exec(node, ['sh', '-euc', attaching, 'attach', device, ...numbers, name]);
-    expect(code === 0, `${node}: ${device} was not attached: ${stderr}`);
-    nodes.add(node);
-  };
+  const connectBy =
+    (script: string): Disks['attach'] =>
+    async (node, { device }, name) => {
+      const numbers = (await must('stat', ['-c', '%Hr %Lr', device])).trim().split(' ');
+      const { code, stderr } = await testbed.exec(node, ['sh', '-euc', script, 'attach', device, ...numbers, name]);
+      expect(code === 0, `${node}: ${device} was not attached: ${stderr}`);
+      nodes.add(node);
+    };
   try {
-    return await play({ make, attach });
+    return await play({ make, attach: connectBy(attaching), install: connectBy(installing) });
   } finally {
     // What is mounted in a node is so until its namespaces are gone.
     for (const node of nodes) await testbed.power('off', node);

@@ -14,9 +14,9 @@ export async function applyRegionFile(plain: Stage, text: string): Promise<Stage
 }
 
 export function withArchive(plain: Stage, text: string, play: (stage: Stage) => Promise<void>): Promise<void> {
-  return withDisks(plain.testbed, async ({ make, attach }) => {
+  return withDisks(plain.testbed, async ({ make, install }) => {
     const disk = await make({ name: 'archive', size: '30G', filesystem: [] });
-    for (const node of plain.nodes) await attach(node, disk, 'archive');
+    for (const node of plain.nodes) await install(node, disk, 'archive');
     await play(
       await applyRegionFile(
         plain,
