@@ -14,7 +14,7 @@ export type Disks = Readonly<{
   make: (wanted: Wanted) => Promise<Disk>;
   /** The disk is there, as /dev/NAME, until the node's next boot; one that had the name is not any more. */
   attach: (node: string, disk: Disk, name: string) => Promise<void>;
-  /** The same, also at each later boot. */
+  /** The same, and each later boot mounts the disk if /etc/fstab has it. In a container, systemd ignores the devices of that file. */
   install: Disks['attach'];
 }>;
 
@@ -23,12 +23,13 @@ const attaching = '[ -b "$1" ] || mknod "$1" b "$2" "$3"; ln -sfn "$1" "/dev/$4"
 const installing = `cat >"/etc/systemd/system/disk-$4.service" <<END
 [Unit]
 DefaultDependencies=no
-Wants=local-fs-pre.target
-Before=local-fs-pre.target
+After=local-fs.target
+Before=sysinit.target
 [Service]
 Type=oneshot
 ExecStart=-mknod $1 b $2 $3
 ExecStart=ln -sfn $1 /dev/$4
+ExecStart=-mount /dev/$4
 [Install]
 WantedBy=sysinit.target
 END
