@@ -11,6 +11,9 @@ export const serviceUser = 'postgres';
 /** A filter that prints the region's name from the first line of cfha.conf, also if an editor has added a byte order mark or blanks. */
 export const regionNameFilter = String.raw`sed -n '1s/^[^#]*# cfha region \([^[:space:]]*\).*/\1/p'`;
 
+/** `cfha remove` disables a line of PostgreSQL's files with this prefix, also the first line of cfha.conf. */
+export const removedLinePrefix = '# cfha remove: ';
+
 // Stops any server that an interrupted run has left in the unfinished data directory. The service user then removes the files in that
 // directory. Root may have to remove the directory itself, if only root can write to the parent directory.
 const prepareDirectoryProgram = `building=$1 pg_ctl=$2 user=$3

@@ -2,7 +2,7 @@
 // as the service user. Root filters the output, because the service user could otherwise forge lines, such as the hash of a file that
 // belongs to root.
 import { limits } from '../../lib/limits.ts';
-import { regionNameFilter } from '../files/data-directory.ts';
+import { regionNameFilter, removedLinePrefix } from '../files/data-directory.ts';
 
 /**
  * The maximum number of bytes that the script reads from a file or from the result of its SQL query. The files that cfha writes have only a
@@ -59,7 +59,7 @@ control() { LC_ALL=C "$2/pg_controldata" -D "$1" 2>/dev/null | sed -n "s/^Databa
 version=$(first "$1" PG_VERSION)
 entries=$(ls -A "$1") || entries=unreadable
 if [ -z "$entries" ]; then echo "data empty"
-elif [ -n "$version" ] && [ -f "$1/cfha.conf" ]; then
+elif [ -n "$version" ] && [ -f "$1/cfha.conf" ] && ! first "$1" cfha.conf | grep -q "^${removedLinePrefix}"; then
   echo "data ours $version $(control "$1" "$2" "system identifier") $(first "$1" cfha.conf | ${regionNameFilter})"
 else
   was=$(control "$1" "$2" "cluster state")

@@ -1,4 +1,5 @@
 // Takes the region out of PostgreSQL's configuration files. The service user edits them, and each former line stays as a comment.
+import { removedLinePrefix } from '../../../bootstrap/files/data-directory.ts';
 import type { Removal } from '../../../bootstrap/procedure/removal-record.ts';
 import { editFileFunctions } from '../../../lib/host/system-files/foreign-file.ts';
 import { readNodeLayout, runAsPostgres, scriptArgv, type ConnectedRegion } from '../../region.ts';
@@ -20,7 +21,7 @@ export const callsCfha = (command: string): boolean => new RegExp(cfhaCall).test
 
 const disableLinesScript = String.raw`${editFileFunctions}pattern="^[[:space:]]*($1)"; shift
 for file; do
-  if [ -e "$file" ] && grep -Eiq -- "$pattern" "$file"; then edit_file "$file" sed -E "\\%$pattern%I s/^/# cfha remove: /"; fi
+  if [ -e "$file" ] && grep -Eiq -- "$pattern" "$file"; then edit_file "$file" sed -E "\\%$pattern%I s/^/${removedLinePrefix}/"; fi
 done`;
 
 /** Without its mark, bootstrap takes a data directory for a foreign one, and never builds a region on a standby's outdated data. */

@@ -73,6 +73,12 @@ asRoot.it('data of the region are reported, and PostgreSQL’s programs run as i
   expect(host.files[join(data, 'cfha.conf')]).toMatchObject({ owner: 'root' });
 });
 
+asRoot.it('the data that cfha remove has left belong to no region', () => {
+  ours();
+  writeFileSync(join(data, 'cfha.conf'), '# cfha remove: # cfha region dc1\n');
+  expect(facts(look()).data).toMatchObject({ state: 'foreign', version: 15 });
+});
+
 asRoot.it('a link to a file of root is none of the files', () => {
   ours();
   symlinkSync(join(folder, 'secret'), join(data, 'passfile'));
