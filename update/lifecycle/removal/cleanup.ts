@@ -27,14 +27,16 @@ if systemctl --quiet is-active corosync pacemaker || [ -e /etc/corosync/corosync
   echo 'pcs cluster destroy has left the cluster in place' >&2
   exit 1
 fi
-systemctl --quiet --no-reload disable --now pcsd.service
+systemctl --quiet --no-reload disable pcsd.service
+# pcsd can hang after SIGTERM, and clients would wait for systemd's timeout.
+timeout 10 systemctl stop pcsd.service || { systemctl kill --signal=KILL pcsd.service; systemctl stop pcsd.service; }
 systemctl stop 'cfha-*.service'
 for unit in cfha-*.service cfha-*.timer cfha-*.socket cfha-*.path; do
   [ "$PWD/$unit" = ${routesUnitPath} ] || rm -rf -- ./*.wants/"$unit" ./*.requires/"$unit" "$unit.d" "$unit"
 done
 rm -f ./*.service.d/cfha-*.conf
 systemctl daemon-reload
-systemctl reset-failed 'cfha-*'`;
+systemctl reset-failed 'cfha-*' 'pcsd*'`;
 
 export async function removeCluster(region: ReachedRegion): Promise<void> {
   await runOnAll(region, ['systemctl', 'stop', 'pacemaker']);
