@@ -1,6 +1,6 @@
 // The three subjects under Pacemaker: with our agent, with pgsql, and with an agent that returns at once. All else is equal.
-import { listCorosyncTimeouts } from '../../../../bootstrap/inventory/corosync-timeouts.ts';
-import { reloadLinkTimeoutsArgv } from '../../../../lib/pacemaker/corosync/links.ts';
+import { listCorosyncTimeouts, listLinkTimers } from '../../../../bootstrap/inventory/corosync-timeouts.ts';
+import { setLinkOptionsArgv } from '../../../../bootstrap/plan/goals/corosync/link-timers.ts';
 import { totemUpdateArgv } from '../../../../lib/pacemaker/pcs.ts';
 import { parseJournal } from '../../../../verify/measure/phases.ts';
 import { mendShellfuncs } from '../../../harness/migration/by-hand.ts';
@@ -71,9 +71,11 @@ export async function forgetFailures(stage: Stage): Promise<void> {
 
 /** Gives a running cluster the timeouts that bootstrap sets for `failover: fast`. */
 async function useFastTimeouts(stage: Stage): Promise<void> {
-  const { token, consensus } = listCorosyncTimeouts({ nodes: stage.nodes, cluster: { failover: 'fast' } });
+  const keys = { nodes: stage.nodes, cluster: { failover: 'fast' } } as const;
+  const { token, consensus } = listCorosyncTimeouts(keys);
+  const timers = Object.entries(listLinkTimers(keys)).map(([name, value]) => `knet_${name}=${value}`);
+  for (const node of stage.nodes) await stage.must(node, setLinkOptionsArgv(1, timers.join(' ')));
   await stage.must(stage.nodes[0], totemUpdateArgv({ token: String(token), consensus: String(consensus) }));
-  await stage.must(stage.nodes[0], reloadLinkTimeoutsArgv);
   const pingTimeout = 'corosync-cmapctl -g runtime.config.totem.interface.0.knet_ping_timeout';
   await shell(stage, stage.nodes[1], `${pingTimeout} | grep -q ' = ${token / 2}$'`);
 }
@@ -112,7 +114,8 @@ export function openPacemaker(stage: Stage, agent: Agent): Cluster {
   return {
     stage,
     subject: agent,
-    idleMs: 12_000,
+    // The watcher leaves one monitor a minute to the agent.
+    idleMs: agent === 'ours' ? 60_000 : 12_000,
     prepare: async (work) => {
       await forgetFailures(stage);
       if (agent === 'floor') await prepareFloor(work);
