@@ -6,6 +6,12 @@ import { getClientAddress } from './virtual-ips.ts';
 export const primaryHeuristic = 'exec_cfha_primary';
 
 /**
+ * The option of a new quorum device, in milliseconds. The device votes only when it has given up a silent node, after up to 1.2 times this
+ * timeout. With Corosync's default of 10 s, a failover would be slower than without a device.
+ */
+export const newDeviceTimeouts = { timeout: '5000' } as const;
+
+/**
  * Returns the heuristics that give the device's vote to the node with the virtual IP; without them the lowest node id wins. Pacemaker
  * cannot be asked during a split, and a test of a file could hang with the disk.
  */

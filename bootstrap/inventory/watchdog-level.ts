@@ -2,6 +2,7 @@
 // fail, the nodes with quorum only have to wait. See docs/decisions/0044.
 import type { RegionSpec } from '../region-file/schema.ts';
 import { calculateStallTimes } from './corosync-timeouts.ts';
+import { newDeviceTimeouts } from './quorum-device.ts';
 
 /** The watchdog takes this fencing level and the next one, which is Pacemaker's last. */
 export const firstWatchdogLevel = 8;
@@ -11,7 +12,7 @@ export const firstWatchdogLevel = 8;
  * that time exceeds the watchdog's timeout. The device needs 1.2 times `timeout` to give up a dead node, and must vote within
  * `sync_timeout`. The values suit the shortest watchdog timeout, so they stay valid while that timeout changes from node to node.
  */
-export const quorumDeviceTimeouts = { timeout: '5000', sync_timeout: '9000' } as const;
+export const quorumDeviceTimeouts = { ...newDeviceTimeouts, sync_timeout: '9000' } as const;
 
 /** pcs waits 60 s for the start of a node. */
 const maxStartDelaySeconds = 40;

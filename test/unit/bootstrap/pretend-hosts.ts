@@ -347,11 +347,12 @@ export class PretendHosts implements SideEffects {
     }
   }
 
-  private quorumDevice(host: Host, { host: at = '', algorithm = '' }: Values): string | undefined {
+  private quorumDevice(host: Host, { host: at = '', algorithm = '', timeout }: Values): string | undefined {
     if (!host.authenticated.includes(at)) return 'not authenticated';
     for (const one of Object.values(this.hosts))
       one.units = { ...one.units, 'corosync-qdevice.service': { active: true, enabled: true } };
-    return this.corosync((before) => ({ ...before, ...alone, device: { host: at, algorithm } }));
+    const timeouts = timeout === undefined ? {} : { deviceTimeouts: { timeout } };
+    return this.corosync((before) => ({ ...before, ...alone, ...timeouts, device: { host: at, algorithm } }));
   }
 
   private corosync(change: (before: CorosyncFacts) => CorosyncFacts): undefined {

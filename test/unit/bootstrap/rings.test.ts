@@ -37,6 +37,7 @@ describe('a region with two rings, several addresses and a quorum device', () =>
       consensus: 1200,
       links: { 0: timers, 1: timers },
       device: { host: 'arbiter', algorithm: 'ffsplit' },
+      deviceTimeouts: { timeout: '5000' },
       heuristics: { mode: 'sync', exec_cfha_primary: '/bin/sh -c "ip -o address show to 10.77.0.100 | grep -q ."' },
     });
     expect(await run(whole)).toMatchObject({ ended: 'done', executed: 0 });

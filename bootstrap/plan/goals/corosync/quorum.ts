@@ -5,7 +5,7 @@ import { getOwn } from '../../../../lib/own-property.ts';
 import { isSameNode } from '../../../../lib/pacemaker/node-name.ts';
 import * as pcs from '../../../../lib/pacemaker/pcs.ts';
 import { listSecondRingAddresses } from '../../../inventory/virtual-ips.ts';
-import { listQuorumHeuristics, primaryHeuristic } from '../../../inventory/quorum-device.ts';
+import { listQuorumHeuristics, newDeviceTimeouts, primaryHeuristic } from '../../../inventory/quorum-device.ts';
 import { quorumDeviceTimeouts } from '../../../inventory/watchdog-level.ts';
 import type { RegionContext } from '../../../context.ts';
 import { getHostFacts, type Facts, type HostFacts } from '../../../look/facts.ts';
@@ -90,7 +90,11 @@ export function buildQuorumDevicePresentGoals({ spec, layout, passwords }: Regio
         const found = device(facts);
         if (found === undefined)
           return [
-            { on: first, summary: 'add the quorum device', run: pcs.quorumDeviceAddArgv(host, algorithm, timeouts) },
+            {
+              on: first,
+              summary: 'add the quorum device',
+              run: pcs.quorumDeviceAddArgv(host, algorithm, timeouts ?? newDeviceTimeouts),
+            },
           ];
         if (found.host !== host || found.algorithm !== algorithm || isTooSlow(facts))
           return [
