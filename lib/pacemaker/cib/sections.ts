@@ -53,7 +53,7 @@ export function parseCib(text: string): Cib {
   };
 }
 
-/** The watcher's monitors, measurements and rules read the same text while nothing changes. They can share a `Cib`, which is immutable. */
+/** The watcher's monitors, measurements and rules read the same text while nothing changes. A `Cib` is immutable, so all can share one. */
 let lastParsed: { readonly text: string; readonly cib: Cib } | undefined;
 
 /**
