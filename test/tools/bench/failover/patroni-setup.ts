@@ -11,13 +11,12 @@ import type { Patroni } from './rows.ts';
 export const restPort = 8008;
 
 /**
- * Current releases of Patroni raise lower values to those of `patroni-tuned` (patroni/config.py). Debian 12 has 3.0.2, which has no such limits:
- * `patroni-ttl3` is the least that keeps the rule loop_wait + 2 * retry_timeout <= ttl.
+ * Current releases of Patroni raise lower values to those of `patroni-tuned` (patroni/config.py). Debian 12's 3.0.2 has no such limits, but
+ * with a `ttl` of 3 it reaches no healthy pair on the testbed.
  */
 export const timings = {
   patroni: { ttl: 30, loop_wait: 10, retry_timeout: 10, primary_start_timeout: 300 },
   'patroni-tuned': { ttl: 20, loop_wait: 1, retry_timeout: 3, primary_start_timeout: 0 },
-  'patroni-ttl3': { ttl: 3, loop_wait: 1, retry_timeout: 1, primary_start_timeout: 0 },
 } as const satisfies Record<Patroni, unknown>;
 
 const packageFolder = '/srv/patroni';

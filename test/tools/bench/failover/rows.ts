@@ -1,6 +1,6 @@
 // The rows of the failover bench: what is done to whom, and the goals.
 
-export const patronis = ['patroni', 'patroni-tuned', 'patroni-ttl3'] as const;
+export const patronis = ['patroni', 'patroni-tuned'] as const;
 export const subjects = ['ours', 'floor', ...patronis, 'pgsql'] as const;
 export type Subject = (typeof subjects)[number];
 export type Patroni = (typeof patronis)[number];
@@ -67,9 +67,6 @@ export const startRow: Row = { name: 'cluster start', unit: 's', goal: times(0.3
 
 const onPacemaker = ['ours', 'floor', 'pgsql'] as const;
 
-/** Only a lost node waits for the end of Patroni's lease, so the other faults need no second tuning. */
-const withoutTtl3 = subjects.filter((subject) => subject !== 'patroni-ttl3');
-
 const [killed, planned, plug] = ['postmaster killed', 'planned switchover', 'plug pulled, normal'];
 
 /** In the order of play. The fast timeouts stay until the next boot, so their faults come last. */
@@ -78,7 +75,7 @@ const smallWorks: readonly Work[] = [
     name: 'idle',
     action: 'idle',
     region: 'pair',
-    subjects: withoutTtl3,
+    subjects,
     rows: [
       { name: idleNames[0], unit: '%', goal: plus('floor', 1) },
       { name: idleNames[1], unit: '%', goal: plus('floor', 3) },
@@ -86,8 +83,8 @@ const smallWorks: readonly Work[] = [
   },
   // prettier-ignore
   ...([
-    { name: planned, action: 'switchover', subjects: withoutTtl3, goal: times(0.7, 'patroni') },
-    { name: killed, action: 'crash', subjects: withoutTtl3, goal: plus('floor', 0.5), protection: times(0.7, 'patroni') },
+    { name: planned, action: 'switchover', subjects, goal: times(0.7, 'patroni') },
+    { name: killed, action: 'crash', subjects, goal: plus('floor', 0.5), protection: times(0.7, 'patroni') },
     { name: plug, action: 'plug', subjects, goal: plus('floor', 1) },
     { name: 'network cut, quorum device', action: 'cut', region: 'quorum device', subjects: ['ours', ...patronis],
       goal: plus('power loss', 2), baseline: { peer: 'power loss', row: plug } },
