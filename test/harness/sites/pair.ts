@@ -76,10 +76,10 @@ export function configText({ guarded, interval }: Options): string {
 }
 
 /** Plain servers: nothing of a cluster is left on the sites. */
-export async function layOut(pair: Pair): Promise<void> {
+export async function layOut(pair: Pair, executable = built): Promise<void> {
   const nodes = pair.testbed.nodes();
   writeFileSync(pair.passwordFile, `${passwords.cloudforms}\n`);
-  for (const node of nodes) placeExecutable(pair, node);
+  for (const node of nodes) placeExecutable(pair, node, executable);
   configure(pair);
   await Promise.all(sites.map((node) => makeServer(pair, node)));
   await trust(pair, [...sites, gtm]);
@@ -98,9 +98,9 @@ function configure(pair: Pair): void {
   }
 }
 
-function placeExecutable(pair: Pair, node: string): void {
+export function placeExecutable(pair: Pair, node: string, executable: string): void {
   const file = join(nodeFiles(pair.testbed.layout, node).root, '/usr/sbin/cfha');
-  copyFileSync(built, `${file}.new`);
+  copyFileSync(executable, `${file}.new`);
   renameSync(`${file}.new`, file);
 }
 

@@ -1,7 +1,8 @@
 // The pair of sites on a testbed. Test names begin with walk (the default run), compare, cases, faults, archive, verify, migration, large
-// (5 GB), anywhere, bootstrap or region. The compare tests run the reference's rules and ours side by side. Only compare and migration run
-// on a hand-made pair.
-import { layOut, nodeCount, pairOn, setUp, untilStandby, type Pair } from '../../harness/sites/pair.ts';
+// (5 GB), anywhere, upgrade, bootstrap or region. The compare tests run the reference's rules and ours side by side. Only compare, migration
+// and upgrade run on a hand-made pair.
+import { buildEarlierReleaseOnce } from '../../harness/packages/upgrade.ts';
+import { built, layOut, nodeCount, pairOn, setUp, untilStandby, type Pair } from '../../harness/sites/pair.ts';
 import { isOutOfTime, playHere, playIn, say, Skip } from '../../harness/suite/case.ts';
 import { casesOf } from '../../harness/suite/chain.ts';
 import { none, sum, type Counts } from '../../harness/suite/counts.ts';
@@ -24,6 +25,7 @@ import { comparedText, play, suffer, tableText, wrongIn, type Compared, type Row
 import { comparedFaults, settle, type Fault } from './reference/comparison.ts';
 import { beginAnew, removeReference, setUpReference } from './reference/scripts.ts';
 import { regionCases } from './region/cases.ts';
+import { upgradeOfPair } from './upgrade.ts';
 import { verifications } from './verified.ts';
 import { walk } from './walk/steps.ts';
 import { witnessCases } from './witnesses.ts';
@@ -49,6 +51,7 @@ const entries: readonly SiteEntry[] = [
   ...entriesOf('migration', migrations),
   ...entriesOf('large', [large]),
   ...entriesOf('anywhere', monitoringCases),
+  ...entriesOf('upgrade', [upgradeOfPair]),
   ...bootstrapCases,
   ...regionCases,
 ];
@@ -119,11 +122,12 @@ async function playOnPair<C>(chosen: readonly C[], options: Options, stage: Pair
 }
 
 const needsHandMadePair = ({ name }: Entry): boolean => /^(compare|migration):/.test(name);
+const isUpgrade = ({ name }: Entry): boolean => name.startsWith('upgrade:');
 
-async function makePairByHand(testbed: Testbed, isCompared: boolean): Promise<Pair> {
+async function makePairByHand(testbed: Testbed, { isCompared = false, executable = built }): Promise<Pair> {
   await testbed.up({ nodes: nodeCount, say });
   const pair = pairOn(testbed, { guarded: true, interval: 1 }, (line) => say(line.trimEnd()));
-  await layOut(pair);
+  await layOut(pair, executable);
   if (!isCompared) await setUpOurs(pair);
   return pair;
 }
@@ -132,12 +136,16 @@ await runSuite<SiteEntry>({
   cases: entries,
   play: async (chosen, options) => {
     const isChosen = ({ name }: Entry): boolean => chosen.some((one) => one.name === name);
-    const onBuiltPair = chosen.filter((one) => one.test !== undefined && !needsHandMadePair(one));
+    const onBuiltPair = chosen.filter((one) => one.test !== undefined && !needsHandMadePair(one) && !isUpgrade(one));
     const fromBare = [...bootstrapCases, ...regionCases].filter(isChosen);
     return sum([
       await playOnPair(walkCases.filter(isChosen), options, { make: bootBareHosts, play: playIn }),
       await playOnPair(chosen.filter(needsHandMadePair), options, {
-        make: (testbed) => makePairByHand(testbed, isChosen(comparison)),
+        make: (testbed) => makePairByHand(testbed, { isCompared: isChosen(comparison) }),
+        play: playTests,
+      }),
+      await playOnPair(chosen.filter(isUpgrade), options, {
+        make: (testbed) => makePairByHand(testbed, { executable: buildEarlierReleaseOnce().cfha }),
         play: playTests,
       }),
       await playOnPair(onBuiltPair, options, { make: buildPair, play: playTests }),

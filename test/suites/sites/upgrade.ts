@@ -1,0 +1,42 @@
+// A pair of the previous release gets this version host by host, as docs/operate/upgrade.md describes it, while a client writes.
+import { built, placeExecutable, sites, untilServing, witnesses, type Pair } from '../../harness/sites/pair.ts';
+import { failBack, stopServer } from '../../harness/sites/tell.ts';
+import { waitUntil } from '../../harness/waiting.ts';
+import type { Case } from './cases.ts';
+
+async function untilHealthy(pair: Pair): Promise<void> {
+  for (const node of sites) {
+    const isHealthy = async () => (await pair.on(node, ['cfha', 'sites', 'status'])).code === 0;
+    await waitUntil(`${node} reports a healthy pair`, isHealthy, 180);
+  }
+}
+
+async function upgradeHost(pair: Pair, node: string): Promise<void> {
+  const isSite = sites.some((site) => site === node);
+  const before = await pair.sh(node, 'cfha --version');
+  placeExecutable(pair, node, built);
+  await pair.sh(node, isSite ? 'cfha sites install; cfha serve --install' : 'cfha sites install');
+  pair.say(`   ${node}: from ${before.trim()} to ${(await pair.sh(node, 'cfha --version')).trim()}`);
+  await untilHealthy(pair);
+  await pair.sh(node, `! ls -l /proc/[0-9]*/exe 2>/dev/null | grep '/usr/sbin/cfha (deleted)'`);
+}
+
+async function failOverAndBack(pair: Pair): Promise<void> {
+  await stopServer(pair, 'db1');
+  await untilServing(pair, 'db2');
+  await failBack(pair);
+}
+
+export const upgradeOfPair: Case = {
+  name: 'a pair of the last release gets this version host by host, and fails over with mixed versions',
+  level: 'full',
+  lossless: true,
+  manualSteps: 'install on each host; rejoin and switchover twice',
+  play: async (pair) => {
+    await upgradeHost(pair, 'db2');
+    await failOverAndBack(pair);
+    for (const node of ['db1', ...witnesses]) await upgradeHost(pair, node);
+    await failOverAndBack(pair);
+    await untilHealthy(pair);
+  },
+};
