@@ -7,7 +7,7 @@ import { isDirectory, replaceFile } from '../../lib/host/files/disk.ts';
 import { cleanLine } from '../../lib/host/foreign-text.ts';
 import { getOwnIdentity } from '../../lib/host/identity.ts';
 import { OperationalError, type Argv, type Exec } from '../../lib/host/processes/exec.ts';
-import { waitForStopSignal } from '../../lib/host/processes/signals.ts';
+import { createStopSignal } from '../../lib/host/processes/signals.ts';
 import { createSpawnExec } from '../../lib/host/processes/spawn.ts';
 import { repeatTask } from '../../lib/host/task-loop.ts';
 import type { Output } from '../../lib/host/terminal.ts';
@@ -86,18 +86,17 @@ export async function recordStatusCommand(resource: string | undefined, { out, e
     const argv = 'report' in recorderState.present ? recorderState.present.report : undefined;
     if (argv !== undefined) await exec({ argv, timeoutMs: publishTimeoutMs });
   };
-  const stopped = new AbortController();
+  const signal = createStopSignal();
   const repeat = (task: () => Promise<void>, selectPause = () => intervalMs) =>
     repeatTask(task, selectPause, {
       log: (problem) => err(`cfha status: ${cleanLine(problem)}\n`),
-      signal: stopped.signal,
+      signal,
     });
   await Promise.all([
     repeat(recordStatus, () =>
       'region' in recorderState.present && !recorderState.present.region.writable ? outageIntervalMs : intervalMs,
     ),
     ...[createHistoryTask(recorderState, exec), outbox.deliver].map((task) => repeat(task)),
-    waitForStopSignal().then(() => stopped.abort()),
   ]);
   if ('node' in recorderState.present)
     await exec({ argv: publishProblemCodesArgv(recorderState.present.node), timeoutMs: publishTimeoutMs });
