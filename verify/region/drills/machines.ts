@@ -104,7 +104,7 @@ export const nodeFailureDrills: readonly RegionDrill[] = [
     says: 'pcmk_host_map names the right machines; then each node is fenced by another node, and reboots. The standbys come first, so that a wrong map is found before the primary is fenced',
     breaks:
       'each standby shuts down, and the device switches it on; then Pacemaker fences every node, one after the other',
-    clients: 'not at all for a standby; ten to twenty seconds for the primary',
+    clients: 'not at all for a standby; five to twenty seconds for the primary',
     undone: 'the device starts the node again',
     source:
       'CloudForms reference architecture, 4.4: on both systems, verify that fencing works; OpenShift’s fencing test, fencing_validator',
@@ -133,7 +133,7 @@ export const nodeFailureDrills: readonly RegionDrill[] = [
     name: 'power',
     says: 'the primary’s node loses power, and loses power again after it has rejoined as a standby',
     breaks: 'the fence device switches the machine off, without Pacemaker',
-    clients: 'ten to twenty seconds; not at all for the standby (in synchronous mode until it is fenced)',
+    clients: 'five to twenty seconds; not at all for the standby (in synchronous mode until it is fenced)',
     undone: 'the cluster’s fencing starts the machine, or else the fence device does',
     source: 'Microsoft sap-automation-qa (node crash); faults 15 and 16 in docs/internals/faults.md',
     faults: [15, 16],
