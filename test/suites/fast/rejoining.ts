@@ -29,7 +29,8 @@ async function expectVisible(stage: Stage, node: string, cause: RegExp): Promise
   const { stdout: status } = await stage.on(node, ['cfha', 'status']);
   const history = await shell(stage, node, 'cfha history');
   stage.say(status + history);
-  expect(new RegExp(`^Last failure: +${node} at `, 'm').test(status), 'the status lacks the failure');
+  const lastFailures = /^Last failure:.*(\n +.*)*/m.exec(status)?.[0] ?? '';
+  expect(lastFailures.includes(`  ${node} at `), 'the status lacks the failure');
   expect(cause.test(history), 'the history lacks the failure');
 }
 
