@@ -61,6 +61,20 @@ export function hasFailed(
   return hasFailureCode(last, successCodes) || (failure !== undefined && !isLater(last, failure));
 }
 
+/** The OCF exit codes of an invalid parameter, an unknown action, a lack of privileges, a missing program and a wrong configuration. */
+const hardFailureCodes: readonly (string | undefined)[] = ['2', '3', '4', '5', '6'];
+
+/**
+ * Returns true if an operation has failed in a way that needs a repair, and no start or probe has followed. Pacemaker keeps the resource
+ * off such a node, whatever the fail count. Source: `unpack_rsc_op` in Pacemaker's lib/pengine/unpack.c.
+ */
+export function hasHardFailure(nodeState: Element | undefined, resource: string): boolean {
+  const operations = listOperations(nodeState, resource);
+  const failure = operations.find((one) => isLastFailureRecord(one) && hardFailureCodes.includes(one['rc-code']));
+  const attempts = operations.filter(({ operation }) => operation !== 'stop' && operation !== 'demote');
+  return failure !== undefined && !attempts.some((one) => isLater(one, failure));
+}
+
 function isLater(one: Values, other: Values): boolean {
   const readTime = (operation: Values): number => Number(operation['last-rc-change'] ?? 0);
   return (readCallId(one) - readCallId(other) || readTime(one) - readTime(other)) > 0;

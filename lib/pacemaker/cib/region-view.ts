@@ -11,6 +11,7 @@ import { listLocationConstraints, type Constraint } from './location-constraints
 import {
   sumFailCounts,
   hasFailed,
+  hasHardFailure,
   listHistoryEntries,
   isMonitored,
   isResourceRunning,
@@ -46,8 +47,13 @@ export type NodeView = {
   /** Set if the node is never promoted and never synchronous. */
   readonly reader?: Reader | undefined;
   readonly attributes: Values;
-  /** The fail count of the resource on the node. Pacemaker's INFINITY becomes Infinity. */
+  /**
+   * The fail count of the resource on the node. Pacemaker's INFINITY becomes Infinity. Pacemaker counts no failed probe, so a probe that
+   * needs a repair counts Infinity here, like a failed start.
+   */
   readonly failures: number;
+  /** Set if Pacemaker keeps the resource off the node because of a failure that needs a repair, such as a missing program. */
+  readonly needsRepair?: true;
   /** The exit reason of the last failed operation. */
   readonly reason: string | undefined;
   /** True if the last finished operation failed. */
@@ -204,7 +210,7 @@ function buildNodeView(node: ClusterNode, states: readonly Element[], resource: 
     ...(state === undefined ? {} : { corosyncId: getElementId(state) }),
     ...(online ? {} : { member: { lost: true }, unknown: { unseen: true }, down: {} }[node.expected ?? 'unknown']),
     standby: isTrue(all['standby']),
-    failures: sumFailCounts(of.reboot, resource),
+    ...assessFailures(sumFailCounts(of.reboot, resource), hasHardFailure(state, resource)),
     reason: reason === 'Simulated failure' ? asyncmonFailureExplanation : reason,
     failing: hasFailed(state, resource, ['0', '7', '8']),
     failedAt: findLastFailureTime(of.reboot, resource),
@@ -212,6 +218,10 @@ function buildNodeView(node: ClusterNode, states: readonly Element[], resource: 
     hasHistory: listOperations(state, resource).length > 0,
     monitored: isMonitored(listOperations(state, resource)),
   };
+}
+
+function assessFailures(count: number, needsRepair: boolean): Pick<NodeView, 'failures' | 'needsRepair'> {
+  return needsRepair ? { failures: count || Infinity, needsRepair } : { failures: count };
 }
 
 /** Returns the value of a node attribute that the resource agent writes. meta/attributes.ts describes each key. */

@@ -34,6 +34,26 @@ async function startOnReadOnlyDisk(stage: Stage): Promise<void> {
   await untilHealthy(stage, 180);
 }
 
+/** A cleanup before the repair replaces the failed monitor by a failed probe, for which Pacemaker has no fail count. */
+async function probeWithoutProgram(stage: Stage): Promise<void> {
+  const primary = await untilPrimary(stage);
+  const node = stage.otherThan(primary);
+  const pgctl = `${stage.paths.programs}/pg_ctl`;
+  const readStatus = async () => (await stage.on(primary, ['cfha', 'status'])).stdout;
+  const isNamed = (text: string): boolean => /^To do: +repair on .*pg_ctl.*then cfha cleanup/m.test(text);
+  await stage.must(node, ['mv', pgctl, `${pgctl}.away`]);
+  await untilFits('the status names the program', readStatus, isNamed);
+  const early = await stage.on(primary, ['cfha', 'cleanup', node, '--yes']);
+  stage.say(early.stdout + early.stderr);
+  expect(early.code === 1 && /failed again.*pg_ctl/.test(early.stdout + early.stderr), 'the cleanup hides the failure');
+  const status = await readStatus();
+  stage.say(status);
+  expect(isNamed(status), 'the status does not name the failed probe');
+  await stage.must(node, ['mv', `${pgctl}.away`, pgctl]);
+  await stage.must(primary, ['cfha', 'cleanup', node, '--yes']);
+  await untilHealthy(stage, 180);
+}
+
 /** Writes a mark to the log of a server, and returns the log up to that mark. */
 async function readLogUntil(stage: Stage, node: string, mark: string): Promise<string> {
   await sql(
@@ -91,6 +111,12 @@ export const realCauseCases: readonly RegionCase[] = [
     level: 'full',
     ends: 'as it began',
     play: startOnReadOnlyDisk,
+  },
+  {
+    name: 'cause: a failed probe is named, and cfha cleanup clears it after the repair',
+    level: 'full',
+    ends: 'as it began',
+    play: probeWithoutProgram,
   },
   {
     name: 'cause: with TLS and monitoring, no probe writes to the log of PostgreSQL',

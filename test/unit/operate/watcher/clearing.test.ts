@@ -21,6 +21,7 @@ it('records and clears a first failure at once, whatever the clocks say', () => 
 
 it.each<[string, NodeView, Partial<View>]>([
   ['a failed start', failed({ failures: Infinity }), {}],
+  ['a failure that needs a repair', failed({ needsRepair: true }), {}],
   ['a failure that permits a restart in place', failed(), { meta: { ...meta, 'migration-threshold': '2' } }],
   ['failure-timeout 0', failed(), { meta: { ...meta, 'failure-timeout': '0s' } }],
   ['no failure-timeout', failed(), { meta: { 'migration-threshold': '1' } }],
