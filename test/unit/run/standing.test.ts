@@ -33,8 +33,8 @@ test('a failed case is played again after all others', () => {
 
 test('the status keeps a failure in view that a second try has not shown', () => {
   expect(formatStatus([standing('wal', ['a', 'failed'], ['a', 'passed']), standing('nfs')]).split('\n')).toEqual([
-    'wal           1 passed, 0 failed, 1 not run',
-    'nfs           0 passed, 0 failed, 2 not run',
+    'wal  1 passed, 0 failed, 1 not run',
+    'nfs  0 passed, 0 failed, 2 not run',
     'failed, then passed: wal: a',
     '     the reason',
     'Emulated machines: 0 passed, 0 failed, 2 not run',

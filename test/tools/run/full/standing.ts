@@ -50,8 +50,9 @@ function describeCase(standing: Standing, name: string): readonly string[] {
 
 export function formatStatus(all: readonly Standing[]): string {
   const emulated = all.filter(({ part }) => part.emulated);
+  const width = Math.max(...all.map(({ part }) => part.name.length));
   return [
-    ...all.map((one) => `${one.part.name.padEnd(14)}${formatTotal([one])}`),
+    ...all.map((one) => `${one.part.name.padEnd(width)}  ${formatTotal([one])}`),
     ...all.flatMap((one) => one.names.flatMap((name) => describeCase(one, name))),
     ...(emulated.length > 0 ? [`Emulated machines: ${formatTotal(emulated)}`] : []),
     `Full run: ${formatTotal(listDeciding(all))}`,
