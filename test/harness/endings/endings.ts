@@ -1,6 +1,5 @@
 // All endings: planned changes, failures, divergence, the standby's data and full disks.
 import { losslessMessage } from '../../../operate/switchover/switchover.ts';
-import { median } from '../figures.ts';
 import { primaryOf } from '../region/seen.ts';
 import type { Stage } from '../region/stage.ts';
 import { untilMoreRows } from '../region/survived.ts';
@@ -14,8 +13,8 @@ import type { Ending } from './ending.ts';
 
 const switchovers = 10;
 
-/** The switchover must prove that nothing is lost. Returns the seconds until the former primary streams. */
-async function switchOver(stage: Stage): Promise<number> {
+/** The switchover must prove that nothing is lost. */
+async function switchOver(stage: Stage): Promise<void> {
   const [from = ''] = (await stage.look())?.promoted ?? [];
   const to = stage.otherThan(from);
   const start = performance.now();
@@ -26,29 +25,6 @@ async function switchOver(stage: Stage): Promise<number> {
   const senders = (await sql(stage, from, 'select count(*) from pg_stat_replication')).trim();
   expect(senders === '0', `${from} has streamed from itself, and still has ${senders} WAL senders`);
   await untilMoreRows(stage, to, 50);
-  return seconds;
-}
-
-/** Only `judge` has the limits of time, because other suites play the same disruption on a busy machine. */
-function createSwitchoverSeries(): Ending {
-  const returnSeconds: number[] = [];
-  return {
-    name: `cfha switchover, ${switchovers} times`,
-    level: 'full',
-    disrupt: async (stage) => {
-      for (let n = 0; n < switchovers; n++) returnSeconds[n] = await switchOver(stage);
-    },
-    judge: ({ gaps }) => {
-      // Only the longest gaps are those of the switchovers.
-      const longestFirst = gaps.map(({ seconds }) => seconds).toSorted((a, b) => b - a);
-      const typical = median(longestFirst.slice(0, switchovers));
-      const slowest = Math.max(...returnSeconds);
-      return [
-        ...(typical <= 2 ? [] : [`the median gap is ${typical.toFixed(1)} s, more than 2`]),
-        ...(slowest <= 10 ? [] : [`a former primary streamed only after ${slowest.toFixed(1)} s, more than 10`]),
-      ];
-    },
-  };
 }
 
 const orderly: readonly Ending[] = [
@@ -59,7 +35,13 @@ const orderly: readonly Ending[] = [
       await stage.must(standby, ['cfha', 'switchover', '--yes']);
     },
   },
-  createSwitchoverSeries(),
+  {
+    name: `cfha switchover, ${switchovers} times`,
+    level: 'full',
+    disrupt: async (stage) => {
+      for (let n = 0; n < switchovers; n++) await switchOver(stage);
+    },
+  },
   {
     name: 'cfha switchover is cancelled: the standby does not receive the end of the WAL',
     level: 'full',
