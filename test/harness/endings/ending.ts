@@ -30,8 +30,8 @@ export type Ending = Readonly<{
   seconds?: number;
   /** More clients append to lists and read them, at every node's own address. There may be no contradiction. */
   lists?: boolean;
-  /** Returns further problems in the client's report. */
-  judge?: (report: Report) => readonly string[];
+  /** Is called when the client has stopped, before `parameters` are set back. */
+  onEnd?: () => void;
 }>;
 
 export type Row = Readonly<{
@@ -77,10 +77,8 @@ export async function playWithClient(stage: Stage, ending: Ending, pair: Pair): 
     const report = await client.stop();
     stage.say(gapsText(report));
     const row = { name: ending.name, client: report, streamingAfter: after, byItself, needed };
-    return {
-      ...row,
-      wrong: [...problemsOf(ending, row), ...(ending.judge?.(report) ?? []), ...listProblems(ending, report)],
-    };
+    ending.onEnd?.();
+    return { ...row, wrong: [...problemsOf(ending, row), ...listProblems(ending, report)] };
   } catch (error) {
     await client.stop().catch(() => undefined);
     const wrong = [error instanceof Error ? error.message : String(error)];

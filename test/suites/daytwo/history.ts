@@ -77,8 +77,7 @@ async function readEntries(region: Monitored, ending: Ending) {
   const { client, wrong } = await playEnding(region, {
     ...ending,
     disrupt: (...words) => ((times.since = new Date().toISOString()), ending.disrupt(...words)),
-    // The suite `endings` judges the length of the gaps.
-    judge: () => ((times.until = new Date().toISOString()), []),
+    onEnd: () => (times.until = new Date().toISOString()),
   });
   expect(client !== undefined && wrong.length === 0, wrong.join('\n'));
   // Some endings limit the WAL, which the status reports as a drift.
