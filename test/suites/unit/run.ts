@@ -6,6 +6,7 @@ import { readStore, writeStore } from '../../harness/cache/store.ts';
 import { root } from '../../harness/checkout.ts';
 import { say } from '../../harness/suite/case.ts';
 import { countsLine, none, sum, type Counts } from '../../harness/suite/counts.ts';
+import { installPackages } from '../../harness/suite/debian-packages.ts';
 import { runJest } from '../../harness/suite/jest.ts';
 import { countFile, describeFile } from './report.ts';
 
@@ -25,6 +26,10 @@ function hashTest(file: string): string {
   const sources = withImports([file, 'jest.config.js', 'scripts/jest-transform.cjs', 'package-lock.json']);
   return file + (sources.some((source) => readers.has(source)) ? hashOfAll : hashFiles(sources));
 }
+
+// Tests skip themselves without these programs, and the full run accepts no skipped test.
+if (process.getuid?.() === 0)
+  installPackages({ nftables: '/usr/sbin/nft', iproute2: '/bin/ip', postgresql: '/usr/lib/postgresql' });
 
 const known = process.argv.includes('--cached') ? readStore<Counts>('unit-files') : new Map<string, Counts>();
 const tests = files.filter((file) => file.endsWith('.test.ts')).map((file) => ({ file, hash: hashTest(file) }));
