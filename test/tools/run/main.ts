@@ -1,10 +1,12 @@
 // scripts/test: builds the executable, runs the chosen parts, and prints their counts.
 import { spawnSync } from 'node:child_process';
+import { parseArgs } from 'node:util';
 import { readCheckout } from '../../harness/cache/sources.ts';
 import { root } from '../../harness/checkout.ts';
 import { say } from '../../harness/suite/case.ts';
 import { countsLine, none, sum } from '../../harness/suite/counts.ts';
 import { stopRecording } from '../../harness/suite/ledger.ts';
+import { claimTestbeds, listTestbeds } from './claims.ts';
 import { findPart, readCommandLine, type Request } from './command-line.ts';
 import { buildExecutable } from './executable.ts';
 import { readStandings } from './full/instalment.ts';
@@ -63,6 +65,7 @@ async function printStatus(parts: readonly Part[]): Promise<number> {
 }
 
 async function run(request: Request): Promise<number> {
+  await claimTestbeds(listTestbeds(request.parts));
   const sources = readCheckout();
   if (request.parts.some(({ computes }) => !computes)) await buildExecutable(sources);
   const results = await playParts(request, await choosePlayer(request, sources));
@@ -74,10 +77,17 @@ async function run(request: Request): Promise<number> {
   return counts.failed === 0 && (counts.passed > 0 || isComplete) ? 0 : 1;
 }
 
+async function prepareSuite(part: Part, args: readonly string[]): Promise<void> {
+  const { name } = parseArgs({ args, options: { name: { type: 'string' } }, strict: false }).values;
+  await claimTestbeds(typeof name === 'string' ? [name] : listTestbeds([part]));
+  await buildExecutable(readCheckout());
+}
+
 /** Plays a suite with options of its own. */
-async function playSuite({ name, kind, args }: Part, options: readonly string[]): Promise<number> {
+async function playSuite(part: Part, options: readonly string[]): Promise<number> {
+  const { name, kind, args } = part;
   if (kind !== 'suite') throw new Error(`${name} is no suite; run scripts/test --only ${name}`);
-  if (!['--list', '--help', '-h'].some((option) => options.includes(option))) await buildExecutable(readCheckout());
+  if (!['--list', '--help', '-h'].some((option) => options.includes(option))) await prepareSuite(part, options);
   // The suite gets a terminal's signals too, and needs time to remove its testbed.
   for (const signal of stopSignals) process.on(signal, () => undefined);
   return spawnSync(process.execPath, [...args, ...options], { cwd: root, stdio: 'inherit' }).status ?? 1;
