@@ -158,11 +158,12 @@ const running: readonly Scene[] = [
   {
     ...quick,
     name: 'notification before a promotion',
-    parameters: two(),
+    parameters: pair('sync', logging),
     before: [...transition('start', 'n1'), ...transition('start', 'n2'), monitor('n1'), monitor('n2')],
     action: 'notify',
     node: 'n1',
-    env: notice('pre', 'promote', { promote: 'n1' }),
+    // The launcher passes this notification to the agent only in mode sync with three nodes or more.
+    env: { ...notice('pre', 'promote', { promote: 'n1' }), OCF_RESKEY_node_list: 'n1 n2 n3' },
     exit: 0,
   },
   {
