@@ -192,7 +192,7 @@ const running: readonly Scene[] = [
     parameters: two(),
     before: both,
     action: 'notify',
-    node: 'n1',
+    node: 'n2',
     env: notice('post', 'demote', { demote: 'n1', master: 'n1' }),
     exit: 0,
   },
