@@ -152,7 +152,11 @@ export const limits = {
   queryResult: { of: 'the result of a query', max: 16 * megabyte, unit: 'bytes' },
   healthResult: { of: 'the result of a query of `cfha serve`', max: 256 * kilobyte, unit: 'bytes' },
   feedRows: { of: 'the rows that `cfha feed verify` reads at once', max: 200 * megabyte, unit: 'bytes' },
-  restoredRow: { of: 'a row for `cfha backup restore-table`, in Base64', max: 400 * megabyte, unit: 'bytes' },
+  restoredDefinitions: {
+    of: 'a table’s definitions for `cfha backup restore-table`',
+    max: 400 * megabyte,
+    unit: 'bytes',
+  },
   drillResult: { of: 'the result of a query in a drill', max: 256 * megabyte, unit: 'bytes' },
   programOutput: { of: 'the output of a program', max: 64 * megabyte, unit: 'bytes', beyond: 'the program is ended' },
 } as const satisfies Readonly<Record<string, Limit>>;

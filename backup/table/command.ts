@@ -2,21 +2,23 @@
 import type { PlannedSteps } from '../../lib/command/plan.ts';
 import { OperationalError } from '../../lib/host/processes/exec.ts';
 import type { Job } from '../../lib/jobs/job.ts';
-import { queryServer, queryServerStatus } from '../../lib/jobs/server.ts';
+import { queryServerStatus } from '../../lib/jobs/server.ts';
 import { findPrimaryNode } from '../../lib/pacemaker/cib/region-view.ts';
-import { readText } from '../../lib/postgres/client/row.ts';
 import { formatLsn } from '../../lib/postgres/wal/lsn.ts';
 import { formatSize } from '../../lib/units/size.ts';
-import { planMarker } from '../markers.ts';
-import { locateRestoredData } from '../recovery/plan.ts';
+import { locateRestoredData, type RecoveryPlan } from '../recovery/plan.ts';
 import { recover } from '../recovery/recovery.ts';
-import { chooseBackup, planRecovery } from '../restore-plan.ts';
+import { chooseBackup } from '../restore-plan.ts';
 import { buildScratchPath, getBackupSettings } from '../store.ts';
 import { withWorkDirectory } from '../work-directory.ts';
 import { copyTable, type CopiedTable } from './copy/copy.ts';
-import { findSourceTable } from './copy/source.ts';
-import { resolveNames, type TableNames } from './names.ts';
+import type { Candidate } from './identity/candidates.ts';
+import { chooseTable, describeOrigin } from './identity/choice.ts';
+import { reviewEarlierStates } from './identity/earlier-states.ts';
+import { resolveNames, type TableNames, type TableOids } from './names.ts';
 import { listPoints, type Point, type TableRequest } from './points.ts';
+import { completeSegment, planRecoveryOnPrimary } from './primary-wal.ts';
+import { formatCommitTime } from './search/commit-record.ts';
 import { withCopySession } from './sessions.ts';
 
 export async function planTableRestore(job: Job, request: TableRequest): Promise<PlannedSteps> {
@@ -25,10 +27,10 @@ export async function planTableRestore(job: Job, request: TableRequest): Promise
   const { value: point } = await listPoints(job, request, names).next();
   const { backup } = await chooseBackup(job, point.request);
   const plan = [
-    ...(await planMarker(job)),
+    'commit a marker for the end of the WAL, and switch to a new segment',
     `restore the backup ${backup.id} (${formatSize(backup.bytes)}) into ${locateWork(job)}, up to ${point.says}`,
     `copy ${names.original.sql} into the new table ${names.restored.sql} of the database ${names.database}, in one transaction`,
-    'compare the rows, commit, and remove the restored backup',
+    'compare the rows and the definitions, commit, and remove the restored backup',
   ];
   return { plan };
 }
@@ -36,8 +38,10 @@ export async function planTableRestore(job: Job, request: TableRequest): Promise
 export async function restoreTable(job: Job, request: TableRequest): Promise<0> {
   await expectPrimary(job);
   const names = await resolveNames(job, request);
+  if (request.target === undefined) await completeSegment(job);
   const points = listPoints(job, request, names);
-  for (let isDone = false; !isDone;) isDone = await restoreFromPoint(job, names, (await points.next()).value);
+  for (let isDone = false; !isDone;)
+    isDone = await restoreFromPoint(job, { names, point: (await points.next()).value, oids: request.oids });
   return 0;
 }
 
@@ -51,25 +55,33 @@ async function expectPrimary(job: Job): Promise<void> {
     throw new OperationalError('this node does not run the primary. Run the command there: see cfha status');
 }
 
+type Wanted = { readonly names: TableNames; readonly point: Point; readonly oids: TableOids | undefined };
+
 /** Returns false if the data at that point lack the wanted table. */
-function restoreFromPoint(job: Job, names: TableNames, point: Point): Promise<boolean> {
+function restoreFromPoint(job: Job, wanted: Wanted): Promise<boolean> {
+  const { names, point } = wanted;
   job.progress(`restoring up to ${point.says}`);
   return withWorkDirectory(locateWork(job), async (work) => {
-    const plan = { ...(await planRecovery(job, point.request)), work, purpose: 'temporary' } as const;
+    const plan = { ...(await planRecoveryOnPrimary(job, point.request)), work, purpose: 'temporary' } as const;
     return recover(job, plan, {
       whileRunning: async ({ lsn, loggedLosses }) => {
         if (loggedLosses.length > 0)
           throw new OperationalError(`the restore is incomplete: ${loggedLosses.join('; ')}`);
-        const copied = await copyFromServer(job, locateRestoredData(plan), { names, point });
-        if (copied === undefined) return false;
-        job.print(formatResult(copied, { names, point }), {
+        const table = await chooseTable({ job, data: locateRestoredData(plan), names }, point, wanted.oids);
+        if (table === undefined) return false;
+        const copied = await copyFromServer(job, plan, { ...wanted, table });
+        job.print(formatResult(copied, { ...wanted, table }), {
           database: names.database,
           table: names.original.sql,
           restored_as: names.restored.sql,
-          dropped_at: point.droppedAt ?? null,
+          source: { database: table.database, database_oid: table.databaseOid, table: table.sql, table_oid: table.oid },
+          dropped_at: point.suspect === undefined ? null : formatCommitTime(point.suspect),
           backup: plan.backup.id,
           lsn: formatLsn(lsn),
-          ...copied,
+          rows: copied.rows,
+          omitted: copied.omitted.map(({ what }) => what),
+          omitted_sql: listStatements(copied),
+          warnings: copied.warnings,
         });
         return true;
       },
@@ -78,30 +90,40 @@ function restoreFromPoint(job: Job, names: TableNames, point: Point): Promise<bo
   });
 }
 
-type Wanted = { readonly names: TableNames; readonly point: Point };
+type Found = Wanted & { readonly table: Candidate };
 
-/** The database may have been renamed since, or dropped and created again. */
-const formerDatabaseSql = 'select datname from pg_database where oid = $1 or datname = $2 order by oid = $1 desc';
-
-async function copyFromServer(job: Job, data: string, { names, point }: Wanted): Promise<CopiedTable | undefined> {
-  const [former] = await queryServer(data, formerDatabaseSql, [names.keys.databaseOid, names.database]);
-  if (former === undefined) return undefined;
-  return withCopySession(job, { data, database: readText(former, 'datname') }, async (source) => {
-    const table = await findSourceTable(source, names.original);
-    if (table === undefined) return undefined;
-    return withCopySession(job, { data: job.settings.data, database: names.database }, async (live) => {
-      const stillExists = (await live.query('select from pg_class where oid = $1', [table.oid])).length > 0;
-      return stillExists && point.droppedAt !== undefined ? undefined : copyTable({ job, source, live }, table, names);
-    });
-  });
+async function copyFromServer(job: Job, plan: RecoveryPlan, { names, point, table }: Found): Promise<CopiedTable> {
+  const earlier =
+    point.suspect === undefined ? [] : await reviewEarlierStates(job, plan, { table, drop: point.suspect });
+  const copied = await withCopySession(job, { data: locateRestoredData(plan), database: table.database }, (source) =>
+    withCopySession(job, { data: job.settings.data, database: names.database }, (live) =>
+      copyTable({ job, source, live }, table.oid, names.restored),
+    ),
+  );
+  return { ...copied, warnings: [...describeOrigin(table, names), ...earlier, ...copied.warnings] };
 }
 
-function formatResult({ rows, omitted, warnings }: CopiedTable, { names, point }: Wanted): string {
-  const when = point.droppedAt === undefined ? `at ${point.says}` : `when it was dropped at ${point.droppedAt}`;
+const listStatements = ({ omitted }: CopiedTable): readonly string[] => omitted.flatMap(({ sql }) => sql ?? []);
+
+const formatSection = (title: string, lines: readonly string[]): readonly string[] =>
+  lines.length === 0 ? [] : [title, ...lines];
+
+function formatResult(copied: CopiedTable, { names, point, table }: Found): string {
+  const { rows, hasChildren, omitted, warnings } = copied;
+  const when =
+    point.suspect === undefined ? `at ${point.says}` : `when it was dropped at ${formatCommitTime(point.suspect)}`;
+  const scope = hasChildren ? ', without the rows of its child tables' : '';
   return [
-    `${names.restored.sql} in the database ${names.database} has the ${rows === 1 ? 'row' : `${rows} rows`} that ${names.original.sql} had ${when}.`,
+    `${names.restored.sql} in the database ${names.database} has the ${rows === 1 ? 'row' : `${rows} rows`} that ${table.sql} had ${when}${scope}.`,
     'The number of rows and their checksum equal those of the original.',
-    ...(omitted.length === 0 ? [] : ['Not restored:', ...omitted.map((what) => `- ${what}`)]),
     ...warnings,
+    ...formatSection(
+      'Not restored:',
+      omitted.map(({ what }) => `- ${what}`),
+    ),
+    ...formatSection(
+      '\n-- To add these, correct the causes above, and paste what you need into psql:',
+      listStatements(copied),
+    ),
   ].join('\n');
 }

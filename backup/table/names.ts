@@ -15,8 +15,16 @@ export type GivenNames = {
   readonly database: string | undefined;
 };
 
-/** `sql`: both parts, quoted where SQL needs that. */
-export type TableName = { readonly schema: string; readonly name: string; readonly sql: string };
+/** `sql`, which has both parts, and `schemaSql` are quoted where SQL needs that. */
+export type TableName = {
+  readonly schema: string;
+  readonly name: string;
+  readonly sql: string;
+  readonly schemaSql: string;
+};
+
+/** Identifies a table, whatever it and its database were called. */
+export type TableOids = { readonly databaseOid: number; readonly oid: number };
 
 export type TableNames = {
   readonly database: string;
@@ -65,7 +73,7 @@ function chooseDatabase(databases: readonly string[], given: string | undefined)
   throw new OperationalError(`${problem}. Name one of these with --database: ${databases.join(', ')}`);
 }
 
-const parseSql = `select schema, name, format('%I.%I', schema, name) as sql
+const parseSql = `select schema, name, format('%I.%I', schema, name) as sql, quote_ident(schema) as schema_sql
  from parse_ident($1) parts, coalesce(parts[cardinality(parts) - 1], $2) schema, concat(parts[cardinality(parts)]) name
  where cardinality(parts) <= 2 and parts::name[]::text[] = parts`;
 const invalidParameterValue = '22023';
@@ -81,7 +89,7 @@ async function parseName(live: Session, text: string, defaultSchema: string): Pr
   const schema = readText(row, 'schema');
   if (/^(pg_|information_schema$)/.test(schema))
     throw new OperationalError(`the schema ${schema} is reserved for PostgreSQL. Name another one`);
-  return { schema, name: readText(row, 'name'), sql: readText(row, 'sql') };
+  return { schema, name: readText(row, 'name'), sql: readText(row, 'sql'), schemaSql: readText(row, 'schema_sql') };
 }
 
 export async function expectFreeName(live: Session, { schema, name, sql }: TableName): Promise<void> {

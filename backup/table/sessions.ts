@@ -3,8 +3,11 @@ import { describeError, type Job } from '../../lib/jobs/job.ts';
 import { maxProgramHours } from '../../lib/jobs/programs.ts';
 import { queryServer, withSession } from '../../lib/jobs/server.ts';
 import { limits } from '../../lib/limits.ts';
-import { readCount, requireRow, type Row } from '../../lib/postgres/client/row.ts';
+import { readCount, readText, requireRow, type Row } from '../../lib/postgres/client/row.ts';
 import type { Session } from '../../lib/postgres/client/session.ts';
+
+/** `source`: the restored server. */
+export type Servers = { readonly job: Job; readonly source: Session; readonly live: Session };
 
 const application = 'cfha backup restore-table';
 
@@ -32,13 +35,23 @@ export async function queryRow(session: Session, sql: string, values?: readonly 
   return requireRow((await session.query(sql, values))[0]);
 }
 
+/** Returns the rows of a query as JSON, so that they can have arrays and objects. */
+export async function queryObjects(
+  session: Session,
+  sql: string,
+  values?: readonly unknown[],
+): Promise<readonly unknown[]> {
+  const rows = await session.query(`select to_json(item)::text as json from (${sql}) item`, values);
+  return rows.map((row): unknown => JSON.parse(readText(row, 'json')));
+}
+
 /** Calls `work` with a session of the superuser. Ctrl-C ends the session and its running statement. */
 export function withCopySession<T>(
   { signal, progress }: Job,
   place: { readonly data: string; readonly database: string },
   work: (session: Session) => Promise<T>,
 ): Promise<T> {
-  const [timeoutMs, maxBytes] = [maxProgramHours * 3_600_000, limits.restoredRow.max];
+  const [timeoutMs, maxBytes] = [maxProgramHours * 3_600_000, limits.restoredDefinitions.max];
   return withSession({ ...place, application, settings, timeoutMs, maxBytes }, async (session) => {
     const pid = readCount(await queryRow(session, watchClientSql), 'pid');
     signal.throwIfAborted();

@@ -1,20 +1,48 @@
-// Reads from the restored server the statements that complete a loaded table: sequences, defaults, constraints, indexes and access rights.
-import { readBoolean, readCount, readText } from '../../../lib/postgres/client/row.ts';
+// Reads the statements that complete a loaded table: sequences, defaults, constraints, indexes and access rights.
+import * as z from 'zod';
 import type { Session } from '../../../lib/postgres/client/session.ts';
-import type { OwnerStatement } from './as-owner.ts';
+import { queryObjects } from '../sessions.ts';
+import { formatKeySql } from './dependencies.ts';
+import { formatCallsSql, formatSchemasSql } from './expressions.ts';
+import {
+  formatGrantSql,
+  formatIndexSql,
+  formatOptionsSql,
+  formatRoleSql,
+  policyHeadSql,
+  policySql,
+} from './statements.ts';
 
-export type Addition = OwnerStatement & { readonly what: string; readonly isOfPartition: boolean };
+const additionSchema = z.object({
+  what: z.string(),
+  sql: z.string(),
+  schemas: z.array(z.string()),
+  mayFail: z.boolean(),
+  isOfPartition: z.boolean(),
+  /** Equal on both servers if they have understood the statement alike. */
+  meaning: z.string(),
+  undo: z.string().nullable(),
+  /** The keys of objects that are left out if anything that they use has changed. */
+  guards: z.array(z.string()),
+});
+export type Addition = Readonly<z.infer<typeof additionSchema>>;
+
+// Each query returns these columns. A statement with an `expression` is compared by what that calls, and by its other `traits`.
+const resultColumns = 'level, what, sql, expression, traits, undo, guards';
+const noGuards = `'{}'::text[]`;
+
+/** Completes a query of the first three columns. Its statements are compared as text. */
+const withoutExpression = (sql: string): string => `select *, null, null, null, ${noGuards} from (${sql}) plain`;
 
 const columns = 'tree join pg_attribute a on attrelid = rel and attnum > 0 and not attisdropped';
-const formatRoleSql = (oid: string): string => `case ${oid} when 0 then 'public' else ${oid}::regrole::text end`;
 
 /** From PostgreSQL 18 on, NOT NULL is a constraint with a name. One statement for all columns reads the table only once. */
 const notNull = `select level, format('NOT NULL in %s', rel), format('alter table %s %s', rel, string_agg(
-  coalesce('add constraint ' || quote_ident(conname) || ' ' || pg_get_constraintdef(k.oid), format('alter %I set not null', attname)), ', '))
+  coalesce('add constraint ' || quote_ident(conname) || ' ' || pg_get_constraintdef(k.oid), format('alter %I set not null', attname)), ', ' order by attnum))
  from ${columns} left join pg_constraint k on conrelid = rel and contype = 'n' and conkey[1] = attnum
  where attnotnull and (level = 0 or coalesce(coninhcount, 0) = 0) group by rel, level`;
 
-const positionFunctionSql = `create function pg_temp.format_setval(sequence regclass, out statement text) language plpgsql as $$ begin
+const positionFunctionSql = `create or replace function pg_temp.format_setval(sequence regclass, out statement text) language plpgsql as $$ begin
  execute format('select format(''select setval(%%L, %%L, %%L)'', $1, last_value, is_called) from %s', sequence) into statement using sequence; end $$`;
 
 const sequences = `select level, format('sequence %s', sequence), case deptype
@@ -26,24 +54,27 @@ const sequences = `select level, format('sequence %s', sequence), case deptype
  join pg_sequence on seqrelid = objid, cast(seqrelid as regclass) sequence,
  format('increment %s minvalue %s maxvalue %s start %s cache %s %s', seqincrement, seqmin, seqmax, seqstart, seqcache, case when seqcycle then 'cycle' end) options`;
 
-const defaults = `select level, format('the default of %s.%I', rel, attname), format('alter table only %s alter %I set default %s', rel, attname, pg_get_expr(adbin, rel))
+const defaults = `select level, format('the default of %s.%I', rel, attname), format('alter table only %s alter %I set default %s', rel, attname, pg_get_expr(adbin, rel)),
+ adbin::text, null, format('alter table only %s alter %I drop default', rel, attname), ${noGuards}
  from ${columns} join pg_attrdef on (adrelid, adnum) = (rel, attnum) where attgenerated = ''`;
 
-const checks = `select level, format('constraint %I', conname), format('alter table %s add constraint %I %s', rel, conname, pg_get_constraintdef(k.oid))
+const dropConstraintSql = `format('alter table %s drop constraint if exists %I', rel, conname)`;
+
+const checks = `select level, format('constraint %I', conname), format('alter table %s add constraint %I %s', rel, conname, pg_get_constraintdef(k.oid)),
+ conbin::text, (rel, convalidated, connoinherit)::text, ${dropConstraintSql}, ${noGuards}
  from tree join pg_constraint k on conrelid = rel where contype = 'c' and (level = 0 or coninhcount = 0)`;
 
-/** Without ONLY, the index of a partitioned table adopts those of its partitions. */
 const indexes = `select level, format('index %I', relname),
- format('set local default_tablespace = %L; ', coalesce((select spcname from pg_tablespace where oid = reltablespace and spcname in (table usable)), '')) ||
- case when k.oid is null then replace(pg_get_indexdef(c.oid), ' ON ONLY ' || rel::text, ' ON ' || rel::text)
+ coalesce('set local default_tablespace = ' || quote_ident(spcname) || '; ', '') ||
+ case when k.oid is null then ${formatIndexSql('c.oid', 'rel')}
   else format('alter table %s add constraint %I %s', rel, conname, pg_get_constraintdef(k.oid)) end ||
  case when indisreplident then format('; alter table %s replica identity using index %I', rel, relname) else '' end ||
- case when indisclustered then format('; alter table %s cluster on %I', rel, relname) else '' end
+ case when indisclustered then format('; alter table %s cluster on %I', rel, relname) else '' end,
+ nullif(concat(indexprs, indpred), ''), (rel, indisunique, indnatts, indoption)::text,
+ case when k.oid is null then format('drop index if exists %s', c.oid::regclass) else ${dropConstraintSql} end, ${noGuards}
  from tree join pg_index on indrelid = rel and indisvalid join pg_class c on c.oid = indexrelid
+ left join pg_tablespace s on s.oid = reltablespace and spcname in (table usable)
  left join pg_constraint k on conindid = c.oid and contype in ('p', 'u', 'x')`;
-
-const formatOptionsSql = (options: string, prefix = ''): string =>
-  `'set (' || (select string_agg(format('${prefix}%I = %L', option_name, option_value), ', ') from pg_options_to_table(${options})) || ')'`;
 
 const tableSettings = `select level, format('a setting of %s', rel), format('alter table %s ', rel) || setting
  from tree join pg_class c on c.oid = rel left join pg_class toast on toast.oid = c.reltoastrelid,
@@ -64,12 +95,10 @@ const columnSettings = `select level, format('a setting of %s.%I', rel, attname)
   'set compression ' || case to_json(a) ->> 'attcompression' when 'p' then 'pglz' when 'l' then 'lz4' end]) setting`;
 
 /** All or none: without a restrictive policy, the others would show more rows than before. */
-const policies = `select level, format('the policies of %s', rel), string_agg(concat(
-  format('create policy %I on %s as ', polname, rel), case when polpermissive then 'permissive' else 'restrictive' end,
-  ' for ', case polcmd when 'r' then 'select' when 'a' then 'insert' when 'w' then 'update' when 'd' then 'delete' else 'all' end,
-  ' to ', (select string_agg(${formatRoleSql('one')}, ', ') from unnest(polroles) one),
-  ' using (' || pg_get_expr(polqual, rel) || ')', ' with check (' || pg_get_expr(polwithcheck, rel) || ')'), '; ')
- from tree join pg_policy on polrelid = rel group by rel, level`;
+const policies = `select level, format('the policies of %s', rel), string_agg(${policySql}, '; ' order by polname),
+ string_agg(concat(polqual, polwithcheck), '' order by polname), string_agg(${policyHeadSql}, '; ' order by polname),
+ string_agg(format('drop policy %I on %s', polname, rel), '; '), array_agg(${formatKeySql('p.tableoid', 'p.oid')})
+ from tree join pg_policy p on polrelid = rel group by rel, level`;
 
 const comments = `select level, format('the comment on %s', identity), format('comment on %s %s is %L', regexp_replace(type, '^table ', ''), identity, description)
  from (select level, 'pg_class'::regclass::oid, part::oid from parts
@@ -80,43 +109,45 @@ const comments = `select level, format('the comment on %s', identity), format('c
 const rowSecurity = `select level, 'row security', format('alter table %s ', rel) || verb || ' row level security'
  from tree join pg_class c on c.oid = rel, unnest(array[case when relrowsecurity then 'enable' end, case when relforcerowsecurity then 'force' end]) verb`;
 
-const grants = `select level, format('the rights of %s on %s', ${formatRoleSql('grantee')}, part), string_agg(
-  format('grant %s %s on %s to %s %s', privilege_type, list, part, ${formatRoleSql('grantee')}, case when is_grantable then 'with grant option' end), '; ')
- from parts join pg_class c on c.oid = part, lateral (select '', relacl
-  union all select format('(%I)', attname), attacl from pg_attribute where attrelid = part and not attisdropped) rights (list, acl), aclexplode(acl)
- where grantee <> relowner group by level, part, grantee`;
+/** Several grantors can have given the same right, but the copy has only one. */
+const grants = `select level, format('the rights of %s on %s', ${formatRoleSql('grantee')}, part),
+ string_agg(${formatGrantSql('part', 'list')}, '; ' order by list collate "C", privilege_type collate "C")
+ from (select level, part, grantee, list, privilege_type, bool_or(is_grantable) as is_grantable
+  from parts join pg_class c on c.oid = part, lateral (select '', relacl
+   union all select format(' (%I)', attname), attacl from pg_attribute where attrelid = part and not attisdropped) rights (list, acl), aclexplode(acl)
+  where grantee <> relowner group by 1, 2, 3, 4, 5) granted group by level, part, grantee`;
+
+const required = withoutExpression(rowSecurity);
 
 /** The statements of `definitions` create objects, and those of `access` decide who may use them. */
-export type Additions = Readonly<Record<'definitions' | 'access', readonly Addition[]>>;
-
-/** Returns the statements in the order in which they must run. `tablespaces`: those that an index may use. */
-export async function readAdditions(source: Session, tablespaces: readonly string[]): Promise<Additions> {
-  await source.query(positionFunctionSql);
-  const read = async (kinds: readonly string[]): Promise<readonly Addition[]> => {
-    const selects = kinds.map(
-      (kind, n) =>
-        `select ${n} as step, ${String(kind !== rowSecurity)} as optional, * from (${kind}) kind (level, what, sql)`,
-    );
-    const sql = `with usable as (select unnest($1::name[]))
- select * from (${selects.join(' union all ')}) additions where sql is not null order by step, level desc, what`;
-    return (await source.query(sql, [tablespaces])).map((row) => ({
-      what: readText(row, 'what'),
-      sql: readText(row, 'sql'),
-      mayFail: readBoolean(row, 'optional'),
-      isOfPartition: readCount(row, 'level') > 0,
-    }));
-  };
-  const definitions = [
-    notNull,
-    sequences,
+const groups = {
+  definitions: [
+    ...[notNull, sequences].map(withoutExpression),
     defaults,
     checks,
     indexes,
-    indexSettings,
-    tableSettings,
-    columnSettings,
+    ...[indexSettings, tableSettings, columnSettings].map(withoutExpression),
     policies,
-    comments,
-  ];
-  return { definitions: await read(definitions), access: await read([rowSecurity, grants]) };
+    withoutExpression(comments),
+  ],
+  access: [required, withoutExpression(grants)],
+};
+export type AdditionGroup = keyof typeof groups;
+
+/** Returns the statements in the order in which they must run. `tablespaces`: those that an index may use. */
+export async function readAdditions(
+  session: Session,
+  group: AdditionGroup,
+  tablespaces: readonly string[],
+): Promise<readonly Addition[]> {
+  await session.query(positionFunctionSql);
+  const selects = groups[group].map(
+    (kind, n) =>
+      `select ${n} as step, ${String(kind !== required)} as "mayFail", * from (${kind}) kind (${resultColumns})`,
+  );
+  const sql = `with usable as (select unnest($1::name[]))
+ select what, sql, ${formatSchemasSql('expression')} as schemas, "mayFail", level > 0 as "isOfPartition", undo, guards,
+  case when expression is null then sql else (what, traits, ${formatCallsSql('expression')})::text end as meaning
+ from (${selects.join(' union all ')}) additions where sql is not null order by step, level desc, what`;
+  return additionSchema.array().parse(await queryObjects(session, sql, [tablespaces]));
 }

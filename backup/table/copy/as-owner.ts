@@ -1,11 +1,14 @@
 // Runs statements with no more rights than a table's owner has. Constraints, domains and generated columns call the owner's functions, which
 // could undo a SET ROLE. So the statements run within REFRESH MATERIALIZED VIEW, where PostgreSQL forbids that (docs/decisions/0056).
+import { OperationalError } from '../../../lib/host/processes/exec.ts';
+import { readSqlState } from '../../../lib/postgres/client/failure.ts';
 import { readText } from '../../../lib/postgres/client/row.ts';
 import type { Session } from '../../../lib/postgres/client/session.ts';
 import { quoteIdentifier } from '../../../lib/postgres/sql/quoting.ts';
+import { readOwnerSettings } from './owner-settings.ts';
 
-/** `mayFail`: if the statement does not fit the live database, it is skipped. */
-export type OwnerStatement = { readonly sql: string; readonly mayFail?: boolean };
+/** `mayFail`: if the statement does not fit the live database, it is skipped. `schemas`: those of its operators. */
+export type OwnerStatement = { readonly sql: string; readonly mayFail?: boolean; readonly schemas?: readonly string[] };
 
 export type OwnerSession = {
   /** Returns the error of each statement; an empty text for one that has succeeded. */
@@ -17,10 +20,16 @@ export type OwnerSession = {
 };
 
 /** The SQLSTATEs for a missing object or right, and for a refused value. A full disk, for example, is none of them. */
-export const misfitStates = /^(0A|2[23F]|3[89F]|42|55000|P0)/;
+const misfitStates = /^(0A|2[23F]|3[89F]|42|55000|P0)/;
 
-/** A temporary table with the column `line`, which the owner can read. */
-export const stagedRows = 'pg_temp.cfha_rows';
+/** The live database has taken a definition or the rows, but has changed them. */
+export class MisfitError extends OperationalError {}
+
+export const isMisfit = (error: unknown): boolean =>
+  error instanceof MisfitError || misfitStates.test(readSqlState(error) ?? '');
+
+/** Temporary tables for the rows (row-text.ts), which the owner can read. */
+export const [stagedLines, stagedPieces] = ['pg_temp.cfha_lines', 'pg_temp.cfha_pieces'];
 const queue = 'pg_temp.cfha_statements';
 
 /** Returns the statement that takes back what ALTER DEFAULT PRIVILEGES has granted on the current role's relations in a schema. */
@@ -32,19 +41,24 @@ export const formatRevokeSql = (schemaOid: string): string => `do $$ declare one
 
 const runnerBody = `declare one record; begin
  for one in select * from ${queue} order by n loop
-  if not one.may_fail then execute one.sql; continue; end if;
-  begin execute one.sql; exception when others then
+  begin execute one.first_setup; execute one.sql; continue; exception when others then
    if sqlstate !~ '${misfitStates.source}' then raise; end if;
-   update ${queue} set answer = concat(sqlerrm, ' (', sqlstate, ')') where n = one.n;
+  end;
+  begin execute one.second_setup; execute one.sql; exception when others then
+   if not one.may_fail or sqlstate !~ '${misfitStates.source}' then raise; end if;
+   update ${queue} set answer = sqlerrm || ' (' || sqlstate || ')' where n = one.n;
   end;
  end loop; return true; end`;
 
 /** Creates `schema`, in which the owner may create tables. `live` must be in a transaction. */
 export async function openOwnerSession(live: Session, schema: string, owner: string): Promise<OwnerSession> {
   const [role, runner] = [quoteIdentifier(owner), `${schema}.${schema}`];
+  const formatSetups = await readOwnerSettings(live, owner);
   await live.query(`create schema ${schema};
- create table ${queue} (n int8, sql text, may_fail bool, answer text default '') on commit drop;
- create table ${stagedRows} (line text) on commit drop;
+ create table ${queue} (n int8, sql text, may_fail bool, first_setup text, second_setup text, answer text default '') on commit drop;
+ create table ${stagedLines} (line text) on commit drop;
+ create table ${stagedPieces} (tuple int8, field int, place int, piece bytea, primary key (tuple, field, place)) on commit drop;
+ alter table ${stagedPieces} alter piece set storage external;
  ${formatRevokeSql('pg_my_temp_schema()')};
  create function ${runner}() returns bool language plpgsql as $$ ${runnerBody} $$;
  create materialized view ${runner} as select ${runner}() with no data;
@@ -52,11 +66,17 @@ export async function openOwnerSession(live: Session, schema: string, owner: str
  grant all on schema ${schema} to ${role};
  grant execute on function ${runner} to ${role};
  grant select, update (answer) on ${queue} to ${role};
- grant select on ${stagedRows} to ${role}`);
+ grant select on ${stagedLines}, ${stagedPieces} to ${role}`);
   const run: OwnerSession['run'] = async (statements) => {
+    const setups = statements.map(({ schemas = [] }) => formatSetups(schemas));
     await live.query(
-      `insert into ${queue} (sql, may_fail, n) select * from unnest($1::text[], $2::bool[]) with ordinality`,
-      [statements.map(({ sql }) => sql), statements.map(({ mayFail = false }) => mayFail)],
+      `insert into ${queue} (sql, may_fail, first_setup, second_setup, n) select * from unnest($1::text[], $2::bool[], $3::text[], $4::text[]) with ordinality`,
+      [
+        statements.map(({ sql }) => sql),
+        statements.map(({ mayFail = false }) => mayFail),
+        setups.map(({ first }) => first),
+        setups.map(({ second }) => second),
+      ],
     );
     const rows = await live.query(`refresh materialized view ${runner};
  with done as (delete from ${queue} returning n, answer) select answer from done order by n`);

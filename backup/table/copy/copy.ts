@@ -3,132 +3,132 @@
 import { randomBytes } from 'node:crypto';
 import { cleanLine } from '../../../lib/host/foreign-text.ts';
 import { OperationalError } from '../../../lib/host/processes/exec.ts';
-import { describeError } from '../../../lib/jobs/job.ts';
-import { readSqlState } from '../../../lib/postgres/client/failure.ts';
 import { readText } from '../../../lib/postgres/client/row.ts';
 import type { Session } from '../../../lib/postgres/client/session.ts';
-import type { TableName, TableNames } from '../names.ts';
-import { queryRow } from '../sessions.ts';
-import { readAdditions, type Addition } from './additions.ts';
-import { formatRevokeSql, misfitStates, openOwnerSession, type OwnerSession } from './as-owner.ts';
-import { listOmissions } from './omissions.ts';
-import { hasRole, placeTable, provideSchema } from './placement.ts';
-import { requireRoom, type Room } from './room.ts';
-import { measureSourceRows, RowsDifferError, transferRows, type Servers, type Transfer } from './rows.ts';
-import { describeLosses, formatCreation, listShapes } from './shapes.ts';
+import type { TableName } from '../names.ts';
+import { queryRow, type Servers } from '../sessions.ts';
+import { readAdditions } from './additions.ts';
+import { formatRevokeSql, openOwnerSession } from './as-owner.ts';
+import { applyAdditions } from './completion.ts';
+import { compareDependencies, type Dependencies } from './dependencies.ts';
+import { loadFittingShape } from './fitting.ts';
+import { childrenSql, listOmissions } from './omissions.ts';
+import { finishOmission, type Omission } from './paste.ts';
+import { hasRole, placeTable, provideSchema, renameSource } from './placement.ts';
+import { requireRoom } from './room.ts';
+import { measureSourceRows, prepareSourceRows } from './rows.ts';
+import { describeLosses } from './shapes.ts';
 import {
+  expectRestorable,
   expectWholeFiles,
-  isGarbled,
   listLeaves,
-  moveToSchema,
   readStructure,
   surveyTable,
   type SourceTable,
   type Structure,
 } from './source.ts';
 
-/** The keys are those of --json. `omitted`: what the original had, and the copy lacks. */
+/** `omitted`: what the original had, and the copy lacks. `hasChildren`: a query of the original also showed the rows of other tables. */
 export type CopiedTable = {
   readonly rows: number;
-  readonly omitted: readonly string[];
+  readonly hasChildren: boolean;
+  readonly omitted: readonly Omission[];
   readonly warnings: readonly string[];
 };
 
-export async function copyTable(servers: Servers, table: SourceTable, names: TableNames): Promise<CopiedTable> {
+/** The restored server is thrown away afterwards, so this function changes it freely. */
+export async function copyTable(servers: Servers, oid: number, restored: TableName): Promise<CopiedTable> {
   const { job, source, live } = servers;
   const schema = `cfha_restoring_${randomBytes(6).toString('hex')}`;
-  await expectFittingDatabase(live, table);
-  await surveyTable(source, table);
+  const table = await surveyTable(source, oid);
+  await expectFittingDatabase(servers, table);
   await expectWholeFiles(source);
-  const omissions = await listOmissions(source);
-  await moveToSchema(source, schema);
+  const hasChildren = (await source.query(childrenSql)).length > 0;
+  const ties = await listOmissions(servers, () => renameSource(servers, { schema, original: table.name, restored }));
+  const dependencies = await compareDependencies(servers);
   await live.query('begin');
-  const { rows, omitted } = await buildTable(servers, table, schema);
-  const schemaOwner = (await hasRole(live, table.schemaOwner)) ? table.schemaOwner : table.owner;
-  const ofSchema = await provideSchema(live, names.restored.schema, schemaOwner);
-  await placeTable(live, schema, names);
-  const warnings = await warnOfPublications(live, names.restored);
+  const { rows, shape, losses } = await buildTable(servers, table, { schema, dependencies });
+  const ofSchema = await provideSchema(servers, table, restored.schema);
+  await placeTable(live, shape, restored);
+  await live.query(`drop schema ${schema}`);
+  const warnings = [
+    ...dependencies.changes.map(({ says }) => cleanLine(`Check what the table uses: ${says}.`, 2000)),
+    ...(await warnOfLocale(servers)),
+    ...(await warnOfPublications(live, restored)),
+  ];
   await live.query('commit').catch((error: unknown) => {
-    job.progress(`the commit was not acknowledged. If ${names.restored.sql} exists, it is complete`);
+    job.progress(`the commit was not acknowledged. If ${restored.sql} exists, it is complete`);
     throw error;
   });
-  const tidy = (text: string): string => cleanLine(text.replaceAll(`${schema}.`, ''), 2000);
-  return { rows, omitted: [...omitted, ...ofSchema, ...omissions].map(tidy), warnings };
+  const schemas = { building: schema, destination: restored.schemaSql };
+  return {
+    rows,
+    hasChildren,
+    omitted: [...ofSchema, ...losses, ...ties].map((one) => finishOmission(one, schemas)),
+    warnings,
+  };
 }
 
-async function expectFittingDatabase(live: Session, { owner, encoding }: SourceTable): Promise<void> {
-  if (!(await hasRole(live, owner)))
+/** Returns the original database's `value` if that of the live one differs. */
+async function findFormerValue({ source, live }: Servers, sql: string): Promise<string | undefined> {
+  const former = readText(await queryRow(source, sql), 'value');
+  return former === readText(await queryRow(live, sql), 'value') ? undefined : former;
+}
+
+async function expectFittingDatabase(servers: Servers, { owner }: SourceTable): Promise<void> {
+  if (!(await hasRole(servers.live, owner)))
     throw new OperationalError(
       `the table’s owner ${owner} no longer exists. Create that role, and run the command again`,
     );
-  if (readText(await queryRow(live, 'show server_encoding'), 'server_encoding') !== encoding)
+  const encoding = await findFormerValue(servers, 'select getdatabaseencoding() as value');
+  if (encoding !== undefined)
     throw new OperationalError(
       `the database had the encoding ${encoding}. Use pg_dump with cfha backup restore --temporary`,
     );
 }
 
+type BuiltTable = { readonly rows: number; readonly shape: Structure; readonly losses: readonly Omission[] };
+
 async function buildTable(
   servers: Servers,
   table: SourceTable,
-  schema: string,
-): Promise<Omit<CopiedTable, 'warnings'>> {
+  { schema, dependencies }: { readonly schema: string; readonly dependencies: Dependencies },
+): Promise<BuiltTable> {
   const { job, source, live } = servers;
   const original = await readStructure(source);
+  expectRestorable(original);
   const room = await requireRoom(servers, table.owner);
-  const { definitions, access } = await readAdditions(source, room.tablespaces);
+  const definitions = await readAdditions(source, 'definitions', room.tablespaces);
+  const access = await readAdditions(source, 'access', room.tablespaces);
   job.progress('counting the rows');
+  await prepareSourceRows(source);
   const rows = await measureSourceRows(source, original);
   const owner = await openOwnerSession(live, schema, table.owner);
   job.progress('copying the rows');
-  const shape = await loadFittingShape({ ...servers, ...room, owner, rows }, await listShapes(owner, original));
+  const shape = await loadFittingShape({ ...servers, ...room, owner, rows, dependencies });
   if (room.isUnlogged) await owner.run(listLeaves(shape).map(({ sql }) => ({ sql: `alter table ${sql} set logged` })));
   job.progress('building indexes and constraints');
-  const lostDefinitions = await applyAdditions(owner, shape, definitions);
+  const completion = { live, owner, shape, dependencies, tablespaces: room.tablespaces };
+  const lostDefinitions = await applyAdditions(completion, 'definitions', definitions);
   await owner.run([{ sql: `analyze ${shape.root.sql}` }, { sql: formatRevokeSql(`'${schema}'::regnamespace`) }]);
-  const lostAccess = await applyAdditions(owner, shape, access);
+  const lostAccess = await applyAdditions(completion, 'access', access);
   await owner.close();
-  const lostPlaces = room.lostTablespaces.map(
-    (name) => `the place in the tablespace ${name}, which the owner cannot use`,
-  );
-  return {
-    rows: rows.count,
-    omitted: [...describeLosses(original, shape), ...lostPlaces, ...lostDefinitions, ...lostAccess],
-  };
-}
-
-/** Creates and fills the table in the first shape that takes its rows unchanged, and returns that shape. */
-async function loadFittingShape(transfer: Transfer & Room, shapes: readonly Structure[]): Promise<Structure> {
-  const { job, live, owner } = transfer;
-  await live.query('savepoint empty');
-  for (const shape of shapes) {
-    try {
-      await owner.run(formatCreation(shape, transfer).map((sql) => ({ sql })));
-      await transferRows(transfer, shape);
-      return shape;
-    } catch (error) {
-      if (!(error instanceof RowsDifferError || misfitStates.test(readSqlState(error) ?? ''))) throw error;
-      job.progress(`the table needs a simpler definition: ${describeError(error)}`);
-      await live.query('rollback to empty');
-    }
-  }
-  throw new OperationalError(
-    'the live database cannot take the rows unchanged. Read them with cfha backup restore --temporary',
-  );
-}
-
-/** Returns what could not be added, each with its reason. */
-async function applyAdditions(
-  owner: OwnerSession,
-  shape: Structure,
-  all: readonly Addition[],
-): Promise<readonly string[]> {
-  const wanted = all.filter(({ isOfPartition }) => !isOfPartition || shape.partitions.length > 0);
-  const readable = wanted.filter(({ sql }) => !isGarbled(sql));
-  const errors = await owner.run(readable);
-  return [
-    ...wanted.filter(({ sql }) => isGarbled(sql)).map(({ what }) => `${what}: the definition is no UTF-8`),
-    ...readable.flatMap(({ what }, n) => (errors[n] ? `${what}: ${errors[n]}` : [])),
+  const losses = [
+    ...describeLosses(original, shape, dependencies),
+    ...lostDefinitions,
+    ...lostAccess,
+    ...room.lostPlaces,
   ];
+  return { rows: rows.count, shape, losses };
+}
+
+/** The column for ICU's locale depends on the version. */
+const localeSql = `select concat_ws(', ', datcollate, nullif(datctype, datcollate), to_json(d) ->> 'daticulocale', to_json(d) ->> 'datlocale') as value
+ from pg_database d where datname = current_database()`;
+
+async function warnOfLocale(servers: Servers): Promise<readonly string[]> {
+  const locale = await findFormerValue(servers, localeSql);
+  return locale === undefined ? [] : [`The database had the locale ${locale}, so texts may now compare differently.`];
 }
 
 const publicationsSql = `select distinct pubname from pg_publication_tables

@@ -1,27 +1,142 @@
 // Lists what belonged to a table, and is never restored with it: whatever would tie the copy to the live data, or act on them.
-import { readText } from '../../../lib/postgres/client/row.ts';
-import type { Session } from '../../../lib/postgres/client/session.ts';
+import * as z from 'zod';
+import { readCount } from '../../../lib/postgres/client/row.ts';
+import { queryObjects, type Servers } from '../sessions.ts';
+import { formatGrantsSql, formatIndexSql, formatOptionsSql, policySql } from './statements.ts';
+import { formatSchemasSql } from './expressions.ts';
+import type { Omission } from './paste.ts';
 
-const omissionsSql = `select format('foreign key %I of %s: %s', conname, conrelid::regclass, pg_get_constraintdef(k.oid)) as what
- from tree join pg_constraint k on rel in (conrelid, confrelid) where contype = 'f' and (conparentid = 0 or level = 0 and rel = conrelid)
-union select format('trigger %I: %s', tgname, pg_get_triggerdef(t.oid))
- from tree join pg_trigger t on tgrelid = rel where tgparentid = 0 and not tgisinternal
-union select regexp_replace(pg_describe_object(classid, objid, 0), '^rule _RETURN on ', '')
- from tree join pg_class c on c.oid = rel join pg_depend
-  on (refclassid, refobjid) in (('pg_class'::regclass, c.oid), ('pg_type'::regclass, reltype))
- where classid <> all ('{pg_class, pg_type, pg_attrdef, pg_constraint, pg_trigger}'::regclass[])
-  and (classid, objid) not in (select p.tableoid, p.oid from pg_policy p join tree on polrelid = rel)
-union select concat_ws(' ', 'the link to the parent table', inhparent::regclass, pg_get_expr(relpartbound, rel))
- from tree join pg_inherits on inhrelid = rel join pg_class c on c.oid = rel where level = 0
-union select format('the link to the type %s', reloftype::regtype) from tree join pg_class c on c.oid = rel where reloftype <> 0
-union select format('the child table %s, and its rows', inhrelid::regclass)
- from tree join pg_inherits on inhparent = rel where inhrelid not in (select rel from tree)
-union select format('the rows of the unlogged partition %s', rel)
- from tree join pg_class c on c.oid = rel where relpersistence = 'u' and relkind = 'r'
-union select format('the invalid index %s', indexrelid::regclass) from tree join pg_index on indrelid = rel where not indisvalid
-union select format('the security labels of %s', rel) from tree join pg_seclabel on objoid = rel and classoid = 'pg_class'::regclass
-order by 1`;
+/** `bases`: the table, its partitions, and the views on them. Views can form a circle. `dependents`: all that uses one of these. */
+const dependentsSql = `with recursive paths (rel, depth) as (select rel, 0 from tree
+  union select ev_class::regclass, depth + 1 from paths join pg_depend on (refclassid, refobjid) = ('pg_class'::regclass, rel)
+  join pg_rewrite r on (r.tableoid, r.oid) = (classid, objid) where ev_type = '1' and ev_class <> rel and depth < 100),
+ bases as (select rel, max(depth) as depth from paths group by rel),
+ dependents as (select classid, objid, max(depth) as depth from bases join pg_class c on c.oid = rel,
+  lateral (values ('pg_class'::regclass, c.oid), ('pg_type'::regclass, reltype)) used (refclassid, refobjid) join pg_depend using (refclassid, refobjid)
+  group by 1, 2)`;
 
-export async function listOmissions(source: Session): Promise<readonly string[]> {
-  return (await source.query(omissionsSql)).map((row) => readText(row, 'what'));
+const formatFiringSql = (state: string, object: string): string =>
+  `'; alter table ' || rel::text || case ${state} when 'D' then ' disable ' when 'R' then ' enable replica ' when 'A' then ' enable always ' end || ${object}`;
+const formatDependentSql = (catalog: string): string =>
+  `dependents join ${catalog} o on (o.tableoid, o.oid) = (classid, objid)`;
+const described = 'pg_describe_object(classid, objid, 0)';
+
+// Each query returns these columns. `is_foreign`: the statement is wrong while the object `id` exists in the live database.
+const columns = 'depth, id, is_foreign, what, sql, expression';
+
+const invalidIndexes = `select 0, indexrelid, false, format('the invalid index %s', indexrelid::regclass), ${formatIndexSql('indexrelid', 'rel')}, concat(indexprs, indpred)
+ from tree join pg_index on indrelid = rel where not indisvalid`;
+
+const foreignKeys = `select distinct 0, k.oid, conrelid not in (select rel from tree), format('foreign key %I of %s: %s', conname, conrelid::regclass, definition),
+ format('alter table %s add constraint %I %s', conrelid::regclass, conname, definition), null
+ from tree join pg_constraint k on rel in (conrelid, confrelid), pg_get_constraintdef(k.oid) definition
+ where contype = 'f' and (conparentid = 0 or level = 0 and rel = conrelid and conparentid not in (select oid from pg_constraint where conrelid = rel))`;
+
+const functions = `select depth, objid, true, ${described}, case when prokind <> 'a' then concat_ws('; ',
+  regexp_replace(pg_get_functiondef(objid), '^CREATE OR REPLACE', 'CREATE'), format('alter %s owner to %s', name, proowner::regrole),
+  case when proacl is not null then format('revoke all on %s from public', name) end, ${formatGrantsSql('name', 'proacl', 'proowner')}) end,
+ to_json(o) ->> 'prosqlbody' from ${formatDependentSql('pg_proc')}, concat('routine ', objid::regprocedure) name`;
+
+const triggers = `select depth, t.oid, depth > 0, format('trigger %I: %s', tgname, pg_get_triggerdef(t.oid)),
+ concat(pg_get_triggerdef(t.oid), ${formatFiringSql('tgenabled', "format('trigger %I', tgname)")}), tgqual::text
+ from bases join pg_trigger t on tgrelid = rel where tgparentid = 0 and not tgisinternal`;
+
+/** A view reads its tables with the rights of its owner. */
+const views = `select depth - 1, c.oid, true, name, concat_ws('; ',
+  format('create %s as%s%s', name, rtrim(pg_get_viewdef(rel), ';'), case relkind when 'm' then ' with no data' end),
+  format('alter %s ', name) || ${formatOptionsSql('reloptions')}, format('alter %s owner to %s', name, relowner::regrole),
+  (select string_agg(pg_get_indexdef(indexrelid), '; ') from pg_index where indrelid = rel),
+  ${formatGrantsSql('rel', 'relacl', 'relowner')}, case when relkind = 'm' and relispopulated then 'refresh ' || name end), ev_action::text
+ from bases join pg_class c on c.oid = rel join pg_rewrite on ev_class = rel and ev_type = '1',
+ concat(case relkind when 'm' then 'materialized ' end, 'view ', rel) name`;
+
+const rules = `select depth, objid, rel not in (select rel from tree), ${described},
+ concat(rtrim(pg_get_ruledef(objid), ';'), ${formatFiringSql('ev_enabled', "format('rule %I', rulename)")}), concat(ev_qual, ev_action)
+ from ${formatDependentSql('pg_rewrite')}, cast(ev_class as regclass) rel where ev_type <> '1'`;
+
+const otherPolicies = `select depth, objid, true, ${described}, ${policySql}, concat(polqual, polwithcheck)
+ from ${formatDependentSql('pg_policy')} where polrelid not in (select rel from tree)`;
+
+const statistics = `select depth, objid, true, ${described},
+ format('%s; alter statistics %s.%I owner to %s', pg_get_statisticsobjdef(objid), stxnamespace::regnamespace, stxname, stxowner::regrole),
+ to_json(o) ->> 'stxexprs' from ${formatDependentSql('pg_statistic_ext')}`;
+
+/** Lists of columns and row filters exist from PostgreSQL 15 on. */
+const publications = `select depth, objid, true, ${described}, concat(format('alter publication %I add table only %s', pubname, prrelid::regclass),
+  (select ' (' || string_agg(quote_ident(attname), ', ' order by attnum) || ')' from pg_attribute where attrelid = prrelid and to_jsonb(o) -> 'prattrs' @> to_jsonb(attnum)),
+  (select ' where (' || (to_json(t) ->> 'rowfilter') || ')' from pg_publication_tables t
+   where t.pubname = p.pubname and format('%I.%I', schemaname, tablename) = prrelid::regclass::text)), null
+ from ${formatDependentSql('pg_publication_rel')} join pg_publication p on p.oid = prpubid`;
+
+const otherDependents = `select depth, objid, true, ${described}, null, null from dependents where classid <> all
+ ('{pg_class, pg_type, pg_attrdef, pg_constraint, pg_trigger, pg_proc, pg_rewrite, pg_policy, pg_statistic_ext, pg_publication_rel}'::regclass[])`;
+
+const linkSql = `case when relispartition then format('alter table %s attach partition %s %s', inhparent::regclass, inhrelid::regclass, pg_get_expr(relpartbound, inhrelid))
+ else format('alter table %s inherit %s', inhrelid::regclass, inhparent::regclass) end`;
+
+const parents = `select 0, c.oid, true, concat_ws(' ', 'the link to the parent table', inhparent::regclass, pg_get_expr(relpartbound, rel)), ${linkSql}, null
+ from tree join pg_inherits on inhrelid = rel join pg_class c on c.oid = rel where level = 0`;
+
+export const childrenSql = `select 0, c.oid, true, format('the child table %s, and its rows', inhrelid::regclass), ${linkSql}, null
+ from tree join pg_inherits on inhparent = rel join pg_class c on c.oid = inhrelid where inhrelid not in (select rel from tree)`;
+
+const typeLinks = `select 0, c.oid, false, format('the link to the type %s', reloftype::regtype), format('alter table %s of %s', rel, reloftype::regtype), null
+ from tree join pg_class c on c.oid = rel where reloftype <> 0`;
+
+const unloggedRows = `select 0, c.oid, false, format('the rows of the unlogged partition %s', rel), null, null
+ from tree join pg_class c on c.oid = rel where relpersistence = 'u' and relkind = 'r'`;
+
+const labels = `select 0, rel::oid, false, format('the security labels of %s', rel),
+ string_agg(format('security label for %I on %s %s is %L', provider, regexp_replace(type, '^table ', ''), identity, label), '; '), null
+ from tree join pg_seclabel on objoid = rel and classoid = 'pg_class'::regclass, pg_identify_object(classoid, objoid, objsubid) group by rel`;
+
+/** In an order in which the statements can run. */
+const kinds = [
+  invalidIndexes,
+  typeLinks,
+  foreignKeys,
+  parents,
+  childrenSql,
+  functions,
+  triggers,
+  views,
+  rules,
+  otherPolicies,
+  statistics,
+  publications,
+  labels,
+  unloggedRows,
+  otherDependents,
+];
+
+const omissionsSql = `${dependentsSql} select id::int8, is_foreign as "isForeign", what, sql, ${formatSchemasSql('expression')} as schemas
+ from (${kinds.map((kind, n) => `select ${n} as step, * from (${kind}) kind (${columns})`).join(' union all ')}) omissions order by depth, step, id, what`;
+
+const omissionsSchema = z.array(
+  z.object({
+    id: z.number(),
+    isForeign: z.boolean(),
+    what: z.string(),
+    sql: z.string().nullable(),
+    schemas: z.array(z.string()),
+  }),
+);
+
+/** The descriptions have the names from before `rename`, and the statements have the new ones. */
+export async function listOmissions(
+  { source, live }: Servers,
+  rename: () => Promise<void>,
+): Promise<readonly Omission[]> {
+  const before = omissionsSchema.parse(await queryObjects(source, omissionsSql));
+  await rename();
+  const after = omissionsSchema.parse(await queryObjects(source, omissionsSql));
+  const rows = await live.query('select distinct objid from pg_depend where objid = any ($1)', [
+    after.map(({ id }) => id),
+  ]);
+  const existing = new Set(rows.map((row) => readCount(row, 'objid')));
+  return after.map(({ id, isForeign, what, sql, schemas }, n) => ({
+    what: before[n]?.what ?? what,
+    sql: sql === null || (isForeign && existing.has(id)) ? undefined : sql,
+    schemas,
+  }));
 }

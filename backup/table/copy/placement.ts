@@ -1,58 +1,89 @@
-// Gives a finished table its new name, and moves it from the schema in which it was built to its destination.
-import { readCount, readText } from '../../../lib/postgres/client/row.ts';
+// Gives a table and its parts their new names, and moves the finished table from the schema in which it was built to its destination.
+import { readText } from '../../../lib/postgres/client/row.ts';
 import type { Session } from '../../../lib/postgres/client/session.ts';
 import { quoteIdentifier } from '../../../lib/postgres/sql/quoting.ts';
-import { expectFreeName, formatSuffixSql, formatTakenSql, type TableNames } from '../names.ts';
-import { queryRow } from '../sessions.ts';
+import { expectFreeName, formatSuffixSql, formatTakenSql, type TableName } from '../names.ts';
+import type { Servers } from '../sessions.ts';
+import type { Omission } from './paste.ts';
+import { isGarbled, type SourceTable, type Structure } from './source.ts';
+import { formatGrantsSql } from './statements.ts';
 
 export async function hasRole(live: Session, name: string): Promise<boolean> {
   return (await live.query('select from pg_roles where rolname = $1', [name])).length > 0;
 }
 
+const schemaGrantsSql = `select sql from pg_namespace, lateral ${formatGrantsSql("'schema ' || quote_ident($2)", 'nspacl', 'nspowner')} grants (sql)
+ where oid = $1 and sql is not null`;
+
 /** Creates the schema unless it exists. Returns what a new schema lacks. */
-export async function provideSchema(live: Session, name: string, owner: string): Promise<readonly string[]> {
+export async function provideSchema(
+  { source, live }: Servers,
+  table: SourceTable,
+  name: string,
+): Promise<readonly Omission[]> {
   if ((await live.query('select from pg_namespace where nspname = $1', [name])).length > 0) return [];
+  const owner = (await hasRole(live, table.schemaOwner)) ? table.schemaOwner : table.owner;
   await live.query(`create schema ${quoteIdentifier(name)} authorization ${quoteIdentifier(owner)}`);
-  return [`the rights on the schema ${name}, which was created for the table`];
+  const [grants] = await source.query(schemaGrantsSql, [table.schemaOid, name]);
+  return [
+    {
+      what: `the rights on the schema ${name}, which was created for the table`,
+      sql: grants && readText(grants, 'sql'),
+    },
+  ];
 }
+
+/** Partitions from several schemas may have the same name. */
+const formatMoveSql = (schema: string): string => `create schema ${schema}; do $$ declare one record; begin
+ for one in select part, relname, row_number() over (partition by relname order by level, part) as n from parts join pg_class c on c.oid = part loop
+  continue when one.n = 1;
+  execute format('alter table %s rename to %I', one.part, ${formatSuffixSql('one.relname', "'_' || one.part::oid")});
+ end loop;
+ for one in table tree loop execute format('alter table %s set schema ${schema}', one.rel); end loop; end $$`;
 
 const partsSql = 'select relname from pg_class where relnamespace = $1::regnamespace and relname <> $2 order by oid';
 
-/** $1: the wanted name; $2: its suffix; $3: the present name; $4 and $5: both schemas; $6: the table's new name. */
-const freeNameSql = `select name from ${formatSuffixSql('$1::text', '$2::text')} chosen (name)
- where name <> $6 and not ${formatTakenSql('$5', 'name')} and (name = $3 or not ${formatTakenSql('$4', 'name')})`;
+/** $1: the wanted name; $2: its suffix; $3: the destination. */
+const freeNameSql = `select name from ${formatSuffixSql('$1::text', '$2::text')} chosen (name) where not ${formatTakenSql('$3', 'name')}`;
 
-const treeSql = `select $1::oid::regclass::text as sql union select relid::text from pg_partition_tree($1::oid)`;
+type Renaming = { readonly schema: string; readonly original: string; readonly restored: TableName };
 
-export async function placeTable(live: Session, schema: string, names: TableNames): Promise<void> {
-  const { original, restored } = names;
-  const qualify = (name: string): string => `${schema}.${quoteIdentifier(name)}`;
+/**
+ * On the restored server, gives the table its new name in the schema in which the live server will build it. So PostgreSQL prints each
+ * definition as that server needs it. A partition, an index or a sequence is named after the new table, so that the application can still
+ * create the original again.
+ */
+export async function renameSource({ source, live }: Servers, { schema, original, restored }: Renaming): Promise<void> {
   const rename = async (from: string, to: string): Promise<void> => {
-    if (from !== to) await live.query(`alter table ${qualify(from)} rename to ${quoteIdentifier(to)}`);
+    if (from !== to)
+      await source.query(`alter table ${schema}.${quoteIdentifier(from)} rename to ${quoteIdentifier(to)}`);
   };
-  await expectFreeName(live, restored);
-  const oid = readCount(await queryRow(live, 'select $1::regclass::oid', [qualify(original.name)]), 'oid');
-  for (const row of await live.query(partsSql, [schema, original.name])) {
-    const name = readText(row, 'relname');
-    await rename(name, await choosePartName(live, { schema, name }, names));
+  await source.query(formatMoveSql(schema));
+  const parts = (await source.query(partsSql, [schema, original])).map((row) => readText(row, 'relname'));
+  const taken = new Set([original, restored.name, ...parts]);
+  for (const name of parts.filter((one) => !isGarbled(one))) {
+    if (name !== restored.name) taken.delete(name);
+    const rest = name.startsWith(original) ? name.slice(original.length) : `_${name}`;
+    const wanted = original === restored.name ? name : restored.name + rest;
+    const chosen = await findFreeName(live, { schema: restored.schema, name: wanted }, taken);
+    taken.add(chosen);
+    await rename(name, chosen);
   }
-  await rename(original.name, restored.name);
-  for (const row of await live.query(treeSql, [oid]))
-    await live.query(`alter table ${readText(row, 'sql')} set schema ${quoteIdentifier(restored.schema)}`);
-  await live.query(`drop schema ${schema}`);
+  await rename(original, restored.name);
 }
 
-/** Names a partition, an index or a sequence after the new table, so that the application can still create the original again. */
-async function choosePartName(
+async function findFreeName(
   live: Session,
-  { schema, name }: { readonly schema: string; readonly name: string },
-  { original, restored }: TableNames,
+  { schema, name }: Pick<TableName, 'schema' | 'name'>,
+  taken: ReadonlySet<string>,
 ): Promise<string> {
-  const rest = name.startsWith(original.name) ? name.slice(original.name.length) : `_${name}`;
-  const wanted = original.name === restored.name ? name : restored.name + rest;
   for (let n = 0; ; n++) {
-    const values = [wanted, n === 0 ? '' : `_${n}`, name, schema, restored.schema, restored.name];
-    const [free] = await live.query(freeNameSql, values);
-    if (free !== undefined) return readText(free, 'name');
+    const [free] = await live.query(freeNameSql, [name, n === 0 ? '' : `_${n}`, schema]);
+    if (free !== undefined && !taken.has(readText(free, 'name'))) return readText(free, 'name');
   }
+}
+
+export async function placeTable(live: Session, { root, partitions }: Structure, restored: TableName): Promise<void> {
+  await expectFreeName(live, restored);
+  for (const { sql } of [root, ...partitions]) await live.query(`alter table ${sql} set schema ${restored.schemaSql}`);
 }

@@ -3,13 +3,13 @@ import { join } from 'node:path';
 import { realPath } from '../../../lib/host/files/disk.ts';
 import { readBoolean, readCount, readText } from '../../../lib/postgres/client/row.ts';
 import { expectFreeSpace } from '../../work-directory.ts';
-import { queryRow } from '../sessions.ts';
-import type { Servers } from './rows.ts';
+import { queryRow, type Servers } from '../sessions.ts';
+import type { Omission } from './paste.ts';
 
 export type Room = {
-  /** The original's tablespaces that the owner can still use, and the others. */
+  /** The original's tablespaces that the owner can still use. */
   readonly tablespaces: readonly string[];
-  readonly lostTablespaces: readonly string[];
+  readonly lostPlaces: readonly Omission[];
   readonly directories: readonly string[];
   /**
    * True if a publication has all tables. The subscribers would stop at the first row for a table that they lack. So the table is filled
@@ -18,7 +18,8 @@ export type Room = {
   readonly isUnlogged: boolean;
 };
 
-const sizesSql = `select coalesce(spcname, '') as name, sum(pg_table_size(part))::float8 as bytes
+const sizesSql = `select coalesce(spcname, '') as name, sum(pg_table_size(part))::float8 as bytes,
+ string_agg(format('alter %s %s set tablespace %s', case when relkind in ('i', 'I') then 'index' else 'table' end, part, quote_ident(spcname)), '; ') as sql
  from parts join pg_class c on c.oid = part left join pg_tablespace t on t.oid = reltablespace group by 1`;
 
 const placeSql = `select spcname = $1 as is_same, case t.oid when 1663 then 'base' else 'pg_tblspc/' || t.oid end as path
@@ -37,7 +38,7 @@ export async function requireRoom({ job, source, live }: Servers, owner: string)
     const [name, bytes] = [readText(size, 'name'), readCount(size, 'bytes')];
     const place = await queryRow(live, placeSql, [name, owner]);
     const directory = realPath(join(data, readText(place, 'path')));
-    places.push({ name, bytes, directory, isSame: readBoolean(place, 'is_same') });
+    places.push({ name, bytes, directory, sql: readText(size, 'sql'), isSame: readBoolean(place, 'is_same') });
   }
   const total = places.reduce((sum, { bytes }) => sum + bytes, 0);
   const needs = [
@@ -49,7 +50,9 @@ export async function requireRoom({ job, source, live }: Servers, owner: string)
   expectFreeSpace(needs);
   return {
     tablespaces: places.filter(({ isSame }) => isSame).map(({ name }) => name),
-    lostTablespaces: places.filter(({ name, isSame }) => name !== '' && !isSame).map(({ name }) => name),
+    lostPlaces: places
+      .filter(({ name, isSame }) => name !== '' && !isSame)
+      .map(({ name, sql }) => ({ what: `the place in the tablespace ${name}, which the owner cannot use`, sql })),
     directories: [...new Set(needs.map(({ directory }) => directory))],
     isUnlogged,
   };

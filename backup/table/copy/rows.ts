@@ -1,53 +1,68 @@
-// Streams the rows of a table from the restored server to the live one, and compares the result. A row travels as the text of a record, in
-// the database's own encoding.
-import { OperationalError } from '../../../lib/host/processes/exec.ts';
-import type { Job } from '../../../lib/jobs/job.ts';
-import { readCount, readText } from '../../../lib/postgres/client/row.ts';
+// Streams the rows of a table from the restored server to the live one, and compares the result.
+import { readBoolean, readCount, readText } from '../../../lib/postgres/client/row.ts';
 import type { Session } from '../../../lib/postgres/client/session.ts';
 import { expectReserve } from '../../work-directory.ts';
 import { throttleProgress } from '../progress.ts';
-import { queryRow } from '../sessions.ts';
-import { stagedRows, type OwnerSession } from './as-owner.ts';
-import { listLeaves, type Structure } from './source.ts';
+import { queryRow, type Servers } from '../sessions.ts';
+import { MisfitError, stagedLines, stagedPieces, type OwnerSession } from './as-owner.ts';
+import {
+  formatChecksumSql,
+  formatIsLargeSql,
+  formatRowsSql,
+  largeRows,
+  pieceBytes,
+  smallRows,
+  type RowFormat,
+} from './row-text.ts';
+import type { Structure } from './source.ts';
 
-export type Servers = { readonly job: Job; readonly source: Session; readonly live: Session };
+/** `structure` may have only some of the table's columns. */
+export type SourceRows = {
+  readonly structure: Structure;
+  readonly count: number;
+  readonly largeCount: number;
+  readonly checksum: string;
+};
 
-/** `checksum` begins with the number of rows, and does not depend on their order. */
-export type SourceRows = { readonly sql: string; readonly count: number; readonly checksum: string };
-
-export class RowsDifferError extends OperationalError {}
-
-const batchBytes = 2 * 1024 ** 2;
 const leastStagedBytes = 16 * 1024 ** 2;
 
-/** The planner would evaluate parts of the expressions in indexes and statistics, and so run the owner's functions. */
+/**
+ * The planner would evaluate parts of the expressions in indexes and statistics, and so run the owner's functions. With `is_last`, a batch
+ * ends with the current row.
+ */
 const prepareSourceSql = `update pg_class set relhasindex = false where oid in (select rel from tree);
  delete from pg_statistic_ext;
- create function pg_temp.fetch_batch(rows refcursor, out count int, out batch text) language plpgsql as $$
+ create function pg_temp.fetch_batch(rows refcursor, is_last bool, out count int, out ends_row bool, out batch text) language plpgsql as $$
  declare line text; lines text[] = '{}'; bytes int8 = 0; begin
-  while bytes < ${batchBytes} loop
-   fetch rows into line; exit when not found;
-   lines = array_append(lines, line); bytes = bytes + octet_length(line);
+  count = 0;
+  while bytes < ${pieceBytes} loop
+   fetch rows into line, ends_row; exit when not found;
+   lines = array_append(lines, line); bytes = bytes + octet_length(line); count = count + ends_row::int;
+   exit when is_last and ends_row;
   end loop;
-  count = cardinality(lines); batch = encode(convert_to(lines::text, getdatabaseencoding()), 'base64');
+  batch = encode(convert_to(lines::text, getdatabaseencoding()), 'base64');
  end $$`;
 
-const stageSql = `insert into ${stagedRows} select unnest(convert_from(decode($1, 'base64'), getdatabaseencoding())::text[])`;
+const fetchSql = `select count, batch, ends_row is not false as is_whole, ends_row is null as is_end from pg_temp.fetch_batch('lines', $1)`;
 
-function formatLinesSql(structure: Structure): string {
-  const line = `row(${structure.columns.map(({ name }) => name).join(', ')})::text`;
-  const selects = listLeaves(structure).map(({ sql }) => `select ${line} from only ${sql}`);
-  return selects.join(' union all ') || `select '' where false`;
+/** Call this after all definitions have been read. */
+export async function prepareSourceRows(source: Session): Promise<void> {
+  await source.query(prepareSourceSql);
 }
 
-const formatChecksumSql = (lines: string): string =>
-  `select concat(count(*), ' rows with the checksum ', sum(hashtextextended(line collate "C", 0))) as checksum from (${lines}) lines (line)`;
-
 export async function measureSourceRows(source: Session, structure: Structure): Promise<SourceRows> {
-  await source.query(prepareSourceSql);
-  const sql = formatLinesSql(structure);
-  const checksum = readText(await queryRow(source, formatChecksumSql(sql)), 'checksum', /^\d+ /);
-  return { sql, checksum, count: parseInt(checksum, 10) };
+  const { columns } = structure;
+  const row = await queryRow(
+    source,
+    `select count(*)::float8, count(*) filter (where ${formatIsLargeSql(columns)})::float8 as large,
+ ${formatChecksumSql(columns)} as checksum from ${formatRowsSql(structure)}`,
+  );
+  return {
+    structure,
+    count: readCount(row, 'count'),
+    largeCount: readCount(row, 'large'),
+    checksum: readText(row, 'checksum'),
+  };
 }
 
 /** `directories`: those that the live server fills. */
@@ -57,39 +72,37 @@ export type Transfer = Servers & {
   readonly directories: readonly string[];
 };
 
-/** Fills the empty table. Throws `RowsDifferError` unless it then has exactly the original's rows. */
+/** Fills the empty table. Throws `MisfitError` unless it then has exactly the original's rows. */
 export async function transferRows(transfer: Transfer, shape: Structure): Promise<void> {
   const { job, source, live, owner, rows } = transfer;
   const progress = throttleProgress(job);
-  await source.query(`rollback; begin; declare lines no scroll cursor for ${rows.sql}`);
-  for (let done = 0, staged = await stageRows(transfer); staged > 0; staged = await stageRows(transfer)) {
-    await owner.run([{ sql: formatInsertSql(shape) }]);
-    await live.query(`truncate ${stagedRows}`);
-    done += staged;
-    progress(`  ${done} of ${rows.count} rows`);
+  let done = 0;
+  for (const format of rows.largeCount === 0 ? [smallRows] : [smallRows, largeRows]) {
+    await source.query(`rollback; begin; declare lines no scroll cursor for ${format.formatSelect(rows.structure)}`);
+    for (let staged = await stageRows(transfer, format); staged > 0; staged = await stageRows(transfer, format)) {
+      await owner.run([{ sql: format.formatInsert(shape) }]);
+      await live.query(`truncate ${stagedLines}, ${stagedPieces}`);
+      done += staged;
+      progress(`  ${done} of ${rows.count} rows`);
+    }
   }
-  const checksum = await owner.read(formatChecksumSql(formatLinesSql(shape)));
+  const checksum = await owner.read(`select ${formatChecksumSql(shape.columns)} from ${formatRowsSql(shape)}`);
   if (checksum !== rows.checksum)
-    throw new RowsDifferError(`the copy has ${checksum}, but the original has ${rows.checksum}`);
+    throw new MisfitError(`the copy has ${checksum}, but the original has ${rows.checksum}`);
 }
 
 /** Each call of the owner's session keeps some locks until the commit. So one call inserts at least a hundredth of the rows. */
-async function stageRows({ source, live, rows, directories }: Transfer): Promise<number> {
+async function stageRows({ source, live, rows, directories }: Transfer, format: RowFormat): Promise<number> {
+  const stageSql = format.formatStaging(`convert_from(decode($1, 'base64'), getdatabaseencoding())`);
+  const leastCount = (format === largeRows ? rows.largeCount : rows.count) / 100;
   let [count, bytes] = [0, 0];
-  while (bytes < leastStagedBytes || count < rows.count / 100) {
+  for (;;) {
     expectReserve(directories);
-    const row = await queryRow(source, `select * from pg_temp.fetch_batch('lines')`);
-    const [fetched, batch] = [readCount(row, 'count'), readText(row, 'batch')];
-    if (fetched === 0) break;
+    const isEnough = bytes >= leastStagedBytes && count + 1 >= leastCount;
+    const row = await queryRow(source, fetchSql, [isEnough]);
+    const batch = readText(row, 'batch');
     await live.query(stageSql, [batch]);
-    [count, bytes] = [count + fetched, bytes + batch.length];
+    [count, bytes] = [count + readCount(row, 'count'), bytes + batch.length];
+    if (readBoolean(row, isEnough ? 'is_whole' : 'is_end')) return count;
   }
-  return count;
-}
-
-/** With `offset 0`, each line is parsed once, instead of once for each column. */
-function formatInsertSql({ root, columns }: Structure): string {
-  const names = columns.filter(({ generation }) => generation === null).map(({ name }) => name);
-  return `insert into ${root.sql} ${names.length === 0 ? '' : `(${names.join(', ')})`}
- select ${names.map((name) => `(parsed).${name}`).join(', ')} from (select line::${root.sql} as parsed from ${stagedRows} offset 0) lines`;
 }

@@ -1,75 +1,113 @@
-// Fits a table's structure to the live database, which may have lost or changed the types and functions that the table used.
-import { isDeepStrictEqual } from 'node:util';
+// Writes the statements for a shape: the table's structure, or a simpler one. Says what such a shape lacks of the original.
 import { quoteIdentifier } from '../../../lib/postgres/sql/quoting.ts';
-import type { OwnerSession } from './as-owner.ts';
-import type { Column, Relation, Structure } from './source.ts';
-
-const getType = ({ types }: Column): string => types[0]?.sql ?? 'text';
-
-/**
- * Returns the structures to try, the most faithful first. The second is one table of ordinary columns. The third also has only PostgreSQL's
- * own types.
- */
-export async function listShapes(owner: OwnerSession, original: Structure): Promise<readonly Structure[]> {
-  const faithful = { ...original, columns: await dropMissingTypes(owner, original.columns) };
-  const flat = {
-    root: { ...original.root, key: null, method: null },
-    partitions: [],
-    columns: faithful.columns.map((column) => ({ ...column, generation: null })),
-  };
-  const plain = {
-    ...flat,
-    columns: flat.columns.map((column) => ({ ...column, types: column.types.filter(({ isBuiltIn }) => isBuiltIn) })),
-  };
-  // The code of one partition's owner must not run as another role.
-  const hasOneOwner = original.partitions.every((one) => one.owner === original.root.owner);
-  return [...(hasOneOwner ? [faithful] : []), flat, ...(isDeepStrictEqual(plain, flat) ? [] : [plain])];
-}
-
-async function dropMissingTypes(owner: OwnerSession, columns: readonly Column[]): Promise<readonly Column[]> {
-  const probeType = ({ sql }: Column['types'][number]): string => `select null::${sql} where false`;
-  const probeCollation = ({ collation }: Column): string => `select '' collate ${collation ?? '"C"'}`;
-  const probes = [...new Set(columns.flatMap((column) => [...column.types.map(probeType), probeCollation(column)]))];
-  const errors = await owner.run(probes.map((sql) => ({ sql, mayFail: true })));
-  const working = new Set(probes.filter((_, n) => errors[n] === ''));
-  return columns.map((column) => ({
-    ...column,
-    types: column.types.filter((type) => working.has(probeType(type))),
-    collation: working.has(probeCollation(column)) ? column.collation : null,
-  }));
-}
-
-/** Returns what a shape lacks of the original. */
-export function describeLosses(original: Structure, shape: Structure): readonly string[] {
-  const ofColumns = original.columns.flatMap((was, n) => {
-    const is = shape.columns[n] ?? was;
-    return [
-      getType(is) !== getType(was) && `the type ${getType(was)} of the column ${is.name}, which is now ${getType(is)}`,
-      is.collation !== was.collation && `the collation of the column ${is.name}`,
-      is.generation !== was.generation && `the expression of the generated column ${is.name}, which keeps its values`,
-    ];
-  });
-  const ofTable = shape.root.key !== original.root.key && 'the partitions: one table has all their rows';
-  return [ofTable, ...ofColumns].filter((loss) => loss !== false);
-}
+import type { OwnerStatement } from './as-owner.ts';
+import type { Dependencies } from './dependencies.ts';
+import type { Omission } from './paste.ts';
+import { formatInsertHead } from './row-text.ts';
+import { getType, type Column, type Relation, type Structure } from './source.ts';
 
 type Storage = { readonly tablespaces: readonly string[]; readonly isUnlogged: boolean };
 
 const formatClause = (words: string, value: string | null): string => (value === null ? '' : ` ${words} ${value}`);
+const formatType = (column: Column): string => getType(column) + formatClause('collate', column.collation);
+const formatColumn = (column: Column): string =>
+  `${column.name} ${formatType(column)} ${column.generation?.sql ?? ''}`.trimEnd();
 
-/** Returns the statements that create the empty table and its partitions. `tablespaces`: those that may be used. */
-export function formatCreation({ root, partitions, columns }: Structure, storage: Storage): readonly string[] {
-  const list = columns.map(
-    (one) => `${one.name} ${getType(one)}${formatClause('collate', one.collation)} ${one.generation ?? ''}`,
-  );
-  const format = ({ sql, partitionOf, key, method, tablespace }: Relation): string => {
-    const usable = storage.tablespaces.find((name) => name === tablespace);
-    return [
-      `create ${storage.isUnlogged && key === null ? 'unlogged ' : ''}table ${sql} ${partitionOf ?? `(${list.join(', ')})`}`,
-      formatClause('partition by', key),
+/** Returns one table without partitions. */
+export const flatten = ({ root }: Structure, columns: readonly Column[]): Structure => ({
+  root: { ...root, key: null, method: null, order: columns.map(({ name }) => name) },
+  partitions: [],
+  columns,
+});
+
+/**
+ * Returns the statements that create the empty table and its partitions. `tablespaces`: those that may be used. A partition is attached,
+ * because PARTITION OF would give it the parent's order of columns.
+ */
+export function formatCreation(
+  { root, partitions, columns }: Structure,
+  storage: Storage,
+): readonly Required<Omit<OwnerStatement, 'mayFail'>>[] {
+  const definitions = new Map(columns.map((column) => [column.name, formatColumn(column)]));
+  const format = ({ sql, order, parent, key, method, tablespace }: Relation): string =>
+    [
+      `create ${storage.isUnlogged && key === null ? 'unlogged ' : ''}table ${sql} (${order.map((name) => definitions.get(name)).join(', ')})`,
+      key === null ? '' : ` partition by ${key.sql}`,
       formatClause('using', method),
-      usable === undefined ? '' : ` tablespace ${quoteIdentifier(usable)}`,
+      ...storage.tablespaces
+        .filter((name) => name === tablespace)
+        .map((name) => ` tablespace ${quoteIdentifier(name)}`),
+      parent === null ? '' : `; alter table ${parent.sql} attach partition ${sql} ${parent.bound}`,
     ].join('');
+  const ofColumns = columns.flatMap(({ generation }) => generation?.schemas ?? []);
+  return [root, ...partitions].map((one) => ({
+    sql: format(one),
+    schemas: [...ofColumns, ...(one.key?.schemas ?? [])],
+  }));
+}
+
+/** Returns what must be the same in a shape, and in the table as read back. */
+export function summarizeShape({ root, partitions, columns }: Structure): unknown {
+  return {
+    relations: new Map([root, ...partitions].map(({ sql, order, parent, key }) => [sql, [order, parent, key?.calls]])),
+    columns: columns.map((column) => [
+      getType(column),
+      column.collation?.replace(/^"default"$/, '') ?? '',
+      column.generation?.calls,
+    ]),
   };
-  return [root, ...partitions].map(format);
+}
+
+/** Puts a word before the last part of a name that is written as in SQL. */
+const addPrefix = (name: string, prefix: string): string => name.replace(/^(\w+\.)?"?/, `$&${prefix}_`);
+
+/** No statement overwrites restored values with others. So a generated column and a partitioned table are added beside the plain ones. */
+export function describeLosses(
+  original: Structure,
+  shape: Structure,
+  { findChanges }: Dependencies,
+): readonly Omission[] {
+  const alter = `alter table ${shape.root.sql}`;
+  const ofColumns = original.columns.flatMap((was, n) => {
+    const is = shape.columns[n] ?? was;
+    const misread = findChanges(was.types.map(({ key }) => key)).find(({ misreads }) => misreads);
+    const what = `the type ${formatType(was)} of the column ${is.name}, which is now ${formatType(is)}`;
+    const cast = `${alter} alter ${is.name} type ${formatType(was)} using ${is.name}::${getType(was)}`;
+    return [
+      formatType(is) !== formatType(was) &&
+        (misread === undefined ? { what, sql: cast } : { what: `${what}: ${misread.says}` }),
+      was.generation !== null &&
+        is.generation === null && {
+          what: `the expression of the generated column ${is.name}, which keeps its values`,
+          sql: `${alter} add ${formatColumn({ ...was, name: addPrefix(was.name, 'generated') })}`,
+          schemas: was.generation.schemas,
+        },
+    ];
+  });
+  const ofTable = shape.root.key !== original.root.key && describePartitions({ ...original, columns: shape.columns });
+  return [ofTable, ...ofColumns].filter((loss) => loss !== false);
+}
+
+function describePartitions({ root, partitions, columns }: Structure): Omission {
+  const sql = addPrefix(root.sql, 'partitioned');
+  const beside = {
+    root: { ...root, sql },
+    partitions: partitions.map((one) =>
+      one.parent?.sql === root.sql ? { ...one, parent: { ...one.parent, sql } } : one,
+    ),
+    columns,
+  };
+  const creation = formatCreation(beside, { tablespaces: [], isUnlogged: false });
+  const owners = [beside.root, ...partitions].map(
+    (one) => `alter table ${one.sql} owner to ${quoteIdentifier(one.owner)}`,
+  );
+  return {
+    what: 'the partitions: one table has all their rows',
+    sql: [
+      ...creation.map((one) => one.sql),
+      ...owners,
+      `${formatInsertHead(beside, ({ name }) => name)} from ${root.sql}`,
+    ].join(';\n'),
+    schemas: creation.flatMap(({ schemas }) => schemas),
+  };
 }

@@ -2,16 +2,21 @@
 // Source: PostgreSQL src/backend/access/rmgrdesc/xactdesc.c (ParseCommitRecord) and src/include/storage/sinval.h.
 import type { Lsn } from '../../../lib/postgres/wal/lsn.ts';
 import type { Moment } from '../../../lib/units/time.ts';
+import { formatTime } from '../../rules/target.ts';
 import { recordHeaderBytes, type WalRecord } from './wal-records.ts';
 
 /** Tells other sessions to forget a changed row of the catalog. `hash`: of the key under which the cache `cache` has that row. */
-export type Invalidation = { readonly cache: number; readonly database: number; readonly hash: number };
+export type Invalidation = { readonly cache: number; readonly hash: number };
 
-export type CatalogCommit = {
-  readonly lsn: Lsn;
-  readonly time: Moment;
+export type CommitPlace = { readonly lsn: Lsn; readonly time: Moment };
+
+export const formatCommitTime = ({ time }: CommitPlace): string => formatTime(time.atMs, time.micros);
+
+export type CatalogCommit = CommitPlace & {
   readonly removesFiles: boolean;
   readonly invalidations: readonly Invalidation[];
+  /** The OIDs of the relations that were created, changed or dropped. */
+  readonly relations: readonly number[];
 };
 
 const transactionManager = 1;
@@ -20,10 +25,15 @@ const commitKinds = [0x80, 0xb0];
 const parts = { database: 1, subtransactions: 2, files: 4, invalidations: 8, statistics: 256 } as const;
 const headerIds = { origin: 253, shortData: 255 } as const;
 const invalidationBytes = 16;
+const relationCache = -2;
 const postgresEpochMs = Date.UTC(2000, 0, 1);
 
-/** Returns undefined for any other record. */
-export function parseCatalogCommit({ lsn, bytes }: WalRecord, major: number): CatalogCommit | undefined {
+/** Returns the changes in the database with the OID `database`; undefined for any other record. */
+export function parseCatalogCommit(
+  { lsn, bytes }: WalRecord,
+  major: number,
+  database: number,
+): CatalogCommit | undefined {
   if (bytes.readUInt8(17) !== transactionManager || !commitKinds.includes(bytes.readUInt8(16) & 0xf0)) return undefined;
   const data = selectMainData(bytes);
   const [micros, flags] = [data.readBigInt64LE(0), data.readUInt32LE(8)];
@@ -32,7 +42,7 @@ export function parseCatalogCommit({ lsn, bytes }: WalRecord, major: number): Ca
     lsn,
     time: { atMs: postgresEpochMs + Number(micros / 1000n), micros: Number(micros % 1000n) },
     removesFiles: (flags & parts.files) !== 0,
-    invalidations: parseInvalidations(skipToInvalidations(data.subarray(12), flags, major)),
+    ...parseMessages(skipToInvalidations(data.subarray(12), flags, major), database),
   };
 }
 
@@ -53,9 +63,15 @@ function skipToInvalidations(data: Buffer, flags: number, major: number): Buffer
 }
 
 /** A message with a negative number is for something other than a cache of the catalog. */
-function parseInvalidations(list: Buffer): readonly Invalidation[] {
-  return Array.from({ length: list.readUInt32LE(0) }, (_, n) => {
+function parseMessages(list: Buffer, database: number): Pick<CatalogCommit, 'invalidations' | 'relations'> {
+  const invalidations: Invalidation[] = [];
+  const relations = new Set<number>();
+  for (let n = 0; n < list.readUInt32LE(0); n++) {
     const at = 4 + n * invalidationBytes;
-    return { cache: list.readInt8(at), database: list.readUInt32LE(at + 4), hash: list.readUInt32LE(at + 8) };
-  }).filter(({ cache }) => cache >= 0);
+    if (list.readUInt32LE(at + 4) !== database) continue;
+    const [cache, value] = [list.readInt8(at), list.readUInt32LE(at + 8)];
+    if (cache >= 0) invalidations.push({ cache, hash: value });
+    if (cache === relationCache) relations.add(value);
+  }
+  return { invalidations, relations: [...relations] };
 }

@@ -9,6 +9,7 @@ import {
   targetFormsText,
   type RestoreTarget,
 } from '../../../backup/rules/target.ts';
+import type { TableOids } from '../../../backup/table/names.ts';
 import { timeOfDayMs } from '../../../lib/host/clock.ts';
 import { parseTime, type Moment } from '../../../lib/units/time.ts';
 import { declareCommand } from '../../declaration.ts';
@@ -116,6 +117,11 @@ export const restoreTableDeclaration = declareCommand({
       conflicts: 'to',
       coerce: parseDroppedBeforeOption,
     },
+    oid: {
+      ...declareText('DATABASE/TABLE: the OIDs of one of the candidates that the command has listed; needs --to'),
+      implies: 'to',
+      coerce: parseOidOption,
+    },
     ...backupAndTimelineOptions,
     ...addedSettingsOption,
     ...jobChangeOptions,
@@ -126,15 +132,16 @@ export const restoreTableDeclaration = declareCommand({
     ['cfha backup restore-table sales.orders --plan', 'print the time of the DROP'],
     ['cfha backup restore-table region.yaml sales.orders', 'from an administrator’s host, as sales.orders_restored'],
     ['cfha backup restore-table vms --to "10 minutes ago" --as vms_before', 'after a wrong DELETE or UPDATE'],
+    ['cfha backup restore-table vms --to 3/A1000060 --oid 16384/16502', 'choose a candidate of an ambiguous name'],
   ],
   exitCodes: jobExitCodes,
   resolveTimes: ({ to, droppedBefore }) => ({
     ...(to && { to: formatTarget(to) }),
     ...(droppedBefore && { 'dropped-before': formatTime(droppedBefore.atMs, droppedBefore.micros) }),
   }),
-  run: async ({ table, as, database, to, droppedBefore, from, timeline, set = {}, ...options }, context) => {
+  run: async ({ table, as, database, to, droppedBefore, oid, from, timeline, set = {}, ...options }, context) => {
     const { planTableRestore, restoreTable } = await import('../../../backup/table/command.ts');
-    const request = { table, as, database, target: to, droppedBefore, from, timeline, settings: set };
+    const request = { table, as, database, target: to, droppedBefore, oids: oid, from, timeline, settings: set };
     const call = { ...options, name: 'backup restore-table', lock: 'restore', confines: true };
     return runBackupCommand(context, call, (job) =>
       job.perform({ plan: () => planTableRestore(job, request), run: () => restoreTable(job, request) }),
@@ -187,6 +194,13 @@ function parseTargetOption(text: string): RestoreTarget {
 function parseDroppedBeforeOption(text: string): Moment {
   const time = parseTime(text, { nowMs: timeOfDayMs(), toward: 'past' });
   return 'problem' in time ? refuseValue('dropped-before', text, time.problem) : time;
+}
+
+function parseOidOption(text: string): TableOids {
+  const [databaseOid = 0, oid = 0] = text.split('/').map(Number);
+  return /^[1-9]\d*\/[1-9]\d*$/.test(text) && Math.max(databaseOid, oid) < 2 ** 32
+    ? { databaseOid, oid }
+    : refuseValue('oid', text, 'expected the OIDs of a database and a table, such as 16384/16502');
 }
 
 function parseDirectoryOption(text: string): string {

@@ -1,6 +1,6 @@
 // Runs cfha backup restore-table, whose arguments may have blanks.
 import assert from 'node:assert/strict';
-import type { Instance } from '../postgres/instance.ts';
+import { must, type Instance } from '../postgres/instance.ts';
 import { startJob, type World } from './servers.ts';
 
 type RestoredTable = Readonly<{
@@ -8,6 +8,7 @@ type RestoredTable = Readonly<{
   dropped_at: string | null;
   rows: number;
   omitted: readonly string[];
+  omitted_sql: readonly string[];
   warnings: readonly string[];
 }>;
 
@@ -16,6 +17,8 @@ type TableCommand = Readonly<{
   /** Returns the time of the DROP that the plan names. */
   findDrop: (...words: readonly string[]) => Promise<string>;
   refuse: (says: RegExp, ...words: readonly string[]) => Promise<void>;
+  /** Returns the options of each candidate in a refusal. */
+  listChoices: (says: RegExp, ...words: readonly string[]) => Promise<readonly (readonly string[])[]>;
 }>;
 
 export function openTableCommand(world: World, server: Instance): TableCommand {
@@ -35,5 +38,16 @@ export function openTableCommand(world: World, server: Instance): TableCommand {
     refuse: async (says, ...words) => {
       await run(1, words, says);
     },
+    listChoices: async (says, ...words) =>
+      parseChoices(await run(1, words, new RegExp(`Candidates:[^]*${says.source}`))),
   };
+}
+
+export function parseChoices(text: string): readonly (readonly string[])[] {
+  return [...text.matchAll(/(?<=^ {2})--.*?(?= {2})/gm)].map(([options]) => options.split(' '));
+}
+
+export async function dumpDatabase({ rig, folder }: Instance): Promise<string> {
+  const text = await must(rig, ['pg_dump', '-h', folder, '--exclude-schema=cfha_jobs', 'postgres']);
+  return text.replaceAll(/^\\(un)?restrict .*/gm, '');
 }

@@ -11,6 +11,9 @@ import { walCases } from './rejoin/wal-cases.ts';
 import { restoreCases } from './restore-cases.ts';
 import { sourceCases } from './source-cases.ts';
 import { tableCopyCases } from './table/copy-cases.ts';
+import { tableDefinitionCases } from './table/definition-cases.ts';
+import { tableIdentityCases } from './table/identity-cases.ts';
+import { tableValueCases } from './table/value-cases.ts';
 import { tableSearchCases } from './table/search-cases.ts';
 import { upgradeCases } from './upgrade-cases.ts';
 import { upkeepCases } from './upkeep-cases.ts';
@@ -21,7 +24,10 @@ const cases = [
   ...confinementCases,
   ...restoreCases,
   ...tableSearchCases,
+  ...tableIdentityCases,
   ...tableCopyCases,
+  ...tableDefinitionCases,
+  ...tableValueCases,
   ...archiveCases,
   ...upkeepCases,
   ...agentCases,

@@ -31,7 +31,7 @@ async function restoreDroppedTable(world: World): Promise<void> {
   await expectOnlyPlan({ servers: [primary] }, argv, /marker.*DROP at 20.*public.rows_restored/);
   await expectJob(world, primary, {
     run,
-    says: /has the 2 rows .* dropped at 20[^]*Not restored:\n- view public.recent\n$/,
+    says: /has the 2 rows .* dropped at 20[^]*Not restored:\n- view public.recent\n\n-- .*\n.*create view public.recent as[^]*FROM public.rows_restored;/,
   });
   await expectJob(world, primary, { run, code: 1, says: /public.rows_restored exists/ });
   assert.equal(await readValue(primary, 'select array_agg(n) from rows_restored'), '{1,2}');
@@ -70,6 +70,7 @@ async function refuseBadCalls(world: World): Promise<void> {
   await refuse(/in the future/, 'rows', '--to=in 2h');
   await refuse(/oldest backup has ended/, 'rows', '--to=2 days ago');
   await refuse(/had no table public.never/, 'never', '--to=0s ago');
+  await refuse(/no table had those OIDs/, 'rows', '--to=latest', '--oid=1/1259');
   await sql(primary, 'create role gone; alter table rows owner to gone; create unlogged table fast as select 1');
   await sql(primary, 'drop table fast, rows; drop role gone');
   await refuse(/was unlogged/, 'fast');
@@ -99,6 +100,19 @@ async function refuseLostPages(world: World): Promise<void> {
   const { refuse, restore } = openTableCommand(world, primary);
   await refuse(/public.short has lost pages.*--from/, 'short');
   assert.equal((await restore('rows')).rows, 1);
+}
+
+async function restoreWithoutArchiver(world: World): Promise<void> {
+  const primary = await startPrimary(world);
+  await take(world, primary);
+  await sql(primary, "alter system set archive_command = 'false'");
+  await sql(primary, 'select pg_reload_conf()');
+  await untilTrue(primary, 'select failed_count > 0 from pg_stat_archiver, pg_current_xact_id(), pg_switch_wal()');
+  await sql(primary, 'insert into rows select generate_series(1, 30000)');
+  const { restore } = openTableCommand(world, primary);
+  assert.equal((await restore('rows', '--to=latest', '--as=latest')).rows, 30_000);
+  await sql(primary, 'drop table rows');
+  assert.equal((await restore('rows')).rows, 30_000);
 }
 
 const formatGateSql = (body: string): string =>
@@ -141,6 +155,7 @@ export const tableCases: readonly Case<World>[] = [
   },
   { name: 'restore-table: a call that cannot succeed is refused with its cause', level: 'full', play: refuseBadCalls },
   { name: 'restore-table: a table that would fill its volume is refused', level: 'full', play: refuseWithoutRoom },
+  { name: 'restore-table: a table comes back while archiving fails', level: 'full', play: restoreWithoutArchiver },
   { name: 'restore-table: a table that has lost pages is refused', level: 'full', play: refuseLostPages },
   {
     name: 'restore-table: Ctrl-C and SIGKILL leave no table, and the next run succeeds',

@@ -1,8 +1,8 @@
 // cfha backup restore-table brings a table back as it was, or says what is missing.
 import assert from 'node:assert/strict';
 import { startPrimary, take } from '../../../harness/backup/servers.ts';
-import { openTableCommand } from '../../../harness/backup/table.ts';
-import { must, readValue, sql, type Instance } from '../../../harness/postgres/instance.ts';
+import { dumpDatabase, openTableCommand } from '../../../harness/backup/table.ts';
+import { readValue, sql } from '../../../harness/postgres/instance.ts';
 import { takeBackup } from '../../../harness/production/backups.ts';
 import { expectContent, readContent } from '../../../harness/production/content.ts';
 import { runScript, startProduction } from '../../../harness/production/database.ts';
@@ -39,22 +39,17 @@ const formatRichTable = (major: number): string => String.raw`
   alter default privileges for role app grant all on tables to stranger;
   revoke create on schema public from public;`;
 
-async function dump({ rig, folder }: Instance): Promise<string> {
-  const text = await must(rig, ['pg_dump', '-h', folder, '--exclude-schema=cfha_jobs', 'postgres']);
-  return text.replaceAll(/^\\(un)?restrict .*/gm, '');
-}
-
 async function restoreDefinition(stage: Stage): Promise<void> {
   const primary = await startPrimary(stage);
   await take(stage, primary);
   await runScript(primary, formatRichTable(stage.major), 'postgres');
-  const before = await dump(primary);
+  const before = await dumpDatabase(primary);
   await sql(primary, 'drop table rich');
   const { restore } = openTableCommand(stage, primary);
   assert.deepEqual((await restore('rich')).omitted, []);
   assert.deepEqual((await restore('rich', '--as=rich')).omitted, []);
   await sql(primary, 'drop table rich_restored');
-  assert.equal(await dump(primary), before);
+  assert.equal(await dumpDatabase(primary), before);
 }
 
 const tunedTable = `create role app; revoke all on database postgres from public;
@@ -68,11 +63,11 @@ async function restoreTunedTable(stage: Stage): Promise<void> {
   const primary = await startPrimary(stage);
   await take(stage, primary);
   await runScript(primary, tunedTable, 'postgres');
-  const before = await dump(primary);
+  const before = await dumpDatabase(primary);
   await sql(primary, 'drop table tree');
   const { omitted } = await openTableCommand(stage, primary).restore('tree', '--as=tree');
   await sql(primary, 'alter table tree of booking');
-  assert.equal(await dump(primary), before);
+  assert.equal(await dumpDatabase(primary), before);
   assert.deepEqual(omitted, ['the link to the type public.booking']);
 }
 
@@ -137,7 +132,7 @@ async function restoreWithoutDependencies(stage: Stage): Promise<void> {
   const isClosed =
     "select relrowsecurity and not exists (table pg_policy) from pg_class where relname = 'orders_restored'";
   assert.equal(await readValue(primary, isClosed), 'true');
-  assert.match((await restore('scaled')).omitted.join('\n'), /the partitions[^]*column result/);
+  assert.match((await restore('scaled')).omitted.join('\n'), /^the expression of the generated column result.*$/);
   assert.equal(await readValue(primary, 'select t from scaled_restored t'), '(1,3)');
   assert.match((await restore('old.scaled')).omitted.join('\n'), /the parent table public.scaled DEFAULT/);
 }

@@ -30,6 +30,9 @@ const histories = {
     select pg_replication_origin_session_setup('o'), pg_replication_origin_xact_reset(); drop table replayed`,
   'many.t7': String.raw`create schema many; select format('create table many.t%s (n int)', generate_series(1, 600)) \gexec
     drop schema many cascade`,
+  hollow: 'create table hollow (n int) partition by list (n); drop table hollow',
+  nested: `create table nested (n int); begin; savepoint a; drop table nested; rollback to a;
+    alter table nested alter n type int8; savepoint b; drop table nested; release b; commit`,
   prepared:
     "create table prepared as select 1; begin; drop table prepared; prepare transaction 'p'; commit prepared 'p'",
 };
@@ -37,6 +40,8 @@ const histories = {
 const distractions = `create schema again; create table twice (); truncate twice; vacuum full twice;
   begin; drop table twice; rollback;
   begin; savepoint s; drop table twice; rollback to s; truncate twice; commit;
+  begin; drop table twice; prepare transaction 'r'; rollback prepared 'r';
+  revoke all on twice from public; alter table twice rename to moved;
   create temp table rows (); drop table rows;
   create table alive (); begin; drop table alive; rollback;
   select pg_logical_emit_message(true, 'longer than two segments', repeat('x', 2500000));
@@ -65,7 +70,7 @@ async function passOverLookalikes(stage: Stage): Promise<void> {
   await commit(
     primary,
     `begin; create table rows (n int); alter table rows alter n type int8; commit;
-    begin; alter table rows owner to pg_monitor; truncate rows; commit`,
+    create table other (); begin; alter table rows owner to pg_monitor; truncate rows; drop table other; commit`,
   );
   const { findDrop, restore } = openTableCommand(stage, primary);
   const result = await restore('rows');

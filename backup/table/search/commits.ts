@@ -1,4 +1,4 @@
-// Searches the primary's WAL for the DROP of a table: from the present back to the oldest backup, along the timeline's history.
+// Reads the commits that have changed a database's catalog from the primary's WAL: backwards, along the timeline's history.
 import { join } from 'node:path';
 import { setImmediate as yieldToSignals } from 'node:timers/promises';
 import { readByteRange } from '../../../lib/host/files/bounded-read.ts';
@@ -12,31 +12,31 @@ import type { BackupStore } from '../../store.ts';
 import { withTemporaryDirectory } from '../../work-directory.ts';
 import { throttleProgress } from '../progress.ts';
 import { parseCatalogCommit, type CatalogCommit } from './commit-record.ts';
-import { createDropFilter, type NameKeys } from './drop-filter.ts';
 import { createBackwardReader, startsAt } from './wal-records.ts';
 
 const walSql = `select pg_current_wal_lsn()::text as lsn, current_setting('server_version_num')::int / 10000 as major,
  pg_size_bytes(current_setting('wal_segment_size'))::int as bytes`;
 
-type Search = { readonly keys: NameKeys; readonly from: Lsn };
+/** `before`: the start of a record; by default the end of the WAL. */
+export type WalRange = { readonly databaseOid: number; readonly from: Lsn; readonly before?: Lsn };
 
-/** Yields the commits that may have dropped the table, the newest first. Only the data before such a commit show whether it has. */
-export async function* findPossibleDrops(
+/** Yields the commits of a range, the newest first. */
+export async function* readCatalogCommits(
   job: Job,
   store: BackupStore,
-  { keys, from }: Search,
+  { databaseOid, from, before }: WalRange,
 ): AsyncGenerator<CatalogCommit> {
   const row = requireRow((await queryServer(job.settings.data, walSql))[0]);
-  const [end, major, bytes] = [readLsn(row, 'lsn'), readCount(row, 'major'), readCount(row, 'bytes')];
-  const [readRecords, mayDrop, progress] = [createBackwardReader(end), createDropFilter(keys), throttleProgress(job)];
+  const [end, major, bytes] = [before ?? readLsn(row, 'lsn'), readCount(row, 'major'), readCount(row, 'bytes')];
+  const [readRecords, progress] = [createBackwardReader(end), throttleProgress(job)];
   const size = BigInt(bytes);
   for (let start = ((end - 1n) / size) * size; start + size > from; start -= size) {
     await yieldToSignals(undefined, { signal: job.signal });
     const name = nameSegmentAt(store.lineage, start, bytes);
     progress(`  searching ${name}`);
     for (const record of readRecords(await readSegment(job, store, { name, start, bytes }), start)) {
-      const commit = parseCatalogCommit(record, major);
-      if (commit !== undefined && commit.lsn >= from && mayDrop(commit)) yield commit;
+      const commit = parseCatalogCommit(record, major, databaseOid);
+      if (commit !== undefined && commit.lsn >= from) yield commit;
     }
   }
 }
@@ -55,7 +55,7 @@ async function readSegment(job: Job, { tool, lineage }: BackupStore, { name, sta
     ));
   if (segment === undefined)
     throw new OperationalError(
-      `${name} is missing or damaged, and the later WAL has no DROP of that table. Name a time with --to, and see cfha backup check`,
+      `${name} is missing or damaged, so the search ends there. Name a time with --to, and see cfha backup check`,
     );
   return segment;
 }
