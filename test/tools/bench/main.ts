@@ -18,6 +18,7 @@ import { benchIdle } from './idle.ts';
 import { benchMonitor } from './monitor.ts';
 import { benchRejoin } from './rejoin.ts';
 import { benchServe } from './serve.ts';
+import { benchTable } from './table.ts';
 
 const usage = `scripts/bench NAME [--json] [--rounds 20] [--minutes N] [--name bench] [--running] [--keep] [--case TEXT]... [--subject NAME]... [--sizes 1,5,20] [--diverged 1]
 
@@ -31,6 +32,7 @@ const usage = `scripts/bench NAME [--json] [--rounds 20] [--minutes N] [--name b
   rejoin       a diverged former primary until it streams: rewound by our agent, cloned by hand (on this machine)
   archive      a backlog of half the smallest size beside cp (5 rounds), then backup and restore beside pgBackRest (on this machine;
                --case backlog or backup; --sizes 1,10 needs three times the largest as free space in /var/tmp)
+  table        time and memory of cfha backup restore-table, beside pg_dump | psql (on this machine; --case rows, bytea or text)
 
   --json       one object: {"bench": …, "figures": [{"name", "unit", "ours", "upstream", "ratio", "n", "goal"?, "limit"?, "met"?,
                "peers"?, "ratios"?}], "unmeasured"?: [{"name", "reason"}]}
@@ -60,12 +62,13 @@ const benches: Readonly<Record<string, Bench>> = {
   serve: onStage(benchServe),
   archive: ({ rounds, sizes, case: texts }) =>
     benchArchive({ rounds: Number(rounds || '5'), gigabytes: readSizes(sizes || '1,10'), texts, say }),
+  table: ({ case: texts }) => benchTable(texts, say),
   rejoin: ({ sizes, diverged }) =>
     benchRejoin({ gigabytes: readSizes(sizes || '1,5,20'), megabytes: Number(diverged), say }),
 };
 
 /** Those that need no testbed run in a process namespace of their own. */
-const here = new Set(['rejoin', 'archive']);
+const here = new Set(['rejoin', 'archive', 'table']);
 
 const say = (line: string): void => void process.stderr.write(`${line}\n`);
 
