@@ -13,7 +13,7 @@ export const siteProblems = {
   ],
   OTHER_SITE_SILENT: [
     'a site gets no answer from PostgreSQL on the other site',
-    'Run `cfha sites status` on both sites. Repair the link between the sites, or run `cfha sites rejoin` on a site that has come back.',
+    'Run `cfha sites status` on both sites. Repair the link between the sites, or run `cfha sites rejoin` on a site that has come back. A rejoin discards the commits that only that site has: [keep them](sites/sites-loss.md) first.',
   ],
   WATCH_STOPPED: [
     'the service cfha-global-watch does not run on a site, so that site neither takes over nor renews its right to accept clients (lease)',
@@ -29,7 +29,7 @@ export const siteProblems = {
   ],
   FAILBACK_PENDING: [
     'the second site is the primary, and the first site is never promoted automatically',
-    'Run `cfha sites rejoin`, then `cfha sites switchover`, on the first site.',
+    'Run `cfha sites rejoin`, then `cfha sites switchover`, on the first site. A rejoin discards the commits that only that site has: [keep them](sites/sites-loss.md) first.',
   ],
   SITE_ARCHIVE: [
     'the WAL archive of a site, or its copy on the other site, needs repair',

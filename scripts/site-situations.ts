@@ -3,7 +3,15 @@
 import type { Facts, Step } from '../sites/rules/facts.ts';
 import { findSituation, type Situation } from '../sites/rules/classification.ts';
 import { decideSiteSteps, rulesBySituation } from '../sites/rules/situations.ts';
-import { allSay, aPrimary, aPromotedNode, aStandby, aStandbyNode, silent } from '../test/unit/sites/pretend-sites.ts';
+import {
+  allSay,
+  aPrimary,
+  aPromotedNode,
+  aStandby,
+  aStandbyNode,
+  refusing,
+  silent,
+} from '../test/unit/sites/pretend-sites.ts';
 import { formatMermaidDiagram, type Edge } from './state-diagrams.ts';
 import { formatTable } from './markdown-table.ts';
 
@@ -19,6 +27,7 @@ const createEvent = (label: string, changes: Partial<Facts>): SiteEvent => ({ la
 
 const otherLostEvent = createEvent('no answer from the other site', { other: silent, streams: false });
 const otherBackEvent = createEvent('the other site answers', { other: aStandby.other, streams: true });
+const refusalEvent = createEvent('the other site answers with an error', { other: refusing });
 const otherAsPrimary = { answers: true, inRecovery: false, timeline: 9, systemId: '7', position: 100n } as const;
 const expiredLeaseReports = allSay({ epoch: 1, holder: 'first', waitMs: 0 });
 const activeLeaseReports = allSay({ epoch: 1, holder: 'first', waitMs: 5000 });
@@ -48,10 +57,13 @@ const scenariosWithWitnesses: readonly Scenario[] = [
     createEvent('the server does not answer', { server: 'hung' }),
     createEvent('the server answers', { server: 'primary' }),
   ],
+  [{ ...aStandby, loss: { ...aStandby.loss, ms: 600_000 } }, otherLostEvent, otherBackEvent],
   [aStandby, createEvent('both servers are standbys', { other: aPrimary.other })],
 ];
 const scenariosWithoutWitnesses: readonly Scenario[] = [
   [{ ...aStandby, reports: undefined }, otherLostEvent, laterTimelineEvent],
+  [{ ...aStandby, reports: undefined }, refusalEvent, otherLostEvent],
+  [{ ...aPrimary, reports: undefined, gate: 'closed', ...refusalEvent.changes }, otherLostEvent],
   [
     { ...aStandby, reports: undefined, needsConfirmation: true },
     { ...otherLostEvent, label: 'no answer, and failover.automatic is false' },

@@ -20,6 +20,10 @@ export const lockFile = '/run/cfha-global/lock';
  * once, without waiting for its interval.
  */
 export const wakeFile = '/run/cfha-global/wake';
+/** How current this standby is: see `Evidence`. */
+export const evidenceFile = '/run/cfha-global/evidence.json';
+/** What the last promotion on this host may have lost. */
+export const promotionFile = `${stateFolder}/global-promotion.json`;
 export const logFolder = '/var/log';
 
 /**

@@ -5,8 +5,10 @@ import { findSharedSpan, type TimelineHistory } from '../lib/postgres/wal/timeli
 import { findOtherSite } from './config/site-name.ts';
 import type { Facts, LogLine } from './rules/facts.ts';
 import { findFailoverObstacle, type FailoverOptions } from './rules/role-change.ts';
+import { describeLoss } from './rules/loss/bound.ts';
+import { keepCommitsPage } from './rules/loss/rejoin-warning.ts';
 
-/** The LSNs are no part of `identity`: they move on a server that replays or writes. */
+/** The LSNs and the possible loss are no part of `identity`, because they move. */
 export function describeFailover(facts: Facts, options: FailoverOptions): Plan & { readonly identity?: unknown } {
   const refused = findFailoverObstacle(facts, options);
   if (refused !== undefined) return { refused };
@@ -18,6 +20,8 @@ export function describeFailover(facts: Facts, options: FailoverOptions): Plan &
     other.answers ? describeWalEnd(there, other.position, other.timeline) : `${there} does not answer.`,
     `Changes that only ${there} has are lost.`,
   ];
+  if (!other.answers && facts.server === 'standby')
+    warnings.push(`The promotion may lose ${describeLoss(facts.loss)}.`);
   if (accepted !== undefined) warnings.push(`--accept-loss overrides this refusal: ${accepted}`);
   if (options.isConfirmedOff === true)
     warnings.push(
@@ -26,7 +30,7 @@ export function describeFailover(facts: Facts, options: FailoverOptions): Plan &
   else if (reports === undefined)
     warnings.push(`First make sure that ${there} is off. If it still runs, both sites will be primaries.`);
   const plan = [`make ${here} the primary instead of ${there}`, `open the port of ${here} to clients`];
-  return { plan, warnings, identity: [accepted, other.answers, timeline] };
+  return { plan, warnings, identity: [accepted !== undefined, other.answers, timeline] };
 }
 
 function describeWalEnd(host: string, end: bigint | undefined, timeline: number | undefined): string {
@@ -38,7 +42,7 @@ export function describeRejoinLoss(local: TimelineHistory, primary: TimelineHist
   if (shared === undefined)
     return 'The database of this host is unrelated to that of the primary: all its data are lost.';
   return shared.to < local.end
-    ? `${local.end - shared.to} bytes of WAL after ${formatLsn(shared.to)} are on this host, and not on the primary: their changes are lost.`
+    ? `${local.end - shared.to} bytes of WAL after ${formatLsn(shared.to)} are on this host, and not on the primary: their changes are lost. To keep them, see ${keepCommitsPage}`
     : 'By timelines and LSNs, the primary has all WAL of this host.';
 }
 

@@ -1,7 +1,7 @@
 // The systemd services on the hosts of a pair. `cfha sites watch` monitors both sites and fails over. The voter votes on which site may
-// accept clients. A third service creates the gate.
+// accept clients. A third service creates the gate, and the guard keeps the barrier.
 import { runReportingErrors } from '../lib/host/terminal.ts';
-import { readGateState, createGate } from './gate/gate.ts';
+import { restoreGate } from './gate/gate.ts';
 import { readVoterRecord, serveVoterWhenAddressExists, type VoterOptions } from './lease/voter-service.ts';
 import { openFirewallPort } from './gate/host-firewall.ts';
 import { listNodeAddresses } from './config/site-hosts.ts';
@@ -10,8 +10,9 @@ import { createFileLog } from './log.ts';
 import { findScriptName, voterFile } from './paths.ts';
 import { watchSite } from './site/watch.ts';
 import { runAtSite, readPairHost, printRefusal, type ConfigOption, type CommandTerminal } from './site-command.ts';
+import { guardSite } from './gate/guard.ts';
 
-/** Runs the command of one systemd unit of the pair. `name`: `watch` or `keeper` (the voter). Any other name creates the gate. */
+/** Runs the command of one systemd unit of the pair. `name`: `watch`, `guard` or `keeper` (the voter). Any other name creates the gate. */
 export async function serviceCommand(name: string, options: ConfigOption, terminal: CommandTerminal): Promise<number> {
   return name === 'keeper'
     ? runReportingErrors(terminal, () => serveOwnVoter(options, terminal))
@@ -20,13 +21,14 @@ export async function serviceCommand(name: string, options: ConfigOption, termin
 
 async function runSiteService(name: string, site: Site, terminal: CommandTerminal): Promise<number> {
   if (name === 'watch') return watchSite(site, terminal.stopping, createFileLog(findScriptName('check-promote')));
+  if (name === 'guard') return guardSite(site, terminal.stopping);
   await prepareGate(site);
   return 0;
 }
 
 /** Creates the gate if it is missing, and opens the port in the host's own firewall. A failure to open the port is only logged. */
 async function prepareGate(site: Site): Promise<void> {
-  if ((await readGateState(site.exec, site.spec.postgres.port)) === 'absent') await createGate(site);
+  await restoreGate(site);
   const logLine = await openFirewallPort(site.spec, site.exec);
   if (logLine !== undefined) site.log(logLine);
 }

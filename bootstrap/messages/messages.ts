@@ -749,7 +749,7 @@ export const pairErrors = {
     'Restore the former value, or follow docs/sites/sites-bootstrap.md, “Changes”.',
   ],
   PAIR_PASSWORD: (_: HostDetails): MessageText => [
-    'the password file would change, and no witnesses (hosts that vote on a failover) protect the primary yet. The second site would treat a refused login as a failure of the first, and be promoted while the first is still the primary',
+    'the password file would change, and no witnesses (hosts that vote on a failover) protect the primary yet. An earlier version of cfha on the second site would treat a refused login as a failure of the first, and be promoted while the first is still the primary',
     'First run the command with the former passwords, then with the new ones. Without witnesses, set failover.automatic: false for both runs, and restore that key in a third run.',
   ],
   SITE_DATA_MISSING: (r: HostDetails & { data: string }): MessageText => [

@@ -19,4 +19,6 @@ export const lagLimits = {
   siteSwitchover: 16 * megabyte,
   /** The check `LAG` of `cfha sites verify`: a failover to the other site would lose a whole segment. */
   siteCheck: 16 * megabyte,
+  /** The default of `failover.max_loss_mb`: no site takes over by itself if it is known to lack more. */
+  siteLoss: 16 * megabyte,
 } as const;

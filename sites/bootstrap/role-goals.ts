@@ -10,6 +10,7 @@ import { lockFile } from '../paths.ts';
 import type { PairContext } from './context.ts';
 import { getMember, lacksData, listPrimaries, type PairFacts } from './facts.ts';
 import { serviceUnit } from './paths.ts';
+import { warnOfRejoin } from '../rules/loss/rejoin-warning.ts';
 
 /**
  * How long a goal waits for the sites' roles. A new witness grants no vote for up to 30 s, and `cfha sites watch` checks the pair once a
@@ -94,7 +95,9 @@ export function buildStandbyRunningGoal(context: PairContext): Goal<PairFacts> {
       listStopped(facts).map(({ name, startsAsStandby }) =>
         startsAsStandby
           ? `${name}: the standby is stopped`
-          : `${name}: PostgreSQL is stopped, and is no standby; if the other site is the primary, run cfha sites rejoin on ${name}`,
+          : warnOfRejoin(
+              `${name}: PostgreSQL is stopped, and is no standby; if the other site is the primary, run cfha sites rejoin on ${name}`,
+            ),
       ),
     commands: (facts) =>
       listStopped(facts).flatMap(({ name, startsAsStandby }) =>

@@ -13,18 +13,20 @@ import { sendBackup, unpackBackup } from './failback-backup.ts';
 import { removeBackup, type FailbackBackup } from './failback-folder.ts';
 import { readControlData, takeOtherSiteBackup, removeReplacedSiteData, replaceSiteData } from './base-backup.ts';
 import { dropRetentionSlot } from '../wal-retention/slot.ts';
-import { lookAtSite, lookAtOtherServer, lookAtOwnServer } from '../site/site-facts.ts';
+import { lookAtLockedSite, lookAtOtherServer, lookAtOwnServer } from '../site/site-facts.ts';
 import type { Facts } from '../rules/facts.ts';
 import { findSituation } from '../rules/classification.ts';
 import { isStreamingFrom } from '../rules/streaming.ts';
 import { planEpochAcquisition, decideSiteSteps } from '../rules/situations.ts';
 import { calculateNextEpoch } from '../lease/majority.ts';
 import type { Site } from '../config/site.ts';
+import { noLoss } from '../rules/loss/bound.ts';
+import { recordPromotion } from '../site/promotion-record.ts';
 
 /** Whether this site's PostgreSQL is a standby that streams from the other site. */
 export async function isStreaming(site: Site): Promise<boolean> {
-  const [{ says }, other] = await Promise.all([lookAtOwnServer(site), lookAtOtherServer(site)]);
-  return isStreamingFrom(says, other);
+  const [{ receiver }, other] = await Promise.all([lookAtOwnServer(site), lookAtOtherServer(site)]);
+  return isStreamingFrom(receiver, other);
 }
 
 /**
@@ -56,7 +58,10 @@ export async function confirmStreamingAndRemoveOldData(site: Site): Promise<0 | 
     return 0;
   }
   const kept = asServiceUser(site.user, () => exists(old)) ? `; the old data are in ${old}` : '';
-  site.log(['ERROR', `The database does not stream from the other site: ${cause}${kept}`]);
+  site.log([
+    'ERROR',
+    `The database does not stream from the other site: ${cause}${kept}. If the primary has removed the WAL that this site needs, run cfha sites rejoin --clone`,
+  ]);
   return 1;
 }
 
@@ -65,7 +70,7 @@ export async function confirmStreamingAndRemoveOldData(site: Site): Promise<0 | 
  * Without this call, no automatic failover would be possible until `cfha sites watch` saves the epoch at its next check.
  */
 export async function saveStreamedEpoch(site: Site): Promise<void> {
-  const facts = await lookAtSite(site);
+  const facts = await lookAtLockedSite(site);
   if (findSituation(facts) === 'standby') await takeSteps(decideSiteSteps(facts).steps, site);
 }
 
@@ -117,6 +122,7 @@ export async function runPrimaryInitialize(site: Site, facts: Facts, backup: Fai
     site.log(['ERROR', `The database does not run as primary after 60 s (see its log); the old data are in ${old}`]);
     return 1;
   }
+  recordPromotion(site, noLoss);
   await removeReplacedSiteData(site);
   removeBackup(site.spec);
   if (facts.needsConfirmation === true)

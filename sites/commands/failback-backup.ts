@@ -20,6 +20,7 @@ import { createUserDirectory } from './data-folders.ts';
 import { siteCallArgv, type BackupCall } from '../login/calls.ts';
 import type { Site } from '../config/site.ts';
 import { removeStandbyFiles } from './standby-files.ts';
+import { warnOfRejoin } from '../rules/loss/rejoin-warning.ts';
 
 const daySeconds = 86_400;
 
@@ -43,7 +44,9 @@ export async function requireBackupSpace(site: Site): Promise<number> {
   const parent = dirname(data);
   if (hasVolumes(data, site.user))
     throw new OperationalError(
-      `${data} has tablespaces or a link as pg_wal, which this failback cannot send. Run cfha sites rejoin on the first site, then cfha sites switchover`,
+      warnOfRejoin(
+        `${data} has tablespaces or a link as pg_wal, which this failback cannot send. Run cfha sites rejoin on the first site, then cfha sites switchover`,
+      ),
     );
   // du exits with an error if PostgreSQL removes a file while du runs, but the printed size is still usable.
   const { stdout } = await site.exec({ argv: asUserArgv(site.user, ['du', '-sb', data]), timeoutMs: 600_000 });

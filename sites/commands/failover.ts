@@ -19,6 +19,7 @@ import { acquireEpochAndPromote, runOnOtherSite } from './switchover.ts';
 import { describeFailover } from '../role-plans.ts';
 import { readGateState } from '../gate/gate.ts';
 import type { Plan } from '../../lib/command/plan.ts';
+import { needsAcceptedLoss } from '../rules/loss/bound.ts';
 
 /**
  * How long the command tries to get the votes for a promotion, in seconds. The voters refuse until the other site's lease expires, which
@@ -66,12 +67,15 @@ async function promoteWhenGranted(site: Site, options: FailoverOptions, stopping
     const last: { refused?: string | undefined } = {};
     // Each attempt checks again whether a failover is allowed. The other site may come back while this site waits for that site's lease to
     // expire.
-    const permits = (facts: Facts) => {
+    const approve = (facts: Facts) => {
       const because = findFailoverObstacle(facts, options);
-      last.refused = tries === 1 ? because : findPermanentObstacle(facts, options);
-      return because === undefined && !stopping();
+      last.refused =
+        tries === 1 || (needsAcceptedLoss(facts) && !options.acceptLoss)
+          ? because
+          : findPermanentObstacle(facts, options);
+      return because === undefined && !stopping() ? facts.loss : undefined;
     };
-    if (await acquireEpochAndPromote(site, permits)) {
+    if (await acquireEpochAndPromote(site, approve)) {
       site.log(['INFO', `${site.spec[site.site].host} is the primary by an administrator's command`]);
       return 0;
     }

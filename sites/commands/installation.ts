@@ -30,6 +30,7 @@ import type { RegionSite } from '../region/cluster.ts';
 import { isRegion } from '../config/site-hosts.ts';
 import { findServiceUser, type PairHost } from '../config/site.ts';
 import { readCaCertificate } from '../config/tls.ts';
+import { ensureGuard } from '../gate/guard-unit.ts';
 
 export type InstallOptions = PairHost & {
   readonly cfha: string;
@@ -135,7 +136,13 @@ async function writeHostFiles(options: InstallOptions, wanted: HostFileOptions):
     await prepareArchiving(options);
   }
   await installHostFiles(files, exec);
+  await startGuard(options);
   return changed;
+}
+
+async function startGuard({ site, ...options }: InstallOptions): Promise<void> {
+  if (site !== undefined)
+    await ensureGuard({ ...options, site, user: await findServiceUser(options.spec, options.exec) });
 }
 
 function describePairWithoutWitnesses({ failover }: InstallOptions['spec']): string {
@@ -207,7 +214,7 @@ function listMissingPrograms(spec: InstallOptions['spec']): readonly string[] {
     if (!exists(`${spec.postgres.programs}/${program}`))
       problems.push(`${spec.postgres.programs}/${program} is missing`);
   const opener = { nftables: [], iptables: ['iptables'], firewalld: ['firewall-cmd'] }[spec.gate.firewall];
-  for (const program of ['nft', 'ss', 'flock', ...opener])
+  for (const program of ['nft', 'ip', 'ss', 'flock', ...opener])
     if (!['/usr/sbin', '/usr/bin', '/sbin', '/bin'].some((folder) => exists(`${folder}/${program}`)))
       problems.push(`${program} is missing: install the package that provides it`);
   return problems;

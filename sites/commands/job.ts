@@ -4,7 +4,7 @@ import { monotonicMs } from '../../lib/host/clock.ts';
 import { takeFileLock, type LockResult } from '../../lib/host/files/file-lock.ts';
 import { takeSteps } from '../site/steps.ts';
 import { createJobLog, type LogSink } from '../log.ts';
-import { lookAtSite } from '../site/site-facts.ts';
+import { lookAtLockedSite, lookAtSite } from '../site/site-facts.ts';
 import { lockFile, findScriptName, type Job } from '../paths.ts';
 import { runPrimaryInitialize, runStandbyInitialize, runStandbyRelease } from './data-replacement.ts';
 import type { Decision, Facts } from '../rules/facts.ts';
@@ -72,7 +72,8 @@ export async function waitForSiteLock(command: string, ms = lockWaitMs): Promise
 type JobPlan = Decision & Readonly<{ transfer?: Readonly<{ says: string; run: () => Promise<number> }> }>;
 
 async function proposeJob(site: Site, options: JobOptions): Promise<Proposal> {
-  const { exit, steps, log, transfer } = planJob(options.job, site, await lookAtSite(site));
+  const facts = await (options.plan || !options.job.startsWith('check-') ? lookAtSite(site) : lookAtLockedSite(site));
+  const { exit, steps, log, transfer } = planJob(options.job, site, facts);
   const reason = log.map(([, text]) => text).join('; ');
   if (steps.length === 0) {
     log.forEach(site.log);
@@ -102,7 +103,7 @@ function planJob(job: JobOptions['job'], site: Site, facts: Facts): JobPlan {
     case 'check-promote':
       return addMissingGate(decideCheckPromote(facts, database.passfile), facts);
     case 'standby-initialize': {
-      const says = `replace ${postgres.data} by a base backup of ${first.host}, and start the standby`;
+      const says = `replace ${postgres.data} by a base backup of ${first.host}, and start the standby; commits that only this site has are lost`;
       const run = () => runStandbyInitialize(site);
       return { ...decideStandbyInitialize(facts, database.passfile), transfer: { says, run } };
     }
@@ -113,7 +114,7 @@ function planJob(job: JobOptions['job'], site: Site, facts: Facts): JobPlan {
     case 'primary-initialize': {
       const backup = readBackupDescription(site.spec);
       if (backup === undefined) return decidePrimaryInitialize(facts, getBackupPath(site.spec));
-      const says = `replace ${postgres.data} by the data that ${second.host} has sent, and start the primary`;
+      const says = `replace ${postgres.data} by the data that ${second.host} has sent, and start the primary; commits that only this site has are lost`;
       const run = () => runPrimaryInitialize(site, facts, backup);
       return { ...decidePrimaryInitialize(facts, undefined), transfer: { says, run } };
     }

@@ -5,10 +5,13 @@ import { exists, deleteFile as removeFile } from '../../lib/host/files/disk.ts';
 import { OperationalError, type Exec, type Result } from '../../lib/host/processes/exec.ts';
 import { removeGateArgv } from '../../lib/host/network/nftables.ts';
 import { runProgram } from '../site/programs.ts';
-import { jobsByScriptName } from '../paths.ts';
+import { evidenceFile, jobsByScriptName } from '../paths.ts';
 import { gateRecordFile } from '../gate/record.ts';
 import { retentionSlotName } from '../wal-retention/policy.ts';
 import { listPossibleHostFiles, gateUnitName, watchUnitName, type HostFile } from '../rules/host-files.ts';
+import { removeGuardAndBarrier } from '../gate/guard-unit.ts';
+import { monotonicMs } from '../../lib/host/clock.ts';
+import { readOpenUntilMs, recordOpenUntil } from '../gate/deadline.ts';
 
 /** The arguments of `removeInstallation`. `dropSlot` drops cfha's replication slot, and is called after `cfha sites watch` has stopped. */
 export type RemovalOptions = {
@@ -31,8 +34,11 @@ export async function removeInstallation(
     exec,
   );
   await stopWatch(exec);
+  // The guard would end the clients' sessions with the lease, or when the record is gone.
+  if (monotonicMs() < readOpenUntilMs()) recordOpenUntil(Infinity);
   const gateRemovals = [await exec({ argv: removeGateArgv, timeoutMs: 20_000 })];
-  removeFile(gateRecordFile);
+  if (exists(gateRecordFile)) await removeGuardAndBarrier(exec);
+  [gateRecordFile, evidenceFile].forEach(removeFile);
   const gone = await removeHostFiles(files, exec);
   const links = Object.keys(jobsByScriptName)
     .map((name) => `/usr/sbin/${name}`)

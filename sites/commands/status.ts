@@ -17,6 +17,9 @@ import { getOtherSiteSpec, type Site } from '../config/site.ts';
 import type { ServerStatus } from '../../lib/postgres/server/queries.ts';
 import { query } from '../../lib/postgres/client/session.ts';
 import { buildLocalConnectionTarget, readLivePidFile } from '../site/local-server.ts';
+import { isGuardWorking } from '../gate/guard-unit.ts';
+import { isStandbyWithinRegion } from '../rules/region.ts';
+import { readLastPromotion } from '../site/promotion-record.ts';
 
 /** The query for a standby's replay lag: seconds since the last replayed commit, or 0 if all received WAL is replayed. */
 const replayLagSql = `select case when pg_last_wal_receive_lsn() = pg_last_wal_replay_lsn() then 0
@@ -53,6 +56,11 @@ function isRecoveryAwaited({ server }: Facts, { spec, user }: Site): boolean {
   );
 }
 
+const readGuardState = (): PairStatus['guard'] => (isGuardWorking() ? 'runs' : 'stopped');
+
+const readPromotionOfPrimarySite = (facts: Facts): PairStatus['promotion'] =>
+  facts.server === 'primary' || isStandbyWithinRegion(facts) ? readLastPromotion() : undefined;
+
 export async function readPairStatus(site: Site): Promise<PairStatus> {
   const facts = await lookAtSiteForCommand(site);
   const { says } = await lookAtOwnServer(site);
@@ -64,6 +72,8 @@ export async function readPairStatus(site: Site): Promise<PairStatus> {
     lag: calculateLagBytes(facts, { here, sent }),
     kept: await queryRetainedWal(site).catch(() => undefined),
     watch: await readWatchState(site),
+    guard: readGuardState(),
+    promotion: readPromotionOfPrimarySite(facts),
     witnessAddresses: site.spec.witnesses?.hosts,
     outside: await probeFromWitnesses(site),
     recovery: isRecoveryAwaited(facts, site) ? await measureRecovery(site) : undefined,

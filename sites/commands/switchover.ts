@@ -10,12 +10,18 @@ import { controlDataArgv } from '../../lib/postgres/data/controldata.ts';
 import { formatLsn, parseLsn, type Lsn } from '../../lib/postgres/wal/lsn.ts';
 import { query } from '../../lib/postgres/client/session.ts';
 import { takeStep, takeSteps } from '../site/steps.ts';
-import { lookAtOtherHosts, lookAtSite, lookAtSiteForCommand, lookAtOwnServer } from '../site/site-facts.ts';
+import {
+  lookAtLockedSite,
+  lookAtOtherHosts,
+  lookAtSite,
+  lookAtSiteForCommand,
+  lookAtOwnServer,
+} from '../site/site-facts.ts';
 import { buildLocalConnectionTarget, readLivePidFile } from '../site/local-server.ts';
 import { waitUntil } from '../site/programs.ts';
 import { calculateLagBytes } from '../rules/pair-status.ts';
 import { findGateOpeningObstacle, findSwitchoverObstacle } from '../rules/role-change.ts';
-import type { Facts, Step } from '../rules/facts.ts';
+import type { Facts, PossibleLoss, Step } from '../rules/facts.ts';
 import { planEpochAcquisition } from '../rules/situations.ts';
 import { calculateNextEpoch } from '../lease/majority.ts';
 import { siteCallArgv, type SiteCall } from '../login/calls.ts';
@@ -24,6 +30,8 @@ import { isRegion, listHostAddresses } from '../config/site-hosts.ts';
 import { getOtherSiteSpec, type Site } from '../config/site.ts';
 import type { Plan } from '../../lib/command/plan.ts';
 import { findUnloggedLossOnHost } from '../../lib/postgres/server/unlogged.ts';
+import { noLoss } from '../rules/loss/bound.ts';
+import { recordPromotion } from '../site/promotion-record.ts';
 
 /**
  * Returns the address for ssh to the other site. In a region, prefers the primary's node, then a standby's node, then the first node whose
@@ -106,7 +114,7 @@ async function exchangeRoles(site: Site): Promise<0 | 1 | 2> {
     return 1;
   }
   site.log(['INFO', `All WAL has arrived, up to the shutdown checkpoint at ${formatLsn(checkpoint)}`]);
-  if (!(await waitUntil(() => acquireEpochAndPromote(site), 30))) {
+  if (!(await waitUntil(() => acquireEpochAndPromote(site, () => noLoss), 30))) {
     await restartOtherPrimary(site, 'The next epoch (turn as the primary) was not granted to this site');
     return 1;
   }
@@ -183,25 +191,30 @@ async function hasReceivedCheckpoint(site: Site, checkpoint: Lsn): Promise<boole
   return says?.received !== undefined && says.received > checkpoint;
 }
 
+/** Returns what the promotion may lose; undefined to refuse it. */
+type Approval = (facts: Facts) => PossibleLoss | undefined;
+
 /**
- * Acquires the next epoch from the voters, and promotes this site. Returns false if the epoch was not granted, or if `permits` returns
- * false for the current facts. Throws `OperationalError` if the port must stay closed to clients after the promotion.
+ * Acquires the next epoch from the voters, and promotes this site. Returns false if the epoch was not granted, or if `approve` refuses
+ * the current facts. Throws `OperationalError` if the port must stay closed to clients after the promotion.
  */
-export async function acquireEpochAndPromote(
-  site: Site,
-  permits: (facts: Facts) => boolean = () => true,
-): Promise<boolean> {
-  const acquired = await acquireNextEpoch(site, permits);
+export async function acquireEpochAndPromote(site: Site, approve: Approval): Promise<boolean> {
+  const acquired = await acquireNextEpoch(site, approve);
   if (acquired === undefined) return false;
-  if (!isRegion(site.spec[site.site])) await promoteAndOpenGate(site, acquired);
-  else if (await promoteOwnNode(site)) await takeStep({ do: 'renew lease', epoch: acquired.epoch }, site);
+  await (isRegion(site.spec[site.site]) ? promoteNodeAndOpenGate(site, acquired) : promoteAndOpenGate(site, acquired));
   return true;
 }
 
-type AcquiredEpoch = { epoch: number; server: Facts['server'] };
+type AcquiredEpoch = { epoch: number; server: Facts['server']; loss: PossibleLoss };
 
-async function promoteAndOpenGate(site: Site, { epoch, server }: AcquiredEpoch): Promise<void> {
-  if (server === 'standby') await takeStep({ do: 'promote' }, site);
+async function promoteNodeAndOpenGate(site: Site, { epoch, loss }: AcquiredEpoch): Promise<void> {
+  recordPromotion(site, loss);
+  if (await promoteOwnNode(site)) await takeStep({ do: 'renew lease', epoch }, site);
+}
+
+async function promoteAndOpenGate(site: Site, { epoch, server, loss }: AcquiredEpoch): Promise<void> {
+  if (server === 'standby') await takeStep({ do: 'promote', loss }, site);
+  else recordPromotion(site, loss);
   const obstacle = site.spec.failover.automatic === false ? findGateOpeningObstacle(await lookAtSite(site)) : undefined;
   if (obstacle !== undefined) throw new OperationalError(obstacle);
   // If this command is interrupted after the promotion and before the step below, `cfha sites watch` opens the port to clients instead.
@@ -212,16 +225,17 @@ async function promoteAndOpenGate(site: Site, { epoch, server }: AcquiredEpoch):
  * Acquires the next epoch for this site; returns undefined if that fails. This function does not promote PostgreSQL, so the caller can
  * safely try again after a failure.
  */
-async function acquireNextEpoch(site: Site, permits: (facts: Facts) => boolean): Promise<AcquiredEpoch | undefined> {
+async function acquireNextEpoch(site: Site, approve: Approval): Promise<AcquiredEpoch | undefined> {
   try {
-    const facts = await lookAtSite(site);
-    if (!permits(facts)) return undefined;
+    const facts = await lookAtLockedSite(site);
+    const loss = approve(facts);
+    if (loss === undefined) return undefined;
     const epoch = calculateNextEpoch(facts);
     const steps: readonly Step[] =
       facts.reports === undefined
         ? [{ do: 'save state', state: { epoch, requested: epoch } }]
         : planEpochAcquisition(epoch);
-    return (await takeSteps(steps, site)) ? { epoch, server: facts.server } : undefined;
+    return (await takeSteps(steps, site)) ? { epoch, server: facts.server, loss } : undefined;
   } catch (error) {
     if (!(error instanceof OperationalError)) throw error;
     site.log(['WARNING', error.message]);

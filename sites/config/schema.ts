@@ -1,7 +1,7 @@
 // Declares the keys of /etc/cfha/global.yaml, the configuration of a pair of sites. docs/sites/sites.md describes them.
 import * as z from 'zod';
 import { declareSshKeys, userNameSchema } from '../../lib/config-file/ssh-values.ts';
-import { duration } from '../../lib/config-file/unit-values.ts';
+import { duration, megabytes } from '../../lib/config-file/unit-values.ts';
 import { passwordMethods } from '../../lib/postgres/client/authentication.ts';
 import { fenceAgentName, fenceOptions, machinesByNode } from '../../lib/config-file/fence-values.ts';
 import { ipv4Address as address } from '../../lib/config-file/network-values.ts';
@@ -92,6 +92,17 @@ const failoverSection = mapping({
     '2',
   ),
   interval: key(duration('seconds', [1, 3600]).default(60), 'seconds between two checks of the other site', '60'),
+  // The defaults of these keys are not written to global.yaml, which earlier releases could then not read.
+  max_loss: key(
+    duration('seconds', [1, 31_536_000]).optional(),
+    'seconds of commits that a takeover may lose, in addition to the time of the failed checks',
+    '30',
+  ),
+  max_loss_mb: key(
+    megabytes([1, 1_073_741_824]).optional(),
+    'megabytes of WAL that a standby may be known to lack when it takes over',
+    '16',
+  ),
   automatic: key(
     trueOrFalse.optional(),
     'false, in a pair without witnesses: a site takes over only after `cfha sites confirm-off`',

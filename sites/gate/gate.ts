@@ -1,112 +1,128 @@
-// Creates, opens and closes the gate, which is the nftables rule that admits clients to PostgreSQL's port. Verifies each change.
+// Opens, closes and restores the gate, which is the nftables table that admits clients to PostgreSQL's port. The gate's record has the
+// state that is wanted; the table and the barrier each enforce it.
+import { monotonicMs } from '../../lib/host/clock.ts';
 import { OperationalError, type Exec } from '../../lib/host/processes/exec.ts';
 import {
-  closeGateInput,
-  endConnectionsArgv,
   buildGateRuleset,
   listGateArgv,
   nftArgv,
   buildOpenGateInput,
   parseGateState,
-  type GateRules,
   type GateState,
 } from '../../lib/host/network/nftables.ts';
-import { makeDirectory, replaceFile } from '../../lib/host/files/disk.ts';
-import { dirname } from 'node:path';
-import { gateRecordFile, type GateRecord } from './record.ts';
-import { listHostAddresses } from '../config/site-hosts.ts';
-import { getOtherSiteSpec, listPeerNodes, type Site } from '../config/site.ts';
+import type { Site } from '../config/site.ts';
+import { waitUntil } from '../site/programs.ts';
+import { isBarrierRaised, raiseBarrier } from './barrier.ts';
+import { buildGateRules } from './clients.ts';
+import { ensureGuard } from './guard-unit.ts';
+import { gateRecordFile } from './record.ts';
+import { exists } from '../../lib/host/files/disk.ts';
+import { readOpenUntilMs, recordOpenUntil } from './deadline.ts';
+
+type TableSite = Pick<Site, 'exec' | 'spec' | 'site'>;
 
 const nftTimeoutMs = 5000;
-
-/** Returns the gate's port, and the addresses that the gate always admits for replication and checks: all other hosts of both sites. */
-export function buildGateRules(site: Pick<Site, 'spec' | 'site'>): GateRules {
-  const peers = listPeerNodes(site).map(({ address }) => address);
-  return { port: site.spec.postgres.port, always: [...listHostAddresses(getOtherSiteSpec(site)), ...peers] };
-}
+const shortestOpeningMs = 50;
 
 export async function readGateState(exec: Exec, port: number): Promise<GateState> {
   return parseGateState(await exec({ argv: listGateArgv, timeoutMs: nftTimeoutMs }), port);
 }
 
-async function changeAndVerifyGate(
-  { exec, spec }: Pick<Site, 'exec' | 'spec'>,
-  input: string,
-  expected: GateState,
-): Promise<void> {
-  const { port } = spec.postgres;
-  const { code, stderr, failure } = await exec({ argv: nftArgv, input, timeoutMs: nftTimeoutMs });
+/** Replaces the table in one transaction. The new table is closed, unless `opening` opens it. */
+async function replaceTable(site: TableSite, opening = ''): Promise<void> {
+  const input = buildGateRuleset(buildGateRules(site)) + opening;
+  const { code, stderr, failure } = await site.exec({ argv: nftArgv, input, timeoutMs: nftTimeoutMs });
   if (code !== 0) throw new OperationalError(`nft: ${failure ?? stderr.trim().slice(0, 200)}`);
-  const now = await readGateState(exec, port);
-  if (now !== expected)
-    throw new OperationalError(`the packet filter (gate) is ${now} after nft ran, but should be ${expected}`);
 }
 
 /**
- * Writes whether the port is open to clients to a file for the health endpoint, `cfha serve`. Callers must record `open` only after opening
- * the gate, and `closed` before closing it, so that the file never shows a closed gate as open.
+ * Lets the table admit clients until `untilMs`, and creates it if it was flushed. The kernel's timeout starts only when nft runs, so a slow
+ * call is repeated with a timeout that allows for the delay. Returns false, with a closed table, if no time is left.
  */
-function writeGateRecord(gate: GateRecord): void {
-  makeDirectory(dirname(gateRecordFile), { uid: 0, gid: 0, mode: 0o755 });
-  replaceFile(gateRecordFile, `${JSON.stringify(gate)}\n`, { uid: 0, gid: 0, mode: 0o644 });
-}
-const recordClosedGate = (): void => writeGateRecord({ open: false, untilMs: null });
-
-/** Creates the gate's nftables rules, with the port closed to clients. An existing gate is replaced in the same nftables transaction. */
-export async function createGate(site: Pick<Site, 'exec' | 'spec' | 'site'>): Promise<void> {
-  await changeAndVerifyGate(site, buildGateRuleset(buildGateRules(site)), 'closed');
-  recordClosedGate();
-}
-
-/**
- * Creates the gate open and without a time limit, in one nftables transaction, so that no client is cut off. `cfha sites migrate` needs
- * this on a running primary. The time limit is set when this site first renews its lease. The caller must ensure that nothing can promote
- * the other site until then.
- */
-export async function createOpenGate(site: Pick<Site, 'exec' | 'spec' | 'site'>): Promise<void> {
-  const rules = buildGateRules(site);
-  await changeAndVerifyGate(site, buildGateRuleset(rules) + buildOpenGateInput(rules.port), 'open');
-  writeGateRecord({ open: true, untilMs: null });
-}
-
-export async function closeGate(site: Pick<Site, 'exec' | 'spec'>): Promise<void> {
-  recordClosedGate();
-  await changeAndVerifyGate(site, closeGateInput, 'closed');
-}
-
-/**
- * Opens PostgreSQL's port to clients. With `until`, the port closes by itself at `until.untilMs` (monotonic clock, ms). Returns false if
- * that time is less than 50 ms away, or if nft failed or was too slow.
- */
-export async function openGate(
-  { exec, spec }: Pick<Site, 'exec' | 'spec'>,
-  until?: { readonly untilMs: number; readonly now: () => number },
-): Promise<boolean> {
-  const { port } = spec.postgres;
-  if (until === undefined) {
-    await changeAndVerifyGate({ exec, spec }, buildOpenGateInput(port), 'open');
-    writeGateRecord({ open: true, untilMs: null });
-    return true;
+export async function openTable(site: TableSite, untilMs: number, now = monotonicMs): Promise<boolean> {
+  for (let delayMs = 0; ;) {
+    const beganMs = now();
+    const forMs = untilMs - beganMs - delayMs;
+    if (forMs < shortestOpeningMs) break;
+    const input = buildOpenGateInput(site.spec.postgres.port, untilMs === Infinity ? undefined : forMs);
+    const { code } = await site.exec({ argv: nftArgv, input, timeoutMs: nftTimeoutMs });
+    if (code !== 0) await replaceTable(site, input);
+    const tookMs = now() - beganMs;
+    if (tookMs <= delayMs + forMs / 6) return true;
+    delayMs = Math.min(tookMs, (untilMs - now()) / 2);
+    if (delayMs < 0) break;
   }
-  const forMs = until.untilMs - until.now();
-  if (forMs < 50) return false;
-  const { code } = await exec({ argv: nftArgv, input: buildOpenGateInput(port, forMs), timeoutMs: nftTimeoutMs });
-  // The timeout after which the kernel closes the gate starts only when nft runs. After a slow nft call the port could stay open after this
-  // site's lease has expired. So the gate is closed again if the call took more than a sixth of the timeout.
-  if (until.now() <= until.untilMs - forMs + forMs / 6) {
-    // A failed nft transaction changes nothing, so the gate and its state file keep the time limit of the previous call.
-    if (code === 0) writeGateRecord({ open: true, untilMs: until.untilMs });
-    return code === 0;
-  }
-  try {
-    recordClosedGate();
-  } finally {
-    await exec({ argv: nftArgv, input: closeGateInput, timeoutMs: nftTimeoutMs });
-  }
+  await replaceTable(site);
   return false;
 }
 
-/** Resets all client connections to PostgreSQL, so that clients notice at once that they must connect again. */
-export async function resetClientConnections({ exec, ...site }: Pick<Site, 'exec' | 'spec' | 'site'>): Promise<void> {
-  await exec({ argv: endConnectionsArgv(buildGateRules(site)), timeoutMs: nftTimeoutMs });
+/** A failure of the barrier stops no step, because the table still works. `cfha sites status` reports a guard that does not work. */
+async function logBarrierFailure(site: Site, change: Promise<unknown>): Promise<void> {
+  try {
+    await change;
+  } catch (error) {
+    if (!(error instanceof OperationalError)) throw error;
+    site.log(['ERROR', `The barrier has failed: ${error.message}`]);
+  }
+}
+
+/**
+ * Creates the gate open and without a time limit, so that no client is cut off. `cfha sites migrate` needs this on a running primary. The
+ * time limit is set when this site first renews its lease. The caller must ensure that nothing can promote the other site until then.
+ */
+export async function createOpenGate(site: Site): Promise<void> {
+  await openTable(site, Infinity);
+  recordOpenUntil(Infinity);
+}
+
+export async function closeGate(site: Site): Promise<void> {
+  recordOpenUntil(0);
+  await replaceTable(site).finally(() => logBarrierFailure(site, raiseBarrier(site)));
+}
+
+/** Opens PostgreSQL's port to clients until `untilMs` (monotonic clock, ms). Returns false if that time has come before the port is open. */
+export async function openGate(site: Site, untilMs = Infinity): Promise<boolean> {
+  const wasOpen = monotonicMs() < readOpenUntilMs();
+  // The guard must learn of a renewal at once, even if nft is slow.
+  if (wasOpen) recordOpenUntil(untilMs);
+  const isOpen = await openTable(site, untilMs);
+  recordOpenUntil(isOpen ? untilMs : 0);
+  if (!isOpen) site.log(['WARNING', 'The lease has ended before nft could apply it: the gate is closed']);
+  else if (!wasOpen) await logBarrierFailure(site, waitForLifting(site, untilMs));
+  return isOpen;
+}
+
+/** The wait leaves the time for the next renewal. */
+async function waitForLifting(site: Site, untilMs: number): Promise<void> {
+  const seconds = Math.min(10_000, (untilMs - monotonicMs()) / 6) / 1000;
+  if (!(await waitUntil(async () => !(await isBarrierRaised(site)), seconds)))
+    site.log(['WARNING', 'Clients wait until the service cfha-global-guard has lifted the barrier']);
+}
+
+/** Makes the table and the barrier agree with the gate's record, as after a reboot or a reload of the firewall. Returns the gate's state. */
+export async function restoreGate(site: Site): Promise<GateState> {
+  const found = await readGateState(site.exec, site.spec.postgres.port);
+  const untilMs = readOpenUntilMs();
+  if (monotonicMs() < untilMs) {
+    if (found === 'open') return found;
+    site.log(['WARNING', `The gate (packet filter) is ${found}, although this site may accept clients: opening it`]);
+    return (await openTable(site, untilMs)) ? 'open' : 'closed';
+  }
+  await restoreClosedGate(site, found);
+  return 'closed';
+}
+
+async function restoreClosedGate(site: Site, found: GateState): Promise<void> {
+  // After a boot there is neither a table nor a record.
+  const isRecorded = exists(gateRecordFile);
+  if (found === 'absent' && isRecorded)
+    site.log(['WARNING', 'The gate (packet filter) is missing: creating it, closed']);
+  await (found === 'closed' && isRecorded ? logBarrierFailure(site, raiseBarrier(site)) : closeGate(site));
+}
+
+/** Restores the gate, and starts its guard. The caller must hold the site's lock. */
+export async function maintainGate(site: Site): Promise<GateState> {
+  const state = await restoreGate(site);
+  await logBarrierFailure(site, ensureGuard(site));
+  return state;
 }

@@ -1,5 +1,5 @@
-// The file from which the health endpoint reads the state of the gate. The endpoint does not run as root, so it cannot read the nftables
-// rules directly.
+// The gate's record: until when this host may accept clients. The guard enforces it. The health endpoint reads it, because only root can
+// read the nftables rules.
 import { parseJson } from '../../lib/json.ts';
 
 /** The file with the gate's state. Every user can read the file. A reboot removes both the file and the gate. */
@@ -10,7 +10,12 @@ export type GateRecord = { readonly open: boolean; readonly untilMs: number | nu
 
 /** Whether the gate is open according to the text of its file. Without a readable file the gate counts as closed. */
 export function isGateOpen(text: string | undefined, nowMs: number): boolean {
+  return nowMs < parseOpenUntilMs(text);
+}
+
+export function parseOpenUntilMs(text: string | undefined): number {
   const record = parseJson(text) as Partial<Record<keyof GateRecord, unknown>> | null | undefined;
-  if (record?.open !== true) return false;
-  return record.untilMs === null || (typeof record.untilMs === 'number' && nowMs < record.untilMs);
+  if (record?.open !== true) return 0;
+  if (record.untilMs === null) return Infinity;
+  return typeof record.untilMs === 'number' ? record.untilMs : 0;
 }

@@ -1,10 +1,11 @@
 // Classifies a site's facts as one named state, a `Situation`. situations.ts decides the steps for each situation.
 import type { SiteName } from '../config/site-name.ts';
-import { answersAsStandby, type Facts } from './facts.ts';
+import { answersAsStandby, refusesCheck, type Facts } from './facts.ts';
 import type { VoterReports } from '../lease/voter.ts';
 import { findRegionSituation, type RegionSituation } from './region.ts';
 import { isSupersededByOtherSite, isOtherPrimaryPromotedLater } from './step-down.ts';
 import { findAgreedEpoch, isEpochGranted, calculateEpochWaitMs } from '../lease/majority.ts';
+import { addRestOfLease, exceedsLossLimit } from './loss/bound.ts';
 
 export type Situation =
   | RegionSituation
@@ -20,6 +21,9 @@ export type Situation =
   | 'promotion interrupted'
   | 'standby'
   | 'two standbys'
+  | 'refused check'
+  | 'unknown role there'
+  | 'loss above the limit'
   | 'failed check'
   | 'limit without witnesses'
   | 'waiting for confirmation'
@@ -68,8 +72,15 @@ function findPrimarySituation(facts: Facts): Situation {
   return state.epoch === 0 && isNewPair(facts, reports) ? 'first epoch' : 'primary';
 }
 
-const findSituationWithoutWitnesses = (facts: Facts): Situation =>
-  isWaitingForConfirmation(facts) ? 'waiting for confirmation' : 'primary without witnesses';
+function findSituationWithoutWitnesses(facts: Facts): Situation {
+  if (isWaitingForConfirmation(facts)) return 'waiting for confirmation';
+  return isWaitingForOtherRole(facts) ? 'unknown role there' : 'primary without witnesses';
+}
+
+/** Whether this primary keeps its gate closed, because the other site runs and may have taken over. No witness can tell. */
+export function isWaitingForOtherRole({ server, reports, gate, other, sendsWal }: Facts): boolean {
+  return server === 'primary' && reports === undefined && gate !== 'open' && refusesCheck(other) && sendsWal !== true;
+}
 
 /** Whether the pair is new. In a new pair no voter has recorded an epoch. An epoch that this site has requested itself does not count. */
 function isNewPair({ site, state }: Facts, { own, other, witnesses }: VoterReports): boolean {
@@ -80,13 +91,19 @@ function isNewPair({ site, state }: Facts, { own, other, witnesses }: VoterRepor
 }
 
 function findStandbySituation(facts: Facts): Situation {
-  const { site, other, state, limit, reports } = facts;
+  const { other, reports } = facts;
   if (reports !== undefined && isRequestedEpochGranted(facts, reports)) return 'promotion interrupted';
   if (other.answers) return other.inRecovery ? 'two standbys' : 'standby';
+  // With witnesses, the end of its lease proves that a site has stopped committing.
+  return reports === undefined && refusesCheck(other) ? 'refused check' : findSituationAfterFailedCheck(facts);
+}
+
+function findSituationAfterFailedCheck(facts: Facts): Situation {
+  const { site, state, limit, reports } = facts;
   // Only the second site is promoted automatically after failed checks, as with Red Hat's `pgsql-*` scripts, which cfha replaces. Only an
   // administrator promotes the first site.
   if (site === 'first' || state.failures + 1 < limit) return 'failed check';
-  if (reports === undefined) return 'limit without witnesses';
+  if (reports === undefined) return exceedsLossLimit(facts) ? 'loss above the limit' : 'limit without witnesses';
   return findSituationAtFailureLimit(facts, reports);
 }
 
@@ -106,7 +123,8 @@ function findSituationAtFailureLimit(facts: Facts, reports: VoterReports): Situa
   const agreed = findAgreedEpoch(reports);
   const waitMs = calculateEpochWaitMs(reports, facts.site);
   if (agreed === undefined || waitMs === undefined || waitMs > maxLeaseWaitMs) return 'waiting for a majority';
-  return isSiteEligible(facts, agreed) ? 'promotion' : 'not eligible';
+  if (!isSiteEligible(facts, agreed)) return 'not eligible';
+  return exceedsLossLimit(addRestOfLease(facts)) ? 'loss above the limit' : 'promotion';
 }
 
 /**

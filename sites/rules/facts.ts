@@ -15,8 +15,19 @@ type Answer = {
   readonly position: bigint | undefined;
 };
 
+type FailedCheck = {
+  readonly answers: false;
+  readonly because: string;
+  /** True if the server has sent an error or anything else, or still sends WAL. Such a server may be committing. */
+  readonly isAlive?: boolean;
+};
+
 /** The result of a check of the other site's PostgreSQL: its role and WAL position, or why it did not answer. */
-export type OtherServer = Answer | { readonly answers: false; readonly because: string };
+export type OtherServer = Answer | FailedCheck;
+
+export function refusesCheck(other: OtherServer): other is FailedCheck & { readonly isAlive: true } {
+  return !other.answers && other.isAlive === true;
+}
 
 export function answersAsPrimary(other: OtherServer): other is Answer & { readonly inRecovery: false } {
   return other.answers && !other.inRecovery;
@@ -25,6 +36,20 @@ export function answersAsPrimary(other: OtherServer): other is Answer & { readon
 export function answersAsStandby(other: OtherServer): other is Answer & { readonly inRecovery: true } {
   return other.answers && other.inRecovery;
 }
+
+/** The last message of the primary to this standby's WAL receiver. */
+export type ReceiverMessage = { readonly primaryEnd: bigint; readonly ageMs: number };
+
+export type PossibleLoss = {
+  /** The standby lacks at most the commits of this time. Undefined without evidence that the standby was ever current. */
+  readonly ms: number | undefined;
+  /** The standby lacks at least this much WAL. */
+  readonly bytes: number;
+  /** For how long the other site has given no sign of life. */
+  readonly silentMs: number;
+};
+
+export type LossLimit = { readonly ms: number; readonly bytes: number };
 
 /** The state that a site saves on its disk. */
 export type SiteState = {
@@ -73,6 +98,11 @@ export type Facts = {
   readonly systemId: string | undefined;
   /** Whether this site's PostgreSQL is a standby that receives WAL from the other site: see `isStreamingFrom`. */
   readonly streams: boolean;
+  /** Whether this site's PostgreSQL sends WAL to the other site, which is therefore a standby. */
+  readonly sendsWal?: boolean;
+  /** What a promotion of this standby would lose: see loss/bound.ts. */
+  readonly loss: PossibleLoss;
+  readonly lossLimit: LossLimit;
   /** The role in which PostgreSQL would start. `nothing`: there is no data directory. */
   readonly startsAs: 'primary' | 'standby' | 'nothing';
   readonly other: OtherServer;
@@ -110,7 +140,7 @@ export type Step =
   | { readonly do: 'release lease'; readonly epoch: number }
   | { readonly do: 'save state'; readonly state: Partial<SiteState> }
   /** On a region, this step and the steps that start or stop the server act on all nodes, through Pacemaker. */
-  | { readonly do: 'promote' }
+  | { readonly do: 'promote'; readonly loss: PossibleLoss }
   /** Grants the Pacemaker ticket without which no node is promoted. Only a region that was the primary site last takes this step. */
   | { readonly do: 'grant ticket' }
   | { readonly do: 'wait'; readonly ms: number }

@@ -1,7 +1,15 @@
 // Decides what each job does. A job replaces one of Red Hat's `pgsql-*` scripts, and has that script's exit codes and log lines. Unlike the
 // scripts, the jobs also apply cfha's rules against two sites that accept clients at the same time.
 import { findOtherSite } from '../config/site-name.ts';
-import { answersAsPrimary, createDecision, createRefusal, type Decision, type Facts, type LogLine } from './facts.ts';
+import {
+  answersAsPrimary,
+  createDecision,
+  createRefusal,
+  refusesCheck,
+  type Decision,
+  type Facts,
+  type LogLine,
+} from './facts.ts';
 import { decideSiteSteps } from './situations.ts';
 import { isEpochSuperseded } from '../lease/majority.ts';
 
@@ -162,7 +170,7 @@ export function decidePrimaryInitialize(facts: Facts, missingBackupPath: string 
       ['ERROR', `Cannot find database backup ${missingBackupPath}`],
       ['ERROR', `Run pgsql-standby-release on ${facts.hosts.second} first`],
     );
-  return facts.other.answers
+  return facts.other.answers || refusesCheck(facts.other)
     ? createRefusal(['ERROR', `${facts.hosts.second} is still running, not starting local database`])
     : createDecision(['INFO', 'Overwriting database files with backup from standby'], { do: 'make gate' });
 }

@@ -34,7 +34,10 @@ export function calculateNextLookMs(
   const interval = failover.interval * 1000;
   if (looks.hasWitnesses && mayHoldLease(last))
     return looks.beganMs + Math.min(interval, calculateLeaseMs(failover) / 6);
-  return (last === undefined ? looks.beganMs : looks.countedMs) + interval;
+  const dueMs = (last === undefined ? looks.beganMs : looks.countedMs) + interval;
+  return last !== undefined && needsEvidenceSoon(last.facts)
+    ? Math.min(dueMs, looks.beganMs + calculateLeaseMs(failover) / 3)
+    : dueMs;
 }
 
 /**
@@ -46,4 +49,10 @@ function mayHoldLease(last: LookResult | undefined): boolean {
   const { facts, steps } = last;
   const isPromotable = facts.region !== undefined && facts.region.role !== 'following';
   return isPromotable || steps.some((step) => step.do === 'renew lease' || step.do === 'promote');
+}
+
+/** Frequent looks prove sooner that a standby is current. They also prove that a lost site has had no lease: see loss/bound.ts. */
+function needsEvidenceSoon({ startsAs, other, loss, reports, state, limit }: Facts): boolean {
+  if (other.answers) return startsAs === 'standby' && loss.ms === undefined;
+  return reports !== undefined && state.failures + 1 >= limit;
 }

@@ -2,13 +2,15 @@
 // The hints that only a region needs are in region.ts.
 import { findOtherSite } from '../config/site-name.ts';
 import { hasEnoughWitnessAnswers, isEpochSuperseded, isLeaseRunning, isRenewalBlocked } from '../lease/majority.ts';
-import { isWaitingForConfirmation } from './classification.ts';
-import { answersAsPrimary, answersAsStandby, type Facts } from './facts.ts';
+import { isWaitingForConfirmation, isWaitingForOtherRole } from './classification.ts';
+import { answersAsPrimary, answersAsStandby, refusesCheck, type Facts } from './facts.ts';
 import { standstillSeconds, type RecoveryReport } from './recovery-wait.ts';
-import type { ActionHint } from './region.ts';
+import { canFollowOtherSite, type ActionHint } from './region.ts';
 import { hasStreamedFromLastPrimary } from './role-change.ts';
 import { holdsUnusedEpoch, isOtherSiteRogue, isRogue } from './step-down.ts';
 import { selectActionWithoutStream } from './streaming.ts';
+import { describeExcessiveLoss, exceedsLossLimit, needsAcceptedLoss } from './loss/bound.ts';
+import { warnOfRejoin } from './loss/rejoin-warning.ts';
 
 /** How many witnesses tried to connect to this site's PostgreSQL port, and how many reached it. */
 export type PortReachability = { readonly reached: number; readonly tried: number };
@@ -19,7 +21,13 @@ type Symptoms = {
   readonly outside?: PortReachability | undefined;
   readonly recovery?: RecoveryReport | undefined;
   readonly watch?: 'runs' | 'stopped' | 'cron' | undefined;
+  readonly guard?: 'runs' | 'stopped' | undefined;
 };
+
+const guardAdvice =
+  'the guard of the barrier does not work here: run cfha sites install; if that does not help, see journalctl -u cfha-global-guard';
+
+export const isTooFarBehind = (facts: Facts): boolean => canFollowOtherSite(facts) && exceedsLossLimit(facts);
 
 export const isOwnVoterSilent = ({ reports }: Facts): boolean => reports !== undefined && reports.own === undefined;
 
@@ -46,25 +54,46 @@ function isPortUnreachable({ gate }: Facts, outside: PortReachability | undefine
   return gate === 'open' && outside?.reached === 0;
 }
 
+const describeCost = (host: string): string => `which gives up the commits that only ${host} has`;
+
+const holdsOtherSiteLease = ({ reports, site }: Facts): boolean =>
+  reports !== undefined && isLeaseRunning(reports, findOtherSite(site), site);
+
+function listRefusedCheckHints(facts: Facts): readonly ActionHint[] {
+  const { other, reports, server } = facts;
+  if (!refusesCheck(other)) return [];
+  const action = `find out why ${getOtherHostName(facts)} runs, but fails the check (${other.because})`;
+  return [
+    [
+      isWaitingForOtherRole(facts),
+      `${action}: it may be the primary, so the port here stays closed until it answers or stops`,
+    ],
+    [server === 'primary', action],
+    [reports === undefined || holdsOtherSiteLease(facts), `${action}: it is not replaced while it may be committing`],
+  ];
+}
+
 /** Returns what an administrator should do if this site is a standby and the primary does not answer. */
 function selectActionWithoutPrimary(facts: Facts): string {
   const { hosts, site } = facts;
   const there = hosts[findOtherSite(site)];
   if (hasWitnessesForFailover(facts) && !hasStreamedFromLastPrimary(facts))
-    return `bring ${there} back: this site has no record of streaming from ${there}, and is not promoted. If ${there} is lost, run cfha sites failover --accept-loss`;
+    return `bring ${there} back: this site has no record of streaming from ${there}, and is not promoted. If ${there} is lost, run cfha sites failover --accept-loss, ${describeCost(there)}`;
+  if (needsAcceptedLoss(facts) && !holdsOtherSiteLease(facts))
+    return `bring ${there} back: ${describeExcessiveLoss(facts)}. If ${there} is lost, run cfha sites failover --accept-loss, ${describeCost(there)}`;
   return site === 'second'
     ? selectActionBeforePromotion(facts)
-    : `bring ${there} back; if it is lost, run cfha sites failover here: the first site is never promoted automatically`;
+    : `bring ${there} back; if it is lost, run cfha sites failover here, ${describeCost(there)}: the first site is never promoted automatically`;
 }
 
 /** Advises waiting only while the failed checks are still being counted. */
 function selectActionBeforePromotion(facts: Facts): string {
-  const { state, limit, reports, site } = facts;
+  const { state, limit } = facts;
   const there = getOtherHostName(facts);
   const log = '/var/log/pgsql-standby-check-promote.log';
   if (state.failures < limit)
     return `wait for the promotion here, or bring ${there} back: ${state.failures} of ${limit} checks have failed. If that count stands still, see ${log}`;
-  return reports !== undefined && isLeaseRunning(reports, findOtherSite(site), site)
+  return holdsOtherSiteLease(facts)
     ? `find out why ${there} does not answer this site: ${there} still holds the lease, so this site is not promoted`
     : `bring ${there} back, or see in ${log} why this site is not promoted yet`;
 }
@@ -95,7 +124,7 @@ function selectActionForStoppedSite(facts: Facts): string {
   const there = getOtherHostName(facts);
   return startsAs === 'nothing' || (reports !== undefined && isEpochSuperseded(reports, site, state.epoch))
     ? `cfha sites failover on ${there}: it is a standby, and this site cannot be the primary`
-    : `start the database here (${describeStartCommand(facts)}), because ${there} is a standby; if it cannot start, run cfha sites failover on ${there}`;
+    : `start the database here (${describeStartCommand(facts)}), because ${there} is a standby; if it cannot start, run cfha sites failover on ${there}, ${describeCost('this site')}`;
 }
 
 /** Returns which database to start if neither site answers. Only witnesses can show which site was the primary last. */
@@ -127,9 +156,11 @@ const listStoppedServerHints = (facts: Facts): readonly ActionHint[] => {
     [server === 'stopped' && answersAsStandby(other), selectActionForStoppedSite(facts)],
     [
       server === 'stopped' && isOtherSiteRogue(facts),
-      `start the database here, because the witnesses name this site as the primary (${byJob}); then run cfha sites rejoin on ${getOtherHostName(facts)}, which was promoted outside cfha`,
+      warnOfRejoin(
+        `start the database here, because the witnesses name this site as the primary (${byJob}); then run cfha sites rejoin on ${getOtherHostName(facts)}, which was promoted outside cfha`,
+      ),
     ],
-    [server === 'stopped' && other.answers, `cfha sites rejoin on ${hosts[site]}`],
+    [server === 'stopped' && other.answers, warnOfRejoin(`cfha sites rejoin on ${hosts[site]}`)],
     [server === 'stopped', selectActionWithoutServers(facts)],
   ];
 };
@@ -138,12 +169,14 @@ const listStoppedServerHints = (facts: Facts): readonly ActionHint[] => {
 function describeConfirmationAdvice(facts: Facts): string {
   const there = getOtherHostName(facts);
   return facts.other.answers
-    ? `${there} is not the standby of this site, so the port stays closed to clients: run cfha sites rejoin on the site whose data you give up`
-    : `bring ${there} back; or switch ${there} off, then run cfha sites confirm-off ${there} here`;
+    ? warnOfRejoin(
+        `${there} is not the standby of this site, so the port stays closed to clients: run cfha sites rejoin on the site whose data you give up`,
+      )
+    : `bring ${there} back; or switch ${there} off, then run cfha sites confirm-off ${there} here, ${describeCost(there)}`;
 }
 
 /** Returns what an administrator should do next; `nothing` if the pair is healthy. */
-export function selectNextAction(facts: Facts, { lag, outside, watch, recovery }: Symptoms): string {
+export function selectNextAction(facts: Facts, { lag, outside, watch, guard, recovery }: Symptoms): string {
   const { server, other, hosts, site, gate } = facts;
   const there = getOtherHostName(facts);
   const hints: readonly ActionHint[] = [
@@ -151,26 +184,39 @@ export function selectNextAction(facts: Facts, { lag, outside, watch, recovery }
     ...listStoppedServerHints(facts),
     [
       isRogue(facts) && !other.answers,
-      `bring ${there} back, then run cfha sites rejoin here: the database here was promoted outside cfha; if ${there} is lost, run cfha sites failover here`,
+      warnOfRejoin(
+        `bring ${there} back, then run cfha sites rejoin here: the database here was promoted outside cfha; if ${there} is lost, run cfha sites failover here, ${describeCost(there)}`,
+      ),
     ],
     [
       isRogue(facts),
-      `cfha sites rejoin on ${hosts[site]}: its database was promoted outside cfha, and the witnesses name ${there} as the primary`,
+      warnOfRejoin(
+        `cfha sites rejoin on ${hosts[site]}: its database was promoted outside cfha, and the witnesses name ${there} as the primary`,
+      ),
     ],
     [
       isOtherSiteRogue(facts),
-      `cfha sites rejoin on ${there}: its database was promoted outside cfha, and the witnesses name ${hosts[site]} as the primary`,
+      warnOfRejoin(
+        `cfha sites rejoin on ${there}: its database was promoted outside cfha, and the witnesses name ${hosts[site]} as the primary`,
+      ),
     ],
     [
       holdsUnusedEpoch(facts),
       `cfha sites switchover on ${hosts[site]}: it has acquired the last epoch (turn as the primary) without being promoted, so ${there} cannot renew its lease`,
     ],
     [watch === 'stopped', 'the failover service does not run here: systemctl start cfha-global-watch'],
+    [guard === 'stopped', guardAdvice],
+    ...listRefusedCheckHints(facts),
     [isWaitingForConfirmation(facts), describeConfirmationAdvice(facts)],
-    [server === 'primary' && !other.answers, `find out why ${there} does not answer, then run cfha sites rejoin there`],
+    [
+      server === 'primary' && !other.answers,
+      warnOfRejoin(`find out why ${there} does not answer, then run cfha sites rejoin there`),
+    ],
     [
       hasTwoPrimariesWithoutLease(facts),
-      'both sites run as primaries: run cfha sites rejoin on the site with the lower epoch (cfha sites status --both), or on the second site if the epochs are equal',
+      warnOfRejoin(
+        'both sites run as primaries: run cfha sites rejoin on the site with the lower epoch (cfha sites status --both), or on the second site if the epochs are equal',
+      ),
     ],
     [
       isLeaseBlocked(facts),
@@ -192,6 +238,10 @@ export function selectNextAction(facts: Facts, { lag, outside, watch, recovery }
       `neither site is the primary: run cfha sites failover on the site with the newer WAL (${hosts[site]} or ${there})`,
     ],
     [lag === undefined, selectActionWithoutStream(facts)],
+    [
+      isTooFarBehind(facts),
+      `find out why this standby lags, because it would not take over: ${describeExcessiveLoss(facts)}`,
+    ],
   ];
   return hints.find(([applies]) => applies)?.[1] ?? 'nothing';
 }

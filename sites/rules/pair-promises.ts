@@ -4,7 +4,7 @@ export type PairPromises = { readonly promised: readonly string[]; readonly notP
 
 const automaticFailoverPromises: PairPromises = {
   promised: [
-    'the second site takes over when its checks of the first site fail',
+    'the second site takes over when the first site gives no sign of life, and the loss is within failover.max_loss',
     'when two primaries reach each other, the one with the older timeline stops',
   ],
   notPromised: [

@@ -1,7 +1,7 @@
 // Summarises the status of a pair of sites for `cfha sites status`: where clients can write, the lag, and what to do.
 import type { SiteRole } from '../../lib/pacemaker/cib/site-role.ts';
 import { findOtherSite, siteNames } from '../config/site-name.ts';
-import { answersAsPrimary, type Facts, type GateStatus, type ServerState } from './facts.ts';
+import { answersAsPrimary, refusesCheck, type Facts, type GateStatus, type ServerState } from './facts.ts';
 import {
   summarizeRetention,
   formatRetention,
@@ -13,8 +13,18 @@ import type { RecoveryReport } from './recovery-wait.ts';
 import { holdsUnusedEpoch, isOtherSiteRogue } from './step-down.ts';
 import { formatPairPromises, listPairPromises, type PairPromises } from './pair-promises.ts';
 import { canFollowOtherSite, isPeerAcceptingClients, isStandbyWithinRegion, selectRegionAction } from './region.ts';
-import { hasWitnessesForFailover, isOwnVoterSilent, selectNextAction, type PortReachability } from './next-action.ts';
+import {
+  hasWitnessesForFailover,
+  isOwnVoterSilent,
+  isTooFarBehind,
+  selectNextAction,
+  type PortReachability,
+} from './next-action.ts';
 import { isLeaseRunning, countWitnessesNeeded } from '../lease/majority.ts';
+import { describeLoss } from './loss/bound.ts';
+
+/** `lossSeconds`: at most the commits of this time were lost; null if unknown. `lossBytes`: at least this much WAL was lost. */
+export type Promotion = { readonly at: string; readonly lossSeconds: number | null; readonly lossBytes: number };
 
 export type PairStatus = {
   readonly here: {
@@ -47,6 +57,10 @@ export type PairStatus = {
   readonly lease?: { readonly holder: string | null; readonly ownVoter: boolean };
   /** Whether the failover service runs. `cron`: this site has a cron job instead of the service `cfha sites watch`. */
   readonly watch?: 'runs' | 'stopped' | 'cron';
+  /** Whether the service that keeps the barrier works. */
+  readonly guard?: 'runs' | 'stopped';
+  /** The last promotion on this host, while its site is the primary. */
+  readonly promotion?: Promotion;
   /** Only in a pair without witnesses. */
   readonly promises?: PairPromises;
   /** How many witnesses tried to connect to this site's PostgreSQL port, and how many reached it. */
@@ -69,7 +83,7 @@ type WalPositions = { readonly here: bigint | undefined; readonly sent: bigint |
 export function calculateLagBytes(facts: Facts, { here, sent }: WalPositions): bigint | undefined {
   const { server, other } = facts;
   if (server === 'primary') return calculateUnreceivedBytes(here, sent);
-  return canFollowOtherSite(facts) && answersAsPrimary(other)
+  return facts.streams && canFollowOtherSite(facts) && answersAsPrimary(other)
     ? calculateUnreceivedBytes(other.position, here)
     : undefined;
 }
@@ -88,6 +102,8 @@ type Measurements = {
   readonly outside?: PortReachability | undefined;
   readonly kept?: RetainedWal | undefined;
   readonly watch?: PairStatus['watch'];
+  readonly guard?: PairStatus['guard'];
+  readonly promotion?: Promotion | undefined;
   readonly recovery?: RecoveryReport | undefined;
   readonly witnessAddresses?: readonly string[] | undefined;
 };
@@ -101,14 +117,14 @@ export function summarizePairStatus(facts: Facts, seen: Measurements): PairStatu
     here: { ...summarizeHost(facts), site, server, gate, timeline, position: seen.here, epoch: state.epoch },
     there: other.answers
       ? { host, server: other.inRecovery ? 'standby' : 'primary', timeline: other.timeline, position: seen.there }
-      : { host, server: `does not answer (${other.because})` },
+      : { host, server: `${refusesCheck(other) ? 'runs, but fails the check' : 'does not answer'} (${other.because})` },
     ...lag,
     ...(reports === undefined
       ? { promises: listPairPromises(facts.needsConfirmation === true) }
       : { witnesses: summarizeWitnesses(reports, seen), lease: summarizeLease(facts, reports) }),
     ...summarizeMeasurements(seen),
     writable,
-    todo: selectRegionAction(facts, seen.watch === 'stopped') ?? selectNextAction(facts, seen),
+    todo: selectRegionAction(facts, isServiceStopped(seen)) ?? selectNextAction(facts, seen),
     code: selectExitCode(writable, isFailoverPossible(facts, seen)),
   };
 }
@@ -119,10 +135,12 @@ function summarizeHost({ hosts, site, region }: Facts): Pick<PairStatus['here'],
   return { host: node, region: { name: hosts[site], ...(role && { role }) } };
 }
 
-const summarizeMeasurements = ({ outside, kept, watch }: Measurements) => ({
+const summarizeMeasurements = ({ outside, kept, watch, guard, promotion }: Measurements) => ({
   ...(outside === undefined ? {} : { outside }),
   ...(kept === undefined ? {} : { kept: summarizeRetention(kept) }),
   ...(watch === undefined ? {} : { watch }),
+  ...(guard === undefined ? {} : { guard }),
+  ...(promotion === undefined ? {} : { promotion }),
 });
 
 function summarizeLease({ hosts, site }: Facts, reports: VoterReports): NonNullable<PairStatus['lease']> {
@@ -137,8 +155,14 @@ function summarizeLease({ hosts, site }: Facts, reports: VoterReports): NonNulla
 const hasStandbySite = (facts: Facts, lag: bigint | undefined): boolean =>
   isStandbyWithinRegion(facts) ? facts.other.answers : lag !== undefined && facts.region?.isPaused !== true;
 
-const isFailoverPossible = (facts: Facts, { lag, watch }: Measurements): boolean =>
-  hasStandbySite(facts, lag) && watch !== 'stopped' && hasWitnessesForFailover(facts) && !isOwnVoterSilent(facts);
+const isServiceStopped = ({ watch, guard }: Measurements): boolean => watch === 'stopped' || guard === 'stopped';
+
+const isFailoverPossible = (facts: Facts, seen: Measurements): boolean =>
+  hasStandbySite(facts, seen.lag) &&
+  !isTooFarBehind(facts) &&
+  !isServiceStopped(seen) &&
+  hasWitnessesForFailover(facts) &&
+  !isOwnVoterSilent(facts);
 
 function summarizeWitnesses(
   { witnesses, lying }: VoterReports,
@@ -159,12 +183,15 @@ function selectExitCode(writable: PairStatus['writable'], canFailOver: boolean):
   return canFailOver ? 0 : 3;
 }
 
+const isOtherSitePrimary = (facts: Facts): boolean =>
+  answersAsPrimary(facts.other) || (refusesCheck(facts.other) && facts.streams && canFollowOtherSite(facts));
+
 function findWritableSite(facts: Facts): PairStatus['writable'] {
-  const { server, gate, other } = facts;
+  const { server, gate } = facts;
   if (server === 'primary' && gate === 'open') return 'here';
   if (isOtherSiteRogue(facts) || holdsUnusedEpoch(facts)) return 'nowhere';
   if (isPeerAcceptingClients(facts)) return 'in this region';
-  return answersAsPrimary(other) ? 'there, if its gate is open' : 'nowhere';
+  return isOtherSitePrimary(facts) ? 'there, if its gate is open' : 'nowhere';
 }
 
 const formatWalPosition = (timeline: number | undefined, position: string | undefined): string =>
@@ -179,6 +206,13 @@ export const formatOwnSite = ({ server, timeline, position, gate, epoch, region 
 export function formatLag(lag: PairStatus['lag']): string {
   if (lag?.bytes === undefined) return 'unknown: no standby streams';
   return `${lag.bytes} bytes${lag.seconds === undefined ? '' : `, ${lag.seconds.toFixed(1)} s`}`;
+}
+
+export function formatPromotion({ here, promotion }: PairStatus): readonly string[] {
+  if (promotion === undefined) return [];
+  const { at, lossSeconds, lossBytes: bytes } = promotion;
+  const loss = describeLoss({ ms: lossSeconds === null ? undefined : lossSeconds * 1000, bytes });
+  return [`promoted   ${here.region?.name ?? here.host} at ${at}; possible loss: ${loss}`];
 }
 
 export const formatArchiveFindings = ({ archive = [] }: PairStatus): readonly string[] =>
@@ -201,6 +235,7 @@ export function formatPairStatus(status: PairStatus): string {
       ? []
       : [`port   ${outside.reached} of ${outside.tried} witnesses reach the PostgreSQL port of ${here.host}`]),
     ...(kept === undefined ? [] : [`kept   ${formatRetention(kept)}`]),
+    ...formatPromotion(status),
     `to do   ${status.todo}`,
     ...formatArchiveFindings(status),
   ];

@@ -14,6 +14,7 @@ import {
   answersAsPrimary,
   answersAsStandby,
   createDecision,
+  refusesCheck,
   type Decision,
   type Facts,
   type OtherServer,
@@ -21,6 +22,7 @@ import {
 } from './facts.ts';
 import { isSupersededByOtherSite } from './step-down.ts';
 import { isOnFormerTimeline } from './streaming.ts';
+import { warnOfRejoin } from './loss/rejoin-warning.ts';
 
 export type RegionSituation =
   | 'not promoted by Pacemaker'
@@ -111,7 +113,7 @@ function mayRegionHavePrimary({ site }: Facts, reports: VoterReports): boolean {
 
 /**
  * Chooses one answer from those of a site's PostgreSQL servers. The choice is that of its primary, else that of its standby with the most
- * WAL, else the first failure.
+ * WAL, else a refusal, else the first failure.
  */
 export function selectRepresentativeAnswer(answers: readonly (OtherServer | undefined)[]): OtherServer {
   const running = answers.filter((one) => one?.answers === true);
@@ -121,7 +123,11 @@ export function selectRepresentativeAnswer(answers: readonly (OtherServer | unde
       b.timeline - a.timeline ||
       Number((b.position ?? 0n) - (a.position ?? 0n)),
   );
-  return best ?? answers[0] ?? { answers: false, because: 'no answer' };
+  return (
+    best ??
+    answers.find((one) => one !== undefined && refusesCheck(one)) ??
+    answers[0] ?? { answers: false, because: 'no answer' }
+  );
 }
 
 /** Whether this host is a standby of its own region's primary, or might be one because the CIB cannot be read. */
@@ -135,7 +141,7 @@ export function isBehindRegionFailover(facts: Facts): boolean {
 }
 
 /** Whether this host is a standby that is set to stream from the other site, and has reached the timeline of that site. */
-export function canFollowOtherSite(facts: Facts): boolean {
+export function canFollowOtherSite(facts: Pick<Facts, 'server' | 'region' | 'other' | 'timeline'>): boolean {
   const { server, region } = facts;
   return server === 'standby' && (region === undefined || region.role === 'following') && !isOnFormerTimeline(facts);
 }
@@ -147,8 +153,8 @@ export function isPeerAcceptingClients(facts: Facts): boolean {
 }
 
 /** Returns what an administrator should do next about a region; undefined if the advice for single servers applies. */
-export function selectRegionAction(facts: Facts, isWatchStopped: boolean): string | undefined {
-  if (isWatchStopped) return undefined;
+export function selectRegionAction(facts: Facts, isServiceStopped: boolean): string | undefined {
+  if (isServiceStopped) return undefined;
   if (needsNewEpoch(facts))
     return `cfha sites failover on ${facts.region?.node ?? facts.hosts[facts.site]}: the voters no longer let this primary accept clients, and the other site has no primary`;
   const hints = [...listOwnRegionHints(facts), ...listOtherRegionHints(facts)];
@@ -167,7 +173,10 @@ function listOwnRegionHints(facts: Facts): readonly ActionHint[] {
   const { node, role, disabledClone } = region;
   const isFollowing = role === 'following' && disabledClone === undefined;
   return [
-    [isOtherSiteVotedPrimary(facts, reports) && !isFollowing && server !== 'primary', `cfha sites rejoin on ${node}`],
+    [
+      isOtherSiteVotedPrimary(facts, reports) && !isFollowing && server !== 'primary',
+      warnOfRejoin(`cfha sites rejoin on ${node}`),
+    ],
     [disabledClone !== undefined, `start the region here, which is disabled: pcs resource enable ${disabledClone}`],
     [server === 'stopped', `cfha status shows why PostgreSQL does not run on ${node}`],
     [isPeerAcceptingClients(facts), selectActionForRegionStandby(facts, reports)],
@@ -206,11 +215,13 @@ function listOtherRegionHints(facts: Facts): readonly ActionHint[] {
   return [
     [
       isBehindRegionFailover(facts),
-      `cfha sites rejoin on ${hosts[site]}, unless streaming resumes soon: another node of ${there} is the primary now, and this site does not follow that node`,
+      warnOfRejoin(
+        `cfha sites rejoin on ${hosts[site]}, unless streaming resumes soon: another node of ${there} is the primary now, and this site does not follow that node`,
+      ),
     ],
     [
       answersAsStandby(other) && hasOtherSiteRenewedLease(site, reports),
-      `wait for the failover within ${there}, and run cfha status there. If it has a primary that this host cannot reach, run cfha switchover there; if no promotion is possible, run cfha sites failover here`,
+      `wait for the failover within ${there}, and run cfha status there. If it has a primary that this host cannot reach, run cfha switchover there; if no promotion is possible, run cfha sites failover here, which gives up the commits that only ${there} has`,
     ],
   ];
 }
@@ -235,8 +246,8 @@ export function grantRegionTicket(): Decision {
   });
 }
 
-export function continueTakeover(): Decision {
-  return createDecision(['INFO', 'Continuing the interrupted takeover of this region'], { do: 'promote' });
+export function continueTakeover({ loss }: Facts): Decision {
+  return createDecision(['INFO', 'Continuing the interrupted takeover of this region'], { do: 'promote', loss });
 }
 
 export function suspendTakeover({ region }: Facts): Decision {

@@ -1,11 +1,13 @@
 // Decides whether a site is allowed to rejoin, switch over or fail over. Returns the reason for a refusal.
 import { lagLimits } from '../../lib/postgres/lag-limits.ts';
 import { findOtherSite } from '../config/site-name.ts';
-import { answersAsPrimary, type Facts } from './facts.ts';
+import { answersAsPrimary, refusesCheck, type Facts } from './facts.ts';
 import { holdsLastEpoch, isRogue } from './step-down.ts';
 import { isSiteEligible } from './classification.ts';
 import { canFollowOtherSite, isStandbyWithinRegion, needsNewEpoch } from './region.ts';
 import { findAgreedEpoch, calculateEpochWaitMs, isHolderByMajority } from '../lease/majority.ts';
+import { describeExcessiveLoss, needsAcceptedLoss } from './loss/bound.ts';
+import { warnOfRejoin } from './loss/rejoin-warning.ts';
 
 /** How a site becomes a standby again. `nothing`: the site already streams from the other site. */
 export type RejoinMethod = 'nothing' | 'rewind' | 'clone';
@@ -59,7 +61,9 @@ function listRejoinObstacles(facts: Facts): readonly Obstacle[] {
     ],
     [
       server !== 'standby' && startsAs !== 'nothing' && holdsLastEpoch(facts),
-      `the witnesses name this site as the primary, and ${there} was promoted outside cfha: run cfha sites rejoin there`,
+      warnOfRejoin(
+        `the witnesses name this site as the primary, and ${there} was promoted outside cfha: run cfha sites rejoin there`,
+      ),
     ],
     [
       facts.region !== undefined && !isOtherSiteHolder(facts),
@@ -96,7 +100,10 @@ export function findSwitchoverObstacle(facts: Facts, lag: bigint | undefined): s
   return findFirstObstacle([
     [server === 'primary', `${here} is the primary already`],
     ...listRegionObstacles(facts),
-    [server !== 'standby' || !streams, `${here} is not a streaming standby (${server}): run cfha sites rejoin`],
+    [
+      server !== 'standby' || !streams,
+      warnOfRejoin(`${here} is not a streaming standby (${server}): run cfha sites rejoin`),
+    ],
     [
       !answersAsPrimary(other),
       `${there} does not answer as the primary, so a switchover is not possible: run cfha sites status; if the primary is lost, run cfha sites failover`,
@@ -154,6 +161,10 @@ function findRoleOrWalObstacle(facts: Facts, { received = 0n, acceptLoss }: Fail
       `the database of ${here} does not run as a standby (${server}): start it first`,
     ],
     [answersAsPrimary(other), `${there} is the primary, and answers: run cfha sites switchover`],
+    [
+      facts.reports === undefined && refusesCheck(other),
+      `the database of ${there} fails the check, but runs and may be committing: stop it, then run this command again`,
+    ],
     [
       other.answers && timeline === undefined,
       `the timeline of ${here} is unknown, because its database does not answer: run this command again`,
@@ -248,13 +259,14 @@ function findTemporaryObstacle(facts: Facts, { acceptLoss }: FailoverOptions): s
   const [here, there] = [hosts[site], hosts[findOtherSite(site)]];
   const remedy = facts.other.answers
     ? `Both sites are standbys: compare both databases. --accept-loss promotes ${here} anyway`
-    : `Start ${there} again; if ${there} is lost permanently, use --accept-loss`;
+    : `Start ${there} again; if ${there} is lost permanently, use --accept-loss, which gives up the commits that only ${there} has`;
   return findFirstObstacle([
     [reports !== undefined && calculateEpochWaitMs(reports, site) === undefined, tooFewVotersText],
     [
       !acceptLoss && !hasStreamedFromLastPrimary(facts),
       `${here} may lack changes: it has not streamed from the last primary, or the witnesses do not agree which site that was. ${remedy}`,
     ],
+    [!acceptLoss && needsAcceptedLoss(facts), `${describeExcessiveLoss(facts)}. ${remedy}`],
   ]);
 }
 

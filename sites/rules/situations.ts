@@ -1,7 +1,7 @@
 // Decides which steps a site takes in each `Situation` (classification.ts). An interruption between two steps leaves a safe state, from
 // which `cfha sites watch` continues at its next check.
 import { findOtherSite } from '../config/site-name.ts';
-import { createDecision, type Decision, type Facts, type LogLine, type Step } from './facts.ts';
+import { createDecision, refusesCheck, type Decision, type Facts, type LogLine, type Step } from './facts.ts';
 import { findSituation, type Situation } from './classification.ts';
 import { isOtherSiteRogue, formatOtherRogueWarning, stopForLaterEpoch, stopForLaterTimeline } from './step-down.ts';
 import {
@@ -12,6 +12,7 @@ import {
   continueRegionEpoch,
 } from './region.ts';
 import { calculateEpochWaitMs, calculateNextEpoch, findAgreedEpoch } from '../lease/majority.ts';
+import { addRestOfLease, describeExcessiveLoss } from './loss/bound.ts';
 
 type SituationRule = (facts: Facts) => Decision;
 
@@ -29,6 +30,9 @@ export const rulesBySituation: Readonly<Record<Situation, SituationRule>> = {
   'promotion interrupted':     continuePromotion,
   standby:                     followPrimary,
   'two standbys':              reportTwoStandbys,
+  'refused check':             waitWhileOtherSiteLives,
+  'unknown role there':        waitForOtherRole,
+  'loss above the limit':      waitForAcceptedLoss,
   'failed check':              countFailure,
   'limit without witnesses':   promoteWithoutWitnesses,
   'waiting for confirmation':  waitForConfirmation,
@@ -56,6 +60,7 @@ const failedCheckSituations: readonly Situation[] = [
   'failed check',
   'limit without witnesses',
   'not eligible',
+  'loss above the limit',
   'waiting for a majority',
   'promotion',
 ];
@@ -87,9 +92,13 @@ export function planEpochAcquisition(epoch: number): readonly Step[] {
  * Returns the steps that promote this site and open PostgreSQL's port to clients. In a region Pacemaker may promote another node, so
  * `cfha sites watch` on the promoted node opens the port later.
  */
-function planPromotion({ reports, region }: Facts, epoch: number): readonly Step[] {
+function planPromotion({ reports, region, loss }: Facts, epoch: number): readonly Step[] {
   const open: Step = reports === undefined ? { do: 'open gate' } : { do: 'renew lease', epoch };
-  return [{ do: 'promote' }, { do: 'save state', state: { failures: 0 } }, ...(region === undefined ? [open] : [])];
+  return [
+    { do: 'promote', loss },
+    { do: 'save state', state: { failures: 0 } },
+    ...(region === undefined ? [open] : []),
+  ];
 }
 
 /** Returns a rule that logs `line`, closes PostgreSQL's port to clients if it is open, and changes nothing else. */
@@ -196,10 +205,35 @@ function reportTwoStandbys(facts: Facts): Decision {
   return createDecision(['WARNING', text], ...planGateClosing(facts), ...reset);
 }
 
-function createFailedCheckDecision(facts: Facts, text: string, ...steps: readonly Step[]): Decision {
+function describeFailedCheck(facts: Facts): string {
   const because = facts.other.answers ? '' : `: ${facts.other.because}`;
+  return `${getOtherHostName(facts)} ${refusesCheck(facts.other) ? 'runs, but fails the check' : 'is down'}${because}`;
+}
+
+function waitWhileOtherSiteLives(facts: Facts): Decision {
+  const reset: readonly Step[] = facts.state.failures > 0 ? [{ do: 'save state', state: { failures: 0 } }] : [];
+  return createDecision(
+    ['WARNING', `${describeFailedCheck(facts)}. That server may be committing: not promoting myself`],
+    ...reset,
+  );
+}
+
+function waitForOtherRole(facts: Facts): Decision {
+  return createDecision([
+    'WARNING',
+    `${describeFailedCheck(facts)}. That server may be the primary: the port stays closed to clients`,
+  ]);
+}
+
+function waitForAcceptedLoss(facts: Facts): Decision {
+  const advice = `Bring ${getOtherHostName(facts)} back, or give up those commits with cfha sites failover --accept-loss`;
+  const text = `${describeFailedCheck(facts)}. Not promoting myself: ${describeExcessiveLoss(facts)}. ${advice}`;
+  return createDecision(['WARNING', text], planFailureIncrement(facts));
+}
+
+function createFailedCheckDecision(facts: Facts, text: string, ...steps: readonly Step[]): Decision {
   const log = [
-    ['INFO', `${getOtherHostName(facts)} is down${because}`],
+    ['INFO', describeFailedCheck(facts)],
     ['INFO', text],
   ] as const;
   return { exit: 0, steps, log };
@@ -230,7 +264,7 @@ function waitForConfirmation(facts: Facts): Decision {
   return createDecision(
     [
       'WARNING',
-      `${there} ${state}, and failover.automatic is false: the port stays closed to clients. If ${there} is off, run cfha sites confirm-off ${there}`,
+      `${there} ${state}, and failover.automatic is false: the port stays closed to clients. If ${there} is off, run cfha sites confirm-off ${there}, which gives up the commits that only ${there} has`,
     ],
     ...planGateClosing(facts),
   );
@@ -239,7 +273,7 @@ function waitForConfirmation(facts: Facts): Decision {
 function waitForAdministrator(facts: Facts): Decision {
   return createFailedCheckDecision(
     facts,
-    `${facts.limit} failures reached, but this site has not streamed from the last primary, so an administrator must decide: run cfha sites failover`,
+    `${facts.limit} failures reached, but this site has not streamed from the last primary, so an administrator must decide: run cfha sites failover, which gives up the commits that only that primary has`,
   );
 }
 
@@ -259,7 +293,11 @@ function describeMissingMajority({ reports, site }: Facts): string {
 
 function promoteAtFailureLimit(facts: Facts): Decision {
   const epoch = calculateNextEpoch(facts);
-  const steps = [...planLeaseWait(facts), ...planEpochAcquisition(epoch), ...planPromotion(facts, epoch)];
+  const steps = [
+    ...planLeaseWait(facts),
+    ...planEpochAcquisition(epoch),
+    ...planPromotion(addRestOfLease(facts), epoch),
+  ];
   return createFailedCheckDecision(facts, `${facts.limit} failures reached, promoting myself to primary`, ...steps);
 }
 

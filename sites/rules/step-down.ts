@@ -3,6 +3,7 @@
 import { findOtherSite } from '../config/site-name.ts';
 import { answersAsPrimary, createDecision, type Decision, type Facts, type Step } from './facts.ts';
 import { findAgreedEpoch, isEpochSuperseded } from '../lease/majority.ts';
+import { rejoinWarning } from './loss/rejoin-warning.ts';
 
 const getOtherHostName = ({ hosts, site }: Facts): string => hosts[findOtherSite(site)];
 
@@ -62,7 +63,7 @@ export const stopForLaterTimeline = (facts: Facts): Decision =>
   createDecision(
     [
       'ERROR',
-      `${getOtherHostName(facts)} answers as the primary of a later timeline, and the pair has no witnesses: stopping the local database. Run cfha sites rejoin here.${describeKeepingOwnData(facts)}`,
+      `${getOtherHostName(facts)} answers as the primary of a later timeline, and the pair has no witnesses: stopping the local database. Run cfha sites rejoin here. ${rejoinWarning}.${describeKeepingOwnData(facts)}`,
     ],
     ...stopPrimarySteps,
   );
@@ -87,15 +88,15 @@ export const stopForLaterEpoch = (facts: Facts): Decision =>
       'ERROR',
       isRogue(facts)
         ? formatOwnRogueWarning(facts)
-        : `${getOtherHostName(facts)} is the primary now. Stopping the local database; run cfha sites rejoin here.`,
+        : `${getOtherHostName(facts)} is the primary now. Stopping the local database; run cfha sites rejoin here. ${rejoinWarning}`,
     ],
     ...stopPrimarySteps,
     { do: 'start at boot', enabled: false },
   );
 
 const formatOwnRogueWarning = (facts: Facts): string =>
-  `The local database was promoted outside cfha (pg_promote, pg_ctl promote), and ${getOtherHostName(facts)} is the primary. Stopping the local database; run cfha sites rejoin here.`;
+  `The local database was promoted outside cfha (pg_promote, pg_ctl promote), and ${getOtherHostName(facts)} is the primary. Stopping the local database; run cfha sites rejoin here. ${rejoinWarning}`;
 
 /** Returns the log line that warns about a primary on the other site that was promoted outside cfha. */
 export const formatOtherRogueWarning = (facts: Facts): string =>
-  `${getOtherHostName(facts)} runs as a primary too, but this site holds epoch ${facts.state.epoch}. The other site was promoted outside cfha, and its port stays closed to clients. This site stays the primary. Run cfha sites rejoin there.`;
+  `${getOtherHostName(facts)} runs as a primary too, but this site holds epoch ${facts.state.epoch}. The other site was promoted outside cfha, and its port stays closed to clients. This site stays the primary. Run cfha sites rejoin there. ${rejoinWarning}`;

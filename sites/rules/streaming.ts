@@ -1,21 +1,42 @@
 // Decides whether a standby streams from the other site. A WAL receiver is no proof: that of a diverged standby stays connected, and
-// receives nothing. The standby must also have reached the primary's timeline.
+// receives nothing. Another one starts every few seconds if the primary has removed the WAL that the standby needs.
 import type { ServerStatus, StandbySender } from '../../lib/postgres/server/queries.ts';
 import { isSendingWal } from '../../lib/postgres/server/senders.ts';
 import { findOtherSite } from '../config/site-name.ts';
-import { answersAsPrimary, answersAsStandby, type Facts, type OtherServer } from './facts.ts';
+import { answersAsPrimary, answersAsStandby, type Facts, type OtherServer, type ReceiverMessage } from './facts.ts';
+import { warnOfRejoin } from './loss/rejoin-warning.ts';
 
 /** Whether the other site's primary is on a timeline that this standby has not reached. */
 export function isOnFormerTimeline({ other, timeline }: Pick<Facts, 'other' | 'timeline'>): boolean {
   return answersAsPrimary(other) && other.timeline > (timeline ?? Infinity);
 }
 
-/** Whether an instance streams from the other site. If the other site does not answer, the WAL receiver alone decides. */
-export function isStreamingFrom(
-  own: Pick<ServerStatus, 'walReceiver' | 'timeline'> | undefined,
+export type ReceiverState = Pick<ServerStatus, 'walReceiver' | 'timeline'> & {
+  readonly end: bigint | undefined;
+  readonly message: ReceiverMessage | undefined;
+};
+
+/** The default of wal_receiver_timeout. An idle primary sends a message after half of that time. */
+const maxMessageAgeMs = 60_000;
+
+/** Whether an instance streams from the other site: its receiver gets messages on the primary's timeline, or there is no WAL to get. */
+export function isStreamingFrom(own: ReceiverState | undefined, other: OtherServer): boolean {
+  if (own?.walReceiver !== true || isOnFormerTimeline({ other, timeline: own.timeline })) return false;
+  const { end = -1n, message } = own;
+  return isMessageWithin(message, maxMessageAgeMs) || (answersAsPrimary(other) && end === other.position);
+}
+
+const isMessageWithin = (message: ReceiverMessage | undefined, ms: number): boolean =>
+  message !== undefined && message.ageMs < ms;
+
+/** A message of the stream is a sign of life, if it has arrived after the first of the failed checks. `failures`: their number so far. */
+export function addSignOfStream(
   other: OtherServer,
-): boolean {
-  return own?.walReceiver === true && !isOnFormerTimeline({ other, timeline: own.timeline });
+  message: ReceiverMessage | undefined,
+  { interval, failures }: { readonly interval: number; readonly failures: number },
+): OtherServer {
+  const isFlowing = isMessageWithin(message, Math.max(900, failures * interval * 900));
+  return !other.answers && isFlowing ? { ...other, isAlive: true } : other;
 }
 
 /**
@@ -43,5 +64,7 @@ export function selectActionWithoutStream(facts: Facts): string {
   const standby = findSiteOnFormerTimeline(facts);
   return standby === undefined
     ? 'find out why the standby does not stream: check its log'
-    : `cfha sites rejoin on ${standby}, unless its WAL position still advances: that standby reports a former timeline`;
+    : warnOfRejoin(
+        `cfha sites rejoin on ${standby}, unless its WAL position still advances: that standby reports a former timeline`,
+      );
 }

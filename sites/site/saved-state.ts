@@ -1,12 +1,12 @@
 // The file in which a site saves its state across a reboot: the site's epochs (`SiteState`) and the number of failed checks.
 import { statSync } from 'node:fs';
-import { dirname } from 'node:path';
-import { makeDirectory, readText, replaceFile } from '../../lib/host/files/disk.ts';
+import { readText } from '../../lib/host/files/disk.ts';
 import { OperationalError } from '../../lib/host/processes/exec.ts';
 import * as z from 'zod';
 import { parseJson } from '../../lib/json.ts';
-import { stateFile, stateFolder, wakeFile } from '../paths.ts';
+import { stateFile, wakeFile } from '../paths.ts';
 import type { SiteState } from '../rules/facts.ts';
+import { writePublicFile } from './public-file.ts';
 
 const nonNegativeIntegerSchema = z.number().int().min(0);
 /** The key of `requested` in the state file. The key differs from the field's name because older releases of cfha read this key. */
@@ -47,18 +47,12 @@ export const readWakeRequestedMs = (): number => readModifiedMs(wakeFile);
  * primary that must open its port to clients.
  */
 export function wakeWatch(): void {
-  makeDirectory(dirname(wakeFile), { uid: 0, gid: 0, mode: 0o755 });
-  replaceFile(wakeFile, '', { uid: 0, gid: 0, mode: 0o644 });
+  writePublicFile(wakeFile, '');
 }
 
 export function saveState(change: Partial<SiteState>, file = stateFile): SiteState {
   const state = { ...readState(file), ...change };
   const { epoch, requested, followed, failures } = state;
-  makeDirectory(stateFolder, { uid: 0, gid: 0, mode: 0o755 });
-  replaceFile(file, `${JSON.stringify({ epoch, [requestedEpochKey]: requested, followed, failures })}\n`, {
-    uid: 0,
-    gid: 0,
-    mode: 0o644,
-  });
+  writePublicFile(file, `${JSON.stringify({ epoch, [requestedEpochKey]: requested, followed, failures })}\n`);
   return state;
 }

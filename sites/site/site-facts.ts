@@ -7,22 +7,26 @@ import { findPassword } from '../../lib/postgres/client/passfile.ts';
 import { serverStatusSql, readServerStatus, type ServerStatus } from '../../lib/postgres/server/queries.ts';
 import { query, type QueryResult, type ConnectionTarget } from '../../lib/postgres/client/session.ts';
 import { readPassfilePrivacy } from '../config/passfile.ts';
-import { readGateState } from '../gate/gate.ts';
+import { maintainGate, readGateState } from '../gate/gate.ts';
 import { buildLocalConnectionTarget, calculateQueryTimeoutMs, readLivePidFile } from './local-server.ts';
 import { fetchVoterReports, waitForEnoughAnswers } from '../lease/lease.ts';
-import type { Facts, GateStatus, OtherServer, ServerState } from '../rules/facts.ts';
+import type { Facts, GateStatus, OtherServer, ReceiverMessage, ServerState } from '../rules/facts.ts';
 import { selectRepresentativeAnswer } from '../rules/region.ts';
-import { isStreamingFrom } from '../rules/streaming.ts';
+import { addSignOfStream, findFlushedLsn, isStreamingFrom, type ReceiverState } from '../rules/streaming.ts';
 import { lookAtRegion } from '../region/cluster.ts';
-import { removeImplausibleReports } from '../lease/majority.ts';
-import { isRegion, listSiteHosts, type SiteHost } from '../config/site-hosts.ts';
+import { calculateLeaseMs, removeImplausibleReports } from '../lease/majority.ts';
+import { isRegion, listHostNames, listSiteHosts, type SiteHost } from '../config/site-hosts.ts';
 import { findOwnHost, getOtherSiteSpec, type Site } from '../config/site.ts';
 import { readState } from './saved-state.ts';
 import { selectHealthCheckTls } from '../config/tls.ts';
 import { checkForLostSocket } from '../../lib/postgres/client/lost-socket.ts';
 import { isKeptOut, type SessionFailure } from '../../lib/postgres/client/failure.ts';
+import { cronFile } from '../rules/host-files.ts';
+import { calculateLossLimit, calculatePossibleLoss, updateEvidence, type Observation } from '../rules/loss/bound.ts';
+import { readReceiverMessage, receiverMessageSql } from './receiver.ts';
+import { calculateElapsedMs, readEvidence, readMoment, saveEvidence, type SavedEvidence } from './saved-evidence.ts';
 
-type OwnServerState = { readonly server: ServerState; readonly says?: ServerStatus };
+type OwnServerState = { readonly server: ServerState; readonly says?: ServerStatus; readonly receiver?: ReceiverState };
 
 /** Returns the state of this site's PostgreSQL, from postmaster.pid and a query. `says` is the query's result, if there is one. */
 export async function lookAtOwnServer(site: Site): Promise<OwnServerState> {
@@ -30,9 +34,12 @@ export async function lookAtOwnServer(site: Site): Promise<OwnServerState> {
   if (file === undefined) return { server: 'stopped' };
   const target = buildLocalConnectionTarget(site, file);
   if (target === undefined || file.status === 'starting' || file.status === 'stopping') return { server: 'starting' };
-  const answer = await queryServerStatus(target);
-  if ('says' in answer) return { server: answer.says.inRecovery ? 'standby' : 'primary', says: answer.says };
-  return { server: classifyConnectionFailure(await checkForLostSocket(answer, target, file), site) };
+  const answer = await queryServerStatus(target, receiverMessageSql);
+  if (!('says' in answer))
+    return { server: classifyConnectionFailure(await checkForLostSocket(answer, target, file), site) };
+  const { says, message } = answer;
+  if (!says.inRecovery) return { server: 'primary', says };
+  return { server: 'standby', says, receiver: { ...says, end: findStandbyWalEnd(says), message } };
 }
 
 /** A server that refuses this session may still serve its clients, so a primary keeps its role. A standby is of no use without its LSN. */
@@ -42,21 +49,26 @@ function classifyConnectionFailure(failure: SessionFailure, { spec, user }: Site
   return failure.kind === 'full' ? 'standby' : 'hung';
 }
 
-type StatusAnswer = { says: ServerStatus } | SessionFailure;
+type StatusAnswer = { says: ServerStatus; message: ReceiverMessage | undefined } | SessionFailure;
 
-async function queryServerStatus(target: ConnectionTarget): Promise<StatusAnswer> {
-  const [answer] = await query(target, (rows) => (rows.length === 0 ? serverStatusSql : undefined));
+async function queryServerStatus(target: ConnectionTarget, standbySql?: string): Promise<StatusAnswer> {
+  const results = await query(target, (rows) => {
+    if (rows.length === 0) return serverStatusSql;
+    return rows.length === 1 && rows[0]?.[0]?.['in_recovery'] === true ? standbySql : undefined;
+  });
   try {
-    return parseStatusResult(answer);
+    return parseStatusResults(results);
   } catch (error) {
     if (error instanceof OperationalError) return { kind: 'failed', message: error.message };
     throw error;
   }
 }
 
-function parseStatusResult(answer: QueryResult | undefined): StatusAnswer {
-  if (answer === undefined) return { kind: 'failed', message: 'no answer' };
-  return 'rows' in answer ? { says: readServerStatus(answer.rows[0]) } : answer.failure;
+function parseStatusResults([status, receiver = { rows: [] }]: readonly QueryResult[]): StatusAnswer {
+  if (status === undefined) return { kind: 'failed', message: 'no answer' };
+  if ('failure' in status) return status.failure;
+  if ('failure' in receiver) return receiver.failure;
+  return { says: readServerStatus(status.rows[0]), message: readReceiverMessage(receiver.rows[0]) };
 }
 
 /**
@@ -75,7 +87,11 @@ export function findStandbyWalEnd({
  * Connects to PostgreSQL on a host of the pair as `database.user`. Returns that instance's status, or why the check failed. That role may
  * not read the WAL receiver's timeline, so a standby's timeline can be outdated until its next restartpoint.
  */
-export function queryHostServer(site: Site, { address: host, host: name }: SiteHost): Promise<StatusAnswer> {
+export function queryHostServer(
+  site: Site,
+  { address: host, host: name }: SiteHost,
+  onAnswer?: () => void,
+): Promise<StatusAnswer> {
   const { database, postgres } = site.spec;
   const passwords = asServiceUser(site.user, () => readText(database.passfile)) ?? '';
   const wanted = { port: String(postgres.port), database: database.name, user: database.user };
@@ -88,6 +104,7 @@ export function queryHostServer(site: Site, { address: host, host: name }: SiteH
     password,
     passwords: database.password_auth,
     ...selectHealthCheckTls(site.spec, site.user),
+    ...(onAnswer && { onAnswer }),
     as: { uid: 0, gid: 0 },
     timeoutMs: calculateQueryTimeoutMs(site.spec),
   };
@@ -95,8 +112,9 @@ export function queryHostServer(site: Site, { address: host, host: name }: SiteH
 }
 
 async function lookAtHostServer(site: Site, host: SiteHost): Promise<OtherServer> {
-  const answer = await queryHostServer(site, host);
-  if (!('says' in answer)) return { answers: false, because: answer.message };
+  let isAlive = false;
+  const answer = await queryHostServer(site, host, () => (isAlive = true));
+  if (!('says' in answer)) return { answers: false, because: answer.message, isAlive };
   const { inRecovery, timeline, systemIdentifier: systemId, written } = answer.says;
   return { answers: true, inRecovery, timeline, systemId, position: written ?? findStandbyWalEnd(answer.says) };
 }
@@ -133,25 +151,65 @@ async function lookAtOwnRegion(site: Site, gate: Promise<GateStatus>): Promise<P
 
 /** Collects all facts for one decision of this site. Changes nothing. */
 export async function lookAtSite(site: Site): Promise<Facts> {
+  return (await lookWithEvidence(site, () => readGateState(site.exec, site.spec.postgres.port))).facts;
+}
+
+/** Collects the facts for a program that holds the site's lock. Also restores the gate, and saves the evidence for the next look. */
+export async function lookAtLockedSite(site: Site): Promise<Facts> {
+  const { facts, ...evidence } = await lookWithEvidence(site, () => maintainGate(site));
+  saveEvidence(evidence);
+  return facts;
+}
+
+type GateReader = () => Promise<GateStatus>;
+
+/** Returns the seconds between two checks. cron runs its job once a minute, whatever global.yaml says. */
+const readCheckInterval = ({ spec }: Site): number => (exists(cronFile) ? 60 : spec.failover.interval);
+
+async function lookWithEvidence(site: Site, readGate: GateReader): Promise<SavedEvidence & { readonly facts: Facts }> {
+  const { failover } = site.spec;
+  const [saved, began] = [readEvidence(), readMoment()];
+  const seen = await observeSite(site, readGate);
+  const at = readMoment();
+  const times = { elapsedMs: calculateElapsedMs(saved.at, at), lookMs: calculateElapsedMs(began, at) };
+  const evidence = updateEvidence(saved.evidence, { ...seen, ...times, leaseMs: calculateLeaseMs(failover) });
+  const lossLimit = calculateLossLimit({ ...failover, interval: readCheckInterval(site), failures: seen.facts.limit });
+  return { at, evidence, facts: { ...seen.facts, loss: calculatePossibleLoss(evidence), lossLimit } };
+}
+
+/** A standby is asked again if it seems to lag: the primary may have answered later, with WAL that has arrived by now. */
+async function lookAtBothServers(site: Site): Promise<readonly [OwnServerState, OtherServer]> {
+  const [local, other] = await Promise.all([lookAtOwnServer(site), lookAtOtherServer(site)]);
+  const { end = Infinity } = local.receiver ?? {};
+  return [other.answers && (other.position ?? 0n) > end ? await lookAtOwnServer(site) : local, other];
+}
+
+async function observeSite(
+  site: Site,
+  readGate: GateReader,
+): Promise<Pick<Observation, 'facts' | 'ownEnd' | 'message'>> {
   const { spec } = site;
   const state = readState();
-  const gateState = readGateState(site.exec, spec.postgres.port);
-  const [local, other, reports, gate, ofRegion] = await Promise.all([
-    lookAtOwnServer(site),
-    lookAtOtherServer(site),
+  const gateState = readGate();
+  const [[local, other], reports, gate, ofRegion] = await Promise.all([
+    lookAtBothServers(site),
     fetchVoterReports(site),
     gateState,
     lookAtOwnRegion(site, gateState),
   ]);
-  return {
+  const { end: ownEnd, message } = local.receiver ?? {};
+  const { timeline, systemIdentifier: systemId, senders = [] } = local.says ?? {};
+  const timing = { interval: readCheckInterval(site), failures: state.failures };
+  const facts = {
     site: site.site,
     hosts: { first: spec.first.host, second: spec.second.host },
     server: local.server,
-    timeline: local.says?.timeline,
-    systemId: local.says?.systemIdentifier,
-    streams: isStreamingFrom(local.says, other),
+    timeline,
+    systemId,
+    streams: isStreamingFrom(local.receiver, other),
+    sendsWal: findFlushedLsn(senders, listHostNames(getOtherSiteSpec(site))) !== undefined,
     startsAs: asServiceUser(site.user, () => findStartRole(spec.postgres.data)),
-    other,
+    other: reports === undefined ? addSignOfStream(other, message, timing) : other,
     state,
     reports: reports && removeImplausibleReports(reports, state),
     gate,
@@ -161,6 +219,7 @@ export async function lookAtSite(site: Site): Promise<Facts> {
     isOtherRegion: isRegion(getOtherSiteSpec(site)),
     ...ofRegion,
   };
+  return { facts, ownEnd, message };
 }
 
 /**

@@ -6,7 +6,7 @@ import { OperationalError, type Argv } from '../../lib/host/processes/exec.ts';
 import { grantTicketArgv } from '../../lib/pacemaker/cib/site-role.ts';
 import { switchFirstSegment } from '../../lib/postgres/server/archiver.ts';
 import { query } from '../../lib/postgres/client/session.ts';
-import { closeGate, resetClientConnections, createGate, openGate } from '../gate/gate.ts';
+import { closeGate, openGate } from '../gate/gate.ts';
 import { renewLease, acquireLease, releaseLease } from '../lease/lease.ts';
 import { buildLocalConnectionTarget, readLivePidFile } from './local-server.ts';
 import type { LogLine, Step } from '../rules/facts.ts';
@@ -17,6 +17,8 @@ import { expectProgramOutput, runProgram } from './programs.ts';
 import { waitForRecovery } from './recovery.ts';
 import { lookAtOwnServer } from './site-facts.ts';
 import { saveState } from './saved-state.ts';
+import { resetClientConnections } from '../gate/clients.ts';
+import { recordPromotion } from './promotion-record.ts';
 
 /** Time limit for a start or a stop of PostgreSQL, in seconds. The time of a recovery does not count. */
 const serverTimeoutSeconds = 600;
@@ -25,8 +27,6 @@ const serverTimeoutSeconds = 600;
 export async function takeStep(step: Step, site: Site): Promise<boolean> {
   switch (step.do) {
     case 'make gate':
-      await createGate(site);
-      return true;
     case 'close gate':
       await closeGate(site);
       return true;
@@ -49,6 +49,7 @@ export async function takeStep(step: Step, site: Site): Promise<boolean> {
       await new Promise((resolve) => setTimeout(resolve, step.ms));
       return true;
     default:
+      if (step.do === 'promote') recordPromotion(site, step.loss);
       await (isRegion(site.spec[site.site]) ? takeRegionStep(step, site) : takeServerStep(step, site));
       return true;
   }
@@ -83,7 +84,7 @@ async function takeRegionStep(step: DatabaseStep, site: Site): Promise<void> {
 /** Renews this site's time-limited right to accept clients, and opens PostgreSQL's port for that time. Returns whether both succeeded. */
 async function renewLeaseAndOpenGate(epoch: number, site: Site): Promise<boolean> {
   const untilMs = await renewLease(site, epoch);
-  if (untilMs !== undefined) return openGate(site, { untilMs, now: monotonicMs });
+  if (untilMs !== undefined) return openGate(site, untilMs);
   const because: LogLine = [
     'WARNING',
     'Neither the other site nor a majority of the witnesses renews the lease: the gate closes',
@@ -147,6 +148,8 @@ async function endSessions(site: Site): Promise<void> {
 
 /** Without a lease, only the last look at the other site justifies an open gate. That site may return during a long promotion. */
 const maxDecisionAgeMs = 60_000;
+/** The other site may commit while this program is held up, which outdates the possible loss. */
+const maxEvidenceAgeMs = 10_000;
 
 /** Takes the steps in order. If a step fails, skips the remaining steps and returns false. */
 export async function takeSteps(steps: readonly Step[], site: Site, readClockMs = monotonicMs): Promise<boolean> {
@@ -154,6 +157,8 @@ export async function takeSteps(steps: readonly Step[], site: Site, readClockMs 
   for (const step of steps) {
     if (step.do === 'open gate' && readClockMs() - decidedMs > maxDecisionAgeMs)
       throw new OperationalError('The gate stays closed until the next check has looked at the other site again');
+    if (step.do === 'acquire lease' && readClockMs() - decidedMs > maxEvidenceAgeMs)
+      throw new OperationalError('No epoch is requested until the next check has looked at the other site again');
     if (!(await takeStep(step, site))) return false;
   }
   return true;

@@ -5,10 +5,10 @@ import { OperationalError } from '../../lib/host/processes/exec.ts';
 import { takeFileLock } from '../../lib/host/files/file-lock.ts';
 import { notifyWatchdog } from '../../lib/host/processes/systemd.ts';
 import { takeSteps } from './steps.ts';
-import { resetClientConnections } from '../gate/gate.ts';
+import { resetClientConnections } from '../gate/clients.ts';
 import { updateRetentionSlot } from '../wal-retention/slot.ts';
 import { probeFromWitnesses } from '../lease/lease.ts';
-import { lookAtSite } from './site-facts.ts';
+import { lookAtLockedSite } from './site-facts.ts';
 import { createLookLog, type LogSink, type LookLog } from '../log.ts';
 import { lockFile } from '../paths.ts';
 import { listPromotionCheckLines } from '../rules/job-rules.ts';
@@ -30,7 +30,7 @@ async function lookAndActOnce(site: Site, counted: boolean, checks: LookLog): Pr
     return undefined;
   }
   try {
-    const facts = await lookAtSite(site);
+    const facts = await lookAtLockedSite(site);
     const { steps, log } = decideSiteSteps(facts, counted);
     log.forEach(site.log);
     checks.write(listPromotionCheckLines(facts, site.spec.database.passfile, log));
@@ -94,7 +94,6 @@ async function runWatchLoop(
     if (looked !== undefined) wasOpen = await handleGateChange(looked.facts, { site, wasOpen });
     if (counted && looked !== undefined) countedMs = beganMs;
     retainWal();
-    if (looked?.facts.gate === 'absent') continue;
     const next = calculateNextLookMs(failover, looked, { beganMs, countedMs, hasWitnesses: witnesses !== undefined });
     // A pause of at least 50 ms lets Node.js handle timers and signals.
     await sleepUntilWoken(Math.max(50, next - monotonicMs()), createWakeCondition(woken, stopping));

@@ -2,7 +2,13 @@
 // So only this report is complete. The functions have no side effects.
 import type { SiteProblem } from '../../meta/site-problems.ts';
 import { formatPairPromises } from '../rules/pair-promises.ts';
-import { formatArchiveFindings, formatLag, formatOwnSite, type PairStatus } from '../rules/pair-status.ts';
+import {
+  formatArchiveFindings,
+  formatLag,
+  formatOwnSite,
+  formatPromotion,
+  type PairStatus,
+} from '../rules/pair-status.ts';
 import { listSiteProblems } from './site-problems.ts';
 
 /** The status that a site has reported, or in `silent` why there is none. A region has one report for each node. */
@@ -85,6 +91,7 @@ export function formatPairReport({ writable, serving, problems, todo, sites }: P
     `writable   ${serving.length > 0 ? serving.join(' and ') : nowhere}`,
     ...sites.map(formatSite),
     ...(statuses.length > 0 ? [`lag   ${formatLag(measured?.lag)}`] : []),
+    ...statuses.flatMap(formatPromotion),
     ...formatPairPromises(statuses[0]?.promises),
     ...problems.map(({ code, says, todo: remedy }) => `problem   [${code}] ${says}. Remedy: ${remedy}`),
     ...(todo.length > 0 ? todo : ['nothing']).map((text) => `to do   ${text}`),

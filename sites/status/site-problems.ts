@@ -3,6 +3,7 @@
 import type { SiteSummary } from '../../lib/pair/site-record.ts';
 import type { SiteProblem, SiteProblemCode } from '../../meta/site-problems.ts';
 import type { PairStatus } from '../rules/pair-status.ts';
+import { warnOfRejoin } from '../rules/loss/rejoin-warning.ts';
 
 /** One possible problem: its code, whether the site has it, its description, and its remedy. */
 type ProblemRule = readonly [code: SiteProblemCode, applies: boolean, says: string, todo: string];
@@ -34,7 +35,7 @@ function listServerRules({ here, there, outside, watch }: PairStatus): readonly 
       'FAILBACK_PENDING',
       site === 'second' && gate === 'open',
       `the second site is the primary, and ${there.host} is never promoted automatically`,
-      `cfha sites rejoin, then cfha sites switchover, on ${there.host}`,
+      warnOfRejoin(`cfha sites rejoin, then cfha sites switchover, on ${there.host}`),
     ],
   ];
 }

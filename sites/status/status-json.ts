@@ -3,6 +3,7 @@ import * as z from 'zod';
 import { cleanLine } from '../../lib/host/foreign-text.ts';
 import { parseJson } from '../../lib/json.ts';
 import type { PairStatus } from '../rules/pair-status.ts';
+import { promotionSchema } from '../site/promotion-record.ts';
 
 const line = z.string().transform((text) => cleanLine(text));
 const lines = z.array(line).max(100);
@@ -33,6 +34,8 @@ const statusSchema = z.object({
     .object({ from: line.nullable(), bytes, limit: bytes.nullable(), lost: flag, small: flag, foreign: flag })
     .exactOptional(),
   watch: z.enum(['runs', 'stopped', 'cron']).exactOptional(),
+  guard: z.enum(['runs', 'stopped']).exactOptional(),
+  promotion: promotionSchema.exactOptional(),
   archive: lines.exactOptional(),
   writable: z.enum(['here', 'in this region', 'there, if its gate is open', 'nowhere']),
   todo: line,

@@ -126,7 +126,7 @@ export const pairDrills: readonly PairDrill[] = [
     name: 'gate',
     says: 'an administrator removes the primary’s packet filter for clients (the gate): cfha sites watch creates the filter again, and admits clients',
     breaks: 'the nftables table inet cfha_global on the primary is deleted',
-    clients: 'not at all, or until the next check of cfha sites watch',
+    clients: 'not at all',
     undone: 'cfha sites watch creates the packet filter again',
     source: 'docs/sites/sites.md#the-gate',
     steps: (s) => [

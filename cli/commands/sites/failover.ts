@@ -4,7 +4,9 @@ import { declareSwitch } from '../../options/values.ts';
 import { siteChangeOptions } from './config-option.ts';
 
 const failoverOptions = {
-  'accept-loss': declareSwitch('Promote this site even if the other site may have WAL that this site lacks'),
+  'accept-loss': declareSwitch(
+    'Promote this site even if the other site may have WAL that this site lacks, beyond failover.max_loss',
+  ),
   ...siteChangeOptions,
 } as const;
 

@@ -1,4 +1,4 @@
-// cfha sites watch, keeper, prune, gate: the services that systemd units run.
+// cfha sites watch, guard, keeper, prune, gate: the services that systemd units run.
 import { declareCommand, type Command } from '../../declaration.ts';
 import { configOption, siteChangeOptions } from './config-option.ts';
 
@@ -22,6 +22,10 @@ export const serviceDeclarations: readonly Command[] = [
   declareService(
     'watch',
     'Run the service of a site: check both servers, fail over, and renew the right to accept clients (lease)',
+  ),
+  declareService(
+    'guard',
+    'Run the service that keeps clients from a site without a lease, even if its firewall is flushed',
   ),
   {
     ...declareService(

@@ -53,9 +53,6 @@ export function buildOpenGateInput(port: number, forMs?: number): string {
   return `flush set ${gateTable} open\nadd element ${gateTable} open { ${port}${end} }\n`;
 }
 
-/** The input for `nft -f -` that closes the gate: clients can no longer reach PostgreSQL's port. */
-export const closeGateInput = `flush set ${gateTable} open\n`;
-
 export const nftArgv: Argv = ['nft', '-f', '-'];
 /** The command that removes the gate's nftables table. The command exits with 1 if there is no such table. */
 export const removeGateArgv: Argv = ['nft', 'delete', 'table', ...gateTable.split(' ')] as unknown as Argv;
@@ -101,7 +98,12 @@ function readElementPort(element: unknown): unknown {
  * Returns the command that ends all connections of a local port, except those with the addresses in `always`. Both ends of a connection get
  * a TCP reset. ss(8)
  */
-export function endConnectionsArgv({ port, always }: GateRules): Argv {
+export const endConnectionsArgv = (rules: GateRules): Argv => ['ss', '-K', ...selectConnections(rules)];
+
+/** Returns the command that lists the same connections, with their processes. */
+export const listConnectionsArgv = (rules: GateRules): Argv => ['ss', '-p', ...selectConnections(rules)];
+
+function selectConnections({ port, always }: GateRules): readonly string[] {
   const spared = ['127.0.0.0/8', ...always].map((address) => ` and not dst ${address}`).join('');
-  return ['ss', '-K', '-H', '-t', '-n', 'state', 'connected', `( sport = :${port}${spared} )`];
+  return ['-H', '-t', '-n', 'state', 'connected', `( sport = :${port}${spared} )`];
 }

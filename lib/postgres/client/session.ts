@@ -49,6 +49,8 @@ export type ConnectionTarget = {
   readonly owner?: boolean;
   /** The size limit of one answer in bytes. */
   readonly maxBytes?: number | undefined;
+  /** Called after a login, successful or not, in which the server has sent anything. */
+  readonly onAnswer?: () => void;
   /** Set for a session that takes replication commands instead of SQL. The data of such a command are discarded. */
   readonly replication?: { readonly onWarning: (message: string) => void };
 };
@@ -176,8 +178,14 @@ async function connectClient(
   } catch (error) {
     session.destroy();
     throw error;
+  } finally {
+    reportAnswer(target, socket);
   }
   return session;
+}
+
+function reportAnswer({ onAnswer }: ConnectionTarget, socket: GuardedSocket): void {
+  if (socket.bytesRead > 0) onAnswer?.();
 }
 
 function buildSession(client: Client, socket: GuardedSocket): Session {

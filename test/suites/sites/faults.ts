@@ -210,10 +210,14 @@ export const faults: readonly Case[] = [
     name: 'both sites down, the second returns before the first',
     level: 'full',
     lossless: false,
-    manualSteps: 'rejoin, switchover',
+    manualSteps: 'failover --accept-loss, rejoin, switchover',
     play: async (pair) => {
       for (const node of ['db1', 'db2']) await pair.testbed.power('off', node);
       await pair.testbed.power('on', 'db2');
+      const waits = async () =>
+        (await pair.sh('db2', 'tail -1 /var/log/cfha-global.log')).includes('of an unknown time');
+      await waitUntil('the second site waits, because it cannot know its loss', waits, 180);
+      pair.say(await cfha(pair, 'db2', 'failover --accept-loss --yes'));
       await untilServing(pair, 'db2');
       await pair.testbed.power('on', 'db1');
       const said = () => pair.sh('db1', 'cat /var/log/pgsql-primary-check-start.log');
@@ -261,7 +265,7 @@ export const faults: readonly Case[] = [
       // Without the gate its port is open, as without cfha: clients are kept out in another way here.
       await pair.sh('db2', `nft 'add table inet shut; add chain inet shut in { type filter hook input priority 0; }; add rule inet shut in iif != lo ip saddr != ${addressOf('db1')} tcp dport 5432 drop'`); // prettier-ignore
       pair.say(await cfha(pair, 'db2', 'remove --yes'));
-      const left = await pair.sh('db2', `ls /etc/systemd/system /etc/cron.d | grep cfha-global || true; nft list tables | grep cfha_global || true; ls /usr/sbin | grep pgsql- || true; su -c "psql -XAtqc 'select slot_name from pg_replication_slots'" postgres`); // prettier-ignore
+      const left = await pair.sh('db2', `ls /etc/systemd/system /etc/cron.d | grep cfha-global || true; nft list tables | grep cfha_global || true; ip rule | grep sport || true; ls /usr/sbin | grep pgsql- || true; su -c "psql -XAtqc 'select slot_name from pg_replication_slots'" postgres`); // prettier-ignore
       expect(left.trim() === '', `this is left: ${left}`);
       await pair.sh('db2', `systemctl is-active ${pair.service}`);
       expect((await cfha(pair, 'db2', 'remove --yes')).includes('\nNothing to do.'), 'it was done');

@@ -1,4 +1,4 @@
-// The pair of sites on a testbed. Test names begin with walk (the default run), compare, cases, faults, archive, verify, migration, large
+// The pair of sites on a testbed. Test names begin with walk (the default run), compare, cases, faults, safeguards, archive, verify, migration, large
 // (5 GB), anywhere, upgrade, bootstrap or region. The compare tests run the reference's rules and ours side by side. Only compare, migration
 // and upgrade run on a hand-made pair.
 import { buildEarlierReleaseOnce } from '../../harness/packages/upgrade.ts';
@@ -29,6 +29,7 @@ import { upgradeOfPair } from './upgrade.ts';
 import { verifications } from './verified.ts';
 import { walk } from './walk/steps.ts';
 import { witnessCases } from './witnesses.ts';
+import { safeguardCases } from './safeguards.ts';
 
 type SiteEntry = Entry & Readonly<{ test?: Case }>;
 
@@ -46,6 +47,7 @@ const entries: readonly SiteEntry[] = [
   ...entriesOf('cases', [...cases, encrypted]),
   ...entriesOf('cases', [referenceLogs, ...witnessCases]),
   ...entriesOf('faults', faults),
+  ...entriesOf('safeguards', safeguardCases),
   ...entriesOf('archive', archiveCases),
   ...entriesOf('verify', verifications),
   ...entriesOf('migration', migrations),

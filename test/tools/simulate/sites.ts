@@ -3,12 +3,14 @@ import { parseArgs } from 'node:util';
 import { playRegions } from '../../unit/sites/region/simulated-regions.ts';
 import { play } from '../../unit/sites/simulated-pair.ts';
 import { rules, variants } from '../../unit/sites/simulated-terms.ts';
+import { playCommits } from '../../unit/sites/simulated-commits.ts';
 
-const usage = `node test/tools/simulate/sites.ts [--histories N] [--from SEED] [--seconds N] [--rules NAME] [--regions] [--first]
+const usage = `node test/tools/simulate/sites.ts [--histories N] [--from SEED] [--seconds N] [--rules NAME] [--regions | --commits] [--first]
 
 Plays the rules of the pair of sites against faults and lies; ends with 1 if a rule was broken, or if no site serves at the end.
 --first ends at the first broken rule.
 --regions: one or both sites are regions; these histories last 120 s, and use our rules.
+--commits: clients commit, while rule sets are flushed, the stream fails and the primary refuses checks; with our rules.
 
 ${Object.entries(variants)
   .map(([name, { what }]) => `  --rules ${name.padEnd(20)}${what}`)
@@ -21,6 +23,7 @@ const options = {
   seconds: { type: 'string', default: '120' },
   rules: { type: 'string', default: 'ours' },
   regions: { type: 'boolean', default: false },
+  commits: { type: 'boolean', default: false },
   first: { type: 'boolean', default: false },
   help: { type: 'boolean', default: false },
 } as const;
@@ -52,7 +55,11 @@ if (values.help || wrong || !Object.hasOwn(variants, values.rules)) {
   const startMs = performance.now();
   const used = { ...rules, ...variants[values.rules]?.rules };
   const playHistory: PlayHistory = values.regions ? playRegions : (seed) => play(seed, seconds ?? 120, used);
-  const found = playAll(playHistory, { from: from ?? 1, histories: histories ?? 1, first: values.first });
+  const found = playAll(values.commits ? playCommits : playHistory, {
+    from: from ?? 1,
+    histories: histories ?? 1,
+    first: values.first,
+  });
   const took = ((performance.now() - startMs) / 1000).toFixed(0);
   process.stdout
     .write(`${values.rules}: ${values.histories} histories of ${values.seconds} s from ${values.from}, in ${took} s

@@ -20,6 +20,8 @@ export const aStandby: Facts = {
   timeline: 1,
   systemId: '7',
   streams: true,
+  loss: { ms: 2000, bytes: 0, silentMs: 0 },
+  lossLimit: { ms: 33_000, bytes: 16 * 2 ** 20 },
   startsAs: 'standby',
   other: { answers: true, inRecovery: false, timeline: 1, systemId: '7', position: 100n },
   state: { epoch: 0, requested: 0, followed: 1, failures: 0 },
@@ -56,6 +58,7 @@ export function aStandbyNode(site: Facts['site'], role: RegionFacts['role']): Fa
 }
 
 export const silent: Facts['other'] = { answers: false, because: 'connect ETIMEDOUT' };
+export const refusing: Facts['other'] = { answers: false, because: 'too many clients', isAlive: true };
 
 /** All voters say the same. */
 export function allSay(says: (Omit<VoterReport, 'renewed'> & { renewed?: boolean }) | undefined): VoterReports {

@@ -108,7 +108,10 @@ export class AdvisedWorld extends World {
     const facts = yield* this.look(site);
     if (!permits(facts)) return false;
     const epoch = this.used.nextEpoch(facts);
-    yield* this.actAll([...this.used.begins(epoch), { do: 'promote' }, { do: 'renew lease', epoch }], site);
+    yield* this.actAll(
+      [...this.used.begins(epoch), { do: 'promote', loss: facts.loss }, { do: 'renew lease', epoch }],
+      site,
+    );
     return true;
   }
 }

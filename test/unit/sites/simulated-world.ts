@@ -18,6 +18,7 @@ import { between, chance, pick, seeded, type Random } from '../../harness/random
 import { Agenda } from './agenda.ts';
 import { Lies } from './simulated-lies.ts';
 import { askMs, drift, failover, voterNames, leaseMs, mostStep, noTally, witnessNames, type Node, type Rules, type Site, type Tally } from './simulated-terms.ts'; // prettier-ignore
+import { calculateLossLimit, noLoss } from '../../../sites/rules/loss/bound.ts';
 
 export class World {
   now = 0;
@@ -167,6 +168,9 @@ export class World {
       reports: this.used.explained({ ...answers, lying: this.used.lying }, site.state),
       gate: site.openUntil > this.now ? 'open' : 'closed',
       limit: failover.failures,
+      // These histories have no WAL; those of simulated-commits.ts do.
+      loss: noLoss,
+      lossLimit: calculateLossLimit(failover),
       passfile: 'private',
     };
   }

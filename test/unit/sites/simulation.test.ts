@@ -3,6 +3,7 @@ import { emptyVoterRecord } from '../../../sites/lease/voter.ts';
 import { isMajority } from '../../../sites/lease/majority.ts';
 import { play } from './simulated-pair.ts';
 import { rules, variants, type Rules } from './simulated-terms.ts';
+import { playCommits } from './simulated-commits.ts';
 
 const histories = 60;
 const seconds = 120;
@@ -89,6 +90,25 @@ const breaks: Readonly<Record<string, string>> = {
 describe('a lie that a rule keeps out, without the rule', () => {
   const named = Object.entries(variants).filter(([name]) => name !== 'ours');
   it.each(named)('%s', (name, variant) => expect(firstBroken(name, variant.rules)).toContain(breaks[name]));
+});
+
+describe('a pair whose clients commit', () => {
+  const seeds = Array.from({ length: 100 }, (_, n) => n + 1);
+
+  it('has one site that acknowledges, loses no more than it records, and takes over if the standby was current', () => {
+    const ends = seeds.map((seed) => ({ seed, ...playCommits(seed) }));
+    expect(ends.filter(({ violation, served }) => violation !== undefined || !served)).toEqual([]);
+    const happened = ends.flatMap(({ tally }) => Object.entries(tally).flatMap(([what, n]) => (n > 0 ? what : [])));
+    expect(new Set(happened)).toEqual(new Set(['flushes', 'refusals', 'takeovers', 'waits']));
+  });
+
+  it.each([
+    ['barrier', 'both sites acknowledge'],
+    ['loss limit', 'exceeds the limit'],
+    ['sign of life', 'replaced while it commits'],
+  ] as const)('fails without the %s', (safeguard, violation) => {
+    expect(seeds.some((seed) => playCommits(seed, safeguard).violation?.includes(violation) === true)).toBe(true);
+  });
 });
 
 it('one seed is one history', () => {

@@ -92,7 +92,10 @@ export const statusCases: readonly Case[] = [
       await untilServing(pair, 'db1');
       await stopServer(pair, 'db1');
       const { serving, todo } = await untilReported(pair, 3, ['OTHER_SITE_SILENT on db2', 'FAILBACK_PENDING on db2']);
-      expect(serving.join() === 'db2' && todo.includes('on db1: cfha sites rejoin on db1'), `to do: ${todo.join()}`);
+      expect(
+        serving.join() === 'db2' && todo.join().includes('on db1: cfha sites rejoin on db1.'),
+        `to do: ${todo.join()}`,
+      );
       pair.say(await cfha(pair, 'db1', 'rejoin --yes'));
       await untilStandby(pair, 'db1');
       await backToFirst(pair);

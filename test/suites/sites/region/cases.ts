@@ -7,6 +7,7 @@ import type { Testbed } from '../../../harness/testbed/testbed.ts';
 import { expect, staysWhile, waitUntil } from '../../../harness/waiting.ts';
 import { play } from '../play.ts';
 import { buildPair, firstNodes, listSecondNodes, locateRegionFile } from './stage.ts';
+import { warnOfRejoin } from '../../../../sites/rules/loss/rejoin-warning.ts';
 
 /** For a slow machine. The clients' gap has limits of its own. */
 const patienceSeconds = 400;
@@ -87,7 +88,11 @@ async function returnFirstSite(pair: Pair): Promise<void> {
   const waits = async (node: string) => {
     const { here, todo } = (await readStatus(pair, node)) ?? {};
     expect(here?.server !== 'primary', `${node} has been promoted`);
-    return here?.server === 'standby' && here.region?.role === 'waiting' && todo === `cfha sites rejoin on ${node}`;
+    return (
+      here?.server === 'standby' &&
+      here.region?.role === 'waiting' &&
+      todo === warnOfRejoin(`cfha sites rejoin on ${node}`)
+    );
   };
   for (const node of firstNodes) await waitUntil(`${node} advises a rejoin`, () => waits(node), patienceSeconds);
 }

@@ -56,6 +56,8 @@ const bootstrap: Step<Pair> = {
     for (const node of sites) await pair.sh(node, `install -d -o postgres -g postgres -m 700 ${mirror}`);
     writeSitesFile(pair, {
       witnesses: { secret: { file: 'witness.secret' }, hosts: [addressOf(gtm)] },
+      // On a slow machine, the steps without a watch can outlast the default.
+      failover: { failures: 3, interval: pair.options.interval, max_loss: '1h' },
       site_login: 'create',
       archive: { write: archive, read: mirror },
     });
@@ -167,6 +169,7 @@ const failover: Step<Pair> = {
     await run(pair, 'db1', 'failover --yes');
     await addRow(pair, 'db1');
     await pair.sh('db2', `systemctl start ${pair.service}`);
+    await pair.sh('db2', 'nft flush ruleset');
     await expectClosed(pair, 'db2');
     await addAbandonedRow(pair, 'db2');
     await untilSucceeds(pair, 'db2', `cfha sites check-access && test ! -e ${data}/postmaster.pid`);

@@ -10,6 +10,7 @@ import { decideSiteSteps } from '../../../../sites/rules/situations.ts';
 import { combineSiteReports } from '../../../../sites/status/pair-report.ts';
 import { parseStatus } from '../../../../sites/status/status-json.ts';
 import { allSay, aPrimary, aPromotedNode, aStandby, aStandbyNode, silent } from '../pretend-sites.ts';
+import { rejoinWarning } from '../../../../sites/rules/loss/rejoin-warning.ts';
 
 const expired = { epoch: 1, holder: 'first', renewed: true, waitMs: 0 } as const;
 const aServer = { answers: true, inRecovery: true, timeline: 1, systemId: '7', position: 100n } as const;
@@ -174,7 +175,7 @@ describe('the commands on a standby within the primary site', () => {
 
 describe('a region that does not follow the primary site', () => {
   const waiting = aStandbyNode('second', 'waiting');
-  const rejoin = 'cfha sites rejoin on db4';
+  const rejoin = `cfha sites rejoin on db4. ${rejoinWarning}`;
 
   it('is advised to rejoin', () => expect(selectRegionAction(waiting, false)).toBe(rejoin));
 

@@ -12,6 +12,7 @@ import { between, chance, pick, seeded, type Random } from '../../../harness/ran
 import { Agenda } from '../agenda.ts';
 import { Lies } from '../simulated-lies.ts';
 import { askMs, drift, failover, leaseMs, witnessNames } from '../simulated-terms.ts';
+import { calculateLossLimit, noLoss } from '../../../../sites/rules/loss/bound.ts';
 
 export type Process<T = void> = Generator<number, T, void>;
 
@@ -160,6 +161,8 @@ export class RegionWorld {
       ...(region && { region }),
       hosts: { first: 'first', second: 'second' },
       systemId: '1',
+      loss: noLoss,
+      lossLimit: calculateLossLimit(failover),
       passfile: 'private',
       startsAs: host.asStandby ? 'standby' : 'primary',
       reports: majority.removeImplausibleReports(reports, state),

@@ -9,6 +9,7 @@ import { planEpochAcquisition } from '../../../../sites/rules/situations.ts';
 import { between, chance, pick } from '../../../harness/random.ts';
 import { permitsFailover } from '../simulated-administrator.ts';
 import { RegionWorld, rules, type Cluster, type Host, type Machine, type Process, type Rules } from './simulated-hosts.ts'; // prettier-ignore
+import { noLoss } from '../../../../sites/rules/loss/bound.ts';
 
 const faultsMs = 70_000;
 const endMs = 120_000;
@@ -157,7 +158,7 @@ class RegionHistory extends RegionWorld {
     const { todo } = summarizePairStatus(facts, { here: undefined, there: undefined, lag: 0n, seconds: undefined });
     const find = (name = host.name) => this.allHosts.find((one) => one.name.startsWith(name)) ?? host;
     const [, command, on] =
-      /^cfha sites (rejoin|switchover|failover) on (\w+)[^,]*$/.exec(todo.split(':')[0] ?? '') ?? [];
+      /^cfha sites (rejoin|switchover|failover) on (\w+)[^,]*$/.exec(todo.split(/[:.]/)[0] ?? '') ?? [];
     if (command !== undefined) return [command as Command, find(on)];
     const start = /^start the (?:database|region) (?:here|on (\w+))/.exec(todo);
     if (start !== null) return ['start', find(start[1])];
@@ -224,6 +225,6 @@ class RegionHistory extends RegionWorld {
 
   private *takeOver(host: Host): Process<boolean> {
     const epoch = calculateNextEpoch(yield* this.look(host));
-    return yield* this.takeSteps([...planEpochAcquisition(epoch), { do: 'promote' }], host);
+    return yield* this.takeSteps([...planEpochAcquisition(epoch), { do: 'promote', loss: noLoss }], host);
   }
 }

@@ -23,6 +23,7 @@ import {
 } from '../../../../sites/rules/step-down.ts';
 import { listPossibleHostFiles, listHostFiles } from '../../../../sites/rules/host-files.ts';
 import { allSay, aPrimary, aStandby, silent } from '../pretend-sites.ts';
+import { rejoinWarning } from '../../../../sites/rules/loss/rejoin-warning.ts';
 
 const free = allSay({ epoch: 1, holder: 'first', waitMs: 0 });
 const promoted = { answers: true, inRecovery: false, timeline: 2, systemId: '7', position: 100n } as const;
@@ -32,8 +33,8 @@ const down: Facts = { ...aStandby, other: silent, streams: false, state: state(0
 const save = (changes: Partial<Facts['state']>): Step => ({ do: 'save state', state: changes });
 const closing: readonly Step[] = [{ do: 'close gate' }, { do: 'end sessions' }];
 const isDown: LogLine = ['INFO', 'db1 is down: connect ETIMEDOUT'];
-const promotion = (epoch: number): readonly Step[] => [
-  { do: 'promote' },
+const promotion = (epoch: number, ms = 2000): readonly Step[] => [
+  { do: 'promote', loss: { ...aStandby.loss, ms } },
   save({ failures: 0 }),
   { do: 'renew lease', epoch },
 ];
@@ -66,15 +67,15 @@ const rows: readonly Row[] = [
   ['counts a failed check', { ...down, state: state(0, 0, 1) }, [isDown, ['INFO', 'Current failure count 1 less than threshold 2, waiting']], [save({ failures: 1 })]],
   ['is not promoted by failed checks as the first site', { ...down, site: 'first' }, [['INFO', 'db2 is down: connect ETIMEDOUT'], ['INFO', 'Only an administrator promotes the first site: run cfha sites failover']], [save({ failures: 2 })]],
   ['is promoted at the limit', down, atLimit('promoting myself to primary'), [...request(2), ...promotion(2)]],
-  ['waits for the rest of a short lease', { ...down, reports: allSay({ epoch: 1, holder: 'first', waitMs: 1500 }) }, atLimit('promoting myself to primary'), [{ do: 'wait', ms: 1595 }, ...request(2), ...promotion(2)]],
+  ['waits for the rest of a short lease', { ...down, reports: allSay({ epoch: 1, holder: 'first', waitMs: 1500 }) }, atLimit('promoting myself to primary'), [{ do: 'wait', ms: 1595 }, ...request(2), ...promotion(2, 3500)]],
   ['does not wait for a longer lease', { ...down, reports: allSay({ epoch: 1, holder: 'first', waitMs: 1501 }) }, atLimit('waiting 1501 ms until the other site’s lease has expired'), [save({ failures: 2 })]],
   ['waits for witnesses that disagree', { ...down, reports: { ...allSay({ epoch: 1, holder: 'first', waitMs: 0 }), witnesses: [1, 2, 3].map((epoch) => ({ epoch, holder: 'first' as const, renewed: true, waitMs: 0 })) } }, atLimit('but the witnesses disagree about the last primary: not promoting myself'), [save({ failures: 2 })]],
   ['waits for more witnesses', { ...down, reports: allSay(undefined) }, atLimit('but too few witnesses answer, or this site’s own voter does not: not promoting myself'), [save({ failures: 2 })]],
-  ['is not promoted if it has not followed the last primary', { ...down, state: state(0, 0, 0, 1) }, atLimit('but this site has not streamed from the last primary, so an administrator must decide: run cfha sites failover'), []],
-  ['is promoted at the limit without witnesses', { ...down, reports: undefined, state: state(4, 4, 1, 1) }, atLimit('promoting myself to primary'), [save({ epoch: 5 }), { do: 'promote' }, save({ failures: 0 }), { do: 'open gate' }]],
+  ['is not promoted if it has not followed the last primary', { ...down, state: state(0, 0, 0, 1) }, atLimit('but this site has not streamed from the last primary, so an administrator must decide: run cfha sites failover, which gives up the commits that only that primary has'), []],
+  ['is promoted at the limit without witnesses', { ...down, reports: undefined, state: state(4, 4, 1, 1) }, atLimit('promoting myself to primary'), [save({ epoch: 5 }), { do: 'promote', loss: aStandby.loss }, save({ failures: 0 }), { do: 'open gate' }]],
   ['continues a promotion that was interrupted', { ...down, state: state(0, 2, 1, 1), reports: allSay({ epoch: 2, holder: 'second', waitMs: 0 }) }, [['INFO', 'Continuing an interrupted promotion']], [save({ epoch: 2 }), ...promotion(2)]],
-  ['stops for a later epoch', { ...aPrimary, other: promoted, reports: allSay({ epoch: 2, holder: 'second', waitMs: 0 }) }, [['ERROR', 'db2 is the primary now. Stopping the local database; run cfha sites rejoin here.']], [...closing, { do: 'stop server' }, { do: 'start at boot', enabled: false }]],
-  ['stops for a later timeline without witnesses', { ...aPrimary, reports: undefined, other: promoted }, [['ERROR', 'db2 answers as the primary of a later timeline, and the pair has no witnesses: stopping the local database. Run cfha sites rejoin here.']], [...closing, { do: 'stop server' }]],
+  ['stops for a later epoch', { ...aPrimary, other: promoted, reports: allSay({ epoch: 2, holder: 'second', waitMs: 0 }) }, [['ERROR', `db2 is the primary now. Stopping the local database; run cfha sites rejoin here. ${rejoinWarning}`]], [...closing, { do: 'stop server' }, { do: 'start at boot', enabled: false }]],
+  ['stops for a later timeline without witnesses', { ...aPrimary, reports: undefined, other: promoted }, [['ERROR', `db2 answers as the primary of a later timeline, and the pair has no witnesses: stopping the local database. Run cfha sites rejoin here. ${rejoinWarning}.`]], [...closing, { do: 'stop server' }]],
 ]; // prettier-ignore
 
 describe('a site', () => {

@@ -7,7 +7,7 @@ import { findSituation, type Situation } from '../../../../sites/rules/classific
 import { decideSiteSteps, rulesBySituation } from '../../../../sites/rules/situations.ts';
 import { calculateLeaseMs, calculateHolderLeaseMs } from '../../../../sites/lease/majority.ts';
 import type { VoterReports } from '../../../../sites/lease/voter.ts';
-import { allSay, aPrimary, aPromotedNode, aStandby, aStandbyNode, silent } from '../pretend-sites.ts';
+import { allSay, aPrimary, aPromotedNode, aStandby, aStandbyNode, refusing, silent } from '../pretend-sites.ts';
 
 const free = { epoch: 1, holder: 'first', renewed: true, waitMs: 0 } as const;
 const taken = { epoch: 2, holder: 'second', renewed: false, waitMs: 0 } as const;
@@ -20,6 +20,9 @@ const promoted: Facts['other'] = { answers: true, inRecovery: false, timeline: 2
 const examples: Readonly<Record<Situation, readonly [Facts, readonly string[]]>> = {
   'no gate': [{ ...aPrimary, gate: 'absent' }, ['make gate']],
   stopped: [{ ...aPrimary, server: 'stopped' }, ['close gate', 'end sessions']],
+  'refused check': [{ ...down, reports: undefined, other: refusing }, ['save state']],
+  'unknown role there': [{ ...aPrimary, reports: undefined, gate: 'closed', other: refusing }, []],
+  'loss above the limit': [{ ...down, loss: { ...down.loss, ms: undefined } }, ['save state']],
   'hung server': [{ ...aPrimary, server: 'hung' }, []],
   'later timeline there': [
     { ...aPrimary, reports: undefined, other: promoted },

@@ -5,6 +5,7 @@ import type { Facts } from '../../../../sites/rules/facts.ts';
 import { listPairPromises } from '../../../../sites/rules/pair-promises.ts';
 import { calculateLagBytes, summarizePairStatus, formatPairStatus } from '../../../../sites/rules/pair-status.ts';
 import { allSay, aPrimary, aStandby, silent } from '../pretend-sites.ts';
+import { rejoinWarning } from '../../../../sites/rules/loss/rejoin-warning.ts';
 
 const seen = { here: '0/5', there: '0/4', lag: 1n, seconds: 0.25 };
 const unseen = { here: undefined, there: undefined, lag: undefined, seconds: undefined };
@@ -57,7 +58,7 @@ db2 (here)   standby, gate closed, epoch 0
 db1   does not answer (connect ETIMEDOUT)
 lag   unknown: no standby streams
 witnesses   none
-promised   the second site takes over when its checks of the first site fail
+promised   the second site takes over when the first site gives no sign of life, and the loss is within failover.max_loss
 promised   when two primaries reach each other, the one with the older timeline stops
 not promised   one primary: two primaries are possible while the link is cut, and the writes of one are then lost
 not promised   the last commits before a takeover
@@ -149,11 +150,11 @@ describe('to do', () => {
   it.each<[string, Facts, Partial<Parameters<typeof summarizePairStatus>[1]>]>([
     ['the database here is starting or stopping: if that lasts for 60 s, check its log', { ...aPrimary, server: 'starting' }, {}],
     ['the database here runs, but does not answer: check its log', { ...aPrimary, server: 'hung' }, {}],
-    [`start the database here (${by}), because db2 is a standby; if it cannot start, run cfha sites failover on db2`, stopped, {}],
-    ['start the database here (db2: systemctl start, with the service in postgres.service), because db1 is a standby; if it cannot start, run cfha sites failover on db1', { ...stopped, site: 'second' }, {}],
+    [`start the database here (${by}), because db2 is a standby; if it cannot start, run cfha sites failover on db2, which gives up the commits that only this site has`, stopped, {}],
+    ['start the database here (db2: systemctl start, with the service in postgres.service), because db1 is a standby; if it cannot start, run cfha sites failover on db1, which gives up the commits that only this site has', { ...stopped, site: 'second' }, {}],
     ['cfha sites failover on db2: it is a standby, and this site cannot be the primary', { ...stopped, reports: later }, {}],
     ['cfha sites failover on db2: it is a standby, and this site cannot be the primary', { ...stopped, startsAs: 'nothing' }, {}],
-    ['both sites run as primaries: run cfha sites rejoin on the site with the lower epoch (cfha sites status --both), or on the second site if the epochs are equal', { ...aPrimary, gate: 'closed', other: promoted, reports: allSay(undefined) }, {}],
+    [`both sites run as primaries: run cfha sites rejoin on the site with the lower epoch (cfha sites status --both), or on the second site if the epochs are equal. ${rejoinWarning}`, { ...aPrimary, gate: 'closed', other: promoted, reports: allSay(undefined) }, {}],
     ['the failover service does not run here: systemctl start cfha-global-watch', aStandby, { watch: 'stopped' }],
     ['find out why db1 does not answer this site: db1 still holds the lease, so this site is not promoted', { ...away, reports: allSay(lent), state: { ...away.state, failures: 9 } }, {}],
     ['bring db1 back, or see in /var/log/pgsql-standby-check-promote.log why this site is not promoted yet', { ...away, reports: undefined, state: { ...away.state, failures: 9 } }, {}],
@@ -161,25 +162,25 @@ describe('to do', () => {
     ['find out why the recovery here has not advanced in the last second: no space', away, { recovery: { advances: false, says: 'no space' } }],
     ['nothing', aStandby, { watch: 'cron' }],
     ['the voter of this site does not answer: systemctl status cfha-global-keeper', { ...aStandby, reports: { ...later, own: undefined } }, {}],
-    [`start the database here, because the witnesses name this site as the primary (${by}); then run cfha sites rejoin on db2, which was promoted outside cfha`, { ...stopped, other: promoted }, {}],
-    ['cfha sites rejoin on db1', { ...stopped, other: promoted, reports: later }, {}],
+    [`start the database here, because the witnesses name this site as the primary (${by}); then run cfha sites rejoin on db2, which was promoted outside cfha. ${rejoinWarning}`, { ...stopped, other: promoted }, {}],
+    [`cfha sites rejoin on db1. ${rejoinWarning}`, { ...stopped, other: promoted, reports: later }, {}],
     [`start the database of the site that was the primary last (${by})`, { ...stopped, other: silent, reports: undefined }, {}],
     [`start the database on db1, because the witnesses report no later primary (${by})`, { ...stopped, other: silent }, {}],
     ['start the database on db2, because the witnesses report no later primary (cfha status there)', { ...stopped, other: silent, reports: later, isOtherRegion: true }, {}],
-    ['bring db1 back, then run cfha sites rejoin here: the database here was promoted outside cfha; if db1 is lost, run cfha sites failover here', { ...rogue, other: silent }, {}],
-    ['cfha sites rejoin on db2: its database was promoted outside cfha, and the witnesses name db1 as the primary', rogue, {}],
-    ['cfha sites rejoin on db2: its database was promoted outside cfha, and the witnesses name db1 as the primary', { ...aPrimary, other: promoted }, {}],
+    [`bring db1 back, then run cfha sites rejoin here: the database here was promoted outside cfha; if db1 is lost, run cfha sites failover here, which gives up the commits that only db1 has. ${rejoinWarning}`, { ...rogue, other: silent }, {}],
+    [`cfha sites rejoin on db2: its database was promoted outside cfha, and the witnesses name db1 as the primary. ${rejoinWarning}`, rogue, {}],
+    [`cfha sites rejoin on db2: its database was promoted outside cfha, and the witnesses name db1 as the primary. ${rejoinWarning}`, { ...aPrimary, other: promoted }, {}],
     ['cfha sites switchover on db2: it has acquired the last epoch (turn as the primary) without being promoted, so db1 cannot renew its lease', { ...aStandby, reports: later, state: { ...aStandby.state, epoch: 2 } }, {}],
-    ['bring db2 back; or switch db2 off, then run cfha sites confirm-off db2 here', { ...aPrimary, other: silent, gate: 'closed', reports: undefined, needsConfirmation: true }, {}],
-    ['find out why db2 does not answer, then run cfha sites rejoin there', { ...aPrimary, other: silent }, {}],
+    ['bring db2 back; or switch db2 off, then run cfha sites confirm-off db2 here, which gives up the commits that only db2 has', { ...aPrimary, other: silent, gate: 'closed', reports: undefined, needsConfirmation: true }, {}],
+    [`find out why db2 does not answer, then run cfha sites rejoin there. ${rejoinWarning}`, { ...aPrimary, other: silent }, {}],
     ['cfha sites switchover on db2: it has acquired a later epoch (turn as the primary) without being promoted, so this site cannot renew its lease', blocked, {}],
     ['cfha admits clients, but no witness reaches the port: check the other firewalls', aPrimary, { outside: { reached: 0, tried: 3 } }],
     ['nothing', aPrimary, { outside: { reached: 1, tried: 3 } }],
     ['find out why the witnesses do not answer: no failover is possible without them', { ...aPrimary, reports: allSay(undefined) }, {}],
     ['the port of the primary is closed to clients: journalctl -u cfha-global-watch shows why', { ...aPrimary, gate: 'closed' }, { outside: { reached: 0, tried: 3 } }],
     ['wait for the promotion here, or bring db1 back: 0 of 2 checks have failed. If that count stands still, see /var/log/pgsql-standby-check-promote.log', away, {}],
-    ['bring db1 back: this site has no record of streaming from db1, and is not promoted. If db1 is lost, run cfha sites failover --accept-loss', { ...away, state: { ...away.state, followed: 0 } }, {}],
-    ['bring db2 back; if it is lost, run cfha sites failover here: the first site is never promoted automatically', { ...away, site: 'first', reports: undefined }, {}],
+    ['bring db1 back: this site has no record of streaming from db1, and is not promoted. If db1 is lost, run cfha sites failover --accept-loss, which gives up the commits that only db1 has', { ...away, state: { ...away.state, followed: 0 } }, {}],
+    ['bring db2 back; if it is lost, run cfha sites failover here, which gives up the commits that only db2 has: the first site is never promoted automatically', { ...away, site: 'first', reports: undefined }, {}],
     ['neither site is the primary: run cfha sites failover on the site with the newer WAL (db2 or db1)', { ...aStandby, other: aPrimary.other }, {}],
     ['find out why the standby does not stream: check its log', aStandby, { lag: undefined }],
     ['nothing', aStandby, {}],

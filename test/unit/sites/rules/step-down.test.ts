@@ -7,6 +7,7 @@ import { summarizePairStatus } from '../../../../sites/rules/pair-status.ts';
 import { findSituation } from '../../../../sites/rules/classification.ts';
 import { decideSiteSteps } from '../../../../sites/rules/situations.ts';
 import { allSay, aPrimary, aStandby, silent } from '../pretend-sites.ts';
+import { rejoinWarning } from '../../../../sites/rules/loss/rejoin-warning.ts';
 
 const promoted = { answers: true, inRecovery: false, timeline: 2, systemId: '7', position: 100n } as const;
 /** The holder, whose standby was promoted by hand. */
@@ -27,7 +28,7 @@ describe('a standby that was promoted by hand', () => {
     expect(said(holder)).toEqual([expect.stringContaining('db2 runs as a primary too')]);
     expect(said(rogue)).toEqual([expect.stringContaining('promoted outside cfha')]);
     expect(todo(holder)).toBe(
-      'cfha sites rejoin on db2: its database was promoted outside cfha, and the witnesses name db1 as the primary',
+      `cfha sites rejoin on db2: its database was promoted outside cfha, and the witnesses name db1 as the primary. ${rejoinWarning}`,
     );
     expect(todo(rogue)).toContain('cfha sites rejoin on db2');
     expect(todo({ ...rogue, other: silent })).toContain('if db1 is lost, run cfha sites failover here');

@@ -1,26 +1,42 @@
 // When a standby counts as streaming, and the advice if it does not.
 import { describe, expect, it } from '@jest/globals';
 import type { Facts } from '../../../../sites/rules/facts.ts';
-import { findFlushedLsn, isStreamingFrom, selectActionWithoutStream } from '../../../../sites/rules/streaming.ts';
+import {
+  addSignOfStream,
+  findFlushedLsn,
+  isStreamingFrom,
+  selectActionWithoutStream,
+} from '../../../../sites/rules/streaming.ts';
 import { aPrimary, aStandby, silent } from '../pretend-sites.ts';
 
 const primaryOn = (timeline: number) =>
   ({ answers: true, inRecovery: false, systemId: '1', position: 0n, timeline }) as const;
 const standbyOn = (timeline: number) => ({ ...primaryOn(timeline), inRecovery: true });
 
+const message = { primaryEnd: 5n, ageMs: 1000 };
+const receiving = { walReceiver: true, timeline: 2, end: 5n, message };
+
 describe('whether an instance streams from the other site', () => {
   it.each([
-    ['a WAL receiver on the primary’s timeline', { walReceiver: true, timeline: 2 }, true],
-    ['a WAL receiver on a former timeline', { walReceiver: true, timeline: 1 }, false],
-    ['no WAL receiver', { walReceiver: false, timeline: 2 }, false],
+    ['messages on the primary’s timeline', receiving, true],
+    ['a WAL receiver on a former timeline', { ...receiving, timeline: 1 }, false],
+    ['a WAL receiver that has got nothing', { ...receiving, message: undefined }, false],
+    ['a WAL receiver that hangs', { ...receiving, message: { ...message, ageMs: 60_000 } }, false],
+    ['a WAL receiver that has nothing to get', { ...receiving, message: undefined, end: 9n }, true],
+    ['no WAL receiver', { ...receiving, walReceiver: false }, false],
     ['no answer from the instance', undefined, false],
   ] as const)('%s', (_, own, streams) => {
-    expect(isStreamingFrom(own, primaryOn(2))).toBe(streams);
+    expect(isStreamingFrom(own, { ...primaryOn(2), position: 9n })).toBe(streams);
   });
 
-  it('is decided by the WAL receiver if the other site does not answer', () => {
-    expect(isStreamingFrom({ walReceiver: true, timeline: 1 }, silent)).toBe(true);
+  it('is decided by the messages if the other site does not answer', () => {
+    expect(isStreamingFrom(receiving, silent)).toBe(true);
   });
+});
+
+it('a message is a sign of life only if it has arrived after a failed check', () => {
+  expect(addSignOfStream(silent, message, { interval: 60, failures: 0 })).toEqual(silent);
+  expect(addSignOfStream(silent, message, { interval: 60, failures: 1 })).toEqual({ ...silent, isAlive: true });
 });
 
 it('only the sender of the other site, and only if it sends WAL, has a flush position', () => {

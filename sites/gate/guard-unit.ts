@@ -1,0 +1,66 @@
+// Starts and removes the guard's systemd unit. The unit is in /run, and the watch and the jobs write it. So a pair that an earlier
+// release has installed gets a guard too.
+import { monotonicMs } from '../../lib/host/clock.ts';
+import { deleteFile, exists, readText } from '../../lib/host/files/disk.ts';
+import { buildBlockingRule, changeRuleArgv } from '../../lib/host/network/routing-rules.ts';
+import type { Exec } from '../../lib/host/processes/exec.ts';
+import { findOwnExecutable } from '../../lib/host/processes/own-executable.ts';
+import { formatUnit } from '../../lib/host/system-files/unit-text.ts';
+import { buildSiteManagerSandbox } from '../../lib/host/unit-sandbox.ts';
+import { programVersion } from '../../meta/program-version.ts';
+import type { Site } from '../config/site.ts';
+import { runProgram } from '../site/programs.ts';
+import { writePublicFile } from '../site/public-file.ts';
+import { buildBarrierRules, listAddressFamilies, removeBarrier } from './barrier.ts';
+
+const unitName = 'cfha-global-guard.service';
+const unitFile = `/run/systemd/system/${unitName}`;
+/** Has the time of the guard's last successful round (monotonic clock, ms). */
+const roundFile = '/run/cfha-global/guard';
+
+/** The guard compares the routing rules with the gate's record this often, and whenever the gate opens or closes. */
+export const guardRoundMs = 2000;
+
+export const recordGuardRound = (): void => writePublicFile(roundFile, `${monotonicMs()}\n`);
+
+export const isGuardWorking = (): boolean => monotonicMs() - Number(readText(roundFile)) < 5 * guardRoundMs;
+
+function formatGuardUnit(site: Omit<Site, 'log'>): string {
+  const rules = buildBarrierRules(site);
+  const families = site.spec.witnesses === undefined ? [] : listAddressFamilies();
+  const raisings = families.map((family) => changeRuleArgv(family, 'add', buildBlockingRule(rules)));
+  return formatUnit({
+    comment: `Written by cfha ${programVersion}. The barrier on port ${rules.port} exempts ${rules.always.join(', ')}.`,
+    Unit: [
+      { Description: 'The pair of sites: keeps clients from a site without a lease', StartLimitIntervalSec: 0 },
+      '# In a shutdown, the guard outlives PostgreSQL.',
+      { DefaultDependencies: 'no' },
+    ],
+    Service: [
+      { ExecStart: [findOwnExecutable() ?? 'cfha', 'sites', 'guard'], Restart: 'always', RestartSec: '200ms' },
+      '# Without a guard, nothing would raise the barrier at the end of a lease.',
+      ...raisings.map((argv) => ({ ExecStopPost: ['-/usr/bin/env', ...argv] })),
+      { ExecStopPost: ['/bin/rm', '-f', roundFile] },
+      { WatchdogSec: 20, NotifyAccess: 'all', TimeoutStopSec: 5, Nice: -15, OOMScoreAdjust: -1000 },
+      buildSiteManagerSandbox(),
+      '# Lets systemd-notify speak for the guard. Before version 246, systemd can miss the message of a process that has ended.',
+      { CapabilityBoundingSet: 'CAP_SYS_ADMIN' },
+    ],
+  });
+}
+
+/** Starts the guard, unless one works with this version and these addresses. Does not wait for its first round. */
+export async function ensureGuard(site: Omit<Site, 'log'>): Promise<void> {
+  const text = formatGuardUnit(site);
+  if (readText(unitFile) !== text) {
+    writePublicFile(unitFile, text);
+    await runProgram(site, ['systemctl', 'daemon-reload'], 60);
+    await runProgram(site, ['systemctl', 'restart', '--no-block', unitName], 20);
+  } else if (!isGuardWorking()) await runProgram(site, ['systemctl', 'start', '--no-block', unitName], 20);
+}
+
+export async function removeGuardAndBarrier(exec: Exec): Promise<void> {
+  if (exists(unitFile)) await runProgram({ exec }, ['systemctl', 'stop', unitName], 60);
+  await removeBarrier(exec);
+  deleteFile(unitFile);
+}

@@ -1,0 +1,48 @@
+// `cfha sites guard`: the service that keeps the barrier raised unless the gate's record shows a running lease. The guard takes no lock, and
+// asks neither PostgreSQL nor another host. So nothing that holds up the watch holds up the guard.
+import { setTimeout as sleep } from 'node:timers/promises';
+import { monotonicMs } from '../../lib/host/clock.ts';
+import { OperationalError } from '../../lib/host/processes/exec.ts';
+import { notifyWatchdog } from '../../lib/host/processes/systemd.ts';
+import type { Site } from '../config/site.ts';
+import { liftBarrier, raiseBarrier } from './barrier.ts';
+import { recordGuardRound, guardRoundMs } from './guard-unit.ts';
+import { readOpenUntilMs } from './deadline.ts';
+import { terminateClientBackends } from './clients.ts';
+
+const pollMs = 50;
+
+const isOpen = (): boolean => monotonicMs() < readOpenUntilMs();
+
+export async function guardSite(site: Site, stopping: () => boolean): Promise<0> {
+  let lastProblem: string | undefined;
+  let mayHaveClients = true;
+  while (!stopping()) {
+    const wasOpen = isOpen();
+    const problem: string | undefined = await enforceRecord(site, wasOpen, mayHaveClients);
+    mayHaveClients = wasOpen || problem !== undefined;
+    if (problem !== undefined && problem !== lastProblem) site.log(['ERROR', `The barrier has failed: ${problem}`]);
+    lastProblem = problem;
+    void notifyWatchdog(site.exec);
+    await sleepWhile(() => isOpen() === wasOpen && !stopping(), problem === undefined ? guardRoundMs : 10 * pollMs);
+  }
+  return 0;
+}
+
+async function sleepWhile(holds: () => boolean, longestMs: number): Promise<void> {
+  const endMs = monotonicMs() + longestMs;
+  while (holds() && monotonicMs() < endMs) await sleep(pollMs);
+}
+
+/** Returns the cause of a failure. A lifting is not logged, because a disk that hangs would then hold up the next raising. */
+async function enforceRecord(site: Site, open: boolean, mayHaveClients: boolean): Promise<string | undefined> {
+  try {
+    await (open ? liftBarrier(site) : raiseBarrier(site));
+    if (!open && mayHaveClients) await terminateClientBackends(site);
+    recordGuardRound();
+    return undefined;
+  } catch (error) {
+    if (error instanceof OperationalError) return error.message;
+    throw error;
+  }
+}

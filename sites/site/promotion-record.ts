@@ -1,0 +1,37 @@
+// Records what a promotion may lose: each one in the log, and the last one in a file for `cfha sites status`.
+import * as z from 'zod';
+import { timeOfDayMs } from '../../lib/host/clock.ts';
+import { readText } from '../../lib/host/files/disk.ts';
+import { parseJson } from '../../lib/json.ts';
+import { getOtherSiteSpec, type Site } from '../config/site.ts';
+import { promotionFile } from '../paths.ts';
+import type { PossibleLoss } from '../rules/facts.ts';
+import { describeLoss } from '../rules/loss/bound.ts';
+import type { Promotion } from '../rules/pair-status.ts';
+import { keepCommitsPage } from '../rules/loss/rejoin-warning.ts';
+import { writePublicFile } from './public-file.ts';
+
+export const promotionSchema: z.ZodType<Promotion> = z.object({
+  at: z.iso.datetime(),
+  lossSeconds: z.int().min(0).nullable(),
+  lossBytes: z.number().min(0),
+});
+
+export function recordPromotion(site: Site, loss: PossibleLoss): void {
+  const promotion: Promotion = {
+    at: new Date(timeOfDayMs()).toISOString(),
+    lossSeconds: loss.ms === undefined ? null : Math.ceil(loss.ms / 1000),
+    lossBytes: loss.bytes,
+  };
+  const advice = `To keep what only ${getOtherSiteSpec(site).host} has, see ${keepCommitsPage}`;
+  site.log(
+    loss.ms === 0 && loss.bytes === 0
+      ? ['INFO', 'This promotion loses no commit']
+      : ['WARNING', `This promotion may lose ${describeLoss(loss)}. ${advice}`],
+  );
+  writePublicFile(promotionFile, `${JSON.stringify(promotion)}\n`);
+}
+
+export function readLastPromotion(): Promotion | undefined {
+  return promotionSchema.safeParse(parseJson(readText(promotionFile))).data;
+}
