@@ -9,6 +9,7 @@ const runByServers: Readonly<Record<string, string>> = {
   watcher: 'cleanup', // of the failure that the watcher has reported
   'sites archive-wal': 'sites prune',
   'sites watch': 'sites switchover',
+  'sites guard': 'sites switchover',
   'sites keeper': 'sites switchover',
   'sites witness run': 'sites failover',
 };
