@@ -129,14 +129,14 @@ async function switchThereAndBack(pair: Pair): Promise<void> {
   await untilHealthy(pair);
 }
 
-/** The nodes still reach each other and their fence device, so the region keeps its primary behind a closed gate. */
+/** The nodes still reach each other and their fence device, so the region keeps its primary behind a closed gate. A flush ends the cut. */
 async function isolateFirstSite(pair: Pair): Promise<void> {
   const outside = '{ 10.77.0.12, 10.77.0.13 }';
   const rules = `table ip cut { chain in { type filter hook input priority -100; ip saddr ${outside} drop; }; }`;
   await tell(pair, { name: 'the first site is cut off, and returns', lossless: false, gap: 15 }, async () => {
     await Promise.all(firstNodes.map((node) => pair.sh(node, 'nft -f -', { input: `${rules}\n` })));
     await untilServing(pair, ['db2']);
-    for (const node of firstNodes) await pair.sh(node, 'nft delete table ip cut');
+    for (const node of firstNodes) await pair.sh(node, 'nft flush ruleset');
     for (const node of firstNodes)
       await waitUntil(`${node} has stopped`, async () => (await readStatus(pair, node))?.here.server === 'stopped', patienceSeconds); // prettier-ignore
   });
