@@ -163,7 +163,7 @@ it('an empty archive has nothing to remove', () => {
   expect(pruned(found([])).remove).toEqual([]);
 });
 
-it('in every archive: only the oldest files are removed, none that is needed, and a second run removes nothing', () => {
+it('in every archive: exactly the files before the first needed one are removed, and a second run removes nothing', () => {
   const part = fc.integer({ min: 1, max: 30 });
   const need = fc.array(part.map((n) => ({ who: `s${n}`, from: lsn(n) })), { maxLength: 3 }); // prettier-ignore
   const archives = fc.record({
@@ -190,6 +190,15 @@ it('in every archive: only the oldest files are removed, none that is needed, an
       expect(needed.every((place) => place > last)).toBe(true);
       expect(remove.every(({ at: time }) => now - time > keepDays * day)).toBe(true);
       expect(kept.every((one) => getWalPosition(one) > last)).toBe(true);
+      const isYoung = ({ at: time }: WalFile) => now - time <= keepDays * day;
+      const lastOldAge = Math.min(...backups.map(([, age]) => age).filter((age) => age > keepDays));
+      const [floor = ''] = [
+        ...needed,
+        segmentName(20).slice(8), // the server restarts there
+        ...all.filter(isYoung).map(getWalPosition),
+        ...backups.filter(([, age]) => age === lastOldAge).map(([n]) => segmentName(n).slice(8)),
+      ].sort();
+      expect(new Set(remove)).toEqual(new Set(all.filter((one) => getWalPosition(one) < floor)));
       // An archive with a base backup keeps one, with all WAL from its start on.
       const isBackup = ({ wal }: WalFile) => wal.kind === 'backup';
       expect(kept.some(isBackup)).toBe(all.some(isBackup));
