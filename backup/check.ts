@@ -5,16 +5,19 @@ import type { Job } from '../lib/jobs/job.ts';
 import { maxJobAgeSeconds } from '../meta/job-results.ts';
 import type { Backup } from '../wal/archive-contents/backups.ts';
 import { formatEndTime } from './backup-text.ts';
+import { listHistoryFaults } from './integrity/history.ts';
+import { verifyBackups } from './integrity/verification.ts';
+import { findWalDamage } from './integrity/wal-check.ts';
 import { surveyReach, type Reach } from './reach.ts';
 import { isDatedAhead } from './rules/retention.ts';
 import { selectDailyPart } from './rules/schedule.ts';
-import { isInTimelineHistory } from './rules/target.ts';
-import type { Damage } from './tools/tool.ts';
+import { listUsableBackups } from './rules/target.ts';
+import { describeLaterCommits } from './timelines.ts';
 
 type Finding = { readonly code: string; readonly says: string };
 
 type StoreCheck = {
-  readonly damage: readonly Damage[];
+  readonly damage: readonly Finding[];
   /** The damage, and BACKUP_OLD. */
   readonly findings: readonly Finding[];
   /** Whether the archive's end was compared with a server. */
@@ -26,11 +29,10 @@ type StoreCheck = {
 /** `mayRotate`: of a large store, read only the day's backup and the WAL after it. The names of all segments are still checked. */
 export async function checkStore(job: Job, mayRotate: boolean): Promise<StoreCheck> {
   const reach = await surveyReach(job);
-  const { backups, lineage } = reach.store;
-  const usable = backups.filter((backup) => isInTimelineHistory(backup, lineage));
+  const usable = listUsableBackups(reach.store);
   const part = mayRotate && reach.gaps.size === 0 ? selectDailyPart(usable) : undefined;
   job.progress('reading the backups and their WAL');
-  const damage = await findDamage(reach, { part, first: part ?? usable[0] });
+  const damage = (await findDamage(job, reach, part)).map((says) => ({ code: 'BACKUP_DAMAGED', says }));
   const findings = [...damage, ...checkBackupAge(usable)];
   const todo = `To do: ${reach.lostEnd === undefined ? '' : 'repair the archiving (see cfha wal status); then '}cfha backup take --full, so that restores to later times do not need these files`;
   const lines = [...findings.map(({ code, says }) => `[${code}] ${says}`), todo];
@@ -49,13 +51,25 @@ function describeUndamagedStore({ server }: Reach, part: Backup | undefined): st
     : 'The backups are intact.';
 }
 
-async function findDamage(
-  { store: { tool, lineage }, lostEnd }: Reach,
-  { part, first }: { readonly part: Backup | undefined; readonly first: Backup | undefined },
-): Promise<readonly Damage[]> {
-  const found = [...(await tool.checkBackups(part && [part])), ...(first ? await tool.checkWal(first, lineage) : [])];
-  if (lostEnd !== undefined) found.push({ code: 'BACKUP_DAMAGED', says: lostEnd });
-  return found.filter(({ says }, n) => found.findIndex((one) => one.says === says) === n);
+async function findDamage(job: Job, { store, lostEnd }: Reach, part: Backup | undefined): Promise<readonly string[]> {
+  const { tool, lineage, primaryTimeline } = store;
+  const from = part ?? listUsableBackups(store)[0];
+  const histories = await listHistoryFaults(store, primaryTimeline === undefined ? undefined : job.settings.data);
+  const files = await verifyBackups(store, selectVerified(store, part));
+  const found = [
+    ...(await tool.checkCatalog()),
+    ...[...files, ...histories].map(({ says }) => says),
+    from && (await findWalDamage(job, store, { from })),
+    lostEnd,
+  ].filter((says) => says !== undefined);
+  if (found.length > 0 || primaryTimeline !== undefined) return [...new Set(found)];
+  const later = await describeLaterCommits(job, tool, lineage);
+  return later === undefined ? [] : [later];
+}
+
+function selectVerified({ tool, backups }: Reach['store'], part: Backup | undefined): readonly Backup[] {
+  if (part === undefined) return backups;
+  return tool.verifiesNewBackup ? [part] : [part, ...backups.slice(-1)];
 }
 
 function checkBackupAge(usable: readonly Backup[]): readonly Finding[] {

@@ -8,16 +8,18 @@ import { OperationalError } from '../lib/host/processes/exec.ts';
 import { describeError, type Job } from '../lib/jobs/job.ts';
 import { queryServerStatus } from '../lib/jobs/server.ts';
 import { findPrimaryNode } from '../lib/pacemaker/cib/region-view.ts';
+import type { ServerStatus } from '../lib/postgres/server/queries.ts';
 import { findNewestJobResult, type JobName } from '../meta/job-results.ts';
 import { buildBackupJson, formatBackup, formatEndTime } from './backup-text.ts';
 import { checkStore } from './check.ts';
+import { planRepair, repairStore } from './integrity/repair.ts';
 import { planMarker, writeMarker } from './markers.ts';
 import { describeTrialRestore, planTrialRestore, runTrialRestore } from './proof.ts';
-import { surveyReach } from './reach.ts';
+import { isCutOffByFailover, surveyReach } from './reach.ts';
 import { findDueWork, type DueWork } from './rules/schedule.ts';
 import { isInTimelineHistory } from './rules/target.ts';
-import { getBackupSettings } from './store.ts';
-import { addBackup, prepareBackup, type BackupRequest } from './take.ts';
+import { getBackupSettings, getBackupTool } from './store.ts';
+import { addBackup, describeBackup, type BackupRequest } from './take.ts';
 import { listUndelayedStandbys } from '../lib/pacemaker/standbys.ts';
 
 /**
@@ -33,28 +35,39 @@ async function runAndPublishFailure<T>(job: Job, name: JobName, work: () => Prom
 }
 
 export async function planBackup(job: Job, request: BackupRequest): Promise<PlannedSteps> {
-  await expectBackupSource(job);
-  const { tool, order } = await prepareBackup(job, request);
-  const warnings = order.doubt === undefined ? [] : [`The backup will count as failed, because ${order.doubt}.`];
-  return { plan: [...(await tool.planTake(order)), ...(await planMarker(job))], warnings };
+  await expectBackupNode(job);
+  const { plan, warnings } = await describeBackup(job, request);
+  return { plan: [...(await planRepair(job)), ...plan, ...(await planMarker(job))], warnings };
 }
 
 /** Takes a base backup of this node's server. */
 export async function takeBackup(job: Job, request: BackupRequest): Promise<0> {
-  await expectBackupSource(job);
+  await expectBackupNode(job);
+  await repairStore(job);
   await runAndPublishFailure(job, 'backup', () => addBackup(job, request));
   job.publish('backup', undefined);
   await writeMarker(job).catch((error: unknown) =>
     job.progress(`could not write the marker row for the next trial restore: ${describeError(error)}`),
   );
+  await repairStore(job); // a new store has only now shown that it is this server's
   return 0;
+}
+
+/** Throws unless the tool can take a backup on this node. A call on the wrong node is not stored as a failed backup. */
+async function expectBackupNode(job: Job): Promise<void> {
+  const { inRecovery } = await expectBackupSource(job);
+  if (!inRecovery || (await runAndPublishFailure(job, 'backup', () => getBackupTool(job).worksOnStandby()))) return;
+  const primary = job.cluster && findPrimaryNode(job.cluster.view)?.name;
+  throw new OperationalError(
+    `this node runs a standby, and the backup tool copies only the primary. Run the command on ${primary ?? 'the primary'}, or let cfha find that node: cfha backup take REGION.yaml`,
+  );
 }
 
 /**
  * Throws unless this node runs the primary or a streaming standby. A backup of a disconnected standby, or of a primary that the cluster has
  * not promoted, has old data. Such a backup would still count as the newest one, so older backups with better data could expire.
  */
-async function expectBackupSource(job: Job): Promise<void> {
+async function expectBackupSource(job: Job): Promise<ServerStatus> {
   getBackupSettings(job);
   const { settings, cluster } = job;
   const server = await queryServerStatus(settings.data);
@@ -63,6 +76,7 @@ async function expectBackupSource(job: Job): Promise<void> {
     throw new OperationalError(
       'this node is neither the primary nor a streaming standby. Run the command on another node',
     );
+  return server;
 }
 
 export async function listBackups(job: Job): Promise<0> {
@@ -116,7 +130,7 @@ export async function planProof(job: Job): Promise<PlannedSteps> {
   await expectBackupSource(job);
   const plan = await describeTrialRestore(job);
   if (plan.length === 0) throw new OperationalError(noTrialMessage);
-  return { plan };
+  return { plan: [...(await planRepair(job)), ...plan] };
 }
 
 /**
@@ -126,7 +140,11 @@ export async function planProof(job: Job): Promise<PlannedSteps> {
  */
 export async function proveBackup(job: Job, isScheduled = false): Promise<0> {
   await expectBackupSource(job);
-  const plan = await runAndPublishFailure(job, 'proof', () => writeMarker(job).then(() => planTrialRestore(job)));
+  const plan = await runAndPublishFailure(job, 'proof', async () => {
+    await writeMarker(job);
+    await repairStore(job);
+    return planTrialRestore(job);
+  });
   if (plan === undefined && isScheduled) return 0;
   if (plan === undefined) throw new OperationalError(noTrialMessage);
   await runAndPublishFailure(job, 'proof', () => runTrialRestore(job, plan));
@@ -134,7 +152,7 @@ export async function proveBackup(job: Job, isScheduled = false): Promise<0> {
   return 0;
 }
 
-function readDueWork(job: Job): DueWork & { readonly mayRotate: boolean } {
+function readDueWork(job: Job, isCutOff = false): DueWork & { readonly mayRotate: boolean } {
   if (job.cluster === undefined)
     throw new OperationalError('the cluster does not answer, so the role of this node is unknown. See cfha status');
   const { view, node } = job.cluster;
@@ -142,7 +160,7 @@ function readDueWork(job: Job): DueWork & { readonly mayRotate: boolean } {
   const findResult = (name: JobName) => findNewestJobResult(view.nodes, name, timeOfDayMs());
   const results = { backup: findResult('backup'), proof: findResult('proof') };
   const due = findDueWork(
-    { node: node.name, primary: findPrimaryNode(view)?.name, standbys, ...results, nowMs: timeOfDayMs() },
+    { node: node.name, primary: findPrimaryNode(view)?.name, standbys, ...results, isCutOff, nowMs: timeOfDayMs() },
     getBackupSettings(job),
   );
   // A check that reads only a part could withdraw the report of a damage in another part.
@@ -152,24 +170,26 @@ function readDueWork(job: Job): DueWork & { readonly mayRotate: boolean } {
 const scheduledRequest: BackupRequest = { isFull: false, isScheduled: true };
 
 export async function planDueWork(job: Job): Promise<Preview> {
-  const due = readDueWork(job);
+  const repairs = await planRepair(job);
+  const due = readDueWork(job, repairs.length === 0 && (await isCutOffByFailover(job)));
   const plan = [
     ...(due.marker ? await planMarker(job) : []),
-    ...(due.backup ? [...(await planBackup(job, scheduledRequest)).plan, 'check the backups and their WAL'] : []),
+    ...(due.backup ? [...(await planBackup(job, scheduledRequest)).plan, 'check the backups and their WAL'] : repairs),
     ...(due.proof ? await describeTrialRestore(job) : []),
   ];
   return plan.length === 0 ? { nothing: 'no work is due on this node' } : { plan };
 }
 
 /**
- * Runs the steps that are due on this node: writing a marker row (markers.ts), taking and checking a backup, and a trial restore
- * (proof.ts). If a step fails, the later steps still run.
+ * Runs the steps that are due on this node: writing a marker row (markers.ts), completing the archive, taking and checking a backup, and
+ * a trial restore (proof.ts). If a step fails, the later steps still run.
  */
 export async function runDueWork(job: Job): Promise<0> {
   const due = readDueWork(job);
   const steps = [
     [due.marker, () => writeMarker(job)],
-    [due.backup, () => takeBackup(job, scheduledRequest).then(() => checkBackups(job, due.mayRotate))],
+    [true, () => repairStore(job)],
+    [true, () => takeDueBackup(job)],
     [due.proof, () => proveBackup(job, true)],
   ] as const;
   const errors: string[] = [];
@@ -181,6 +201,17 @@ export async function runDueWork(job: Job): Promise<0> {
   await markers;
   if (errors.length > 0) throw new OperationalError(errors.join('; '));
   return 0;
+}
+
+/** The store is asked only if its answer can make a backup due on this node. */
+async function takeDueBackup(job: Job): Promise<void> {
+  const due = readDueWork(job);
+  if (!due.backup) {
+    if (!readDueWork(job, true).backup || !(await isCutOffByFailover(job))) return;
+    job.progress('a backup is due, because the archived WAL leads from no backup across the last failover');
+  }
+  await takeBackup(job, scheduledRequest);
+  await checkBackups(job, due.mayRotate);
 }
 
 /** The timer cannot start the service again while a long backup runs. So that run writes the markers, until `signal` is aborted. */

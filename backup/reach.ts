@@ -6,9 +6,10 @@ import { readText, requireRow } from '../lib/postgres/client/row.ts';
 import type { Backup } from '../wal/archive-contents/backups.ts';
 import { findNewestMarker } from './markers.ts';
 import { describeLostEnd, type ArchiveClaims } from './rules/archive-end.ts';
-import { listMissingSegments } from './rules/coverage.ts';
-import { isInTimelineHistory } from './rules/target.ts';
+import { listFailoverGap, listMissingSegments } from './rules/coverage.ts';
+import { listUsableBackups } from './rules/target.ts';
 import { openBackupStore, type BackupStore } from './store.ts';
+import { findPrimaryTimeline } from './timelines.ts';
 import { surveyWal } from './wal-survey.ts';
 
 export type Reach = {
@@ -28,7 +29,7 @@ export async function surveyReach(job: Job): Promise<Reach> {
   const server = await queryClaims(job);
   const store = await openBackupStore(job);
   const { tool, lineage } = store;
-  const usable = store.backups.filter((backup) => isInTimelineHistory(backup, lineage));
+  const usable = listUsableBackups(store);
   const newest = usable.at(-1);
   if (newest === undefined) return { store, server, gaps: new Map(), lostEnd: undefined };
   try {
@@ -46,6 +47,17 @@ export async function surveyReach(job: Job): Promise<Reach> {
     job.signal.throwIfAborted();
     return { store, server, gaps: new Map(), lostEnd: describeError(error) };
   }
+}
+
+/** Returns true if a failover has left no backup from which the archived WAL leads to the primary's timeline. */
+export async function isCutOffByFailover(job: Job): Promise<boolean> {
+  if (((await findPrimaryTimeline(job)) ?? 1) === 1) return false;
+  const store = await openBackupStore(job);
+  const newest = listUsableBackups(store).at(-1);
+  if (newest === undefined) return true;
+  if (newest.timeline === store.lineage.timeline) return false;
+  const wal = await surveyWal(store.tool);
+  return wal === undefined || listFailoverGap(wal, newest, store.lineage).length > 0;
 }
 
 const lastArchivedSql = `select case when pg_is_in_recovery() then '' else coalesce(last_archived_wal, '') end as name from pg_stat_archiver`;

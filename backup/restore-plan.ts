@@ -4,12 +4,14 @@ import { describeError, type Job } from '../lib/jobs/job.ts';
 import type { ServerSettings } from '../lib/postgres/second-server/settings.ts';
 import type { Backup } from '../wal/archive-contents/backups.ts';
 import { formatEndTime } from './backup-text.ts';
+import { repairStore } from './integrity/repair.ts';
+import { findWalDamage } from './integrity/wal-check.ts';
 import { findNewestMarker, writeMarker } from './markers.ts';
 import type { RecoveryPlan } from './recovery/plan.ts';
 import type { Marker } from './rules/marker.ts';
 import { isInTimelineHistory, selectBackup, type Lineage, type RestoreTarget } from './rules/target.ts';
 import { openBackupStore, type BackupStore } from './store.ts';
-import { expectNewestCommits } from './timelines.ts';
+import { describeLaterCommits } from './timelines.ts';
 
 export type RestoreRequest = {
   readonly target: RestoreTarget;
@@ -23,8 +25,9 @@ export type RestoreRequest = {
 export async function chooseBackup(job: Job, request: RestoreRequest): Promise<Pick<RecoveryPlan, 'store' | 'backup'>> {
   const store = await openBackupStore(job, request.timeline);
   const backup = requireBackup(store, request);
-  if ((request.timeline ?? store.primaryTimeline) === undefined)
-    await expectNewestCommits(job, store.tool, store.lineage);
+  const isTimelineKnown = (request.timeline ?? store.primaryTimeline) !== undefined;
+  const later = isTimelineKnown ? undefined : await describeLaterCommits(job, store.tool, store.lineage);
+  if (later !== undefined) throw new OperationalError(`${later}. Name the region’s timeline with --timeline`);
   return { store, backup };
 }
 
@@ -35,12 +38,13 @@ export async function planRecovery(job: Job, request: RestoreRequest): Promise<O
   await writeMarker(job).catch((error: unknown) =>
     job.progress(`the archive may lack the last commits: ${describeError(error)}`),
   );
+  await repairStore(job);
   const marker = target.kind === 'latest' && timeline === undefined ? await findRequiredMarker(job) : undefined;
   const { store, backup } = await chooseBackup(job, request);
-  const [damage] = target.kind === 'latest' ? await store.tool.checkWal(backup, store.lineage) : [];
+  const damage = target.kind === 'latest' ? await findWalDamage(job, store, { from: backup }) : undefined;
   if (damage !== undefined)
     throw new OperationalError(
-      `[${damage.code}] ${damage.says}. The restore would lose all later commits. Name an earlier time or LSN with --to`,
+      `[BACKUP_DAMAGED] ${damage}. The restore would lose all later commits. Name an earlier time or LSN with --to`,
     );
   return { store, backup, target, marker, settings };
 }

@@ -12,6 +12,7 @@ import { formatLsn } from '../lib/postgres/wal/lsn.ts';
 import { formatSize } from '../lib/units/size.ts';
 import { formatEndTime } from './backup-text.ts';
 import { expectSeparateDestination } from './destination.ts';
+import { planRepair } from './integrity/repair.ts';
 import { planMarker } from './markers.ts';
 import { examineDatabases } from './recovery/databases.ts';
 import { makeDataLasting } from './recovery/lasting-data.ts';
@@ -30,7 +31,7 @@ export async function planRestore(job: Job, request: RestoreRequest, into: strin
   const { timeline } = store.lineage;
   const tablespaces = await store.tool.listTablespaces(backup);
   const plan = [
-    ...(await planMarker(job)).map((step) => `The command would first ${step}.`),
+    ...[...(await planMarker(job)), ...(await planRepair(job))].map((step) => `The command would first ${step}.`),
     `The restore would copy the backup ${backup.id} (${formatSize(backup.bytes)}, ended ${formatEndTime(backup)}).`,
     ...tablespaces.map(({ location }) => `The backup has the tablespace at ${location}.`),
     `Then it would replay the WAL of timeline ${timeline} up to ${formatTarget(request.target)}.`,

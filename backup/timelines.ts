@@ -1,41 +1,24 @@
 // Chooses the timeline that a restore must reach, and reads its history.
-import { join } from 'node:path';
-import { readText } from '../lib/host/files/disk.ts';
 import { OperationalError } from '../lib/host/processes/exec.ts';
 import { describeError, type Job } from '../lib/jobs/job.ts';
 import { queryServerStatus } from '../lib/jobs/server.ts';
-import { buildHistoryFileName, parseFollowedHistory } from '../lib/postgres/wal/timeline-history.ts';
+import { buildHistoryFileName } from '../lib/postgres/wal/timeline-history.ts';
 import { isSegmentName } from '../lib/postgres/wal/wal-files.ts';
 import { parseWalName } from '../lib/postgres/wal/wal-names.ts';
 import type { Backup } from '../wal/archive-contents/backups.ts';
+import { readArchivedHistory, readLocalHistory, recoverHistory } from './integrity/history.ts';
 import { isInHistory } from './rules/coverage.ts';
 import { formatTime, isInTimelineHistory, type Lineage } from './rules/target.ts';
 import type { BackupTool } from './tools/tool.ts';
 import { findLastTransactionEnd, surveyWal } from './wal-survey.ts';
-import { withTemporaryDirectory } from './work-directory.ts';
 
 type Archive = { readonly tool: BackupTool; readonly backups: readonly Backup[] };
 
-/**
- * Returns the text of a timeline history file; undefined if there is none. If the archive lacks the file, the function reads it from
- * pg_wal, because the timeline may have started before archiving was turned on.
- */
-export function fetchTimelineHistory(job: Job, tool: BackupTool, timeline: number): Promise<string | undefined> {
-  if (timeline === 1) return Promise.resolve('');
-  const name = buildHistoryFileName(timeline);
-  return withTemporaryDirectory(async (folder) => {
-    const isArchived = await tool.fetchWal(name, join(folder, name));
-    return readText(join(isArchived ? folder : join(job.settings.data, 'pg_wal'), name));
-  });
-}
-
-/** Returns a timeline with its ancestors. Throws if its history is unknown. */
+/** Returns a timeline with the ancestors that the store shows. This node's pg_wal is no source, because it may be lost before a restore. */
 export async function readLineage(job: Job, tool: BackupTool, timeline: number): Promise<Lineage> {
-  const history = await fetchTimelineHistory(job, tool, timeline);
-  if (history === undefined)
-    throw new OperationalError(`the archive has no history file for timeline ${timeline}. See cfha backup list`);
-  expectSameHistoryAsServer(job, timeline, history);
-  return { timeline, ancestors: parseFollowedHistory(history) };
+  const lineage = { timeline, ancestors: (await recoverHistory(job, tool, timeline)).ancestors };
+  await expectSameHistoryAsServer(job, tool, timeline);
+  return lineage;
 }
 
 /**
@@ -44,10 +27,15 @@ export async function readLineage(job: Job, tool: BackupTool, timeline: number):
  * same number. An outdated mirror may then have another server's history file under the same name, for example after a promotion by
  * mistake.
  */
-function expectSameHistoryAsServer({ settings: { archive, data } }: Job, timeline: number, archived: string): void {
-  if (archive?.mirror === undefined) return;
-  const name = buildHistoryFileName(timeline);
-  if ((readText(join(data, 'pg_wal', name)) ?? archived) !== archived)
+async function expectSameHistoryAsServer(
+  { settings: { archive, data } }: Job,
+  tool: BackupTool,
+  timeline: number,
+): Promise<void> {
+  const own = readLocalHistory(data, timeline);
+  if (archive?.mirror === undefined || own === undefined) return;
+  const [name, archived] = [buildHistoryFileName(timeline), await readArchivedHistory(tool, timeline)];
+  if (archived.state === 'valid' && archived.text !== own.text)
     throw new OperationalError(
       `the archived ${name} differs from this server’s, so a restore would have another server’s rows. Run cfha sites prune on the standby, then update or unmount ${archive.mirror}`,
     );
@@ -86,6 +74,10 @@ export async function findRestorableLineage(job: Job, { tool, backups }: Archive
     }
     const lineage = await readLineage(job, tool, timeline);
     if (backups.length === 0 || backups.some((backup) => isInTimelineHistory(backup, lineage))) return lineage;
+    if (timeline > 1 && lineage.ancestors.length === 0)
+      throw new OperationalError(
+        `the archive has WAL of timeline ${timeline}, but neither its history file nor its first segment, so no backup leads there. To restore an earlier timeline, name it with --timeline`,
+      );
     job.progress(`passing over timeline ${timeline}, to which no backup leads`);
   }
   return { timeline: 1, ancestors: [] };
@@ -95,24 +87,23 @@ export async function findRestorableLineage(job: Job, { tool, backups }: Archive
 const searchedSegments = 8;
 
 /**
- * Throws if a timeline outside a history has later commits than that history. The highest number does not show which server was the
- * region's. A copy that was promoted for a test may have archived its timeline while the region continued.
+ * Returns a sentence if a timeline outside a history has later commits than that history. The highest number does not show which server
+ * was the region's. A copy that was promoted for a test may have archived its timeline while the region continued.
  */
-export async function expectNewestCommits(job: Job, tool: BackupTool, lineage: Lineage): Promise<void> {
+export async function describeLaterCommits(job: Job, tool: BackupTool, lineage: Lineage): Promise<string | undefined> {
   const wal = await surveyWal(tool);
-  if (wal === undefined) return;
+  if (wal === undefined) return undefined;
   const findLastCommitMs = async (names: readonly string[]): Promise<number | undefined> =>
     (await findLastTransactionEnd(job, { tool }, { segments: names.slice(-searchedSegments), from: 0n }))?.atMs;
   const listOf = (timeline: number): readonly string[] =>
     wal.segments.filter((name) => parseWalName(name)?.timeline === timeline);
   const outside = wal.segments.filter((name) => !isInHistory(name, lineage, wal.segmentBytes));
   const ownMs = outside.length === 0 ? undefined : await findLastCommitMs(listOf(lineage.timeline));
-  if (ownMs === undefined) return;
+  if (ownMs === undefined) return undefined;
   for (const other of listTimelines(outside)) {
     const otherMs = (await findLastCommitMs(listOf(other))) ?? 0;
     if (otherMs > ownMs)
-      throw new OperationalError(
-        `the last commit of timeline ${lineage.timeline} is from ${formatTime(ownMs)}, but timeline ${other} has a later one, from ${formatTime(otherMs)}. Name the region’s timeline with --timeline`,
-      );
+      return `the last commit of timeline ${lineage.timeline} is from ${formatTime(ownMs)}, but timeline ${other} has a later one, from ${formatTime(otherMs)}`;
   }
+  return undefined;
 }

@@ -12,10 +12,11 @@ import { parsePrimaryLimits, type StandbyLimits } from '../../lib/postgres/setti
 import { formatLsn, type Lsn } from '../../lib/postgres/wal/lsn.ts';
 import { buildHistoryFileName } from '../../lib/postgres/wal/timeline-history.ts';
 import { isSegmentName } from '../../lib/postgres/wal/wal-files.ts';
+import { readArchivedHistory, readLocalHistory, recoverHistory } from '../integrity/history.ts';
 import { hasMarker } from '../markers.ts';
 import { findArchiveEnd, findSegmentStart, listRunsAfter, nameSegmentAt, type ArchivedWal } from '../rules/coverage.ts';
 import { buildTargetSetting } from '../rules/target.ts';
-import { fetchTimelineHistory, listTimelines } from '../timelines.ts';
+import { listTimelines } from '../timelines.ts';
 import { findLastTransactionEnd } from '../wal-survey.ts';
 import { expectFreeSpace, removeTree, writePrivateFile } from '../work-directory.ts';
 import { listUnfinishedDrops } from './databases.ts';
@@ -96,8 +97,7 @@ async function copyBackup(job: Job, plan: RecoveryPlan, tablespaces: PrivateTabl
   // A backup from a standby contains standby.signal. With that file the recovery would never end.
   deleteFile(join(data, 'standby.signal'));
   writePrivateFile(join(data, 'recovery.signal'), '');
-  const history = await fetchTimelineHistory(job, tool, lineage.timeline);
-  if (history) writePrivateFile(join(data, 'pg_wal', buildHistoryFileName(lineage.timeline)), history);
+  await provideHistories(job, plan);
   const [control, names] = [await readRestoredControl(job, plan), await tool.listWal()];
   if (control.code !== 0 || readFileText(join(data, 'PG_VERSION')) === undefined)
     throw new OperationalError(`the backup ${backup.id} is no data directory: ${control.stderr.trim()}`);
@@ -114,6 +114,24 @@ async function copyBackup(job: Job, plan: RecoveryPlan, tablespaces: PrivateTabl
     requests: { delivered: new Map(), furthest: '0'.repeat(16) },
     highestTimeline: Math.max(lineage.timeline, store.primaryTimeline ?? 0, ...listTimelines(names)),
   };
+}
+
+/**
+ * Puts the history files from the backup's timeline on into pg_wal: each from the archive, or else from the backup, or else as the WAL shows
+ * it. PostgreSQL needs a file for its target timeline, but accepts an empty one.
+ */
+async function provideHistories(job: Job, plan: RecoveryPlan): Promise<void> {
+  const [data, { tool, lineage }] = [locateRestoredData(plan), plan.store];
+  for (const { timeline } of [...lineage.ancestors, lineage]) {
+    if (timeline < Math.max(2, plan.backup.timeline)) continue;
+    const archived = await readArchivedHistory(tool, timeline, lineage);
+    if (archived.state !== 'valid') job.progress(`warning: ${archived.says}. The restore continues without that file`);
+    const { text } =
+      archived.state === 'valid'
+        ? archived
+        : (readLocalHistory(data, timeline) ?? (await recoverHistory(job, tool, timeline)));
+    writePrivateFile(join(data, 'pg_wal', buildHistoryFileName(timeline)), text);
+  }
 }
 
 function throwUnlisted(location: string): never {

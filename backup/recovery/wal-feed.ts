@@ -81,7 +81,7 @@ export async function openWalFeed(job: Job, source: FeedSource, folder: string):
 
 /** Puts a file at the place where restore_command takes it. Returns false if there is no such file. */
 async function deliver(name: string, source: FeedSource, formerNames: FormerNames): Promise<boolean> {
-  const { tool, lineage } = source.plan.store;
+  const { lineage } = source.plan.store;
   const [wal, path] = [parseWalName(name), join(locateRestoredData(source.plan), deliveredName)];
   await removeTree(path);
   if (wal?.kind === 'segment') {
@@ -89,7 +89,7 @@ async function deliver(name: string, source: FeedSource, formerNames: FormerName
     if (isDelivered) formerNames.provide(name, path);
     return isDelivered;
   }
-  if (wal === undefined || wal.timeline <= lineage.timeline) return tool.fetchWal(name, path, lineage);
+  if (wal === undefined || wal.timeline <= lineage.timeline) return false; // pg_wal has these history files
   // At its promotion, the server takes the first number without a history file. That number must be higher than all used ones.
   const isUsed = wal.timeline <= source.highestTimeline;
   if (isUsed) writePrivateFile(path, '');

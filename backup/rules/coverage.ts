@@ -3,8 +3,7 @@ import type { Lsn } from '../../lib/postgres/wal/lsn.ts';
 import { listSegmentRuns, type SegmentRun } from '../../lib/postgres/wal/segment-runs.ts';
 import { buildSegmentName, findTimelineAt } from '../../lib/postgres/wal/timeline-history.ts';
 import { calculateSegmentNumber } from '../../lib/postgres/wal/wal-names.ts';
-import type { Backup } from '../../wal/archive-contents/backups.ts';
-import type { Lineage } from './target.ts';
+import type { Lineage, StoreBackup } from './target.ts';
 
 /** `segments`: the sorted names of all archived segments, of all timelines. */
 export type ArchivedWal = { readonly segments: readonly string[]; readonly segmentBytes: number };
@@ -32,21 +31,36 @@ export function findArchiveEnd({ segments, segmentBytes }: ArchivedWal, lineage:
 
 /** Returns the segments that a recovery from a backup reads up to the LSN `end`, grouped by timeline. */
 export function listRunsAfter(
-  backup: Backup,
+  backup: StoreBackup,
   { lineage, end }: { readonly lineage: Lineage; readonly end: Lsn },
   segmentBytes: number,
 ): readonly SegmentRun[] {
-  const start = backup.end - (backup.end % BigInt(segmentBytes));
+  const first = backup.start ?? backup.end;
+  const start = first - (first % BigInt(segmentBytes));
   const ancestors = lineage.ancestors.filter(({ until }) => until < end);
   const { timeline } = lineage.ancestors[ancestors.length] ?? lineage;
   return listSegmentRuns({ timeline, ancestors, systemId: '', end }, start, segmentBytes);
 }
 
-/** Returns the segments that the archive lacks between a backup and the archive's end. */
-export function listMissingSegments(wal: ArchivedWal, backup: Backup, lineage: Lineage): readonly string[] {
+function listMissingUntil(
+  wal: ArchivedWal,
+  backup: StoreBackup,
+  reach: Parameters<typeof listRunsAfter>[1],
+): readonly string[] {
   const present = new Set(wal.segments);
-  const runs = listRunsAfter(backup, { lineage, end: findArchiveEnd(wal, lineage) }, wal.segmentBytes);
-  return runs.flatMap(({ names }) => names).filter((name) => !present.has(name));
+  return listRunsAfter(backup, reach, wal.segmentBytes).flatMap(({ names }) =>
+    names.filter((name) => !present.has(name)),
+  );
+}
+
+/** Returns the segments that the archive lacks between a backup and the archive's end. */
+export const listMissingSegments = (wal: ArchivedWal, backup: StoreBackup, lineage: Lineage): readonly string[] =>
+  listMissingUntil(wal, backup, { lineage, end: findArchiveEnd(wal, lineage) });
+
+/** Returns the segments after a backup that former primaries have not archived. The present primary starts with that of its promotion. */
+export function listFailoverGap(wal: ArchivedWal, backup: StoreBackup, lineage: Lineage): readonly string[] {
+  const promotion = lineage.ancestors.at(-1)?.until ?? 0n;
+  return listMissingUntil(wal, backup, { lineage, end: promotion - (promotion % BigInt(wal.segmentBytes)) });
 }
 
 /** Returns a sentence about missing segments; undefined if none is missing. `place`: the name of the archive. */

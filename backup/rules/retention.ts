@@ -1,15 +1,20 @@
 // Decides which backups expire. A restore must be able to reach every time in the last `keep_days` days on the current timeline, provided
 // that a backup precedes that time. `cfha wal prune` retains all WAL from the oldest remaining backup on.
 import type { Backup } from '../../wal/archive-contents/backups.ts';
-import { isInTimelineHistory, selectBackup, type Lineage } from './target.ts';
+import { isInTimelineHistory, selectBackup, type Lineage, type StoreBackup } from './target.ts';
 
 export const dayMs = 86_400_000;
 
-/**
- * `expired`: the IDs of the backups to remove. `mustBeIntact`: the oldest and the newest remaining backup, which the caller must verify
- * before it removes any backup.
- */
-export type ExpiryPlan = { readonly expired: readonly string[]; readonly mustBeIntact: readonly Backup[] };
+/** `expired`: the IDs of the backups to remove, the newest first. */
+type ExpiryPlan = { readonly expired: readonly string[] };
+
+/** Returns some backups with all that they build on, in the order of `all`. */
+export function addBases(some: readonly StoreBackup[], all: readonly StoreBackup[]): readonly StoreBackup[] {
+  const bases = new Map(all.map(({ id, parent, basis }) => [id, basis ?? parent]));
+  const ids = new Set(some.map(({ id }) => id));
+  for (const id of ids) ids.add(bases.get(id) ?? id);
+  return all.filter(({ id }) => ids.has(id));
+}
 
 /**
  * Returns the backups that no restore to a time after `sinceMs` needs. `unreadable`: the IDs of backups without a valid backup.json.
@@ -22,13 +27,12 @@ export function planExpiry(
   sinceMs: number,
 ): ExpiryPlan {
   const first = selectBackup(backups, lineage, { kind: 'time', atMs: sinceMs });
-  if (first === undefined) return { expired: [], mustBeIntact: [] };
-  const needed = backups.slice(backups.indexOf(first));
+  if (first === undefined) return { expired: [] };
+  const needed = addBases(backups.slice(backups.indexOf(first)), backups);
   const isNeeded = (id: string): boolean => needed.some((one) => one.id === id || one.parent === id);
   // The expired backups are removed from newest to oldest, so an interrupted removal leaves no incremental backup without its full backup.
   const older = [...unreadable.filter((id) => id < first.id), ...backups.map(({ id }) => id)].toReversed();
-  const last = selectBackup(backups, lineage, { kind: 'latest' }) ?? first;
-  return { expired: older.filter((id) => !isNeeded(id)), mustBeIntact: [first, last] };
+  return { expired: older.filter((id) => !isNeeded(id)) };
 }
 
 /** How far the clocks of two nodes may differ before a time counts as wrong. */
@@ -37,21 +41,33 @@ const clockToleranceMs = 3_600_000;
 /** Returns true if a backup was taken while a clock ran ahead. The age of such a backup is unknown. */
 export const isDatedAhead = ({ endedMs }: Backup, nowMs: number): boolean => endedMs > nowMs + clockToleranceMs;
 
-/** One run removes the backups of at most this period. So a clock that runs ahead costs a day of backups, and not all of them. */
-const maxExpiredSpanMs = 1.5 * dayMs;
-
-/** Like `planExpiry`, for a clock that may be wrong now, or may have been wrong at any backup. `backups`: as from `orderBackups`. */
-export function planCautiousExpiry(
+/** Like `planExpiry`, for a clock that may have been wrong at any backup. `backups`: as from `orderBackups`. */
+export function listExpiredByAge(
   catalog: { readonly backups: readonly Backup[]; readonly unreadable: readonly string[] },
   lineage: Lineage,
   { nowMs, keepDays }: { readonly nowMs: number; readonly keepDays: number },
-): ExpiryPlan {
+): readonly string[] {
   const backups = correctEndTimes(catalog.backups, nowMs);
-  const usable = backups.filter((one) => isInTimelineHistory(one, lineage));
-  // A full backup stays until its last incremental one expires, so the oldest backup is not always the next to expire.
-  const oldestMs = usable.find(({ id }) => !usable.some(({ parent }) => parent === id))?.endedMs ?? 0;
-  const limitMs = usable.find(({ endedMs }) => endedMs > oldestMs + maxExpiredSpanMs)?.endedMs ?? Infinity;
-  return planExpiry({ ...catalog, backups }, lineage, Math.min(nowMs - keepDays * dayMs, limitMs));
+  return planExpiry({ ...catalog, backups }, lineage, nowMs - keepDays * dayMs).expired;
+}
+
+/** One run removes the backups of at most this period. So a clock that runs ahead costs a day of backups, and not all of them. */
+const maxExpiredSpanMs = 1.5 * dayMs;
+
+/** Returns those of the expired backups that one run may remove. `backups`: all, as from `orderBackups`. */
+export function limitExpiry(
+  expired: readonly string[],
+  backups: readonly StoreBackup[],
+  nowMs: number,
+): readonly string[] {
+  const dated = correctEndTimes(backups, nowMs).filter(({ id }) => expired.includes(id));
+  // A backup stays as long as another builds on it, so the oldest one is not always the next to go.
+  const next = dated.find(({ id }) => !backups.some(({ parent, basis = parent }) => basis === id));
+  const spared = addBases(
+    dated.filter(({ endedMs }) => endedMs > (next?.endedMs ?? 0) + maxExpiredSpanMs),
+    backups,
+  );
+  return expired.filter((id) => !spared.some((one) => one.id === id));
 }
 
 /** Returns the backups with times that rise, and that are not in the future. A doubtful time becomes the latest that is possible. */

@@ -13,6 +13,8 @@ export type ScheduleFacts = {
   /** The newest result of the backup and of the restore proof (a trial restore), among all nodes. */
   readonly backup: JobResult | undefined;
   readonly proof: JobResult | undefined;
+  /** True if a failover has cut all backups off from the primary's timeline. */
+  readonly isCutOff: boolean;
   readonly nowMs: number;
 };
 
@@ -20,12 +22,12 @@ export type ScheduleFacts = {
 export type DueWork = Readonly<Record<'backup' | 'marker' | 'proof', boolean>>;
 
 export function findDueWork(
-  { node, primary, standbys: [standby], backup, proof, nowMs }: ScheduleFacts,
+  { node, primary, standbys: [standby], backup, proof, isCutOff, nowMs }: ScheduleFacts,
   { from, hour }: Pick<BackupSettings, 'from' | 'hour'>,
 ): DueWork {
   const source = from === 'standby' ? (standby ?? primary) : primary;
   return {
-    backup: node === source && isBackupDue(backup, findLastStartOfHour(hour, nowMs)),
+    backup: node === source && (isCutOff || isBackupDue(backup, findLastStartOfHour(hour, nowMs))),
     marker: node === primary,
     proof: node === standby && isTrialRestoreDue(proof, nowMs),
   };
@@ -50,11 +52,14 @@ function findLastStartOfHour(hour: number, nowMs: number): number {
 /** Up to this size of all backups, the daily check reads them all. At 200 MB/s, that takes 45 minutes. */
 const maxDailyBytes = 500 * 1024 ** 3;
 
+/** Returns true if the daily job reads only some of these backups. */
+export const isLargeStore = (backups: readonly Backup[]): boolean =>
+  backups.length > 2 && backups.reduce((sum, { bytes }) => sum + bytes, 0) > maxDailyBytes;
+
 /**
- * Returns the one backup that the daily check of a large store reads; undefined if the check reads all. Each backup was verified when it was
- * taken, and is verified again before an older one expires. So the check reads the backup in the middle of the period.
+ * Returns the backup that the daily check of a large store reads; undefined if the check reads all. Each backup is verified
+ * when it is new, and again before an older one expires. So the check reads the backup in the middle of the period.
  */
 export function selectDailyPart(backups: readonly Backup[]): Backup | undefined {
-  const isLarge = backups.reduce((sum, { bytes }) => sum + bytes, 0) > maxDailyBytes;
-  return isLarge && backups.length > 2 ? backups[Math.floor((backups.length - 1) / 2)] : undefined;
+  return isLargeStore(backups) ? backups[Math.floor((backups.length - 1) / 2)] : undefined;
 }

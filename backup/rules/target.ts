@@ -16,6 +16,14 @@ export type RestoreTarget =
 /** A timeline and its ancestor timelines. */
 export type Lineage = Pick<TimelineHistory, 'timeline' | 'ancestors'>;
 
+/** A backup of any tool. */
+export type StoreBackup = Backup & {
+  /** The first LSN that a recovery needs from the archive; undefined if the backup has its own WAL up to its end. */
+  readonly start?: Lsn;
+  /** The ID of the backup on which this one builds directly, if that is not `parent`. */
+  readonly basis?: string | undefined;
+};
+
 export const targetFormsText =
   'latest, a time such as "2026-12-19 14:30:05+01" or "10 minutes ago", an LSN such as 3/A1000060, or the name of a restore point';
 
@@ -87,11 +95,17 @@ export function isInTimelineHistory(backup: Backup, { timeline, ancestors }: Lin
   );
 }
 
+/** Returns the backups of a store from which a recovery can reach its timeline. */
+export const listUsableBackups = (store: {
+  readonly backups: readonly StoreBackup[];
+  readonly lineage: Lineage;
+}): readonly StoreBackup[] => store.backups.filter((backup) => isInTimelineHistory(backup, store.lineage));
+
 /**
  * Returns the backups with those of a history in the order of their WAL. The order of their times is wrong for a backup that was taken while
  * a clock was wrong.
  */
-export function orderBackups(backups: readonly Backup[], lineage: Lineage): readonly Backup[] {
+export function orderBackups(backups: readonly StoreBackup[], lineage: Lineage): readonly StoreBackup[] {
   const usable = backups.filter((one) => isInTimelineHistory(one, lineage));
   const ordered = usable.toSorted((a, b) => Number(a.end - b.end));
   return backups.map((one) => ordered[usable.indexOf(one)] ?? one);
@@ -101,7 +115,11 @@ export function orderBackups(backups: readonly Backup[], lineage: Lineage): read
  * Returns the newest backup before the target. For a named restore point, returns the oldest backup, because only the WAL shows where that
  * point is.
  */
-export function selectBackup(backups: readonly Backup[], lineage: Lineage, target: RestoreTarget): Backup | undefined {
+export function selectBackup(
+  backups: readonly StoreBackup[],
+  lineage: Lineage,
+  target: RestoreTarget,
+): StoreBackup | undefined {
   const usable = backups.filter((backup) => isInTimelineHistory(backup, lineage));
   switch (target.kind) {
     case 'latest':

@@ -1,17 +1,17 @@
-// Takes and restores backups with Barman 2.12 or later, which runs on the nodes. Barman's own configuration sets the directory and the
-// retention. https://docs.pgbarman.org/
+// Takes and restores backups with Barman 2.12 or later, which runs on the nodes. Barman's own configuration sets the directory.
+// https://docs.pgbarman.org/
 import { OperationalError } from '../../lib/host/processes/exec.ts';
 import type { Job } from '../../lib/jobs/job.ts';
 import type { Backup } from '../../wal/archive-contents/backups.ts';
-import { openArchive } from './barman/archive.ts';
+import { openArchive, storeWalFile } from './barman/archive.ts';
 import { measureTablespaces, query, readCatalog, type Barman, type Catalog, type Chain } from './barman/catalog.ts';
-import { checkStore } from './barman/check.ts';
-import { directoriesSchema } from './barman/formats.ts';
+import { checkCatalog, verifyBackups } from './barman/check.ts';
+import { settingsSchema } from './barman/formats.ts';
 import { restoreBackup } from './barman/restore.ts';
+import { openRetention, selectByKeep } from './barman/retention.ts';
 import { planBackup, takeBackup } from './barman/take.ts';
 import { openWalAccess } from './external/archive.ts';
 import { openToolProgram } from './external/program.ts';
-import { checkToolWal } from './external/wal-check.ts';
 import type { BackupTool } from './tool.ts';
 
 export function openBarman(job: Job, server: string): BackupTool {
@@ -19,7 +19,7 @@ export function openBarman(job: Job, server: string): BackupTool {
   let opened: Barman | undefined;
   let lastCatalog: Catalog | undefined;
   const getBarman = async () =>
-    (opened ??= { ...program, directories: await query(program, directoriesSchema, ['show-server']) });
+    (opened ??= { ...program, settings: await query(program, settingsSchema, ['show-server']) });
   const refreshCatalog = async () => (lastCatalog = await readCatalog(await getBarman(), lastCatalog?.backups ?? []));
   const getCatalog = async () => lastCatalog ?? refreshCatalog();
   const wal = openWalAccess(openArchive(getBarman));
@@ -30,12 +30,30 @@ export function openBarman(job: Job, server: string): BackupTool {
   };
   return {
     ...wal,
+    label: 'the archive',
     list: async () => (await refreshCatalog()).backups,
+    // The backup of a standby is complete only when the primary has switched to a new segment.
+    worksOnStandby: async () => {
+      const { settings } = await getBarman();
+      return settings.is_in_recovery === false || Boolean(settings.primary_conninfo);
+    },
+    canBuildOn: () => Promise.resolve(false),
+    verifiesNewBackup: false,
     take: async (order) => takeBackup(job, await getBarman(), order),
     planTake: async (order) => planBackup(await getBarman(), order),
-    checkBackups: async (only) => checkStore(job, await getBarman(), { catalog: await getCatalog(), only }),
-    checkWal: async (backup, lineage) =>
-      checkToolWal(job, wal, { backup, lineage, backups: (await getCatalog()).backups }),
+    retention: openRetention(job, getBarman, getCatalog),
+    checkCatalog: async () => checkCatalog(await getBarman(), await getCatalog()),
+    verify: async (wanted) => {
+      const stored = (await getCatalog()).backups.filter(({ id }) => wanted.some((one) => one.id === id));
+      return verifyBackups(job, await getBarman(), stored);
+    },
+    listOutlivingWal: async () =>
+      selectByKeep(
+        await getBarman(),
+        (await getCatalog()).backups.map(({ id }) => id),
+        'standalone',
+      ),
+    storeWal: async (file) => storeWalFile(await getBarman(), file),
     listTablespaces: async (backup) => measureTablespaces(await getBarman(), await listChain(backup)),
     fetch: async (backup, directory, placeTablespace) =>
       restoreBackup(job, await getBarman(), { chain: await listChain(backup), directory, placeTablespace }),

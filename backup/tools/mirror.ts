@@ -1,28 +1,23 @@
 // Lets `cfha backup` read two archives as one, in a pair of sites: the site's own archive, and the read-only mirror of the other site's
 // archive. After a failover, a restore needs a backup and WAL from one archive, and the later WAL from the other.
-import { join } from 'node:path';
-import { replaceWithSymlink } from '../../lib/host/files/disk.ts';
 import { OperationalError } from '../../lib/host/processes/exec.ts';
 import { quoted } from '../../lib/host/processes/shell.ts';
 import type { Job } from '../../lib/jobs/job.ts';
 import { parseWalName } from '../../lib/postgres/wal/wal-names.ts';
 import { readBackupCatalog, type Backup } from '../../wal/archive-contents/backups.ts';
-import { isOwnTimeline, readHistory } from '../../wal/archive-contents/lineage.ts';
-import { listArchive } from '../../wal/archive-contents/listing.ts';
+import { isOwnTimeline, readArchivedHistory } from '../../wal/archive-contents/lineage.ts';
 import { readArchiveMark } from '../../wal/archive-contents/mark.ts';
 import { nodeFileSystem } from '../../wal/disk.ts';
 import { formatError } from '../../wal/outcome.ts';
 import type { Lineage } from '../rules/target.ts';
-import { withTemporaryDirectory } from '../work-directory.ts';
-import { checkArchivedWal } from './archive-wal.ts';
-import { hasOwnSegment } from './own-wal.ts';
+import { fetchArchivedFile, hasOwnSegment, linkArchivedFile } from './own-wal.ts';
 import { openPgBasebackup } from './pg-basebackup.ts';
-import type { BackupOrder, BackupTool } from './tool.ts';
+import type { BackupTool, Damage } from './tool.ts';
 
 type MirroredArchive = { readonly directory: string; readonly mirror: string; readonly keepDays: number };
 
 /**
- * Returns a backup tool that reads both archives, and writes new backups to `directory`. The tool expires and verifies only the backups in
+ * Returns a backup tool that reads both archives, and writes new backups to `directory`. The tool expires only the backups in
  * `directory`, because the other site maintains the backups in the mirror.
  */
 export function openMirroredArchive(job: Job, archive: MirroredArchive): BackupTool {
@@ -32,43 +27,46 @@ export function openMirroredArchive(job: Job, archive: MirroredArchive): BackupT
   const last = readable.at(-1) ?? directory;
   const findArchive = ({ id }: Backup): string =>
     readBackupCatalog(directory).backups.some((one) => one.id === id) ? directory : last;
-  const withOwnParent = ({ parent, ...order }: BackupOrder): BackupOrder => ({
-    ...order,
-    parent: parent && findArchive(parent) === directory ? parent : undefined,
-  });
-  const { checkBackups, take, planTake } = open(directory);
+  const listSources = (name: string, lineage: Lineage | undefined) =>
+    readable.filter((one) => isOfHistory(one, name, lineage));
+  const own = open(directory);
   return {
-    checkBackups,
+    ...own,
+    label: readable.join(' with '),
     list: () => Promise.resolve(mergeBackups(readable.flatMap((one) => readBackupCatalog(one).backups))),
-    take: (order) => take(withOwnParent(order)),
-    planTake: (order) => planTake(withOwnParent(order)),
-    checkWal: (backup, lineage) =>
-      withTemporaryDirectory((folder) => {
-        linkWalFiles(readable, folder);
-        return checkArchivedWal(job, { directory: folder, backup, lineage, label: readable.join(' with ') });
-      }),
+    canBuildOn: async (parent) => findArchive(parent) === directory && own.canBuildOn(parent),
+    verify: async (backups) => {
+      const damage: Damage[] = [];
+      for (const [one, stored] of Map.groupBy(backups, findArchive)) damage.push(...(await open(one).verify(stored)));
+      return damage;
+    },
     listTablespaces: (backup) => open(findArchive(backup)).listTablespaces(backup),
     readSettings: (backup) => open(findArchive(backup)).readSettings?.(backup) ?? {},
     fetch: (backup, into, place) => open(findArchive(backup)).fetch(backup, into, place),
     hasOwnSegment: (backup, name) => hasOwnSegment(findArchive(backup), backup, name),
     fetchWal: (name, path, lineage) =>
-      fetchFromAny(readable.filter((one) => isOfHistory(one, name, lineage)).map(open), name, path),
+      fetchFromAny(listSources(name, lineage), (one) => fetchArchivedFile(one, name, path)),
+    linkWal: (name, path, lineage) =>
+      fetchFromAny(listSources(name, lineage), (one) => linkArchivedFile(one, name, path)),
     listWal: async () => [...new Set((await Promise.all(readable.map((one) => open(one).listWal()))).flat())].sort(),
   };
 }
 
 /** Returns false if an archive has another timeline under the number in a file's name. Each site numbers its timelines by itself. */
 function isOfHistory(archive: string, name: string, lineage: Lineage | undefined): boolean {
-  const archived = readHistory(nodeFileSystem, archive, parseWalName(name)?.timeline ?? 0);
-  return lineage === undefined || archived === undefined || isOwnTimeline(lineage, archived);
+  const archived = readArchivedHistory(nodeFileSystem, archive, parseWalName(name)?.timeline ?? 0);
+  return lineage === undefined || archived.ancestors.length === 0 || isOwnTimeline(lineage, archived);
 }
 
 /** A damaged file in one archive is an error only if the other archive cannot deliver that file. */
-async function fetchFromAny(archives: readonly BackupTool[], name: string, path: string): Promise<boolean> {
+async function fetchFromAny(
+  archives: readonly string[],
+  fetch: (archive: string) => Promise<boolean>,
+): Promise<boolean> {
   const failures: unknown[] = [];
   for (const archive of archives)
     try {
-      if (await archive.fetchWal(name, path)) return true;
+      if (await fetch(archive)) return true;
     } catch (error) {
       failures.push(error);
     }
@@ -110,13 +108,4 @@ function mergeBackups(backups: readonly Backup[]): readonly Backup[] {
   return backups
     .filter(({ id }, n) => backups.findIndex((one) => one.id === id) === n)
     .toSorted((a, b) => a.id.localeCompare(b.id));
-}
-
-/**
- * Links the WAL files of all archives into one folder, because pg_waldump reads only one directory. If several archives have a file, the
- * link points to the first archive's copy.
- */
-function linkWalFiles(archives: readonly string[], folder: string): void {
-  const files = archives.flatMap((one) => listArchive(one).files.map(({ name }) => [name, join(one, name)] as const));
-  for (const [name, path] of new Map(files.toReversed())) replaceWithSymlink(join(folder, name), path);
 }

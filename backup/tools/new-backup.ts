@@ -10,7 +10,7 @@ import { isMissing, renameFile, syncDirectory } from '../../lib/host/files/disk.
 import { OperationalError } from '../../lib/host/processes/exec.ts';
 import { describeError, type Job } from '../../lib/jobs/job.ts';
 import { locateProgram, maxStallHours, runProgram } from '../../lib/jobs/programs.ts';
-import { listConnectionOptions, withSession } from '../../lib/jobs/server.ts';
+import { listConnectionOptions, queryServer, withSession } from '../../lib/jobs/server.ts';
 import { parseJson } from '../../lib/json.ts';
 import { readBoolean, readCount, readText, requireRow } from '../../lib/postgres/client/row.ts';
 import type { Row } from '../../lib/postgres/client/session.ts';
@@ -24,13 +24,7 @@ import {
   type Backup,
 } from '../../wal/archive-contents/backups.ts';
 import { expectFreeSpace, removeTree, withWorkDirectory, writePrivateFile } from '../work-directory.ts';
-import {
-  buildBackupDataPath,
-  findRecordProblem,
-  serverRecordName,
-  verifyArgv,
-  type ServerRecord,
-} from './stored-backup.ts';
+import { buildBackupDataPath, serverRecordName, verifyArgv, type ServerRecord } from './stored-backup.ts';
 import type { BackupOrder } from './tool.ts';
 
 /**
@@ -41,8 +35,7 @@ export const buildUnfinishedPath = (archive: string): string =>
   join(buildBackupsPath(archive), `unfinished-${hostname()}`);
 
 const serverFactsSql = `select (select sum(pg_database_size(oid)) from pg_database)::float8 as bytes,
- (select system_identifier::text from pg_control_system()) as system_id,
- coalesce(current_setting('summarize_wal', true) = 'on', false) as summarizes`;
+ (select system_identifier::text from pg_control_system()) as system_id`;
 
 // A tablespace that is a directory in pg_tblspc (allow_in_place_tablespaces) is copied with the data directory.
 const tablespacesSql = `select oid::text, pg_tablespace_location(oid) as location, coalesce(pg_tablespace_size(oid), 0)::float8 as bytes
@@ -50,7 +43,7 @@ const tablespacesSql = `select oid::text, pg_tablespace_location(oid) as locatio
 
 const settingsSql = 'select lower(name) as name, setting from pg_file_settings where name is not null order by seqno';
 
-type Source = { readonly bytes: number; readonly summarizes: boolean; readonly record: ServerRecord };
+type Source = { readonly bytes: number; readonly record: ServerRecord };
 
 function querySource({ settings: { data } }: Job, archive: string, loss: string | undefined): Promise<Source> {
   // The server adds up the sizes of all files.
@@ -65,7 +58,7 @@ function querySource({ settings: { data } }: Job, archive: string, loss: string 
       settings: Object.fromEntries(settings),
       loss,
     };
-    return { bytes: readCount(facts, 'bytes'), summarizes: readBoolean(facts, 'summarizes'), record };
+    return { bytes: readCount(facts, 'bytes'), record };
   });
 }
 
@@ -78,24 +71,26 @@ function readTablespace(row: Row): ServerRecord['tablespaces'][number] {
   return { oid, location: resolve(location), bytes: readCount(row, 'bytes') };
 }
 
-const canBuildOn = ({ id }: Backup, { summarizes }: Source, archive: string): boolean =>
-  summarizes && findRecordProblem(archive, id) === undefined;
+/** Returns true if the server keeps the WAL summaries that an incremental backup needs. */
+export async function isSummarizing({ settings: { data } }: Job): Promise<boolean> {
+  const [row] = await queryServer(
+    data,
+    "select coalesce(current_setting('summarize_wal', true) = 'on', false) as summarizes",
+  );
+  return readBoolean(requireRow(row), 'summarizes');
+}
 
 export async function describeNewBackup(job: Job, archive: string, { parent, loss }: BackupOrder): Promise<string> {
   const source = await querySource(job, archive, loss);
-  const kind =
-    parent !== undefined && canBuildOn(parent, source, archive)
-      ? `an incremental backup, based on ${parent.id},`
-      : 'a full backup';
+  const kind = parent !== undefined ? `an incremental backup, based on ${parent.id},` : 'a full backup';
   return `take ${kind} of ${job.settings.data} (${formatSize(source.bytes)}) into ${buildBackupsPath(archive)}`;
 }
 
 /** Takes an incremental backup on top of `full` if that is possible, and otherwise a full backup. */
 export async function storeNewBackup(job: Job, archive: string, { parent: full, loss }: BackupOrder): Promise<void> {
   const source = await querySource(job, archive, loss);
-  if (full !== undefined && canBuildOn(full, source, archive))
+  if (full !== undefined)
     try {
-      await runProgram(job, verifyArgv(job, buildBackupDataPath(archive, full.id)));
       return await runPgBasebackup(job, archive, { ...source, parent: full.id });
     } catch (error) {
       // An incremental backup needs the WAL summaries since the full backup. A server may lack them after a failover, or after it was
@@ -153,7 +148,7 @@ const walRangesSchema = z.array(z.object({ Timeline: z.number(), 'End-LSN': lsnS
  * Returns the timeline and the LSN at which a backup ends. Only the tail of backup_manifest is read, because the WAL ranges come after the
  * long list of files. https://www.postgresql.org/docs/current/backup-manifest-wal-ranges.html
  */
-function readBackupEnd(data: string): Pick<Backup, 'timeline' | 'end'> {
+export function readBackupEnd(data: string): Pick<Backup, 'timeline' | 'end'> {
   const [, text] = /"WAL-Ranges": (\[[^\]]*\])/.exec(readTail(join(data, 'backup_manifest'), 65_536) ?? '') ?? [];
   const last = walRangesSchema
     .safeParse(parseJson(text))

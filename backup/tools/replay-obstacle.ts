@@ -1,42 +1,45 @@
-// Reads WAL segments, and finds what would stop a recovery: a file of the wrong size, a damaged record, or a period without complete WAL.
-import { statSync } from 'node:fs';
-import { join } from 'node:path';
+// Reads WAL segments, and finds what would stop a recovery: a wrong size or header, a damaged record, or a period without complete WAL.
+import { readFileSync, statSync } from 'node:fs';
 import { isExecutableFile } from '../../lib/host/files/disk.ts';
 import { OperationalError } from '../../lib/host/processes/exec.ts';
 import type { Job } from '../../lib/jobs/job.ts';
 import { formatLastOutputLines, locateProgram, tryProgram } from '../../lib/jobs/programs.ts';
 import { findFailedSegment, findMinimalWalArgv, type SegmentRun } from '../../lib/postgres/wal/segment-runs.ts';
-import type { Damage } from './tool.ts';
+import { findSegmentStart } from '../rules/coverage.ts';
+import { readSegmentHeader } from '../wal-survey.ts';
 
 /** `label`: the name of the archive in messages. */
-export type SegmentDirectory = { readonly directory: string; readonly label: string; readonly segmentBytes: number };
+export type WalOrigin = { readonly label: string; readonly segmentBytes: number; readonly systemId: string };
 
-/** Returns the first obstacle in a run whose segments all lie in a directory. */
-export async function findReplayObstacle(
-  job: Job,
-  run: SegmentRun,
-  place: SegmentDirectory,
-): Promise<readonly Damage[]> {
-  const says = findWrongSize(run, place) ?? (await readRecords(job, run, place));
-  return says === undefined ? [] : [{ code: 'BACKUP_DAMAGED', says }];
+/** `isLast`: no later segment is read. */
+type SegmentFile = { readonly name: string; readonly path: string; readonly isLast: boolean };
+
+/** Returns what a recovery refuses in a segment, although pg_waldump accepts it. */
+export function findFileObstacle(segment: SegmentFile, { segmentBytes, systemId }: WalOrigin): string | undefined {
+  const { size } = statSync(segment.path);
+  if (size !== segmentBytes) return `it has ${size} bytes instead of ${segmentBytes}`;
+  const header = readSegmentHeader(segment.path);
+  if (header?.segmentBytes !== segmentBytes) return 'it has no valid header';
+  if (header.systemId !== systemId)
+    return `it is WAL of system ${header.systemId}, but other files are of system ${systemId}`;
+  return segment.isLast && hasPageOfLaterTimeline(segment, segmentBytes) ? 'a page names a later timeline' : undefined;
 }
 
-/** pg_waldump does not read the rest of a segment after a switch, but a recovery refuses a file of another size. */
-function findWrongSize(
-  { names }: SegmentRun,
-  { directory, label, segmentBytes }: SegmentDirectory,
-): string | undefined {
-  for (const name of names) {
-    const { size } = statSync(join(directory, name));
-    if (size !== segmentBytes) return `${name} in ${label} is damaged: it has ${size} bytes instead of ${segmentBytes}`;
-  }
-  return undefined;
+const pageBytes = 8192;
+
+/** No checksum covers the timeline in the header of a page. pg_waldump notices a higher one only at the following page. */
+function hasPageOfLaterTimeline({ name, path }: SegmentFile, segmentBytes: number): boolean {
+  const [bytes, start] = [readFileSync(path), findSegmentStart(name, segmentBytes)];
+  for (let at = 0; at < segmentBytes && bytes.readBigUInt64LE(at + 8) === start + BigInt(at); at += pageBytes)
+    if (bytes.readUInt32LE(at + 4) > parseInt(name.slice(0, 8), 16)) return true;
+  return false;
 }
 
-async function readRecords(
+/** Reads the records of a run. Its segments lie in `directory`, under the names of the run's timeline. */
+export async function findRecordObstacle(
   job: Job,
   run: SegmentRun,
-  { directory, label, segmentBytes }: SegmentDirectory,
+  { directory, label, segmentBytes }: WalOrigin & { readonly directory: string },
 ): Promise<string | undefined> {
   const waldump = locateProgram(job, 'pg_waldump');
   if (!isExecutableFile(waldump))
@@ -50,5 +53,7 @@ async function readRecords(
     throw new OperationalError(
       `pg_waldump has ended with exit code ${String(result.code)}: ${formatLastOutputLines(result)}`,
     );
-  return `${findFailedSegment(result.stderr, run, segmentBytes)} in ${label} is damaged: ${formatLastOutputLines(result)}`;
+  const failed = findFailedSegment(result.stderr, run, segmentBytes);
+  const name = run.names.find((one) => one.endsWith(failed.slice(8))) ?? failed;
+  return `${name} in ${label} is damaged: ${formatLastOutputLines(result)}`;
 }

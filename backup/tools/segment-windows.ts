@@ -1,45 +1,78 @@
-// Reads a run of segments that pg_waldump cannot read where they are. The segments are copied into a temporary directory, a few at a time.
+// Reads consecutive WAL as a recovery does. The segments pass through a temporary directory, a few at a time. pg_waldump follows one timeline
+// only, so there all segments have the names of the last timeline. Thus it also reads a record that crosses into a timeline's first segment.
 import { join } from 'node:path';
+import { readByteRange } from '../../lib/host/files/bounded-read.ts';
 import { deleteFile } from '../../lib/host/files/disk.ts';
 import type { Job } from '../../lib/jobs/job.ts';
 import type { SegmentRun } from '../../lib/postgres/wal/segment-runs.ts';
+import { buildSegmentName } from '../../lib/postgres/wal/timeline-history.ts';
 import { findSegmentStart } from '../rules/coverage.ts';
 import { withTemporaryDirectory } from '../work-directory.ts';
-import { findReplayObstacle } from './replay-obstacle.ts';
-import type { Damage } from './tool.ts';
+import { catchToolError, ToolError } from './external/program.ts';
+import { findFileObstacle, findRecordObstacle, type WalOrigin } from './replay-obstacle.ts';
 
-/** The amount of WAL that lies in the temporary directory at one time. */
+/** The amount of new WAL that one call of pg_waldump reads. */
 const windowBytes = 128 * 1024 ** 2;
 
-type SegmentSource = {
-  /** Puts a segment at a path. Returns a sentence if that segment is missing or damaged. */
-  readonly fetch: (name: string, path: string) => Promise<string | undefined>;
-  /** The name of the archive in messages. */
-  readonly label: string;
-  readonly segmentBytes: number;
+type SegmentSource = WalOrigin & {
+  /** Puts a segment, or a link to it, at a path. Returns false if the segment is missing, and throws `ToolError` if it is unreadable. */
+  readonly fetch: (name: string, path: string) => Promise<boolean>;
 };
 
-/**
- * Returns the first damage in a run. A window starts with the last segment of the previous one, because pg_waldump skips a record that
- * crosses its range.
- */
-export function readRunInWindows(job: Job, run: SegmentRun, source: SegmentSource): Promise<readonly Damage[]> {
-  const { label, segmentBytes } = source;
-  const windowLength = Math.max(2, windowBytes / segmentBytes);
-  return withTemporaryDirectory(async (directory) => {
-    let [from, copied] = [run.from, 0];
-    for (const [index, name] of run.names.entries()) {
-      const says = await source.fetch(name, join(directory, name));
-      if (says !== undefined) return [{ code: 'BACKUP_DAMAGED', says }];
-      const next = run.names[index + 1];
-      if (++copied < windowLength && next !== undefined) continue;
-      const names = run.names.slice(index + 1 - copied, index + 1);
-      const span = { ...run, names, from, to: next === undefined ? run.to : findSegmentStart(next, segmentBytes) };
-      const damage = await findReplayObstacle(job, span, { directory, label, segmentBytes });
-      if (damage.length > 0) return damage;
-      for (const read of names.slice(0, -1)) deleteFile(join(directory, read));
-      [from, copied] = [findSegmentStart(name, segmentBytes), 1];
-    }
-    return [];
-  });
+/** Returns a sentence about the first thing that would stop a recovery. `runs`: each starts where the one before it ends. */
+export async function findReplayObstacle(
+  job: Job,
+  runs: readonly SegmentRun[],
+  source: SegmentSource,
+): Promise<string | undefined> {
+  const [first, last] = [runs[0], runs.at(-1)];
+  if (first === undefined || last === undefined) return undefined;
+  const whole = { ...last, from: first.from, names: runs.flatMap(({ names }) => names) };
+  const found = await catchToolError(
+    withTemporaryDirectory((directory) => readWindows(job, whole, { ...source, directory })),
+  );
+  return found instanceof ToolError ? found.message : found;
 }
+
+type Reading = SegmentSource & { readonly directory: string };
+
+/**
+ * pg_waldump skips a record that crosses either end of its range, and fails on a range without a whole record. So a window begins with the
+ * last two segments of the previous one in which a record starts.
+ */
+async function readWindows(job: Job, whole: SegmentRun, reading: Reading): Promise<string | undefined> {
+  const { directory, segmentBytes } = reading;
+  const startOf = (name: string) => findSegmentStart(name, segmentBytes);
+  const locate = (name: string): string =>
+    join(directory, buildSegmentName(whole.timeline, startOf(name), segmentBytes));
+  const waiting = [...whole.names];
+  let window: SegmentRun = { ...whole, names: [] };
+  for (;;) {
+    const added = waiting.splice(0, Math.ceil(windowBytes / segmentBytes));
+    for (const name of added)
+      await provideSegment({ name, path: locate(name), isLast: name === whole.names.at(-1) }, reading);
+    const [names, [next]] = [[...window.names, ...added], waiting];
+    window = { ...window, names };
+    if (next === undefined) return findRecordObstacle(job, window, reading);
+    const overlap = names
+      .slice(1)
+      .filter((name) => hasRecordStart(locate(name), segmentBytes))
+      .at(-2);
+    if (overlap === undefined) continue;
+    const obstacle = await findRecordObstacle(job, { ...window, to: startOf(next) }, reading);
+    if (obstacle !== undefined) return obstacle;
+    for (const name of names.splice(0, names.indexOf(overlap))) deleteFile(locate(name));
+    window = { ...whole, names, from: startOf(overlap) };
+  }
+}
+
+async function provideSegment(segment: Parameters<typeof findFileObstacle>[0], source: SegmentSource): Promise<void> {
+  const { name, path } = segment;
+  if (!(await source.fetch(name, path))) throw new ToolError(`${source.label} lacks ${name}`);
+  const obstacle = findFileObstacle(segment, source);
+  if (obstacle !== undefined) throw new ToolError(`${name} in ${source.label} is damaged: ${obstacle}`);
+}
+
+/** The header has the length of the record's rest that continues here (xlp_rem_len). The margin is for the headers of the pages. */
+const hasRecordStart = (path: string, segmentBytes: number): boolean =>
+  (readByteRange(path, { from: 16, to: 20 })?.readUInt32LE() ?? 0) < 0.95 * segmentBytes;

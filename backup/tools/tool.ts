@@ -1,9 +1,10 @@
-// Defines the interface between `cfha backup` and a tool that stores backups. The code for the schedule, the recovery and the trial restore
-// is the same for all tools.
+// Defines what a tool that stores backups must do for `cfha backup`. A tool only reads and writes. The rules about what may be built on,
+// removed or called intact are the same for all tools (../integrity/).
 import type { Backup } from '../../wal/archive-contents/backups.ts';
-import type { Lineage } from '../rules/target.ts';
+import type { Lineage, StoreBackup } from '../rules/target.ts';
 
-export type Damage = { readonly code: 'BACKUP_DAMAGED'; readonly says: string };
+/** `backup`: the ID of the backup that cannot be restored; undefined if the damage lies outside all backups. */
+export type Damage = { readonly says: string; readonly backup?: string };
 
 /** A tablespace of a backup. `location`: its directory on the server from which the backup was taken. */
 export type BackupTablespace = { readonly oid: string; readonly location: string; readonly bytes?: number | undefined };
@@ -12,27 +13,67 @@ export type BackupTablespace = { readonly oid: string; readonly location: string
 export type TablespacePlacer = (tablespace: BackupTablespace) => string;
 
 export type BackupOrder = {
-  /** The full backup on which an incremental backup can be based. */
+  /** The full backup on which an incremental backup is to be based. */
   readonly parent: Backup | undefined;
-  readonly lineage: Lineage;
   /** A sentence about a file that the server has lost. */
   readonly loss: string | undefined;
   /** Why the server may lack data. Then no backup may expire, because it may have the last copy. */
   readonly doubt: string | undefined;
 };
 
+/** What a tool's retention would remove now. */
+export type Expiry = {
+  /** The newest first; none if only WAL would be removed. */
+  readonly ids: readonly string[];
+  /** True if a clock has decided, and not a count. */
+  readonly isByAge: boolean;
+  /** Removes these of `ids`. */
+  readonly remove: (ids: readonly string[]) => Promise<void>;
+};
+
+export type Retention = {
+  /** An expiry before the backup frees the room for it. A retention that counts backups must see the new one. */
+  readonly applies: 'before backup' | 'after backup';
+  /** Returns undefined if nothing has expired. With `isPlan`, writes nothing. */
+  readonly propose: (
+    store: { readonly backups: readonly StoreBackup[]; readonly lineage: Lineage },
+    options: { readonly isPlan: boolean },
+  ) => Promise<Expiry | undefined>;
+  /** If the tool also expires backups by itself, returns the function that exempts one backup, and no longer any other. */
+  readonly findHold?: () => Promise<((backup: Backup | undefined) => Promise<void>) | undefined>;
+};
+
+/** `path` ends with `name`. `isDamaged`: the archive has a useless history file of that name. */
+export type NewWalFile = { readonly name: string; readonly path: string; readonly isDamaged: boolean };
+
+/** The suffix of a damaged file that was replaced. */
+export const damagedSuffix = '.cfha-damaged';
+
 /** The operations of pg_basebackup, pgBackRest or Barman. Each function throws if its work fails. */
 export type BackupTool = {
+  /** The name of the archive in messages. */
+  readonly label: string;
   /** Returns the complete backups of the current database cluster, the oldest first. */
-  readonly list: () => Promise<readonly Backup[]>;
-  /** Takes a backup, and removes expired ones. */
-  readonly take: (order: BackupOrder) => Promise<unknown>;
+  readonly list: () => Promise<readonly StoreBackup[]>;
+  /** Returns true if `take` works while this node runs a standby. */
+  readonly worksOnStandby: () => Promise<boolean>;
+  /** Returns true if `take` can base an incremental backup on this one. Reads none of its data. */
+  readonly canBuildOn: (parent: Backup) => Promise<boolean>;
+  /** Takes a backup, and removes none. */
+  readonly take: (order: BackupOrder) => Promise<void>;
+  /** True if `take` verifies the files that it has written. */
+  readonly verifiesNewBackup: boolean;
   /** Returns the steps of `take`, for `--plan`. Writes nothing. */
   readonly planTake: (order: BackupOrder) => Promise<readonly string[]>;
-  /** Verifies the files of all backups, and returns the damage that it finds. `only`: the tool need not read other backups than these. */
-  readonly checkBackups: (only?: readonly Backup[]) => Promise<readonly Damage[]>;
-  /** Reads the WAL that was archived after a backup, and returns missing and damaged segments. */
-  readonly checkWal: (backup: Backup, lineage: Lineage) => Promise<readonly Damage[]>;
+  readonly retention: Retention;
+  /** Returns a sentence for each fault that shows without reading the data of a backup. */
+  readonly checkCatalog: () => Promise<readonly string[]>;
+  /** Compares the files of these backups with their checksums. */
+  readonly verify: (backups: readonly Backup[]) => Promise<readonly Damage[]>;
+  /** Returns true if `verify` reads all backups, whichever it gets. */
+  readonly verifiesOnlyAll?: () => Promise<boolean>;
+  /** Returns the IDs of the backups that the tool is configured to keep longer than the WAL after them. */
+  readonly listOutlivingWal?: () => Promise<readonly string[]>;
   readonly listTablespaces: (backup: Backup) => Promise<readonly BackupTablespace[]>;
   /** Returns the server's settings at the time of a backup, if the tool has recorded them apart from the configuration files. */
   readonly readSettings?: (backup: Backup) => Readonly<Record<string, string>>;
@@ -48,6 +89,10 @@ export type BackupTool = {
    * different timelines under one number.
    */
   readonly fetchWal: (name: string, path: string, lineage?: Lineage) => Promise<boolean>;
+  /** Like `fetchWal`, but may put a link at the path. */
+  readonly linkWal?: BackupTool['fetchWal'];
+  /** Adds a file to the archive. */
+  readonly storeWal: (file: NewWalFile) => Promise<void>;
   /** Returns the sorted names of the archived segments and timeline history files. */
   readonly listWal: () => Promise<readonly string[]>;
 };

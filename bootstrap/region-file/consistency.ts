@@ -149,6 +149,10 @@ function findBackupProblems(top: UntypedMapping): Problem[] {
       },
     ],
     [
+      !tools.includes('barman') && backup['barman_keep_days'] !== undefined,
+      { path: 'backup.barman_keep_days', given: 'a value', expected: 'nothing, because backup.barman is not set' },
+    ],
+    [
       tools.length > 0 && backup['from'] === 'standby',
       {
         path: 'backup.from',

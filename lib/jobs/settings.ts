@@ -37,8 +37,13 @@ export const backupSchema = mapping({
   ),
   barman: key(
     stanzaOrServerName.optional(),
-    'server name of Barman on the nodes, which then takes, stores and expires the backups',
+    'server name of Barman on the nodes, which then takes and stores the backups',
     'cfha does not use Barman',
+  ),
+  barman_keep_days: key(
+    duration('days', [1, 3650]).optional(),
+    'days that a restore from Barman can go back; cfha deletes older backups if the remaining ones are intact',
+    'only Barman’s own `retention_policy` removes backups',
   ),
   scratch: key(
     serverPath.optional(),

@@ -75,6 +75,9 @@ function findMissingFirstBackup(nodes: View['nodes'], job: string): Warning | []
     : [];
 }
 
+/** The node of the last backup may be a standby by now, which not every tool can copy. Without --on, the command goes to the primary. */
+const formatNodeOption = (job: string, node: string): string => (job === 'backup' ? '' : ` --on ${node}`);
+
 /** Returns a warning for each backup job (backup, checksum check, trial restore) that has failed or is overdue. */
 export function findBackupWarnings({ nodes }: View, now: Date): readonly Warning[] {
   return backupJobs.flatMap(({ job, code, noun, maxAge, command }): Warning | [] => {
@@ -84,7 +87,7 @@ export function findBackupWarnings({ nodes }: View, now: Date): readonly Warning
         ? { code, says: `no ${noun} has finished yet`, todo: `journalctl -u cfha-backup on each node, then ${command}` }
         : findMissingFirstBackup(nodes, job);
     const { node, problem, succeededAt } = result;
-    const todo = `journalctl -u cfha-backup on ${node}, then ${command} --on ${node}`;
+    const todo = `journalctl -u cfha-backup on ${node}, then ${command}${formatNodeOption(job, node)}`;
     if (problem !== undefined) return { code, node, says: `the last ${noun} has failed: ${cleanLine(problem)}`, todo };
     const age = succeededAt === 0 ? 'has a time in the future' : `is too old (${formatLocalTime(succeededAt * 1000)})`;
     return now.getTime() / 1000 - succeededAt > maxAge ? { code, node, says: `the last ${noun} ${age}`, todo } : [];

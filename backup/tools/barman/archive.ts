@@ -1,12 +1,16 @@
-// Reads WAL from Barman's directories. `barman get-wal` exits with 1 after every error, so only the directories show that a file is missing.
+// Reads and adds WAL in Barman's directories. `barman get-wal` exits with 1 after every error, so only the directories show that a file is missing.
 import { readdir } from 'node:fs/promises';
+import { hostname } from 'node:os';
 import { basename, join } from 'node:path';
+import { copyFile, isMissing, renameFile } from '../../../lib/host/files/disk.ts';
+import { getOwnIdentity } from '../../../lib/host/identity.ts';
 import { describeError } from '../../../lib/jobs/job.ts';
 import { limits } from '../../../lib/limits.ts';
 import { parseWalHeader } from '../../../lib/postgres/wal/wal-header.ts';
 import type { ToolArchive } from '../external/archive.ts';
 import { decompress } from '../external/compression.ts';
 import { readToolFile, ToolError } from '../external/program.ts';
+import { damagedSuffix, type NewWalFile } from '../tool.ts';
 import type { Barman } from './catalog.ts';
 
 export const openArchive = (getBarman: () => Promise<Barman>): ToolArchive => ({
@@ -14,21 +18,27 @@ export const openArchive = (getBarman: () => Promise<Barman>): ToolArchive => ({
   read: async (name) => readWalFile(await getBarman(), name),
 });
 
+/** Delivers a file as archive_command does. Barman passes over a name that begins with a dot, and refuses a file that it has already. */
+export function storeWalFile({ settings }: Barman, { name, path, isDamaged }: NewWalFile): void {
+  const { incoming_wals_directory: incoming, wals_directory: wals } = settings;
+  const part = join(incoming, `.${name}.${hostname()}`);
+  copyFile(path, part, getOwnIdentity());
+  if (isDamaged && !isMissing(join(wals, name))) renameFile(join(wals, name), join(wals, `.${name}${damagedSuffix}`));
+  renameFile(part, join(incoming, name));
+}
+
 /** A file waits in one of these directories until `barman cron` moves it. So wals_directory is always read last. */
-const listQueues = ({ directories }: Barman) => [
-  directories.incoming_wals_directory,
-  directories.streaming_wals_directory,
-];
+const listQueues = ({ settings }: Barman) => [settings.incoming_wals_directory, settings.streaming_wals_directory];
 
 async function listFiles(barman: Barman): Promise<readonly string[]> {
   const listings: (readonly string[])[] = [];
-  for (const folder of [...listQueues(barman), barman.directories.wals_directory])
+  for (const folder of [...listQueues(barman), barman.settings.wals_directory])
     listings.push((await unlessMissing(readdir(folder, { recursive: true }))) ?? []);
   return listings.flat().map((path) => basename(path));
 }
 
 async function readWalFile(barman: Barman, name: string): Promise<Buffer | undefined> {
-  const archived = join(barman.directories.wals_directory, name.endsWith('.history') ? '' : name.slice(0, 16), name);
+  const archived = join(barman.settings.wals_directory, name.endsWith('.history') ? '' : name.slice(0, 16), name);
   for (const path of [archived, ...listQueues(barman).map((folder) => join(folder, name)), archived]) {
     const stored = await unlessMissing(readToolFile(path, limits.toolFile));
     if (stored !== undefined) return decode(barman, name, stored);

@@ -4,11 +4,11 @@ import type * as z from 'zod';
 import { isMissing } from '../../../lib/host/files/disk.ts';
 import { catchToolError, describeFailure, ToolError, type ToolProgram } from '../external/program.ts';
 import type { BackupTablespace } from '../tool.ts';
-import { backupListSchema, backupSchema, parseOutput, type Directories, type StoredBackup } from './formats.ts';
+import { backupListSchema, backupSchema, parseOutput, type Settings, type StoredBackup } from './formats.ts';
 import { addManifestSizes } from './manifest.ts';
 
 export type BarmanProgram = ToolProgram & { readonly server: string };
-export type Barman = BarmanProgram & { readonly directories: Directories };
+export type Barman = BarmanProgram & { readonly settings: Settings };
 
 /** `backups`: the oldest first. `problems`: a sentence for each complete backup that cannot be described. */
 export type Catalog = { readonly backups: readonly StoredBackup[]; readonly problems: readonly string[] };
@@ -34,16 +34,14 @@ export async function query<T>(
 /** `known`: backups that need not be described again. */
 export async function readCatalog(barman: Barman, known: readonly StoredBackup[]): Promise<Catalog> {
   const [backups, problems]: [StoredBackup[], string[]] = [[], []];
-  for (const { backup_id: id, status, retention_status: retention } of await query(barman, backupListSchema, [
-    'list-backup',
-  ])) {
+  for (const { backup_id: id, status } of await query(barman, backupListSchema, ['list-backup'])) {
     if (status !== 'DONE') {
       barman.warn(`cfha does not use the backup ${id}, because its status in Barman is ${status}`);
       continue;
     }
     const backup = known.find((one) => one.id === id) ?? (await catchToolError(describeBackup(barman, id)));
     if (backup instanceof ToolError) problems.push(`the backup ${id} is damaged: ${backup.message}`);
-    else backups.push({ ...backup, outlivesWal: retention === 'KEEP:STANDALONE' });
+    else backups.push(backup);
   }
   for (const problem of problems) barman.warn(problem);
   return { backups: selectCurrentCluster(backups), problems };
@@ -82,8 +80,8 @@ export async function measureTablespaces(barman: Barman, chain: Chain): Promise<
   return measured;
 }
 
-export const locateData = ({ directories }: Barman, { id }: StoredBackup): string =>
-  join(directories.basebackups_directory, id, 'data');
+export const locateData = ({ settings }: Barman, { id }: StoredBackup): string =>
+  join(settings.basebackups_directory, id, 'data');
 
 /** With `backup_compression`, the backup's directory has tar files instead of the files of a data directory. */
 export const isCompressed = (barman: Barman, backup: StoredBackup): boolean =>

@@ -1,11 +1,8 @@
 // Verifies the files of Barman's backups, and reports what `barman check` says about the stored backups and WAL.
 import { join } from 'node:path';
 import type { Job } from '../../../lib/jobs/job.ts';
-import type { Backup } from '../../../wal/archive-contents/backups.ts';
 import { expectFreeSpace, withWorkDirectory } from '../../work-directory.ts';
 import { catchToolError, ToolError } from '../external/program.ts';
-import { selectChecked } from '../external/selection.ts';
-import { buildDamage } from '../external/wal-check.ts';
 import type { Damage } from '../tool.ts';
 import { isCompressed, locateData, query, type Barman, type Catalog } from './catalog.ts';
 import { checksSchema, type StoredBackup } from './formats.ts';
@@ -23,19 +20,12 @@ const storeChecks = new Set([
   'wal_size',
 ]);
 
-type Selection = { readonly catalog: Catalog; readonly only: readonly Backup[] | undefined };
-
-export async function checkStore(job: Job, barman: Barman, { catalog, only }: Selection): Promise<readonly Damage[]> {
+export async function checkCatalog(barman: Barman, catalog: Catalog): Promise<readonly string[]> {
   const problems = [...catalog.problems];
-  const checked = selectChecked(catalog.backups, only);
-  // An incremental backup needs the earlier ones, back to its full backup.
-  const isNeeded = ({ id }: StoredBackup): boolean =>
-    catalog.backups.some((one) => (one.id === id && checked.includes(one)) || (one.basis === id && isNeeded(one)));
-  for (const backup of catalog.backups.filter(isNeeded)) problems.push(...(await verifyBackup(job, barman, backup)));
   for (const { name, says } of await listFailedChecks(barman))
     if (storeChecks.has(name)) problems.push(says);
     else barman.warn(says);
-  return problems.map(buildDamage);
+  return problems;
 }
 
 export async function listFailedChecks(barman: Barman): Promise<readonly { name: string; says: string }[]> {
@@ -47,6 +37,17 @@ export async function listFailedChecks(barman: Barman): Promise<readonly { name:
       name,
       says: `barman check ${barman.server} fails at "${name.replaceAll('_', ' ')}"${hint && `: ${hint.trim()}`}`,
     }));
+}
+
+export async function verifyBackups(
+  job: Job,
+  barman: Barman,
+  backups: readonly StoredBackup[],
+): Promise<readonly Damage[]> {
+  const damage: Damage[] = [];
+  for (const backup of backups)
+    damage.push(...(await verifyBackup(job, barman, backup)).map((says) => ({ says, backup: backup.id })));
+  return damage;
 }
 
 async function verifyBackup(job: Job, barman: Barman, backup: StoredBackup): Promise<readonly string[]> {

@@ -4,19 +4,20 @@ import { parseJson } from '../../../lib/json.ts';
 import { recordOf } from '../../../lib/record-schema.ts';
 import { lsnSchema } from '../../../wal/archive-contents/backups.ts';
 import { ToolError } from '../external/program.ts';
-import type { ToolBackup } from '../external/wal-check.ts';
 
-export const backupListSchema = z.array(
-  z.object({ backup_id: z.string().regex(/^\w[\w.-]*$/), status: z.string(), retention_status: z.string().optional() }),
-);
+export const backupListSchema = z.array(z.object({ backup_id: z.string().regex(/^\w[\w.-]*$/), status: z.string() }));
 
-export const directoriesSchema = z.object({
+/** The output of `show-server`. `is_in_recovery`: of the server that `conninfo` reaches. */
+export const settingsSchema = z.object({
   basebackups_directory: z.string(),
   wals_directory: z.string(),
   incoming_wals_directory: z.string(),
   streaming_wals_directory: z.string(),
+  retention_policy: z.unknown().optional(),
+  primary_conninfo: z.unknown().optional(),
+  is_in_recovery: z.unknown().optional(),
 });
-export type Directories = z.infer<typeof directoriesSchema>;
+export type Settings = z.infer<typeof settingsSchema>;
 
 export const checksSchema = recordOf(z.object({ status: z.string(), hint: z.string() }));
 
@@ -58,7 +59,7 @@ export const backupSchema = z
     majorVersion: Math.floor(backup.postgresql_version / 10_000),
     systemId: backup.system_id,
   }));
-export type StoredBackup = ToolBackup & Readonly<z.infer<typeof backupSchema>>;
+export type StoredBackup = Readonly<z.infer<typeof backupSchema>>;
 
 /** `answer`: what Barman says about the server, if that has the expected form. */
 type Output<T> = {

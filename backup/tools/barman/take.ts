@@ -31,7 +31,7 @@ export async function takeBackup(job: Job, barman: Barman, order: BackupOrder): 
 
 export function planBackup(barman: Barman, order: BackupOrder): readonly string[] {
   expectNoDoubt(barman, order);
-  return [`run barman backup ${barman.server}; Barman applies its own retention`];
+  return [`run barman backup ${barman.server}`];
 }
 
 function expectNoDoubt(barman: Barman, { doubt }: BackupOrder): void {
@@ -60,11 +60,11 @@ async function waitForWal({ signal }: Job, barman: Barman): Promise<void> {
     for (const id of await listWaiting(barman)) await barman.run('check-backup', barman.server, id);
     const waiting = await listWaiting(barman);
     if (waiting.length === 0) return;
-    const [first = ''] = listDirectory(barman.directories.incoming_wals_directory).toSorted();
+    const [first = ''] = listDirectory(barman.settings.incoming_wals_directory).toSorted();
     [idleRounds, oldest] = first > oldest ? [0, first] : [idleRounds + 1, oldest];
     if (idleRounds === maxIdleRounds)
       throw new OperationalError(
-        `Barman has not received the WAL of the backup ${waiting.join(', ')}. archive_command must copy WAL into ${barman.directories.incoming_wals_directory}`,
+        `Barman has not received the WAL of the backup ${waiting.join(', ')}. archive_command must copy WAL into ${barman.settings.incoming_wals_directory}`,
       );
   }
 }

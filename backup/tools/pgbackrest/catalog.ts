@@ -2,8 +2,8 @@
 import type { Job } from '../../../lib/jobs/job.ts';
 import { runProgram } from '../../../lib/jobs/programs.ts';
 import { limits } from '../../../lib/limits.ts';
+import type { StoreBackup } from '../../rules/target.ts';
 import { requireSize, catchToolError, openToolProgram, ToolError, type ToolProgram } from '../external/program.ts';
-import type { ToolBackup } from '../external/wal-check.ts';
 import { parseStanza, type ListedBackup, type Stanza } from './info.ts';
 import { parseManifest, type Manifest } from './manifest.ts';
 
@@ -16,13 +16,17 @@ export type Pgbackrest = ToolProgram & {
 };
 
 /** `repository`: the number of the repository that has the backup. */
-export type StoredBackup = ToolBackup & { readonly repository: number };
+export type StoredBackup = StoreBackup & { readonly repository: number };
 
 /** `backups`: the oldest first. `problems` also names each backup that cannot be described. */
 export type Catalog = Stanza & { readonly backups: readonly StoredBackup[] };
 
 /** The log levels are set, because the configuration could otherwise mix log lines into the output, or suppress warnings. */
-export function openPgbackrestProgram(job: Job, stanza: string, outputLevel: 'off' | 'info' = 'off'): Pgbackrest {
+export function openPgbackrestProgram(
+  job: Job,
+  stanza: string,
+  outputLevel: 'off' | 'info' | 'detail' = 'off',
+): Pgbackrest {
   const logging = [`--log-level-console=${outputLevel}`, '--log-level-stderr=warn', '--no-log-timestamp'];
   const isVersionFrom = async (minor: number): Promise<boolean> => {
     // In late versions, this command refuses the options of the others.
@@ -33,6 +37,10 @@ export function openPgbackrestProgram(job: Job, stanza: string, outputLevel: 'of
   const call = ['pgbackrest', ...(config === undefined ? [] : [`--config=${config}`]), `--stanza=${stanza}`] as const;
   return { ...openToolProgram(job, [...call, ...logging]), stanza, call: call.join(' '), isVersionFrom };
 }
+
+/** From version 2.60 on, `restore` and `expire` fail by default if a backup has a damaged page. cfha judges such a backup itself. */
+export const listPageErrorOptions = async ({ isVersionFrom }: Pgbackrest): Promise<readonly string[]> =>
+  (await isVersionFrom(60)) ? ['--no-checksum-page-error'] : [];
 
 export async function readCatalog(program: Pgbackrest): Promise<Catalog> {
   const stanza = parseStanza(await program.run('info', '--output=json'), program.stanza, program.call);

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { rewriteFile } from '../../../lib/host/files/disk.ts';
 import { makePrivateDirectory, withTemporaryDirectory } from '../../work-directory.ts';
 import type { TablespacePlacer } from '../tool.ts';
-import { readManifest, type Pgbackrest, type StoredBackup } from './catalog.ts';
+import { listPageErrorOptions, readManifest, type Pgbackrest, type StoredBackup } from './catalog.ts';
 
 /** Options of the configuration that would write to the live server's directories, or would leave out databases. */
 const overridingOptions = ['--no-delta', '--no-link-all', '--reset-link-map', '--reset-db-include'];
@@ -20,6 +20,7 @@ export async function restoreBackup(
     );
   const mapping = tablespaces.map((one) => `--tablespace-map=${one.oid}=${placeTablespace(one)}`);
   const hasSpool = await program.isVersionFrom(34);
+  const pageErrorOptions = await listPageErrorOptions(program);
   makePrivateDirectory(directory); // version 2.33 does not create it
   await withTemporaryDirectory((spool) =>
     program.run(
@@ -27,6 +28,9 @@ export async function restoreBackup(
       `--repo=${backup.repository}`,
       `--set=${backup.id}`,
       `--pg1-path=${directory}`,
+      // cfha chooses the timeline later. For any other value, late versions need a valid history of the archive's highest timeline.
+      '--target-timeline=current',
+      ...pageErrorOptions,
       ...overridingOptions,
       ...(mapping.length === 0 ? ['--reset-tablespace-map'] : mapping),
       // Both options exist from 2.34 on. From then on, a restore also empties the spool, so it must not get that of the live server.

@@ -1,7 +1,27 @@
-// Finds the backups that pgBackRest keeps longer than the WAL after them. Source: pgBackRest src/command/expire/expire.c.
+// Asks pgBackRest what its retention removes, and what it keeps. Source: pgBackRest src/command/expire/expire.c.
+import type { Job } from '../../../lib/jobs/job.ts';
 import { getOwn } from '../../../lib/own-property.ts';
-import type { Pgbackrest } from './catalog.ts';
+import type { Expiry } from '../tool.ts';
+import { listPageErrorOptions, openPgbackrestProgram, type Pgbackrest } from './catalog.ts';
 import type { Repository } from './info.ts';
+
+/** Returns what `pgbackrest expire` would remove from a repository. */
+export async function proposeExpiry(job: Job, program: Pgbackrest, key: number): Promise<Expiry | undefined> {
+  if (/^current: (n|false)$/m.test(await program.run('help', 'backup', 'expire-auto'))) return undefined;
+  const expire = ['expire', `--repo=${key}`, ...(await listPageErrorOptions(program))];
+  const log = await openPgbackrestProgram(job, program.stanza, 'detail').run(...expire, '--dry-run');
+  if (!/ remove (expired|archive|history)/.test(log)) return undefined;
+  const lines = [...log.matchAll(/ expire (\S+) backup (.*)/g)];
+  const ids = lines
+    .flatMap(([, , labels = '']) => labels.match(/\d{8}-[\w-]+/g) ?? [])
+    .sort()
+    .reverse();
+  const remove = async (removed: readonly string[]): Promise<void> => {
+    if (removed.length === ids.length) await program.run(...expire);
+    else for (const id of removed) await program.run(...expire, `--set=${id}`);
+  };
+  return { ids, isByAge: lines.some(([, rule]) => rule === 'time-based'), remove };
+}
 
 /** The last letters of the labels that count for each value of `repo-retention-archive-type`. */
 const countedTypes: Readonly<Record<string, string>> = { full: 'F', diff: 'FD', incr: 'FDI' };

@@ -68,7 +68,11 @@ type ToolCase = {
 };
 
 /** Plays a case with the tool of a release, and with the PostgreSQL of that release. */
-async function playOnRelease(world: World, { tool, play }: ToolCase, release: Release): Promise<void> {
+export async function playOnRelease(
+  world: World,
+  { tool, play }: Pick<ToolCase, 'tool' | 'play'>,
+  release: Release,
+): Promise<void> {
   installPackages({ [tool]: `/usr/bin/${tool}` });
   const isInstalled = release === 'installed';
   const programs = isInstalled ? postgresPrograms() : await ensureInstallation(postgresVersions[release], say);

@@ -85,7 +85,7 @@ export async function untilReplayed(primary: Instance, standby: Instance): Promi
   await untilTrue(primary, "select bool_or(state = 'streaming' and replay_lsn is not null) from pg_stat_replication");
 }
 
-const untilArchived = (primary: Instance) =>
+export const untilArchived = (primary: Instance) =>
   untilTrue(primary, "select count(*) = 0 from pg_ls_archive_statusdir() where name ~ 'ready'");
 
 /** Completes a segment, and waits until archive_command has accepted it. */

@@ -12,16 +12,15 @@ import {
   startPrimary,
   startStandby,
   untilReplayed,
-  untilTrue,
   take,
   type World,
 } from '../../harness/backup/servers.ts';
 import { ensureInstallation } from '../../harness/postgres/installations.ts';
-import { must, promote, sql, stop } from '../../harness/postgres/instance.ts';
+import { must, sql, stop } from '../../harness/postgres/instance.ts';
 import { pick, seeded } from '../../harness/random.ts';
 import { say, type Case } from '../../harness/suite/case.ts';
 import { expect, waitUntil } from '../../harness/waiting.ts';
-import { addRow, expectRestore, type Point } from './points.ts';
+import { addRow, expectRestore, type Point } from '../../harness/backup/points.ts';
 import { listFolders, passDays } from './stored.ts';
 
 async function restoreAcrossFailover(world: World): Promise<void> {
@@ -56,25 +55,6 @@ async function restoreAcrossFailover(world: World): Promise<void> {
   expect(!existsSync(join(world.archive, '00000003.history')), 'a restored server has archived its timeline');
 }
 
-async function restoreUnarchived(world: World): Promise<void> {
-  const primary = await startPrimary(world);
-  const standby = await startStandby(world, primary);
-  await take(world, primary);
-  await sql(primary, "alter system set archive_command = 'false'");
-  await sql(primary, 'select pg_reload_conf()');
-  await sql(primary, 'create table filler as select generate_series(1, 50000)');
-  await untilTrue(primary, 'select failed_count > 0 from pg_stat_archiver');
-  const point = await addRow(primary);
-  await addRow(primary);
-  await sql(primary, 'select pg_switch_wal()');
-  await addRow(primary);
-  await untilReplayed(primary, standby);
-  await stop(primary, 'immediate');
-  expect(await promote(standby), 'the standby is not promoted');
-  await expectRestore(world, standby, point);
-  await expectJob(world, standby, { run: 'backup check' });
-}
-
 async function findDamage(world: World): Promise<void> {
   const primary = await startPrimary(world);
   await take(world, primary);
@@ -84,22 +64,22 @@ async function findDamage(world: World): Promise<void> {
   await sql(primary, 'create table filler as select generate_series(1, 50000)');
   await expectJob(world, primary, { run: 'backup prove' });
   const [segment, file] = [join(world.archive, name), join(listFolders(world)[0] ?? '', 'data/global/1262')];
-  const expectFinding = async (says: RegExp): Promise<void> => {
+  const expectFinding = async (says: RegExp, proofSays: RegExp): Promise<void> => {
     say(await expectJob(world, primary, { run: 'backup check', code: 3, says }));
-    await expectJob(world, primary, { run: 'backup prove', code: 1 });
+    await expectJob(world, primary, { run: 'backup prove', code: 1, says: proofSays });
     await expectJob(world, primary, { run: `backup restore --to latest --into ${world.root}/new`, code: 1, says });
     expect(!readdirSync(world.root).some((one) => /new|proof/.test(one)), 'a failed restore has left a directory');
   };
-  for (const [path, at, says] of [
-    [file, 8000, /global\/1262/],
-    [segment, readFileSync(segment).indexOf('filler'), new RegExp(`${name} .* is damaged`)],
+  for (const [path, at, says, proofSays] of [
+    [file, 8000, /global\/1262/, /checksum mismatch for file "global\/1262"/],
+    [segment, readFileSync(segment).indexOf('filler'), new RegExp(`${name} .* is damaged`), /ends before the target/],
   ] as const) {
     flipByte(path, at);
-    await expectFinding(says);
+    await expectFinding(says, proofSays);
     flipByte(path, at);
   }
   renameSync(segment, `${segment}-away`);
-  await expectFinding(new RegExp(`lacks ${name}`));
+  await expectFinding(new RegExp(`lacks ${name}`), /ends before the target/);
   renameSync(`${segment}-away`, segment);
   await expectJob(world, primary, { run: 'backup check' });
   passDays(world, 2);
@@ -218,11 +198,6 @@ export const cases: readonly Case<World>[] = [
     level: 'sampled',
     name: 'a restore by time, name, LSN or to the end has exactly the earlier rows, also across a failover',
     play: restoreAcrossFailover,
-  },
-  {
-    level: 'sampled',
-    name: 'the new primary archives the segments that the lost one had not archived',
-    play: restoreUnarchived,
   },
   {
     level: 'sampled',

@@ -15,7 +15,7 @@ import {
 } from '../../harness/backup/servers.ts';
 import { sql, untilTrue, type Instance } from '../../harness/postgres/instance.ts';
 import type { Case } from '../../harness/suite/case.ts';
-import { addRow, expectRestore } from './points.ts';
+import { addRow, expectRestore } from '../../harness/backup/points.ts';
 
 async function setCompression({ cfha, archive }: World, primary: Instance, compression: string): Promise<void> {
   await archiveAll(primary);

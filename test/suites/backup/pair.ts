@@ -20,7 +20,7 @@ import {
 import { follow, must, promote, sql, stop, type Instance } from '../../harness/postgres/instance.ts';
 import { say, type Case } from '../../harness/suite/case.ts';
 import { expect } from '../../harness/waiting.ts';
-import { addRow, expectRestore, type Point } from './points.ts';
+import { addRow, expectRestore, type Point } from '../../harness/backup/points.ts';
 
 type Site = Instance & { readonly archive: { write: string; read: string; days: number }; readonly config: string };
 

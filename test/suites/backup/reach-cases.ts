@@ -18,7 +18,7 @@ import {
 import { must, sql, stop, type Instance } from '../../harness/postgres/instance.ts';
 import type { Case } from '../../harness/suite/case.ts';
 import { expect } from '../../harness/waiting.ts';
-import { addRow, expectRestore } from './points.ts';
+import { addRow, expectRestore } from '../../harness/backup/points.ts';
 
 async function discardWal(primary: Instance): Promise<void> {
   await sql(primary, "alter system set archive_command = '/bin/true'");
@@ -134,9 +134,10 @@ async function followManualRecovery(world: World): Promise<void> {
   await startServer(recovered, `${restore}\nrecovery_target_name = early\nrecovery_target_action = promote`);
   await untilTrue(recovered, 'select not pg_is_in_recovery()');
   await take(world, recovered);
+  await sql(recovered, 'insert into rows values (7)');
   await expectJob(world, recovered, { run: 'backup check' });
   await expectJob(world, recovered, { run: 'backup prove' });
-  await expectJob(world, recovered, { run: `backup restore --to latest --into ${world.root}/new` });
+  await expectRestore(world, recovered, { to: 'latest', rows: '7' });
 }
 
 export const reachCases: readonly Case<World>[] = [

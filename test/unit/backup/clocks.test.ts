@@ -1,7 +1,7 @@
 // A wrong clock neither removes the backups nor stops the jobs.
 import { expect, it } from '@jest/globals';
 import { selectNewestMarker } from '../../../backup/rules/marker.ts';
-import { dayMs, planCautiousExpiry } from '../../../backup/rules/retention.ts';
+import { dayMs, limitExpiry, listExpiredByAge } from '../../../backup/rules/retention.ts';
 import { selectDailyPart } from '../../../backup/rules/schedule.ts';
 import { orderBackups } from '../../../backup/rules/target.ts';
 import { findNewestJobResult } from '../../../meta/job-results.ts';
@@ -14,14 +14,25 @@ const makeBackups = (days: readonly number[], bytes = 1) =>
 it.each<[string, readonly number[], number, string]>([
   ['a right clock', [10, 11, 12, 13, 14], 14.9, 'b0'],
   ['a clock that is a year ahead', [10, 11, 12, 13, 14], 380, 'b1,b0'],
-  ['a backup from the future', [10, 380, 12, 13, 14], 15, 'b1,b0'],
+  ['a backup from the future', [10, 380, 11, 13, 14], 15, 'b1,b0'],
   ['a last backup from the future', [12, 13, 14, 380], 15, ''],
   ['a last backup from the past', [12, 13, 14, 1], 15, ''],
   ['many backups on one day', [10, 10.1, 10.2, 10.3, 14], 15, 'b2,b1,b0'],
   ['a long pause', [1, 10, 14], 15, 'b0'],
 ])('with %s, the right backups expire', (...[, days, today, expired]) => {
   const catalog = { backups: makeBackups(days), unreadable: [] };
-  expect(planCautiousExpiry(catalog, lineage, { nowMs: today * dayMs, keepDays: 3 }).expired.join()).toBe(expired);
+  const old = listExpiredByAge(catalog, lineage, { nowMs: today * dayMs, keepDays: 3 });
+  expect(limitExpiry(old, catalog.backups, today * dayMs).join()).toBe(expired);
+});
+
+it.each<[string, (n: number) => string, string]>([
+  ['differential backups expire before their full one', () => 'b0', 'b2,b1'],
+  ['a chain of incremental backups expires at once', (n) => `b${n - 1}`, 'b4,b3,b2,b1,b0'],
+])('%s', (_, nameBasis, removed) => {
+  const backups = makeBackups([1, 2, 3, 4, 5, 6]).map((one, n) =>
+    n % 5 === 0 ? one : { ...one, parent: 'b0', basis: nameBasis(n) },
+  );
+  expect(limitExpiry(['b4', 'b3', 'b2', 'b1', 'b0'], backups, 380 * dayMs).join()).toBe(removed);
 });
 
 it('backups are ordered by their WAL', () => {

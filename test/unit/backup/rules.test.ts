@@ -13,6 +13,7 @@ const quiet: ScheduleFacts = {
   standbys: ['db2', 'db3'],
   backup: ago(22),
   proof: ago(100),
+  isCutOff: false,
   nowMs,
 };
 
@@ -20,6 +21,8 @@ it.each<[string, Partial<ScheduleFacts>, string]>([
   ['after the backup of the day', {}, ''],
   ['after a missed hour', { backup: ago(24) }, 'backup'],
   ['after a failed backup', { backup: ago(1, 'full') }, 'backup'],
+  ['after a failover with a gap', { isCutOff: true }, 'backup'],
+  ['on another node after such a failover', { node: 'db3', isCutOff: true }, ''],
   ['a week after the proof', { proof: ago(168) }, 'proof'],
   ['a day after a failed proof', { proof: ago(24, 'full') }, 'proof'],
   ['on the second standby', { node: 'db3', backup: undefined, proof: undefined }, ''],

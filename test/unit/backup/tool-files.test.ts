@@ -25,8 +25,8 @@ it('refuses a huge manifest of Barman', async () => {
 });
 
 it('refuses a huge or endless file in Barman’s archive', async () => {
-  const directories = { wals_directory: folder, incoming_wals_directory: folder, streaming_wals_directory: folder };
-  const archive = openArchive(() => Promise.resolve({ directories } as Barman));
+  const settings = { wals_directory: folder, incoming_wals_directory: folder, streaming_wals_directory: folder };
+  const archive = openArchive(() => Promise.resolve({ settings } as Barman));
   createHugeFile('00000002.history');
   symlinkSync('/dev/zero', join(folder, '00000003.history'));
   await expect(archive.read('00000002.history')).rejects.toThrow('is larger than 1.5 GB');

@@ -14,7 +14,7 @@ import {
 import { must, sql, stop, type Instance } from '../../../harness/postgres/instance.ts';
 import type { Case } from '../../../harness/suite/case.ts';
 import { expect } from '../../../harness/waiting.ts';
-import { queryRestore } from '../points.ts';
+import { queryRestore } from '../../../harness/backup/points.ts';
 import { listFolders, passDays } from '../stored.ts';
 
 const locate = async (server: Instance, relation: string): Promise<string> =>

@@ -16,7 +16,7 @@ import {
 import { sql, stop } from '../../../harness/postgres/instance.ts';
 import type { Case } from '../../../harness/suite/case.ts';
 import { expect } from '../../../harness/waiting.ts';
-import { addRow, expectRestore, queryRestore } from '../points.ts';
+import { addRow, expectRestore, queryRestore } from '../../../harness/backup/points.ts';
 import { listFolders } from '../stored.ts';
 
 async function loadWithMinimalWal(world: World): Promise<void> {

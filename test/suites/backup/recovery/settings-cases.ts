@@ -6,7 +6,7 @@ import { ensureInstallation } from '../../../harness/postgres/installations.ts';
 import { must, postgres, sql, stop } from '../../../harness/postgres/instance.ts';
 import { say, type Case } from '../../../harness/suite/case.ts';
 import { expect, waitUntil } from '../../../harness/waiting.ts';
-import { addRow, expectRestore, queryRestore } from '../points.ts';
+import { addRow, expectRestore, queryRestore } from '../../../harness/backup/points.ts';
 
 async function restoreRaisedLimit(world: World): Promise<void> {
   const primary = await startPrimary(world);

@@ -7,7 +7,7 @@ import { ensureInstallation } from '../../../harness/postgres/installations.ts';
 import { sql, type Instance } from '../../../harness/postgres/instance.ts';
 import { say, type Case } from '../../../harness/suite/case.ts';
 import { expect } from '../../../harness/waiting.ts';
-import { addRow, expectRestore } from '../points.ts';
+import { addRow, expectRestore } from '../../../harness/backup/points.ts';
 
 const quiet = 'autovacuum = off';
 

@@ -17,7 +17,7 @@ import {
 import { must, promote, sql, stop } from '../../../harness/postgres/instance.ts';
 import type { Case } from '../../../harness/suite/case.ts';
 import { expect } from '../../../harness/waiting.ts';
-import { addRow, expectRestore, queryRestore } from '../points.ts';
+import { addRow, expectRestore, queryRestore } from '../../../harness/backup/points.ts';
 
 async function restoreBeforeDropDatabase(world: World): Promise<void> {
   const primary = await startPrimary(world, 'autovacuum = off');

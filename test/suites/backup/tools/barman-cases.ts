@@ -1,5 +1,6 @@
 // What only Barman has: failed backups in its list, its own checks, compressed and incremental backups.
-import { truncateSync, writeFileSync } from 'node:fs';
+import assert from 'node:assert/strict';
+import { readdirSync, truncateSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { onReleases } from '../../../harness/backup/releases.ts';
 import {
@@ -19,7 +20,7 @@ import {
   startArchivingPrimary,
 } from '../../../harness/backup/stores.ts';
 import { sql, start, stop } from '../../../harness/postgres/instance.ts';
-import { addRow, expectRestore } from '../points.ts';
+import { addRow, expectRestore } from '../../../harness/backup/points.ts';
 import { restoreLayout } from './common-cases.ts';
 
 const tool = 'barman';
@@ -94,7 +95,28 @@ async function keepStandaloneBackup(world: World): Promise<void> {
   await expectJob(world, primary, { run: 'backup check', says: /without the WAL after it[^]*intact/ });
 }
 
+async function holdAgainstPolicy(world: World): Promise<void> {
+  const primary = await startArchivingPrimary(world, { tool, lines: ['retention_policy = REDUNDANCY 2'] });
+  const base = join(locateStore(world), 'dc1/base');
+  const takeAndExpire = async (): Promise<readonly string[]> => {
+    await expectJob(world, primary, { run: 'backup take', says: /barman_keep_days/ });
+    asPostgres('barman', '--quiet', 'cron');
+    return readdirSync(base).sort();
+  };
+  await takeAndExpire();
+  const [intact, damaged = ''] = await takeAndExpire();
+  flipByte(join(base, damaged, 'data/global/1262'), 8000);
+  assert.deepEqual((await takeAndExpire()).slice(0, 2), [intact, damaged]);
+  await takeAndExpire();
+  assert.equal((await takeAndExpire()).length, 2);
+}
+
 export const barmanCases = [
+  {
+    name: 'under retention_policy, the backup before a damaged one stays until that one has expired',
+    play: holdAgainstPolicy,
+    releases: ['installed', 'trixie'] as const,
+  },
   { name: 'a failed backup is passed over, and a refused WAL file is reported', play: passFailedBackup },
   { name: 'a compressed segment that is cut off fails the check and the restore', play: findCutFile },
   {

@@ -1,4 +1,4 @@
-// Prints the damage that the daily check of a large store finds, which reads only some backups.   check-part.ts JOBS.json BACKUP_ID
+// Prints the damage that the tool finds in a backup and the later ones.   check-part.ts JOBS.json BACKUP_ID
 import { openBackupStore } from '../../../../backup/store.ts';
 import { becomeUser, findUser } from '../../../../lib/host/identity.ts';
 import { createSpawnExec } from '../../../../lib/host/processes/spawn.ts';
@@ -19,4 +19,4 @@ const user = await findUser('postgres', createSpawnExec());
 if (user === undefined) throw new Error('the user postgres is missing');
 becomeUser(user);
 const { tool, backups } = await openBackupStore(job);
-console.log(JSON.stringify(await tool.checkBackups(backups.filter((backup) => backup.id === id))));
+console.log(JSON.stringify(await tool.verify(backups.filter((backup) => backup.id >= (id ?? '')))));

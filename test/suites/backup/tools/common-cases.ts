@@ -25,7 +25,7 @@ import {
 } from '../../../harness/backup/stores.ts';
 import { sql, start, stop, type Instance } from '../../../harness/postgres/instance.ts';
 import { expect } from '../../../harness/waiting.ts';
-import { addRow, expectRestore } from '../points.ts';
+import { addRow, expectRestore } from '../../../harness/backup/points.ts';
 
 /** The check and a restore to the end must both refuse the archive. */
 async function expectRefusal(world: World, server: Instance, says: RegExp): Promise<void> {

@@ -20,7 +20,7 @@ import {
 } from '../../../harness/backup/stores.ts';
 import { sql, start, stop } from '../../../harness/postgres/instance.ts';
 import { expect } from '../../../harness/waiting.ts';
-import { addRow, expectRestore } from '../points.ts';
+import { addRow, expectRestore } from '../../../harness/backup/points.ts';
 
 const tool = 'pgbackrest';
 
@@ -78,6 +78,11 @@ async function keepCleanBackups(world: World): Promise<void> {
   await expectJob(world, primary, { run: 'backup take --full', code: 1, says });
   expectFullBackups(world, 3);
   await expectJob(world, primary, { run: 'backup check', code: 3, says });
+  await sql(primary, 'drop table rows; create table rows (n int)');
+  await expectRestore(world, primary, { ...(await addRow(primary)), to: 'latest' });
+  await expectJob(world, primary, { run: 'backup take', says: /F {2}full[^]*no backup expires/ });
+  await expectJob(world, primary, { run: 'backup take --full' });
+  expectFullBackups(world, 2);
 }
 
 async function readEachFormat(world: World): Promise<void> {
@@ -140,7 +145,7 @@ async function expireWalEarly(world: World): Promise<void> {
 
 export const pgbackrestCases = Object.entries({
   'each of two repositories is checked, and a restore uses whichever has a good file': useTwoRepositories,
-  'a backup with a damaged page fails, is reported, and lets no clean backup expire': keepCleanBackups,
+  'a backup with a damaged page fails, is reported, restores, and lets no clean backup expire': keepCleanBackups,
   'WAL of each compression format is read, and expire-auto=n keeps all backups': readEachFormat,
   'the backups of a former database cluster are not taken for those of the present one': replaceCluster,
   'with repo-retention-archive, an old backup needs only its own WAL': expireWalEarly,

@@ -7,23 +7,15 @@ import {
   archiveAll,
   asPostgres,
   expectJob,
-  failOver,
   flipByte,
-  startStandby,
   take,
   untilTrue,
   type World,
 } from '../../../harness/backup/servers.ts';
-import {
-  configure,
-  findFile,
-  locateStore,
-  startArchivingPrimary,
-  uncompressed,
-} from '../../../harness/backup/stores.ts';
+import { findFile, locateStore, startArchivingPrimary, uncompressed } from '../../../harness/backup/stores.ts';
 import { sql, stop } from '../../../harness/postgres/instance.ts';
 import { expect } from '../../../harness/waiting.ts';
-import { addRow, expectRestore } from '../points.ts';
+import { addRow, expectRestore } from '../../../harness/backup/points.ts';
 
 async function findDiscardedWal(world: World, tool: ToolName): Promise<void> {
   const primary = await startArchivingPrimary(world, { tool, lines: uncompressed[tool] });
@@ -56,28 +48,19 @@ async function restoreFromReadOnlyStore(world: World, tool: ToolName): Promise<v
   }
 }
 
-async function restorePartialSegment(world: World, tool: ToolName): Promise<void> {
-  const primary = await startArchivingPrimary(world, { tool, lines: uncompressed[tool] });
-  const standby = await startStandby(world, primary);
-  await take(world, primary);
-  const last = await addRow(primary);
-  configure(world, standby, { tool, lines: uncompressed[tool] });
-  await failOver(primary, standby);
-  await untilTrue(standby, "select last_archived_wal ~ 'partial' from pg_stat_archiver");
-  await stop(standby, 'immediate');
-  await expectRestore(world, standby, { ...last, to: 'latest' });
-}
-
-/** The check reads the WAL in windows of 128 segments, and records cross their borders. */
+/** The check reads the WAL in windows of 128 segments, and a record of several segments crosses their border. */
 async function readLongArchive(world: World, tool: ToolName): Promise<void> {
   const primary = await startArchivingPrimary(world, { tool, lines: uncompressed[tool] });
   await take(world, primary);
-  await sql(primary, "select pg_logical_emit_message(true, 'test', repeat('x', 100000)) from generate_series(1, 1500)");
+  await sql(
+    primary,
+    "select pg_logical_emit_message(true, 'test', repeat('x', size)) from unnest(array_fill(100000, '{1200}') || '{30000000, 100000}') size",
+  );
   const last = await addRow(primary);
   await expectRestore(world, primary, { ...last, to: 'latest' });
   const segment = findFile(`${locateStore(world)}/**/000000010000000000000090*`);
   flipByte(segment, 500_000);
-  await expectJob(world, primary, { run: 'backup check', code: 3, says: /0000000100000000000000(8F|90).* damaged/ });
+  await expectJob(world, primary, { run: 'backup check', code: 3, says: /00000001\w{16}.* damaged/ });
 }
 
 async function checkPart(world: World, tool: ToolName): Promise<void> {
@@ -101,10 +84,9 @@ export const storeCases = (['pgbackrest', 'barman'] as const).flatMap((tool) =>
       releases: ['installed'] as const,
     },
     { name: 'a read-only store is listed, restored and checked', play: restoreFromReadOnlyStore },
-    { name: 'the last commits before a promotion are restored from the .partial file', play: restorePartialSegment },
     { name: '150 segments are replayed and checked', play: readLongArchive, releases: ['installed'] as const },
     {
-      name: 'the daily check of a large store reads its part and the newest backup',
+      name: 'the tool verifies only the backups that the daily check of a large store selects',
       play: checkPart,
       releases: ['trixie'] as const,
     },

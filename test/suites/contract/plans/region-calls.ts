@@ -1,7 +1,7 @@
 // For each command that changes a running region, a CIB in which it has work to do.
 import { pauseArgv } from '../../../../lib/pacemaker/cib/pause.ts';
 import { recordScheduleArgv } from '../../../../lib/pacemaker/cib/schedule.ts';
-import { healthyCib } from './recorded-node.ts';
+import { healthyCib } from '../../../harness/backup/recorded-node.ts';
 
 const withOptions = (argv: readonly string[]): string =>
   healthyCib.replace('</crm_config>', `${argv.at(-1)?.replace('--xml-text=', '') ?? ''}$&`);

@@ -15,7 +15,7 @@ import { expectOnlyPlan, measureWrites, stracePackage } from '../../../harness/p
 import type { Case } from '../../../harness/suite/case.ts';
 import { onServers } from '../../../harness/suite/on-servers.ts';
 import { runSuite } from '../../../harness/suite/suite.ts';
-import { cfha, healthyCib, onRecordedNode, setCib, withoutNetwork } from './recorded-node.ts';
+import { cfha, healthyCib, onRecordedNode, setCib, withoutNetwork } from '../../../harness/backup/recorded-node.ts';
 import { regionCalls } from './region-calls.ts';
 
 const plan = ({ servers }: World, line: string, says: RegExp): Promise<void> =>

@@ -3,9 +3,9 @@ import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { makeFolder, type World } from '../../../harness/backup/servers.ts';
-import { root } from '../../../harness/checkout.ts';
-import { isEnclosed } from '../../../harness/postgres/rig.ts';
+import { makeFolder, type World } from './servers.ts';
+import { root } from '../checkout.ts';
+import { isEnclosed } from '../postgres/rig.ts';
 
 export const withoutNetwork = ['unshare', '--net'];
 export const cfha = '/usr/sbin/cfha';

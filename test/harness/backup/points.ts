@@ -3,9 +3,9 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { parseHistoryFile } from '../../../lib/postgres/wal/timeline-history.ts';
-import { addServer, expectJob, readValue, startServer, type World } from '../../harness/backup/servers.ts';
-import { must, sql, stop, type Instance } from '../../harness/postgres/instance.ts';
-import { expect } from '../../harness/waiting.ts';
+import { addServer, expectJob, readValue, startServer, type World } from './servers.ts';
+import { must, sql, stop, type Instance } from '../postgres/instance.ts';
+import { expect } from '../waiting.ts';
 
 /** `to`: the value of --to. */
 export type Point = { readonly to: string; readonly rows: string };
