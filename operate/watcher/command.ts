@@ -11,6 +11,7 @@ import { locateMonitorChannel, watcherDirectory } from '../../meta/watcher.ts';
 import { createMeasurers } from '../measurements/measurers.ts';
 import { publishMeasurements } from '../measurements/publisher.ts';
 import { superviseStorageGuard } from '../storage/guard-process.ts';
+import { createBackupStarter } from './backup-start.ts';
 import { createFailureClearer } from './clearing.ts';
 import { answerMonitors, createMonitorCheck, leaveSomeMonitorsToAgent } from './monitors.ts';
 import { createCibListener } from './overheard-cib.ts';
@@ -49,6 +50,13 @@ export async function runWatcher(
   const repeat = (task: () => Promise<void>, pauseMs = retryMs) => repeatTask(task, () => pauseMs, { log, signal });
   const { overhear, readSince: readOverheardCib } = createCibListener();
   const clearFailure = createFailureClearer(context);
+  const readAnyRegion = createRegionReader(resource, exec, { anyAgent: true });
+  const startBackupIfDue = createBackupStarter(context);
+  const followRegion: typeof readAnyRegion = async (overheard) => {
+    const region = await readAnyRegion(overheard);
+    await startBackupIfDue(region);
+    return region;
+  };
   await Promise.all([
     repeat(() => superviseStorageGuard(context, storageLimit)),
     repeat(() => watchPostmaster(context, !reportOnly).then(clearFailure)),
@@ -65,7 +73,7 @@ export async function runWatcher(
     powerOn ? repeat(() => watchFencings(context), powerOnRetryMs) : undefined,
     // Measurements also serve a region that has returned to the pgsql agent. The two tasks check the agent before they move anything.
     publishMeasurements(
-      { ...context, readRegion: createRegionReader(resource, exec, { anyAgent: true }), readOverheardCib },
+      { ...context, readRegion: followRegion, readOverheardCib },
       [...createMeasurers(), workMeasurer, createReadersTask(context.readRegion), createReturnTask()],
       watcherDirectory,
     ),
