@@ -133,6 +133,7 @@ export const parts: readonly Part[] = [
   suite('testbed', 'the testbed behaves as servers do', { testbed: 'own', takesTurns: true }),
   suite('production', 'the commands that handle data, on a production database with PostgreSQL 13, 15 and 18'),
   suite('backup', 'cfha backup with real servers: restores across failovers, damage, pgBackRest, Barman'),
+  suite('stores', 'one table of rules for the built-in backups, the repository, pgBackRest and Barman'),
   suite('wal', 'the WAL archive with real servers: faults, two primaries, pruning'),
   suite('maintenance', 'cfha maintenance and cfha scan with real servers: bloat, the governor, kills, changed bytes'),
   suite(
