@@ -13,8 +13,9 @@ import {
   type Catalog,
   type Pgbackrest,
 } from './pgbackrest/catalog.ts';
-import { checkCatalog, findPageErrors, verifyBackups } from './pgbackrest/check.ts';
+import { checkCatalog, findSourceDamage, verifyBackups } from './pgbackrest/check.ts';
 import { knowsOtherHosts } from './pgbackrest/hosts.ts';
+import { formatLossOption } from './pgbackrest/manifest.ts';
 import { restoreBackup } from './pgbackrest/restore.ts';
 import { listOutlivingWal, proposeExpiry } from './pgbackrest/retention.ts';
 import type { BackupOrder, BackupTool } from './tool.ts';
@@ -47,8 +48,16 @@ export function openPgbackrest(job: Job, stanza: string): BackupTool {
       const key = await getWrittenRepository();
       // After a promotion, pg_control has the former timeline until a slow checkpoint ends. pgBackRest refuses such a server (error 058).
       await runCheckpoint(job.settings.data, job.signal);
-      await program.run('backup', `--repo=${key}`, '--start-fast', `--type=${chooseType(order)}`, '--no-expire-auto');
-      await expectIntactPages(program, key);
+      const note = order.loss !== undefined && (await program.isVersionFrom(41)) ? [formatLossOption(order.loss)] : [];
+      await program.run(
+        'backup',
+        `--repo=${key}`,
+        '--start-fast',
+        `--type=${chooseType(order)}`,
+        '--no-expire-auto',
+        ...note,
+      );
+      if (order.loss === undefined) await expectIntactPages(program, key);
     },
     verifiesNewBackup: false,
     planTake: async (order) => [
@@ -83,6 +92,6 @@ const chooseType = ({ parent }: BackupOrder): string => (parent === undefined ? 
 /** Older backups may have the last good copy of a damaged page, so such a backup counts as failed. */
 async function expectIntactPages(program: Pgbackrest, key: number): Promise<void> {
   const taken = (await readCatalog(program)).backups.findLast(({ repository }) => repository === key);
-  const [problem] = taken === undefined ? ['pgBackRest lists no new backup'] : await findPageErrors(program, taken);
+  const [problem] = taken === undefined ? ['pgBackRest lists no new backup'] : await findSourceDamage(program, taken);
   if (problem !== undefined) throw new OperationalError(`${problem}. No older backup has been removed`);
 }

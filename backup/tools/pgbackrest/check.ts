@@ -15,7 +15,7 @@ import { formatUpgradeRemedy, type Repository } from './info.ts';
 
 export async function checkCatalog(job: Job, program: Pgbackrest, catalog: Catalog): Promise<readonly string[]> {
   const problems = [...catalog.problems, ...(await compareWithLocalCluster(job, program, catalog))];
-  for (const backup of catalog.backups) problems.push(...(await findPageErrors(program, backup)));
+  for (const backup of catalog.backups) problems.push(...(await findSourceDamage(program, backup)));
   if (catalog.repositories.length === 1) return problems;
   const open = (repositories: readonly Repository[]) =>
     openWalAccess(openArchive(job, program, () => Promise.resolve(repositories)));
@@ -41,7 +41,7 @@ export async function verifyBackups(
   const stored = catalog.backups.filter(({ id }) => wanted.some((one) => one.id === id));
   const damage: Damage[] = [];
   for (const backup of stored)
-    damage.push(...(await findPageErrors(program, backup)).map((says) => ({ says, backup: backup.id })));
+    damage.push(...(await findSourceDamage(program, backup)).map((says) => ({ says, backup: backup.id })));
   for (const part of listParts(catalog, stored)) damage.push(...(await verify(job, program.stanza, part)));
   return damage;
 }
@@ -78,11 +78,12 @@ async function compareWithLocalCluster(
     : [`the stanza ${stanza} is for another database cluster than ${data}. ${formatUpgradeRemedy(call)}`];
 }
 
-/** Returns a sentence if the backup has copied pages with a wrong checksum. pgBackRest only warns about them, and `verify` accepts them. */
-export async function findPageErrors(program: Pgbackrest, backup: StoredBackup): Promise<readonly string[]> {
+/** Returns a sentence if the backup is of a server with lost files or damaged pages. `verify` accepts such a backup. */
+export async function findSourceDamage(program: Pgbackrest, backup: StoredBackup): Promise<readonly string[]> {
   const manifest = await catchToolError(readManifest(program, backup));
   const name = `the backup ${backup.id} in repo${backup.repository}`;
   if (manifest instanceof ToolError) return [`${name} is damaged: ${manifest.message}`];
+  if (manifest.loss !== undefined) return [`${name} lacks data that its server had lost (${manifest.loss})`];
   const [first, ...more] = manifest.damagedFiles;
   if (first === undefined) return [];
   const files = more.length === 0 ? first : `${first} and ${more.length} more files`;

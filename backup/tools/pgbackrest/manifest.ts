@@ -13,7 +13,14 @@ export type Manifest = {
   readonly tablespaces: readonly BackupTablespace[];
   /** The files in which pgBackRest has found a page with a wrong checksum. */
   readonly damagedFiles: readonly string[];
+  /** A sentence about a file that the server had lost before the backup. */
+  readonly loss: string | undefined;
 };
+
+/** Returns the option that records `Manifest.loss`, from version 2.41 on. */
+export const formatLossOption = (loss: string): string => `--annotation=cfha-loss=${loss}`;
+
+const annotationSchema = z.object({ 'cfha-loss': z.string() });
 
 const backupSchema = z.object({ 'backup-lsn-start': lsnSchema, 'backup-lsn-stop': lsnSchema });
 const targetsSchema = recordOf(z.object({ path: z.string(), 'tablespace-id': z.string().optional() }));
@@ -39,6 +46,7 @@ export function parseManifest(text: string): Manifest {
       ([target, { path, 'tablespace-id': oid }]) =>
         oid === undefined ? [] : { oid, location: path, bytes: addSizes(target) },
     ),
+    loss: annotationSchema.safeParse(parseJson(/^annotation=(.*)$/m.exec(text)?.[1])).data?.['cfha-loss'],
     damagedFiles: files.flatMap(([name, file]) =>
       file['checksum-page'] === false ? name.replace('pg_data/', '') : [],
     ),

@@ -12,6 +12,8 @@ async function keepCompleteBackup(world: World, tool: ToolName): Promise<void> {
   rmSync(join(primary.data, await readValue(primary, "pg_relation_filepath('rows')")));
   for (let n = 0; n < 2; n++)
     await expectJob(world, primary, { run: 'backup take --full', code: 1, says: /public\.rows has no file/ });
+  if (tool === 'pgbackrest')
+    await expectJob(world, primary, { run: 'backup check', code: 3, says: /lacks data.*public\.rows has no file/ });
   const list = await expectJob(world, primary, { run: 'backup list' });
   expect(complete !== undefined && list.includes(complete), `the complete backup has expired: ${list}`);
 }
