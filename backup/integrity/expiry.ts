@@ -64,7 +64,7 @@ async function findRemainingDamage(
 }
 
 /**
- * A tool that expires backups by itself cannot be stopped. So it is told to keep the last intact backup before a damaged one, until the
+ * A tool that expires backups by itself cannot be stopped. So that tool must keep the last intact backup before a damaged one, until the
  * damaged one has expired. A failure is only printed.
  */
 export async function holdIntactBackup(job: Job, store: BackupStore): Promise<void> {

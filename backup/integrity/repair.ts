@@ -1,5 +1,5 @@
-// Gives a store the files that PostgreSQL will never archive, although this node has them: the history files from before the store was set up,
-// and the segments that a lost primary had streamed but not archived.
+// Gives a store the files that PostgreSQL will never archive, although this node has them. These are the history files from before the
+// store was set up, and the segments that a lost primary had streamed but not archived.
 import { join } from 'node:path';
 import { copyFile, isMissing, replaceWithSymlink } from '../../lib/host/files/disk.ts';
 import { getOwnIdentity } from '../../lib/host/identity.ts';

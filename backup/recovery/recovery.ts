@@ -117,8 +117,8 @@ async function copyBackup(job: Job, plan: RecoveryPlan, tablespaces: PrivateTabl
 }
 
 /**
- * Puts the history files from the backup's timeline on into pg_wal: each from the archive, or else from the backup, or else as the WAL shows
- * it. PostgreSQL needs a file for its target timeline, but accepts an empty one.
+ * Puts the history files from the backup's timeline on into pg_wal. Each comes from the archive, or else from the backup, or else from the
+ * WAL. PostgreSQL needs a file for its target timeline, but accepts an empty one.
  */
 async function provideHistories(job: Job, plan: RecoveryPlan): Promise<void> {
   const [data, { tool, lineage }] = [locateRestoredData(plan), plan.store];

@@ -35,7 +35,7 @@ function hasPageOfLaterTimeline({ name, path }: SegmentFile, segmentBytes: numbe
   return false;
 }
 
-/** Reads the records of a run. Its segments lie in `directory`, under the names of the run's timeline. */
+/** Reads the records of a run. The segments lie in `directory`, under the names of the run's timeline. */
 export async function findRecordObstacle(
   job: Job,
   run: SegmentRun,

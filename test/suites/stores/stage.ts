@@ -1,4 +1,4 @@
-// A store with a past. It is built once for each kind, and each test gets a copy at the same path.
+// A store with a past. The store is built once for each kind, and each test gets a copy at the same path.
 import { execFileSync } from 'node:child_process';
 import { globSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
@@ -31,7 +31,7 @@ export function useNode(stage: Stage, server: Instance, keepDays = 30): Instance
   return server;
 }
 
-/** Starts a server without an archive. It has no templates, which would be two thirds of each backup. */
+/** Starts a server without an archive. The server has no templates, which would be two thirds of each backup. */
 export async function startSmallPrimary(stage: Stage): Promise<Instance> {
   const primary = await startPrimary(
     stage,
@@ -85,7 +85,7 @@ async function buildPast(stage: Stage): Promise<void> {
 const built = new Set<StoreKind>();
 
 /**
- * Returns the primary of a store with four backups, which are 11, 8, 4 and 0 days old. After them a failover has begun timeline 2. One record
+ * Returns the primary of a store with four backups, which are 11, 8, 4 and 0 days old. After them a failover has started timeline 2. One record
  * reaches from the last segment of timeline 1 into the first of timeline 2.
  */
 export async function openPast(stage: Stage, keepDays?: number): Promise<Instance> {
