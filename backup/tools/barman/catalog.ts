@@ -1,10 +1,11 @@
 // Queries Barman, and lists its backups. The commands have their names of Barman 2, such as list-backup, which later versions also accept.
 import { join } from 'node:path';
 import type * as z from 'zod';
-import { isMissing } from '../../../lib/host/files/disk.ts';
+import { isMissing, readText } from '../../../lib/host/files/disk.ts';
 import { catchToolError, describeFailure, ToolError, type ToolProgram } from '../external/program.ts';
 import type { BackupTablespace } from '../tool.ts';
 import { backupListSchema, backupSchema, parseOutput, type Settings, type StoredBackup } from './formats.ts';
+import { parseInfoFile } from './info-file.ts';
 import { addManifestSizes } from './manifest.ts';
 
 export type BarmanProgram = ToolProgram & { readonly server: string };
@@ -52,12 +53,27 @@ export function selectCurrentCluster(backups: readonly StoredBackup[]): readonly
   const sorted = backups.toSorted((a, b) => a.endedMs - b.endedMs);
   const newest = sorted.at(-1);
   return sorted.filter(
-    ({ majorVersion, systemId }) => majorVersion === newest?.majorVersion && systemId === newest.systemId,
+    ({ majorVersion, systemId }) =>
+      majorVersion === newest?.majorVersion && (systemId ?? newest.systemId) === (newest.systemId ?? systemId),
   );
 }
 
+/** Only Barman's own failure on a history file is passed over. After any other, `barman recover` may fail too. */
+async function readDescription(barman: Barman, id: string): Promise<StoredBackup> {
+  const shown = await catchToolError(query(barman, backupSchema, ['show-backup', id]));
+  if (!(shown instanceof ToolError)) return shown;
+  const base = barman.settings.basebackups_directory;
+  // Late versions keep the file in the directory meta.
+  const text = readText(join(base, '../meta', `${id}-backup.info`)) ?? readText(join(base, id, 'backup.info')) ?? '';
+  const recorded = /BadHistoryFileContents|codec can't decode/.test(shown.message)
+    ? parseInfoFile(id, text)
+    : undefined;
+  if (recorded === undefined) throw shown;
+  return recorded;
+}
+
 async function describeBackup(barman: Barman, id: string): Promise<StoredBackup> {
-  const backup = await query(barman, backupSchema, ['show-backup', id]);
+  const backup = await readDescription(barman, id);
   if (!isCompressed(barman, backup)) return backup;
   // Before version 3.11, Barman records only the compressed size.
   return { ...backup, bytes: Math.max(backup.bytes, await addManifestSizes(locateData(barman, backup))) };

@@ -22,7 +22,7 @@ export type Settings = z.infer<typeof settingsSchema>;
 export const checksSchema = recordOf(z.object({ status: z.string(), hint: z.string() }));
 
 /** Of all forms in which Barman prints a time, only this one has a time zone in every version. */
-const timeSchema = z
+export const timeSchema = z
   .string()
   .regex(/[+-]\d\d:\d\d$/)
   .transform((text) => Date.parse(text.replace(' ', 'T')))

@@ -1,6 +1,7 @@
 import { expect, it } from '@jest/globals';
 import { selectCurrentCluster } from '../../../backup/tools/barman/catalog.ts';
 import { backupSchema } from '../../../backup/tools/barman/formats.ts';
+import { parseInfoFile } from '../../../backup/tools/barman/info-file.ts';
 import { decompress } from '../../../backup/tools/external/compression.ts';
 import { parseStanza } from '../../../backup/tools/pgbackrest/info.ts';
 
@@ -79,4 +80,15 @@ it('orders the backups of Barman by time in the repeated hour, and leaves out th
 
 it('refuses a time of Barman without a time zone', () => {
   expect(() => parseBarmanBackup('20261025T025000', '2026-10-25 02:51:00')).toThrow();
+});
+
+it.each([
+  ['None', []],
+  ["[('fast', 16384, '/a b'), ('slow', 16385, '/c')]", ['/a b', '/c']],
+  [`[('fast', 16384, '/a'), ("it's", 16385, '/c')]`, undefined],
+])('Barman’s backup.info gives all of the tablespaces %s, or no backup', (tablespaces, locations) => {
+  const others =
+    'timeline=1\nbegin_xlog=0/28\nend_xlog=0/F0\nend_time=2026-12-19 14:30:05+01:00\nsize=9\nversion=150008';
+  const backup = parseInfoFile('1', `${others}\ntablespaces=${tablespaces}\n`);
+  expect(backup?.tablespaces.map(({ location }) => location)).toEqual(locations);
 });
