@@ -26,7 +26,7 @@ function listCases(kind: StoreKind, { seed, sample, flags }: Options): readonly 
     const play = (world: World) => playRule({ ...world, kind });
     return {
       name: `${kind.name}: ${name}`,
-      level: 'sampled',
+      level: name in rules ? 'sampled' : 'full',
       play: (world) =>
         onRecordedNode(world, () => (tool ? playOnRelease(world, { tool, play }, release) : play(world))),
     };
