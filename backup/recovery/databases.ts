@@ -7,6 +7,7 @@ import { queryServer, runCheckpoint, withSession } from '../../lib/jobs/server.t
 import { readCount, readText } from '../../lib/postgres/client/row.ts';
 import type { Session } from '../../lib/postgres/client/session.ts';
 import { quoteLiteral } from '../../lib/postgres/sql/quoting.ts';
+import { explainMissingFile } from '../../lib/postgres/second-server/installation.ts';
 
 const lostTablespacesSql = `select spcname from pg_tablespace
  where oid not in (1663, 1664) and pg_stat_file('pg_tblspc/' || oid, true) is null order by 1`;
@@ -39,7 +40,7 @@ export async function examineDatabases(job: Job, data: string, reader: DatabaseR
       describeError(error),
     ]);
     job.signal.throwIfAborted();
-    problems.push(...found.map((problem) => `the database ${name}: ${problem}`));
+    problems.push(...found.map((problem) => `the database ${name}: ${explainMissingFile(problem)}`));
     if (found.length === 0) read.push(name);
   }
   return { read, problems };

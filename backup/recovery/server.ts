@@ -29,6 +29,11 @@ import { estimateRelations, restoredServerPort } from './settings.ts';
 import type { PrivateTablespaces } from './tablespaces.ts';
 import { openWalFeed, type WalRequests } from './wal-feed.ts';
 import { isTrueSetting } from '../../lib/postgres/settings/config-text.ts';
+import {
+  explainMissingFile,
+  listLibraryDirectories,
+  missingFilePattern,
+} from '../../lib/postgres/second-server/installation.ts';
 
 /** A backup that was copied into the work directory, and what its recovery has learnt. */
 export type RestoredData = {
@@ -63,7 +68,7 @@ export async function withServer<T>(job: Job, restored: RestoredData, { settings
     // pg_control now has the limits of the WAL that was replayed.
     const next = await deriveSettings(job, restored);
     if (!isSupplied && formatSettings(next) === formatSettings(derived))
-      throw new OperationalError(describeFailedRecovery(outcome.log));
+      throw new OperationalError(explainMissingFile(describeFailedRecovery(outcome.log)));
     derived = next;
   }
 }
@@ -131,6 +136,7 @@ async function runOnce<T>(
     {
       writable: [{ source: data, target: confinedData }, folder, ...tablespaces.mount()],
       programs: [job.settings.programs],
+      libraries: listLibraryDirectories({ ...restored.configured, ...plan.settings }),
     },
     plan.purpose === 'trial' ? [...idlePriority, ...argv] : argv,
     (line) => {
@@ -147,6 +153,11 @@ async function runOnce<T>(
       await sleep(100, undefined, { signal: job.signal });
     }
     return { result: await use() };
+  } catch (error) {
+    // `use` may also talk to the live server, whose errors have other causes.
+    if (error instanceof Error && log.some((line) => missingFilePattern.test(line)))
+      error.message = explainMissingFile(error.message);
+    throw error;
   } finally {
     await server.stop();
     await feed.close();

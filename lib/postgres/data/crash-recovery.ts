@@ -16,6 +16,7 @@ import { controlDataArgv, type ServerPrograms } from './controldata.ts';
 import { readStorage } from './layout.ts';
 import { singleUserArgv } from './rewind.ts';
 import { volumeFunctions } from './volumes.ts';
+import { explainMissingFile, listLibraryDirectories } from '../second-server/installation.ts';
 
 /** A stopped server. `config`: the path of postgresql.conf. `options`: the options with which it is started. */
 export type ConfiguredData = { readonly data: string; readonly config: string; readonly options?: string };
@@ -53,7 +54,7 @@ export function deriveCrashRecoverySettings(facts: Parameters<typeof deriveSecon
 type Recovery = ServerPrograms & {
   readonly argv: Argv;
   readonly data: string;
-  readonly readable: readonly string[];
+  readonly libraries: readonly string[];
   readonly timeoutMs: number;
 };
 
@@ -84,7 +85,7 @@ export async function recoverInSingleUserMode(
   );
   asServiceUser(user, () => replaceFile(file, formatSettings(settings), { ...user, mode: 0o600 }));
   try {
-    return await runRecovery({ ...programs, argv, data, readable: listLibraryDirectories(configured), timeoutMs });
+    return await runRecovery({ ...programs, argv, data, libraries: listLibraryDirectories(configured), timeoutMs });
   } finally {
     asServiceUser(user, () => deleteFile(file));
   }
@@ -95,14 +96,6 @@ function readMajorVersion(data: string): number {
   return 'text' in found ? parseInt(found.text, 10) : NaN;
 }
 
-function listLibraryDirectories(configured: Readonly<Record<string, string>>): readonly string[] {
-  const libraries = (configured['shared_preload_libraries'] ?? '')
-    .split(',')
-    .map((one) => dirname(one.replaceAll('"', '').trim()));
-  const all = [...(configured['dynamic_library_path'] ?? '').split(':'), ...libraries];
-  return all.filter((path) => path.startsWith('/') && path !== '/').map((path) => join(path, '.'));
-}
-
 /** `more`: the directories of tablespaces that the WAL creates, and to which the data have no link. */
 async function runRecovery(recovery: Recovery, more: readonly string[] = []): Promise<string> {
   const { user, exec, timeoutMs } = recovery;
@@ -111,7 +104,7 @@ async function runRecovery(recovery: Recovery, more: readonly string[] = []): Pr
   if (hasConfinementFailed(result)) return runUnconfined(recovery, result.stderr.trim());
   const location = findMissingLocation(result);
   if (location === undefined || more.includes(location)) {
-    expectRecovered(result);
+    expectRecovered(result, explainMissingFile);
     return '';
   }
   const check: Argv = ['sh', '-euc', requireUnusedScript, 'unused', location];
@@ -128,7 +121,7 @@ async function runUnconfined({ user, exec, argv, data, timeoutMs }: Recovery, wh
 export const requireUnusedScript = `${volumeFunctions}make_location "$1"; for files in "$1"/PG_*; do require_unused "$files"; done`;
 
 function runConfined(
-  { pgctl, user, exec, argv, data, readable, timeoutMs }: Recovery,
+  { pgctl, user, exec, argv, data, libraries, timeoutMs }: Recovery,
   more: readonly string[],
 ): Promise<Result> {
   const writable = asServiceUser(user, () => {
@@ -137,7 +130,7 @@ function runConfined(
   });
   const programs = [dirname(pgctl), dirname(realPath(join(dirname(pgctl), 'postgres')))];
   return exec({
-    argv: confineArgv({ user: user.name, writable, programs, readable }, argv),
+    argv: confineArgv({ user: user.name, writable, programs, libraries }, argv),
     input: '',
     cwd: '/',
     timeoutMs,
@@ -151,9 +144,9 @@ const findMissingLocation = ({ code, stderr }: Result): string | undefined =>
   code === 0 ? undefined : / Tablespace\/CREATE: \d+ "(\/[^\n]*)"$/m.exec(stderr)?.[1];
 
 /** A server's last line is often a hint or a context, so the error has its fatal line. */
-function expectRecovered(result: Result): void {
+function expectRecovered(result: Result, explain = (error: string): string => error): void {
   expectSuccess('crash recovery', {
     ...result,
-    stderr: /\b(?:FATAL|PANIC): +(.*)/.exec(result.stderr)?.[1] ?? result.stderr,
+    stderr: explain(/\b(?:FATAL|PANIC): +(.*)/.exec(result.stderr)?.[1] ?? result.stderr),
   });
 }

@@ -4,6 +4,8 @@ import type { Result } from '../../host/processes/exec.ts';
 import { getOwn } from '../../own-property.ts';
 import { quoteConfigValue } from '../settings/config-text.ts';
 import { parseIntegerSetting, parsePrimaryLimits } from '../settings/standby-limits.ts';
+import { megabyte } from '../../units/size.ts';
+import { parseControlData } from '../data/controldata.ts';
 
 export type ServerSettings = Readonly<Record<string, string | number>>;
 
@@ -47,6 +49,7 @@ export function deriveSecondServerSettings(facts: SecondServerFacts): ServerSett
     name.includes('.') || inheritedNames.includes(name);
   return {
     ...Object.fromEntries(Object.entries(configured).filter(isInherited)),
+    ...raiseWalSizes(parseControlData(control).segmentBytes),
     max_connections: connections,
     max_locks_per_transaction: Math.max(limits.max_locks_per_transaction, locks),
     max_prepared_transactions: prepared,
@@ -65,6 +68,16 @@ export function deriveSecondServerSettings(facts: SecondServerFacts): ServerSett
     listen_addresses: '',
     ssl: 'off',
   };
+}
+
+/** PostgreSQL's defaults, in megabytes. No server starts unless each of these sizes holds two WAL segments. */
+export const walSizeDefaults = { min_wal_size: 80, max_wal_size: 1024 } as const;
+
+/** Returns the sizes of the WAL whose defaults are too small for these segments. */
+export function raiseWalSizes(segmentBytes: number): Readonly<Record<string, string>> {
+  const least = (2 * segmentBytes) / megabyte;
+  const tooSmall = Object.entries(walSizeDefaults).filter(([, size]) => size < least);
+  return Object.fromEntries(tooSmall.map(([name]) => [name, `${least}MB`]));
 }
 
 const readControlSetting = ({ stdout }: Result, name: string): string | undefined =>

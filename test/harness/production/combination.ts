@@ -1,27 +1,35 @@
 // The combination of features that a seed selects.
 import { chance, pick, seeded } from '../random.ts';
 import { defineFeature, features, type Feature } from './features.ts';
+import { drawInitdbChoices, usualInitdbChoices, type InitdbChoices } from './initdb.ts';
 
 /** `link`: pg_wal is a link to another file system. `mount`: that file system is mounted at pg_wal. */
 export type WalPlace = 'inside' | 'link' | 'mount';
 
-export type Combination = Readonly<{ features: readonly Feature[]; wal: WalPlace; segmentMb: number }>;
+export type Combination = InitdbChoices & Readonly<{ features: readonly Feature[]; wal: WalPlace }>;
 
 /** What a case needs, whatever the seed. */
-export type Demands = Readonly<{ with?: readonly Feature[]; without?: readonly Feature[]; wal?: WalPlace }>;
+export type Demands = Readonly<{
+  with?: readonly Feature[];
+  without?: readonly Feature[];
+  wal?: WalPlace;
+  initdb?: Partial<InitdbChoices>;
+}>;
 
 /**
  * Without a seed, selects every feature and WAL by link. Only a demand selects the many relations, which are slow, or a mount at pg_wal,
  * which some commands refuse.
  */
 export function chooseCombination(seed: number | undefined, demands: Demands): Combination {
-  const offered = seed === undefined ? ({ features, wal: 'link', segmentMb: 2 } as const) : drawCombination(seed);
+  const offered =
+    seed === undefined ? ({ features, wal: 'link', ...usualInitdbChoices } as const) : drawCombination(seed);
   const isChosen = (feature: Feature): boolean =>
     demands.with?.includes(feature) === true || (offered.features.includes(feature) && feature !== 'many relations');
   return {
+    ...offered,
+    ...demands.initdb,
     features: features.filter((feature) => isChosen(feature) && demands.without?.includes(feature) !== true),
     wal: demands.wal ?? offered.wal,
-    segmentMb: offered.segmentMb,
   };
 }
 
@@ -30,7 +38,7 @@ function drawCombination(seed: number): Combination {
   return {
     features: features.filter(() => chance(random, 2 / 3)),
     wal: pick(random, ['inside', 'link'] as const),
-    segmentMb: pick(random, [1, 4, 16, 32]),
+    ...drawInitdbChoices(random),
   };
 }
 

@@ -8,6 +8,7 @@ import { must as mustRun } from '../testbed/processes.ts';
 import { chooseCombination, listSettings, type Combination, type Demands } from './combination.ts';
 import { base, defineFeature } from './features.ts';
 import { mountVolume, type Stage } from './stage.ts';
+import { prepareInitdbOptions } from './initdb.ts';
 
 /** A running server, with its socket in `folder`. The directory `volumes` has its linked WAL and its tablespaces. */
 export type Production = Instance &
@@ -53,7 +54,7 @@ const originals = new Map<string, Promise<string>>();
 
 /** Returns the folder of the stopped original. */
 function ensureOriginal(stage: Stage, combination: Combination): Promise<string> {
-  const key = JSON.stringify([stage.major, combination.features, combination.segmentMb]);
+  const key = JSON.stringify([stage.major, { ...combination, wal: undefined }]);
   const original = originals.get(key) ?? buildOriginal(stage, combination, `original${originals.size}`);
   originals.set(key, original);
   return original;
@@ -65,7 +66,7 @@ async function buildOriginal({ rig, major }: Stage, combination: Combination, na
   const site = { major, tablespace: join(folder, 'fast'), publisher: join(rig.root, 'publisher') };
   for (const path of [folder, site.tablespace]) makeFolder(path);
   const checksums = combination.features.includes('checksums') ? ['-k'] : major >= 18 ? ['--no-data-checksums'] : [];
-  const options = ['-N', '-Atrust', '--locale=C.UTF-8', '-EUTF8', `--wal-segsize=${combination.segmentMb}`];
+  const options = ['-N', '-Atrust', ...prepareInitdbOptions(combination, major)];
   await must(rig, ['initdb', ...options, ...checksums, server.data]);
   const lines = Object.entries(listSettings(combination, major)).map(([key, value]) => `${key} = '${value}'\n`);
   mkdirSync(join(server.data, 'conf.d'));
@@ -73,6 +74,17 @@ async function buildOriginal({ rig, major }: Stage, combination: Combination, na
   execFileSync('chown', ['-R', 'postgres:', join(server.data, 'conf.d')]);
   await startServer(server, quietSettings);
   try {
+    if (combination.superuser !== 'postgres')
+      await must(rig, [
+        'createuser',
+        '-h',
+        folder,
+        '-U',
+        combination.superuser,
+        '--superuser',
+        '--replication',
+        'postgres',
+      ]);
     const scripts = [base, ...combination.features.map(defineFeature)].map(({ create }) => create?.(site));
     await runScript(server, joinScripts(scripts), 'postgres');
   } finally {

@@ -61,6 +61,49 @@ async function showLinkedPrograms(stage: Stage): Promise<void> {
   }
 }
 
+/** The mount at hidden/inner lies under a later one, so no path leads to it. */
+async function showMounts(stage: Stage): Promise<void> {
+  const { own, side } = makeFolders(stage);
+  const view = { writable: [own], programs: [] };
+  execFileSync('mount', ['--bind', side, '/opt']);
+  try {
+    for (const points of [
+      ['/opt/a 1', '/opt/a 1/b'],
+      ['/opt/hidden/inner', '/opt/hidden'],
+    ]) {
+      for (const point of points) mountVolume(stage.rig, point);
+      writeFileSync('/opt/a 1/b/library', 'mounted');
+      await expectRun(view, "cat '/opt/a 1/b/library'", [0, /^mounted$/]);
+      for (const point of ['/opt/a 1', points[1]])
+        await expectRun(view, `touch '${point ?? ''}/new'`, [1, /Read-only/]);
+    }
+    asPostgres('touch', '/opt/a 1/b/outside');
+  } finally {
+    execFileSync('umount', ['--lazy', '/opt']);
+  }
+}
+
+async function showLinkedFiles(stage: Stage): Promise<void> {
+  const { own, shown, live, side } = makeFolders(stage);
+  const prefix = join(stage.root, 'prefix');
+  makeFolder(prefix);
+  asPostgres('truncate', '--size=20000000', `${live}/large`);
+  const links = [
+    [`${prefix}/chain`, `${side}/step`],
+    [`${side}/step`, '../live data/large'],
+    [`${prefix}/folder`, '../shown'],
+    [`${shown}/inner`, `${side}/file`],
+    [`${prefix}/broken`, `${side}/missing`],
+    [`${prefix}/loop`, 'loop'],
+  ] as const;
+  for (const [link, target] of links) asPostgres('ln', '-s', target, link);
+  const view = { writable: [own], programs: [`${prefix}/bin`] };
+  await expectRun(view, `cd ${prefix}; wc -c <chain; cat folder/file folder/inner`, [0, /^20000000\nshown\nside\n$/]);
+  for (const name of ['chain', 'folder/new', 'folder/inner'])
+    await expectRun(view, `touch ${prefix}/${name}`, [1, /Read-only/]);
+  await expectRun(view, `cat '${live}/file'`, [1, /No such file/]);
+}
+
 async function refuseViews(stage: Stage): Promise<void> {
   const { own, side } = makeFolders(stage);
   const closed = join(stage.root, 'closed');
@@ -91,6 +134,18 @@ async function confineTablespace(stage: Stage): Promise<void> {
 
 export const confinementCases: readonly ProductionCase[] = [
   { name: 'confinement: programs behind a link are visible', versions: [15], play: showLinkedPrograms },
+  {
+    name: 'confinement: mounts below /opt are visible, and read-only',
+    versions: [15],
+    level: 'default',
+    play: showMounts,
+  },
+  {
+    name: 'confinement: what the installation links to is visible, and read-only',
+    versions: [15],
+    level: 'default',
+    play: showLinkedFiles,
+  },
   { name: 'confinement: no path or link leads a write outside', versions: [15], level: 'default', play: confineWrites },
   { name: 'confinement: a view that cannot be made runs nothing', versions: [15], play: refuseViews },
   { name: 'confinement: a new tablespace gets a private directory, or none', play: confineTablespace },

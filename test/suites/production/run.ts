@@ -9,6 +9,7 @@ import { fixtureCases } from './fixture-cases.ts';
 import { agentCases } from './rejoin/agent-cases.ts';
 import { walCases } from './rejoin/wal-cases.ts';
 import { restoreCases } from './restore-cases.ts';
+import { secondServerCases } from './second-server-cases.ts';
 import { sourceCases } from './source-cases.ts';
 import { tableCopyCases } from './table/copy-cases.ts';
 import { tableDefinitionCases } from './table/definition-cases.ts';
@@ -22,6 +23,7 @@ import { repositoryCases } from './repository-cases.ts';
 const cases = [
   ...fixtureCases,
   ...confinementCases,
+  ...secondServerCases,
   ...restoreCases,
   ...tableSearchCases,
   ...tableIdentityCases,

@@ -14,6 +14,7 @@ export const sourceEffects = {
   'dump-compare': needsSource,
   'carry-settings': succeeds,
   'complete-tar': needsNewServer,
+  'ensure-superuser': succeeds,
   recover: needsNewServer,
   'compare-copy': needsNewServer,
   'discard-tablespaces': succeeds,

@@ -6,19 +6,24 @@ import { serviceUser } from '../../data-directory.ts';
 import { type PrivateServer } from '../clients.ts';
 import { comparisonFunctions } from '../comparison.ts';
 import { formatPrivateConnection } from '../../private-socket.ts';
+import { confinementHint, libraryDirectoriesFunction } from '../../../../lib/postgres/second-server/installation.ts';
 
 // The WAL of a base backup may create a tablespace at the source's path, which may be in use on this host. So the replay is confined to
 // the copy and its staged tablespaces (docs/decisions/0036).
-const recoverProgram = `user=$1 bindir=$2 data=$3; shift 3
+const recoverProgram = `${libraryDirectoriesFunction}user=$1 bindir=$2 data=$3; shift 3
 as_user "$user" test -e "$data/backup_label" || exit 0
 set -- "$@" write "$data" "$data"
 for oid in $(as_user "$user" ls -- "$data/pg_tblspc" | grep -x '[0-9]*'); do
   staged=$(as_user "$user" readlink -- "$data/pg_tblspc/$oid")
   set -- "$@" write "$staged" "$staged"
 done
-"$@" read "\${bindir%/*}" -- "$bindir/postgres" --single -D "$data" -c archive_mode=off -c log_destination=stderr -c shared_buffers=128MB \\
+libraries=$(list_library_directories as_user "$user" "$bindir/postgres" -D "$data" -C)
+set -f; IFS='
+'
+for directory in $libraries; do set -- "$@" programs "$directory"; done
+"$@" programs "\${bindir%/*}" -- "$bindir/postgres" --single -D "$data" -c archive_mode=off -c log_destination=stderr -c shared_buffers=128MB \\
   -c huge_pages=off -c synchronous_standby_names= postgres </dev/null >/dev/null || {
-  echo 'the WAL of the base backup could not be replayed. If a tablespace was created during the backup, take another one' >&2
+  echo 'the WAL of the base backup could not be replayed. If a tablespace was created during the backup, take another one. ${confinementHint}' >&2
   exit 1
 }`;
 

@@ -104,6 +104,9 @@ else:
     elif lost and rules["isTar"]:
         too_few = [one for one in count_slots() if not effective.get(one[0], "").isdigit() or int(effective[one[0]]) < int(one[1])]
         for setting in read_limits() + too_few: add(*setting)
+two_segments = int(re.search(r"^Bytes per WAL segment: +(\d+)$", must(bindir + "/pg_controldata", data), re.M).group(1)) // 2 ** 19
+for name, default in sorted(rules["walSizes"].items()):
+    if name not in effective and default < two_segments: add(name, "%dMB" % two_segments)
 `;
 
 // postgresql.auto.conf is read after cfha.conf. So that file keeps a limit that is above cfha's default, which the data may need.

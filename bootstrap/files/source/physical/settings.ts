@@ -7,6 +7,7 @@ import { reservedSettings } from '../../../region-file/schema/settings.ts';
 import { formatServerSettings } from '../../server-settings.ts';
 import { pythonFunction } from '../tar.ts';
 import { carrySettingsProgram } from './settings-program.ts';
+import { walSizeDefaults } from '../../../../lib/postgres/second-server/settings.ts';
 
 /** The places of the source's files, which mean nothing in the region. */
 const paths = ['data_directory', 'config_file', 'hba_file', 'ident_file', 'external_pid_file', 'stats_temp_directory'];
@@ -27,6 +28,7 @@ export function carrySettingsArgv({ spec, layout }: Pick<RegionContext, 'spec' |
     isCopy,
     isTar: source.tar !== undefined,
     paths,
+    walSizes: walSizeDefaults,
     version: layout.version,
     role: source.clone?.user,
     reserved: [...reserved, ...paths, ...socketLimits, ...['ssl', 'ssl_cert_file', 'ssl_key_file'].filter(isOwn)],

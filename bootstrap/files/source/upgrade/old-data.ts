@@ -7,6 +7,7 @@ import { listPackagings } from '../../../../lib/postgres/packagings.ts';
 import { confinementArgv } from '../../../../lib/postgres/second-server/confinement.ts';
 import type { ServerSettings } from '../../../../lib/postgres/second-server/settings.ts';
 import { serviceUser } from '../../data-directory.ts';
+import { libraryDirectoriesFunction } from '../../../../lib/postgres/second-server/installation.ts';
 
 export type UpgradeSource = {
   readonly data: string;
@@ -71,12 +72,13 @@ is_left_over() { case $(socket_of "$old") in /dev/shm/cfha-upgrade.* | *.cfha-ne
 
 // Prints the path of postgresql.conf, then the words of `confinementScript`, one in each line. Mounts cannot be nested, so a directory
 // within another one is left out.
-const listViewProgram = `${oldDataScript}access=$1; echo "$config"
-hba=$(configured hba_file); ident=$(configured ident_file); libraries=$(configured dynamic_library_path)
+const listViewProgram = `${oldDataScript}${libraryDirectoriesFunction}access=$1; echo "$config"
+hba=$(configured hba_file); ident=$(configured ident_file)
 { echo "$old"; layout wal 1; layout tablespace 2; } | sed 's,/*$,/,' | LC_ALL=C sort |
   awk -v access="$access" 'NR > 1 && index($0, outer) == 1 { next } { outer = $0; sub(/.$/, ""); print access; print; if (access == "write") print }'
+{ dirname -- "$at" "$bindir"; list_library_directories configured; } | grep '^/.' | xargs -r -d '\\n' realpath -ms -- | sed 'i programs'
 {
-  dirname -- "$at"; dirname -- "$bindir"; layout config 1; echo "$hba"; echo "$ident"; echo "$libraries" | tr : '\\n'
+  layout config 1; echo "$hba"; echo "$ident"
   layout config 1 | xargs -d '\\n' sed -nE "s/^[[:space:]]*include_dir[[:space:]=]+'([^']*)'.*/\\\\1/Ip" --
   [ "$access" = write ] || echo "$(socket_of "$old")/.s.PGSQL.$(sed -n 4p "$old/postmaster.pid")"
 } | grep '^/.' | xargs -d '\\n' realpath -ms -- | sed 'i read'`;

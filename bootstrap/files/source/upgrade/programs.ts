@@ -4,10 +4,13 @@ import { comparisonFunctions } from '../comparison.ts';
 import { oldDataScript } from './old-data.ts';
 import { originLimitFunction, serverFunctions } from './servers.ts';
 
+const installerSql = 'SELECT rolname FROM pg_catalog.pg_roles WHERE oid OPERATOR(pg_catalog.=) 10';
+
 // $added: the administrator's settings as lines of a configuration file. The old server gets those that it knows and that have a plain
 // value. These must be on its command line, and pg_upgrade passes that through two shells.
+// pg_upgrade works only as the superuser that initdb has created, which may have any name. No other user of the host can enter $work.
 const oldServerFunctions = `prepare_old_options() {
-  echo 'local all all peer' >"$work/hba.conf"; : >"$work/ident.conf"
+  echo 'local all all trust' >"$work/hba.conf"; : >"$work/ident.conf"
   limits=$(print_limits); origins=$(origin_limit)
   options="$(locating_options) -c hba_file=$work/hba.conf -c ident_file=$work/ident.conf$(isolation "$major")"
   for setting in $limits $(printf '%s' "$added" | sed -nE "/^shared_preload_libraries /d; s/^([a-z0-9_]+) = '([[:alnum:]_.]+)'$/\\\\1=\\\\2/p"); do
@@ -17,7 +20,16 @@ const oldServerFunctions = `prepare_old_options() {
 start_old() {
   if is_left_over && "$at/pg_ctl" -D "$old" status >/dev/null; then stop_server "$at" "$old"; fi
   start_server "$at" "$old" "$options"
+  if ! installer=$(find_installer "$here" 2>"$work/log"); then
+    stop_server "$at" "$old"
+    installer=$(echo '${installerSql}' | eval "\\"\\$at/postgres\\" --single -D \\"\\$old\\" $options postgres" 2>>"$work/log" |
+      sed -n 's/.*rolname = "\\(.*\\)".(typeid.*/\\1/p')
+    [ -n "$installer" ] || fail_with_log
+    start_server "$at" "$old" "$options"
+  fi
+  export PGUSER="$installer"
 }
+find_installer() { run_sql "$1" postgres '${installerSql}'; }
 read_old() {
   template() { run_sql "$1" postgres "SELECT $2 FROM pg_database WHERE datname = 'template0'"; }
   charset=$(template "$1" 'pg_encoding_to_char(encoding)'); collate=$(template "$1" datcollate); ctype=$(template "$1" datctype)
@@ -34,8 +46,9 @@ const newServerFunctions = `create_new() {
   checksums=; if control 'Data page checksum version' | grep -q '^[1-9]'; then checksums=--data-checksums
   elif "$bindir/initdb" --help | grep -q -e --no-data-checksums; then checksums=--no-data-checksums; fi
   segment=$(control 'Bytes per WAL segment')
-  "$bindir/initdb" -D "$new" --no-sync --encoding="$charset" --lc-collate="$collate" --lc-ctype="$ctype" --wal-segsize="$((segment / 1048576))" \${checksums:+"$checksums"} --auth-local=peer --auth-host=scram-sha-256 >/dev/null
-  wanted=$(cat "$new/PG_VERSION"); mv -- "$new/postgresql.auto.conf" "$work/auto.conf"
+  case $(stat -c %a -- "$old") in *750) shared=--allow-group-access ;; *) shared= ;; esac
+  "$bindir/initdb" -D "$new" --no-sync --username="$PGUSER" \${shared:+"$shared"} --encoding="$charset" --lc-collate="$collate" --lc-ctype="$ctype" --wal-segsize="$((segment / 1048576))" \${checksums:+"$checksums"} --auth-local=peer --auth-host=scram-sha-256 >/dev/null
+  wanted=$(cat "$new/PG_VERSION"); cp -- "$new/postgresql.auto.conf" "$work/auto.conf"
   until write_settings && try_server "$bindir" "$new" ''; do
     library=$(sed -nE 's/.*FATAL: +could not access file "([^"]*)".*/\\1/p' "$work/log")
     library=$library awk -F "'" '$1 != "shared_preload_libraries = " { print; next } { kept = ""; n = split($2, names, ",")
@@ -47,7 +60,7 @@ const newServerFunctions = `create_new() {
 }
 write_settings() {
   { isolation "$wanted" | sed "s/ -c \\\\([a-z_]*\\\\)=\\\\([^ ]*\\\\)/\\\\1 = '\\\\2'\\\\n/g"; cat "$work/inherited.conf"
-    echo "$limits"; print_slots "$wanted" "$origins"; printf '%s' "$added"; } >"$new/postgresql.auto.conf"
+    echo "hba_file = '$work/hba.conf'"; echo "$limits"; print_slots "$wanted" "$origins"; printf '%s' "$added"; } >"$new/postgresql.auto.conf"
 }
 run_upgrade() (
   mkdir -p "$new/cfha-upgrade"; cd "$new/cfha-upgrade" || exit 1
@@ -57,8 +70,9 @@ run_upgrade() (
     "$bindir/pg_upgrade" -b "$at" -B "$bindir" -d "$old" -D "$new" -s "$work" -o "$options" -j "$jobs" "$@" >"$work/output" 2>&1 && exit
   reason=$(awk '/ ok$/ { text = ""; next } /^(-+|Failure, exiting|.failure.|)$/ { next } { text = text " " $0 } END { print text }' "$work/output" | tr -s ' ' | head -c 450)
   details=$({ find "$new" -maxdepth 3 -name '*.txt' -exec head -q -n 4 -- {} +
-    find "$new" -maxdepth 4 -name 'pg_upgrade_*.log' -exec grep -a -h -m 1 -B 1 -E '^pg_[a-z]*: error|FATAL: ' -- {} + || echo 'No log names an error.'; } | tr '\\n' ' ' | head -c 450)
-  fail "pg_upgrade has failed:$reason $details"
+    find "$new" -maxdepth 4 -name 'pg_upgrade_*.log' -exec grep -a -h -m 1 -B 1 -E '^pg_[a-z]*: error|FATAL: ' -- {} + || echo 'No log names an error.'; } |
+    grep -av -e 'terminating connection' -e '^--$' | tr '\\n' ' ' | head -c 450)
+  fail_confined "pg_upgrade has failed:$reason $details"
 )
 `;
 
@@ -85,7 +99,10 @@ WHERE NOT EXISTS (SELECT 1 FROM pg_db_role_setting WHERE setdatabase = 0 AND set
 export const upgradePrograms = {
   /** Runs `pg_upgrade --check` against the running server of the data. Changes nothing. */
   checkRunning: `${start}${checkFunction}port=$(sed -n 4p "$old/postmaster.pid")
-read_old "host=$(socket_of "$old") port=$port"; check -p "$port"`,
+live="host=$(socket_of "$old") port=$port"
+read_old "$live"; PGUSER=$(find_installer "$live"); export PGUSER
+refusal=$(run_sql "$live" template1 '' 2>&1) || { echo "pg_upgrade --check cannot run in advance, because it must log in as $PGUSER: $refusal"; exit 0; }
+check -p "$port"`,
 
   /** Runs `pg_upgrade --check` on stopped data. */
   checkStopped: `${start}${checkFunction}start_old; read_old "$here"; stop_server "$at" "$old"; check -p 50432`,

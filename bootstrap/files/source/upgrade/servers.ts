@@ -1,6 +1,7 @@
 // Shell functions that run the second servers of an upgrade, by the rules of lib/postgres/second-server/settings.ts.
 import { quoted, quotedFunction } from '../../../../lib/host/processes/shell.ts';
 import { inheritedNames, leastSlots } from '../../../../lib/postgres/second-server/settings.ts';
+import { confinementHint, missingFilePattern } from '../../../../lib/postgres/second-server/installation.ts';
 
 // A server outlives a killed program, because pg_ctl gives it a session of its own. So does this watcher, which then stops the servers whose
 // socket is in the work directory. The watcher looks twice, because a server that is just starting has not named its socket yet.
@@ -11,9 +12,17 @@ done`;
 const watcherProgram = `stopper=$1; tail --pid="$2" -s 0.1 -f /dev/null; shift 2
 sh -c "$stopper" stop "$@"; sleep 2; sh -c "$stopper" stop "$@"; rm -rf -- "$1"`;
 
-/** Prints the old server's settings without which the data cannot be read, as lines of a configuration file. */
-const inheritedSql = `SELECT name || ' = ''' || replace(replace(replace(setting, chr(92), repeat(chr(92), 2)), '''', ''''''), chr(10), chr(92) || 'n') || ''''
-FROM pg_settings WHERE source = 'configuration file' AND (name LIKE '%.%' OR name IN ('${inheritedNames.join("', '")}')) ORDER BY name`;
+/** The settings that the new server takes from the old one, besides those with a dot in their names. */
+export const upgradedNames: readonly string[] = [...inheritedNames, 'default_text_search_config'];
+
+const selectLineSql = `SELECT name || ' = ''' || replace(replace(replace(setting, chr(92), repeat(chr(92), 2)), '''', ''''''), chr(10), chr(92) || 'n') || ''''`;
+
+/** Prints those settings as lines of a configuration file. */
+const inheritedSql = `${selectLineSql}
+FROM pg_settings WHERE source = 'configuration file' AND (name LIKE '%.%' OR name IN ('${upgradedNames.join("', '")}')) ORDER BY name`;
+
+/** Only this view has the settings that no loaded library defines. */
+const customSql = `${selectLineSql} FROM pg_file_settings WHERE name LIKE '%.%' ORDER BY seqno`;
 
 /** The shell function `origin_limit` prints how many replication origins the old server admits. */
 export const originLimitFunction = `origin_limit() {
@@ -54,11 +63,18 @@ try_server() {
   : >"$work/log"
   "$1/pg_ctl" -D "$2" -w -l "$work/log" -o "$3 -k $work -p 50432 -c listen_addresses=" start >/dev/null 2>&1
 }
-fail_with_log() { fail "PostgreSQL does not start: $(tail -n 6 "$work/log" | grep -v 'system is shut down' | tr '\\n' ' ')"; }
+fail_confined() {
+  if printf '%s\\n' "$1" | grep -Eq ${quoted(missingFilePattern.source)}; then fail "$1" ${quoted(confinementHint)}; fi
+  fail "$1"
+}
+fail_with_log() { fail_confined "PostgreSQL does not start: $(tail -n 6 "$work/log" | grep -v 'system is shut down' | tr '\\n' ' ')"; }
 start_server() { try_server "$@" || fail_with_log; }
 stop_server() { "$1/pg_ctl" -D "$2" -w -m fast stop >/dev/null; }
 larger() { if [ "$1" -gt "$2" ]; then echo "$1"; else echo "$2"; fi; }
-print_inherited() { run_sql "$1" postgres ${quoted(inheritedSql)}; }
+print_inherited() {
+  [ "$major" -lt 10 ] || run_sql "$1" postgres ${quoted(customSql)}
+  run_sql "$1" postgres ${quoted(inheritedSql)}
+}
 # pg_dump locks all tables of a database at once. Each table has a file, and the lock table has that many entries for each connection.
 print_limits() (
   connections=$(configured max_connections); connections=$(larger "$connections" 50); locks=$(configured max_locks_per_transaction)

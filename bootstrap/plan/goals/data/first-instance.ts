@@ -26,6 +26,7 @@ import { listUpgradeCommands } from './source-upgrade.ts';
 import { testNewFilesCommand } from '../../../access/host-access.ts';
 import { findSocketDirectory } from '../../../files/private-socket.ts';
 import { buildFirstWalCommands } from '../../../wal-volume/goals.ts';
+import { ensureSuperuserArgv } from '../../../files/source/superuser.ts';
 
 /** A new instance needs no separate test of its files: it replaces nothing, and starts with them before it gets its name. */
 function listFirstInstanceCommands(context: RegionContext, host: HostFacts): Command[] {
@@ -140,14 +141,12 @@ function listDatabaseCommands(context: RegionContext, folder: string): Command[]
       ? []
       : ['synchronous_standby_names=', 'max_worker_processes=0', 'max_logical_replication_workers=0']),
   ];
+  const start = startServerArgv(context, folder, options);
   const { before, after } = listSourceCommands(context, folder);
   return [
     ...ifLinked('create a link for the private socket', ['ln', '-sfT', '--', folder, socket]),
-    buildFirstNodeCommand(
-      context,
-      'start the new instance with a private socket and without TCP',
-      startServerArgv(context, folder, options),
-    ),
+    buildFirstNodeCommand(context, 'start the new instance with a private socket and without TCP', start),
+    ...listSuperuserCommands(context, folder, start),
     ...before,
     {
       ...buildFirstNodeCommand(context, 'create roles and databases', runSqlArgv(context, socket)),
@@ -156,6 +155,19 @@ function listDatabaseCommands(context: RegionContext, folder: string): Command[]
     ...after,
     buildFirstNodeCommand(context, 'stop the new instance', stopServerArgv(context, folder)),
     ...ifLinked('remove the link for the private socket', ['rm', '--', socket]),
+  ];
+}
+
+/** The other sources are loaded into the result of bootstrap's own initdb, or were read as postgres already. */
+function listSuperuserCommands(context: RegionContext, data: string, start: Command['run']): Command[] {
+  const { source = {}, port } = context.spec.postgres;
+  if (![source.clone, source.tar, source.upgrade, source.in_place].some(Boolean)) return [];
+  const run = ensureSuperuserArgv({ bindir: context.layout.bindir, data, port }, start);
+  return [
+    {
+      ...buildFirstNodeCommand(context, 'create the superuser postgres, if it is missing', run),
+      readNotes: listMoveNotes,
+    },
   ];
 }
 

@@ -28,6 +28,7 @@ const wordingByRemark: Readonly<Record<string, Wording>> = {
   'lost access rule': ['these lines of the former pg_hba.conf', 'Write those that you need into postgres.access'],
   'lost change': ['what has changed at the source since the copy began', 'If the region is to replace the source, stop the application, and build the region again'],
   'lost WAL volume': ['the source’s place for the WAL, and keeps it in the data directory unless postgres.wal is set', 'To use another volume, see docs/build/memory-and-wal-disk.md'],
+  'kept added superuser': ['a new superuser without a password, as which cfha logs in on the nodes', 'Keep this role'],
   'kept prepared transaction': ['prepared transactions, which hold their locks', 'Commit them or roll them back on the region’s primary'],
   'kept subscription': ['enabled subscriptions, which use the same slots as the source’s', 'Keep the source stopped, or disable its subscriptions: each change reaches only one of the two'],
   'kept slot': ['replication slots, which keep WAL on the first node', 'Point their consumers to the region, or drop the slots with pg_drop_replication_slot'],
