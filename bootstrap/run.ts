@@ -200,7 +200,9 @@ function buildRegionRunSteps(run: BootstrapRunContext): RunSteps<Facts> {
       ...(await collectFindings(run, facts, probe)),
       ...(await listUnloggedNotes(context, hosts, facts)),
     ],
-    findObstacle: (facts) => findUnapprovedRestart(run, facts),
+    // A slot may have fallen further behind while the administrator read the plan.
+    findObstacle: (facts) =>
+      findUnapprovedRestart(run, facts) ?? listSettingTooLowFindings(context, facts, run.locateKey)[0],
     listGoals,
     reportOutcome: (outcome) => reportOutcome(run, outcome),
   };

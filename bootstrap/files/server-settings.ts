@@ -12,6 +12,9 @@ import { formatTlsSettings } from './tls.ts';
 /** Returns the first line of cfha.conf. Bootstrap recognises the data directory of a region by this line. */
 export const formatRegionMarkerLine = (spec: RegionSpec): string => `# cfha region ${spec.region}`;
 
+/** The line of cfha.conf after which `postgres.settings` follow. */
+export const chosenSettingsHeading = '# postgres.settings of the region file.';
+
 /** Returns cfha.conf, which postgresql.conf includes. A setting in `postgres.settings` replaces cfha's default for that setting. */
 export function formatServerSettings(spec: RegionSpec, layout: Pick<NodeLayout, 'home'>): string {
   const settings = Object.entries(spec.postgres.settings);
@@ -21,7 +24,7 @@ export function formatServerSettings(spec: RegionSpec, layout: Pick<NodeLayout, 
     .filter((line) => !isReplaced(line));
   if (settings.length === 0) return own.join('\n');
   const lines = settings.map(([name, value]) => `${name} = ${quoteConfigValue(value)}\n`);
-  return `${own.join('\n')}\n# postgres.settings of the region file.\n${lines.join('')}`;
+  return `${own.join('\n')}\n${chosenSettingsHeading}\n${lines.join('')}`;
 }
 
 /** Returns the lines that cfha itself writes into cfha.conf, before `postgres.settings` is applied. */

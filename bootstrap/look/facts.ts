@@ -7,6 +7,7 @@ import type { OperationTime } from '../../lib/pacemaker/cib/operations.ts';
 import type { InvalidLine } from '../access/access-merge.ts';
 import type { Configuration } from '../../lib/pacemaker/cib/configuration.ts';
 import type { RepositoryState } from '../repository/state.ts';
+import type { ServerUse } from '../setting-changes/server-use.ts';
 
 export type FileFacts = { readonly sha256: string; readonly mode: string; readonly owner: string };
 
@@ -43,27 +44,6 @@ export type ServerFacts =
  * A PostgreSQL setting whose new value needs a restart. `now` is the value in effect, and `next` is the value in the configuration files.
  */
 export type PendingSetting = { readonly name: string; readonly now: string; readonly next: string };
-
-export type ReplicationSlot = {
-  readonly name: string;
-  readonly logical: boolean;
-  /** Whether a receiver is connected to the slot, or the slot is synchronised from the primary (pg_replication_slots.synced). */
-  readonly inUse: boolean;
-};
-
-/**
- * The replication slots, WAL receivers and replication origins of a running server. The preflight compares their numbers with limits such
- * as max_replication_slots.
- */
-export type ReplicationUse = {
-  readonly slots: readonly ReplicationSlot[];
-  /** The application names of connected standbys and subscribers; base backups are left out. */
-  readonly receivers: readonly string[];
-  /** The names of the replication origins, from which this server receives changes by logical replication. */
-  readonly origins: readonly string[];
-  /** The words of synchronous_standby_names and synchronized_standby_slots. */
-  readonly awaited?: readonly string[];
-};
 
 /** A line in PostgreSQL's configuration files: either a line outside cfha.conf, or a line of cfha.conf that PostgreSQL refuses. */
 export type SettingLine = {
@@ -157,8 +137,8 @@ export type HostFacts = {
   readonly pendingRestart: readonly PendingSetting[];
   /** Configuration lines that cfha has not written, in the order in which PostgreSQL reads them; undefined if PostgreSQL does not run. */
   readonly settingLines?: readonly SettingLine[];
-  /** Replication slots, receivers and origins; undefined if PostgreSQL does not run. */
-  readonly replicationUse?: ReplicationUse;
+  /** Replication slots, sessions and the like; undefined if PostgreSQL does not run. */
+  readonly replicationUse?: ServerUse;
   /** Configuration files that have changed since PostgreSQL loaded them. */
   readonly unloadedFiles: readonly string[];
   /** Whether the firewall rules that cfha has written are active. */

@@ -36,6 +36,7 @@ import { jobFilePaths, jobs } from '../files/jobs.ts';
 import { formatWalVolumeScript } from '../wal-volume/scripts.ts';
 import { findRepository, repositoryFiles } from '../repository/repository.ts';
 import { formatRepositoryFactsScript } from '../repository/state.ts';
+import { formatServerUseSql } from '../setting-changes/server-use.ts';
 
 const clusterUnits = `pcsd.service corosync.service pacemaker.service corosync-qdevice.service ${sbdUnit} cfha-routes.service cfha-firewall.service`;
 const optionalUnits = [...monitoringUnits, ...jobs.map(({ unit }) => unit)];
@@ -112,12 +113,7 @@ SELECT json_build_object(
     FROM pg_file_settings LEFT JOIN (SELECT lower(name) AS of, context = 'postmaster' AND pending_restart AS waits FROM pg_settings) s ON of = lower(name),
       LATERAL (SELECT CASE WHEN error <> 'setting could not be applied' OR NOT waits THEN error END AS refusal) r
     WHERE sourcefile !~ '/(recovery|rep_mode)[.]conf$' AND (sourcefile NOT LIKE '%/cfha.conf' OR refusal IS NOT NULL)),
-  'use', json_build_object(
-    'slots', ARRAY(SELECT json_build_object('name', slot_name, 'logical', slot_type = 'logical', 'inUse', active OR coalesce(to_jsonb(s)->>'synced', '') = 'true')
-                   FROM pg_replication_slots s ORDER BY slot_name),
-    'receivers', ARRAY(SELECT application_name FROM pg_stat_replication WHERE state <> 'backup' ORDER BY 1),
-    'awaited', regexp_split_to_array(concat_ws(',', current_setting('synchronous_standby_names'), current_setting('synchronized_standby_slots', true)), '[", ()]+'),
-    'origins', ARRAY(SELECT external_id FROM pg_replication_origin_status ORDER BY 1)),
+  'use', ${formatServerUseSql(true)},
   'unloaded', (SELECT json_agg(file ORDER BY file) FROM (
       SELECT sourcefile AS file FROM pg_file_settings UNION SELECT current_setting('config_file') UNION SELECT current_setting('hba_file')
       UNION SELECT setting FROM pg_settings WHERE name IN ('ssl_cert_file', 'ssl_key_file', 'ssl_ca_file') AND setting <> '' AND current_setting('ssl') = 'on') f

@@ -72,9 +72,8 @@ answer=$(ask postgres "${closedDatabasesSql}")
 [ -z "$answer" ] || echo "database $(printf '%s' "$answer" | base64 -w0)"
 [ -z "$settings" ] || echo "settings $(PGOPTIONS=''; ask postgres "$settings" | base64 -w0)"`;
 
-// Prints the configuration files of a data directory and their includes, in the order in which PostgreSQL reads them. Debian has the files
-// below /etc.
-const readSettingsProgram = `${configValuesFunction}show() (
+/** The shell function `show FILE 0` prints a configuration file and its includes, in the order in which PostgreSQL reads them. */
+export const showConfigFunction = `${configValuesFunction}show() (
   [ "$2" -le 10 ] && [ -f "$1" ] && cd -- "$(dirname -- "$1")" || exit 0
   { cat -- "\${1##*/}"; echo; } | grep -av '^[[:space:]]*#' | while read -r line; do
     case $line in [Ii][Nn][Cc]*) found=$(printf '%s\\n' "$line" | config_values '${includeNames}') ;; *) found= ;; esac
@@ -85,7 +84,10 @@ const readSettingsProgram = `${configValuesFunction}show() (
     esac
   done
 )
-main=$1/postgresql.conf
+`;
+
+// Prints the configuration of a data directory. Debian has the files below /etc.
+const readSettingsProgram = `${showConfigFunction}main=$1/postgresql.conf
 [ -f "$main" ] || main=/etc/postgresql/$(head -c 10 -- "$1/PG_VERSION" | tr -cd 0-9.)/main/postgresql.conf
 show "$main" 0; show "$1/postgresql.auto.conf" 0`;
 

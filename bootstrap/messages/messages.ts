@@ -20,6 +20,9 @@ export type MessageText = readonly [text: string, remedy: string];
 /** The host that a message is about. The host's name is printed before the text. */
 export type HostDetails = { readonly host: string };
 
+/** A value is null if that server has no such setting, or if the source does not tell it. `restart`: the change waits for a restart. */
+export type SettingChange = Readonly<{ name: string; before: string | null; after: string | null; restart: boolean }>;
+
 /** Messages that end the preflight: bootstrap changes nothing until the problem is corrected. */
 export const preflightErrors = {
   UNREACHABLE: (r: HostDetails & { because: string }): MessageText => [
@@ -649,6 +652,14 @@ export const preflightNotes = {
   REGION_IS_COPY: (r: { original: string }): MessageText => [
     `the data are a copy${r.original === '' ? '' : ` of the region ${r.original}`}, so they have a new system identifier, and their subscriptions are disabled`,
     'Foreign servers and the jobs of extensions still lead to the systems that the original uses: check them.',
+  ],
+  SETTINGS_CHANGE: (r: HostDetails & { settings: string; changes: readonly SettingChange[] }): MessageText => [
+    'taking over the database changes settings of PostgreSQL',
+    `Check the old and the new values:${r.settings}To keep a value, write it into postgres.settings, or set the key that determines it.`,
+  ],
+  SETTINGS_UNCOMPARED: (r: HostDetails & { because: string }): MessageText => [
+    `the settings and limits of the database could not be compared with those that it will get: ${r.because}`,
+    'Remove the cause, and run the command again with --plan.',
   ],
   SOURCE_UNREAD: (r: { because: string }): MessageText => [
     `the extensions, locales and collations of the source could not all be read: ${r.because}`,

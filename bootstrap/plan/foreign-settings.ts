@@ -41,21 +41,24 @@ type ForeignSettings = {
 };
 
 /** Returns the configuration lines outside cfha.conf. The lines of cfha.conf do not matter, because bootstrap replaces that file. */
-const listForeignLines = ({ settingLines = [] }: HostFacts) =>
+export const listForeignLines = ({ settingLines = [] }: HostFacts): readonly SettingLine[] =>
   settingLines.filter(({ file }) => !file.endsWith('/cfha.conf'));
+
+/**
+ * Before `cfha adopt` has run, a data directory has no cfha.conf. The adoption includes cfha.conf at the end of postgresql.conf, so only
+ * postgresql.auto.conf will override it.
+ */
+export const overridesCfhaConf = ({ data }: HostFacts, { file, last }: SettingLine): boolean =>
+  data.state === 'ours' ? last : file.endsWith('.auto.conf');
 
 export function classifyForeignSettings({ spec, layout }: RegionContext, host: HostFacts): ForeignSettings {
   const lines = listForeignLines(host);
   const written = new Map(parseConfigText(formatServerSettings(spec, layout)).map(({ name, value }) => [name, value]));
-  // Before `cfha adopt` has run, a data directory has no cfha.conf. The adoption includes cfha.conf at the end of postgresql.conf, so only
-  // postgresql.auto.conf will override it.
-  const overridesCfhaConf = ({ file, last }: SettingLine) =>
-    host.data.state === 'ours' ? last : file.endsWith('.auto.conf');
   const effective = lines.filter(
     (one) =>
       one.error === '' &&
       one === lines.findLast(({ name }) => name === one.name) &&
-      (overridesCfhaConf(one) || !written.has(one.name)),
+      (overridesCfhaConf(host, one) || !written.has(one.name)),
   );
   const findWanted = (name: string) =>
     Object.hasOwn(spec.postgres.settings, name) || isDeterminedByRegionFile(name) ? written.get(name) : undefined;

@@ -10,8 +10,10 @@ import { isRegionCluster } from '../plan/goals/cluster.ts';
 import { collectArchiveFindings } from '../restore/preflight.ts';
 import { probeChangedDevices } from './changed-devices.ts';
 import { listNewVirtualIps, listVirtualIpFindings } from './findings/network.ts';
-import { listSourceContentFindings } from './findings/source/source.ts';
+import { listSourceContentFindings, type SourceInspection } from './findings/source/source.ts';
 import { isRegionBuilt, isStorageUnmounted, type PreflightInput } from './preflight.ts';
+import { parseStateFiles } from '../files/source/state-files.ts';
+import { compareAdoptedSettings, compareSourceSettings } from '../setting-changes/preflight.ts';
 
 /**
  * Runs the slow tests of look/probe.ts on a running cluster, but only in two cases. `cfha adopt` needs them because it changes the fence
@@ -63,6 +65,7 @@ export async function probeChanges(context: RegionContext, hosts: Hosts, input: 
   return [
     ...(await probeNewVirtualIps(context, hosts, facts)),
     ...(await probeChangedDevices(context, hosts, input)),
+    ...(await compareAdoptedSettings({ context, hosts }, facts)),
     ...(await collectSourceFindings(context, hosts, facts)),
     ...(await collectArchiveFindings({ context, hosts }, facts)),
   ];
@@ -79,13 +82,29 @@ export async function probeNewVirtualIps(context: RegionContext, hosts: Hosts, f
 }
 
 /** Returns the findings about the content of `postgres.source`; none once the first node has its data or the region is built. */
-async function collectSourceFindings(context: RegionContext, hosts: Hosts, facts: Facts): Promise<Message[]> {
+export async function collectSourceFindings(context: RegionContext, hosts: Hosts, facts: Facts): Promise<Message[]> {
   const first = getOwn(facts.hosts, context.layout.first.name);
   if (context.spec.postgres.source === undefined || first === undefined) return [];
   if (first.data.state === 'ours' || isRegionBuilt(context, facts)) return [];
-  const findings = listSourceContentFindings(context, await inspectSource(context, hosts, Object.keys(facts.hosts)));
+  const inspection = await inspectSource(context, hosts, Object.keys(facts.hosts));
+  const findings = [
+    ...listSourceContentFindings(context, inspection),
+    ...(await compareSettings(context, hosts, inspection)),
+  ];
   // The free space is not checked before bootstrap has created and mounted the storage.
   return findings.filter(
     (one) => one.code !== 'SOURCE_SPACE_SHORT' || !isStorageUnmounted(getHostFacts(facts, one.host)),
   );
+}
+
+/** A backup is compared where it is inspected (restore/preflight.ts). A tar file that cannot be read has a finding already. */
+async function compareSettings(
+  context: RegionContext,
+  hosts: Hosts,
+  { placement }: SourceInspection,
+): Promise<Message[]> {
+  const { backup: _, tar, ...others } = context.spec.postgres.source ?? {};
+  const files = parseStateFiles(placement?.source.stdout ?? '');
+  const isComparable = tar === undefined ? Object.values(others).some(Boolean) : files.size > 0;
+  return isComparable ? compareSourceSettings({ context, hosts }, files) : [];
 }

@@ -7,6 +7,7 @@ import { reservedSettings } from '../region-file/schema/settings.ts';
 import { parseSettingPython } from '../../lib/postgres/settings/config-scripts.ts';
 import { formatRule, parseAccessFile } from '../access/access-file.ts';
 import { listMoveNotes } from '../preflight/findings/source/move-notes.ts';
+import { chosenSettingsHeading } from '../files/server-settings.ts';
 
 // - Of the former cfha.conf, only those `postgres.settings` stay that the new region file does not name. The data may need them.
 // - server.json also has the settings of files outside the data directory. The program writes them as a clone does.
@@ -24,7 +25,7 @@ auto, former = "postgresql.auto.conf", read("cfha.conf")
 prepared = len(os.listdir("pg_twophase"))
 is_short = prepared > 0 and parse_all(read(auto)).get("max_prepared_transactions") == str(prepared)
 write(auto, read(auto + ".cfha-original") + ("\nmax_prepared_transactions = %d\n" % (2 * prepared) if is_short else ""))
-lines = former.partition("# postgres.settings of the region file.")[2].split("\n")[1:]
+lines = former.partition("${chosenSettingsHeading}")[2].split("\n")[1:]
 write("cfha.conf", "\n".join(line for line in lines if parse(line)[0] not in rules["chosen"]))
 if os.path.exists("cfha-server.json"):
     recorded, own = json.loads(read("cfha-server.json"))["settings"], parse_all(former)

@@ -12,6 +12,7 @@ import type { HostFacts } from '../look/facts.ts';
 import type { BackupPlace, BackupSource } from './backup-source.ts';
 import { formatPlaceInput, readPlaceArgv } from './read-only-view.ts';
 import { regionNameFilter } from '../files/data-directory.ts';
+import { parseStateFiles, stateFileFunctions, type StateFiles } from '../files/source/state-files.ts';
 
 const listedBackupSchema = z.object({ ended: z.iso.datetime() });
 type ListedBackup = z.infer<typeof listedBackupSchema>;
@@ -46,6 +47,8 @@ export type PlaceFacts = {
   /** The time of `to`, and a time after which the archive has no commit. */
   readonly targetMs: number | undefined;
   readonly archivedMs: number | undefined;
+  /** Those of the planned backup. */
+  readonly stateFiles: StateFiles;
 };
 
 // Prints a file ($4) of a backup ($3), if the tool stores it by itself. Runs as the service user. pgBackRest stores an unchanged file only
@@ -60,12 +63,23 @@ barman)
 pgbackrest)
   [ -z "$5" ] || export PGBACKREST_CONFIG="$5"
   for label in "$3" "\${3%_*}"; do
-    folder=backup/$2/$label/pg_data
-    file=$(pgbackrest --stanza="$2" --log-level-console=off repo-ls --filter="^$4([.](gz|bz2|lz4|zst))?\\$" "$folder")
+    path=backup/$2/$label/pg_data/$4; folder=\${path%/*}
+    file=$(pgbackrest --stanza="$2" --log-level-console=off repo-ls --filter="^\${4##*/}([.](gz|bz2|lz4|zst))?\\$" "$folder")
     case $file in '') continue ;; *.gz) unpack=gzip ;; *.bz2) unpack=bzip2 ;; *.lz4) unpack=lz4 ;; *.zst) unpack=zstd ;; *) unpack='' ;; esac
     pgbackrest --stanza="$2" --log-level-console=off repo-get "$folder/$file" | if [ -n "$unpack" ]; then "$unpack" -dc; else cat; fi
     break
   done ;;
+esac`;
+
+// Prints the paths of a backup's files, except for those of relations. Has the arguments of `printBackupFileProgram`, without the file.
+// pgBackRest's manifest also has the files that only the full backup stores.
+const listBackupFilesProgram = `list() { [ ! -d "$1" ] || find "$1/" -name base -prune -o -type f -printf '%P\\n'; }
+case $1 in
+cfha) list "$2/backups/$3/data" ;;
+barman) list "$(barman show-servers "$2" | sed -n 's/^[[:space:]]*basebackups_directory: //p')/$3/data" ;;
+pgbackrest)
+  [ -z "$4" ] || export PGBACKREST_CONFIG="$4"
+  pgbackrest --stanza="$2" --log-level-console=off repo-get "backup/$2/$3/backup.manifest" | sed -n '/^pg_data.base.[0-9]/d; s,^pg_data/\\([^=]*\\)=.*,\\1,p' ;;
 esac`;
 
 // Prints whether the place can be opened, and whose archive it is. Defines `report KEY`, which prints its input as one line.
@@ -83,7 +97,7 @@ fi
 
 // The node may not have cfha yet, so the executable comes on standard input, and is kept in memory.
 // The test of the former nodes sends no byte, because PostgreSQL would log a refused login.
-const printBackupsProgram = `cat >"$work/cfha"; chmod 755 "$work/cfha"
+const printBackupsProgram = `${stateFileFunctions}cat >"$work/cfha"; chmod 755 "$work/cfha"
 ask() {
   answer=$1 failure=$2; shift 2
   if "$work/cfha" backup "$@" --json --settings "$work/jobs.json" >"$work/$answer" 2>"$work/errors" </dev/null
@@ -98,6 +112,8 @@ id=$(grep -hoE '"(id|backup)":"[0-9][A-Za-z0-9_-]*"' "$work/list" "$work/plan" |
 [ "$tool" = cfha ] || [ -n "$id" ] || { echo end; exit; }
 backup_file() { as_user "$user" timeout 120 sh -euc "$printing" print "$tool" "$archive" "$id" "$1" "$config" | head -c 262144; }
 backup_file PG_VERSION | report version
+as_user "$user" timeout 120 sh -euc "$listing" list "$tool" "$archive" "$id" "$config" | print_state_files backup_file
+[ "$tool" != cfha ] || backup_file ../server.json | print_state_file server.json
 backup_file cfha.conf >"$work/cfha.conf"
 ${regionNameFilter} <"$work/cfha.conf" | report region
 case $to in ????-*)
@@ -127,7 +143,7 @@ export function inspectBackupsCommand(
   { spec, layout, executable, passwords }: RegionContext,
   { place, to, options: words }: BackupSource,
 ): CommandWithInputFile {
-  const variables = { to, region: spec.region, printing: printBackupFileProgram };
+  const variables = { to, region: spec.region, printing: printBackupFileProgram, listing: listBackupFilesProgram };
   // shellcheck disable=SC2154 -- `readPlaceArgv` assigns the variables
   const program = `${printOwnerProgram}${printBackupsProgram}echo end`;
   return {
@@ -150,6 +166,7 @@ export function parsePlaceFacts(result: Result): PlaceFacts {
     refusal: toLine(decodeBase64(output.one('refusal')))?.replace(/^cfha( backup restore)?: /, ''),
     version: toLine(decodeBase64(output.one('version'))),
     region: toLine(decodeBase64(output.one('region'))),
+    stateFiles: parseStateFiles(result.stdout),
     answering: output.all('answers'),
     targetMs: readNumber(output, 'target'),
     archivedMs: readNumber(output, 'archived'),

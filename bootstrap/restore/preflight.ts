@@ -18,6 +18,7 @@ import { checkPlaces, type Inspector } from './places.ts';
 import { lacksRoutes } from './read-only-view.ts';
 import { findRepository } from '../repository/repository.ts';
 import { collectRepositoryFindings } from '../repository/preflight.ts';
+import { compareSourceSettings } from '../setting-changes/preflight.ts';
 
 /** Returns the findings about the region's archive. Until the first node has its data, also those about `postgres.source.backup`. */
 export async function collectArchiveFindings(inspector: Inspector, facts: Facts): Promise<Message[]> {
@@ -77,8 +78,11 @@ async function checkBackupSource(inspector: Inspector, source: BackupSource, fac
     return [{ code: 'BACKUP_UNREAD', host: layout.first.name, because: found.problem }];
   const place = isWrittenByRegion(spec, source.place) ? undefined : findOwnArchive(spec);
   const own = place && { place, found: await inspectOwnPlace(inspector, place) };
+  const findings = listRestoreFindings(context, { source, found, own });
+  if (found.plan === undefined) return findings;
   return [
-    ...listRestoreFindings(context, { source, found, own }),
-    ...(found.plan === undefined ? [] : await checkPlaces(inspector, found.plan, facts)),
+    ...findings,
+    ...(await checkPlaces(inspector, found.plan, facts)),
+    ...(await compareSourceSettings(inspector, found.stateFiles)),
   ];
 }

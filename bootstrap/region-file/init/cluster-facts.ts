@@ -16,7 +16,7 @@ export type RunningCluster = {
         readonly databases: readonly { readonly name: string; readonly owner: string }[];
         /** The client networks in pg_hba.conf. */
         readonly networks: readonly string[];
-        /** Settings from configuration files, by name. */
+        /** The settings in force, defaults included, by name. */
         readonly settings?: Readonly<Record<string, string>>;
       }
     | undefined;

@@ -10,14 +10,14 @@ import { formatPgOptionsAssignment } from '../../../lib/postgres/client/session-
 import { isLoopback } from '../../../lib/host/network/address.ts';
 import { isPostgresAgent } from '../../../meta/agent-names.ts';
 
-// Queries PostgreSQL's version, its settings from configuration files, and its databases, the largest first. Also queries the client
+// Queries PostgreSQL's version, its settings in force, and its databases, the largest first. Also queries the client
 // networks in CIDR notation: those from which pg_hba.conf admits the owner of the largest database.
 const serverFactsSql = `WITH databases AS (
   SELECT datname::text AS name, pg_get_userbyid(datdba)::text AS owner, row_number() OVER (ORDER BY pg_database_size(oid) DESC, oid) AS place
   FROM pg_database WHERE NOT datistemplate AND datname <> 'postgres')
 SELECT json_build_object(
   'version', current_setting('server_version_num')::int / 10000,
-  'settings', (SELECT json_object_agg(name, current_setting(name)) FROM pg_settings WHERE source = 'configuration file'),
+  'settings', (SELECT json_object_agg(name, current_setting(name)) FROM pg_settings),
   'databases', (SELECT json_agg(json_build_object('name', name, 'owner', owner) ORDER BY place) FROM databases),
   'networks', (SELECT json_agg(DISTINCT network(set_masklen(ip, prefix))::text)
                FROM (SELECT CASE WHEN netmask IS NOT NULL THEN address::inet END AS ip, netmask FROM pg_hba_file_rules, databases

@@ -26,19 +26,29 @@ const exampleAnswers: Answers = {
   clients: '192.0.2.0/24',
 };
 
-/**
- * Returns each setting for which cfha.conf has a default and the running server has another value. Settings that `postgres.settings`
- * refuses are left out. `present`: the server's settings from its configuration files.
- */
-export function selectSettingsToPreserve(present: Settings, nodes: number): Settings {
+/** Returns each setting for which cfha.conf has a default and the running server has another value. postgres.port has the port. */
+function listDifferences(present: Settings): readonly Readonly<{ name: string; now: string; own: string }>[] {
   const written = parseConfigText(
     formatServerSettings(regionFileSchema.parse(buildRegionFile(exampleAnswers)), { home: '' }),
   );
-  const differing = written.flatMap(({ name, value }) => {
-    const now = getOwn(present, name);
-    return now === undefined || now === value || !isAllowedInRegionFile(name, now, nodes) ? [] : [[name, now] as const];
-  });
-  return Object.fromEntries(differing);
+  return written
+    .map(({ name, value }) => ({ name, now: getOwn(present, name) ?? value, own: value }))
+    .filter(({ name, now, own }) => now !== own && name !== 'port');
+}
+
+/** Returns the differing settings that `postgres.settings` allows. `present`: the server's settings in force. */
+export function selectSettingsToPreserve(present: Settings, nodes: number): Settings {
+  const kept = listDifferences(present).filter(({ name, now }) => isAllowedInRegionFile(name, now, nodes));
+  return Object.fromEntries(kept.map(({ name, now }) => [name, now]));
+}
+
+/** Returns a comment for each differing setting: what cfha would choose, or that a region cannot keep the value. */
+export function listSettingNotes(present: Settings, nodes: number): readonly string[] {
+  return listDifferences(present).map(({ name, now, own }) =>
+    isAllowedInRegionFile(name, now, nodes)
+      ? `postgres.settings keeps ${name}. Remove it there to get cfha’s default, ${own}.`
+      : `A region cannot keep ${name} = ${JSON.stringify(now)}: cfha adopt sets ${own}.`,
+  );
 }
 
 function isAllowedInRegionFile(name: string, value: string, nodes: number): boolean {

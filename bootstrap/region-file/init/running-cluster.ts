@@ -13,7 +13,7 @@ import { deriveFailoverKeys } from '../../inventory/corosync-timeouts.ts';
 import { deriveFencingKeys, listFencingNotes } from './running-fencing.ts';
 import { deriveNodeKeys, deriveQuorumKey, listQuorumNotes } from './running-corosync.ts';
 import { findCibPasswords, replicationPasswordFile, type PasswordFile } from './present-passwords.ts';
-import { selectSettingsToPreserve } from './present-settings.ts';
+import { listSettingNotes, selectSettingsToPreserve } from './present-settings.ts';
 import type { NamedResource, RunningCluster } from './cluster-facts.ts';
 import { isOwnAgent, isPostgresAgent } from '../../../meta/agent-names.ts';
 
@@ -45,7 +45,10 @@ export function deriveRegionFile(running: RunningCluster): DerivedFile | { probl
       postgres: derivePostgresKeys(parts, running),
       agent: deriveAgentKeys(database),
     },
-    notes: listNotes({ ...parts, fences }, resources, running),
+    notes: [
+      ...listNotes({ ...parts, fences }, resources, running),
+      ...listSettingNotes(running.server?.settings ?? {}, running.corosync.nodes.length),
+    ],
     passwords: findCibPasswords(database, fences),
   };
 }

@@ -19,7 +19,7 @@ export type ConfinedView = {
   readonly writable: readonly (string | MovedDirectory)[];
   /** The bindirs of the PostgreSQL installations that the program uses. */
   readonly programs: readonly string[];
-  /** Further directories with libraries or extensions. Their links are followed, like those of the installations. */
+  /** Further directories with libraries or extensions, whose links are followed like those of the installations. */
   readonly libraries?: readonly string[];
   /** Directories, small files and sockets to use, besides /etc, /usr and /opt. A missing one is left out. */
   readonly readable?: readonly string[];

@@ -287,12 +287,14 @@ export const ofUpgrade = [
   'UPGRADE_UNHEALTHY',
 ] as const;
 
-/** Findings about the content of `postgres.source`: provoked in test/suites/bring/findings.ts and test/suites/production/source-cases.ts. */
+/** Findings about the content of `postgres.source`: provoked in test/suites/bring/findings.ts and test/suites/production/. */
 export const ofSources = [
   'SOURCE_EXTENSION_MISSING',
   'SOURCE_LOCALE_MISSING',
   'SOURCE_LIBRARY_MISSING',
   'SOURCE_UNREAD',
+  'SETTINGS_CHANGE',
+  'SETTINGS_UNCOMPARED',
   'SOURCE_SETTINGS',
   'SOURCE_SETTINGS_REFUSED',
   'SOURCE_SETTINGS_OWNED',

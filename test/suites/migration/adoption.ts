@@ -54,7 +54,9 @@ export const described: Step<Stage> = {
     expect(!text.includes(passwords.replicator.secret), 'the region file has a password');
     expect((await read('replicator.password')).trim() === passwords.replicator.secret, 'another password');
     expect(!text.includes('10.0.0.0/8'), 'the owner is admitted from the network of another role');
+    expect(/^ +max_slot_wal_keep_size: .?-1/m.test(text), 'a default of PostgreSQL is not recorded');
     const adapted = text
+      .replace(/^ +max_slot_wal_keep_size:.*\n/m, '')
       .replace('replicator.password', passwords.replicator.file)
       .replace('vcenter.password', passwords.vcenter.file)
       .replace('cloudforms.password', passwords.cloudforms.file)
@@ -87,7 +89,8 @@ const adopted: Step<Stage> = {
   play: async (stage) => {
     former = await readCib(stage);
     await underWrites(stage, async () => {
-      await run(stage, 3, ['adopt']);
+      const output = await run(stage, 3, ['adopt']);
+      expect(output.includes('max_slot_wal_keep_size: -1 -> 4GB'), 'a changed setting is not shown');
     });
     expect((await agentOf(stage)) === 'ocf:custom:cfpgsql', 'another agent');
     expect(!(await readCib(stage)).includes(stage.region.passwords.replicator.secret), 'the CIB has a password');

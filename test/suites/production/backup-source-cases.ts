@@ -79,7 +79,7 @@ async function bringBack(stage: Stage): Promise<void> {
   const [region, keys] = [addRegion(stage), continuing(stage, true, { settings: { work_mem: '6MB' } })];
   expectEqual(
     listCodes(await expectOnlyChanges(stage, [], () => region.preflight(keys))),
-    ['BACKUP_PLANNED'],
+    ['BACKUP_PLANNED', 'SETTINGS_CHANGE'],
     'the findings',
   );
   const notes = await expectOnlyChanges(stage, [region.folder, original.volumes], () => region.build(keys));
@@ -110,7 +110,11 @@ async function copyBesideOriginal(stage: Stage): Promise<void> {
   const keys = { name: 'test', postgres: { source: { backup: { directory: stage.archive, to } } } };
   const readArchive = () => readdirSync(stage.archive);
   await expectOnlyChanges(stage, [copy.folder], async () => {
-    expectEqual(listCodes(await copy.preflight(keys)), ['BACKUP_PLANNED', 'BACKUP_TABLESPACE_MOVES'], 'the findings');
+    expectEqual(
+      listCodes(await copy.preflight(keys)),
+      ['BACKUP_PLANNED', 'BACKUP_TABLESPACE_MOVES', 'SETTINGS_CHANGE'],
+      'the findings',
+    );
     expectNotes(await copy.build(keys), [/^REGION_IS_COPY: .* of the region dc1/, /tablespaces in other directories/]);
   });
   const before = readArchive();
@@ -178,7 +182,7 @@ async function interrupt(stage: Stage): Promise<void> {
     );
     expect(!existsSync(region.data), 'an unfinished run has left a data directory');
   }
-  expectEqual(listCodes(await region.preflight(keys)), ['BACKUP_PLANNED'], 'the findings');
+  expectEqual(listCodes(await region.preflight(keys)), ['BACKUP_PLANNED', 'SETTINGS_CHANGE'], 'the findings');
   await region.build(keys);
   await region.start();
   await region.expectContent(content);

@@ -136,7 +136,10 @@ async function makeCopy(stage: Stage): Promise<void> {
   expectNotes(await region.preflight({ ...copy, change: (spec) => ({ ...spec, backup }) }), [/^COPY_SHARES_ARCHIVE/]);
   const unnamed = { ...copy, postgres: { source: { backup: { repository: keys } } } };
   expectNotes(await region.preflight(unnamed), [/^BACKUP_MISSING.*lacks that stanza/]);
-  expectNotes(await region.preflight(copy), [/^BACKUP_PLANNED.* on timeline 2/]);
+  expectNotes(await region.preflight(copy), [
+    /^BACKUP_PLANNED.* on timeline 2/,
+    /^SETTINGS_CHANGE[^]*archive_mode: on -> off/,
+  ]);
   expectNotes(await expectOnlyChanges(stage, [region.folder], () => region.build(copy)), [/^REGION_IS_COPY/]);
   await region.start();
   await region.expectContent(content);

@@ -10,6 +10,7 @@ import { agentCases } from './rejoin/agent-cases.ts';
 import { walCases } from './rejoin/wal-cases.ts';
 import { restoreCases } from './restore-cases.ts';
 import { secondServerCases } from './second-server-cases.ts';
+import { settingCases } from './setting-cases.ts';
 import { sourceCases } from './source-cases.ts';
 import { tableCopyCases } from './table/copy-cases.ts';
 import { tableDefinitionCases } from './table/definition-cases.ts';
@@ -34,6 +35,7 @@ const cases = [
   ...upkeepCases,
   ...agentCases,
   ...walCases,
+  ...settingCases,
   ...sourceCases,
   ...backupSourceCases,
   ...repositoryCases,

@@ -29,7 +29,11 @@ import { findNextStage, planNodeUpgrade } from './upgrade-node.ts';
 async function crashAndRecover(server: Instance): Promise<void> {
   const { rig, data } = server;
   await stop(server, 'immediate');
-  const programs = { pgctl: join(rig.programs, 'pg_ctl'), user: { ...rig.owner, name: 'postgres', home: server.folder }, exec: localExec };
+  const programs = {
+    pgctl: join(rig.programs, 'pg_ctl'),
+    user: { ...rig.owner, name: 'postgres', home: server.folder },
+    exec: localExec,
+  };
   const note = await recoverInSingleUserMode(programs, {
     data,
     config: join(data, 'postgresql.conf'),

@@ -120,7 +120,7 @@ if source is None or not is_inside(source): dropped.add("cluster_name")
 tried = [one for one in effective.items() if one[0] not in dropped and "." not in one[0]]
 if not show("port", "--config-file=/dev/null", *[word for one in tried for word in ("-c", "=".join(one))])[0]:
     dropped.update(name for name, value in tried if not normalise(name, value)[0])
-limits = [name for name in ("wal_level", "max_wal_senders", "max_replication_slots") if name not in rules["chosen"]]
+limits = [name for name in rules["limits"] if name not in rules["chosen"]]
 raised = [name for name in limits if is_above_default(name, effective.get(name, ""))]
 in_auto = {parse(line)[0] for line in files.get(auto, [])} - set(limits)
 for name, value in sorted(effective.items()):

@@ -1,5 +1,6 @@
 // The Python programs that find the parts of a database in a tar file: the data directory, the WAL, the tablespaces and postgresql.conf.
 // The preflight applies them to the file's list of members, and the run to the unpacked files.
+import { maxStateFileBytes, stateFilePattern, unreadFilePattern } from '../state-files.ts';
 
 // `members` has the kind (d, f, l or ?) and the link target of each path. A link to the WAL or to a tablespace leads to another host's
 // path. The tar file has that directory under the same path, without its first parts.
@@ -60,7 +61,8 @@ for name in os.listdir(join(top, data)): os.rename(join(top, data, name), name)
 
 /**
  * Reads a tar file from standard input, and exits with the reason if it is no complete and consistent database. Otherwise prints the lines of
- * look/source/placement-facts.ts. Arguments: tar's option for the compression, the region's version, and `NAME:BYTES` for each other tar
+ * look/source/placement-facts.ts and state-files.ts.
+ * Arguments: tar's option for the compression, the region's version, and `NAME:BYTES` for each other tar
  * file of `pg_basebackup --format=tar`. pg_control has the server's state at offset 16: 1 and 2 mean "shut down" (pg_control.h).
  */
 export const inspectTarProgram = String.raw`${findParts}compression, wanted = sys.argv[1][2:], sys.argv[2]
@@ -72,8 +74,8 @@ try:
             path = posixpath.normpath("/" + member.name).lstrip("/")
             add(path, "l" if member.issym() else "d" if member.isdir() else "f" if member.isfile() or member.islnk() else "?", member.linkname)
             sizes[path], tar.members = member.size, []
-            if member.isfile() and basename(path) in ("PG_VERSION", "pg_control", "backup_label", "tablespace_map"):
-                heads[path] = tar.extractfile(member).read(65536)
+            if member.isfile() and (basename(path) in ("PG_VERSION", "backup_label", "tablespace_map") or re.search("${stateFilePattern}", path)):
+                heads[path] = b"" if re.search("${unreadFilePattern}", path) else tar.extractfile(member).read(${maxStateFileBytes})
 except tarfile.TarError as error: sys.exit("it is no complete tar file: %s" % error)
 while unpacker and unpacker.stdout.read(65536): pass
 if unpacker and unpacker.wait() != 0: sys.exit("%s cannot unpack it" % compression)
@@ -98,5 +100,9 @@ for oid, location in re.findall(r"^(\d+) (.*)$", os.fsdecode(head("tablespace_ma
     tablespaces.setdefault(oid, (beside.get(oid), location.replace("\\\\", "\\")))
 say("bytes %d" % sum(sizes.values()))
 for oid, (size, location) in sorted(tablespaces.items()): say("tablespace %s %d %s" % (oid, size, encode(location)))
+for top in [data] if config in (None, data) else [config, data]:
+    for path in [one for one in heads if one.startswith(join(top, ""))]:
+        name = path[len(join(top, "")):]
+        if top == data or re.match("postgresql.conf$|conf.d/", name): say("state-file %s %s" % (encode(name), encode(heads[path])))
 if config is None: say("remark lost settings file\tpostgresql.conf")
 `;

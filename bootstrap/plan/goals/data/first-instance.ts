@@ -98,19 +98,24 @@ function listInPlaceTakeoverCommands(context: RegionContext): Command[] {
   ];
 }
 
+/** Returns the options of initdb that shape the data of a new instance. */
+export const listInitdbOptions = ({ postgres }: RegionContext['spec']): readonly string[] => [
+  '--data-checksums',
+  '--encoding=UTF8',
+  `--locale=${postgres.locale}`,
+];
+
 function listFillDataDirectoryCommands(context: RegionContext): Command[] {
   const { spec, layout } = context;
   const { building, bindir } = layout;
-  const { source = {}, locale } = spec.postgres;
+  const { source = {} } = spec.postgres;
   if ((source.tar ?? source.clone ?? source.backup) !== undefined) return [];
   if (source.upgrade !== undefined) return [...listUpgradeCommands(context, source.upgrade)];
   const initdb = [
     `${bindir}/initdb`,
     '-D',
     building,
-    '--data-checksums',
-    '--encoding=UTF8',
-    `--locale=${locale}`,
+    ...listInitdbOptions(spec),
     '--auth-local=peer',
     '--auth-host=scram-sha-256',
   ] as const;

@@ -1,98 +1,160 @@
-// Findings about settings, such as max_wal_senders, that are too low for the existing replication slots, connected receivers or replication
-// origins.
+// Findings about limits, such as max_wal_senders, that a server or its data already exceed.
 import { getOwn } from '../../../../lib/own-property.ts';
-import { parseConfigText } from '../../../../lib/postgres/settings/config-text.ts';
-import { parseIntegerSetting } from '../../../../lib/postgres/settings/standby-limits.ts';
+import { walSizeDefaults } from '../../../../lib/postgres/second-server/settings.ts';
+import { standbyLimitDefaults } from '../../../../lib/postgres/settings/standby-limits.ts';
+import { parseAmount } from '../../../../lib/postgres/settings/values.ts';
+import { formatSize, megabyte } from '../../../../lib/units/size.ts';
 import type { RegionContext } from '../../../context.ts';
-import { formatServerSettings } from '../../../files/server-settings.ts';
-import type { Facts, HostFacts, ReplicationSlot } from '../../../look/facts.ts';
+import type { Facts } from '../../../look/facts.ts';
+import type { ReplicationSlot, ServerUse } from '../../../setting-changes/server-use.ts';
 import type { Message } from '../../../messages/messages.ts';
+import { predictNodeSettings, type NextSettings } from '../../../setting-changes/prediction.ts';
 import type { LocateKey } from './settings.ts';
 
-/** PostgreSQL's default of max_active_replication_origins. The other checked settings need no default here, because cfha.conf sets them. */
-const defaultOriginLimit = '10';
+/** PostgreSQL's defaults of the limits that cfha.conf may lack. */
+const defaults: Readonly<Record<string, number>> = {
+  ...standbyLimitDefaults,
+  ...walSizeDefaults,
+  max_active_replication_origins: 10,
+  max_logical_replication_workers: 4,
+  idle_replication_slot_timeout: 0,
+};
 
-/** The value that a setting will have after the next start of PostgreSQL, and where that value is set. */
-type SettingAfterRestart = { readonly setting: string; readonly value: string; readonly at: string };
-
-/** Returns a finding for each setting that is too low: PostgreSQL would not start again, or a standby or subscriber could not reconnect. */
+/** Returns the findings about the running servers that are the region's, or that `cfha adopt` takes over. */
 export function listSettingTooLowFindings(context: RegionContext, facts: Facts, locateKey: LocateKey): Message[] {
-  const originLimit = context.layout.version < 18 ? 'max_replication_slots' : 'max_active_replication_origins';
   return Object.entries(facts.hosts).flatMap(([host, found]) => {
-    if (found.replicationUse === undefined) return [];
-    const { slots, receivers, origins } = found.replicationUse;
-    const next = (name: string) => findSettingAfterRestart(context, name, { found, locateKey });
-    return [
-      ...listSlotLimitFindings(host, slots, next('max_replication_slots')),
-      ...listLogicalSlotFindings(host, slots, next('wal_level')),
-      ...listOriginLimitFindings(host, origins, next(originLimit)),
-      ...listReceiverLimitFindings(host, receivers, next('max_wal_senders')),
-    ];
+    const use = found.replicationUse;
+    if (use === undefined || (found.data.state !== 'ours' && context.adoption !== 'adopt')) return [];
+    return listExceededLimits(host, {
+      use,
+      next: predictNodeSettings(context, found, locateKey),
+      version: context.layout.version,
+    });
   });
 }
 
-/** Returns a setting's value for the next start of PostgreSQL: from the last line that overrides cfha.conf, or else from cfha.conf. */
-function findSettingAfterRestart(
-  { spec, layout }: RegionContext,
-  setting: string,
-  { found, locateKey }: { readonly found: HostFacts; readonly locateKey: LocateKey },
-): SettingAfterRestart {
-  const line = found.settingLines?.findLast(({ name, last, error }) => name === setting && last && error === '');
-  if (line !== undefined) return { setting, value: line.value, at: `${line.file} line ${String(line.line)}` };
-  const isInFile = getOwn(spec.postgres.settings, setting) !== undefined;
-  const at = isInFile ? locateKey(`postgres.settings.${setting}`) : 'the default';
-  const own = parseConfigText(formatServerSettings(spec, layout)).findLast(({ name }) => name === setting);
-  return { setting, value: own?.value ?? defaultOriginLimit, at };
+type Comparison = { readonly use: ServerUse; readonly next: NextSettings; readonly version: number };
+
+/** Parts of the message SETTING_TOO_LOW. `used`: what exceeds the setting. `needed`: a sufficient value. `or`: another remedy. */
+type Excess = Readonly<{ setting: string; used: string; needed: string; consequence?: string; or?: string }>;
+
+/** Returns a finding for each setting with which PostgreSQL would not start, would turn a present user away, or would lose a slot. */
+export function listExceededLimits(host: string, comparison: Comparison): Message[] {
+  return [compareReplication, compareWalLevel, compareProcesses, compareSlotLag, compareSlotAge, compareWalSizes]
+    .flatMap((compare) => compare(comparison))
+    .map((excess) => ({
+      code: 'SETTING_TOO_LOW',
+      host,
+      consequence: 'PostgreSQL would not start again',
+      or: '',
+      ...findNext(comparison, excess.setting),
+      ...excess,
+    }));
 }
 
-const failedStartConsequence = 'PostgreSQL would not start again';
+const findNext = ({ next }: Comparison, setting: string): { readonly value: string; readonly at: string } =>
+  next.get(setting) ?? { value: String(getOwn(defaults, setting)), at: 'the default' };
 
-/** Parts of the message SETTING_TOO_LOW. `used`: what exceeds the setting. `needed`: the lowest sufficient value. `or`: another remedy. */
-type TooLowDetails = {
-  readonly used: string;
-  readonly needed: string;
-  readonly consequence?: string;
-  readonly or?: string;
-};
+const readNext = (comparison: Comparison, setting: string, unit = ''): number =>
+  parseAmount(findNext(comparison, setting).value, unit);
 
-function buildTooLowFinding(
-  host: string,
-  next: SettingAfterRestart,
-  { used, needed, consequence = failedStartConsequence, or = '' }: TooLowDetails,
-): Message {
-  return { code: 'SETTING_TOO_LOW', host, ...next, used, consequence, needed, or };
+/** A limit that is in force already does no new harm. */
+const staysSame = (comparison: Comparison, setting: string, unit = ''): boolean =>
+  parseAmount(getOwn(comparison.use.limits, setting) ?? '', unit) === readNext(comparison, setting, unit);
+
+function compareCount(
+  comparison: Comparison,
+  count: number | null | undefined,
+  excess: Omit<Excess, 'needed'>,
+): Excess[] {
+  const needed = String(count);
+  return readNext(comparison, excess.setting) < (count ?? 0)
+    ? [{ ...excess, needed, used: `${needed} ${excess.used}` }]
+    : [];
 }
 
-function listSlotLimitFindings(host: string, slots: readonly ReplicationSlot[], next: SettingAfterRestart): Message[] {
-  if (!isLimitBelow(next, slots.length)) return [];
-  const needed = String(slots.length);
-  const used = `${needed} replication slots: ${formatSlotNames(slots)}`;
-  return [buildTooLowFinding(host, next, { used, needed, or: formatDropSlotAdvice(slots) })];
+function compareReplication(comparison: Comparison): Excess[] {
+  const { slots, origins, receivers } = comparison.use;
+  return [
+    ...compareCount(comparison, slots.length, {
+      setting: 'max_replication_slots',
+      used: `replication slots: ${formatSlotNames(slots)}`,
+      or: formatDropSlotAdvice(slots),
+    }),
+    ...compareCount(comparison, origins.length, {
+      setting: comparison.version < 18 ? 'max_replication_slots' : 'max_active_replication_origins',
+      used: `replication origins of subscriptions: ${origins.join(', ')}`,
+    }),
+    ...compareCount(comparison, receivers.length, {
+      setting: 'max_wal_senders',
+      used: `connected receivers: ${receivers.join(', ')}`,
+      consequence: 'some receivers could not connect again',
+    }),
+  ];
 }
 
-function listLogicalSlotFindings(host: string, all: readonly ReplicationSlot[], next: SettingAfterRestart): Message[] {
-  const slots = all.filter(({ logical }) => logical);
-  if (slots.length === 0 || next.value.toLowerCase() === 'logical') return [];
+function compareWalLevel(comparison: Comparison): Excess[] {
+  const slots = comparison.use.slots.filter(({ logical }) => logical);
+  if (slots.length === 0 || findNext(comparison, 'wal_level').value.toLowerCase() === 'logical') return [];
   const used = `logical replication slots: ${formatSlotNames(slots)}`;
-  return [buildTooLowFinding(host, next, { used, needed: 'logical', or: formatDropSlotAdvice(slots) })];
+  return [{ setting: 'wal_level', used, needed: 'logical', or: formatDropSlotAdvice(slots) }];
 }
 
-function listOriginLimitFindings(host: string, origins: readonly string[], next: SettingAfterRestart): Message[] {
-  if (!isLimitBelow(next, origins.length)) return [];
-  const needed = String(origins.length);
-  const used = `${needed} replication origins of subscriptions: ${origins.join(', ')}`;
-  return [buildTooLowFinding(host, next, { used, needed })];
+function compareProcesses(comparison: Comparison): Excess[] {
+  const { prepared, connections, workers, subscriptions } = comparison.use;
+  const consequence = 'some of them could not start again';
+  return [
+    ...compareCount(comparison, prepared, { setting: 'max_prepared_transactions', used: 'prepared transactions' }),
+    ...compareCount(comparison, connections, { setting: 'max_connections', used: 'sessions of clients', consequence }),
+    ...compareCount(comparison, workers, { setting: 'max_worker_processes', used: 'background workers', consequence }),
+    ...compareCount(comparison, subscriptions, {
+      setting: 'max_logical_replication_workers',
+      used: 'enabled subscriptions',
+      consequence,
+    }),
+  ].filter(({ setting }) => !staysSame(comparison, setting));
 }
 
-function listReceiverLimitFindings(host: string, receivers: readonly string[], next: SettingAfterRestart): Message[] {
-  if (!isLimitBelow(next, receivers.length)) return [];
-  const needed = String(receivers.length);
-  const used = `${needed} connected receivers: ${receivers.join(', ')}`;
-  return [buildTooLowFinding(host, next, { used, needed, consequence: 'some receivers could not connect again' })];
+const slotLoss = 'the next checkpoint could invalidate that slot, and its consumer would lose the pending changes';
+
+/** A checkpoint keeps the larger of the two sizes, in whole segments (KeepLogSeg in PostgreSQL's xlog.c). */
+function compareSlotLag(comparison: Comparison): Excess[] {
+  const { slots, segmentBytes } = comparison.use;
+  const setting = 'max_slot_wal_keep_size';
+  const sizes = [setting, 'wal_keep_size'];
+  if (readNext(comparison, setting, 'MB') < 0 || sizes.every((name) => staysSame(comparison, name, 'MB'))) return [];
+  const bytes = Math.max(...sizes.map((name) => readNext(comparison, name, 'MB'))) * megabyte;
+  const kept = bytes - (bytes % (segmentBytes ?? 1));
+  return slots.flatMap((slot) => {
+    const retained = slot.retainedBytes ?? 0;
+    const used = `the slot ${slot.name}, which retains ${formatSize(retained)} of WAL`;
+    const needed = `${Math.ceil((2 * retained) / 1024 / megabyte)}GB`;
+    const or = `, or let the consumer catch up${formatDropSlotAdvice([slot])}`;
+    return retained > kept ? [{ setting, used, needed, consequence: slotLoss, or }] : [];
+  });
 }
 
-const isLimitBelow = ({ value }: SettingAfterRestart, used: number): boolean =>
-  (parseIntegerSetting(value) ?? Infinity) < used;
+function compareSlotAge(comparison: Comparison): Excess[] {
+  const setting = 'idle_replication_slot_timeout';
+  const seconds = readNext(comparison, setting, 's');
+  if (seconds === 0 || staysSame(comparison, setting, 's')) return [];
+  return comparison.use.slots
+    .filter(({ inUse, retainedBytes, idleSeconds }) => !inUse && retainedBytes !== null && (idleSeconds ?? 0) > seconds)
+    .map((slot) => ({
+      setting,
+      used: `the slot ${slot.name}, which has been idle for longer`,
+      needed: '0',
+      consequence: slotLoss,
+      or: formatDropSlotAdvice([slot]),
+    }));
+}
+
+function compareWalSizes(comparison: Comparison): Excess[] {
+  const segment = (comparison.use.segmentBytes ?? 0) / megabyte;
+  return Object.keys(walSizeDefaults)
+    .filter((setting) => readNext(comparison, setting, 'MB') < 2 * segment)
+    .map((setting) => ({ setting, used: `WAL segments of ${segment} MB`, needed: `${2 * segment}MB` }));
+}
 
 const formatSlotNames = (slots: readonly ReplicationSlot[]): string => slots.map(({ name }) => name).join(', ');
 

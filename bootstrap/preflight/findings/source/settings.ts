@@ -22,14 +22,15 @@ const successorsByRemovedSetting = new Map([
 const findSettingOwner = (name: string): string | undefined =>
   /^ssl(_\w+_file)?$/.test(name) ? 'tls' : new Map(Object.entries(reservedSettings)).get(name)?.split(':')[0];
 
-/**
- * Whether a setting may be printed, and passed on a command line. False if its name or value suggests a secret: settings of extensions
- * often hold passwords.
- */
-const isPrintable = (name: string, value: string): boolean =>
-  settingsSchema.safeParse({ [name]: value }).success &&
-  !/passphrase|conninfo|\..*(pass|secret|token|key|dsn|ur[il])/.test(name) &&
-  !/\p{Cc}|password\s*=/iu.test(value);
+/** Whether the name or the value of a setting suggests a secret: settings of extensions and commands often hold passwords. */
+export const maybeSecret = (name: string, value: string): boolean =>
+  /passphrase_command$|conninfo|\..*(pass|secret|token|key|dsn|ur[il])/.test(name) ||
+  /password\s*=|:\/\/[^/]*:[^/]*@/i.test(value) ||
+  (name.endsWith('_command') && /pass|secret|token|key|auth|sig=| (-u|--user)/i.test(value));
+
+/** Whether a setting may be printed, and passed on a command line. */
+export const isPrintable = (name: string, value: string): boolean =>
+  settingsSchema.safeParse({ [name]: value }).success && !maybeSecret(name, value) && !/\p{Cc}/u.test(value);
 
 const listSettingsNotInRegionFile = ({ spec }: RegionContext, settings: Settings) =>
   Object.entries(settings).filter(([name]) => !Object.hasOwn(spec.postgres.settings, name));

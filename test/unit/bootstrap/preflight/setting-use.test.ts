@@ -1,23 +1,25 @@
 import { describe, expect, it } from '@jest/globals';
-import type { Facts, ReplicationUse, SettingLine } from '../../../../bootstrap/look/facts.ts';
+import type { Facts, SettingLine } from '../../../../bootstrap/look/facts.ts';
 import { formatMessage } from '../../../../bootstrap/messages/messages.ts';
 import { listSettingTooLowFindings } from '../../../../bootstrap/preflight/findings/settings/setting-use.ts';
 import { aContext, aFile, aSpec } from '../pretend-hosts.ts';
+import type { ServerUse } from '../../../../bootstrap/setting-changes/server-use.ts';
 
 const slot = (name: string, more = {}) => ({ name, logical: false, inUse: false, ...more });
 
 type Given = {
   settings?: object;
-  use?: Partial<ReplicationUse>;
+  use?: Partial<ServerUse>;
+  state?: 'ours' | 'foreign';
   version?: number;
   settingLines?: readonly SettingLine[];
 };
 
-function found({ settings = {}, use = {}, version = 15, settingLines = [] }: Given) {
+function found({ settings = {}, use = {}, version = 15, settingLines = [], state = 'ours' }: Given) {
   const context = aContext(aSpec({ postgres: { ...aFile.postgres, settings } }));
   const replicationUse = { slots: [], receivers: [], origins: [], ...use };
-  const facts = { hosts: { db1: { replicationUse, settingLines }, db2: {} } } as unknown as Facts;
-  const at = { ...context, layout: { ...context.layout, version } };
+  const facts = { hosts: { db1: { replicationUse, settingLines, data: { state } }, db2: {} } } as unknown as Facts;
+  const at = { ...context, adoption: 'adopt' as const, layout: { ...context.layout, version } };
   return listSettingTooLowFindings(at, facts, (path) => `${path}: line 9`).map(formatMessage);
 }
 
@@ -67,6 +69,34 @@ describe('a limit of the region file', () => {
       },
     ]);
     expect(found({ settings: { max_wal_senders: 6 }, use })).toEqual([]);
+  });
+
+  it('replaces a line of postgresql.conf in an adoption', () => {
+    const line = { file: '/data/postgresql.conf', line: 3, name: 'wal_level', value: 'logical', error: '', last: true };
+    const use = { slots: [slot('cdc', { logical: true })] };
+    expect(found({ use, settingLines: [line], state: 'foreign' })[0]?.says).toContain('wal_level = replica');
+  });
+
+  it('for the WAL of slots is refused if it is new, and a slot retains more', () => {
+    const use = { slots: [slot('cdc', { retainedBytes: 4.2 * 2 ** 30 })], segmentBytes: 2 ** 24 };
+    expect(found({ use })[0]?.says).toContain(
+      '4GB (the default) is too low, because this server has the slot cdc, which retains 4.2 GB',
+    );
+    for (const settings of [{ max_slot_wal_keep_size: -1 }, { max_slot_wal_keep_size: 5000 }, { wal_keep_size: '5GB' }])
+      expect(found({ use, settings })).toEqual([]);
+    expect(found({ use: { ...use, limits: { max_slot_wal_keep_size: '4096', wal_keep_size: '1024' } } })).toEqual([]);
+  });
+
+  it.each<[string, Partial<ServerUse>, number | string, number | string]>([
+    ['max_prepared_transactions', { prepared: 2 }, 1, 2],
+    ['max_connections', { connections: 150 }, 149, 150],
+    ['max_worker_processes', { workers: 9 }, 8, 9],
+    ['max_logical_replication_workers', { subscriptions: 5 }, 4, 5],
+    ['min_wal_size', { segmentBytes: 2 ** 26 }, '127MB', '128MB'],
+    ['idle_replication_slot_timeout', { slots: [slot('old', { idleSeconds: 4000 })] }, '1h', '2h'],
+  ])('%s is refused below the present use', (...[name, use, tooLow, enough]) => {
+    expect(found({ use, settings: { [name]: tooLow } })[0]?.says).toContain(`${name} = ${tooLow}`);
+    expect(found({ use, settings: { [name]: enough } })).toEqual([]);
   });
 
   it('for the origins of subscriptions has another name since PostgreSQL 18', () => {

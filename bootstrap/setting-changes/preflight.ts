@@ -1,0 +1,172 @@
+// Shows what taking over a database does to its settings, and refuses limits that its data exceed. Each way reads a `FormerServer`, and
+// predicts the next settings; the comparison is the same for all.
+import type { Hosts } from '../../lib/host/hosts.ts';
+import { OperationalError, type Argv, type Result } from '../../lib/host/processes/exec.ts';
+import { formatConninfo } from '../../lib/postgres/client/conninfo.ts';
+import { UnreadableSettings } from '../../lib/postgres/settings/config-files.ts';
+import type { RegionContext } from '../context.ts';
+import { parseStateFiles, type StateFiles } from '../files/source/state-files.ts';
+import type { UpgradeSource } from '../files/source/upgrade/old-data.ts';
+import { decodeBase64, parseScriptOutput } from '../inventory/script-output.ts';
+import type { Facts, HostFacts } from '../look/facts.ts';
+import { formatConnectionString } from '../look/probe.ts';
+import { noUse } from './server-use.ts';
+import { formatSettingTest, parseSettingCheck } from '../look/setting-test.ts';
+import type { Message } from '../messages/messages.ts';
+import { asServiceUserArgv } from '../plan/goals/data/standby-data.ts';
+import { listExceededLimits } from '../preflight/findings/settings/setting-use.ts';
+import { isPrintable } from '../preflight/findings/source/settings.ts';
+import { listAgentParameters } from '../region-file/schema.ts';
+import { listChangeNotes, type Transition } from './changes.ts';
+import { selectValues, type FormerServer } from './former-server.ts';
+import {
+  placeValues,
+  predictCarriedSettings,
+  predictDumpedSettings,
+  predictNodeSettings,
+  predictUpgradedSettings,
+  type NextSettings,
+} from './prediction.ts';
+import { askNewInstanceArgv, askServerArgv, fixedNames, parseServer } from './server-reader.ts';
+import { decodeControlArgv, parseStoredServer, readDirectoryArgv } from './stored-server.ts';
+import { listInitdbOptions } from '../plan/goals/data/first-instance.ts';
+
+type Region = { readonly context: RegionContext; readonly hosts: Pick<Hosts, 'run'> };
+type Node = Region & { readonly host: string };
+
+const run = ({ hosts, host }: Node, argv: Argv, input = ''): Promise<Result> =>
+  hosts.run(host, { argv: asServiceUserArgv(...argv), input: `${input}\n`, timeoutMs: 600_000 });
+
+const readServer = async (node: Node, argv: Argv, password = ''): Promise<ReturnType<typeof parseServer>> =>
+  parseServer(parseScriptOutput(await run(node, argv, password)));
+
+function reportUncompared(host: string, error: unknown): Message[] {
+  if (!(error instanceof OperationalError || error instanceof UnreadableSettings)) throw error;
+  return [{ code: 'SETTINGS_UNCOMPARED', host, because: error.message }];
+}
+
+/** Returns the changes of `cfha adopt` on each node. The limits of running nodes are checked in every run (setting-use.ts). */
+export async function compareAdoptedSettings(region: Region, facts: Facts): Promise<Message[]> {
+  if (region.context.adoption !== 'adopt') return [];
+  const notes = Object.entries(facts.hosts).map(([host, found]) =>
+    compareNode({ ...region, host }, found).catch((error: unknown) => reportUncompared(host, error)),
+  );
+  return (await Promise.all(notes)).flat();
+}
+
+async function compareNode(node: Node, found: HostFacts): Promise<Message[]> {
+  const { spec, layout } = node.context;
+  if (found.settingLines === undefined) throw new OperationalError('PostgreSQL does not answer');
+  const connection = formatConninfo({
+    host: listAgentParameters(spec)['socketdir'] ?? '',
+    port: String(spec.postgres.port),
+  });
+  const former = await readServer(node, askServerArgv(layout.bindir, connection));
+  const next = new Map([...placeValues(former.ofAgent), ...predictNodeSettings(node.context, found)]);
+  return listChangeNotes(node.host, { former, next, definitions: former.definitions }, true);
+}
+
+/** Returns the changes and the exceeded limits for `postgres.source`. `files`: those of a tar file or a backup. */
+export function compareSourceSettings(region: Region, files: StateFiles): Promise<Message[]> {
+  const host = region.context.layout.first.name;
+  return compareSource({ ...region, host }, files).catch((error: unknown) => reportUncompared(host, error));
+}
+
+async function compareSource(node: Node, files: StateFiles): Promise<Message[]> {
+  const { spec, layout } = node.context;
+  const transition = await readTransition(node, files);
+  const { former } = transition;
+  const isSynchronous = spec.postgres.replication.mode === 'sync';
+  const ofAgent = placeValues(isSynchronous ? [['synchronous_standby_names', '(the standbys)']] : []);
+  const next = new Map([...transition.next, ...ofAgent]);
+  const use = { ...former.use, limits: Object.fromEntries(former.inForce) };
+  return [
+    ...listChangeNotes(node.host, { ...transition, next }, false),
+    ...listExceededLimits(node.host, { use, next, version: layout.version }),
+  ];
+}
+
+/** In the result, `former.use` has only what reaches the region. */
+async function readTransition(node: Node, files: StateFiles): Promise<Transition> {
+  const { spec, layout } = node.context;
+  const { source = {} } = spec.postgres;
+  if (source.upgrade !== undefined) return readUpgrade(node, source.upgrade);
+  if (source.clone !== undefined) return readClone(node, source.clone);
+  if ((source.dump ?? source.dump_file) !== undefined) return readDump(node, source.dump);
+  const former = await (source.in_place === true
+    ? readDirectory(node, { data: layout.data, programs: layout.bindir })
+    : readStored(node, files, layout.bindir));
+  return { former, definitions: former.definitions, next: await predictCarried(node, former) };
+}
+
+type Login = Parameters<typeof formatConnectionString>[0];
+
+function readSourceServer(node: Node, login: Login): Promise<FormerServer> {
+  const { layout, passwords } = node.context;
+  return readServer(node, askServerArgv(layout.bindir, formatConnectionString(login)), passwords.source);
+}
+
+async function readStored(node: Node, files: StateFiles, bindir: string): Promise<FormerServer> {
+  const { definitions } = await readServer(node, askNewInstanceArgv(bindir, ['--no-locale']));
+  const file = files.get('global/pg_control')?.toString('base64');
+  const control = file && parseScriptOutput(await run(node, decodeControlArgv(bindir), file)).one('control');
+  const isBackup = node.context.spec.postgres.source?.backup !== undefined;
+  return parseStoredServer({ files, control: decodeBase64(control) ?? '', definitions, isBackup });
+}
+
+async function readDirectory(node: Node, source: UpgradeSource): Promise<FormerServer> {
+  const result = await run(node, readDirectoryArgv(source));
+  const output = parseScriptOutput(result);
+  const former = await readStored(node, parseStateFiles(result.stdout), output.one('programs') ?? '');
+  return { ...former, isConfigOutside: output.one('config') === 'outside' };
+}
+
+/** A base backup has no slots, and the source keeps its receivers. */
+async function readClone(node: Node, login: Login): Promise<Transition> {
+  const source = await readSourceServer(node, login);
+  const { definitions } = await readServer(node, askNewInstanceArgv(node.context.layout.bindir, ['--no-locale']));
+  const former = { ...source, use: { ...source.use, slots: [], receivers: [] } };
+  return { former, definitions, next: keepFixed(former, await predictCarried(node, former)) };
+}
+
+/** A file of pg_dump has none of its server's settings. Of a server, only the clients move on. */
+async function readDump(node: Node, login: Login | undefined): Promise<Transition> {
+  const { spec, layout } = node.context;
+  const source =
+    login === undefined
+      ? parseStoredServer({ files: new Map(), control: '', definitions: new Map(), isBackup: false })
+      : await readSourceServer(node, login);
+  const { definitions, configured } = await readServer(
+    node,
+    askNewInstanceArgv(layout.bindir, listInitdbOptions(spec)),
+  );
+  const former = { ...source, use: { ...noUse, connections: source.use.connections } };
+  return { former, definitions, next: predictDumpedSettings(node.context, former, configured) };
+}
+
+/** The upgrade leaves the slots behind, and pg_upgrade itself refuses prepared transactions. */
+async function readUpgrade(node: Node, key: UpgradeSource): Promise<Transition> {
+  const source = await readDirectory(node, key);
+  const { definitions, configured } = await readServer(node, askNewInstanceArgv(node.context.layout.bindir, []));
+  const former = { ...source, use: { ...source.use, slots: [], prepared: 0 } };
+  return { former, definitions, next: keepFixed(former, predictUpgradedSettings(node.context, former, configured)) };
+}
+
+const keepFixed = ({ inForce }: FormerServer, next: NextSettings): NextSettings =>
+  new Map([...next, ...placeValues(selectValues(inForce, (name) => fixedNames.includes(name)))]);
+
+/** The source loses the values that the node's PostgreSQL refuses, and `ssl` if the node lacks the certificate. */
+async function predictCarried({ context, hosts, host }: Node, former: FormerServer): Promise<NextSettings> {
+  const tested = selectValues(
+    former.configured,
+    (name, value) => (former.definitions.has(name) || name.startsWith('ssl_')) && isPrintable(name, value),
+  );
+  const spec = { ...context.spec, postgres: { ...context.spec.postgres, settings: Object.fromEntries(tested) } };
+  const { refused } = parseSettingCheck(
+    await hosts.run(host, { argv: ['sh', '-s'], input: formatSettingTest({ ...context, spec }) }),
+  );
+  const unusable = refused
+    .map(({ name }) => name.replace(/^ssl_(cert|key)_file$/, 'ssl'))
+    .filter((name) => !/^ssl_(\w+_file|library)$|^log_directory$/.test(name));
+  return predictCarriedSettings(context, former, unusable);
+}
