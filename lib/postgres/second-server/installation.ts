@@ -9,7 +9,7 @@ import { dirname, join } from 'node:path';
 export const listLinkedPathsProgram = String.raw`each() { printf '%s\n' "$links" | xargs -d '\n' "$@"; }
 for top; do shift; [ "$top" = /usr ] || set -- "$@" "$top"; done
 links=$(find -L "$@" /usr/share/postgresql /usr/share/pgsql /usr/lib64/pgsql /usr/lib/locale -maxdepth 5 \
-  \( -name include -o -name man -o -name bitcode -o -name terminfo -o -name base -o -name pg_wal -o -name pg_tblspc \) -prune -o -xtype l -print)
+  '(' -name include -o -name man -o -name bitcode -o -name terminfo -o -name base -o -name pg_wal -o -name pg_tblspc ')' -prune -o -xtype l -print)
 each realpath -qe --
 for _ in 1 2 3 4 5 6 7 8; do
   links=$(each sh -c 'find "$@" -maxdepth 0 -type l \( -lname "/*" -printf "%l\n" -o -printf "%h/%l\n" \)' follow)
