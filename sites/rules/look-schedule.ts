@@ -51,7 +51,7 @@ function mayHoldLease(last: LookResult | undefined): boolean {
   return isPromotable || steps.some((step) => step.do === 'renew lease' || step.do === 'promote');
 }
 
-/** Frequent looks prove sooner that a standby is current. They also prove that a lost site has had no lease: see loss/bound.ts. */
+/** Frequent looks prove sooner that a standby is current, and that a lost site has had no lease: see loss/bound.ts. */
 function needsEvidenceSoon({ startsAs, other, loss, reports, state, limit }: Facts): boolean {
   if (other.answers) return startsAs === 'standby' && loss.ms === undefined;
   return reports !== undefined && state.failures + 1 >= limit;
