@@ -137,7 +137,12 @@ async function followManualRecovery(world: World): Promise<void> {
   await sql(recovered, 'insert into rows values (7)');
   await expectJob(world, recovered, { run: 'backup check' });
   await expectJob(world, recovered, { run: 'backup prove' });
-  await expectRestore(world, recovered, { to: 'latest', rows: '7' });
+  // `expectRestore` would refuse the history that the copy inherits.
+  const copy = addServer(world);
+  await expectJob(world, recovered, { run: `backup restore --to latest --into ${copy.data}` });
+  await startServer(copy);
+  const rows = await must(world.rig, ['psql', '-XAt', '-h', copy.folder, '-p5439', '-c', 'table rows']);
+  expect(rows === '7\n', `the restore has the rows ${rows}, not just 7`);
 }
 
 export const reachCases: readonly Case<World>[] = [
