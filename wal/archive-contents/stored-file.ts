@@ -59,11 +59,8 @@ function buildPrefix(segment: Buffer, fileBytes: number): Buffer {
 }
 
 export class DamagedFileError extends ExpectedError {
-  readonly reason: string;
-
   constructor(path: string, reason: string) {
     super(`${path} is damaged: ${reason}`);
-    this.reason = reason;
   }
 }
 
