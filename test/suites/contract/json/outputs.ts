@@ -93,7 +93,7 @@ const stored: readonly Output[] = [
   { name: 'stored backup', paths: ['wal/archive-contents/backups.ts'] },
   { name: 'stored procedure', paths: ['bootstrap/procedure/record.ts', 'update/procedure.ts'] },
   { name: 'stored monitoring', paths: ['bootstrap/files/monitoring.ts'] },
-  { name: 'stored gate', paths: ['sites/gate/gate.ts', 'global/gate.ts'] },
+  { name: 'stored gate', paths: ['sites/gate/deadline.ts', 'sites/gate/gate.ts', 'global/gate.ts'] },
   { name: 'stored site', paths: ['sites/site/saved-state.ts', 'global/state.ts'] },
   {
     name: 'stored vote',
