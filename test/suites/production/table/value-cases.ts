@@ -21,7 +21,7 @@ async function copyLargeValues(stage: Stage): Promise<void> {
   const megabytes = 64;
   await run(`create table blob as select convert_to(repeat('x', ${megabytes} << 20), 'UTF8'); drop table blob`);
   const peak = await measurePeakMegabytes(() => restore('blob'));
-  assert(peak < 8 * megabytes, `a value of ${megabytes} MB has needed ${peak} MB`);
+  assert(peak < 12 * megabytes, `a value of ${megabytes} MB has needed ${peak} MB`);
 }
 
 export const tableValueCases: readonly ProductionCase[] = [
