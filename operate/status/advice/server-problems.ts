@@ -20,7 +20,7 @@ export function findOwnServerProblems(view: View, facts: FactsOutsideCib): reado
       hasUnlimitedSlots(view, facts.local),
       'SLOTS_UNLIMITED',
       'unsure: the slot of an absent standby retains WAL until the disk of the primary is full (max_slot_wal_keep_size = -1)',
-      "on each node: alter system set max_slot_wal_keep_size = '4GB'; select pg_reload_conf()",
+      `on each node: alter system set max_slot_wal_keep_size = '${suggestSlotLimit(facts.local?.slots ?? [])}'; select pg_reload_conf()`,
     ),
     ...listProblemIf(
       facts.copyObstacle !== undefined,
@@ -45,6 +45,11 @@ export function findOwnServerWarnings(view: View, facts: FactsOutsideCib): reado
 function hasUnlimitedSlots({ parameters }: View, local: HealthState | undefined): boolean {
   const wanted = (parameters['replication_slot_name'] ?? '') !== '';
   return local?.slotLimit === '-1' && (wanted || local.slots.length > 0);
+}
+
+/** A limit below the WAL that a slot retains would invalidate that slot. */
+export function suggestSlotLimit(slots: readonly { readonly retainedBytes: number | null }[]): string {
+  return `${Math.max(4, ...slots.map(({ retainedBytes }) => Math.ceil((2 * (retainedBytes ?? 0)) / 2 ** 30)))}GB`;
 }
 
 /** Returns the names of unused logical slots on this standby; `cfha verify` checks the other nodes. */
