@@ -181,7 +181,7 @@ export async function planDueWork(job: Job): Promise<Preview> {
 }
 
 /**
- * Runs the steps that are due on this node: writing a marker row (markers.ts), completing the archive, taking and checking a backup, and
+ * Runs the steps that are due on this node. These are writing a marker row (markers.ts), completing the archive, taking and checking a backup, and
  * a trial restore (proof.ts). If a step fails, the later steps still run.
  */
 export async function runDueWork(job: Job): Promise<0> {
