@@ -31,7 +31,7 @@ export type Addition = Readonly<z.infer<typeof additionSchema>>;
 const resultColumns = 'level, what, sql, expression, traits, undo, guards';
 const noGuards = `'{}'::text[]`;
 
-/** Completes a query of the first three columns. Its statements are compared as text. */
+/** Completes a query of the first three columns, whose statements are compared as text. */
 const withoutExpression = (sql: string): string => `select *, null, null, null, ${noGuards} from (${sql}) plain`;
 
 const columns = 'tree join pg_attribute a on attrelid = rel and attnum > 0 and not attisdropped';

@@ -16,7 +16,7 @@ const settingsSql = `select s.name, s.setting as fixed, coalesce(
   boot_val) as own
  from pg_settings s where s.name in ('search_path', 'TimeZone', 'DateStyle')`;
 
-/** In these schemas, a role without the owner's rights has overloaded a name. Its code could be called instead of the intended one. */
+/** In these schemas, a role without the owner's rights has overloaded a name. That role's code could be called instead of the intended one. */
 const untrustedSql = `with code (name, schema, author) as (
   select proname, pronamespace, proowner from pg_proc union select oprname, oprnamespace, oprowner from pg_operator)
  select distinct nspname from code join code other using (name) join pg_namespace n on n.oid = code.schema
