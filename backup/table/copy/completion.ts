@@ -1,11 +1,11 @@
 // Applies the additions to the loaded table, and reads them back. What the live database understands differently is taken back.
 import { OperationalError } from '../../../lib/host/processes/exec.ts';
 import type { Session } from '../../../lib/postgres/client/session.ts';
-import { readAdditions, type Addition, type AdditionGroup } from './additions.ts';
+import { readAdditions, type Addition, type AdditionGroup } from '../catalog/additions.ts';
 import type { OwnerSession } from './as-owner.ts';
-import type { Dependencies } from './dependencies.ts';
+import type { Dependencies } from '../catalog/dependencies.ts';
 import type { Omission } from './paste.ts';
-import { isGarbled, readBack, type Structure } from './source.ts';
+import { isGarbled, readBack, type Structure } from '../catalog/source.ts';
 
 export type Completion = {
   readonly live: Session;

@@ -7,10 +7,10 @@ import { readText } from '../../../lib/postgres/client/row.ts';
 import type { Session } from '../../../lib/postgres/client/session.ts';
 import type { TableName } from '../names.ts';
 import { queryRow, type Servers } from '../sessions.ts';
-import { readAdditions } from './additions.ts';
+import { readAdditions } from '../catalog/additions.ts';
 import { formatRevokeSql, openOwnerSession } from './as-owner.ts';
 import { applyAdditions } from './completion.ts';
-import { compareDependencies, type Dependencies } from './dependencies.ts';
+import { compareDependencies, type Dependencies } from '../catalog/dependencies.ts';
 import { loadFittingShape } from './fitting.ts';
 import { childrenSql, listOmissions } from './omissions.ts';
 import { finishOmission, type Omission } from './paste.ts';
@@ -26,7 +26,7 @@ import {
   surveyTable,
   type SourceTable,
   type Structure,
-} from './source.ts';
+} from '../catalog/source.ts';
 
 /** `omitted`: what the original had, and the copy lacks. `hasChildren`: a query of the original also showed the rows of other tables. */
 export type CopiedTable = {

@@ -4,11 +4,11 @@ import { isDeepStrictEqual } from 'node:util';
 import { OperationalError } from '../../../lib/host/processes/exec.ts';
 import { describeError } from '../../../lib/jobs/job.ts';
 import { isMisfit, MisfitError } from './as-owner.ts';
-import type { Dependencies } from './dependencies.ts';
+import type { Dependencies } from '../catalog/dependencies.ts';
 import type { Room } from './room.ts';
 import { measureSourceRows, transferRows, type Transfer } from './rows.ts';
 import { flatten, formatCreation, summarizeShape } from './shapes.ts';
-import { readBack, readStructure, type Column, type ColumnType, type Structure } from './source.ts';
+import { readBack, readStructure, type Column, type ColumnType, type Structure } from '../catalog/source.ts';
 
 type Fitting = Transfer & Room & { readonly dependencies: Dependencies };
 

@@ -2,8 +2,8 @@
 import * as z from 'zod';
 import { readCount } from '../../../lib/postgres/client/row.ts';
 import { queryObjects, type Servers } from '../sessions.ts';
-import { formatGrantsSql, formatIndexSql, formatOptionsSql, policySql } from './statements.ts';
-import { formatSchemasSql } from './expressions.ts';
+import { formatGrantsSql, formatIndexSql, formatOptionsSql, policySql } from '../catalog/statements.ts';
+import { formatSchemasSql } from '../catalog/expressions.ts';
 import type { Omission } from './paste.ts';
 
 /** `bases`: the table, its partitions, and the views on them. Views can form a circle. `dependents`: all that uses one of these. */

@@ -1,7 +1,7 @@
 // Turns what a copy lacks into lines to read, and into SQL to paste.
 import { cleanLine, cleanLines } from '../../../lib/host/foreign-text.ts';
 import { quoteIdentifier, quoteLiteral } from '../../../lib/postgres/sql/quoting.ts';
-import { isGarbled } from './source.ts';
+import { isGarbled } from '../catalog/source.ts';
 
 /** `sql` adds the missing part; undefined if no statement can, or should. `schemas`: those of that statement's operators. */
 export type Omission = {

@@ -5,8 +5,8 @@ import { quoteIdentifier } from '../../../lib/postgres/sql/quoting.ts';
 import { expectFreeName, formatSuffixSql, formatTakenSql, type TableName } from '../names.ts';
 import type { Servers } from '../sessions.ts';
 import type { Omission } from './paste.ts';
-import { isGarbled, type SourceTable, type Structure } from './source.ts';
-import { formatGrantsSql } from './statements.ts';
+import { isGarbled, type SourceTable, type Structure } from '../catalog/source.ts';
+import { formatGrantsSql } from '../catalog/statements.ts';
 
 export async function hasRole(live: Session, name: string): Promise<boolean> {
   return (await live.query('select from pg_roles where rolname = $1', [name])).length > 0;

@@ -1,7 +1,7 @@
 // Defines the lines in which rows travel, in the database's own encoding. A small row is one line: the text of its record. That text would
 // take many times the size of a large value, in cfha and in both servers. So a large row travels as pieces of its single values.
 import { stagedLines, stagedPieces } from './as-owner.ts';
-import { getType, listLeaves, type Column, type Structure } from './source.ts';
+import { getType, listLeaves, type Column, type Structure } from '../catalog/source.ts';
 
 export const pieceBytes = 256 * 1024;
 

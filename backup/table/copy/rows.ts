@@ -14,7 +14,7 @@ import {
   smallRows,
   type RowFormat,
 } from './row-text.ts';
-import type { Structure } from './source.ts';
+import type { Structure } from '../catalog/source.ts';
 
 /** `structure` may have only some of the table's columns. */
 export type SourceRows = {

@@ -1,10 +1,10 @@
 // Writes the statements for a shape: the table's structure, or a simpler one. Says what such a shape lacks of the original.
 import { quoteIdentifier } from '../../../lib/postgres/sql/quoting.ts';
 import type { OwnerStatement } from './as-owner.ts';
-import type { Dependencies } from './dependencies.ts';
+import type { Dependencies } from '../catalog/dependencies.ts';
 import type { Omission } from './paste.ts';
 import { formatInsertHead } from './row-text.ts';
-import { getType, type Column, type Relation, type Structure } from './source.ts';
+import { getType, type Column, type Relation, type Structure } from '../catalog/source.ts';
 
 type Storage = { readonly tablespaces: readonly string[]; readonly isUnlogged: boolean };
 
