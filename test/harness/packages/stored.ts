@@ -12,6 +12,8 @@ export const storedReleases = readdirSync(storedFolder).filter((name) => !name.i
 /** The recorded files take their passwords from this environment. */
 export const storedEnvironment = { PASSWORD: 'a-password-for-the-recordings-of-releases' };
 
+export const storedRepositories = { own: { key: storedEnvironment.PASSWORD, secretKey: '', ca: '' } };
+
 /** `keys`: a region file. `spec`: what the release has read from it. The rest is what that release's bootstrap has made of it. */
 export type BuiltRegion = Readonly<{
   keys: object;

@@ -12,11 +12,16 @@ import {
   readBuiltRegions,
   runGoalCommands,
   storedReleases,
+  storedRepositories,
   type BuiltRegion,
 } from '../../../harness/packages/stored.ts';
 import { aContext, PretendHosts } from '../pretend-hosts.ts';
 
-const toContext = (keys: object) => aContext(regionFileSchema.parse(addApplicationKeys(keys)));
+function toContext(keys: object) {
+  const context = aContext(regionFileSchema.parse(addApplicationKeys(keys)));
+  return { ...context, passwords: { ...context.passwords, repositories: storedRepositories } };
+}
+
 const listIds = (all: readonly UnreachedGoal[]) => all.map(({ goal }) => goal.id);
 const listLacks = (all: readonly UnreachedGoal[]) => all.flatMap(({ lacks }) => lacks);
 
@@ -52,12 +57,9 @@ async function upgrade(release: string, name: string) {
 }
 
 describe.each(storedReleases)('after cfha upgrade, a region of %s', (release) => {
-  it.each(Object.keys(readBuiltRegions(release)))('has offers and no drift: %s', async (name) => {
+  it.each(Object.keys(readBuiltRegions(release)))('has no drift: %s', async (name) => {
     const { compare, unsimulated } = await upgrade(release, name);
-    const { drift, offers } = compare();
-    expect(listLacks(drift).filter((lack) => !unsimulated.includes(lack))).toEqual([]);
-    expect(listIds(drift)).not.toContain('backup/taken');
-    expect(listIds(offers)).toContain('cluster/link-timers');
+    expect(listLacks(compare().drift).filter((lack) => !unsimulated.includes(lack))).toEqual([]);
   });
 
   it('has drift for each file that was edited', async () => {
@@ -94,6 +96,14 @@ describe.each(storedReleases)('after cfha upgrade, a region of %s', (release) =>
     const { postgres } = built.keys as { postgres: object };
     const { drift } = compare({ postgres: { ...postgres, clients: ['10.5.0.0/24'], settings: { work_mem: '9MB' } } });
     expect(listIds(drift)).toEqual(['nodes/firewall', 'postgres/settings', 'postgres/access']);
+  });
+});
+
+describe.each(['effaa58e', '3e97860c', 'aff06998'])('a region with the former defaults of %s', (release) => {
+  it.each(Object.keys(readBuiltRegions(release)))('has offers: %s', async (name) => {
+    const { drift, offers } = (await upgrade(release, name)).compare();
+    expect(listIds(drift)).not.toContain('backup/taken');
+    expect(listIds(offers)).toContain('cluster/link-timers');
   });
 
   it('has drift with SELinux for its log rotation, and for the label of its data alone', async () => {

@@ -1,5 +1,5 @@
 #!/bin/sh
-# archive.sh BINDIR TOOL: fills /mnt/node/archive with the executable /mnt/cfha. TOOL takes the backup: cfha or pg_basebackup.
+# archive.sh BINDIR: fills /mnt/node/archive with the executable /mnt/cfha.
 set -eu
 bindir=$1
 cd /mnt/node
@@ -12,17 +12,13 @@ cat >data/postgresql.conf <<'SETTINGS'
 listen_addresses = ''
 unix_socket_directories = '/mnt/node'
 archive_mode = on
-archive_command = '/mnt/cfha wal archive %p %f --directory /mnt/node/archive'
+archive_command = '/mnt/cfha wal archive %p %f --directory /mnt/node/archive --compression zstd'
 SETTINGS
 as_postgres /mnt/cfha wal init --directory /mnt/node/archive --data /mnt/node/data
 as_postgres pg_ctl start -s -D /mnt/node/data -l log
 sql 'create table rows as select generate_series(1, 100) as n'
 
-if [ "$2" = cfha ]; then
-  /mnt/cfha backup take --settings /mnt/node/jobs.json
-else
-  as_postgres pg_basebackup -c fast -X none -D base
-fi
+/mnt/cfha backup take --settings /mnt/node/jobs.json
 
 sql 'insert into rows select generate_series(101, 200)'
 last=$(sql 'select pg_walfile_name(pg_switch_wal())')

@@ -3,15 +3,10 @@ import { execFileSync } from 'node:child_process';
 import { copyFileSync, existsSync, mkdirSync, readdirSync, renameSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { archivesFile, nodeFolder, prepareNode } from '../archive.ts';
-import { isFirstRelease } from '../contents.ts';
 
 export async function recordArchive(release: string, tree: string): Promise<void> {
   copyFileSync(join(tree, 'dist/cfha'), '/mnt/cfha');
-  const script = [
-    join(import.meta.dirname, 'archive.sh'),
-    await prepareNode(),
-    isFirstRelease(release) ? 'pg_basebackup' : 'cfha',
-  ];
+  const script = [join(import.meta.dirname, 'archive.sh'), await prepareNode()];
   execFileSync('unshare', ['--uts', 'sh', ...script], { stdio: 'inherit' });
   rmSync(join(nodeFolder, 'jobs.json'));
 

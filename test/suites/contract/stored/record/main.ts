@@ -1,10 +1,9 @@
-// `main.ts COMMIT TREE`: records what the release in the directory TREE stores. The tree must be built. Needs root.
+// `main.ts COMMIT TREE`: records what the newest release, in the directory TREE, stores. The tree must be built. Needs root.
 import assert from 'node:assert/strict';
 import { mkdirSync, realpathSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { storedEnvironment, storedFolder } from '../../../../harness/packages/stored.ts';
 import { isEnclosed, runEnclosed } from '../../../../harness/postgres/rig.ts';
-import { isFirstRelease } from '../contents.ts';
 import { hideNodeFolders, readNodeFolders } from '../node-folders.ts';
 import { recordArchive } from './archive.ts';
 import { recordFiles } from './files.ts';
@@ -28,8 +27,8 @@ async function record(release: string, tree: string): Promise<void> {
   const regions = await recordRegions(tree);
   save(release, 'regions', regions);
   save(release, 'files', await recordFiles(tree));
-  await (isFirstRelease(release) ? records.writeFirstRecords : records.writeRecords)(tree);
-  const later = isFirstRelease(release) ? {} : await recordLaterValues(tree, regions['provisioned']?.spec);
+  await records.writeRecords(tree);
+  const later = await recordLaterValues(tree, regions['provisioned']?.spec);
   save(release, 'values', { ...(await records.formatAgentValues(tree)), ...later });
   save(release, 'records', readNodeFolders());
   await recordArchive(release, tree);

@@ -1,20 +1,12 @@
 // Lets a release write a node's records, and format the values that it keeps in the CIB and in PostgreSQL.
 import { execFileSync } from 'node:child_process';
-import { readFileSync } from 'node:fs';
+import { readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import type { attributes } from '../../../../../meta/attributes.ts';
 import * as given from '../contents.ts';
 import { call, load } from './release-code.ts';
 
 const { resource } = given;
-const requestedEpochKey = 'begun';
-
-export async function writeFirstRecords(tree: string): Promise<void> {
-  const { requested, ...state } = given.siteState;
-  await call(tree, 'global/state.ts#remember', { ...state, [requestedEpochKey]: requested });
-  await call(tree, 'global/keeper.ts#writeMemory', await load(tree, 'global/places.ts#keeperFile'), given.vote);
-  await call(tree, 'agent/job.ts#writeJob', resource, given.rejoinJob);
-}
 
 export async function writeRecords(tree: string): Promise<void> {
   const { name, record } = given.rewind;
@@ -42,7 +34,7 @@ export async function writeHistory(tree: string): Promise<unknown> {
 
 const stepLists = {
   'rolling update': 'update/rolling.ts#listRollingSteps',
-  restore: ['backup/restore-region/steps.ts#listRestoreSteps', 'update/restore.ts#listRestoreSteps'],
+  restore: 'backup/restore-region/steps.ts#listRestoreSteps',
   'major upgrade': 'update/major.ts#listMajorUpgradeSteps',
 };
 
@@ -56,17 +48,16 @@ export async function writeProcedures(tree: string, spec: unknown): Promise<obje
   const file = String(await load(tree, 'update/procedure.ts#procedureFile'));
   const texts: Record<string, string> = {};
   for (const [kind, place] of Object.entries(stepLists)) {
-    const procedure = { ...given.procedure, kind, done: [] };
+    const procedure = { ...given.procedure, kind, finished: [] };
     const steps = (await call(tree, place, region, procedure, { command: 'true', reboot: true })) as readonly object[];
     const idle = steps.map((step) => ({ ...step, run: () => undefined }));
-    await call(
-      tree,
-      ['update/procedure.ts#runRemainingSteps', 'update/procedure.ts#takeSteps'],
-      region,
-      procedure,
-      idle,
-    );
-    texts[kind] = readFileSync(file, 'utf8');
+    // The record of a rolling update is removed after its last step, so one more step reads it.
+    const keep = () => (texts[kind] = readFileSync(file, 'utf8'));
+    const isRolling = kind === 'rolling update';
+    const work = isRolling ? { steps: [...idle, { id: 'end', run: keep }] } : { steps: idle, next: 'accept' };
+    rmSync(file, { force: true });
+    await call(tree, 'update/procedure.ts#runRemainingSteps', region, { procedure, ...work });
+    if (!isRolling) keep();
   }
   return texts;
 }

@@ -104,4 +104,16 @@ export const latestRegions = {
     fencing: { sbd: { disks: ['/dev/disk/by-id/wwn-0x1'] } },
     postgres: { ...postgres, log: { rotate: 'logrotate', group: 'adm', syslog: 'local0' } },
   },
+  offSite: {
+    ...plain,
+    nodes: [...nodes, { name: 'db3', address: '10.77.0.13', role: 'reader', replay_delay: '4h' }],
+    fencing: { ...fencing, hosts: { ...fencing.hosts, db3: 'vm3' } },
+    vip: { ...plain.vip, readers: { address: '10.77.0.101', max_lag: '30s' } },
+    backup: { repository: { directory: '/mnt/backups', key: password, keep_days: 14 } },
+  },
+  compressed: {
+    ...plain,
+    backup: {},
+    postgres: { ...postgres, archive: { directory: '/mnt/wal', compression: 'zstd' } },
+  },
 };

@@ -1,6 +1,6 @@
 // Lets a release read region files and build them on its own simulated hosts. Records what that release leaves on a node.
 import type { Goal } from '../../../../../bootstrap/plan/goal.ts';
-import { runGoalCommands, type BuiltRegion } from '../../../../harness/packages/stored.ts';
+import { runGoalCommands, storedRepositories, type BuiltRegion } from '../../../../harness/packages/stored.ts';
 import type { PretendHosts } from '../../../../unit/bootstrap/pretend-hosts.ts';
 import { firstRegions, laterRegions, latestRegions } from './region-keys.ts';
 import { call, load } from './release-code.ts';
@@ -10,7 +10,8 @@ const readers = ['bootstrap/region-file/region-file.ts#parseRegionFile', 'bootst
 const planners = ['bootstrap/plan/plan.ts#listGoals', 'bootstrap/plan.ts#goalsOf'];
 
 async function build(tree: string, spec: object): Promise<Omit<BuiltRegion, 'keys' | 'spec'>> {
-  const context = await call(tree, `${simulation}#aContext`, spec);
+  const plain = (await call(tree, `${simulation}#aContext`, spec)) as { passwords: object };
+  const context = { ...plain, passwords: { ...plain.passwords, repositories: storedRepositories } };
   const Hosts = (await load(tree, `${simulation}#PretendHosts`)) as new (of: unknown) => PretendHosts;
   const hosts = new Hosts(context);
   const commands = await runGoalCommands(hosts, (await call(tree, planners, context)) as readonly Goal[]);
