@@ -3,6 +3,7 @@ import { isReplicated, type AgentCall } from './invocation.ts';
 import type { Decision } from './decision.ts';
 import { classifyServer, type Snapshot } from './snapshot.ts';
 import { replicatedTable, singleServerTable, type TableAction } from './table.ts';
+import { stopMarkedServer } from './rules/election/give-up.ts';
 import { handleNotification } from './rules/notify.ts';
 import { followRecovery } from './rules/recovery/follow.ts';
 
@@ -11,6 +12,8 @@ export type Action = TableAction | 'notify';
 
 export function decide(action: Action, snapshot: Snapshot, call: AgentCall): Decision {
   if (action === 'notify') return handleNotification(snapshot, call);
+  const stop = action === 'monitor' ? stopMarkedServer({ snapshot, call }) : undefined;
+  if (stop !== undefined) return stop;
   const table = isReplicated(call) ? replicatedTable : singleServerTable;
   const cell: Decision | ((s: Snapshot, c: AgentCall) => Decision) = table[classifyServer(snapshot)][action];
   return followRecovery(action, { snapshot, call }, () => (typeof cell === 'function' ? cell(snapshot, call) : cell));

@@ -50,6 +50,8 @@ export const reasons = {
     'started as a standby that follows no primary. Next: cfha status. This node may hold rows of a promotion that the cluster did not order or has given up, and there is no primary to compare it with',
   COMPARE_FIRST: () =>
     'restarted, to be compared with the new primary. This standby may hold rows of a promotion that the cluster did not order or has given up',
+  GIVEN_UP_RUNS: (r: { peer: string }) =>
+    `not promoted: stop PostgreSQL with pcs node standby ${r.peer}. That server still runs, and may have a timeline that this promotion gives up`,
   TIMELINE_UNRECORDED: () =>
     'the timeline of this primary could not be recorded: until a monitor records it, no standby is marked as up to date, so none can be promoted. If this repeats, look for crm_attribute in pacemaker.log',
   TAKEOVER_UNRECORDED: () =>

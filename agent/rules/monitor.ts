@@ -13,7 +13,7 @@ import { applyOwnBan, banThisNode, electThisNode, isElected } from './promotion-
 import { holdElection } from './election/election.ts';
 import { deletePublishedPosition } from './election/published-wal-end.ts';
 import { formatTimelineId, recordPrimaryTimeline, recordMissingPromotion } from './election/timeline-record.ts';
-import { mayHaveGivenUpTimeline } from './election/given-up.ts';
+import { mayHaveGivenUpTimeline } from './election/given-up-mark.ts';
 import { recordPrimaryPosition, withdrawPeerConsents } from './election/lag.ts';
 import { recordLostReceiver } from './election/lost-receiver.ts';
 import {

@@ -14,13 +14,9 @@ import { deleteElectionFiles } from './election/election.ts';
 import { findPromotionRefusal } from './election/eligibility.ts';
 import { deletePublishedPosition, formatWalEnd } from './election/published-wal-end.ts';
 import { awaitDemotionWal } from './election/handover.ts';
-import { deleteGivenUpMark } from './election/given-up.ts';
-import {
-  deleteLaterPromotions,
-  formatTimelineId,
-  giveUpLaterPromotions,
-  isPromotionOrdered,
-} from './election/timeline-record.ts';
+import { stopPeersOfGivenUpTimelines } from './election/give-up.ts';
+import { deleteGivenUpMark } from './election/given-up-mark.ts';
+import { deleteLaterPromotions, formatTimelineId, isPromotionOrdered } from './election/timeline-record.ts';
 import { recordPromotionIntent } from './election/promotion-intent.ts';
 import { readAcceptedLoss, describePossibleLoss } from './election/lag.ts';
 import { awaitMonitorSql, findMonitorSqlFailure } from './monitor.ts';
@@ -86,7 +82,8 @@ function promoteCandidate({ answer, position }: PromotionCandidate, snapshot: Sn
   const proofDecision = needsPromotionProof({ snapshot, call })
     ? waitUntilNoOtherPromotion(first, { snapshot, call })
     : undefined;
-  if (proofDecision !== undefined) return proofDecision;
+  const delay = proofDecision ?? stopPeersOfGivenUpTimelines(answer, { snapshot, call });
+  if (delay !== undefined) return delay;
   const restart: readonly Step[] = [
     ...deleteReceiverStatus(snapshot, call),
     { do: 'stop server', fastSeconds: Math.min(call.parameters.stop_escalate_in_slave, call.timeoutMs / 2000) },
@@ -139,7 +136,7 @@ function correctOutdatedAttributes({ answer }: PromotionCandidate, context: Rule
  * refused promotion thus deletes none of these attributes.
  */
 function deleteLaterPromotionsIfLossAccepted({ answer }: PromotionCandidate, context: RuleArguments): readonly Step[] {
-  return readAcceptedLoss(context.snapshot, context.call) === Infinity ? giveUpLaterPromotions(answer, context) : [];
+  return readAcceptedLoss(context.snapshot, context.call) === Infinity ? deleteLaterPromotions(answer, context) : [];
 }
 
 /**

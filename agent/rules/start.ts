@@ -13,7 +13,7 @@ import { deleteElectionFiles } from './election/election.ts';
 import { buildSettingOverrides, findStartRefusal } from './settings/overrides.ts';
 import { formatRecoveryConf } from './settings/recovery-conf.ts';
 import { hasRogueData, lockRogueData, recordMissingPromotion } from './election/timeline-record.ts';
-import { deleteGivenUpMark } from './election/given-up.ts';
+import { deleteGivenUpMark } from './election/given-up-mark.ts';
 import { concludePromotion } from './election/promotion-intent.ts';
 import { startFormerPrimary } from './rejoin/former-primary.ts';
 import { awaitMonitorSql, findMonitorSqlFailure } from './monitor.ts';

@@ -7,7 +7,7 @@ import type { Reason } from '../../reasons.ts';
 import type { Snapshot } from '../../snapshot.ts';
 import type { Step } from '../../steps.ts';
 import { setAttribute, setOwnAttribute, readAttribute } from '../attributes.ts';
-import { markGivenUpTimelines, mayHaveGivenUpTimeline } from './given-up.ts';
+import { mayHaveGivenUpTimeline } from './given-up-mark.ts';
 
 /**
  * Returns the timeline as 8 hexadecimal digits, a hyphen, and the system identifier. With a fixed width, a later timeline also sorts later
@@ -190,18 +190,12 @@ export function recordOwnTimeline(history: string, context: RuleArguments): read
 
 /**
  * Returns the steps that delete the attribute `timeline` of each node that was promoted to a later timeline than this server's. Call this
- * function only if this node provably has the WAL of those timelines.
+ * function only if this node provably has the WAL of those timelines, or an administrator has accepted their loss.
  */
 export function deleteLaterPromotions(answer: ServerStatus, context: RuleArguments): readonly Step[] {
   return listLaterPromotions(formatTimelineId(answer), context).flatMap(({ node }) =>
     setAttribute(context.snapshot, context.call, { node, key: 'timeline', value: undefined, must: true }),
   );
-}
-
-/** Returns the steps that give up the timelines after this server's, whose loss an administrator has accepted. */
-export function giveUpLaterPromotions(answer: ServerStatus, context: RuleArguments): readonly Step[] {
-  const promotedLater = listLaterPromotions(formatTimelineId(answer), context).map(({ node }) => node);
-  return [...markGivenUpTimelines(promotedLater, context), ...deleteLaterPromotions(answer, context)];
 }
 
 /**

@@ -6,6 +6,7 @@ import { evaluateSoon } from './cluster/controller.ts';
 import { reformSoon } from './cluster/membership.ts';
 import { freeze, powerOff, powerOn, startStack, thaw } from './cluster/power.ts';
 import { write } from './cluster/store.ts';
+import { giveUpTimeline } from './given-up.ts';
 import { prolongRecoveries } from './postgres/recovery.ts';
 import { interrupted, resume } from './postgres/replication.ts';
 import { crash, promoteByHand, restartAfterCrash } from './postgres/server.ts';
@@ -61,6 +62,8 @@ function strike(world: World, fault: Fault): void {
       return write(world, node, { node: node.name, lifetime: 'reboot', name: 'pg-restart', value: `${world.now}` });
     case 'made a reader':
       return makeReader(world, node, fault.ms);
+    case 'timeline given up':
+      return giveUpTimeline(world, node);
     case 'storage hangs':
       return hangStorage(world, node, fault.ms);
     case 'frozen':

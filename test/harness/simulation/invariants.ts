@@ -84,6 +84,15 @@ export function checkPromotion(world: World, node: Node): void {
     broken(world, rules.timeline, `${node.name} is on ${node.server.timeline}, ${truth.highest} was promoted`);
 }
 
+/** Once the chosen node has begun its promotion, the data that it lacks are given up. */
+export function acceptLoss(world: World, node: Node): void {
+  if (world.chosen !== node || node.copy.nodes[node.name]?.attributes.reboot['pg-accept-loss'] !== 'all') return;
+  const { wal, history, timeline } = node.server;
+  const lost = missing(world, node, world.acked);
+  world.acked = world.acked.filter((record) => !lost.includes(record));
+  Object.assign(world.truth, { wal, begins: history.at(-1)?.end ?? 0, highest: timeline });
+}
+
 /** In asynchronous mode they are counted only; so are, in every mode, commits that were seen and never acknowledged. */
 function checkLosses(world: World, node: Node): void {
   const lost = missing(world, node, world.acked);

@@ -47,7 +47,7 @@ export type Fault = { readonly at: number } & (
   | { readonly kind: 'clock jumps'; readonly node: Target; readonly by: number }
   | { readonly kind: 'promoted by hand' | 'restart requested'; readonly node: Target }
   | { readonly kind: 'power lost, started by a unit'; readonly node: Target; readonly ms: number }
-  | { readonly kind: 'made a reader'; readonly node: Target; readonly ms: number }
+  | { readonly kind: 'made a reader' | 'timeline given up'; readonly node: Target; readonly ms: number }
   | { readonly kind: 'promotion fails'; readonly node: Target; readonly ms: number }
 );
 
@@ -72,6 +72,8 @@ export type Wanted = {
   readonly mode?: Mode | undefined;
   readonly subscriber?: boolean | undefined;
   readonly readers?: boolean | undefined;
+  /** True: an administrator gives up a timeline, beside at most one other fault. No seed draws that. */
+  readonly givenUp?: boolean | undefined;
   /** False keeps the events of a seed that was found without such faults. */
   readonly longRecoveries?: boolean;
 };
@@ -252,7 +254,17 @@ export function scheduleOf(seed: number, wanted: Wanted = {}): Schedule {
   faults.push(...drawLockouts(random, nodes, at));
   faults.push(...drawUnseenCut(random, { seed, nodes }, at), ...drawLongCrash(random, { seed, nodes }, at));
   const options = { subscriber: hasSubscriber(seed, wanted), watcher: seed % 3 !== 0 };
-  return addReaders({ seed, jitter: drawn.jitter, mode, nodes, faults, ...options }, wanted, random);
+  const played = wanted.givenUp === true ? drawGivenUpTimeline(random, nodes) : faults;
+  return addReaders({ seed, jitter: drawn.jitter, mode, nodes, faults: played, ...options }, wanted, random);
+}
+
+/** The other fault strikes around the promotion. A start by a unit is left out: docs/internals/safety-proof.md states that limit. */
+function drawGivenUpTimeline(random: Random, nodes: number): readonly Fault[] {
+  const other = chance(random, 0.7) ? [aFault(random, nodes, calmMs + between(random, 45_000, 80_000))] : [];
+  return [
+    { at: calmMs, kind: 'timeline given up', node: 'a standby', ms: 90_000 },
+    ...other.filter(({ kind }) => kind !== 'power lost, started by a unit'),
+  ];
 }
 
 /** Every seventeenth schedule has a reader, if it has the nodes: a lasting one, or one whose role changes just before a fault. */

@@ -162,6 +162,8 @@ export type Node = {
   vip: boolean;
   server: Server;
   files: Files;
+  /** The node is in Pacemaker's standby mode until then. */
+  standbyModeUntil?: number;
   /** Turns until the next action of the agent is killed; 0: it is not. */
   killAgentAfter: number;
   /** Then the node loses its power with it. */
@@ -232,6 +234,10 @@ export type World = {
   /** Of the last primary: its WAL, where its timeline begins; the highest timeline; who acknowledged last. */
   readonly truth: { wal: readonly number[]; begins: number; highest: number; incarnation: number; ackedBy: number };
   readonly subscriber: Subscriber | undefined;
+  /** The node for which an administrator has accepted the loss of newer data. */
+  chosen?: Node;
+  /** No client writes until then. */
+  idleUntil?: number;
   fencingFails: 'no' | 'fails' | 'late';
   reforming: boolean;
   views: number;

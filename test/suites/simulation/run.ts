@@ -93,6 +93,7 @@ await runSuite({
   cases: [
     ...holds(20_000, {}),
     ...holds(2000, { mode: 'any2' }, ' with ANY 2'),
+    ...holds(1000, { givenUp: true }, ' with a timeline that is given up'),
     ...cases.map((one) => ({ ...one, level: 'sampled' as const })),
   ],
   labels: ['data-safety'],

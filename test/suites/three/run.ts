@@ -3,6 +3,7 @@ import { caseOf, summary } from '../../harness/endings/play.ts';
 import { onTestbed, type RegionCase } from '../../harness/suite/on-testbed.ts';
 import { runSuite } from '../../harness/suite/suite.ts';
 import { drillsOf } from './drills.ts';
+import { givenUpCase } from './given-up.ts';
 
 /** `maxLostRows`: asynchronous replication may lose the last acknowledged rows when the primary is lost. */
 const drillsIn = (mode: 'async' | 'quorum', maxLostRows: number): readonly RegionCase[] =>
@@ -12,7 +13,7 @@ const drillsIn = (mode: 'async' | 'quorum', maxLostRows: number): readonly Regio
   }));
 
 await runSuite({
-  cases: [...drillsIn('async', 2), ...drillsIn('quorum', 0)],
+  cases: [...drillsIn('async', 2), givenUpCase, ...drillsIn('quorum', 0)],
   play: onTestbed({ name: 'three', nodes: 3, from: 'bootstrapped' }),
   summary,
 });

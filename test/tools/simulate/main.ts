@@ -8,7 +8,7 @@ import { runAll } from '../../harness/simulation/threads.ts';
 import { shrink } from './shrink.ts';
 
 const usage = `scripts/simulate (--seed N | --schedules N) [--from SEED] [--jobs N] [--rules NAME]
-                 [--nodes 2..5] [--mode sync|async|quorum|any2] [--subscriber] [--readers] [--shrink] [--json]
+                 [--nodes 2..5] [--mode sync|async|quorum|any2] [--subscriber] [--readers] [--given-up] [--shrink] [--json]
 
 Plays the agent's own rules in simulated regions, with faults, and checks after every step that nothing is lost.
 
@@ -23,6 +23,7 @@ Plays the agent's own rules in simulated regions, with faults, and checks after 
   --nodes, --mode  instead of what the seed draws; quorum and any2 are sync with synchronous_standbys=1 and 2
   --readers      all regions of three or more nodes have a reader, not only every seventeenth
   --subscriber   all regions have a subscriber outside, not only every fourth
+  --given-up     an administrator promotes a node that has missed a promotion, beside at most one other fault
   --json         the result as JSON
 
 Examples:
@@ -40,6 +41,7 @@ const options = {
   mode: { type: 'string' },
   readers: { type: 'boolean', default: false },
   subscriber: { type: 'boolean', default: false },
+  'given-up': { type: 'boolean', default: false },
   shrink: { type: 'boolean', default: false },
   json: { type: 'boolean', default: false },
   help: { type: 'boolean', short: 'h', default: false },
@@ -70,12 +72,19 @@ function modeOf(text: string): Mode {
   throw new UsageError(`--mode "${text}" is none of sync, async, quorum, any2`);
 }
 
-type WantedText = { nodes?: string | undefined; mode?: string | undefined; subscriber: boolean; readers: boolean };
+type WantedText = {
+  nodes?: string | undefined;
+  mode?: string | undefined;
+  subscriber: boolean;
+  readers: boolean;
+  'given-up': boolean;
+};
 
-function wantedOf({ nodes, mode, subscriber, readers }: WantedText): Wanted {
+function wantedOf({ nodes, mode, subscriber, readers, 'given-up': givenUp }: WantedText): Wanted {
   return {
     nodes: nodes === undefined ? undefined : number('nodes', nodes, [2, 5]),
     mode: mode === undefined ? undefined : modeOf(mode),
+    givenUp,
     readers: readers ? true : undefined,
     subscriber: subscriber ? true : undefined,
   };

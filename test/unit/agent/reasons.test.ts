@@ -51,6 +51,7 @@ const samples: { readonly [C in Code]: Sample<C> } = {
   ROGUE_PRIMARY: [{ why: `${node} is the primary` }, `${node} is the primary`],
   ISOLATED: [{}, 'cfha status'],
   COMPARE_FIRST: [{}, 'compared with the new primary'],
+  GIVEN_UP_RUNS: [{ peer: 'db2' }, 'pcs node standby db2'],
   TIMELINE_UNRECORDED: [{}, 'timeline of this primary'],
   TAKEOVER_UNRECORDED: [{}, 'score', 'could not be written'],
   SYNC_NAMES_SET: [{ names: nodes }, 'remove synchronous_standby_names'],

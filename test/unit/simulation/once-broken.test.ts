@@ -99,3 +99,7 @@ it.each([
 
 it('a consent to a loss ends when another node becomes the primary (seed 83398)', () =>
   expect(simulate(scheduleOf(83_398)).violation).toBeUndefined());
+
+it.each([116, 127, 144])('a running standby follows no other timeline with the number of its own (seed %i)', (seed) =>
+  expect(simulate(scheduleOf(seed, { givenUp: true })).violation).toBeUndefined(),
+);

@@ -9,7 +9,7 @@ import { changeNodeAttribute, type Cluster } from '../../../../lib/pacemaker/cib
 import { attributes } from '../../../../meta/attributes.ts';
 import { chance } from '../../random.ts';
 import { write } from '../cluster/store.ts';
-import { checkAttributeWrite } from '../invariants.ts';
+import { acceptLoss, checkAttributeWrite } from '../invariants.ts';
 import { findRecovery, recover } from '../postgres/recovery.ts';
 import { promote, reload, start, stop } from '../postgres/server.ts';
 import { onNode, span, type Node, type World } from '../world.ts';
@@ -137,6 +137,7 @@ function setAttribute(step: NamedStep<'set attribute'>, { world, node, enter, do
   const { name, lifetime } = attributes[step.key];
   const attribute = name('pg');
   checkAttributeWrite(world, node, step);
+  if (step.key === 'promoting' && step.value !== undefined) acceptLoss(world, node);
   const failed = node.attributesLost && chance(world.random, 0.6);
   // A write that failed may still have taken effect.
   if (!failed || chance(world.random, 0.5))

@@ -62,8 +62,8 @@ function nextWork(world: World, controller: Node): Work | undefined {
   return end(ending) ?? (quorate ? begin(world, controller, members) : undefined);
 }
 
-function mayNotRun(world: World, { lrm, leaving }: Node): boolean {
-  return lrm.failed || lrm.keptOff || leaving || lrm.bannedUntil > world.now;
+function mayNotRun(world: World, { lrm, leaving, standbyModeUntil = 0 }: Node): boolean {
+  return lrm.failed || lrm.keptOff || leaving || Math.max(lrm.bannedUntil, standbyModeUntil) > world.now;
 }
 
 function end(ending: readonly Node[]): Work | undefined {

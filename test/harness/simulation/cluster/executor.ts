@@ -45,6 +45,9 @@ export function watch(world: World, node: Node): void {
     const done = (outcome: Outcome): void => {
       if (node.lrm.watch !== which) return;
       if (outcome.exit === (node.lrm.role === 'promoted' ? 'promoted' : 'success')) return again(intervalMs);
+      // The CIB shows a stopped server at once. That is modelled only where a promotion waits for it, so other seeds keep their events.
+      if (outcome.exit === 'notRunning' && world.chosen !== undefined)
+        write(world, node, { node: node.name, state: { role: undefined } });
       fail(world, node, `monitor: ${outcome.exit}`);
     };
     enqueue(world, node, { order: { action: 'monitor' }, done });

@@ -10,7 +10,7 @@ function reachable(world: World): readonly Node[] {
 }
 
 export function writeAlways(world: World): void {
-  later(world, span(world, 100, 900), () => {
+  later(world, Math.max(span(world, 100, 900), (world.idleUntil ?? 0) - world.now), () => {
     const nodes = reachable(world);
     if (nodes.length > 0) commit(world, pick(world.random, nodes));
     else world.counts.failed++;

@@ -14,7 +14,7 @@ async function promoted(): Promise<readonly string[]> {
   const dataStatus = 'DISCONNECT';
   const nodes = {
     db1: aNode('db1', { dataStatus, score: '-INFINITY', acceptLoss: 'all' }, { role: 'Unpromoted' }),
-    db2: aNode('db2', { dataStatus, timeline: '00000002-7000000000000000001' }, { role: 'Unpromoted' }),
+    db2: aNode('db2', { dataStatus, timeline: '00000002-7000000000000000001' }, { role: undefined }),
   };
   const region = new PretendRegion({
     ...aSnapshotOfEachState.standby,

@@ -8,7 +8,6 @@ import { describeStep as inWords } from '../../../../agent/steps.ts';
 import { standbyLimitDefaults } from '../../../../lib/postgres/settings/standby-limits.ts';
 import { aCall, aNode, anAnswer, aPrimary, aSnapshotOfEachState, history } from '../pretend-region.ts';
 
-const later = '00000002-7000000000000000001';
 const unproven = { go_alone: 'unproven' };
 
 type RegionParts = readonly [changes?: Partial<Snapshot>, values?: Parameters<typeof aNode>[1], peer?: ClusterNode];
@@ -42,18 +41,6 @@ describe('the promotion of a standby', () => {
   it('resumes replay that is paused', () => {
     const session = { answer: anAnswer({ pausedWith: standbyLimitDefaults }) };
     expect(promote({}, { session }).steps.slice(-2)).toEqual(['resume replay', 'promote server']);
-  });
-
-  it('by consent deletes the records of later promotions', () => {
-    const peer = aNode('db2', { timeline: later });
-    const steps = promote({}, {}, { acceptLoss: 'all' }, peer).steps;
-    expect(steps.indexOf('delete timeline of db2')).toBe(steps.indexOf('write PGSQL.lock') - 1);
-  });
-
-  it('marks the node with the timeline that is given up, before that record goes', () => {
-    const { steps } = promote({}, {}, { acceptLoss: 'all' }, aNode('db2', { timeline: later }));
-    expect(steps.join()).toContain('set givenUp of db2 to yes,delete timeline of db2');
-    expect(promote({}, {}, { acceptLoss: 'all' }).steps.join()).not.toContain('givenUp');
   });
 
   it('ends its own mark, which a failed promotion of another node has left', () =>

@@ -93,7 +93,7 @@ it('an administrator’s word promotes a node below a recorded timeline, and the
   const found = contested({ mine: onTwo(0x3000000n), theirs: onThree(0x4000000n, 0x2800000n) });
   const nodes = {
     db1: aNode('db1', { dataStatus: 'DISCONNECT', acceptLoss: 'all' }, { role: 'Unpromoted' }),
-    db2: aNode('db2', { dataStatus: 'LATEST', timeline: `00000003-${systemId}` }, { role: 'Unpromoted' }),
+    db2: aNode('db2', { dataStatus: 'LATEST', timeline: `00000003-${systemId}` }, { role: undefined }),
   };
   const { end, story } = await play('promote', { ...found, cluster: { nodes, quorate: true, fencing: true } });
   expect(end.exit).toBe('success');
