@@ -12,6 +12,9 @@ export type BuildRecord = Readonly<{
   bundles: Readonly<Record<string, string>>;
 }>;
 
+/** Names a build folder that a test run has built and still uses. The build of the packages takes that executable as it is. */
+export const heldBuildVariable = 'CFHA_HELD_BUILD';
+
 export const buildRecordName = 'build.json';
 
 /** Returns the folder of the executable, relative to the repository. */

@@ -2,7 +2,13 @@
 import { execFileSync } from 'node:child_process';
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { buildRecordName, findBuildFolder, type Architecture, type BuildRecord } from './build-record.ts';
+import {
+  buildRecordName,
+  findBuildFolder,
+  heldBuildVariable,
+  type Architecture,
+  type BuildRecord,
+} from './build-record.ts';
 import { readComponents, type Components } from './components.ts';
 import { formatThirdPartyNotices } from './notices.ts';
 import { generatedFileNames } from './package-contents.ts';
@@ -18,6 +24,7 @@ function readBuildRecord(architecture: Architecture): BuildRecord {
 
 /** Builds the cfha executable, unless the existing build is from the checked-out commit and no tracked file has changed. */
 export function buildExecutableIfStale(architecture: Architecture): void {
+  if (process.env[heldBuildVariable] === join(repositoryFolder, findBuildFolder(architecture))) return;
   const isBuilt = existsSync(locateBuildRecord(architecture));
   if (isBuilt && isCheckedOutUnchanged(readBuildRecord(architecture).commit)) return;
   execFileSync(process.execPath, [join(repositoryFolder, 'scripts/build.ts'), architecture], { stdio: 'inherit' });

@@ -3,11 +3,12 @@
 import { execFileSync } from 'node:child_process';
 import { existsSync, globSync, mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { crc32 } from 'node:zlib';
 import { postgresPrograms } from '../agent/programs.ts';
 import { ensureInstallation } from '../postgres/installations.ts';
 import { say, type Case } from '../suite/case.ts';
 import { aptOf, installPackages } from '../suite/debian-packages.ts';
-import type { Level } from '../suite/entry.ts';
+import { takeTurn, type Level } from '../suite/entry.ts';
 import { postgresVersions } from '../testbed/disks/rootfs.ts';
 import { whileLocked } from '../testbed/host/lock.ts';
 import { cacheRoot } from '../testbed/layout.ts';
@@ -19,6 +20,8 @@ export type ToolName = 'pgbackrest' | 'barman';
 const extraPackages = { bullseye: ['libssl1.1', 'python3-argh'], trixie: [] };
 type OtherRelease = keyof typeof extraPackages;
 type Release = 'installed' | OtherRelease;
+
+const allReleases: readonly Release[] = ['installed', 'bullseye', 'trixie'];
 
 /** Returns the directory with the unpacked packages. */
 async function unpackRelease(release: OtherRelease): Promise<string> {
@@ -90,9 +93,13 @@ export async function playOnRelease(
   }
 }
 
-export const onReleases = (one: ToolCase): readonly Case<World>[] =>
-  (one.releases ?? ['installed', 'bullseye', 'trixie']).map((release) => ({
-    name: `${one.tool} (${release}): ${one.name}`,
-    level: release === 'installed' ? (one.level ?? 'full') : 'full',
-    play: (world) => playOnRelease(world, one, release),
-  }));
+/** Successive seeds give a case each of its releases. */
+export const onReleases = (one: ToolCase): Case<World> => ({
+  name: `${one.tool}: ${one.name}`,
+  level: one.level ?? 'full',
+  play: (world, { seed }) => {
+    const release = takeTurn(one.releases ?? allReleases, seed + crc32(one.name));
+    say(`-- ${one.tool} (${release})`);
+    return playOnRelease(world, one, release);
+  },
+});

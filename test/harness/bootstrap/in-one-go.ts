@@ -8,7 +8,7 @@ import { exposed, placesWith, secretsOf, watchCommandLines } from './secrets.ts'
 export const inOneGo: RegionCase = {
   name: 'bare servers become a healthy region; a second run executes nothing; passwords are nowhere to be seen',
   from: 'bare',
-  level: 'default',
+  level: 'release',
   covers: ['bootstrap'],
   ends: 'otherwise',
   play: async (stage) => {

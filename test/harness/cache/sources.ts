@@ -3,7 +3,7 @@ import { hash } from 'node:crypto';
 import { existsSync, readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import ts from 'typescript';
-import { git, root } from '../checkout.ts';
+import { git, resultsFile, root } from '../checkout.ts';
 
 /** All paths are relative to the checkout. Each file is read once. */
 export type Sources = Readonly<{
@@ -18,7 +18,7 @@ export type Sources = Readonly<{
 /** Returns the files that git has, or would add. */
 export function readCheckout(): Sources {
   const listed = git('ls-files', '-z', '--cached', '--others', '--exclude-standard').split('\0');
-  const files = listed.filter((file) => file !== '' && existsSync(join(root, file)));
+  const files = listed.filter((file) => !['', resultsFile].includes(file) && existsSync(join(root, file)));
   return indexSources(new Map(files.map((file) => [file, readFileSync(join(root, file), 'latin1')])));
 }
 

@@ -136,7 +136,7 @@ export const standbyDataEndings: readonly Ending[] = [
   },
   {
     name: 'cfha rejoin --clone of a standby',
-    level: 'default',
+    level: 'release',
     covers: ['rejoin --clone'],
     disrupt: async (stage, { primary, standby }) => {
       const said = await stage.must(primary, ['cfha', 'rejoin', standby, '--clone', '--yes']);

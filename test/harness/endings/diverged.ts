@@ -34,7 +34,7 @@ export const divergenceEndings: readonly Ending[] = [
   },
   {
     name: 'the former primary has diverged, and rejoin=manual',
-    level: 'default',
+    level: 'release',
     covers: ['unlock --accept-loss'],
     recoversAlone: false,
     maxLostRows: unsentRows,

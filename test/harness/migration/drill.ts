@@ -17,6 +17,7 @@ import {
   untilPoweredOn,
   type AgentName,
 } from './words.ts';
+import { limitTime } from '../suite/time-limits.ts';
 
 const ours = 'ocf:custom:cfpgsql';
 const upstreams = 'ocf:heartbeat:pgsql';
@@ -35,7 +36,7 @@ async function undisturbed(stage: Stage, agent: AgentName, work: (primary: strin
   const after = attributesOf(await untilHealthy(stage, 30));
   expect(after === before, `before: ${before}\nafter: ${after}`);
   expect((await agentOf(stage)) === agent, `the agent is ${await agentOf(stage)}`);
-  expect(longestOwnGap <= 1, `a gap of ${longestOwnGap} s`);
+  expect(longestOwnGap <= limitTime(1), `a gap of ${longestOwnGap} s`);
 }
 
 async function migrated(stage: Stage, options: { on: string; back?: boolean }): Promise<void> {

@@ -57,7 +57,7 @@ export async function inRelease<T>(suite: Suite, use: (release: Release) => Prom
   }
 }
 
-/** Returns a case for each Debian release. `level` is that of Debian 12, the only root filesystem of the default run. */
+/** Returns a case for each Debian release. `level` is that of Debian 12. */
 export function forEachSuite(name: string, level: Level, play: (suite: Suite) => Promise<void>): Case<unknown>[] {
   return suites.map((suite) => ({
     name: `${name} (${suite})`,

@@ -13,6 +13,9 @@ export type Platform = Readonly<{
   suite: Suite;
   nodes: number;
   tool: PackageTool;
+  /** The oldest and the newest platform are in the release gate. */
+  isInGate?: true;
+  shape?: Shape;
   /** Returns the stage with the paths and the region file of the platform. */
   adapt: (stage: Stage) => Stage;
   /** Gives the nodes their state before `cfha bootstrap`. */
@@ -46,6 +49,7 @@ const defineLaterVersion = (name: string, suite: Suite, major: MajorVersion): Pl
 
 const defineEl = (shape: Shape): Platform => ({
   name: shape.name,
+  shape,
   suite: shape.release.suite,
   nodes: 2,
   tool: packageTools.dnf,
@@ -58,13 +62,12 @@ const defineEl = (shape: Shape): Platform => ({
   completeInstallation: linkClient,
 });
 
+/** Each row varies several things, because a row for each would take hours. */
 export const platforms: readonly Platform[] = [
-  defineDebian('Debian 11', 'bullseye'),
-  defineDebian('Debian 12', 'bookworm'),
-  defineDebian('Debian 13', 'trixie'),
-  defineLaterVersion('Debian 12', 'bookworm', 16),
-  defineLaterVersion('Debian 13', 'trixie', 18),
-  ...[shapes.el8, shapes.el9Pgdg, shapes.el10].map(defineEl),
-  defineDebian('four nodes', 'bookworm', 4),
-  defineDebian('five nodes', 'bookworm', 5),
+  { ...defineEl(shapes.el8), isInGate: true },
+  { ...defineLaterVersion('Debian 13', 'trixie', 18), isInGate: true },
+  defineEl(shapes.el9Pgdg),
+  defineEl(shapes.el10),
+  defineDebian('Debian 11, four nodes', 'bullseye', 4),
+  { ...defineLaterVersion('Debian 12, five nodes', 'bookworm', 16), nodes: 5 },
 ];

@@ -6,18 +6,19 @@ import type { Packages } from '../packages/packages.ts';
 import { untilPrimary } from '../region/kinds/jobs.ts';
 import { expectBootstrap, untilHealthy, type Stage } from '../region/stage.ts';
 import { waitForNextPromotion, waitForPower } from '../region/until.ts';
-import { shell, sql } from '../region/words.ts';
+import { killPostmaster, shell, sql } from '../region/words.ts';
 import { whileWriting } from '../region/writing.ts';
 import { expect } from '../waiting.ts';
 import { feedGlobalDatabase } from './feed.ts';
 import type { Platform } from './platforms.ts';
 
-export type Context = Readonly<{ platform: Platform; packages: Packages }>;
+export type Context = Readonly<{ platform: Platform; buildPackages: () => Packages }>;
 
-/** `play` returns the text of its cell; nothing stands for "ok". */
-export type Step<C = Context> = Readonly<{
+/** `play` returns a text to print, if it has one. */
+export type Step = Readonly<{
   name: string;
-  play: (stage: Stage, context: C) => Promise<string> | Promise<void>;
+  isInGate?: true;
+  play: (stage: Stage, context: Context) => Promise<string> | Promise<void>;
 }>;
 
 const versionsScript = `pacemakerd --version | sed -n '1s/.* //p'; pcs --version`;
@@ -73,31 +74,31 @@ async function cloneStandby(stage: Stage): Promise<void> {
 }
 
 /** Builds a region with upstream's agent, installs the package of cfha, and migrates in both directions. */
-async function migrateRegion(stage: Stage, { platform, packages }: Context): Promise<void> {
+async function migrateRegion(stage: Stage, { platform, buildPackages }: Context): Promise<void> {
   await platform.beginBare(stage);
   await platform.installServer(stage);
   await platform.completeInstallation(stage);
   await buildByHand(stage);
-  for (const node of stage.nodes) await installPackage(stage, node, { tool: platform.tool, packages });
+  for (const node of stage.nodes) await installPackage(stage, node, { tool: platform.tool, packages: buildPackages() });
   for (const step of [forth, back]) await step.play(stage);
 }
 
-const killPostmaster = (stage: Stage, node: string) =>
-  shell(stage, node, `kill -KILL $(head -n1 ${stage.paths.data}/postmaster.pid)`);
-
-/** The steps for a running region. These steps need no context. */
-export const operationSteps: readonly Step<unknown>[] = [
+const regionSteps: readonly Step[] = [
+  { name: 'bootstrap', isInGate: true, play: bootstrapRegion },
+  { name: 'plug', isInGate: true, play: (stage) => replacePrimary(stage, (primary) => cutPower(stage, primary)) },
+  {
+    name: 'switchover',
+    isInGate: true,
+    play: (stage) => replacePrimary(stage, (primary) => switchOver(stage, primary)),
+  },
+  { name: 'rejoin', isInGate: true, play: cloneStandby },
   { name: 'verify', play: verifyRegion },
-  { name: 'plug', play: (stage) => replacePrimary(stage, (primary) => cutPower(stage, primary)) },
   { name: 'kill', play: (stage) => replacePrimary(stage, (primary) => killPostmaster(stage, primary)) },
-  { name: 'switchover', play: (stage) => replacePrimary(stage, (primary) => switchOver(stage, primary)) },
-  { name: 'rejoin', play: cloneStandby },
 ];
 
-const regionSteps: readonly Step[] = [{ name: 'bootstrap', play: bootstrapRegion }, ...operationSteps];
-
-/** Returns the chains of steps for a number of nodes. Feeds and migrations are played with two nodes only. */
-export function listChains(nodes: number): readonly (readonly Step[])[] {
-  if (nodes > 2) return [regionSteps];
-  return [[...regionSteps, { name: 'feed', play: feedGlobalDatabase }], [{ name: 'migrate', play: migrateRegion }]];
+/** Returns the chains for a number of nodes, with the platform's own steps. Feeds and migrations are played with two nodes only. */
+export function listChains(nodes: number, own: readonly Step[]): readonly (readonly Step[])[] {
+  const steps = [...regionSteps, ...own];
+  if (nodes > 2) return [steps];
+  return [[...steps, { name: 'feed', play: feedGlobalDatabase }], [{ name: 'migrate', play: migrateRegion }]];
 }

@@ -1,11 +1,12 @@
 // The world of one case: a version of PostgreSQL, a seed, and file systems that end with the case.
 import { execFileSync } from 'node:child_process';
 import { readFileSync, rmSync } from 'node:fs';
+import { crc32 } from 'node:zlib';
 import type { Rig } from '../agent/side.ts';
 import { makeFolder, makeWorld, stopWorld, type World } from '../backup/servers.ts';
 import { ensureInstallation, type MajorVersion } from '../postgres/installations.ts';
 import { say, type Case } from '../suite/case.ts';
-import type { Level } from '../suite/entry.ts';
+import { takeTurn, type Level } from '../suite/entry.ts';
 import type { Options } from '../suite/options.ts';
 
 /** `rig.programs` are those of `major`. */
@@ -13,9 +14,9 @@ export type Stage = World & Readonly<{ major: MajorVersion; seed: number | undef
 
 export type ProductionCase = Readonly<{
   name: string;
-  /** The versions that the case is played with; 13, 15 and 18 if left out. */
+  /** The versions that the case is played with in turn; 13, 15 and 18 if left out. */
   versions?: readonly MajorVersion[];
-  /** `sampled` if left out. A case of every default run is played there with PostgreSQL 15, and sampled with the others. */
+  /** `release` if left out. */
   level?: Level;
   covers?: readonly string[];
   play: (stage: Stage) => Promise<void>;
@@ -25,27 +26,32 @@ export type Slot = Readonly<{ rig: Rig; n: number }>;
 
 const usualVersions: readonly MajorVersion[] = [13, 15, 18];
 
-/** Returns a test for each case and version. `--postgres` selects one version, also an unusual one. */
-export function forEachVersion(cases: readonly ProductionCase[], { postgres }: Options): readonly Case<Slot>[] {
-  return (postgres === undefined ? usualVersions : [postgres]).flatMap((major) =>
-    cases
-      .filter(({ versions }) => versions?.includes(major) ?? true)
-      .map((one) => ({
-        name: `PostgreSQL ${major}: ${one.name}`,
-        level: one.level === 'default' && major !== 15 ? 'sampled' : (one.level ?? 'sampled'),
-        covers: one.covers,
-        play: async ({ rig, n }: Slot, { seed, keep }: Options): Promise<void> => {
-          const programs = await ensureInstallation(major, say);
-          const stage = { ...makeWorld({ ...rig, programs }, n), major, seed };
-          try {
-            await one.play(stage);
-          } finally {
-            await stopWorld(stage);
-            if (!keep) removeFiles(stage);
-          }
-        },
-      })),
-  );
+/**
+ * Successive seeds give a case each of its versions, once with every feature and once with a drawn combination. `--postgres` selects one
+ * version, also an unusual one.
+ */
+export function dealVersions(cases: readonly ProductionCase[], { postgres }: Options): readonly Case<Slot>[] {
+  return cases
+    .filter(({ versions }) => postgres === undefined || (versions?.includes(postgres) ?? true))
+    .map(({ name, level = 'release', covers, versions = usualVersions, play }) => ({
+      name,
+      level,
+      covers,
+      play: async ({ rig, n }, { seed, keep }) => {
+        const turn = seed + crc32(name);
+        const major = postgres ?? takeTurn(versions, turn);
+        const isDrawn = takeTurn([false, true], Math.floor(turn / versions.length));
+        say(`-- PostgreSQL ${major}, ${isDrawn ? 'drawn' : 'all'} features`);
+        const programs = await ensureInstallation(major, say);
+        const stage = { ...makeWorld({ ...rig, programs }, n), major, seed: isDrawn ? turn : undefined };
+        try {
+          await play(stage);
+        } finally {
+          await stopWorld(stage);
+          if (!keep) removeFiles(stage);
+        }
+      },
+    }));
 }
 
 function removeFiles({ root }: Stage): void {

@@ -66,3 +66,6 @@ export async function whileFailuresLast<T>(stage: Stage, on: string, work: () =>
   await shell(stage, on, 'crm_resource --cleanup --resource=postgresql-clone');
   return result;
 }
+
+export const killPostmaster = (stage: Stage, node: string): Promise<string> =>
+  shell(stage, node, `kill -KILL $(head -n1 ${stage.paths.data}/postmaster.pid)`);

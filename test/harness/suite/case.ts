@@ -2,7 +2,7 @@
 import { findUnplayed } from './commands.ts';
 import { countVerdicts, type Counts, type Verdict } from './counts.ts';
 import type { Entry } from './entry.ts';
-import { recordResult, type CaseResult } from './ledger.ts';
+import { recordResult } from './ledger.ts';
 import type { Options } from './options.ts';
 
 /** `World` is what the test is played on: servers, a region on a testbed, a pair of sites. */
@@ -28,11 +28,12 @@ export async function playCase<World>(one: Case<World>, world: World, options: O
   const seconds = Math.round((performance.now() - start) / 100) / 10;
   say(`${marks[verdict]} ${one.name} (${seconds.toFixed(1)} s)`);
   for (const line of lines) say(line.replaceAll(/^/gm, '     '));
-  if (options.instalment) recordResult(options.instalment.ledger, { name: one.name, verdict, seconds, lines });
+  if (options.instalment) recordResult(options.instalment.ledger, { name: one.name, verdict, seconds });
   return verdict;
 }
 
-type Judgement = Pick<CaseResult, 'verdict' | 'lines'>;
+/** `lines`: the problems, or the reason for skipping. */
+type Judgement = Readonly<{ verdict: Verdict; lines: readonly string[] }>;
 
 async function judge<World>(one: Case<World>, world: World, options: Options): Promise<Judgement> {
   const lines: string[] = [];
@@ -48,7 +49,7 @@ function judgeError(error: unknown): Judgement {
   return { verdict: 'failed', lines: [error instanceof Error ? (error.stack ?? error.message) : String(error)] };
 }
 
-/** Returns true if the minutes of `scripts/test --full --minutes N` are over. */
+/** Returns true if the minutes of `scripts/test --minutes N` are over. */
 export const isOutOfTime = ({ instalment }: Options): boolean => Date.now() > (instalment?.untilMs ?? Infinity);
 
 /**

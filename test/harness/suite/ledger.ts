@@ -1,12 +1,10 @@
-// The results of a full run: a file for each version of a suite, with a line for each played case.
-import { appendFileSync, existsSync, mkdirSync, readFileSync } from 'node:fs';
-import { dirname } from 'node:path';
+// How a suite reports to scripts/test: a file with a line for each played case.
+import { appendFileSync, existsSync, readFileSync } from 'node:fs';
 import type { Verdict } from './counts.ts';
 
-/** `lines`: the problems, or the reason for skipping. */
-export type CaseResult = Readonly<{ name: string; verdict: Verdict; seconds: number; lines: readonly string[] }>;
+type CaseResult = Readonly<{ name: string; verdict: Verdict; seconds: number }>;
 
-/** What `scripts/test --full` asks of a suite. No case starts after `untilMs`, a time of day. */
+/** What scripts/test asks of a suite. No case starts after `untilMs`, a time of day. */
 export type Instalment = Readonly<{ ledger: string; names: readonly string[]; untilMs?: number | undefined }>;
 
 /** JSON has no raw tab, so this marks a line that was written completely. */
@@ -21,7 +19,6 @@ export function stopRecording(): void {
 
 export function recordResult(ledger: string, result: CaseResult): void {
   if (isInterrupted) return;
-  mkdirSync(dirname(ledger), { recursive: true });
   appendFileSync(ledger, `\n${JSON.stringify(result)}${end}`);
 }
 

@@ -3,16 +3,16 @@ import { readFileSync } from 'node:fs';
 import { parseArgs } from 'node:util';
 import { countCommits } from '../checkout.ts';
 import { majorVersions, type MajorVersion } from '../postgres/installations.ts';
-import { labels, type Choice } from './entry.ts';
+import { labels, levels, type Choice } from './entry.ts';
 import type { Instalment } from './ledger.ts';
 
 export const usage = `scripts/test SUITE [OPTION]...
 
   --case TEXT      the tests whose names contain the text; may be given more than once
   --label LABEL    the tests with this label: ${labels.join(', ')}
-  --level default  the tests of the default run (also: --core)
-  --sample N       the sample of the default run; otherwise that of this commit
-  --seed N         the seed of tests that choose by chance
+  --level LEVEL    the tests up to this level: ${levels.join(', ')}
+  --timed          judge the limits of time, and play the level bench too
+  --seed N         the seed of all that is drawn or dealt in turn; by default the number of commits
   --jobs N         the number of tests at a time; always 1 on each testbed
   --postgres N     the major version of PostgreSQL, 13 to 18, of suites without a testbed; otherwise Debian's newest
   --name NAME      the testbed's name
@@ -21,7 +21,7 @@ export const usage = `scripts/test SUITE [OPTION]...
 
 export type Options = Choice &
   Readonly<{
-    seed?: number | undefined;
+    seed: number;
     jobs?: number | undefined;
     postgres?: MajorVersion | undefined;
     name?: string | undefined;
@@ -42,10 +42,9 @@ export function readOptions(argv: readonly string[], flags: readonly string[] = 
     options: {
       ...own,
       case: { type: 'string', multiple: true, default: [] },
-      core: { type: 'boolean', default: false },
+      timed: { type: 'boolean', default: false },
       level: { type: 'string' },
       label: { type: 'string' },
-      sample: { type: 'string' },
       instalment: { type: 'string' },
       json: { type: 'boolean', default: false },
       seed: { type: 'string' },
@@ -60,12 +59,11 @@ export function readOptions(argv: readonly string[], flags: readonly string[] = 
   const instalment = readInstalment(values.instalment);
   return {
     ...values,
-    level: readOneOf('level', values.level, ['default', 'full']) ?? (values.core ? 'default' : 'full'),
+    level: readOneOf('level', values.level, levels) ?? (values.timed ? 'bench' : 'full'),
     label: readOneOf('label', values.label, labels),
-    sample: readNumber('sample', values.sample) ?? countCommits(),
     instalment,
     names: instalment?.names,
-    seed: readNumber('seed', values.seed),
+    seed: readNumber('seed', values.seed) ?? countCommits(),
     jobs: readNumber('jobs', values.jobs),
     postgres: readOneOf('postgres', values.postgres, majorVersions),
     flags: flags.filter((name) => (values as Readonly<Record<string, unknown>>)[name] === true),

@@ -8,8 +8,6 @@ export type Suite<C extends Entry> = Readonly<{
   cases: readonly C[] | ((options: Options) => readonly C[]);
   /** The labels of all its tests. */
   labels?: readonly Label[];
-  /** How many of the sampled tests, or groups of them, the default run plays; 1 if left out. */
-  sampleSize?: number;
   /** Plays the chosen tests. Returns undefined if another process has printed their counts. */
   play: (cases: readonly C[], options: Options) => Promise<Counts | undefined>;
   /** Returns the text that is printed before the counts. */
@@ -35,7 +33,7 @@ export async function runSuite<C extends Entry>(suite: Suite<C>, argv = process.
 }
 
 async function playChosen<C extends Entry>(suite: Suite<C>, options: Options): Promise<void> {
-  const chosen = chooseCases(listCases(suite, options), options, suite.sampleSize);
+  const chosen = chooseCases(listCases(suite, options), options);
   if (options.list) return say(formatList(chosen, options));
   if (chosen.length === 0) throw new Error('no test has such a name, label or level; --list prints them');
   const counts = await suite.play(chosen, options);

@@ -143,7 +143,7 @@ async function stopsDespiteSilentClients(server: Server): Promise<void> {
 export const probeTests: readonly Case<Server>[] = [
   {
     name: 'probes leave no line in the log, lockouts have their causes, and silent clients block no shutdown',
-    level: 'sampled',
+    level: 'full',
     play: async (server) => {
       await createEncrypted(server);
       for (const step of [probesSilently, namesUnloggedTables, tellsLockouts, stopsDespiteSilentClients])

@@ -9,6 +9,5 @@ import { probeTests } from './probes.ts';
 await runSuite({
   cases: [...tests, ...tlsTests, ...probeTests],
   labels: ['security'],
-  sampleSize: 3,
   play: onServers({ prefix: '/var/tmp/cfa-', jobs: 2, open: makeServer, close: end }),
 });

@@ -127,10 +127,10 @@ async function missingTlsFile(server: Server): Promise<void> {
 }
 
 export const tests: readonly Case<Server>[] = [
-  { name: 'a role whose password file has a SCRAM verifier logs in with its password', level: 'sampled', play: givenVerifier },
-  { name: 'a TLS file that the server cannot read is refused', level: 'sampled', play: missingTlsFile },
-  { name: 'lines of others in pg_hba.conf stay in force, unless they contradict the region file', level: 'sampled', play: linesOfOthers },
-  { name: 'roles, databases and access rules are created, compared and repaired', level: 'sampled', play: rolesAndDatabases },
-  { name: 'the owner drops, creates and migrates the database as ManageIQ’s set-up does', level: 'sampled', play: manageiq },
+  { name: 'a role whose password file has a SCRAM verifier logs in with its password', level: 'full', play: givenVerifier },
+  { name: 'a TLS file that the server cannot read is refused', level: 'full', play: missingTlsFile },
+  { name: 'lines of others in pg_hba.conf stay in force, unless they contradict the region file', level: 'full', play: linesOfOthers },
+  { name: 'roles, databases and access rules are created, compared and repaired', level: 'full', play: rolesAndDatabases },
+  { name: 'the owner drops, creates and migrates the database as ManageIQ’s set-up does', level: 'full', play: manageiq },
   { name: 'the role root owns the database, as on an appliance', level: 'full', play: rootAsOwner },
 ]; // prettier-ignore

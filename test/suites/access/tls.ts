@@ -139,6 +139,6 @@ async function renews(server: Server): Promise<void> {
 } // prettier-ignore
 
 export const tlsTests: readonly Case<Server>[] = [
-  { name: 'with TLS, clients, standbys and base backups get in encrypted alone, and verify the server', level: 'sampled', play: admitsEncrypted },
-  { name: 'a renewed certificate is loaded by a reload, and sessions continue', level: 'sampled', play: renews },
+  { name: 'with TLS, clients, standbys and base backups get in encrypted alone, and verify the server', level: 'full', play: admitsEncrypted },
+  { name: 'a renewed certificate is loaded by a reload, and sessions continue', level: 'full', play: renews },
 ]; // prettier-ignore

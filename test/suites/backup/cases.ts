@@ -195,12 +195,12 @@ async function playHistory(world: World, seed: number): Promise<void> {
 
 export const cases: readonly Case<World>[] = [
   {
-    level: 'sampled',
+    level: 'full',
     name: 'a restore by time, name, LSN or to the end has exactly the earlier rows, also across a failover',
     play: restoreAcrossFailover,
   },
   {
-    level: 'sampled',
+    level: 'full',
     name: 'a changed byte in a backup or in WAL, a missing segment and an old backup are each reported',
     play: findDamage,
   },
@@ -219,10 +219,10 @@ export const cases: readonly Case<World>[] = [
     name: 'PostgreSQL 17: a backup is incremental, unless its full backup is damaged',
     play: restoreIncremental,
   },
-  { level: 'full', name: 'after 1 GB of WAL a restore between two rows has exactly the first', play: restoreGigabyte },
-  ...Array.from({ length: 20 }, (_, n) => ({
-    level: 'full' as const,
+  { level: 'bench', name: 'after 1 GB of WAL a restore between two rows has exactly the first', play: restoreGigabyte },
+  ...Array.from({ length: 20 }, (_, n): Case<World> => ({
+    level: 'full',
     name: `history ${n + 1}: backups, failovers and prunes leave the promised points restorable`,
-    play: (world: World) => playHistory(world, n + 1),
+    play: (world, { seed }) => playHistory(world, seed * 20 + n),
   })),
 ];

@@ -75,7 +75,7 @@ async function readMixedArchive(world: World): Promise<void> {
 export const compressionCases: readonly Case<World>[] = [
   {
     name: 'a mixed archive is checked, restored to a time and searched for a DROP; a damaged compressed segment is found',
-    level: 'default',
+    level: 'release',
     play: readMixedArchive,
   },
 ];

@@ -152,7 +152,7 @@ export const reachCases: readonly Case<World>[] = [
     play: checkWithoutServer,
   },
   { level: 'full', name: 'backups work after a manual recovery to before a failover', play: followManualRecovery },
-  { level: 'sampled', name: 'a backup without any later WAL is not called intact', play: findDiscardedWal },
+  { level: 'full', name: 'a backup without any later WAL is not called intact', play: findDiscardedWal },
   {
     level: 'full',
     name: 'a segment that archive_command has discarded after the last marker is reported',

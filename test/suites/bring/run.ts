@@ -90,15 +90,15 @@ const bringCase = (name: string, level: Level, play: (move: Move) => Promise<voi
 
 await runSuite<BringCase>({
   cases: [
-    bringCase('a running server is dumped into a new version, also after a killed run', 'sampled', byDump),
+    bringCase('a running server is dumped into a new version, also after a killed run', 'release', byDump),
     bringCase('rows that are written to the source meanwhile are reported', 'full', byDumpOfBusyServer),
     bringCase('a file of pg_dump becomes the database of the region’s owner', 'full', byFile),
-    bringCase('old data are upgraded, also after killed runs, and stay complete', 'sampled', byUpgrade),
+    bringCase('old data are upgraded, also after killed runs, and stay complete', 'release', byUpgrade),
     bringCase('dump: interrupted after each command', 'full', (move) => interruptAfterEachCommand(move, dumped(move))),
     bringCase('upgrade: interrupted after each command', 'full', (move) =>
       interruptAfterEachCommand(move, upgraded(move)),
     ),
-    bringCase('10 GB are dumped, and upgraded, each after a killed run', 'full', bringLargeDatabase),
+    bringCase('10 GB are dumped, and upgraded, each after a killed run', 'bench', bringLargeDatabase),
     bringCase('9.5: a running server is dumped', 'full', byDumpOfOldServer),
     bringCase('9.5: old data are upgraded, and their hash indexes are valid', 'full', byUpgradeOfOldData),
     bringCase('9.5: a file of the old pg_dump is restored', 'full', byFileOfOldProgram),

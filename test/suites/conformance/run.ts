@@ -36,7 +36,7 @@ async function check(rig: Rig, { parameters, steps }: Sentence): Promise<readonl
 await runSuite({
   cases: sentences.map((sentence) => ({
     name: `${sentence.says}  [${sentence.source}]`,
-    level: 'default',
+    level: 'release',
     play: (rig: Rig) => check(rig, sentence),
   })),
   play: onServers({ prefix: join(tmpdir(), 'cfc-'), jobs: 1, open: (rig) => rig }),

@@ -4,6 +4,7 @@ import { endings } from '../../harness/endings/endings.ts';
 import { getPath, monitoredCase, type Monitored } from '../../harness/region/kinds/monitored.ts';
 import { sqlOn } from '../../harness/region/several.ts';
 import { expect, untilFits } from '../../harness/waiting.ts';
+import { limitTime } from '../../harness/suite/time-limits.ts';
 
 type Entry = Readonly<{
   event: string;
@@ -114,7 +115,7 @@ async function checkHistory(region: Monitored, ending: Ending): Promise<void> {
   );
   const difference = Math.max(...promotions.map((one) => one.duration_ms)) / 1000 - gap;
   region.say(`     the longest entry lasts ${difference.toFixed(2)} s more than the client's longest gap`);
-  expect(Math.abs(difference) <= 0.5, 'the phases do not add up to the gap');
+  expect(Math.abs(difference) <= limitTime(0.5), 'the phases do not add up to the gap');
 }
 
 // A full disk leaves pg_wal on a mount, with which no clone is possible.

@@ -10,6 +10,7 @@ import {
 } from '../../harness/region/kinds/monitored.ts';
 import { expect, untilFits } from '../../harness/waiting.ts';
 import { states, type ProvokedState } from './states.ts';
+import { limitTime } from '../../harness/suite/time-limits.ts';
 
 type Evaluate = Awaited<ReturnType<typeof startPrometheus>>;
 
@@ -53,7 +54,7 @@ async function measureAlert(name: string, evaluate: Evaluate, { say }: Monitored
   return took - seconds;
 }
 
-async function playState(region: Monitored, state: ProvokedState, isTimed: boolean): Promise<void> {
+async function playState(region: Monitored, state: ProvokedState): Promise<void> {
   const evaluate = await startPrometheus(region);
   for (const act of state.provoke) await act(region);
   await untilStatus(region, (status) => status.code === state.status[0] && hasCode(status, state.status[1]));
@@ -68,16 +69,11 @@ async function playState(region: Monitored, state: ProvokedState, isTimed: boole
     () => evaluate('ALERTS'),
     (all) => all.length === 0,
   );
-  expect(!isTimed || Math.max(...delays) <= 15, 'an alert fired more than 15 s after its duration');
+  expect(Math.max(...delays) <= limitTime(15), 'an alert fired more than 15 s after its duration');
 }
 
-// The default run shares the machine with another suite, and judges no time.
 export const stateCases = Object.entries(states).flatMap(([group, all]) =>
   all.map((state) =>
-    monitoredCase(
-      `state of the ${group}: ${state.name}`,
-      (region, { level }) => playState(region, state, level === 'full'),
-      state.level,
-    ),
+    monitoredCase(`state of the ${group}: ${state.name}`, (region) => playState(region, state), state.level),
   ),
 );

@@ -141,7 +141,7 @@ export const recordCases = [
   monitoredCase(
     'events: a failover is sent once, also after a restart, and its history outlasts the log',
     deliverEvents,
-    'default',
+    'full',
   ),
   monitoredCase(
     'report: no planted secret is in it, four commands read it, and a dead node does not prevent it',

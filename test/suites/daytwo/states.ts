@@ -110,7 +110,7 @@ const ofServers: readonly ProvokedState[] = [
     alerts: ['SettingsDrift'],
     provoke: [set('primary', "wal_keep_size = '2GB'")],
     undo: [reset('primary')],
-    level: 'default',
+    level: 'full',
   },
   {
     name: 'the archive is full',

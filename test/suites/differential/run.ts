@@ -14,7 +14,7 @@ const seconds = (ms: number): string => `${(ms / 1000).toFixed(1)} s`;
 
 const caseOf = (scenario: Scenario): Case<Rig> => ({
   name: scenario.name,
-  level: scenario.level ?? 'sampled',
+  level: scenario.level ?? 'full',
   play: async (rig) => {
     const { problems, ms, writes } = await play(rig, scenario, everywhere);
     say(`     ${scenario.name}: upstream ${seconds(ms.upstream)}, ours ${seconds(ms.ours)}; writes ${writes}`);
@@ -24,6 +24,5 @@ const caseOf = (scenario: Scenario): Case<Rig> => ({
 
 await runSuite({
   cases: allScenarios().map(caseOf),
-  sampleSize: 4,
   play: onServers({ prefix: join(tmpdir(), 'cfd-'), jobs: 2, open: (rig) => rig }),
 });

@@ -142,7 +142,7 @@ export const recoveries: readonly RegionCase[] = [
   { name: 'removal: the application keeps its address and its rows', level: 'full', play: removeRegion },
   {
     name: 'dropped table, then all nodes lost: the backups bring the rows back',
-    level: 'full',
+    level: 'release',
     play: (stage) => withDisks(stage.testbed, (disks) => restoreFromBackups(stage, disks)),
   },
 ];

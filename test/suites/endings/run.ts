@@ -4,7 +4,7 @@ import { caseOf, summary } from '../../harness/endings/play.ts';
 import { onTestbed } from '../../harness/suite/on-testbed.ts';
 import { runSuite } from '../../harness/suite/suite.ts';
 
-/** The endings of the default run need no automatic clone, so they load the region that other suites have saved. */
+/** The endings of the gate need no automatic clone, so they load the region that other suites have saved. */
 const mayClone = { rejoin: 'rewind,clone' };
 
 await runSuite({

@@ -78,7 +78,7 @@ const broken: readonly Broken[] = [
 
 export const brokenStops: readonly Case<Rig>[] = broken.map(({ name, env, happens = nothing }, index) => ({
   name: `stop with ${name} ends the server`,
-  level: 'sampled',
+  level: 'full',
   play: (rig) =>
     withSide(rig, { name: `broken-${index}` }, async (side) => {
       const started = await call(side, { action: 'start', node: 'n1' });
@@ -94,7 +94,7 @@ export const brokenStops: readonly Case<Rig>[] = broken.map(({ name, env, happen
 
 export const deadServer: Case<Rig> = {
   name: 'start of a server that dies says what its log says last',
-  level: 'sampled',
+  level: 'full',
   play: (rig) =>
     withSide(rig, { name: 'dead' }, async (side) => {
       appendFileSync(join(dataFolder(side, 'n1'), 'postgresql.conf'), "shared_preload_libraries = 'no_such_library'\n");
@@ -112,7 +112,7 @@ export const deadServer: Case<Rig> = {
 /** The query never succeeds, so the start waits until its deadline. An agent that ignores its startup ends after 41 s. */
 export const slowStartup: Case<Rig> = {
   name: 'an agent that needs 14 s to load deducts that time from its time-out',
-  level: 'sampled',
+  level: 'full',
   play: (rig) =>
     withSide(rig, { name: 'slow', parameters: { monitor_sql: 'select * from no_such_table' } }, async (side) => {
       // The launcher is a bash script, and bash reads this file first.
@@ -162,7 +162,7 @@ function watching(found: string[]): (pid: number) => void {
 
 export const secrets: Case<Rig> = {
   name: 'secrets are in no command line, no environment of a child, no message and no readable file',
-  level: 'sampled',
+  level: 'full',
   play: (rig) =>
     withSide(
       rig,
@@ -192,7 +192,7 @@ const encryptions = [
 
 export const overTcp: readonly Case<Rig>[] = encryptions.map(([type, ssl], n) => ({
   name: `the agent connects over TCP where only a ${type} line admits it, with ssl = ${ssl}`,
-  level: 'sampled',
+  level: 'full',
   play: (rig) =>
     withSide(rig, { name: type, parameters: { pghost: `127.0.7.${n + 1}`, pgport: '15433' } }, async (side) => {
       const data = dataFolder(side, 'n1');

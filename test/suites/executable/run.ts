@@ -3,14 +3,21 @@
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { cases } from '../../harness/agent/interruption/actions.ts';
-import { interruptedAnywhere } from '../../harness/agent/interruption/interrupted.ts';
+import { listInterruptions } from '../../harness/agent/interruption/interrupted.ts';
 import { onServers } from '../../harness/suite/on-servers.ts';
 import { runSuite } from '../../harness/suite/suite.ts';
 import { brokenStops, deadServer, overTcp, secrets, slowStartup } from './properties.ts';
 import { atTerminal } from './terminal.ts';
 
 await runSuite({
-  cases: [...cases.map(interruptedAnywhere), ...brokenStops, ...overTcp, deadServer, slowStartup, secrets, atTerminal],
-  sampleSize: 6,
+  cases: [
+    ...cases.flatMap(listInterruptions),
+    ...brokenStops,
+    ...overTcp,
+    deadServer,
+    slowStartup,
+    secrets,
+    atTerminal,
+  ],
   play: onServers({ prefix: join(tmpdir(), 'cfe-'), jobs: 3, open: (rig) => rig }),
 });

@@ -45,6 +45,6 @@ async function asks(root: string): Promise<string[]> {
 
 export const atTerminal: Case<Rig> = {
   name: 'cfha asks at a terminal: answers, Ctrl-C, Ctrl-D',
-  level: 'sampled',
+  level: 'full',
   play: (rig) => asks(join(rig.root, 'terminal')),
 };

@@ -193,7 +193,7 @@ async function answerMonitors(stage: Stage, primary: string): Promise<void> {
 
 const cases: readonly RegionCase[] = [
   {
-    level: 'default',
+    level: 'release',
     name: 'killed: the watcher reports a dead postmaster, once',
     play: reportDeath,
   },
@@ -220,7 +220,7 @@ const cases: readonly RegionCase[] = [
   {
     level: 'full',
     name: 'cuts: of two nodes that can both fence, the primary always survives',
-    play: (stage, { flags }) => cutRepeatedly(stage, flags.includes('short') ? 3 : 20),
+    play: (stage, { level }) => cutRepeatedly(stage, level === 'bench' ? 20 : 3),
   },
   {
     level: 'full',
@@ -242,10 +242,10 @@ const cases: readonly RegionCase[] = [
   { level: 'full', name: 'maintenance: the watcher reports nothing', play: leaveMaintenanceAlone },
   { level: 'full', name: 'absent: systemd restarts the watcher, and a failover needs none', play: surviveDeadWatcher },
   ...(['normal', 'fast'] as const).map((failover): RegionCase => ({
-    level: 'full',
+    level: 'bench',
     failover,
     name: `saturation, ${failover}: only the crashes are answered, and no row is lost`,
-    play: (stage, { flags, seed = Date.now() % 100_000 }) =>
+    play: (stage, { flags, seed }) =>
       saturate(stage, {
         seed,
         ...(flags.includes('short') ? { minutes: 4, crashes: 1 } : { minutes: 60, crashes: 10 }),
@@ -255,6 +255,6 @@ const cases: readonly RegionCase[] = [
 
 await runSuite({
   cases,
-  flags: { short: '3 cuts instead of 20, and saturation for 4 minutes instead of an hour' },
+  flags: { short: 'saturation for 4 minutes instead of an hour' },
   play: onTestbed({ name: 'fast', from: 'bootstrapped', mode: 'sync', failover: 'normal' }),
 });

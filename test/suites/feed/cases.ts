@@ -293,7 +293,7 @@ async function changeTables(world: World): Promise<readonly string[]> {
 
 export const cases: readonly Case<World>[] = [
   {
-    level: 'sampled',
+    level: 'full',
     name: 'PostgreSQL 15: two regions are merged, excluded tables stay empty, and a second init changes nothing',
     play: (world) => mergeRegions(world, 15),
   },
@@ -303,24 +303,24 @@ export const cases: readonly Case<World>[] = [
     play: (world) => mergeRegions(world, 17),
   },
   {
-    level: 'sampled',
+    level: 'full',
     name: 'init --plan reports all problems at once and changes nothing',
     play: findProblems,
   },
   {
-    level: 'default',
+    level: 'release',
     covers: ['feed pause', 'feed resume'],
     name: 'a set-up of ManageIQ is taken over without a new copy, paused and resumed',
     play: takeOver,
   },
   {
-    level: 'default',
+    level: 'release',
     covers: ['feed init', 'feed remove'],
     name: 'remove leaves no slot, origin or role, and a region can be copied again',
     play: removeAndReplace,
   },
   {
-    level: 'sampled',
+    level: 'full',
     name: 'verify finds six planted differences, and none of the rows that are on their way',
     play: findDifferences,
   },
@@ -331,18 +331,18 @@ export const cases: readonly Case<World>[] = [
   },
   { level: 'full', name: 'init --update-tables adds and removes tables of a running feed', play: changeTables },
   {
-    level: 'default',
+    level: 'release',
     covers: ['feed skip', 'feed repair'],
     name: 'skip shows the transaction that stops a feed, and repair copies its rows',
     play: skipTransaction,
   },
   {
-    level: 'sampled',
+    level: 'full',
     name: 'repair continues a feed that has lost its slot, without a copy of all rows',
     play: repairLoss,
   },
   {
-    level: 'sampled',
+    level: 'full',
     name: 'a rejected login is reported with its reason, and no log has the password',
     play: rejectLogin,
   },

@@ -181,7 +181,7 @@ async function preserveGlobalColumns(world: World): Promise<void> {
 
 export const changeCases: readonly Case<World>[] = [
   pausedRegionCase,
-  { level: 'sampled', name: 'a wrong address in the file, and row security, delete no row', play: refuseWrongSources },
+  { level: 'full', name: 'a wrong address in the file, and row security, delete no row', play: refuseWrongSources },
   {
     level: 'full',
     name: 'repair preserves columns that only the global database has, and its refusal opens no gap',
@@ -189,18 +189,18 @@ export const changeCases: readonly Case<World>[] = [
   },
   { level: 'full', name: 'repair copies a row of an inheriting table only into that table', play: repairInheritedRows },
   {
-    level: 'sampled',
+    level: 'full',
     name: 'neither a TRUNCATE nor repair --watch empties a global table; repair copies 20 MB of wide rows',
     play: protectGlobalRows,
   },
   {
-    level: 'default',
+    level: 'release',
     covers: ['feed apply-ddl', 'feed add-table', 'feed drop-table', 'feed resync'],
     name: 'apply-ddl changes columns under writes; a table is added, dropped and resynchronised',
     play: applyStatements,
   },
   {
-    level: 'sampled',
+    level: 'full',
     name: 'an old slot after a promotion and a killed repair are reported, and repair --watch ends both',
     play: killRepairs,
   },

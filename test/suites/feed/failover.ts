@@ -114,7 +114,7 @@ async function failOverGlobal(world: World): Promise<readonly string[]> {
 
 export const failoverCases: readonly Case<World>[] = [
   {
-    level: 'sampled',
+    level: 'full',
     name: 'PostgreSQL 17: status reports that the standby has the slot, and the feed continues after a failover',
     play: failOver,
   },

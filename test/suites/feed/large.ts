@@ -81,7 +81,7 @@ async function verifyTenTimes(world: World): Promise<void> {
 }
 
 export const largeCase: Case<World> = {
-  level: 'full',
+  level: 'bench',
   name: 'verify finds exactly six planted differences among ten million rows under writes, ten times',
   play: verifyTenTimes,
 };

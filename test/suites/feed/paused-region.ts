@@ -22,6 +22,6 @@ async function repairBesidePausedRegion(world: World): Promise<void> {
 
 export const pausedRegionCase: Case<World> = {
   name: 'repair leaves out a paused region, repairs the other, and exits with 1',
-  level: 'sampled',
+  level: 'full',
   play: repairBesidePausedRegion,
 };

@@ -54,7 +54,7 @@ const commands = [
 
 export const planCase: Case<World> = {
   name: 'the plans of all changes change no database',
-  level: 'default',
+  level: 'release',
   covers: commands.map((command) => `feed ${command} --plan`),
   play: planChanges,
 };

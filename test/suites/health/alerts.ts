@@ -127,7 +127,7 @@ function buildTest(name: string, findings: Findings): RuleTest {
 
 export const alerting: Case<Site> = {
   name: 'each alert fires in its state and no other does; none fires in an hour of health',
-  level: 'sampled',
+  level: 'full',
   play: ({ root }) => {
     const missing = Object.keys(alerts).filter((name) => !Object.hasOwn(states, name));
     const healthy = {

@@ -29,7 +29,7 @@ const withDevice =
 
 export const balancerConfigurations: Case<Site> = {
   name: 'HAProxy and keepalived accept the configurations of cfha lb without a warning',
-  level: 'sampled',
+  level: 'full',
   play: ({ root }) => {
     const check = (text: string, program: string, ...args: readonly string[]): readonly string[] => {
       const file = join(root, `${basename(program)}.conf`);
@@ -50,7 +50,7 @@ export const balancerConfigurations: Case<Site> = {
 
 export const throughPgbouncer: Case<Site> = {
   name: 'PgBouncer reaches a server with the configuration of cfha lb',
-  level: 'sampled',
+  level: 'full',
   play: async (site) => {
     const { instance } = await primary(site);
     const { uid, gid } = site.rig.owner;

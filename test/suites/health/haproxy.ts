@@ -85,7 +85,7 @@ function compared({ byTcp, ...byHttp }: Ports): readonly string[] {
 
 export const behindHaproxy: Case<Site> = {
   name: 'HAProxy sends writers to the primary only, before and after a failover; with a check of the port it does not',
-  level: 'sampled',
+  level: 'full',
   play: async (site) => {
     const one = await primary(site);
     await sql(one.instance, 'create table t (n int)');

@@ -24,7 +24,7 @@ function untilState({ data, folder }: Instance, fits: (state: HealthState) => bo
 
 export const ownServer: Case<Site> = {
   name: 'own server: both lags, waiting commits, unused slots and the archive, also for a role that may not read files',
-  level: 'sampled',
+  level: 'full',
   play: async (site) => {
     const served = await primary(site);
     const [one, two] = [served.instance, (await standbyOf(site, served)).instance];

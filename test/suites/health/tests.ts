@@ -22,7 +22,7 @@ const write = ({ instance }: Served): Promise<unknown> =>
 
 const roles: Case<Site> = {
   name: 'a primary and its standby; the promotion is seen within a second, and the end of the old primary',
-  level: 'sampled',
+  level: 'full',
   play: async (site) => {
     const one = await primary(site);
     const two = await standbyOf(site, one);
@@ -60,7 +60,7 @@ async function answersWhile(one: Served, count: number): Promise<Probed[]> {
 
 const frozen: Case<Site> = {
   name: 'a frozen postmaster, a frozen session, a frozen server: 503 within a second each time, and 200 when it thaws',
-  level: 'sampled',
+  level: 'full',
   play: async (site) => {
     const one = await primary(site);
     const [row] = await sql<{ pid: number }>(one.instance, `select pid from pg_stat_activity where application_name = 'cfha serve'`); // prettier-ignore
@@ -95,7 +95,7 @@ const frozen: Case<Site> = {
 
 const lagging: Case<Site> = {
   name: 'a standby whose replay is paused, in bytes and in seconds; one that has lost its primary',
-  level: 'sampled',
+  level: 'full',
   play: async (site) => {
     const one = await primary(site);
     const two = await standbyOf(site, one);
@@ -210,7 +210,7 @@ function ticksOf(main: number): number {
 
 const cheap: Case<Site> = {
   name: '100 probes a second cost the server nothing: some questions a second, and a write every five',
-  level: 'sampled',
+  level: 'full',
   play: async (site) => {
     const one = await primary(site);
     await untilAnswer(one, '/primary', 200);
@@ -273,7 +273,7 @@ const gated: Case<Site> = {
 
 const powerless: Case<Site> = {
   name: 'the role of cfha serve: it sees and proves what the owner does, on both servers, and may do nothing else',
-  level: 'sampled',
+  level: 'full',
   play: async (site) => {
     const one = await primary(site);
     await sql(one.instance, healthRoleSql);

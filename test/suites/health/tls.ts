@@ -19,7 +19,7 @@ function requestStatus(port: number, tls: RequestOptions): Promise<number> {
 
 export const encrypted: Case<Site> = {
   name: 'with TLS only clients of its CA get an answer, and a renewed certificate is used without a restart',
-  level: 'sampled',
+  level: 'full',
   play: async (site) => {
     const { instance } = await primary(site);
     const [first, renewed, client] = [createSelfSigned(), createSelfSigned(), createSelfSigned()];

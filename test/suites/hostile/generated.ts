@@ -3,8 +3,8 @@ import { readFileSync } from 'node:fs';
 import { join, relative } from 'node:path';
 import { postmaster } from '../../harness/agent/servers.ts';
 import type { Rig } from '../../harness/agent/side.ts';
+import { pick, seeded } from '../../harness/random.ts';
 import { say, type Case } from '../../harness/suite/case.ts';
-import { takeSample, type Level } from '../../harness/suite/entry.ts';
 import type { Options } from '../../harness/suite/options.ts';
 import { expect } from '../../harness/waiting.ts';
 import { attempt, callAgent, undo, type Attempt } from './attempt.ts';
@@ -47,12 +47,11 @@ export function prepareOnce(rig: Rig, showsPaths: boolean): Prepare {
 
 type Play = (prepared: Prepared, options: Options) => Promise<readonly string[]>;
 
-/** Returns the tests of a scene: its named attacks, and one for each shape. */
+/** Returns the tests of a scene: its named attacks, and the shapes on drawn paths or on all of them. */
 export function casesOf(scene: Scene): readonly Case<Prepare>[] {
-  const define = (name: string, play: Play, level: Level = 'sampled'): Case<Prepare> => ({
+  const define = (name: string, play: Play): Case<Prepare> => ({
     name,
-    level,
-    group: scene.name,
+    level: 'full',
     play: async (prepare, options) => play(await prepare(scene), options),
   });
   const programCase = define(`${scene.name}: root runs no program of PostgreSQL’s`, ({ programs }) =>
@@ -63,23 +62,19 @@ export function casesOf(scene: Scene): readonly Case<Prepare>[] {
   return [
     ...lines.filter((line) => line.scene === scene.name).map((line) => define(line.name, (on) => playLine(on, line))),
     programCase,
-    define(`${scene.name}: a sample of shapes and paths`, playSample),
-    ...shapes.map((shape) =>
-      define(`${scene.name}: ${shape.name}`, (on) => playAttempts(on, attemptsOf(shape, on.paths)), 'full'),
-    ),
+    define(`${scene.name}: each shape, and each path`, playShapes),
   ];
 }
 
 const nameIn = (stage: Stage, path: string): string => relative(stage.side.root, path);
 
-function playSample(prepared: Prepared, { sample }: Options): Promise<readonly string[]> {
+/** The seed pairs each shape with a path, and each path with a shape. `--all-pairs` plays every pair. */
+function playShapes(prepared: Prepared, { seed, flags }: Options): Promise<readonly string[]> {
   const all = shapes.flatMap((shape) => attemptsOf(shape, prepared.paths));
-  const nameOf = ({ shape, path }: Attempt): string => `${shape.name} ${nameIn(prepared.stage, path)}`;
-  const names = takeSample(all.map(nameOf), 4, sample);
-  return playAttempts(
-    prepared,
-    all.filter((one) => names.includes(nameOf(one))),
-  );
+  const random = seeded(seed);
+  const groups = [...Map.groupBy(all, ({ shape }) => shape).values(), ...Map.groupBy(all, ({ path }) => path).values()];
+  const drawn = new Set(groups.map((group) => pick(random, group)));
+  return playAttempts(prepared, flags.includes('all-pairs') ? all : [...drawn]);
 }
 
 async function playLine(prepared: Prepared, line: Line): Promise<readonly string[]> {

@@ -50,7 +50,12 @@ async function tryWithout({ reversals, cases }: Mechanism): Promise<readonly Cas
       writeFileSync(file, reversed(readFileSync(file, 'utf8'), reversal));
     }
     const built = await run('scripts/build.ts');
-    const output = await run('test/suites/hostile/run.ts', '--sample=1', ...cases.flatMap((name) => ['--case', name]));
+    const output = await run(
+      'test/suites/hostile/run.ts',
+      '--seed=1',
+      '--proofs',
+      ...cases.flatMap((name) => ['--case', name]),
+    );
     const results = cases.map((name) => resultOf(name, output.split('\n')));
     if (results.some(({ result }) => result === 'not run')) process.stderr.write(built + output);
     return results;

@@ -29,19 +29,21 @@ const openScenes =
   };
 
 await runSuite<Case<Prepare>>({
-  cases: [
-    // The default run has these among its unit tests.
-    ...proofs.map((proof) => ({
+  cases: ({ flags }) => [
+    ...(flags.includes('proofs') ? proofs : []).map((proof) => ({
       name: proof.name,
       level: 'full' as const,
       play: () => Promise.resolve(findProblems(proof)),
     })),
-    ...cases.map(({ name, run }) => ({ name, level: 'sampled' as const, group: 'servers and roles', play: run })),
+    ...cases.map(({ name, run }) => ({ name, level: 'release' as const, play: run })),
     ...allScenes.flatMap(casesOf),
   ],
   labels: ['security'],
-  sampleSize: 2,
-  flags: { paths: 'print the paths that each action touches' },
+  flags: {
+    paths: 'print the paths that each action touches',
+    'all-pairs': 'give every path every shape',
+    proofs: 'also run the unit tests that reversals.ts needs',
+  },
   play: (chosen, options) =>
     onServers({
       prefix: '/var/tmp/cfx-',

@@ -54,7 +54,7 @@ function testKeepalived(address: string): Promise<string> {
 export const balancerCases: readonly Case<Server>[] = [
   {
     name: 'cfha lb refuses a wrong prefix, a port without a successor and a reserved database, and prints no configuration',
-    level: 'default',
+    level: 'release',
     play: async (server) => {
       for (const [postgres, words, cause] of refusals)
         assert.match(await runLb(server, postgres, words), new RegExp(`^cfha: .*${cause}.*\n2$`));
@@ -63,7 +63,7 @@ export const balancerCases: readonly Case<Server>[] = [
   },
   {
     name: 'cfha lb gets the verdict of keepalived on a configuration',
-    level: 'sampled',
+    level: 'full',
     play: async () => {
       installPackages({ keepalived: '/usr/sbin/keepalived' });
       for (const address of ['10.0.0.50/24', 'fd00::50/64']) await testKeepalived(address);

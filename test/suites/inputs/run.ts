@@ -35,6 +35,5 @@ const cases: readonly Case<Server>[] = [
 
 await runSuite({
   cases,
-  sampleSize: 3,
   play: onServers({ prefix: '/var/tmp/cfi-', jobs: 2, open: makeServer, close: end }),
 });

@@ -68,7 +68,7 @@ function inFolder(name: string, check: (folder: string) => Promise<readonly stri
       rmSync(folder, { recursive: true });
     }
   };
-  return { name, level: 'default', play };
+  return { name, level: 'release', play };
 }
 
 await runSuite({

@@ -117,13 +117,13 @@ async function nameSearchPathRemedy(world: World): Promise<void> {
 
 export const cases: readonly Case<World>[] = [
   {
-    level: 'default',
+    level: 'release',
     covers: ['maintenance'],
     name: 'bloat is planned, and removed only while a standby streams',
     play: removeBloat,
   },
   {
-    level: 'sampled',
+    level: 'full',
     name: 'an index function that needs a search_path is named with the remedy',
     play: nameSearchPathRemedy,
   },

@@ -80,10 +80,10 @@ async function passDroppedDatabase(world: World): Promise<void> {
 
 export const lostFileCases: readonly Case<World>[] = [
   {
-    level: 'sampled',
+    level: 'full',
     name: 'files: a database that is dropped during the scan fails nothing',
     play: passDroppedDatabase,
   },
-  { level: 'sampled', name: 'files: a lost, emptied or cut file is found by name', play: findLostFiles },
+  { level: 'full', name: 'files: a lost, emptied or cut file is found by name', play: findLostFiles },
   { level: 'full', name: 'files: concurrent drops and truncations are no damage', play: passBusyServers },
 ];

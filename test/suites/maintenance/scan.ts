@@ -58,7 +58,7 @@ async function findDamage(world: World): Promise<void> {
 }
 
 export const scanCase: Case<World> = {
-  level: 'sampled',
+  level: 'full',
   name: 'scan: a changed byte in WAL, a table or an index, and a wrong order are each found by name',
   play: findDamage,
 };

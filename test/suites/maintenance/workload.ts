@@ -74,7 +74,7 @@ async function runWorkload(world: World): Promise<void> {
 }
 
 export const workloadCase: Case<World> = {
-  level: 'full',
+  level: 'bench',
   name: 'workload: the index of a queue stays small for 30 minutes, and no client waits for a lock',
   play: runWorkload,
 };

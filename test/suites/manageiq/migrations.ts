@@ -117,7 +117,7 @@ export const migrationCases: readonly Case<World>[] = [
     play: migrateWithoutSuperuser,
   },
   {
-    level: 'default',
+    level: 'release',
     name: 'F4 an application upgrade under writes ends with no difference and no filtered row',
     play: upgradeRestrictedFeed,
   },

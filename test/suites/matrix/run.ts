@@ -1,4 +1,4 @@
-// Every platform, from bare servers through the failures to a migration. Prints the table of docs/start/support.md.
+// Every platform, from bare servers through the failures to a migration.
 import { makePackages, type Packages } from '../../harness/packages/packages.ts';
 import { addFeedKeys } from '../../harness/platforms/feed.ts';
 import { platforms, type Platform } from '../../harness/platforms/platforms.ts';
@@ -9,14 +9,12 @@ import { sum, type Counts } from '../../harness/suite/counts.ts';
 import { onTestbed, type RegionCase } from '../../harness/suite/on-testbed.ts';
 import type { Options } from '../../harness/suite/options.ts';
 import { runSuite } from '../../harness/suite/suite.ts';
-import { expect } from '../../harness/waiting.ts';
+import { casesOf } from '../../harness/suite/chain.ts';
 import { root } from '../../harness/checkout.ts';
+import { logKey } from './el/diagnosis.ts';
+import { listElSteps, refuseWithoutContrib } from './el/steps.ts';
 
 type Cell = RegionCase & Readonly<{ platform: Platform }>;
-
-const results = new Map<string, string>();
-const failed = 'FAIL';
-const nameCell = (platform: Platform, step: Step): string => `${platform.name}: ${step.name}`;
 
 let builtPackages: Packages | undefined;
 const buildPackagesOnce = (): Packages => (builtPackages ??= makePackages(root));
@@ -24,35 +22,39 @@ const buildPackagesOnce = (): Packages => (builtPackages ??= makePackages(root))
 function adaptStage(stage: Stage, platform: Platform): Stage {
   const text = addFeedKeys(stage)
     .replace('synchronous_standbys: 1', 'synchronous_standbys: 2')
-    .replace('failover: normal', 'failover: safe, failure_timeout: 20');
+    .replace('failover: normal', 'failover: safe, failure_timeout: 20')
+    .replace('postgres:\n', platform.shape ? `$&  ${logKey}\n` : '$&');
   return platform.adapt(withRegionFile(stage, 'matrix.yaml', text));
 }
 
-function defineCell(platform: Platform, step: Step, chain: readonly Step[]): Cell {
-  const before = chain[chain.indexOf(step) - 1];
-  const name = nameCell(platform, step);
-  return {
-    name,
+function listSteps({ nodes, shape }: Platform): readonly (readonly Step[])[] {
+  if (shape === undefined) return listChains(nodes, []);
+  return [
+    ...listChains(nodes, listElSteps(shape)),
+    [{ name: 'missing contrib', play: (stage) => refuseWithoutContrib(stage, shape) }],
+  ];
+}
+
+function listCells(platform: Platform, chain: readonly Step[]): readonly Cell[] {
+  const { name, suite, nodes } = platform;
+  const context = { platform, buildPackages: buildPackagesOnce };
+  const steps = chain.map((step) => ({
+    name: step.name,
+    play: async (stage: Stage) => stage.say((await step.play(adaptStage(stage, platform), context)) ?? ''),
+  }));
+  return casesOf({ name, level: 'full', steps }).map((one, index) => ({
+    ...one,
     platform,
-    level: 'full',
-    suite: platform.suite,
-    nodes: platform.nodes,
-    chain: nameCell(platform, chain[0] ?? step),
-    mode: platform.nodes === 2 ? 'sync' : 'quorum',
-    play: async (stage) => {
-      results.set(name, failed);
-      const hasStart = before === undefined || (results.get(nameCell(platform, before)) ?? failed) !== failed;
-      expect(hasStart, 'not played: a test before it has failed');
-      const text = await step.play(adaptStage(stage, platform), { platform, packages: buildPackagesOnce() });
-      results.set(name, text ?? 'ok');
-    },
-  };
+    suite,
+    nodes,
+    level: platform.isInGate && chain[index]?.isInGate ? 'release' : 'full',
+    chain: `${name}: ${chain[0]?.name ?? ''}`,
+    mode: nodes === 2 ? 'sync' : 'quorum',
+  }));
 }
 
 /** Each platform has its own testbed, and `--jobs` platforms play at a time. */
 async function playPlatforms(cells: readonly Cell[], options: Options): Promise<Counts> {
-  // Before a stage takes the executable, because the build of the packages may replace it.
-  buildPackagesOnce();
   const counts: Counts[] = [];
   await inLanes([...platforms.entries()], options.jobs ?? 1, async ([index, platform]) => {
     if (isOutOfTime(options)) return;
@@ -62,20 +64,7 @@ async function playPlatforms(cells: readonly Cell[], options: Options): Promise<
   return sum(counts);
 }
 
-function formatTable(): string {
-  const steps = listChains(2).flat();
-  const rows = [
-    ['platform', ...steps.map(({ name }) => name)],
-    ['---', ...steps.map(() => '---')],
-    ...platforms.map((one) => [one.name, ...steps.map((step) => results.get(nameCell(one, step)) ?? '')]),
-  ];
-  return rows.map((row) => `| ${row.join(' | ')} |`).join('\n');
-}
-
 await runSuite({
-  cases: platforms.flatMap((platform) =>
-    listChains(platform.nodes).flatMap((chain) => chain.map((step) => defineCell(platform, step, chain))),
-  ),
+  cases: platforms.flatMap((platform) => listSteps(platform).flatMap((chain) => listCells(platform, chain))),
   play: playPlatforms,
-  summary: formatTable,
 });

@@ -11,6 +11,7 @@ import { verify } from '../../harness/region/verify.ts';
 import { data } from '../../harness/region/words.ts';
 import type { Step } from '../../harness/suite/chain.ts';
 import { expect } from '../../harness/waiting.ts';
+import { limitTime } from '../../harness/suite/time-limits.ts';
 
 const file = 'adopted.yaml';
 
@@ -36,7 +37,7 @@ export async function readCib(stage: Stage): Promise<string> {
 async function underWrites(stage: Stage, work: () => Promise<void>): Promise<void> {
   const { unknown, longestOwnGap } = await expectSameServers(stage, work);
   expect(unknown === 0, `${unknown} writes have failed`);
-  expect(longestOwnGap <= 1, `no write for ${longestOwnGap.toFixed(1)} s`);
+  expect(longestOwnGap <= limitTime(1), `no write for ${longestOwnGap.toFixed(1)} s`);
 }
 
 export const described: Step<Stage> = {

@@ -10,7 +10,7 @@ import { beginWalk, walk } from './walk.ts';
 await runSuite({
   labels: ['data-safety'],
   cases: [
-    ...casesOf({ name: 'walk', level: 'default', begin: beginWalk, steps: walk }),
+    ...casesOf({ name: 'walk', level: 'release', begin: beginWalk, steps: walk }),
     ...casesOf({ name: 'drill', level: 'full', begin: beginDrill, steps: drill }),
     ...casesOf({ name: 'adopt', level: 'full', begin: beginAdoption, steps: adoption }),
     ...casesOf({ name: 'mixed', level: 'full', begin: beginMixed, steps: mixed }),

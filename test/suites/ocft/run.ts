@@ -85,16 +85,16 @@ const define = (name: string, level: Level, check: (folder: string) => void): Ca
 
 await runSuite({
   cases: [
-    define('ocft passes in the place of ocf:heartbeat:pgsql', 'sampled', () => ocft('heartbeat')),
-    define('ocft passes as ocf:custom:cfpgsql', 'sampled', () => ocft('custom')),
-    define('ocf-tester passes with rep_mode=none', 'sampled', () => tester('none', [])),
-    define('ocf-tester passes with rep_mode=async and demote_to=standby', 'sampled', () =>
+    define('ocft passes in the place of ocf:heartbeat:pgsql', 'release', () => ocft('heartbeat')),
+    define('ocft passes as ocf:custom:cfpgsql', 'release', () => ocft('custom')),
+    define('ocf-tester passes with rep_mode=none', 'release', () => tester('none', [])),
+    define('ocf-tester passes with rep_mode=async and demote_to=standby', 'release', () =>
       tester('async', ['demote_to=standby']),
     ),
     ...['none', 'async'].map((mode) =>
       define(`ocf-tester refuses upstream’s agent with rep_mode=${mode}`, 'full', () => testerOfUpstream(mode)),
     ),
-    define('the metadata are valid against each schema that Debian ships', 'sampled', metadata),
+    define('the metadata are valid against each schema that Debian ships', 'release', metadata),
   ],
   play: async (cases, options) => {
     installPackages({

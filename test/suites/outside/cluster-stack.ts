@@ -119,5 +119,5 @@ const contracts = {
 };
 
 export const clusterStackCases: readonly Case<unknown>[] = Object.entries(contracts).flatMap(([name, play]) =>
-  inEachRelease(name, 'sampled', play),
+  inEachRelease(name, 'full', play),
 );

@@ -18,7 +18,7 @@ console.log(JSON.stringify([code, stdout.trim(), stderr]));`;
 
 export const confinedOutputCase: Case<unknown> = {
   name: 'on a host with SELinux, pg_ctl writes to pipes, and cfha gets its output and exit code',
-  level: 'sampled',
+  level: 'full',
   play: async () => {
     const output = await must(
       ['unshare', '--mount', 'sh', '-ec', markedHostScript, 'host', process.execPath, '-e', caller],

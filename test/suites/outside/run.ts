@@ -21,6 +21,5 @@ const cases: readonly Case<Server>[] = [
 
 await runSuite({
   cases,
-  sampleSize: 3,
   play: onServers({ prefix: '/var/tmp/cfo-', jobs: 2, open: makeServer, close: end }),
 });

@@ -105,7 +105,11 @@ const cases: readonly Case[] = [
 ];
 
 await runSuite({
-  cases: cases.map(([name, play]) => ({ name, level: 'full' as const, play })),
+  cases: cases.map(([name, play]) => ({
+    name,
+    level: name.startsWith('.deb:') ? ('release' as const) : ('full' as const),
+    play,
+  })),
   play: (chosen, options) => {
     // Before the stage takes the executable: the region must have the one that is in the packages.
     const made = makePackages(root);

@@ -137,16 +137,14 @@ export const confinementCases: readonly ProductionCase[] = [
   {
     name: 'confinement: mounts below /opt are visible, and read-only',
     versions: [15],
-    level: 'default',
     play: showMounts,
   },
   {
     name: 'confinement: what the installation links to is visible, and read-only',
     versions: [15],
-    level: 'default',
     play: showLinkedFiles,
   },
-  { name: 'confinement: no path or link leads a write outside', versions: [15], level: 'default', play: confineWrites },
+  { name: 'confinement: no path or link leads a write outside', versions: [15], play: confineWrites },
   { name: 'confinement: a view that cannot be made runs nothing', versions: [15], play: refuseViews },
   { name: 'confinement: a new tablespace gets a private directory, or none', play: confineTablespace },
 ];

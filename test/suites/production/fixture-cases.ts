@@ -64,7 +64,7 @@ async function compareVersions(stage: Stage): Promise<void> {
 }
 
 export const fixtureCases: readonly ProductionCase[] = [
-  { name: 'fixture: the reader names each planted change, and no other', level: 'default', play: findPlantedChanges },
+  { name: 'fixture: the reader names each planted change, and no other', play: findPlantedChanges },
   { name: 'fixture: the guard finds an older page in a running server, and stray files', play: findForeignWrites },
   { name: 'fixture: the content reads as with PostgreSQL 13', versions: [14, 15, 16, 17, 18], play: compareVersions },
 ];

@@ -1,5 +1,5 @@
 // The commands that handle data, on a production database with PostgreSQL 13, 15 and 18.
-import { forEachVersion } from '../../harness/production/stage.ts';
+import { dealVersions } from '../../harness/production/stage.ts';
 import { onServers } from '../../harness/suite/on-servers.ts';
 import { runSuite } from '../../harness/suite/suite.ts';
 import { archiveCases } from './archive-cases.ts';
@@ -43,7 +43,7 @@ const cases = [
 ];
 
 await runSuite({
-  cases: (options) => forEachVersion(cases, options),
+  cases: (options) => dealVersions(cases, options),
   // One at a time, because the jobs of all stages share their locks.
   labels: ['data-safety'],
   play: onServers({ prefix: '/var/tmp/cfp-', jobs: 1, open: (rig, n) => ({ rig, n }) }),

@@ -185,7 +185,7 @@ async function admitIgnorance(stage: Stage): Promise<void> {
 }
 
 export const settingCases: readonly ProductionCase[] = [
-  { name: 'settings: the plan of an adoption has exactly the changes', level: 'default', play: compareAdoption },
+  { name: 'settings: the plan of an adoption has exactly the changes', play: compareAdoption },
   ...Object.entries(sources).map(([key, prepare]): ProductionCase => ({
     name: `settings: the plan of source.${key} has exactly the changes`,
     level: 'full',

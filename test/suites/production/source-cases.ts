@@ -353,7 +353,7 @@ export const sourceCases: readonly ProductionCase[] = [
     name: 'source.tar: a stopped server with its volumes is unpacked, also after an interrupted run',
     play: byTarOfStoppedServer,
   },
-  { name: 'source.tar: the files of a running server are refused', level: 'sampled', play: byTarOfRunningServer },
+  { name: 'source.tar: the files of a running server are refused', play: byTarOfRunningServer },
   { name: 'source.tar: the files of pg_basebackup are verified and joined', play: byTarOfBaseBackup },
   {
     name: 'source.tar: a tablespace in the backup’s WAL does not reach the source’s files',

@@ -91,7 +91,6 @@ export const upkeepCases: readonly ProductionCase[] = [
   { name: 'scan: a changed byte is named in each tablespace, and in odd databases', play: findDamagedPages },
   {
     name: 'maintenance: indexes shrink in odd databases, and stay in their tablespaces',
-    level: 'sampled',
     play: removeBloat,
   },
   {

@@ -90,7 +90,7 @@ async function planUpgrade(stage: Stage): Promise<void> {
   );
 }
 
-const about = { level: 'default', labels: ['data-safety'], from: 'bootstrapped' } as const;
+const about = { level: 'release', labels: ['data-safety'], from: 'bootstrapped' } as const;
 
 export const commandCases: readonly RegionCase[] = [
   {

@@ -124,7 +124,7 @@ async function applications(stage: Stage): Promise<void> {
 export const accessCases: readonly RegionCase[] = [
   {
     name: 'a second role, an exporter and a backup host that an administrator added keep their access',
-    level: 'default',
+    level: 'release',
     play: async (stage) => {
       await linesStay(stage);
       await invalidLine(stage);

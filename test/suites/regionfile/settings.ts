@@ -118,7 +118,7 @@ export const settingsCases: readonly RegionCase[] = [
   },
   {
     name: 'a setting changes by a reload, a limit is raised and lowered by restarts: the primary stays the primary',
-    level: 'default',
+    level: 'release',
     play: (stage) => change(stage, coreChanges),
   },
   {

@@ -71,7 +71,7 @@ async function problemsOf(rig: Rig, root: string, one: Situation): Promise<strin
 
 export const goneWal: readonly Case<Rig>[] = cases.map((one, n) => ({
   name: `a standby that ${one.runs ? 'runs' : 'is stopped'}, whose WAL ends ${one.ends} a file, and the next is ${one.removed ? 'gone' : 'there'}`,
-  level: 'sampled',
+  level: 'full',
   play: async (rig) => {
     const root = join(rig.root, `g${n}`);
     mkdirSync(root);

@@ -6,7 +6,7 @@ import { beside, parted } from '../../harness/agent/scenarios/parted.ts';
 const ofOne = (way: 'rewind' | 'clone'): InterruptedAction => ({
   name: `start of a diverged former primary, rejoin=${way}`,
   parameters: pair('async', { rejoin: way, ...beside }),
-  level: 'default',
+  level: 'release',
   before: parted,
   action: 'start',
   node: 'n1',

@@ -2,13 +2,12 @@
 // at every step.
 import { chownSync, mkdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
-import { interruptedAnywhere } from '../../harness/agent/interruption/interrupted.ts';
+import { listInterruptions } from '../../harness/agent/interruption/interrupted.ts';
 import type { Rig } from '../../harness/agent/side.ts';
 import { isUp, promote, sql, stop, tryStart, type Instance } from '../../harness/postgres/instance.ts';
 import { crash, play, type World } from '../../harness/postgres/random-history.ts';
 import type { Case } from '../../harness/suite/case.ts';
 import { onServers } from '../../harness/suite/on-servers.ts';
-import type { Options } from '../../harness/suite/options.ts';
 import { runSuite } from '../../harness/suite/suite.ts';
 import { goneWal } from './gone.ts';
 import { rejoins } from './interrupted.ts';
@@ -63,17 +62,17 @@ async function playHistory(rig: Rig, seed: number): Promise<string[]> {
   }
 }
 
-const histories = ({ seed: first = 1 }: Options): readonly Case<Rig>[] =>
-  Array.from({ length: 200 }, (_, n) => ({
-    name: `history ${first + n}`,
-    level: 'sampled',
-    play: (rig) => playHistory(rig, first + n),
-  }));
+const historyCount = 100;
+
+const histories = Array.from({ length: historyCount }, (_, n): Case<Rig> => ({
+  name: `history ${n + 1} of the seed`,
+  level: n < 5 ? 'release' : 'full',
+  play: (rig, { seed }) => playHistory(rig, seed * historyCount + n),
+}));
 
 await runSuite<Case<Rig>>({
-  cases: (options) => [...histories(options), ...goneWal, ...rejoins.map(interruptedAnywhere)],
+  cases: [...histories, ...goneWal, ...rejoins.flatMap(listInterruptions)],
   labels: ['data-safety'],
-  sampleSize: 2,
   play: onServers({ prefix: '/var/tmp/cfr-', jobs: 2, open: (rig) => rig }),
   summary: () => `verdicts: ${JSON.stringify(tally)}`,
 });

@@ -32,10 +32,10 @@ function typeInto(shell: string, setUp: string, { folder }: Workshop): readonly 
 }
 
 export const completionCases = [
-  defineCase('bash completes commands, options and files', 'default', (workshop) =>
+  defineCase('bash completes commands, options and files', 'release', (workshop) =>
     typeInto('bash --norc', `source ${workshop.share()}/bash-completion/completions/cfha`, workshop),
   ),
-  defineCase('zsh completes commands, options and files', 'default', (workshop) => {
+  defineCase('zsh completes commands, options and files', 'release', (workshop) => {
     installPackages({ zsh: '/usr/bin/zsh' });
     const setUp = `fpath+=(${workshop.share()}/zsh/site-functions); autoload compinit; compinit -u -D`;
     return typeInto('zsh --no-rcs', setUp, workshop);

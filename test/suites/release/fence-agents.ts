@@ -42,9 +42,9 @@ function judgeExample(yaml: string): readonly string[] {
 
 export const fenceAgentCases = [
   ...examples.map(([, platform = '', yaml = '']) =>
-    defineCase(`the fence agent takes the example for ${platform}`, 'default', () => judgeExample(yaml)),
+    defineCase(`the fence agent takes the example for ${platform}`, 'release', () => judgeExample(yaml)),
   ),
-  defineCase('an example with a misspelled option of its fence agent would be found', 'default', () => {
+  defineCase('an example with a misspelled option of its fence agent would be found', 'release', () => {
     const problems = judgeExample(examples[0]?.[2]?.replace('username', 'usrname') ?? '');
     return unless(problems.join().includes('FENCING_OPTION_UNKNOWN'), `found: ${problems.join()}`);
   }),

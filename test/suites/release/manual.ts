@@ -44,7 +44,7 @@ function comparePages(workshop: Workshop, words: readonly string[]): readonly st
 }
 
 export const manualCases = [
-  defineCase('mandoc finds no fault in a manual page', 'default', lintPages),
+  defineCase('mandoc finds no fault in a manual page', 'release', lintPages),
   defineCase('man shows each command of the executable’s help, with all its options', 'full', (workshop) => {
     installPackages({ 'man-db': '/usr/bin/mandb' });
     workshop.packages(); // builds the executable

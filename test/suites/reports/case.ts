@@ -9,7 +9,7 @@ export type Say = (line: string) => void;
 export type Setup = 'function' | 'servers' | 'testbed';
 
 /** A case takes milliseconds, seconds or minutes, depending on its setup. */
-export const levels: Readonly<Record<Setup, Level>> = { function: 'default', servers: 'sampled', testbed: 'full' };
+export const levels: Readonly<Record<Setup, Level>> = { function: 'release', servers: 'full', testbed: 'full' };
 
 /** Text or a snapshot goes into a function. */
 export type FunctionContext = Readonly<{ say: Say }>;

@@ -3,7 +3,7 @@ import { allStream } from '../../harness/endings/ending.ts';
 import { primaryOf, type Seen } from '../../harness/region/seen.ts';
 import type { Stage } from '../../harness/region/stage.ts';
 import { untilMoreRows } from '../../harness/region/survived.ts';
-import { limitSteadyGap } from '../../harness/suite/steady-gap.ts';
+import { limitTime } from '../../harness/suite/time-limits.ts';
 import { withClient, clientText } from '../../harness/testbed/client-process.ts';
 import type { Report } from '../../harness/testbed/client/gaps.ts';
 import { sleep } from '../../harness/testbed/processes.ts';
@@ -172,7 +172,7 @@ function whileWriting(stage: Stage, primary: string, work: () => Promise<unknown
 }
 
 /** The longest gap in seconds while the primary stays the primary. */
-export const longestSteadyGap = limitSteadyGap(0.3);
+export const longestSteadyGap = 0.3;
 
 /** No acknowledged row is lost, and no gap is as long as `seconds`, if given; stalls of the machine itself do not count. */
 export function expectServed(report: Report, seconds?: number): void {
@@ -181,7 +181,8 @@ export function expectServed(report: Report, seconds?: number): void {
     report.missing === 0,
     `acknowledged rows are lost: ${clientText(report)} (${report.missingNumbers.join(' ')})`,
   );
-  if (seconds !== undefined) expect(report.longestOwnGap < seconds, `a gap at the virtual IP: ${clientText(report)}`);
+  if (seconds !== undefined)
+    expect(report.longestOwnGap < limitTime(seconds), `a gap at the virtual IP: ${clientText(report)}`);
 }
 
 /** A node whose records and role have stayed as they were when the case began. */

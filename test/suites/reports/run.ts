@@ -56,7 +56,6 @@ async function play(chosen: readonly Entry[], options: Options): Promise<Counts 
 
 await runSuite({
   cases: (await readCases()).map((report) => ({ name: labelOf(report), level: levels[report.setup], report })),
-  sampleSize: 4,
   play,
   summary: () => tableText(results),
 });

@@ -1,27 +1,53 @@
 // The part `simulation` of scripts/test: the agent's rules hold, and rules that are known to lose are seen to lose.
+import { root } from '../../harness/checkout.ts';
 import type { Variant } from '../../harness/simulation/agent/rules.ts';
 import { rules } from '../../harness/simulation/invariants.ts';
 import { scheduleOf, type Wanted } from '../../harness/simulation/schedule.ts';
 import { simulate } from '../../harness/simulation/simulate.ts';
 import { runAll } from '../../harness/simulation/threads.ts';
 import { playHere, say, type Case } from '../../harness/suite/case.ts';
+import type { Level } from '../../harness/suite/entry.ts';
 import { runSuite } from '../../harness/suite/suite.ts';
+import { run } from '../../harness/testbed/processes.ts';
 
-const blockSize = 1000;
+/** `options`: those of scripts/simulate for the same schedules. */
+type Block = Readonly<{ level: Level; schedules: number; wanted: Wanted; options: string }>;
 
-/** Returns a test for each block of schedules. */
-function holds(schedules: number, wanted: Wanted, condition = ''): readonly Case<undefined>[] {
-  return Array.from({ length: schedules / blockSize }, (_, n) => n * blockSize + 1).map((from) => ({
-    name: `the agent’s rules hold in the schedules ${from} to ${from + blockSize - 1}${condition}`,
-    level: from === 1 ? 'default' : 'sampled',
-    play: () => findViolations(from, wanted),
-  }));
-}
+const plain = { wanted: {}, options: '' };
+const any2 = { wanted: { mode: 'any2' }, options: ' --mode any2' } as const;
+const givenUp = { wanted: { givenUp: true }, options: ' --given-up' };
 
-async function findViolations(from: number, wanted: Wanted): Promise<readonly string[]> {
-  const { found } = await runAll({ from, schedules: blockSize, jobs: 2, variant: 'ours', wanted });
-  return found.map(({ seed, rule, text }) => `seed ${seed}: ${rule}: ${text}`);
-}
+/** The gate has 100,000 schedules. */
+const blocks: readonly Block[] = [
+  { ...plain, level: 'default', schedules: 800 },
+  { ...any2, level: 'default', schedules: 100 },
+  { ...givenUp, level: 'default', schedules: 100 },
+  { ...any2, level: 'release', schedules: 2000 },
+  { ...givenUp, level: 'release', schedules: 2000 },
+  ...Array.from({ length: 19 }, (): Block => ({ ...plain, level: 'release', schedules: 5000 })),
+];
+
+/** No two blocks, and no two seeds of a run, share a schedule. */
+const findFirstSchedule = (seed: number, block: number): number => (seed * blocks.length + block) * 5000;
+
+const holds = ({ level, schedules, wanted, options }: Block, n: number): Case<undefined> => ({
+  name: `the agent’s rules hold in block ${n + 1}: ${schedules} fresh schedules${options}`,
+  level,
+  play: async (_, { seed }) => {
+    const { found } = await runAll({ from: findFirstSchedule(seed, n), schedules, jobs: 2, variant: 'ours', wanted });
+    return found.map((one) => `scripts/simulate --seed ${one.seed}${options}: ${one.rule}: ${one.text}`);
+  },
+});
+
+const holdsForSites = (level: Level, histories: number, options: readonly string[]): Case<undefined> => ({
+  name: [`the sites’ rules hold in ${histories} fresh histories`, ...options].join(' '),
+  level,
+  play: async (_, { seed }) => {
+    const args = ['test/tools/simulate/sites.ts', `--histories=${histories}`, `--from=${seed * 1000}`, ...options];
+    const { code, stdout, stderr } = await run({ file: process.execPath, args }, { cwd: root });
+    return code === 0 ? [] : [args.join(' '), stdout, stderr];
+  },
+});
 
 const within = 10_000;
 const losses: readonly string[] = [rules.lost, rules.diverged, rules.timeline, rules.twoPrimaries];
@@ -91,12 +117,13 @@ const cases: readonly Omit<Case<undefined>, 'level'>[] = [
 
 await runSuite({
   cases: [
-    ...holds(20_000, {}),
-    ...holds(2000, { mode: 'any2' }, ' with ANY 2'),
-    ...holds(1000, { givenUp: true }, ' with a timeline that is given up'),
-    ...cases.map((one) => ({ ...one, level: 'sampled' as const })),
+    ...[[], ['--regions'], ['--commits']].flatMap((options) => [
+      holdsForSites('default', 20, options),
+      holdsForSites('release', 300, options),
+    ]),
+    ...blocks.map(holds),
+    ...cases.map((one) => ({ ...one, level: 'release' as const })),
   ],
   labels: ['data-safety'],
-  sampleSize: 2,
   play: playHere,
 });

@@ -7,6 +7,7 @@ import { offerPackages } from '../../harness/testbed/disks/packages.ts';
 import { sleep } from '../../harness/testbed/processes.ts';
 import { expect, staysWhile, waitUntil } from '../../harness/waiting.ts';
 import type { Case } from './cases.ts';
+import { limitTime } from '../../harness/suite/time-limits.ts';
 
 const witness = 'db4';
 const unitOf = (node: string): string => (node === witness ? 'cfha-global-keeper' : 'cfha-global-watch');
@@ -95,7 +96,7 @@ export const clockJumps: Case = {
     await stopServer(pair, 'db1');
     await untilServing(pair, 'db2');
     const took = (performance.now() - began) / 1000;
-    expect(took < 15, `db2 took over after ${took.toFixed(1)} s`);
+    expect(took < limitTime(15), `db2 took over after ${took.toFixed(1)} s`);
     await jump(pair, witness, 1);
     await failBack(pair);
     for (const node of all) await takeClockAway(pair, node);

@@ -314,7 +314,7 @@ export const faults: readonly Case[] = [
 /** Kept apart: it is long, and measured. */
 export const large: Case = {
   name: 'failback of 5 GB with 10 MB written meanwhile',
-  level: 'full',
+  level: 'bench',
   lossless: true,
   lastGap: 10,
   openings: { db1: 2, db2: 1 },

@@ -8,6 +8,7 @@ import type { Case } from './cases.ts';
 import { watchLanding } from './landing.ts';
 import type { Fault } from './reference/comparison.ts';
 import { openings, overlapMs, watchGates, type Stretch } from './seen.ts';
+import { limitTime } from '../../harness/suite/time-limits.ts';
 
 function startClient(pair: Pair, check: Check = 'tcp', seconds: number): RunningClient {
   const { passwordFile } = pair;
@@ -64,8 +65,8 @@ function judged(one: Case, report: Report | undefined, bothMs: number): readonly
   const wrong: readonly (readonly [boolean, string])[] = [
     [bothMs > 0, `both gates were open for ${bothMs} ms`],
     [one.lossless && missing > 0, `${missing} acknowledged rows are missing`],
-    [longestOwnGap > (one.gap ?? Infinity), `a gap of ${longestOwnGap} s`],
-    [last > (one.lastGap ?? Infinity), `a last gap of ${last} s`],
+    [longestOwnGap > limitTime(one.gap ?? Infinity), `a gap of ${longestOwnGap} s`],
+    [last > limitTime(one.lastGap ?? Infinity), `a last gap of ${last} s`],
   ];
   return wrong.filter(([is]) => is).map(([, text]) => text);
 }

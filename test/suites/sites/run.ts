@@ -1,4 +1,4 @@
-// The pair of sites on a testbed. Test names begin with walk (the default run), compare, cases, faults, safeguards, archive, verify, migration, large
+// The pair of sites on a testbed. Test names begin with walk, compare, cases, faults, safeguards, archive, verify, migration, large
 // (5 GB), anywhere, upgrade, bootstrap or region. The compare tests run the reference's rules and ours side by side. Only compare, migration
 // and upgrade run on a hand-made pair.
 import { buildEarlierReleaseOnce } from '../../harness/packages/upgrade.ts';
@@ -39,7 +39,7 @@ const entriesOf = (part: string, tests: readonly Case[]): readonly SiteEntry[] =
 
 const comparison = { name: 'compare: the reference’s rules and ours suffer the same faults', level: 'full' } as const;
 
-const walkCases = casesOf({ name: 'walk', level: 'default', labels: ['data-safety'], steps: walk });
+const walkCases = casesOf({ name: 'walk', level: 'release', labels: ['data-safety'], steps: walk });
 
 const entries: readonly SiteEntry[] = [
   ...walkCases,

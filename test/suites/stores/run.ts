@@ -14,19 +14,19 @@ import type { Stage } from './stage.ts';
 
 const releases = ['bullseye', 'trixie'] as const;
 
-function listCases(kind: StoreKind, { seed, sample, flags }: Options): readonly Case<World>[] {
+function listCases(kind: StoreKind, { seed, flags }: Options): readonly Case<World>[] {
   const release = releases.find((one) => flags.includes(one)) ?? 'installed';
   const plays = {
     ...rules,
     'a store with a random damage is not called intact, or restores whole': (stage: Stage) =>
-      damageAtRandom(stage, seed ?? sample),
+      damageAtRandom(stage, seed),
   };
   return Object.entries(plays).map(([name, playRule]) => {
     const { tool } = kind;
     const play = (world: World) => playRule({ ...world, kind });
     return {
       name: `${kind.name}: ${name}`,
-      level: name in rules ? 'sampled' : 'full',
+      level: name in rules && kind.name === 'repository' ? 'release' : 'full',
       play: (world) =>
         onRecordedNode(world, () => (tool ? playOnRelease(world, { tool, play }, release) : play(world))),
     };

@@ -3,6 +3,7 @@ import type { Ending, Pair } from '../../harness/endings/ending.ts';
 import type { Stage } from '../../harness/region/stage.ts';
 import { untilMoreRows } from '../../harness/region/survived.ts';
 import { waitForPower, waitForPrimary } from '../../harness/region/until.ts';
+import { killPostmaster } from '../../harness/region/words.ts';
 import { expect, waitUntil } from '../../harness/waiting.ts';
 import { partition } from './apart.ts';
 
@@ -41,8 +42,16 @@ async function powerOn(stage: Stage, order: readonly string[]): Promise<void> {
 
 export const drills: readonly Ending[] = [
   {
+    name: 'cfha switchover',
+    level: 'default',
+    disrupt: async (stage, { standby }) => {
+      await stage.must(standby, ['cfha', 'switchover', '--yes']);
+      await waitForPrimary(stage, standby);
+    },
+  },
+  {
     name: 'network cut, the standby is fenced',
-    level: 'full',
+    level: 'default',
     seconds: 180,
     disrupt: async (stage, { primary, standby }) => {
       await stage.testbed.net('cut', standby);
@@ -75,7 +84,7 @@ export const drills: readonly Ending[] = [
   },
   {
     name: 'network cut, and the fence device is unreachable',
-    level: 'full',
+    level: 'release',
     seconds: 240,
     disrupt: async (stage, pair) => {
       await setFenceDeviceReachable(stage, false);
@@ -90,7 +99,7 @@ export const drills: readonly Ending[] = [
   },
   {
     name: 'standby’s PostgreSQL frozen',
-    level: 'full',
+    level: 'release',
     seconds: 240,
     disrupt: async (stage, { primary, standby }) => {
       await stage.must(standby, ['pkill', '-STOP', '-u', 'postgres', 'postgres']);
@@ -99,7 +108,7 @@ export const drills: readonly Ending[] = [
   },
   {
     name: 'standby’s plug pulled',
-    level: 'full',
+    level: 'default',
     seconds: 180,
     disrupt: async (stage, { primary, standby }) => {
       await cutPower(stage, standby);
@@ -119,7 +128,7 @@ export const drills: readonly Ending[] = [
   },
   {
     name: 'primary’s plug pulled while the standby catches up',
-    level: 'full',
+    level: 'release',
     seconds: 180,
     disrupt: async (stage, { primary, standby }) => {
       await cutPower(stage, standby);
@@ -138,7 +147,7 @@ export const drills: readonly Ending[] = [
   },
   ...[true, false].map((standbyFirst): Ending => ({
     name: `both plugs pulled, the ${standbyFirst ? 'standby' : 'primary'} returns first`,
-    level: 'full',
+    level: standbyFirst ? 'default' : 'full',
     seconds: 240,
     disrupt: async (stage, { primary, standby }) => {
       await cutPower(stage, primary);
@@ -147,5 +156,23 @@ export const drills: readonly Ending[] = [
       await waitForPower(stage);
     },
   })),
+  {
+    name: 'primary’s postmaster killed',
+    level: 'default',
+    seconds: 180,
+    disrupt: async (stage, { primary, standby }) => {
+      await killPostmaster(stage, primary);
+      await waitForPrimary(stage, standby);
+    },
+  },
+  {
+    name: 'standby’s postmaster killed',
+    level: 'default',
+    seconds: 180,
+    disrupt: async (stage, { primary, standby }) => {
+      await killPostmaster(stage, standby);
+      await untilMoreRows(stage, primary, 50);
+    },
+  },
   partition,
 ];

@@ -19,6 +19,6 @@ await runSuite<RegionCase>({
     if (flags.includes('external')) return [outside];
     return flags.includes('upstream') ? [upstream] : drills.map((drill) => caseOf({ ...drill, lists: true }));
   },
-  play: onTestbed({ mode: 'sync', from: 'bootstrapped' }),
+  play: onTestbed({ name: 'sync', mode: 'sync', from: 'bootstrapped' }),
   summary,
 });

@@ -7,8 +7,7 @@ import { exitCode, must, passSignal, sleep, start } from '../../harness/testbed/
 import { openTestbed } from '../../harness/testbed/testbed.ts';
 import { becomesTrue } from '../../harness/waiting.ts';
 
-/** `whole`: the check is long or measures a time, so the default run leaves it out. */
-type Check = readonly [title: string, holds: () => Promise<boolean>, extent?: 'whole'];
+type Check = readonly [title: string, holds: () => Promise<boolean>];
 
 const testbed = openTestbed('selftest');
 const neighbour = openTestbed('selftest-neighbour');
@@ -240,7 +239,6 @@ const disks: readonly Check[] = [
       await testbed.load('changed');
       return performance.now() - began < 15_000;
     },
-    'whole',
   ],
 ];
 
@@ -267,7 +265,6 @@ const together: readonly Check[] = [
       }
       return (await neighbour.exec('db1', ['hostname'])).stdout === 'db1\n';
     },
-    'whole',
   ],
   [
     'down --wipe leaves nothing',
@@ -297,9 +294,9 @@ async function killedAfter(ms: number, argv: readonly string[]): Promise<void> {
   clearTimeout(timer);
 }
 
-const caseOf = ([name, holds, extent]: Check): Case<undefined> => ({
+const caseOf = ([name, holds]: Check): Case<undefined> => ({
   name,
-  level: extent !== 'whole' ? 'default' : 'full',
+  level: 'full',
   play: async () => ((await holds()) ? [] : ['it does not hold']),
 });
 

@@ -58,7 +58,7 @@ export function drillsOf(maxLostRows: number): readonly Ending[] {
     { name: 'cfha switchover to each node', level: 'full', disrupt: switchToEachNode },
     {
       name: 'primary’s plug pulled',
-      level: 'default',
+      level: 'release',
       maxLostRows,
       seconds: 240,
       disrupt: async (stage, { primary }) => {

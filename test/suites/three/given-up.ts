@@ -58,7 +58,7 @@ async function giveUpTimeline(stage: Stage): Promise<void> {
 
 export const givenUpCase: RegionCase = {
   name: 'async: no node follows another timeline with the number of one that was given up',
-  level: 'full',
+  level: 'release',
   labels: ['data-safety'],
   mode: 'async',
   play: giveUpTimeline,

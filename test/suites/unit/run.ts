@@ -27,7 +27,7 @@ function hashTest(file: string): string {
   return file + (sources.some((source) => readers.has(source)) ? hashOfAll : hashFiles(sources));
 }
 
-// Tests skip themselves without these programs, and the full run accepts no skipped test.
+// Tests skip themselves without these programs, and the gate accepts no skipped test.
 if (process.getuid?.() === 0)
   installPackages({ nftables: '/usr/sbin/nft', iproute2: '/bin/ip', postgresql: '/usr/lib/postgresql' });
 

@@ -195,7 +195,7 @@ const cases: readonly RegionCase[] = [
     },
   },
   {
-    level: 'default',
+    level: 'release',
     covers: [
       'backup run',
       'backup restore-region --to',
@@ -218,7 +218,7 @@ const cases: readonly RegionCase[] = [
     name: 'feed: an upgraded global database misses no row, and --back asks for a repair',
     play: (stage) => upgradeGlobalDatabase(stage, pinVersion(stage.region.text, 15)),
   },
-  { level: 'full', from: 'bare', name: 'large: 5 GB go from 13 to 15 to 17 without a loss', play: upgradeTwice },
+  { level: 'bench', from: 'bare', name: 'large: 5 GB go from 13 to 15 to 17 without a loss', play: upgradeTwice },
 ];
 
 await runSuite({ cases, labels: ['data-safety'], play: onTestbed({ name: 'update' }) });

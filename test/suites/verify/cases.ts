@@ -13,6 +13,7 @@ import { adminAddress } from '../../harness/testbed/layout.ts';
 import { exitCode } from '../../harness/testbed/processes.ts';
 import { expect, waitUntil } from '../../harness/waiting.ts';
 import { archiveSomething, faults, type Pair, type PlantedFault } from './faults.ts';
+import { limitTime } from '../../harness/suite/time-limits.ts';
 
 /** Loads the region again if it is not healthy. */
 async function healthyPair(stage: Stage): Promise<Pair> {
@@ -29,7 +30,7 @@ async function healthyPair(stage: Stage): Promise<Pair> {
 export const someDrills: readonly Case<Stage>[] = [
   {
     name: 'every check holds on a region of cfha bootstrap',
-    level: 'sampled',
+    level: 'full',
     play: async (stage) => {
       await healthyPair(stage);
       expectPassed(await verify(stage, '--static'));
@@ -37,7 +38,7 @@ export const someDrills: readonly Case<Stage>[] = [
   },
   {
     name: 'on a node without the region file, all checks but DRIFT run, and drills are refused',
-    level: 'sampled',
+    level: 'full',
     play: async (stage) => {
       const { primary } = await healthyPair(stage);
       const { code, stdout } = await stage.on(primary, ['cfha', 'verify', '--static', '--all']);
@@ -49,7 +50,7 @@ export const someDrills: readonly Case<Stage>[] = [
   },
   {
     name: 'the drill switchover leaves the region unchanged',
-    level: 'default',
+    level: 'release',
     covers: ['verify --yes', 'verify --plan'],
     play: async (stage) => {
       await healthyPair(stage);
@@ -60,7 +61,7 @@ export const someDrills: readonly Case<Stage>[] = [
   },
   {
     name: 'no drill is played without a confirmation',
-    level: 'sampled',
+    level: 'full',
     play: async (stage) => {
       await healthyPair(stage);
       const { code, drills } = await verify(stage, '--only', 'crash');
@@ -71,7 +72,7 @@ export const someDrills: readonly Case<Stage>[] = [
 
 export const everyDrill: readonly Case<Stage>[] = [
   {
-    name: 'every drill holds within 20 minutes, and the region is unchanged',
+    name: 'every drill holds, and the region is unchanged',
     level: 'full',
     play: async (stage) => {
       await begin(stage, 'bootstrapped');
@@ -87,7 +88,7 @@ export const everyDrill: readonly Case<Stage>[] = [
       stage.say(verified.said);
       expectPassed(verified);
       const minutes = (performance.now() - start) / 60_000;
-      expect(minutes <= 20, `it took ${minutes.toFixed(1)} minutes`);
+      expect(minutes <= limitTime(20), `it took ${minutes.toFixed(1)} minutes`);
     },
   },
 ];
@@ -195,12 +196,9 @@ async function foundByDrill(stage: Stage, by: { drill: string; says: RegExp }, n
   expect(code === 1 && drill?.verdict === 'broken' && by.says.test(says), `${name}: ${JSON.stringify(drill)}`);
 }
 
-/** The first faults are planted, found and removed within seconds. */
-const quickFaults = 5;
-
-export const plantedCases: readonly Case<Stage>[] = faults.map((fault, n) => ({
+export const plantedCases: readonly Case<Stage>[] = faults.map((fault) => ({
   name: `planted: ${fault.name}`,
-  level: n < quickFaults ? 'sampled' : 'full',
+  level: 'full',
   play: async (stage) => {
     const pair = await healthyPair(stage);
     await fault.plant(stage, pair);

@@ -22,10 +22,10 @@ const suites: readonly Played[] = [
   { what: 'killed at every step', suite: 'executable', options: [] },
 ];
 
-/** Versions that scripts/test takes its sample from: the oldest and the newest. */
+/** The oldest and the newest version. */
 const outermost: readonly MajorVersion[] = [majorVersions[0], majorVersions[majorVersions.length - 1] ?? 18];
-/** Suites that are too long for that, or that compare both agents and need a quiet machine. */
-const long = ['rejoin', 'differential', 'executable', 'wal'];
+/** The suites that only those versions play. */
+const long = ['executable', 'wal'];
 
 type Row = { release: string; readonly cells: Map<string, Counts> };
 const rows = new Map<MajorVersion, Row>();
@@ -65,11 +65,13 @@ function formatTable(): string {
 
 await runSuite<Case<undefined>>({
   cases: majorVersions.flatMap((major) =>
-    suites.map((played) => ({
-      name: `PostgreSQL ${major}: ${played.what}`,
-      level: outermost.includes(major) && !long.includes(played.suite) ? 'sampled' : 'full',
-      play: () => playSuite(major, played),
-    })),
+    suites
+      .filter(({ suite }) => outermost.includes(major) || !long.includes(suite))
+      .map((played) => ({
+        name: `PostgreSQL ${major}: ${played.what}`,
+        level: 'full',
+        play: () => playSuite(major, played),
+      })),
   ),
   play: (cases, options) => playHere(cases, options),
   summary: formatTable,

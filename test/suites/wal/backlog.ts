@@ -98,12 +98,12 @@ async function crashWhileDraining(site: Site): Promise<void> {
 
 export const backlogCases: readonly Case<Site>[] = [
   {
-    level: 'default',
+    level: 'release',
     name: 'a backlog takes fewer calls than segments, and zstd reads each compressed one',
     play: drain,
   },
   {
-    level: 'sampled',
+    level: 'release',
     name: 'no work ahead for a caller that is not the archiver, or for a command without the variable',
     play: leaveToOthers,
   },

@@ -137,8 +137,8 @@ async function promoteByAgent({ rig, root, archive }: Site): Promise<void> {
 }
 
 export const reachCases: readonly Case<Site>[] = [
-  { level: 'sampled', name: 'prune keeps the WAL of a backup that clones with and without a label follow', play: pruneBesideClones },
-  { level: 'sampled', name: 'after a recovery to before a failover, archiving continues, and status follows the new history', play: recoverToBeforeFailover },
-  { level: 'sampled', name: 'an archive_command that is missing, or stores nothing, is reported', play: stallArchiver },
-  { level: 'sampled', name: 'the agent’s promotion gets the first segment of its timeline archived without a write', play: promoteByAgent },
+  { level: 'release', name: 'prune keeps the WAL of a backup that clones with and without a label follow', play: pruneBesideClones },
+  { level: 'release', name: 'after a recovery to before a failover, archiving continues, and status follows the new history', play: recoverToBeforeFailover },
+  { level: 'release', name: 'an archive_command that is missing, or stores nothing, is reported', play: stallArchiver },
+  { level: 'release', name: 'the agent’s promotion gets the first segment of its timeline archived without a write', play: promoteByAgent },
 ]; // prettier-ignore

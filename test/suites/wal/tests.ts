@@ -26,7 +26,7 @@ function age(site: Site, names: readonly string[], days = 30): void {
 }
 
 const standbyFromArchive: Case<Site> = {
-  level: 'sampled',
+  level: 'release',
   name: '25 segments are archived, and a standby made of the archive alone has every row',
   play: async (site) => {
     const one = await primary(site);
@@ -64,7 +64,7 @@ const standbyFromArchive: Case<Site> = {
 };
 
 const twoPrimaries: Case<Site> = {
-  level: 'sampled',
+  level: 'release',
   name: 'two primaries on one timeline: the first one’s file stays, the second one says what differs',
   play: async (site) => {
     const one = await primary(site);
@@ -97,7 +97,7 @@ const twoPrimaries: Case<Site> = {
 };
 
 const fullDisk: Case<Site> = {
-  level: 'sampled',
+  level: 'release',
   name: 'a full disk: a clean failure, nothing half, and all is archived when there is room',
   play: async (site) => {
     execFileSync('mount', ['-t', 'tmpfs', '-o', 'size=5m,mode=700', 'tmpfs', site.archive]);
@@ -128,7 +128,7 @@ const fullDisk: Case<Site> = {
 };
 
 const pruning: Case<Site> = {
-  level: 'default',
+  level: 'release',
   covers: ['wal init', 'wal prune'],
   name: 'prune keeps what a base backup and a slot need, and what is young; a standby from the kept backup has every row',
   play: async (site) => {

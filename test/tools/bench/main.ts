@@ -10,6 +10,7 @@ import { begin, ensureExecutable, openStage, stageOn, untilHealthy, type Stage }
 import { installPackages } from '../../harness/suite/debian-packages.ts';
 import { exitCode } from '../../harness/testbed/processes.ts';
 import { openTestbed } from '../../harness/testbed/testbed.ts';
+import { claimAllCores } from '../run/claims.ts';
 import { benchArchive } from './archive/archive.ts';
 import { benchBootstrap } from './bootstrap.ts';
 import { benchFailover } from './failover/comparison.ts';
@@ -33,6 +34,7 @@ const usage = `scripts/bench NAME [--json] [--rounds 20] [--minutes N] [--name b
   archive      a backlog of half the smallest size beside cp (5 rounds), then backup and restore beside pgBackRest (on this machine;
                --case backlog or backup; --sizes 1,10 needs three times the largest as free space in /var/tmp)
   table        time and memory of cfha backup restore-table, beside pg_dump | psql (on this machine; --case rows, bytea or text)
+  suites       the soaks, sizes and limits of time of the test suites, one suite at a time (its only option: --only SUITE)
 
   --json       one object: {"bench": …, "figures": [{"name", "unit", "ours", "upstream", "ratio", "n", "goal"?, "limit"?, "met"?,
                "peers"?, "ratios"?}], "unmeasured"?: [{"name", "reason"}]}
@@ -201,7 +203,10 @@ async function main(): Promise<number> {
     process.stdout.write(`${usage}\n`);
     return values.help ? 0 : 2;
   }
-  if (!here.has(name)) return tell(await bench(values), values);
+  if (!here.has(name)) {
+    await claimAllCores();
+    return tell(await bench(values), values);
+  }
   let code = 0;
   await enclosed(
     () => installPackages({ postgresql: '/usr/lib/postgresql', 'resource-agents': upstreamAgent }),

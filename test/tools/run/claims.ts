@@ -1,26 +1,50 @@
-// Keeps two runs off one testbed. Each would load its own states there, and remove the nodes at its end.
+// Queues the runs of all checkouts of this machine. A claim is an abstract socket, which the kernel frees however its process ends: unix(7).
 import { once } from 'node:events';
 import { createServer } from 'node:net';
-import type { Part } from './parts.ts';
+import { availableParallelism } from 'node:os';
+import { setTimeout as sleep } from 'node:timers/promises';
 
-/** Returns the testbeds of these parts. A suite's name stands for its own testbeds. */
-export function listTestbeds(parts: readonly Part[]): readonly string[] {
-  return [...new Set(parts.flatMap(({ name, testbed }) => (testbed === 'own' ? name : (testbed ?? []))))];
-}
+type Release = () => void;
 
-/**
- * Holds the testbeds until this process ends. Throws if another run holds one. A claim is an abstract socket, which the kernel frees
- * however its process ends: unix(7).
- */
-export async function claimTestbeds(names: readonly string[]): Promise<void> {
-  for (const name of names) {
-    try {
-      await once(createServer().listen(`\0cfha-testbed/${name}`).unref(), 'listening');
-    } catch (cause) {
-      if ((cause as NodeJS.ErrnoException).code !== 'EADDRINUSE') throw cause;
-      throw new Error(`another run uses the testbed ${name}; wait for its end, or run scripts/test SUITE --name NAME`, {
-        cause,
-      });
-    }
+/** The number of testbeds that may run at a time. */
+export const slotCount = availableParallelism();
+
+const slots = Array.from({ length: slotCount }, (_, n) => `core ${n + 1}`);
+
+async function tryClaim(name: string): Promise<Release | undefined> {
+  const server = createServer().listen(`\0cfha-test/${name}`).unref();
+  try {
+    await once(server, 'listening');
+    return () => void server.close();
+  } catch (error) {
+    if ((error as NodeJS.ErrnoException).code === 'EADDRINUSE') return undefined;
+    throw error;
   }
 }
+
+/** Waits until one of the names is free, and holds it. */
+export async function claimOneOf(names: readonly string[], signal?: AbortSignal): Promise<Release> {
+  for (let tries = 0; ; tries++) {
+    for (const name of names) {
+      const release = await tryClaim(name);
+      if (release !== undefined) return release;
+    }
+    if (tries === 0) process.stderr.write(`waiting for ${names.join(' or ')}, which another run uses\n`);
+    await sleep(500, undefined, { signal });
+  }
+}
+
+/** All runs claim in the same order, so that no two wait for each other. */
+async function claimAll(names: readonly string[], signal?: AbortSignal): Promise<Release> {
+  const releases: Release[] = [];
+  for (const name of new Set(names.toSorted())) releases.push(await claimOneOf([name], signal));
+  return () => releases.forEach((release) => release());
+}
+
+/** Two runs on one testbed would load their own states there, and remove each other's nodes. */
+export const claimTestbeds = (names: readonly string[]): Promise<Release> =>
+  claimAll(names.map((name) => `the testbed ${name}`));
+
+export const claimCore = (signal?: AbortSignal): Promise<Release> => claimOneOf(slots, signal);
+
+export const claimAllCores = (signal?: AbortSignal): Promise<Release> => claimAll(slots, signal);

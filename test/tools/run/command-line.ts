@@ -1,23 +1,28 @@
 // The command line of scripts/test.
 import { parseArgs } from 'node:util';
+import { countCommits, resultsFile } from '../../harness/checkout.ts';
 import { labels, type Label } from '../../harness/suite/entry.ts';
 import { readNumber, readOneOf } from '../../harness/suite/options.ts';
+import { chooseDefaultParts } from './choice.ts';
 import { formerNames, parts, type Part } from './parts.ts';
 
-const usage = `scripts/test [--fast | --only NAME | --label LABEL | --matrix | --list] [--record]
-scripts/test --full [--only NAME] [--minutes N | --status]
-scripts/test SUITE [--case TEXT] [--level default] [--keep] [--seed N]...
+const usage = `scripts/test [--fast | --only NAME | --label LABEL | --matrix | --list] [--seed N] [--record]
+scripts/test (--release [--restart] | --full) [--only NAME] [--minutes N | --status]
+scripts/test SUITE [--case TEXT] [--level release] [--keep] [--seed N]...
 
-  (nothing)      the fast parts, the default cases of the suites, and this commit's sample of the others
-  --sample N     the same with another sample
-  --fast         the parts that need no root; what has passed with the same sources is not run again
+  (nothing)      the checks, the unit tests, the default cases, and one journey in turn
+  --fast         the checks and unit tests that a change concerns; needs no root
+  --release      the release gate; continues an open one
+  --restart      with --release: play all of the gate again
+  --full         the rolling run: the failed cases, then those that have not been played for longest
+  --minutes N    with --release or --full: start no case after N minutes
+  --status       with --release or --full: print the recorded results; exit code 1 if they block a release
   --only NAME    one part, whole, with the parts NAME-…; may be given more than once
   --label LABEL  all cases with a label: ${labels.join(', ')}
   --matrix       every platform of docs/start/support.md; the same as --only matrix
-  --full         every case that has not passed for this tree; continues where it stopped
-  --minutes N    with --full: start no case after N minutes
-  --status       with --full: what has passed, failed and not run; exit code 0 only if all have passed
-  --record       write the counts, the commit, the machine and the duration to docs/internals/test-report.md
+  --timed        soaks, sizes and limits of time, one suite at a time; the same as scripts/bench suites
+  --seed N       selects the journey, the versions and all that is drawn; by default the number of commits
+  --record       write the results to ${resultsFile}, as --release and --full always do
   --list         the names of the parts
   SUITE          a part that is a suite, with options of its own: scripts/test SUITE --help
 
@@ -25,41 +30,55 @@ The last line of a run is "Tests: N passed, N failed", with ", N skipped" if tes
 
 Examples:
   scripts/test wal --case disk         some cases of one suite
-  scripts/test --full --minutes 120    the next two hours of the full run`;
+  scripts/test --full --minutes 120    the next two hours of the rolling run`;
+
+const namedExtents = ['fast', 'release', 'full', 'timed'] as const;
 
 export type Request = Readonly<{
-  extent: 'fast' | 'default' | 'whole' | 'full';
+  extent: (typeof namedExtents)[number] | 'default' | 'whole';
   parts: readonly Part[];
   label: Label | undefined;
-  sample: number | undefined;
+  seed: number;
   minutes: number | undefined;
   status: boolean;
   record: boolean;
+  restart: boolean;
 }>;
 
 const flag = { type: 'boolean', default: false } as const;
 const text = { type: 'string' } as const;
 const options = {
   fast: flag,
+  release: flag,
   full: flag,
+  timed: flag,
   matrix: flag,
   status: flag,
   record: flag,
+  restart: flag,
   list: flag,
   help: { ...flag, short: 'h' },
   only: { ...text, multiple: true },
   label: text,
-  sample: text,
+  seed: text,
   minutes: text,
 } as const;
 
 type Name = keyof typeof options;
+type Relation = readonly (readonly [Name, readonly Name[]])[];
 
-const excluded: readonly (readonly [Name, readonly Name[]])[] = [
-  ['fast', ['full', 'only', 'matrix', 'label', 'sample']],
-  ['sample', ['full', 'only', 'matrix', 'label']],
-  ['label', ['full']],
-  ['status', ['minutes', 'record']],
+const excluded: Relation = [
+  ['fast', ['release', 'full', 'timed', 'only', 'matrix', 'label', 'seed', 'record']],
+  ['timed', ['release', 'full', 'label', 'record']],
+  ['release', ['full', 'label']],
+  ['full', ['label']],
+  ['status', ['minutes', 'record', 'restart']],
+];
+
+const needed: Relation = [
+  ['minutes', ['release', 'full']],
+  ['status', ['release', 'full']],
+  ['restart', ['release']],
 ];
 
 /** Returns what to run, or the text to print. Throws if the options contradict each other. */
@@ -70,38 +89,34 @@ export function readCommandLine(argv: readonly string[]): Request | string {
   const has = (name: Name): boolean => Boolean(values[name]);
   checkCombination(has);
   const names = [...(values.only ?? []), ...(values.matrix ? ['matrix'] : [])].map((name) => findPart(name).name);
-  const extent = findExtent(has);
+  const extent = namedExtents.find(has) ?? ((['only', 'matrix', 'label'] as const).some(has) ? 'whole' : 'default');
+  const seed = readNumber('seed', values.seed) ?? countCommits();
   return {
     extent,
-    parts: parts.filter(
-      (part) =>
-        isIn(extent, part) && (names.length === 0 || names.some((name) => `${part.name}-`.startsWith(`${name}-`))),
-    ),
+    parts: chooseParts(extent, names, seed),
     label: readOneOf('label', values.label, labels),
-    sample: readNumber('sample', values.sample),
+    seed,
     minutes: readNumber('minutes', values.minutes),
     status: values.status,
-    record: values.record,
+    record: (['record', 'release', 'full'] as const).some(has),
+    restart: values.restart,
   };
 }
 
 function checkCombination(has: (name: Name) => boolean): void {
-  const lone = (['minutes', 'status'] as const).find(has);
-  if (lone !== undefined && !has('full')) throw new Error(`--${lone} needs --full`);
+  for (const [one, others] of needed)
+    if (has(one) && !others.some(has)) throw new Error(`--${one} needs --${others.join(' or --')}`);
   for (const [one, others] of excluded) {
     const other = others.find(has);
     if (has(one) && other !== undefined) throw new Error(`--${one} and --${other} exclude each other`);
   }
 }
 
-function findExtent(has: (name: Name) => boolean): Request['extent'] {
-  return (
-    (['fast', 'full'] as const).find(has) ?? ((['only', 'matrix', 'label'] as const).some(has) ? 'whole' : 'default')
-  );
+function chooseParts(extent: Request['extent'], names: readonly string[], seed: number): readonly Part[] {
+  if (extent === 'fast') return parts.filter(({ fastArgs }) => fastArgs !== undefined);
+  if (extent === 'default') return chooseDefaultParts(parts, seed);
+  return parts.filter((part) => names.length === 0 || names.some((name) => `${part.name}-`.startsWith(`${name}-`)));
 }
-
-const isIn = (extent: Request['extent'], { kind, fullOnly }: Part): boolean =>
-  ({ fast: kind !== 'suite', default: !fullOnly, whole: true, full: true })[extent];
 
 export function findPart(name: string): Part {
   const part = parts.find((one) => one.name === (formerNames[name] ?? name));

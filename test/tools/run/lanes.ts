@@ -1,44 +1,63 @@
-// Decides which parts run beside each other. Suites on a testbed wait for their nodes most of the time, and others use the processors
+// Decides which jobs run beside each other. Suites on a testbed wait for their nodes most of the time, and others use the processors
 // meanwhile.
+import { slotCount } from './claims.ts';
+import type { Job } from './choice.ts';
 import type { Part } from './parts.ts';
 
 type Lane = 'testbed' | 'local' | 'idle';
 
-/** How many parts of each lane run at a time. The figures fit two cores. */
-const widths: Readonly<Record<Lane, number>> = { testbed: 3, local: 1, idle: 2 };
+/** How many parts of each lane run at a time. */
+const widths: Readonly<Record<Lane, number>> = { testbed: slotCount, local: 1, idle: 2 };
 
 const laneOf = ({ testbed, computes }: Part): Lane => (testbed ? 'testbed' : computes ? 'idle' : 'local');
 
-/** `isWhole`: the suites play all their cases. */
-export function fitsBeside(part: Part, running: readonly Part[], isWhole: boolean): boolean {
-  if ([part, ...running].some((one) => needsHost(one, isWhole))) return running.length === 0;
+/** A suite's name stands for its own testbeds or servers. */
+export const placeOf = ({ name, testbed = 'own' }: Part): string => (testbed === 'own' ? name : testbed);
+
+export function fitsBeside(part: Part, running: readonly Part[]): boolean {
+  if ([part, ...running].some(({ alone }) => alone)) return running.length === 0;
   const lane = laneOf(part);
   const rivals = running.filter((other) => laneOf(other) === lane);
-  const isTestbedTaken =
-    lane === 'testbed' && rivals.some(({ testbed }) => testbed !== 'own' && testbed === part.testbed);
   const isCoreFree = lane === 'local' && running.every(({ testbed }) => testbed === undefined);
-  return rivals.length < widths[lane] + Number(isCoreFree) && !isTestbedTaken;
+  return rivals.length < widths[lane] + Number(isCoreFree) && !rivals.map(placeOf).includes(placeOf(part));
 }
 
-const needsHost = ({ alone, timed }: Part, isWhole: boolean): boolean => alone === true || (isWhole && timed === true);
+/** Returns the jobs that can start now. No job overtakes one that waits to be alone. */
+function listStarting(waiting: Iterable<Job>, running: readonly Job[]): readonly Job[] {
+  const starting: Job[] = [];
+  for (const job of waiting) {
+    const others = [...running, ...starting].map(({ part }) => part);
+    if (fitsBeside(job.part, others)) starting.push(job);
+    else if (job.part.alone) break;
+  }
+  return starting;
+}
 
-/** Starts each part as soon as it fits. Parts that need the host alone come last. */
-export async function runInLanes(
-  parts: readonly Part[],
-  isWhole: boolean,
-  run: (part: Part) => Promise<void>,
-): Promise<void> {
-  const waiting = new Set(parts.toSorted((a, b) => Number(needsHost(a, isWhole)) - Number(needsHost(b, isWhole))));
-  const running = new Map<Part, Promise<void>>();
+export async function runInLanes(jobs: readonly Job[], run: (job: Job) => Promise<void>): Promise<void> {
+  const waiting = new Set(jobs);
+  const running = new Map<Job, Promise<void>>();
   while (waiting.size + running.size > 0) {
-    for (const part of waiting) {
-      if (!fitsBeside(part, [...running.keys()], isWhole)) continue;
-      waiting.delete(part);
-      running.set(
-        part,
-        run(part).finally(() => running.delete(part)),
-      );
+    for (const job of listStarting(waiting, [...running.keys()])) {
+      const work = run(job).finally(() => running.delete(job));
+      waiting.delete(job);
+      running.set(job, work);
     }
     await Promise.race(running.values());
   }
+}
+
+/** Plays the lanes with the recorded seconds, and returns the duration. */
+export function estimateSeconds(jobs: readonly Job[]): number {
+  const waiting = new Set(jobs);
+  const ends = new Map<Job, number>();
+  let now = 0;
+  while (waiting.size + ends.size > 0) {
+    for (const job of listStarting(waiting, [...ends.keys()])) {
+      waiting.delete(job);
+      ends.set(job, now + job.cases.reduce((total, { last }) => total + (last?.seconds ?? 0), 0));
+    }
+    now = Math.min(...ends.values());
+    for (const [job, end] of ends) if (end === now) ends.delete(job);
+  }
+  return now;
 }

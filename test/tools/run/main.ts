@@ -1,86 +1,115 @@
 // scripts/test: builds the executable, runs the chosen parts, and prints their counts.
 import { spawnSync } from 'node:child_process';
+import { mkdirSync } from 'node:fs';
 import { parseArgs } from 'node:util';
-import { readCheckout } from '../../harness/cache/sources.ts';
-import { root } from '../../harness/checkout.ts';
+import { readCheckout, type Sources } from '../../harness/cache/sources.ts';
+import { resultsFolder, root } from '../../harness/checkout.ts';
+import { describeError } from '../../harness/figures.ts';
 import { say } from '../../harness/suite/case.ts';
-import { countsLine, none, sum } from '../../harness/suite/counts.ts';
-import { stopRecording } from '../../harness/suite/ledger.ts';
-import { claimTestbeds, listTestbeds } from './claims.ts';
+import { countsLine, sum } from '../../harness/suite/counts.ts';
+import { isInGate } from '../../harness/suite/entry.ts';
+import { readCatalog, type Listed } from './catalog.ts';
+import { hasFailed, isInDefaultRun, makeJobs, makeRecordedJobs, orderRollingRun, type Job } from './choice.ts';
+import { claimAllCores, claimCore, claimTestbeds } from './claims.ts';
 import { findPart, readCommandLine, type Request } from './command-line.ts';
-import { buildExecutable } from './executable.ts';
-import { readStandings } from './full/instalment.ts';
-import { formatStatus, hasPassed } from './full/standing.ts';
-import { runInLanes } from './lanes.ts';
-import { sharedTestbeds, type Part } from './parts.ts';
-import { formatResult, type Result } from './perform.ts';
-import { choosePlayer, type Player } from './players.ts';
-import { mustRunNode, stopSignals } from './process.ts';
-import { recordRun } from './report.ts';
+import { holdExecutable } from './executable.ts';
+import { closeGate, listDue, makeStamp, openGate, type Stamp } from './gate.ts';
+import { playJob, playUnlessPassed } from './job.ts';
+import { estimateSeconds, placeOf } from './lanes.ts';
+import { parts as allParts, type Part } from './parts.ts';
+import { formatOutcome, type Outcome } from './perform.ts';
+import { stopSignals } from './process.ts';
+import { playJobs } from './queue.ts';
+import { changeResults } from './results.ts';
+import { formatStatus } from './status.ts';
 
-const describe = (error: unknown): string => (error instanceof Error ? error.message : String(error));
+const omitBench = (all: readonly Listed[]): readonly Listed[] => all.filter(({ level }) => level !== 'bench');
 
-const fail = (part: Part, reason: string): Result => ({
-  part,
-  counts: { ...none, failed: 1 },
-  remarks: [reason],
-  seconds: 0,
-});
-
-async function playParts({ parts, extent }: Request, play: Player): Promise<readonly Result[]> {
-  const interruption = new AbortController();
-  // The parts that run get the signal as well, and end.
-  for (const signal of stopSignals) process.on(signal, () => interruption.abort()).on(signal, stopRecording);
-  const results: Result[] = [];
-  const unfinished = new Set(parts);
-  await runInLanes(parts, ['whole', 'full'].includes(extent), async (part) => {
-    const result = interruption.signal.aborted
-      ? fail(part, 'interrupted')
-      : await play(part).catch((error: unknown) => fail(part, describe(error)));
-    if (result !== undefined) results.push(result);
-    unfinished.delete(part);
-    if (![...unfinished].some(({ testbed }) => testbed === part.testbed)) await removeSharedTestbed(part);
-  });
-  return results;
+function chooseJobs({ extent, label, record }: Request, all: readonly Listed[]): readonly Job[] {
+  const make = record ? makeRecordedJobs : makeJobs;
+  switch (extent) {
+    case 'fast':
+    case 'default':
+      return make(all.filter(isInDefaultRun));
+    case 'whole':
+      return make(omitBench(all).filter(({ labels }) => label === undefined || labels?.includes(label)));
+    case 'release':
+      return make(listDue(all));
+    case 'full':
+      return orderRollingRun(omitBench(all));
+    case 'timed':
+      return make(all.filter(({ level, part }) => level === 'bench' || part.timed)).map((job) => ({
+        ...job,
+        part: { ...job.part, alone: true },
+      }));
+  }
 }
 
-async function removeSharedTestbed({ testbed }: Part): Promise<void> {
-  const name = sharedTestbeds.find((one) => one === testbed);
-  if (name !== undefined && process.getuid?.() === 0)
-    await mustRunNode('test/harness/testbed/main.ts', 'down', '--wipe', '--name', name);
+function announce(jobs: readonly Job[], { seed, minutes = Infinity }: Request): void {
+  const cases = jobs.flatMap((job) => job.cases);
+  const unknown = cases.filter(({ last }) => last === undefined).length;
+  const recorded = `about ${Math.ceil(estimateSeconds(jobs) / 60)} minutes for ${cases.length - unknown} cases`;
+  say(`Expected: ${recorded}${unknown > 0 ? `, and ${unknown} cases without a recorded time` : ''} (--seed ${seed})`);
+  if (minutes !== Infinity) say(`No case starts after ${minutes} minutes.`);
 }
 
 /** Repeats what has not passed, because the output above it is thousands of lines long. */
-function printSummary(results: readonly Result[]): void {
-  say('== all parts');
-  for (const result of results) say(`   ${result.counts.failed > 0 ? 'FAIL' : 'ok  '} ${formatResult(result)}`);
-  const remarks = results.flatMap(({ part, remarks }) => remarks.map((line) => `   ${part.name}: ${line}`));
+function printSummary(outcomes: readonly Outcome[]): void {
+  say(`== all parts, in ${(process.uptime() / 60).toFixed(1)} minutes`);
+  for (const one of outcomes) say(`   ${one.counts.failed > 0 ? 'FAIL' : 'ok  '} ${formatOutcome(one)}`);
+  const remarks = outcomes.flatMap(({ part, remarks }) => remarks.map((line) => `   ${part.name}: ${line}`));
   if (remarks.length > 0) say(['== failed or skipped', ...remarks].join('\n'));
 }
 
-async function printStatus(parts: readonly Part[]): Promise<number> {
-  const standings = await readStandings(parts, readCheckout());
-  say(formatStatus(standings));
-  return hasPassed(standings) ? 0 : 1;
+/** Returns true if nothing blocks a release. */
+async function printStatus({ extent, parts }: Request, sources: Sources): Promise<boolean> {
+  const all = omitBench(await readCatalog(parts, sources));
+  say(formatStatus(all.filter((one) => extent !== 'release' || isInGate(one) || hasFailed(one))));
+  const blocking = extent === 'release' ? listDue(all) : all.filter(hasFailed);
+  for (const { part, cases } of makeJobs(blocking)) say(`Due before a release: ${cases.length} of ${part.name}`);
+  return blocking.length === 0;
 }
 
-async function run(request: Request): Promise<number> {
-  await claimTestbeds(listTestbeds(request.parts));
+/** Opens the gate if that is asked for, and forgets the results of cases that no longer exist. */
+function beginRecording({ extent, parts, restart }: Request, all: readonly Listed[]): Stamp {
+  const stamp = makeStamp();
+  if (parts.length === allParts.length) changeResults(() => ({ cases: all.flatMap(({ last }) => last ?? []) }));
+  if (extent === 'release') openGate(stamp, restart);
+  return stamp;
+}
+
+async function play(request: Request, sources: Sources): Promise<readonly Outcome[]> {
+  const { extent, seed, minutes } = request;
+  const all = await readCatalog(request.parts, sources);
+  const stamp = request.record ? beginRecording(request, all) : undefined;
+  const jobs = chooseJobs(request, all);
+  if (extent !== 'fast') announce(jobs, request);
+  if (jobs.some(({ part }) => !part.computes)) await holdExecutable(sources);
+  if (extent === 'fast') return playJobs(jobs, ({ part }) => playUnlessPassed(part, sources));
+  const untilMs = minutes === undefined ? undefined : Date.now() + minutes * 60_000;
+  return playJobs(jobs, (job) => playJob(job, { seed, untilMs, stamp, isTimed: extent === 'timed' }), untilMs);
+}
+
+async function run(request: Request): Promise<boolean> {
   const sources = readCheckout();
-  if (request.parts.some(({ computes }) => !computes)) await buildExecutable(sources);
-  const results = await playParts(request, await choosePlayer(request, sources));
-  printSummary(results);
-  if (request.record) recordRun(results);
-  const isComplete = request.extent === 'full' && (await printStatus(request.parts)) === 0;
-  const counts = sum(results.map((result) => result.counts));
+  if (request.status) return printStatus(request, sources);
+  mkdirSync(resultsFolder, { recursive: true });
+  const outcomes = await play(request, sources);
+  printSummary(outcomes);
+  const counts = sum(outcomes.map((one) => one.counts));
+  const isGate = request.extent === 'release';
+  const hasPassed = (isGate ? await printStatus(request, sources) : counts.passed > 0) && counts.failed === 0;
+  if (hasPassed && isGate && request.parts.length === allParts.length) closeGate();
   say(countsLine(counts));
-  return counts.failed === 0 && (counts.passed > 0 || isComplete) ? 0 : 1;
+  return hasPassed;
 }
 
 async function prepareSuite(part: Part, args: readonly string[]): Promise<void> {
-  const { name } = parseArgs({ args, options: { name: { type: 'string' } }, strict: false }).values;
-  await claimTestbeds(typeof name === 'string' ? [name] : listTestbeds([part]));
-  await buildExecutable(readCheckout());
+  const { name, timed } = parseArgs({ args, options: { name: { type: 'string' } }, strict: false }).values;
+  await holdExecutable(readCheckout());
+  if (part.testbed) await claimTestbeds([typeof name === 'string' ? name : placeOf(part)]);
+  if (part.alone ?? timed) await claimAllCores();
+  else if (part.testbed) await claimCore();
 }
 
 /** Plays a suite with options of its own. */
@@ -97,7 +126,7 @@ async function main(argv: readonly string[]): Promise<number> {
   const [first = '-', ...rest] = argv;
   if (!first.startsWith('-')) return playSuite(findPart(first), rest);
   const request = readCommandLine(argv);
-  if (typeof request !== 'string') return request.status ? printStatus(request.parts) : run(request);
+  if (typeof request !== 'string') return (await run(request)) ? 0 : 1;
   say(request);
   return 0;
 }
@@ -105,6 +134,6 @@ async function main(argv: readonly string[]): Promise<number> {
 try {
   process.exitCode = await main(process.argv.slice(2));
 } catch (error) {
-  process.stderr.write(`scripts/test: ${describe(error)}\n`);
+  process.stderr.write(`scripts/test: ${describeError(error)}\n`);
   process.exitCode = 2;
 }

@@ -13,16 +13,14 @@ type Traits = Readonly<{
   testbed?: (typeof sharedTestbeds)[number] | 'own';
   /** The part starts no server and has no deadlines, so it needs no root, and takes only processor time that other parts leave. */
   computes?: true;
-  /** The default run has none of its cases. */
-  fullOnly?: true;
-  /** The default run plays only one of the parts that take turns, and the next commit's run another. */
-  takesTurns?: true;
+  /** `in turn`: the suite is one of the journeys, of which each default run plays one. */
+  inDefaultRun?: 'always' | 'in turn';
+  /** `--fast` runs the part, with these further arguments. */
+  fastArgs?: readonly string[];
   /** No other part runs beside it: it emulates processors, or needs most of the disk. */
   alone?: true;
-  /** The whole suite limits the gaps that clients see, so it has the host alone. Other suites would lengthen those gaps. */
+  /** The suite has limits of time, so `scripts/bench suites` plays all of it. */
   timed?: true;
-  /** The part needs emulated machines. The status of the full run counts it apart. */
-  emulated?: true;
 }>;
 
 export type Part = Traits &
@@ -31,7 +29,7 @@ export type Part = Traits &
     title: string;
     /**
      * `tool`: one test, decided by the exit code. `check`: its last line has its counts. `suite`: has cases, and the options of
-     * harness/suite/options.ts. `--fast` runs the tools and checks.
+     * harness/suite/options.ts.
      */
     kind: 'tool' | 'check' | 'suite';
     /** The arguments of `node`. */
@@ -41,21 +39,24 @@ export type Part = Traits &
 const programOf = (name: string): string => `test/suites/${name.replace('-', '/')}/run.ts`;
 
 function tool(name: string, title: string, args: readonly string[]): Part {
-  return { name, title, kind: 'tool', args, computes: true };
+  return { name, title, kind: 'tool', args, computes: true, inDefaultRun: 'always', fastArgs: [] };
 }
 
 function check(name: string, title: string, args: readonly string[] = []): Part {
-  return { name, title, kind: 'check', args: [programOf(name), ...args] };
+  return { name, title, kind: 'check', args: [programOf(name), ...args], inDefaultRun: 'always', fastArgs: [] };
 }
 
 function suite(name: string, title: string, traits: Traits = {}): Part {
   return { name, title, kind: 'suite', args: [programOf(name)], ...traits };
 }
 
-const emulated = { testbed: 'own', fullOnly: true, alone: true, emulated: true } as const;
-
 /** What `--only` still accepts for a part that has another name now. */
-export const formerNames: Readonly<Record<string, string>> = { global: 'sites', commands: 'contract-commands' };
+export const formerNames: Readonly<Record<string, string>> = {
+  global: 'sites',
+  commands: 'contract-commands',
+  el: 'matrix',
+  releases: 'matrix',
+};
 
 export const parts: readonly Part[] = [
   tool('types', 'types (tsc)', [
@@ -76,9 +77,13 @@ export const parts: readonly Part[] = [
   tool('directions', 'folder directions (dependency-cruiser)', ['node_modules/.bin/depcruise', ...sourceFolders]),
   tool('dead', 'dead code (knip)', ['node_modules/.bin/knip']),
   tool('docs-current', 'generated pages are up to date', ['scripts/docs.ts', '--check']),
-  tool('contract-commands', 'the default run plays every change of data or roles, and every plan', [
-    'test/tools/run/commands/run.ts',
-  ]),
+  {
+    name: 'contract-commands',
+    title: 'the gate plays every change of data or roles, and every plan',
+    kind: 'tool',
+    args: ['test/tools/run/commands/run.ts'],
+    computes: true,
+  },
   { ...check('contract', 'commands, outputs and files keep what each release had'), computes: true },
   { ...check('shell', 'every shell program that runs on a node (shellcheck)'), computes: true },
   {
@@ -86,67 +91,93 @@ export const parts: readonly Part[] = [
     computes: true,
   },
   check('build', 'the executable starts'),
-  check('unit', 'unit tests (jest)'),
-  suite('bootstrap', 'cfha bootstrap: from bare servers, interrupted, repeated, refused', { testbed: 'test' }),
-  suite('region', 'a region survives', { testbed: 'test', timed: true }),
-  suite('verify', 'cfha verify: holds on healthy regions, finds what is planted, undoes what is interrupted', {
-    testbed: 'test',
-  }),
-  suite('jobs', 'backups, maintenance, scans and poolers of a region file, on the testbed', {
-    testbed: 'test',
-    fullOnly: true,
+  { ...check('unit', 'unit tests (jest)'), fastArgs: ['--cached'] },
+  suite('sync', 'synchronous mode: no acknowledged row is lost, whatever is cut', {
+    testbed: 'own',
+    inDefaultRun: 'always',
   }),
   suite('update', 'cfha update on the testbed: node by node, and major versions, killed at every step', {
     testbed: 'own',
+    inDefaultRun: 'in turn',
+  }),
+  suite('region', 'a region survives', { testbed: 'test', inDefaultRun: 'in turn', timed: true }),
+  suite('sites', 'the pair of sites without a cluster manager: cuts, lost power, failback; never two open gates', {
+    testbed: 'own',
+    inDefaultRun: 'in turn',
+    timed: true,
+  }),
+  suite('endings', 'every ending: two nodes again, and nothing lost', { testbed: 'test', inDefaultRun: 'in turn' }),
+  suite('migration', 'from pgsql to cfpgsql and back, while the database runs', {
+    testbed: 'own',
+    inDefaultRun: 'in turn',
+    timed: true,
+  }),
+  suite('three', 'three nodes: the loss of any of them, and of a second one when the first is back', {
+    testbed: 'own',
+    inDefaultRun: 'in turn',
+  }),
+  suite('outages', 'partial outages: the status is true, and its advice leads to a healthy region', {
+    testbed: 'test-sync',
+    inDefaultRun: 'in turn',
+  }),
+  suite('life', 'the life of a region: nodes come and go, readers, backups off site, a stop and an end', {
+    testbed: 'test-sync',
+    inDefaultRun: 'in turn',
+    timed: true,
+  }),
+  suite('bootstrap', 'cfha bootstrap: from bare servers, interrupted, repeated, refused', {
+    testbed: 'test',
+    inDefaultRun: 'in turn',
+  }),
+  suite('verify', 'cfha verify: holds on healthy regions, finds what is planted, undoes what is interrupted', {
+    testbed: 'test',
+    inDefaultRun: 'in turn',
+    timed: true,
+  }),
+  suite('fast', 'the watcher and the short timeouts: failures are answered early, and nothing else is', {
+    testbed: 'test-sync',
+    timed: true,
   }),
   suite('regionfile', 'the region file on a running region: access, databases, roles, TLS', {
     testbed: 'test',
-    takesTurns: true,
+    timed: true,
   }),
-  suite('daytwo', 'status, checks, alerts, history, events and reports in provoked states; balancers and clients', {
-    testbed: 'test',
-    takesTurns: true,
+  suite('packages', 'the Debian package and the RPM, made, installed, upgraded and removed', { testbed: 'test' }),
+  suite('matrix', 'Debian 11 to 13, the shapes of EL 8 to 10, four and five nodes: from bootstrap to migration', {
+    testbed: 'own',
   }),
+  suite('docs', 'the commands of getting started and of the recovery pages, as printed', { testbed: 'own' }),
   suite('reports', 'what broke other tools: every report played, what happened before and what happens now', {
     testbed: 'test',
     timed: true,
   }),
-  suite('endings', 'every ending: two nodes again, and nothing lost', { testbed: 'test', timed: true }),
-  suite('sites', 'the pair of sites without a cluster manager: cuts, lost power, failback; never two open gates', {
-    testbed: 'own',
-    timed: true,
+  suite('production', 'the commands that handle data, on a production database with PostgreSQL 13, 15 and 18', {
+    inDefaultRun: 'always',
   }),
-  suite('sync', 'synchronous mode: no acknowledged row is lost, whatever is cut', { testbed: 'test-sync' }),
-  suite('fast', 'the watcher and the short timeouts: failures are answered early, and nothing else is', {
-    testbed: 'test-sync',
+  suite('contract-stored', 'the files, records and backups of each release open with today’s code', {
+    inDefaultRun: 'always',
   }),
-  suite('outages', 'partial outages: the status is true, and its advice leads to a healthy region', {
-    testbed: 'test-sync',
-  }),
-  suite('life', 'the life of a region: nodes come and go, readers, backups off site, a stop and an end', {
-    testbed: 'test-sync',
-  }),
-  suite('migration', 'from pgsql to cfpgsql and back, while the database runs', { testbed: 'own', timed: true }),
-  suite('three', 'three nodes: the loss of any of them, and of a second one when the first is back', {
-    testbed: 'own',
-  }),
-  suite('testbed', 'the testbed behaves as servers do', { testbed: 'own', takesTurns: true }),
-  suite('production', 'the commands that handle data, on a production database with PostgreSQL 13, 15 and 18'),
-  suite('backup', 'cfha backup with real servers: restores across failovers, damage, pgBackRest, Barman'),
   suite('stores', 'one table of rules for the built-in backups, the repository, pgBackRest and Barman'),
+  suite('backup', 'cfha backup with real servers: restores across failovers, damage, pgBackRest, Barman'),
   suite('wal', 'the WAL archive with real servers: faults, two primaries, pruning'),
-  suite('maintenance', 'cfha maintenance and cfha scan with real servers: bloat, the governor, kills, changed bytes'),
+  suite('feed', 'cfha feed with real servers: two regions, a global database, a failover'),
   suite(
     'rejoin',
     'the evidence about a former primary, against PostgreSQL’s own word on random histories; rejoins killed anywhere',
   ),
-  suite('feed', 'cfha feed with real servers: two regions, a global database, a failover'),
+  suite('executable', 'the executable on real servers, killed at every step'),
+  suite('jobs', 'backups, maintenance, scans and poolers of a region file, on the testbed', { testbed: 'test' }),
+  suite('daytwo', 'status, checks, alerts, history, events and reports in provoked states; balancers and clients', {
+    testbed: 'test',
+    timed: true,
+  }),
+  suite('testbed', 'the testbed behaves as servers do', { testbed: 'own' }),
+  suite('maintenance', 'cfha maintenance and cfha scan with real servers: bloat, the governor, kills, changed bytes'),
   suite('manageiq', 'cfha feed with tables and migrations in the shapes of ManageIQ'),
   suite('bring', 'databases of other major versions become those of a region'),
   suite('access', 'access rules, roles and databases of a region file on a real server'),
   suite('inputs', 'files and options as people write them, against the programs that read them'),
   suite('outside', 'what cfha assumes about pcs, resource agents, fence agents and systemd, against these programs'),
-  suite('executable', 'the executable on real servers, killed at every step'),
   suite('differential', 'upstream’s agent and ours, side by side'),
   suite('conformance', 'the sentences of the OCF resource agent API'),
   suite('ocft', 'upstream’s own tests (ocft, ocf-tester, schemas) against our agent'),
@@ -158,60 +189,36 @@ export const parts: readonly Part[] = [
   ),
   suite('versions', 'the suites on real servers with PostgreSQL 13 to 18'),
   suite('release', 'manual pages, completion, examples of fence agents; lintian, rpmlint, arm64, the signed archive'),
-  suite('simulation', 'simulated regions: no acknowledged commit is lost, whatever comes when', { computes: true }),
-  suite('packages', 'the Debian package and the RPM, made, installed, upgraded and removed', {
-    testbed: 'test',
-    fullOnly: true,
+  suite('simulation', 'simulated regions: no acknowledged commit is lost, whatever comes when', {
+    computes: true,
+    inDefaultRun: 'always',
   }),
   suite('install', 'npm’s tarball, a git URL and the .deb each give a cfha that builds a region; the SBOM is whole', {
     testbed: 'own',
   }),
-  suite('el', 'nodes in the shape of EL 8, 9 and 10, with AppStream’s and PGDG’s paths', {
-    testbed: 'test-sync',
-    takesTurns: true,
-  }),
-  suite('ansible', 'the Ansible role cfha, and the role ha_cluster beside it', { testbed: 'test', fullOnly: true }),
-  suite('saturation', 'a saturated server is not a dead one', { testbed: 'test', fullOnly: true, timed: true }),
-  suite('docs', 'the commands of getting started and of the recovery pages, as printed', {
-    testbed: 'own',
-    fullOnly: true,
-  }),
+  suite('ansible', 'the Ansible role cfha, and the role ha_cluster beside it', { testbed: 'test' }),
+  suite('saturation', 'a saturated server is not a dead one', { testbed: 'test' }),
   suite('cron', 'a pair of sites with the reference’s cron job, and with an ssh user who may only run sudo cfha', {
     testbed: 'own',
-    fullOnly: true,
-  }),
-  suite('releases', 'Debian 11 and 13: from bare servers, and what a region survives', {
-    testbed: 'own',
-    fullOnly: true,
-    timed: true,
-  }),
-  suite('matrix', 'Debian 11 to 13, the shapes of EL 8 to 10, four and five nodes: from bootstrap to migration', {
-    testbed: 'own',
-    fullOnly: true,
   }),
   suite('contract-plans', 'with --plan, a command names its work and writes nothing'),
-  suite('contract-stored', 'the files, records and backups of each release open with today’s code'),
   suite('outside-regions', 'Debian 13: hardened servers, awkward names, refused files, a changed fence device', {
     testbed: 'own',
-    fullOnly: true,
   }),
   suite('feed-regions', 'cfha feed on the testbed: nine role changes, cuts, conflicts, the limit of WAL', {
     testbed: 'own',
-    fullOnly: true,
   }),
+  suite('newcomer', 'the README’s commands on bare Debian 12 and 13; first steps that fail', { testbed: 'own' }),
   suite('bring-regions', 'cfha bootstrap on the testbed: 10 GB of PostgreSQL 13 become a region of 17, both ways', {
     testbed: 'own',
-    fullOnly: true,
     alone: true,
   }),
-  suite('newcomer', 'the README’s commands on bare Debian 12 and 13; first steps that fail', {
-    testbed: 'own',
-    fullOnly: true,
-  }),
   suite('machines', 'nodes with their own kernel, in qemu: panic, lost cache, hang, clock, reboot, SELinux, sbd', {
-    ...emulated,
+    testbed: 'own',
+    alone: true,
   }),
   suite('nfs', 'the WAL archive on the kernel’s NFS server, in qemu: root_squash, full, stale, dead; SELinux, LVM', {
-    ...emulated,
+    testbed: 'own',
+    alone: true,
   }),
 ];

@@ -14,7 +14,7 @@ import type { Part } from './parts.ts';
 import { runNode } from './process.ts';
 
 /** `remarks`: what the end of the run repeats about failed and skipped tests. */
-export type Result = Readonly<{ part: Part; counts: Counts; remarks: readonly string[]; seconds: number }>;
+export type Outcome = Readonly<{ part: Part; counts: Counts; remarks: readonly string[]; seconds: number }>;
 
 /** The longest case, the saturation of `fast`, prints nothing for an hour. */
 const silentMinutes = 80;
@@ -22,11 +22,11 @@ const silentMinutes = 80;
 /** The last lines of a part that has failed outside its tests. */
 const shownAgain = 10;
 
-export const formatResult = ({ part, counts, seconds }: Result): string =>
+export const formatOutcome = ({ part, counts, seconds }: Outcome): string =>
   `${part.name}: ${formatCounts(counts)}, ${seconds.toFixed(1)} s`;
 
 /** Runs a part with further options. */
-export async function perform(part: Part, options: readonly string[]): Promise<Result> {
+export async function perform(part: Part, options: readonly string[]): Promise<Outcome> {
   if (part.kind === 'suite' && !part.computes && process.getuid?.() !== 0)
     return { part, counts: { ...none, skipped: 1 }, remarks: ['SKIP needs root: sudo scripts/test'], seconds: 0 };
   say(`== ${part.name}: ${part.title}`);
@@ -34,14 +34,14 @@ export async function perform(part: Part, options: readonly string[]): Promise<R
   const testbed = part.testbed === undefined || part.testbed === 'own' ? [] : ['--name', part.testbed, '--keep'];
   const outcome = await runAndCount(part, [...part.args, ...testbed, ...options]);
   const result = { part, ...outcome, seconds: (performance.now() - start) / 1000 };
-  say(`   ${formatResult(result)}`);
+  say(`   ${formatOutcome(result)}`);
   return result;
 }
 
 async function runAndCount(
   { name, kind, computes }: Part,
   args: readonly string[],
-): Promise<Pick<Result, 'counts' | 'remarks'>> {
+): Promise<Pick<Outcome, 'counts' | 'remarks'>> {
   const onLine = (line: string): void => {
     if (!isCountsLine(line)) say(`  ${name.padEnd(12)} ${line}`);
   };

@@ -1,13 +1,11 @@
 import { globSync } from 'node:fs';
 import { expect, test } from '@jest/globals';
 import { buildCommandTree } from '../../../cli/command-tree.ts';
-import { indexSources } from '../../harness/cache/sources.ts';
 import { root } from '../../harness/checkout.ts';
 import { countFile } from '../../suites/unit/report.ts';
 import { findPart, readCommandLine } from '../../tools/run/command-line.ts';
 import { findCoverageProblems, findPlanProblems } from '../../tools/run/commands/coverage.ts';
 import { fitsBeside } from '../../tools/run/lanes.ts';
-import { hashPart } from '../../tools/run/part-sources.ts';
 import { parts } from '../../tools/run/parts.ts';
 
 test('each suite is exactly one part', () => {
@@ -16,36 +14,17 @@ test('each suite is exactly one part', () => {
 });
 
 test.each([
-  ['agent/loop.ts', true],
-  ['test/suites/wal/run.ts', true],
-  ['test/harness/used.ts', true],
-  ['test/harness/testbed/supervise-node.sh', true],
-  ['test/harness/unused.ts', false],
-  ['test/suites/feed/run.ts', false],
-  ['docs/operate/wal.md', false],
-])('a change of %s outdates the results of the suite wal: %s', (file, outdates) => {
-  const before = new Map([
-    [file, ''],
-    ['test/suites/wal/run.ts', "import '../../harness/used.ts';"],
-  ]);
-  const after = new Map([...before, [file, '// changed']]);
-  const [one, other] = [before, after].map((texts) => hashPart(findPart('wal'), indexSources(texts)));
-  expect(one !== other).toBe(outdates);
+  ['verify', 'bootstrap', false],
+  ['wal', 'region', true],
+  ['wal', 'feed', true],
+  ['wal', 'wal', false],
+  ['machines', 'lint', false],
+])('%s beside %s fits: %s', (part, running, fits) => {
+  expect(fitsBeside(findPart(part), [findPart(running)])).toBe(fits);
 });
 
 test.each([
-  ['verify', 'bootstrap', false, false],
-  ['sites', 'three', false, true],
-  ['wal', 'region', false, true],
-  ['wal', 'region', true, false],
-  ['wal', 'feed', true, true],
-  ['machines', 'lint', false, false],
-])('%s beside %s, whole: %s, fits: %s', (...[part, running, isWhole, fits]) => {
-  expect(fitsBeside(findPart(part), [findPart(running)], isWhole)).toBe(fits);
-});
-
-test.each([
-  ['--status', '--status needs --full'],
+  ['--status', '--status needs --release or --full'],
   ['--fast --full', '--fast and --full exclude each other'],
   ['--full --minutes 0', '--minutes 0: expected a positive number'],
   ['--only nothing', 'no part nothing'],
@@ -53,11 +32,11 @@ test.each([
   expect(() => readCommandLine(words.split(' '))).toThrow(message);
 });
 
-test('a new command needs a case that every default run plays', () => {
-  const find = (level: 'default' | 'sampled') =>
+test('a new command needs a case in the gate', () => {
+  const find = (level: 'release' | 'full') =>
     findCoverageProblems(['wipe'], [{ name: 'a', level, covers: ['wipe'] }]).filter((line) => line.includes('wipe'));
-  expect(find('sampled')).toEqual([expect.stringContaining('cfha wipe may change data or roles')]);
-  expect(find('default')).toEqual([]);
+  expect(find('full')).toEqual([expect.stringContaining('cfha wipe may change data or roles')]);
+  expect(find('release')).toEqual([]);
 });
 
 test('a new change needs its options and a case for its plan, which does not cover the change itself', () => {

@@ -36,7 +36,7 @@ export const cases: readonly InterruptedAction[] = [
   { name: 'start without replication', parameters: {}, before: [], action: 'start', node: 'n1' },
   {
     name: 'stop without replication',
-    level: 'default',
+    level: 'release',
     parameters: {},
     before: [act('start', 'n1')],
     action: 'stop',
@@ -45,7 +45,7 @@ export const cases: readonly InterruptedAction[] = [
   { name: 'start of a standby', parameters: pair('async', slots), before: [...primary], action: 'start', node: 'n2' },
   {
     name: 'start in mode sync',
-    level: 'default',
+    level: 'release',
     parameters: pair('sync'),
     before: [probe('n1')],
     action: 'start',
@@ -68,7 +68,7 @@ export const cases: readonly InterruptedAction[] = [
   },
   {
     name: 'promote',
-    level: 'default',
+    level: 'release',
     parameters: pair('async', slots),
     before: [act('start', 'n1')],
     action: 'promote',
@@ -83,7 +83,7 @@ export const cases: readonly InterruptedAction[] = [
   },
   {
     name: 'demote of a primary that is alone',
-    level: 'default',
+    level: 'release',
     parameters: pair('async'),
     before: primary,
     action: 'demote',

@@ -2,6 +2,7 @@
 import { mkdtempSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Case } from '../../suite/case.ts';
+import { takeTurn } from '../../suite/entry.ts';
 import { differences, show } from '../compare.ts';
 import { observe, type Observation } from '../observe.ts';
 import { endServers, settle } from '../servers.ts';
@@ -44,18 +45,30 @@ function compared(one: InterruptedAction, want: Observation, { seen, steps }: En
     .map((d) => show(d).replace('upstream:', 'whole:   ').replace('ours:', 'again:'));
 }
 
-/** The default run kills at one step, and the next commit's run at the next step. */
-export const interruptedAnywhere = (one: InterruptedAction): Case<Rig> => ({
-  name: `interrupted anywhere: ${one.name}`,
-  level: one.level ?? 'full',
-  labels: ['data-safety'],
-  play: async (rig, { level, sample }) => {
-    const whole = await ending(rig, one, 0);
-    if (whole.steps.length === 0) return ['it has no steps: nothing is tested'];
-    const problems: string[] = [];
-    const all = whole.steps.map((_, index) => index + 1);
-    for (const n of level === 'full' ? all : [(sample % all.length) + 1])
-      problems.push(...compared(one, whole.seen, await ending(rig, one, n)));
-    return problems;
-  },
-});
+/** Kills the action at each of its steps, or only at the one whose turn it is. */
+async function interrupt(rig: Rig, one: InterruptedAction, turn?: number): Promise<readonly string[]> {
+  const whole = await ending(rig, one, 0);
+  if (whole.steps.length === 0) return ['it has no steps: nothing is tested'];
+  const problems: string[] = [];
+  const all = whole.steps.map((_, index) => index + 1);
+  for (const n of turn === undefined ? all : [takeTurn(all, turn)])
+    problems.push(...compared(one, whole.seen, await ending(rig, one, n)));
+  return problems;
+}
+
+/** The gate has time for one step of an action. */
+export function listInterruptions(one: InterruptedAction): readonly Case<Rig>[] {
+  const anywhere: Case<Rig> = {
+    name: `interrupted anywhere: ${one.name}`,
+    level: 'full',
+    labels: ['data-safety'],
+    play: (rig) => interrupt(rig, one),
+  };
+  const once: Case<Rig> = {
+    ...anywhere,
+    name: `interrupted once: ${one.name}`,
+    level: 'release',
+    play: (rig, { seed }) => interrupt(rig, one, seed),
+  };
+  return one.level === 'release' ? [once, anywhere] : [anywhere];
+}

@@ -41,7 +41,7 @@ export const bringUp = (): Step[] => [
 const life = (mode: string): Scenario => ({
   name: `${mode}: the life of a pair`,
   parameters: pair(mode),
-  level: 'default',
+  level: 'release',
   steps: [
     probe('n1', { exit: 7 }),
     probe('n2', { exit: 7 }),

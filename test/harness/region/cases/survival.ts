@@ -5,7 +5,7 @@ import type { Stage } from '../stage.ts';
 import { untilHealthy } from '../stage.ts';
 import { expectKept, survive, untilFollows } from '../survived.ts';
 import type { RegionCase } from '../../suite/on-testbed.ts';
-import { limitSteadyGap } from '../../suite/steady-gap.ts';
+import { limitTime } from '../../suite/time-limits.ts';
 import { addressOf } from '../../testbed/layout.ts';
 import { expect, staysWhile, waitUntil } from '../../waiting.ts';
 
@@ -32,7 +32,7 @@ const plugPulled: RegionCase = {
 const serverKilled: RegionCase = {
   name: 'the primary’s postmaster is killed: the standby is promoted and serves',
   from: 'bootstrapped',
-  level: 'default',
+  level: 'release',
   covers: ['cleanup'],
   ends: 'otherwise',
   play: async (stage) => {
@@ -109,7 +109,7 @@ const quiet: RegionCase = {
     const same = async (): Promise<boolean> => JSON.stringify((await stage.look())?.attributes) === before;
     const report = await staysWhile('the attributes of a healthy region', same, () => stage.client(30).report);
     expect(
-      report.missing === 0 && report.longestOwnGap <= limitSteadyGap(0.3),
+      report.missing === 0 && report.longestOwnGap <= limitTime(0.3),
       `the client saw gaps: ${JSON.stringify(report)}`,
     );
   },

@@ -9,6 +9,7 @@ import { expect, waitUntil } from '../../waiting.ts';
 import { primaryOf } from '../seen.ts';
 import { untilHealthy, withRegionFile, type Stage } from '../stage.ts';
 import { describeReport, untilMoreRows } from '../survived.ts';
+import { limitTime } from '../../suite/time-limits.ts';
 
 /** The certificate of the CA that `tls.issue: internal` creates. */
 export const locateCa = ({ region }: Stage): string => join(region.folder, 'dc1-tls/ca.crt');
@@ -90,7 +91,7 @@ async function operateEncryptedRegion(stage: Stage): Promise<void> {
   const { missing, unknown, longestOwnGap } = report;
   stage.say(describeReport(report, []));
   expect(missing + unknown === 0, `failed writes during the renewal: ${String(missing)} missing, ${String(unknown)} unknown`);
-  expect(longestOwnGap < 1, `no write for ${longestOwnGap.toFixed(1)} s during the renewal`);
+  expect(longestOwnGap < limitTime(1), `no write for ${longestOwnGap.toFixed(1)} s during the renewal`);
   const after = await Promise.all(stage.nodes.map((node) => readSerial(stage, node)));
   expect(after.every((serial, i) => serial !== '' && serial !== before[i]), `${after.join()} after ${before.join()}`);
 

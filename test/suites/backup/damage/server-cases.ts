@@ -117,23 +117,23 @@ async function readOddName(world: World): Promise<void> {
 
 export const serverDamageCases: readonly Case<World>[] = [
   {
-    level: 'sampled',
+    level: 'full',
     name: 'source: a lost database is reported by each command, and expires no backup',
     play: loseDatabase,
   },
   {
-    level: 'sampled',
+    level: 'full',
     name: 'source: a failed search for lost files is no success, and expires no backup',
     play: failSurvey,
   },
-  { level: 'sampled', name: 'source: an emptied table fails the backup and its restores', play: emptyTable },
+  { level: 'full', name: 'source: an emptied table fails the backup and its restores', play: emptyTable },
   {
-    level: 'sampled',
+    level: 'full',
     name: 'source: a damaged index page fails the backup or the trial restore',
     play: damageIndexPage,
   },
   {
-    level: 'sampled',
+    level: 'full',
     name: 'source: a database whose name is not UTF-8 is read, and keeps its name',
     play: readOddName,
   },

@@ -84,18 +84,18 @@ async function loseUnlistedParts(world: World): Promise<void> {
 
 export const storeDamageCases: readonly Case<World>[] = [
   {
-    level: 'sampled',
+    level: 'full',
     name: 'stored: WAL of wal_level = minimal fails the check and each restore across it',
     play: loadWithMinimalWal,
   },
-  { level: 'sampled', name: 'stored: a segment that is cut after its last record is reported', play: cutSegment },
+  { level: 'full', name: 'stored: a segment that is cut after its last record is reported', play: cutSegment },
   {
-    level: 'sampled',
+    level: 'full',
     name: 'stored: damaged WAL from during a backup is reported, and the backup’s copy restores',
     play: damageWalOfBackup,
   },
   {
-    level: 'sampled',
+    level: 'full',
     name: 'stored: a backup restores without its empty directories and its server.json',
     play: loseUnlistedParts,
   },

@@ -21,7 +21,7 @@ async function refuseLiveDirectories(world: World): Promise<void> {
 }
 
 export const destinationCase: Case<World> = {
-  level: 'sampled',
+  level: 'full',
   name: 'destination: the live data and the archive are refused, and the place of lost data is not',
   play: refuseLiveDirectories,
 };

@@ -149,7 +149,7 @@ async function interruptCopy(world: World): Promise<void> {
 export const tableCases: readonly Case<World>[] = [
   {
     name: 'restore-table: a dropped table comes back once, and the plan writes nothing',
-    level: 'default',
+    level: 'release',
     covers: ['backup restore-table', 'backup restore-table --plan'],
     play: restoreDroppedTable,
   },

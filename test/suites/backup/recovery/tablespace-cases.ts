@@ -108,7 +108,7 @@ async function restoreIncrementalTablespace(plain: World): Promise<void> {
 
 export const tablespaceCases: readonly Case<World>[] = [
   {
-    level: 'default',
+    level: 'release',
     covers: ['backup take', 'backup restore', 'backup prove'],
     name: 'a tablespace that was created after the backup is restored apart from the live one',
     play: restoreLateTablespace,

@@ -93,7 +93,7 @@ async function restorePreparedTransaction(world: World): Promise<void> {
 
 export const targetCases: readonly Case<World>[] = [
   {
-    level: 'sampled',
+    level: 'full',
     name: 'a restore to a time before DROP DATABASE has that database',
     play: restoreBeforeDropDatabase,
   },

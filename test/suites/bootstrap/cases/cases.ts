@@ -19,7 +19,7 @@ import { twins } from './twins.ts';
 const refusesFiles: readonly RegionCase[] = wrongFiles.map(({ name, edit, says }) => ({
   name: `a region file with ${name} is refused before anything is touched`,
   from: 'bare',
-  level: 'sampled',
+  level: 'full',
   ends: 'as it began',
   play: (stage) => expectRefusal(stage, () => tryFile(stage, edit), says),
 }));
@@ -29,7 +29,7 @@ const asItIs = (stage: Stage) => tryFile(stage, (text) => text);
 const unreachable: RegionCase = {
   name: 'a node that ssh cannot reach is named before anything is touched',
   from: 'bare',
-  level: 'sampled',
+  level: 'full',
   ends: 'as it began',
   play: async (stage) => {
     await stage.testbed.net('cut', stage.nodes[1]);
@@ -59,7 +59,7 @@ nodelist {
 const foreignCluster: RegionCase = {
   name: 'a node of another cluster is refused before anything is touched',
   from: 'bare',
-  level: 'sampled',
+  level: 'full',
   ends: 'otherwise',
   play: async (stage) => {
     await stage.must(stage.nodes[1], ['tee', '/etc/corosync/corosync.conf'], { input: foreignConf });
@@ -70,7 +70,7 @@ const foreignCluster: RegionCase = {
 const foreignData: RegionCase = {
   name: 'a data directory that is not ours is refused before anything is touched',
   from: 'bare',
-  level: 'default',
+  level: 'release',
   ends: 'otherwise',
   play: async (stage) => {
     const make =
@@ -83,7 +83,7 @@ const foreignData: RegionCase = {
 const plans: RegionCase = {
   name: '--plan prints what would be done and changes nothing',
   from: 'bare',
-  level: 'default',
+  level: 'release',
   covers: ['bootstrap --plan'],
   ends: 'as it began',
   play: async (stage) => {
@@ -103,7 +103,7 @@ const killed: RegionCase = {
   from: 'bare',
   level: 'full',
   ends: 'otherwise',
-  play: async (stage, { seed = Math.floor(Math.random() * 1e6) }) => {
+  play: async (stage, { seed }) => {
     stage.say(`seed ${seed} (again: --seed ${seed})`);
     const goals = await plannedGoals(stage);
     const next = chance(seed + 1);

@@ -75,7 +75,7 @@ const ways: readonly Way[] = [
 
 const buildCase = ({ name, source, needsStoppedSource }: Way): RegionCase => ({
   name: `${name}: 10 GB of PostgreSQL 13 become a region of 17, with the same rows on both nodes`,
-  level: 'full',
+  level: 'bench',
   from: 'bare',
   ends: 'otherwise',
   play: async (stage) => {

@@ -117,7 +117,7 @@ async function planHostChanges(world: World): Promise<void> {
 function declareCase(name: string, commands: readonly string[], work: (world: World) => Promise<void>): Case<World> {
   return {
     name,
-    level: 'default',
+    level: 'release',
     covers: commands.map((command) => `${command} --plan`),
     play: (world) => onRecordedNode(world, work),
   };

@@ -30,7 +30,7 @@ const cases = storedReleases.flatMap((release) =>
   Object.entries({ ...ofAllReleases, ...(isFirstRelease(release) ? {} : ofLaterReleases) }).map(
     ([name, open]): Case<World> => ({
       name: `${release}: ${name}`,
-      level: open === restoreArchive ? 'sampled' : 'default',
+      level: open === restoreArchive ? 'release' : 'default',
       play: async (world) => {
         hideNodeFolders();
         fillNodeFolders(readStored(release, 'records') as Record<string, string>);

@@ -59,7 +59,7 @@ async function playEvents(feed: FeedStage, picture: string): Promise<void> {
 
 const cases = Object.entries({ 15: 'bookworm', 17: 'trixie' }).map(([major, suite]): Case<undefined> => ({
   name: `PostgreSQL ${major}: after all events the global database has exactly the rows of its regions`,
-  level: 'full',
+  level: 'bench',
   play: (_, { name = 'feed', keep }) =>
     withTestbed({ name: `${name}-${major}`, keep }, async (testbed) => {
       const feed = describeFeed(await openStage(testbed.name, say, { nodes: 6, suite }));

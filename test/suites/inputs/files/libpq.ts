@@ -72,11 +72,11 @@ async function logInWithAwkwardPasswords(server: Server): Promise<void> {
 }
 
 export const libpqCases: readonly Case<Server>[] = [
-  { name: 'libpq reads connection strings and URIs as cfha does', level: 'default', play: compareConnectionStrings },
-  { name: 'libpq finds the same password in a password file as cfha', level: 'default', play: comparePasswordFiles },
+  { name: 'libpq reads connection strings and URIs as cfha does', level: 'release', play: compareConnectionStrings },
+  { name: 'libpq finds the same password in a password file as cfha', level: 'release', play: comparePasswordFiles },
   {
     name: 'libpq logs in for a rejoin with a password that has outer blanks or invisible characters, or is long',
-    level: 'default',
+    level: 'release',
     play: logInWithAwkwardPasswords,
   },
 ];

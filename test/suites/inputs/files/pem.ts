@@ -40,6 +40,6 @@ async function refuseKeyPairs({ root }: Server): Promise<void> {
 
 export const pemCase: Case<Server> = {
   name: 'an encrypted, foreign or missing key is refused with its cause',
-  level: 'default',
+  level: 'release',
   play: refuseKeyPairs,
 };

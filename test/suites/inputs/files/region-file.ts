@@ -76,12 +76,12 @@ const readings: Readonly<Record<string, (server: Server) => void>> = {
 export const regionFileCases: readonly Case<Server>[] = [
   ...Object.entries(readings).map(([behaviour, check]): Case<Server> => ({
     name: `a region file ${behaviour}`,
-    level: 'default',
+    level: 'release',
     play: (server): Promise<void> => Promise.resolve(server).then(check),
   })),
   {
     name: 'a region file gives PostgreSQL its settings as they were typed',
-    level: 'sampled',
+    level: 'full',
     play: async (server) => {
       const typed = '  settings: { log_file_mode: 0640, shop.release: 3.10, shop.id: 98765432109876543210 }';
       await create(server, { settings: read(server, regionFile + typed).postgres.settings });

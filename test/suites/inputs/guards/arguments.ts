@@ -119,13 +119,13 @@ async function testProcessList(server: Server): Promise<void> {
 const labels = ['security'] as const;
 
 export const argumentCases: readonly Case<Server>[] = [
-  { name: 'verify logs in with a secret that is in no argument', level: 'sampled', labels, play: testLogin },
+  { name: 'verify logs in with a secret that is in no argument', level: 'full', labels, play: testLogin },
   {
     name: 'the scripts of verify, report and the preflight put no secret in an argument',
-    level: 'sampled',
+    level: 'full',
     labels,
     play: testScripts,
   },
-  { name: 'a secret option reaches the CIB through no argument of pcs', level: 'sampled', labels, play: testPcs },
-  { name: 'a report has no argument of a foreign process', level: 'sampled', labels, play: testProcessList },
+  { name: 'a secret option reaches the CIB through no argument of pcs', level: 'full', labels, play: testPcs },
+  { name: 'a report has no argument of a foreign process', level: 'full', labels, play: testProcessList },
 ];

@@ -29,7 +29,7 @@ async function expectDeliveries(url: string, root: string): Promise<void> {
 
 export const namedCaCase: Case<Server> = {
   name: 'no event is sent if the named CA is missing, empty or no certificate',
-  level: 'default',
+  level: 'release',
   labels: ['security'],
   play: async ({ root }) => {
     await must(['sh', '-c', certificateScript, 'certificate', root]);

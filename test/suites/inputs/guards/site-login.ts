@@ -121,7 +121,7 @@ async function testLogin(sites: Sites): Promise<void> {
 
 export const siteLoginCases: readonly Case<Server>[] = ['root', 'deploy'].map((user) => ({
   name: `the key of a site permits the calls between sites and nothing else, for the user ${user}`,
-  level: user === 'root' ? 'sampled' : 'full',
+  level: 'full',
   labels: ['security'],
   play: () => {
     const context = aPairContext({ ssh: { user }, witnesses: undefined });

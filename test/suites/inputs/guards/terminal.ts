@@ -61,7 +61,7 @@ const endings: readonly Ending[] = [
 export const terminalCases: readonly Case<Server>[] = [
   {
     name: 'a program of postgres has no access to the terminal of root',
-    level: 'default',
+    level: 'release',
     labels: ['security'],
     play: async () => {
       expectEqual(await lookForTerminal('unguarded'), ['opens+inherits'], 'without cfha');
@@ -70,7 +70,7 @@ export const terminalCases: readonly Case<Server>[] = [
   },
   {
     name: 'a program of postgres ends with Ctrl-C, and when its caller is killed',
-    level: 'sampled',
+    level: 'full',
     play: async (server) => {
       await Promise.all(endings.map((ending) => expectChildToEnd(server, ending)));
     },

@@ -69,15 +69,15 @@ async function matchLabels({ root }: Server): Promise<void> {
 export const pathCases: readonly Case<Server>[] = [
   {
     name: 'names: an instance is created at an awkward path, and has no drift',
-    level: 'default',
+    level: 'release',
     play: createInstance,
   },
   {
     name: 'names: WAL in an awkward tmpdir reaches a command with an unquoted %p',
-    level: 'default',
+    level: 'release',
     play: archiveQueue,
   },
-  { name: 'names: the restore_command of a site keeps awkward paths whole', level: 'default', play: restoreOnSite },
-  { name: 'names: free space is measured on a mount whose source has blanks', level: 'default', play: measureRoom },
-  { name: 'names: libselinux matches the pattern of an awkward path', level: 'sampled', play: matchLabels },
+  { name: 'names: the restore_command of a site keeps awkward paths whole', level: 'release', play: restoreOnSite },
+  { name: 'names: free space is measured on a mount whose source has blanks', level: 'release', play: measureRoom },
+  { name: 'names: libselinux matches the pattern of an awkward path', level: 'full', play: matchLabels },
 ];

@@ -32,10 +32,10 @@ async function publishTable(server: Server): Promise<void> {
 }
 
 export const roleNameCases: readonly Case<Server>[] = [
-  { name: 'names: a table named constructor is published', level: 'sampled', play: publishTable },
+  { name: 'names: a table named constructor is published', level: 'full', play: publishTable },
   {
     name: 'names: a role named constructor gets no password, and loses the publicly known one',
-    level: 'sampled',
+    level: 'full',
     labels: ['security'],
     play: keepRolesWithoutPassword,
   },

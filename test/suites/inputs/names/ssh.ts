@@ -61,11 +61,11 @@ console.log(stdout || stderr);`;
 }
 
 export const sshCases: readonly Case<Server>[] = [
-  { name: 'names: ssh -G reads paths with blanks, quotes, % and ${', level: 'default', play: showKnownHosts },
-  { name: 'names: ssh logs in with files at such paths, and with a token in a path', level: 'sampled', play: logIn },
+  { name: 'names: ssh -G reads paths with blanks, quotes, % and ${', level: 'release', play: showKnownHosts },
+  { name: 'names: ssh logs in with files at such paths, and with a token in a path', level: 'full', play: logIn },
   {
     name: 'names: ssh logs in with a key of ssh-agent, and does not forward the agent',
-    level: 'sampled',
+    level: 'full',
     play: logInByAgent,
   },
 ];

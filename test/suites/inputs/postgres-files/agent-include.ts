@@ -20,6 +20,6 @@ async function includeInLatin1File({ root, bindir }: Server): Promise<void> {
 
 export const agentIncludeCase: Case<Server> = {
   name: 'the include line of the agent changes no other byte of a file in Latin-1',
-  level: 'default',
+  level: 'release',
   play: includeInLatin1File,
 };

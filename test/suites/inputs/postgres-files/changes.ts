@@ -176,29 +176,29 @@ async function admitIncompleteTest({ root, bindir }: Server): Promise<void> {
 export const changeCases: readonly Case<Server>[] = [
   {
     name: 'the preflight gives the cause for which PostgreSQL would not start',
-    level: 'sampled',
+    level: 'full',
     play: refuseInPreflight,
   },
   {
     name: 'PostgreSQL tests the present files of a server, wherever they are',
-    level: 'sampled',
+    level: 'full',
     play: testPresentFiles,
   },
-  { name: 'a configuration that is tested only in part is not accepted', level: 'sampled', play: admitIncompleteTest },
+  { name: 'a configuration that is tested only in part is not accepted', level: 'full', play: admitIncompleteTest },
   {
     name: 'a file that PostgreSQL refuses replaces none, on a running and on a stopped server',
-    level: 'default',
+    level: 'release',
     play: keepGoodFiles,
   },
   {
     name: 'the files of PostgreSQL keep CRLF, Latin-1 and quotes when bootstrap edits them',
-    level: 'sampled',
+    level: 'full',
     play: keepOtherBytes,
   },
   {
     name: 'a server loads an LDAP rule with commas and a password',
-    level: 'sampled',
+    level: 'full',
     play: loadLdapRule,
   },
-  { name: 'a client logs in by a RADIUS rule of the region file', level: 'sampled', play: logInByRadius },
+  { name: 'a client logs in by a RADIUS rule of the region file', level: 'full', play: logInByRadius },
 ];

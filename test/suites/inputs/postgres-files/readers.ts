@@ -84,8 +84,8 @@ async function compareSettings(server: Server): Promise<void> {
 export const readerCases: readonly Case<Server>[] = [
   {
     name: 'PostgreSQL and cfha read the same rules in random lines of pg_hba.conf',
-    level: 'default',
+    level: 'release',
     play: compareAccessFile,
   },
-  { name: 'PostgreSQL and cfha read the same settings in random lines', level: 'sampled', play: compareSettings },
+  { name: 'PostgreSQL and cfha read the same settings in random lines', level: 'full', play: compareSettings },
 ];

@@ -111,22 +111,22 @@ async function pipelineRequests({ root, port }: Server): Promise<void> {
 export const valueCommandCases: readonly Case<Server>[] = [
   {
     name: 'values: a repeated option, an invisible character and an ambiguous time are refused with the cause',
-    level: 'default',
+    level: 'release',
     play: refuseOptions,
   },
   {
     name: 'values: a report opens under any name, and --since selects its events',
-    level: 'sampled',
+    level: 'full',
     play: readRenamedReports,
   },
   {
     name: 'values: an endpoint adds no lines to the status, and no endless list',
-    level: 'sampled',
+    level: 'full',
     play: readOddEndpoints,
   },
   {
     name: 'values: cfha serve refuses bursts of pipelined requests in bounded memory',
-    level: 'default',
+    level: 'release',
     play: pipelineRequests,
   },
 ];

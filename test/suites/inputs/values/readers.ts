@@ -68,12 +68,12 @@ async function compareWithPacemaker({ run }: Release): Promise<readonly string[]
 export const valueReaderCases: readonly Case<Server>[] = [
   {
     name: 'values: times, sizes and durations mean what they mean to PostgreSQL',
-    level: 'default',
+    level: 'release',
     play: compareWithPostgres,
   },
   ...suites.map((suite): Case<Server> => ({
     name: `values: durations in the CIB mean what they mean to the Pacemaker of ${suite}`,
-    level: suite === 'bookworm' ? 'sampled' : 'full',
+    level: 'full',
     play: () => inRelease(suite, compareWithPacemaker),
   })),
 ];

@@ -37,7 +37,7 @@ async function expectRejoin(stage: Stage, primary: string): Promise<void> {
 
 const plain: RegionCase = {
   name: 'a region stops, starts with the same primary, and is removed',
-  level: 'default',
+  level: 'release',
   labels: ['data-safety'],
   from: 'bootstrapped',
   covers: ['stop', 'start', 'remove'].flatMap((command) => [command, `${command} --plan`]),

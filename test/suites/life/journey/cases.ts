@@ -10,6 +10,7 @@ import { cfha, expectPlainServer } from '../ends/checks.ts';
 import { createProduction } from '../fixture.ts';
 import { dumpProductionData, readersAddress, withMembers } from './region.ts';
 import { findPrimary, killAndResume, tryFailover, underClient, untilWhole } from './trials.ts';
+import { limitTime } from '../../../harness/suite/time-limits.ts';
 
 /** A gap that is too long does not end the journey, so each chapter returns its problems. */
 type Chapter = (all: Stage) => Promise<readonly string[]>;
@@ -46,7 +47,7 @@ async function applyChange(stage: Stage, { what, line, middle, switchover }: Cha
   expect(promotions === (switchover === undefined ? 0 : 1), `${what}: ${promotions} promotions`);
   await cfha(stage, 'bootstrap --check');
   const limit = switchover === undefined ? await measureSwitchover(stage) : switchover * switchoverSpread;
-  return longestOwnGap <= limit ? [] : [`${what}: a gap of ${longestOwnGap} s, and the limit is ${limit} s`];
+  return longestOwnGap <= limitTime(limit) ? [] : [`${what}: a gap of ${longestOwnGap} s, and the limit is ${limit} s`];
 }
 
 async function build(all: Stage): Promise<readonly string[]> {

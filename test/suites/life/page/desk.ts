@@ -63,7 +63,7 @@ function openRecorder() {
 }
 
 /** Returns a test that begins with the page of a healthy region. */
-export function pageCase(name: string, play: (desk: Desk) => Promise<void>, level: Level = 'default'): Case<World> {
+export function pageCase(name: string, play: (desk: Desk) => Promise<void>, level: Level = 'full'): Case<World> {
   return {
     name: `page: ${name}`,
     level,

@@ -19,7 +19,7 @@ const drills: readonly DrillResult[] = [
 
 export const report: Case<World> = {
   name: 'report: it has true labels that do not overlap, a legend, and what was not tested',
-  level: 'default',
+  level: 'full',
   play: async ({ browser }) => {
     const { page, complaints } = await openPage(await browser);
     const findings = someFindings({ drills });

@@ -71,7 +71,7 @@ async function refuseWithoutWorker(world: World): Promise<void> {
 
 export const connectionCases: readonly Case<World>[] = [
   {
-    level: 'default',
+    level: 'release',
     name: 'F3 the feed of an appliance is taken over: only TLS, self-signed, md5 by consent',
     play: takeOver,
   },

@@ -1,6 +1,5 @@
 // Draws schemas and values, damages their copy, and lets verify and repair restore it. The judge is the output of COPY.
 import assert from 'node:assert/strict';
-import { randomInt } from 'node:crypto';
 import fc from 'fast-check';
 import { mustFeed, runFeed } from '../../../harness/feed/command.ts';
 import type { World } from '../../../harness/feed/servers.ts';
@@ -59,7 +58,7 @@ async function listReportedTables(feed: Deployment): Promise<ReadonlySet<string>
   return new Set(events.filter(({ event }) => event === 'difference').map(({ table }) => table));
 }
 
-async function restoreDrawnTables(world: World, count: number, seed = randomInt(2 ** 31)): Promise<void> {
+async function restoreDrawnTables(world: World, count: number, seed: number): Promise<void> {
   say(`     ${count} tables, drawn with --seed ${seed}`);
   const tables = fc
     .sample(drawnTables, { seed, numRuns: count, unbiased: true })
@@ -91,7 +90,7 @@ async function dropSlot(region: Instance): Promise<void> {
 
 export const propertyCases: readonly Case<World>[] = [
   {
-    level: 'default',
+    level: 'release',
     name: 'F9 verify and repair restore 5 drawn tables exactly',
     play: (world, { seed }) => restoreDrawnTables(world, 5, seed),
   },

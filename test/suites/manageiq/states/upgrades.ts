@@ -130,6 +130,6 @@ export const upgradeCases: readonly Case<World>[] = [
     play: upgradeGlobal,
   },
   { level: 'full', name: 'F2 the repair service continues the feed of an upgraded region', play: upgradeRegion },
-  { level: 'default', name: 'F2 a dump of the global database is not resumed, but repaired', play: moveGlobal },
+  { level: 'release', name: 'F2 a dump of the global database is not resumed, but repaired', play: moveGlobal },
   { level: 'full', name: 'F2 the feed follows a region that a dump has moved to another address', play: moveRegion },
 ];

@@ -1,4 +1,4 @@
-// The campaign as cases of a suite. Each kind of region has a testbed, and the testbeds are played side by side.
+// The campaign as cases of a suite. Each kind of region has a testbed; `--jobs` of them are played at a time.
 import { appendFileSync, mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { resultsFolder } from '../../../harness/checkout.ts';
@@ -25,9 +25,10 @@ export const campaignFlags = {
 const transcriptsFolder = join(resultsFolder, 'outages');
 
 /** Returns the outages that `--case` names in whole, and those of the seed. */
-export function listOutageCases({ seed = 1, case: texts }: Options): readonly OutageCase[] {
-  const outages = [...texts.flatMap((text) => parseOutage(text) ?? []), ...drawOutages(seed)];
-  return [...new Map(outages.map((outage) => [nameOutage(outage), outage]))].map(([name, outage]) => ({
+export function listOutageCases({ seed, case: texts }: Options): readonly OutageCase[] {
+  const named = texts.flatMap((text) => parseOutage(text) ?? []).map((one) => [nameOutage(one), one] as const);
+  const drawn = drawOutages(seed).map((one, n) => [`outage ${n + 1} of the seed`, one] as const);
+  return [...named, ...drawn].map(([name, outage]) => ({
     name: `campaign ${name}`,
     level: 'full',
     outage,
@@ -38,7 +39,7 @@ export function listOutageCases({ seed = 1, case: texts }: Options): readonly Ou
 export async function playCampaign(cases: readonly OutageCase[], options: Options): Promise<Counts> {
   const counts: Counts[] = [];
   await ensureExecutable(say);
-  await inLanes(regionKinds, options.jobs ?? regionKinds.length, async (kind) => {
+  await inLanes(regionKinds, options.jobs ?? 1, async (kind) => {
     const own = cases.filter(({ outage }) => outage.region === kind);
     if (own.length === 0 || isOutOfTime(options)) return;
     const name = `${options.name ?? 'outages'}-${kind.name}`;
@@ -51,6 +52,7 @@ export async function playCampaign(cases: readonly OutageCase[], options: Option
 
 async function playWithTranscript(lane: Lane, outage: Outage, { flags }: Options): Promise<readonly string[]> {
   const file = join(transcriptsFolder, `${nameOutage(outage).slice(1, -1).replaceAll(' ', '+')}.log`);
+  say(`-- ${nameOutage(outage)}`);
   mkdirSync(transcriptsFolder, { recursive: true });
   writeFileSync(file, '');
   const note = (text: string): void =>

@@ -185,7 +185,7 @@ async function fillDataDisks(stage: Stage): Promise<void> {
 }
 
 export const readinessCases: readonly RegionCase[] = [
-  { name: 'readiness: the standby has no inodes in /tmp', level: 'sampled', ends: 'as it began', play: fillSystemDisk },
+  { name: 'readiness: the standby has no inodes in /tmp', level: 'full', ends: 'as it began', play: fillSystemDisk },
   {
     name: 'readiness: the standby’s settings would not serve the application',
     level: 'full',
@@ -199,7 +199,7 @@ export const readinessCases: readonly RegionCase[] = [
     play: refuseApplication,
   },
   { name: 'readiness: Pacemaker has stopped saving the CIB', level: 'full', ends: 'as it began', play: failCibWrite },
-  { name: 'readiness: the standby lacks software', level: 'sampled', play: lackSoftware },
+  { name: 'readiness: the standby lacks software', level: 'full', play: lackSoftware },
   {
     name: 'readiness: the primary refuses the standby’s password',
     level: 'full',

@@ -73,14 +73,14 @@ async function findMissingLabels(server: Server): Promise<void> {
 export const selinuxCases: readonly Case<Server>[] = [
   {
     name: 'EL: a unit gets its input without descriptors, and leaves no secret',
-    level: 'default',
+    level: 'release',
     labels: ['security'],
     play: runWithoutDescriptors,
   },
-  { name: 'EL: the SELinux module of the .rpm compiles', level: 'default', play: compileModule },
+  { name: 'EL: the SELinux module of the .rpm compiles', level: 'release', play: compileModule },
   {
     name: 'EL: bootstrap finds the log, the tablespaces and the port that lack their labels',
-    level: 'default',
+    level: 'release',
     play: findMissingLabels,
   },
 ];

@@ -128,14 +128,14 @@ async function compareWithoutMd5(server: Server): Promise<void> {
 export const serverCases: readonly Case<Server>[] = [
   {
     name: 'EL: the agent starts a server whose socket has a stale lock file',
-    level: 'sampled',
+    level: 'full',
     play: startOverStaleSocket,
   },
   {
     name: 'EL: the socket and the link of another user stay, and cause no error',
-    level: 'default',
+    level: 'release',
     play: keepForeignSockets,
   },
-  { name: 'EL: logrotate makes the server open a new log, without pg_ctl', level: 'sampled', play: rotateLog },
-  { name: 'EL: the feed compares rows on a server without MD5', level: 'sampled', play: compareWithoutMd5 },
+  { name: 'EL: logrotate makes the server open a new log, without pg_ctl', level: 'full', play: rotateLog },
+  { name: 'EL: the feed compares rows on a server without MD5', level: 'full', play: compareWithoutMd5 },
 ];

@@ -136,21 +136,17 @@ async function compareTimeouts(release: Release): Promise<void> {
 }
 
 export const fenceAgentCases = [
-  ...inEachRelease('fence agent: the preflight finds machines by odd names, UUID and path', 'sampled', probeMachines),
+  ...inEachRelease('fence agent: the preflight finds machines by odd names, UUID and path', 'full', probeMachines),
   ...inEachRelease(
     'fence agent: verify honours a fixed plug and cibsecret, and skips fence_kdump',
-    'default',
+    'release',
     verifyDevicesBuiltByHand,
   ),
-  ...inEachRelease(
-    'fence agent: a suspended machine is switched off before it counts as off',
-    'sampled',
-    endSuspensions,
-  ),
+  ...inEachRelease('fence agent: a suspended machine is switched off before it counts as off', 'full', endSuspensions),
   ...inEachRelease(
     'fence agent: the preflight accepts the spellings of an option that work',
-    'sampled',
+    'full',
     compareOptionChecks,
   ),
-  ...inEachRelease('fence agent: those of AWS and Azure are as slow as cfha assumes', 'sampled', compareTimeouts),
+  ...inEachRelease('fence agent: those of AWS and Azure are as slow as cfha assumes', 'full', compareTimeouts),
 ];

@@ -82,10 +82,10 @@ async function compareCalls(release: Release, devices: readonly Values[]): Promi
 }
 
 export const fencerCases = [
-  ...inEachRelease('fencer: an agent gets the same options from cfha', 'default', (release) =>
+  ...inEachRelease('fencer: an agent gets the same options from cfha', 'release', (release) =>
     compareCalls(release, options),
   ),
-  ...inEachRelease('fencer: cfha finds the same machine in random host maps', 'sampled', (release) =>
+  ...inEachRelease('fencer: cfha finds the same machine in random host maps', 'full', (release) =>
     compareCalls(release, randomMaps),
   ),
 ];

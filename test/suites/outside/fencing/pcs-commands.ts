@@ -107,14 +107,10 @@ async function storeValues(release: Release): Promise<void> {
 }
 
 export const pcsCommandCases = [
-  ...inEachRelease('the CIB keeps exactly the values that the preflight accepts', 'sampled', storeValues),
+  ...inEachRelease('the CIB keeps exactly the values that the preflight accepts', 'full', storeValues),
   ...inEachRelease('pcs builds and repairs a region', 'full', buildAndRepair),
-  ...inEachRelease(
-    'pcs changes the address, password, machines and monitor of a fence device',
-    'sampled',
-    changeDevice,
-  ),
-  ...inEachRelease('pcs bans and disables a fence device, which cfha notices and undoes', 'sampled', restoreDevice),
+  ...inEachRelease('pcs changes the address, password, machines and monitor of a fence device', 'full', changeDevice),
+  ...inEachRelease('pcs bans and disables a fence device, which cfha notices and undoes', 'full', restoreDevice),
   ...inEachRelease('pcs adds and removes the fencing levels of a watchdog', 'full', changeLevels),
   ...inEachRelease('pcs writes and changes corosync.conf', 'full', changeCorosync),
 ];

@@ -26,23 +26,19 @@ function readKeys(cmap: string, keys: readonly string[]): readonly (string | und
 const pongCount = 'totem.interface.0.knet_pong_count';
 
 export const corosyncCases = [
-  ...onEachDebian(
-    'system files: cfha reads each spelling of corosync.conf as Corosync does',
-    'sampled',
-    async (run) => {
-      for (const text of fc.sample(spellings, { seed: 1, numRuns: 3 })) {
-        const { name, token, twoNode, nodes, links } = parseCorosyncConf(text);
-        const keys = ['totem.cluster_name', 'totem.token', 'quorum.two_node', 'nodelist.node.1.ring0_addr', pongCount];
-        assert.deepEqual(
-          [name, token, Number(twoNode), nodes[1]?.address, links?.['0']?.['knet_pong_count']].map(String),
-          readKeys(await run(`${start(text)}; corosync-cmapctl`), keys),
-        );
-      }
-    },
-  ),
+  ...onEachDebian('system files: cfha reads each spelling of corosync.conf as Corosync does', 'full', async (run) => {
+    for (const text of fc.sample(spellings, { seed: 1, numRuns: 3 })) {
+      const { name, token, twoNode, nodes, links } = parseCorosyncConf(text);
+      const keys = ['totem.cluster_name', 'totem.token', 'quorum.two_node', 'nodelist.node.1.ring0_addr', pongCount];
+      assert.deepEqual(
+        [name, token, Number(twoNode), nodes[1]?.address, links?.['0']?.['knet_pong_count']].map(String),
+        readKeys(await run(`${start(text)}; corosync-cmapctl`), keys),
+      );
+    }
+  }),
   ...onEachDebian(
     'system files: an edit of corosync.conf is loaded, unless Corosync refuses it',
-    'sampled',
+    'full',
     async (run) => {
       for (const text of fc.sample(spellings, { seed: 2, numRuns: 2 })) {
         const output = await run(`${start(text)}

@@ -18,7 +18,7 @@ const addHost = formatCommandLine(addHostArgv('10.0.0.2', 'db2'));
 export const editCases = [
   ...onEachDebian(
     'system files: an fstab without a final newline gets one line, which mount and cfha read',
-    'default',
+    'release',
     async (run) => {
       const { spec, layout } = aContext();
       const withMount = { ...spec, postgres: { ...spec.postgres, archive: { directory, mount: memory } } };
@@ -31,7 +31,7 @@ echo 'data absent'; echo end`);
       assert.partialDeepStrictEqual(host.folders, { [directory]: { from: 'tmpfs', fstab: 'tmpfs' } });
     },
   ),
-  ...onEachDebian('system files: a mount that fails gets no line in fstab', 'default', async (run) => {
+  ...onEachDebian('system files: a mount that fails gets no line in fstab', 'release', async (run) => {
     for (const keys of [
       { ...memory, options: 'szie=1m' },
       { from: '/dev/missing', type: 'ext4' },
@@ -40,7 +40,7 @@ echo 'data absent'; echo end`);
   }),
   ...onEachDebian(
     'system files: /etc/hosts keeps its bytes, owner, mode and attributes, also as a link or a mount',
-    'default',
+    'release',
     async (run) => {
       for (const place of [
         'mv /hosts /etc/hosts',

@@ -86,7 +86,7 @@ function install(timer: string): string {
 export const readerCases = [
   ...onEachDebian(
     'system files: the readers accept what cfha generates, beside a broken unit, and load no rule',
-    'default',
+    'release',
     async (run) => {
       const output = await run(`echo nonsense >${unitFilePath('pacemaker.service')}
 ${test(good)}
@@ -96,7 +96,7 @@ nft list ruleset | grep -i cfha || true`);
   ),
   ...onEachDebian(
     'system files: units are tested with a private TMPDIR, and without find and cmp',
-    'sampled',
+    'full',
     async (run) => {
       const host =
         'TMPDIR=$(mktemp -d); export TMPDIR SYSTEMD_LOG_LEVEL=debug; cd "$TMPDIR"; rm /usr/bin/find /usr/bin/cmp';
@@ -104,14 +104,14 @@ nft list ruleset | grep -i cfha || true`);
       await assert.rejects(run(`${host}; ${install('25:00')}`), /is refused[^]*25:00/);
     },
   ),
-  ...onEachDebian('system files: a bad file is refused with its cause', 'sampled', async (run) => {
+  ...onEachDebian('system files: a bad file is refused with its cause', 'full', async (run) => {
     for (const [input, cause] of bad)
       await assert.rejects(run(test([input])), new RegExp(`is refused[^]*${cause}`), cause);
     await assert.rejects(run(`rm /usr/bin/systemd-analyze; ${test([unit('a.service', service)])}`), /does not work/);
   }),
   ...onEachDebian(
     'system files: a refused timer replaces neither the old timer nor its service',
-    'default',
+    'release',
     async (run) => {
       const output = await run(`umask 077; ${install('hourly')}
 ${install('25:00')} 2>/dev/null || echo refused
@@ -122,7 +122,7 @@ cd /etc/systemd/system; stat -c '%n %a' a.*; grep -l hourly a.*; cat /systemctl.
       );
     },
   ),
-  ...onEachDebian('system files: systemd and logrotate read a path with blanks and quotes', 'default', async (run) => {
+  ...onEachDebian('system files: systemd and logrotate read a path with blanks and quotes', 'release', async (run) => {
     const text = formatUnit({
       Unit: { RequiresMountsFor: [oddPath] },
       Service: { ExecStart: ['/bin/true', String.raw`a\b`], ReadWritePaths: [oddPath] },

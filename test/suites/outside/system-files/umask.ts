@@ -11,7 +11,7 @@ import type { Case } from '../../../harness/suite/case.ts';
 
 export const umaskCase: Case<Server> = {
   name: 'system files: with the umask 077, postgres can pass new directories, and private ones stay private',
-  level: 'default',
+  level: 'release',
   play: async ({ root }) => {
     const spec = aSpec();
     const hosts = connectHosts(

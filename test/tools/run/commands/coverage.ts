@@ -1,6 +1,6 @@
-// A command that may change data or roles needs a case on real servers in every default run. So does the plan of every change.
+// A command that may change data or roles needs a case on real servers in the release gate. So does the plan of every change.
 import type { CommandNode } from '../../../../cli/command-tree.ts';
-import type { Entry } from '../../../harness/suite/entry.ts';
+import { isInGate, type Entry } from '../../../harness/suite/entry.ts';
 
 /** PostgreSQL or systemd runs these, so a case cannot see their exit code. Each works in every case of the other command. */
 const runByServers: Readonly<Record<string, string>> = {
@@ -25,9 +25,9 @@ const variants = [
 ];
 
 const listCovered = (cases: readonly Entry[]): readonly string[] =>
-  cases.filter(({ level }) => level === 'default').flatMap(({ covers = [] }) => covers);
+  cases.filter(isInGate).flatMap(({ covers = [] }) => covers);
 
-/** `commands`: those with the effect `changes data`. `cases`: those of the suites of the default run. */
+/** `commands`: those with the effect `changes data`. */
 export function findCoverageProblems(commands: readonly string[], cases: readonly Entry[]): readonly string[] {
   const covered = listCovered(cases).filter((one) => !one.endsWith(' --plan'));
   const isCovered = (command: string): boolean =>
@@ -38,7 +38,7 @@ export function findCoverageProblems(commands: readonly string[], cases: readonl
       .map((command) => `cfha ${command} is listed as an exception, but is no command that changes data`),
     ...[...commands, ...variants]
       .filter((command) => !isCovered(runByServers[command] ?? command))
-      .map((command) => `cfha ${command} may change data or roles, but no case of the level "default" covers it`),
+      .map((command) => `cfha ${command} may change data or roles, but no case of the gate covers it`),
   ];
 }
 
@@ -54,6 +54,6 @@ export function findPlanProblems(nodes: readonly CommandNode[], cases: readonly 
       ...['plan', 'yes', 'json']
         .filter((flag) => !options.some((one) => one.name === flag))
         .map((flag) => `${name} lacks --${flag}`),
-      ...(covered.includes(`${name} --plan`) ? [] : [`no case of the level "default" covers ${name} --plan`]),
+      ...(covered.includes(`${name} --plan`) ? [] : [`no case of the gate covers ${name} --plan`]),
     ]);
 }

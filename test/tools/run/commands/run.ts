@@ -1,26 +1,23 @@
-// Fails if a command that changes data or roles, or the plan of a change, has no case on real servers in the default run.
+// Fails if a command that changes data or roles, or the plan of a change, has no case on real servers in the release gate.
 import { program } from '../../../../cli/command-list.ts';
 import { listCommands, omitHidden } from '../../../../cli/command-tree.ts';
 import { readCheckout } from '../../../harness/cache/sources.ts';
 import { say } from '../../../harness/suite/case.ts';
-import type { Entry } from '../../../harness/suite/entry.ts';
-import { listCases } from '../part-sources.ts';
+import { readCatalog } from '../catalog.ts';
 import { parts } from '../parts.ts';
 import { findCoverageProblems, findPlanProblems } from './coverage.ts';
 
-const sources = readCheckout();
-const problems: string[] = [];
-const cases: Entry[] = [];
-for (const part of parts) {
-  const own = (await listCases(part, sources)).filter(({ level }) => level !== 'full');
-  if (part.fullOnly)
-    problems.push(...own.map(({ name }) => `the default run leaves out ${part.name}, but it has "${name}"`));
-  else if (!part.takesTurns) cases.push(...own);
-}
+const cases = await readCatalog(parts, readCheckout());
 const commands = listCommands(omitHidden(program))
   .filter(({ command }) => command?.effect === 'changes data')
   .map(({ name }) => name.replace(/^cfha /, ''));
-problems.push(...findCoverageProblems(commands, cases), ...findPlanProblems(listCommands(program), cases));
+const problems = [
+  ...cases
+    .filter(({ level, part }) => level === 'default' && part.inDefaultRun !== 'always')
+    .map(({ name, part }) => `the default run may leave out ${part.name}, which has the default case "${name}"`),
+  ...findCoverageProblems(commands, cases),
+  ...findPlanProblems(listCommands(program), cases),
+];
 
 problems.forEach(say);
 process.exitCode = problems.length > 0 ? 1 : 0;

@@ -90,7 +90,7 @@ async function refuseLivingPrimary(stage: Stage): Promise<void> {
 export const lostHostCases: readonly RegionCase[] = [
   {
     name: 'confirm-off promotes the standby after a failed fencing',
-    level: 'default',
+    level: 'release',
     covers: ['confirm-off'],
     play: confirmPrimaryOff,
   },

@@ -1,36 +1,26 @@
-// The columns of the table of EL. Each step begins where the one before has ended.
-import { installPackage, packageTools } from '../../harness/packages/package-tool.ts';
-import type { Packages } from '../../harness/packages/packages.ts';
+// The steps that only the shapes of EL have. docs/start/support.md names what an imitation leaves open.
+import { installPackage, packageTools } from '../../../harness/packages/package-tool.ts';
 import {
   buildEarlierReleaseOnce,
   expectCurrentService,
   expectUpgrade,
   removeFromStandby,
-} from '../../harness/packages/upgrade.ts';
-import { operationSteps, type Step } from '../../harness/platforms/steps.ts';
-import { beginShaped, linkClient, withPackageInstallation, withShape } from '../../harness/region/kinds/el-region.ts';
-import type { Shape } from '../../harness/region/kinds/el-shape.ts';
-import { untilPrimary } from '../../harness/region/kinds/jobs.ts';
-import { expectBootstrap, withRegionFile, type Stage } from '../../harness/region/stage.ts';
-import { shell } from '../../harness/region/words.ts';
-import { whileUndisturbed, whileWriting } from '../../harness/region/writing.ts';
-import { expect } from '../../harness/waiting.ts';
-import { debugStart, logKey, shipLog } from './diagnosis.ts';
-
-type Context = Readonly<{ shape: Shape; buildPackages: () => Packages }>;
+} from '../../../harness/packages/upgrade.ts';
+import type { Context, Step } from '../../../harness/platforms/steps.ts';
+import { beginShaped } from '../../../harness/region/kinds/el-region.ts';
+import type { Shape } from '../../../harness/region/kinds/el-shape.ts';
+import { untilPrimary } from '../../../harness/region/kinds/jobs.ts';
+import { expectBootstrap, withRegionFile, type Stage } from '../../../harness/region/stage.ts';
+import { shell } from '../../../harness/region/words.ts';
+import { whileUndisturbed, whileWriting } from '../../../harness/region/writing.ts';
+import { expect } from '../../../harness/waiting.ts';
+import { debugStart, shipLog } from './diagnosis.ts';
+import { prepareSquashedArchive } from './squashed-archive.ts';
 
 const tool = packageTools.dnf;
 
-/** Returns the stage with the paths of the shape, and with a region file that installs the packages. */
-export function adaptStage(stage: Stage, shape: Shape): Stage {
-  const text = stage.region.text
-    .replace('failover: normal', '$&, failure_timeout: 20')
-    .replace('postgres:\n', `$&  ${logKey}\n`);
-  return withPackageInstallation(withShape(withRegionFile(stage, 'logged.yaml', text), shape));
-}
-
-async function bootstrapWithDnf(stage: Stage, { shape }: Context): Promise<void> {
-  const { prefix, programs, data } = shape;
+export async function refuseWithoutContrib(stage: Stage, shape: Shape): Promise<void> {
+  const { prefix, programs } = shape;
   await beginShaped(stage, shape);
   await shell(stage, stage.nodes[0], `dnf -qy install ${prefix}-server`);
   const withoutInstallation = withRegionFile(stage, 'el.yaml', stage.region.text.replace('packages: install\n', ''));
@@ -39,13 +29,9 @@ async function bootstrapWithDnf(stage: Stage, { shape }: Context): Promise<void>
     refusal.includes(`${programs}/pg_waldump`) && refusal.includes(`${prefix}-contrib`),
     'pg_waldump is not named',
   );
-  await expectBootstrap(stage, 0);
-  await linkClient(stage);
-  for (const node of stage.nodes) await shell(stage, node, `test -d ${data}/base`);
-  await expectBootstrap(stage, 0, '--check');
 }
 
-async function verifyUnits(stage: Stage, { shape: { service } }: Context): Promise<void> {
+async function verifyUnits(stage: Stage, { service }: Shape): Promise<void> {
   const verify = () => stage.on('admin', [stage.cfha, 'verify', stage.region.path, '--static']);
   const healthy = await verify();
   expect(healthy.code === 0 && !healthy.stdout.includes('.service is enabled'), healthy.stdout + healthy.stderr);
@@ -55,7 +41,7 @@ async function verifyUnits(stage: Stage, { shape: { service } }: Context): Promi
   await shell(stage, stage.nodes[1], `systemctl --quiet disable ${service}`);
 }
 
-async function importPaths(stage: Stage, { shape: { programs, data, service } }: Context): Promise<void> {
+async function importPaths(stage: Stage, { programs, data, service }: Shape): Promise<void> {
   const sysconfig = `printf 'PRIMARY_HOST=db1\\nSTANDBY_HOST=db2\\nPGSQL_SQL_USER=root\\n' >/run/sysconfig`;
   const file = await shell(stage, stage.nodes[0], `${sysconfig}; cfha sites import /run/sysconfig`);
   for (const line of [`programs: ${programs}`, `data: ${data}`, `service: ${service}`])
@@ -91,16 +77,12 @@ async function removePackage(stage: Stage, { buildPackages }: Context): Promise<
   });
 }
 
-export const steps: readonly Step<Context>[] = [
-  { name: 'bootstrap', play: bootstrapWithDnf },
-  { name: 'units', play: verifyUnits },
-  ...operationSteps,
-  { name: 'import', play: importPaths },
+export const listElSteps = (shape: Shape): readonly Step[] => [
+  { name: 'units', play: (stage) => verifyUnits(stage, shape) },
+  { name: 'import', play: (stage) => importPaths(stage, shape) },
   { name: 'log', play: shipLog },
   { name: 'debug-start', play: debugStart },
+  { name: 'root_squash', play: prepareSquashedArchive },
   { name: 'upgrade', play: upgradePackage },
   { name: 'removal', play: removePackage },
 ];
-
-/** The steps of the default run. The step `plug` ends with a rejoin, which needs pg_waldump from the package -contrib. */
-export const coreSteps = steps.filter(({ name }) => ['bootstrap', 'units', 'plug', 'import'].includes(name));

@@ -1,8 +1,8 @@
 // What an administrator reads from outside: the server's log through a shipper, and the reason of a failed start through pcs.
-import { untilPrimary } from '../../harness/region/kinds/jobs.ts';
-import { expectBootstrap, untilHealthy, type Stage } from '../../harness/region/stage.ts';
-import { pcs, shell, sql } from '../../harness/region/words.ts';
-import { expect, waitUntil } from '../../harness/waiting.ts';
+import { untilPrimary } from '../../../harness/region/kinds/jobs.ts';
+import { expectBootstrap, untilHealthy, type Stage } from '../../../harness/region/stage.ts';
+import { pcs, shell, sql } from '../../../harness/region/words.ts';
+import { expect, waitUntil } from '../../../harness/waiting.ts';
 
 /** The key of the region file that both steps need. */
 export const logKey = 'log: { rotate: logrotate, group: adm, syslog: local3 }';
