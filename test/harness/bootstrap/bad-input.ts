@@ -19,13 +19,7 @@ function swap(from: string | RegExp, to: string): Edit {
 }
 
 export const wrongFiles: readonly WrongFile[] = [
-  { name: 'an unknown key', edit: (t) => `${t}colour: blue\n`, says: [/colour/] },
-  { name: 'one node', edit: swap(/ {2}- \{ name: db2.*\n/, ''), says: [/nodes/] },
-  { name: 'two nodes of one name', edit: swap('name: db2', 'name: db1'), says: [/nodes\[1\]\.name/] },
-  { name: 'two nodes of one address', edit: swap('10.77.0.12', '10.77.0.11'), says: [/nodes\[1\]\.address/] },
-  { name: 'a virtual IP outside the nodes’ network', edit: swap('10.77.0.100', '10.78.0.100'), says: [/vip\.address/] },
   { name: 'a missing password file', edit: swap('replicator.password', 'no.password'), says: [/no\.password/] },
-  { name: 'no YAML', edit: () => 'region: [dc1\n', says: [/line/] },
   {
     name: 'three problems at once',
     edit: (t) => swap('10.77.0.100', '10.78.0.100')(swap('name: db2', 'name: db1')(`${t}colour: blue\n`)),

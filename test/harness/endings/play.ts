@@ -16,13 +16,14 @@ export function caseOf(ending: Ending): RegionCase {
 export const rowCase = (about: Entry, play: (stage: Stage) => Promise<Row>): RegionCase => ({
   ...about,
   ends: 'as it began',
-  play: async (stage) => {
-    const row = await play(stage);
-    rows.push(row);
-    stage.say(tableText([row]));
-    return row.wrong;
-  },
+  play: async (stage) => noteRow(stage, await play(stage)).wrong,
 });
+
+export function noteRow(stage: Stage, row: Row): Row {
+  rows.push(row);
+  stage.say(tableText([row]));
+  return row;
+}
 
 /** Returns the table of all endings that were played. */
 export const summary = (): string => tableText(rows);

@@ -8,7 +8,6 @@ import { fleetCase } from './fleet.ts';
 import { changesCase } from './from-admin/changes.ts';
 import { jobsCase } from './from-admin/jobs.ts';
 import { recoveryCase } from './from-admin/recovery.ts';
-import { historyCases } from './history.ts';
 import { patroniCase } from './patroni.ts';
 import { stateCases } from './provoked.ts';
 import { recordCases } from './records.ts';
@@ -17,7 +16,6 @@ await runSuite({
   cases: [
     encryptedCase,
     ...recordCases,
-    ...historyCases,
     ...stateCases,
     patroniCase,
     ...balancerCases,

@@ -1,4 +1,5 @@
-// Faults that are planted into a region, each with the check or drill that must find it.
+// Faults that are planted into a region, each with the check or drill that must find it. One fault of the CIB suffices here: the unit
+// tests plant the others into a recorded CIB.
 import type { Stage } from '../../harness/region/stage.ts';
 import { shell } from '../../harness/region/words.ts';
 
@@ -33,8 +34,6 @@ async function onBoth(stage: Stage, script: string): Promise<void> {
 
 const colocation = (role: string): string =>
   `cibadmin --modify --scope=constraints --xml-text='<rsc_colocation id="colocation-pgvip-postgresql-clone-INFINITY" with-rsc-role="${role}"/>'`;
-const notify = (value: 'true' | 'false'): string =>
-  `crm_resource --meta --resource=postgresql-clone --set-parameter=notify --parameter-value=${value}`;
 const password = '/etc/cfha/fencing.password';
 const passfile = '/var/lib/postgresql/.cfha/replication.pgpass';
 const backUp = (file: string): string => `cp -p ${file} ${file}.right`;
@@ -54,12 +53,6 @@ export const faults: readonly PlantedFault[] = [
     found: { check: 'VIP_COLOCATION' },
     plant: (stage, { primary }) => shell(stage, primary, colocation('Unpromoted')),
     remove: (stage, { primary }) => shell(stage, primary, colocation('Promoted')),
-  },
-  {
-    name: 'the clone has no notifications',
-    found: { check: 'CLONE_NOTIFY' },
-    plant: (stage, { primary }) => shell(stage, primary, notify('false')),
-    remove: (stage, { primary }) => shell(stage, primary, notify('true')),
   },
   {
     name: 'a firewall blocks the standby’s port',
@@ -128,28 +121,6 @@ export const faults: readonly PlantedFault[] = [
     found: { check: 'REPLAY' },
     plant: (stage, { standby }) => shell(stage, standby, `${settings} -c 'select pg_wal_replay_pause()'`),
     remove: (stage, { standby }) => shell(stage, standby, `${settings} -c 'select pg_wal_replay_resume()'`),
-  },
-  {
-    name: 'a partition without quorum continues',
-    found: { check: 'QUORUM_POLICY' },
-    plant: (stage, { primary }) => shell(stage, primary, 'pcs property set no-quorum-policy=ignore'),
-    remove: (stage, { primary }) => shell(stage, primary, 'pcs property set no-quorum-policy='),
-  },
-  {
-    name: 'a monitor has a timeout of one second',
-    found: { check: 'OPERATION_TIMEOUTS' },
-    plant: (stage, { primary }) =>
-      shell(
-        stage,
-        primary,
-        `cibadmin --modify --scope=resources --xml-text='<op id="postgresql-monitor-interval-3s" timeout="1s"/>'`,
-      ),
-    remove: (stage, { primary }) =>
-      shell(
-        stage,
-        primary,
-        `cibadmin --modify --scope=resources --xml-text='<op id="postgresql-monitor-interval-3s" timeout="60s"/>'`,
-      ),
   },
   {
     name: 'the standby has another version of the agent',

@@ -7,7 +7,7 @@ import { encryptedIpv6 } from './ipv6.ts';
 const inSync: readonly RegionCase[] = everyDrill.map((one) => ({ ...one, name: `sync: ${one.name}`, mode: 'sync' }));
 
 await runSuite<RegionCase>({
-  cases: [...someDrills, ...plantedCases, ...interrupted, ...particularDrills, ...everyDrill, ...inSync, encryptedIpv6],
+  cases: [...someDrills, ...plantedCases, ...interrupted, ...particularDrills, ...inSync, encryptedIpv6],
   // The region of an earlier suite may be healthy and still differ from this region file.
   play: onTestbed({ from: 'bootstrapped', ends: 'as it began' }),
 });

@@ -106,7 +106,11 @@ export const parts: readonly Part[] = [
     inDefaultRun: 'in turn',
     timed: true,
   }),
-  suite('endings', 'every ending: two nodes again, and nothing lost', { testbed: 'test', inDefaultRun: 'in turn' }),
+  suite('endings', 'every ending: two nodes again, and nothing lost', {
+    testbed: 'test',
+    inDefaultRun: 'in turn',
+    timed: true,
+  }),
   suite('migration', 'from pgsql to cfpgsql and back, while the database runs', {
     testbed: 'own',
     inDefaultRun: 'in turn',

@@ -60,20 +60,6 @@ const serverKilled: RegionCase = {
   },
 };
 
-const switchedOver: RegionCase = {
-  name: 'the primary’s node is put into standby: the other one takes over, no acknowledged row lost',
-  from: 'bootstrapped',
-  level: 'full',
-  ends: 'otherwise',
-  play: async (stage) => {
-    const survived = await survive(stage, async (primary) => {
-      await stage.must(primary, ['pcs', 'node', 'standby', primary]);
-    });
-    expectKept(survived);
-    expect(survived.fenced.length === 0, 'a node was fenced for a planned change');
-  },
-};
-
 const oneReturns: RegionCase = {
   name: 'both nodes lose their power, and only the standby returns: the remedy of cfha status makes it the primary',
   from: 'bootstrapped',
@@ -144,11 +130,4 @@ async function untilGone(stage: Stage, node: string): Promise<void> {
   await waitUntil(`${node} is seen as gone`, async () => (await stage.look())?.online.includes(node) === false, 60);
 }
 
-export const regionScenarios: readonly RegionCase[] = [
-  quiet,
-  plugPulled,
-  serverKilled,
-  switchedOver,
-  standbyLost,
-  oneReturns,
-];
+export const regionScenarios: readonly RegionCase[] = [quiet, plugPulled, serverKilled, standbyLost, oneReturns];

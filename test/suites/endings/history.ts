@@ -1,31 +1,11 @@
 // The history of each ending: its entries, their causes, and phases that add up to the gap of a client.
 import { playEnding, type Ending } from '../../harness/endings/ending.ts';
-import { endings } from '../../harness/endings/endings.ts';
-import { getPath, monitoredCase, type Monitored } from '../../harness/region/kinds/monitored.ts';
+import { noteRow } from '../../harness/endings/play.ts';
+import { isPromotionSince, parseLines, type Entry } from '../../harness/region/history.ts';
+import { getPath, type Monitored } from '../../harness/region/kinds/monitored.ts';
 import { sqlOn } from '../../harness/region/several.ts';
 import { expect, untilFits } from '../../harness/waiting.ts';
 import { limitTime } from '../../harness/suite/time-limits.ts';
-
-type Entry = Readonly<{
-  event: string;
-  at: string;
-  node: string;
-  cause: string;
-  code?: string | null;
-  duration_ms: number;
-  phases: readonly { phase: string; took_ms: number }[];
-}>;
-
-export const parseLines = (text: string): readonly Entry[] =>
-  text
-    .split('\n')
-    .filter(Boolean)
-    .map((line) => JSON.parse(line) as Entry);
-
-export const isPromotionSince =
-  (since: string) =>
-  ({ event, at }: Entry) =>
-    at >= since && /over|start/.test(event);
 
 /** `promotions`: all promotions in their order. `other`: an entry of another kind that must exist. */
 type Expectation = Readonly<{ promotions?: readonly RegExp[]; other?: RegExp }>;
@@ -75,11 +55,12 @@ const expectations: Readonly<Record<string, Expectation>> = {
 async function readEntries(region: Monitored, ending: Ending) {
   // A change of parameters before and after the ending may exchange the roles.
   const times = { since: '', until: '' };
-  const { client, wrong } = await playEnding(region, {
+  const row = await playEnding(region, {
     ...ending,
     disrupt: (...words) => ((times.since = new Date().toISOString()), ending.disrupt(...words)),
     onEnd: () => (times.until = new Date().toISOString()),
   });
+  const { client, wrong } = noteRow(region, row);
   expect(client !== undefined && wrong.length === 0, wrong.join('\n'));
   // Some endings limit the WAL, which the status reports as a drift.
   for (const node of region.nodes) await sqlOn(region, node, 'alter system reset all; select pg_reload_conf()');
@@ -91,7 +72,7 @@ async function readEntries(region: Monitored, ending: Ending) {
 
 const formatEntry = ({ event, cause, code }: Entry): string => `${[event, code].filter(Boolean).join(' ')}: ${cause}`;
 
-async function checkHistory(region: Monitored, ending: Ending): Promise<void> {
+export async function playAndCheckHistory(region: Monitored, ending: Ending): Promise<void> {
   const expectation = expectations[ending.name];
   expect(expectation !== undefined, 'the ending has no expectation');
   const { promotions: expected = [], other } = expectation;
@@ -117,10 +98,3 @@ async function checkHistory(region: Monitored, ending: Ending): Promise<void> {
   region.say(`     the longest entry lasts ${difference.toFixed(2)} s more than the client's longest gap`);
   expect(Math.abs(difference) <= limitTime(0.5), 'the phases do not add up to the gap');
 }
-
-// A full disk leaves pg_wal on a mount, with which no clone is possible.
-export const historyCases = endings.map((ending) => ({
-  ...monitoredCase(`history: ${ending.name}`, (region) => checkHistory(region, ending)),
-  ...(ending.name.includes('disk') ? {} : { parameters: { rejoin: 'rewind,clone' } }),
-  ...(/disk|base backup/.test(ending.name) ? { ends: 'otherwise' as const } : {}),
-}));
