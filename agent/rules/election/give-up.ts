@@ -1,5 +1,6 @@
 // A promotion with `--accept-loss all` may reuse the number of a timeline that it gives up, and PostgreSQL cannot tell the two apart. So
-// before that promotion, each node that may have the former timeline is marked, and its server is stopped. Its next start compares its data.
+// before that promotion, each node that may have the former timeline is marked, and its server is stopped.
+// That node's next start compares the data.
 import type { ServerStatus } from '../../../lib/postgres/server/queries.ts';
 import { exit, exitAfter, lookAgainAfter, type Decision, type RuleArguments } from '../../decision.ts';
 import { isReplicated, listPeers } from '../../invocation.ts';
@@ -15,7 +16,7 @@ import { findNodePromotedAfterServer, hasRogueData } from './timeline-record.ts'
 /** The part of the action's time that is kept for the promotion itself. */
 const promotionReserveMs = 3000;
 
-/** Returns the decision to mark other nodes, or to wait for their servers to stop; undefined if the promotion may go on. */
+/** Returns the decision to mark other nodes, or to wait for their servers to stop; undefined if the promotion may continue. */
 export function stopPeersOfGivenUpTimelines(answer: ServerStatus, context: RuleArguments): Decision | undefined {
   const { snapshot, call } = context;
   if (readAcceptedLoss(snapshot, call) !== Infinity) return undefined;

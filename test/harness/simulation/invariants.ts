@@ -84,7 +84,7 @@ export function checkPromotion(world: World, node: Node): void {
     broken(world, rules.timeline, `${node.name} is on ${node.server.timeline}, ${truth.highest} was promoted`);
 }
 
-/** Once the chosen node has begun its promotion, the data that it lacks are given up. */
+/** Once the chosen node has started its promotion, the data that it lacks are given up. */
 export function acceptLoss(world: World, node: Node): void {
   if (world.chosen !== node || node.copy.nodes[node.name]?.attributes.reboot['pg-accept-loss'] !== 'all') return;
   const { wal, history, timeline } = node.server;

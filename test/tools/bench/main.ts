@@ -10,7 +10,7 @@ import { begin, ensureExecutable, openStage, stageOn, untilHealthy, type Stage }
 import { installPackages } from '../../harness/suite/debian-packages.ts';
 import { exitCode } from '../../harness/testbed/processes.ts';
 import { openTestbed } from '../../harness/testbed/testbed.ts';
-import { claimAllCores } from '../run/claims.ts';
+import { claimAllCores } from '../../harness/testbed/host/claims.ts';
 import { benchArchive } from './archive/archive.ts';
 import { benchBootstrap } from './bootstrap.ts';
 import { benchFailover } from './failover/comparison.ts';

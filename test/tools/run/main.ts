@@ -10,7 +10,7 @@ import { countsLine, sum } from '../../harness/suite/counts.ts';
 import { isInGate } from '../../harness/suite/entry.ts';
 import { readCatalog, type Listed } from './catalog.ts';
 import { hasFailed, isInDefaultRun, makeJobs, makeRecordedJobs, orderRollingRun, type Job } from './choice.ts';
-import { claimAllCores, claimCore, claimTestbeds } from './claims.ts';
+import { claimAllCores, claimCore, claimTestbeds } from '../../harness/testbed/host/claims.ts';
 import { findPart, readCommandLine, type Request } from './command-line.ts';
 import { holdExecutable } from './executable.ts';
 import { closeGate, listDue, makeStamp, openGate, type Stamp } from './gate.ts';

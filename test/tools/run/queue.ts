@@ -4,7 +4,7 @@ import { say } from '../../harness/suite/case.ts';
 import { none } from '../../harness/suite/counts.ts';
 import { stopRecording } from '../../harness/suite/ledger.ts';
 import type { Job } from './choice.ts';
-import { claimAllCores, claimCore, claimTestbeds } from './claims.ts';
+import { claimAllCores, claimCore, claimTestbeds } from '../../harness/testbed/host/claims.ts';
 import { placeOf, runInLanes } from './lanes.ts';
 import { sharedTestbeds, type Part } from './parts.ts';
 import type { Outcome } from './perform.ts';

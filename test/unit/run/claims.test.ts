@@ -1,6 +1,6 @@
 import { randomUUID } from 'node:crypto';
 import { expect, test } from '@jest/globals';
-import { claimOneOf } from '../../tools/run/claims.ts';
+import { claimOneOf } from '../../harness/testbed/host/claims.ts';
 
 test('a claim waits while all names are taken, and gets the first free one', async () => {
   const names = [randomUUID(), randomUUID()];
