@@ -65,7 +65,7 @@ export const parts: readonly Part[] = [
     '--tsBuildInfoFile',
     join(resultsFolder, 'tsc'),
   ]),
-  tool('lint', 'lint (eslint)', [programOf('lint')]),
+  { ...tool('lint', 'lint (eslint)', [programOf('lint')]), fastArgs: ['--changed'] },
   tool('format', 'formatting (prettier)', [
     'node_modules/.bin/prettier',
     '--check',
