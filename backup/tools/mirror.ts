@@ -61,12 +61,12 @@ function isOfHistory(archive: string, name: string, lineage: Lineage | undefined
 /** A damaged file in one archive is an error only if the other archive cannot deliver that file. */
 async function fetchFromAny(
   archives: readonly string[],
-  fetch: (archive: string) => Promise<boolean>,
+  fetchFrom: (archive: string) => Promise<boolean>,
 ): Promise<boolean> {
   const failures: unknown[] = [];
   for (const archive of archives)
     try {
-      if (await fetch(archive)) return true;
+      if (await fetchFrom(archive)) return true;
     } catch (error) {
       failures.push(error);
     }
