@@ -42,14 +42,20 @@ const notNull = `select level, format('NOT NULL in %s', rel), format('alter tabl
  from ${columns} left join pg_constraint k on conrelid = rel and contype = 'n' and conkey[1] = attnum
  where attnotnull and (level = 0 or coalesce(coninhcount, 0) = 0) group by rel, level`;
 
-const positionFunctionSql = `create or replace function pg_temp.format_setval(sequence regclass, out statement text) language plpgsql as $$ begin
- execute format('select format(''select setval(%%L, %%L, %%L)'', $1, last_value, is_called) from %s', sequence) into statement using sequence; end $$`;
+/** No backup has the position of an unlogged sequence, so that comes from the values of its column. */
+const positionQuerySql = `case when (select relpersistence from pg_class where oid = sequence) <> 'u' then format('select last_value, is_called from %s', sequence)
+ when atttypid <> all ('{int2, int4, int8}'::regtype[]) then format('select %s, false', seqstart)
+ else format('select coalesce(%s(%I), %s), count(*) > 0 from %s where %2$I between %5$s and %6$s',
+  case when seqincrement > 0 then 'max' else 'min' end, attname, seqstart, rel, seqmin, seqmax) end`;
+
+const positionFunctionSql = `create or replace function pg_temp.format_setval(sequence regclass, query text) returns text language plpgsql as $$
+ declare last int8; is_called bool; begin execute query into strict last, is_called; return format('select setval(%L, %L, %L)', sequence, last, is_called); end $$`;
 
 const sequences = `select level, format('sequence %s', sequence), case deptype
   when 'i' then format('alter table %s alter %I add generated %s as identity (sequence name %s %s); ',
    rel, attname, case attidentity when 'a' then 'always' else 'by default' end, sequence, options)
   else format('create sequence %s as %s %s owned by %s.%I; ', sequence, seqtypid::regtype, options, rel, attname)
- end || pg_temp.format_setval(sequence)
+ end || pg_temp.format_setval(sequence, ${positionQuerySql})
  from ${columns} join pg_depend on (refobjid, refobjsubid) = (rel, attnum) and classid = 'pg_class'::regclass and refclassid = classid
  join pg_sequence on seqrelid = objid, cast(seqrelid as regclass) sequence,
  format('increment %s minvalue %s maxvalue %s start %s cache %s %s', seqincrement, seqmin, seqmax, seqstart, seqcache, case when seqcycle then 'cycle' end) options`;

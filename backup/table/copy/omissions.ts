@@ -2,7 +2,7 @@
 import * as z from 'zod';
 import { readCount } from '../../../lib/postgres/client/row.ts';
 import { queryObjects, type Servers } from '../sessions.ts';
-import { formatGrantsSql, formatIndexSql, formatOptionsSql, policySql } from '../catalog/statements.ts';
+import { formatGrantSql, formatGrantsSql, formatIndexSql, formatOptionsSql, policySql } from '../catalog/statements.ts';
 import { formatSchemasSql } from '../catalog/expressions.ts';
 import type { Omission } from './paste.ts';
 
@@ -41,11 +41,17 @@ const triggers = `select depth, t.oid, depth > 0, format('trigger %I: %s', tgnam
  concat(pg_get_triggerdef(t.oid), ${formatFiringSql('tgenabled', "format('trigger %I', tgname)")}), tgqual::text
  from bases join pg_trigger t on tgrelid = rel where tgparentid = 0 and not tgisinternal`;
 
+const partitionTriggers = `select 0, t.oid, false, format('the state of the trigger %I on %s', t.tgname, rel), format('alter table %s %s trigger %I', rel,
+  case t.tgenabled when 'D' then 'disable' when 'R' then 'enable replica' when 'A' then 'enable always' else 'enable' end, t.tgname), null
+ from tree join pg_trigger t on tgrelid = rel join pg_trigger p on p.oid = t.tgparentid where level > 0 and t.tgenabled <> p.tgenabled and t.tgconstraint = 0`;
+
 /** A view reads its tables with the rights of its owner. */
 const views = `select depth - 1, c.oid, true, name, concat_ws('; ',
   format('create %s as%s%s', name, rtrim(pg_get_viewdef(rel), ';'), case relkind when 'm' then ' with no data' end),
   format('alter %s ', name) || ${formatOptionsSql('reloptions')}, format('alter %s owner to %s', name, relowner::regrole),
   (select string_agg(pg_get_indexdef(indexrelid), '; ') from pg_index where indrelid = rel),
+  (select string_agg(${formatGrantSql('rel', "format(' (%I)', attname)")}, '; ') from pg_attribute, aclexplode(attacl) where attrelid = rel),
+  format('comment on %s is ', name) || quote_literal(obj_description(rel, 'pg_class')),
   ${formatGrantsSql('rel', 'relacl', 'relowner')}, case when relkind = 'm' and relispopulated then 'refresh ' || name end), ev_action::text
  from bases join pg_class c on c.oid = rel join pg_rewrite on ev_class = rel and ev_type = '1',
  concat(case relkind when 'm' then 'materialized ' end, 'view ', rel) name`;
@@ -86,6 +92,24 @@ const typeLinks = `select 0, c.oid, false, format('the link to the type %s', rel
 const unloggedRows = `select 0, c.oid, false, format('the rows of the unlogged partition %s', rel), null, null
  from tree join pg_class c on c.oid = rel where relpersistence = 'u' and relkind = 'r'`;
 
+const unloggedPositions = `select 0, c.oid, false, format('the position of the unlogged sequence %s, which now continues after the remaining rows', part),
+ format('alter sequence %s set unlogged', part), null from parts join pg_class c on c.oid = part where relpersistence = 'u' and relkind = 'S'`;
+
+/** Before PostgreSQL 16, a partition can generate a column that its table does not. From then on, it can have another expression. */
+const partitionGenerations = `select 0, d.oid, false, format('the expression of the generated column %s.%I: %s', rel, attname, pg_get_expr(adbin, rel)), null, null
+ from tree join pg_attribute a on attrelid = rel and attgenerated <> '' join pg_attrdef d on (adrelid, adnum) = (rel, attnum)
+ where level > 0 and pg_get_expr(adbin, rel) is distinct from (select pg_get_expr(p.adbin, p.adrelid) from tree root
+  join pg_attribute r on (r.attrelid, r.attname) = (root.rel, a.attname) join pg_attrdef p on (p.adrelid, p.adnum) = (root.rel, r.attnum) where root.level = 0)`;
+
+const otherColumns = `select 0, attrelid, true, format('the column %s.%I, which has the row type of the table', attrelid::regclass, attname), null, null
+ from tree join pg_type t on typrelid = rel join pg_attribute on atttypid in (t.oid, typarray) where attrelid not in (select rel from bases)`;
+
+/** The defaults of the views, and those of other tables that use a sequence of this one. */
+const otherDefaults = `select 100, d.oid, true, format('the default of %s.%I', adrelid::regclass, attname),
+ format('alter table only %s alter %I set default %s', adrelid::regclass, attname, pg_get_expr(adbin, adrelid)), adbin::text
+ from pg_attrdef d join pg_attribute on (attrelid, attnum) = (adrelid, adnum) where adrelid not in (select rel from tree)
+ and (adrelid in (select rel from bases) or (d.tableoid, d.oid) in (select classid, objid from parts join pg_depend on (refclassid, refobjid) = ('pg_class'::regclass, part)))`;
+
 const labels = `select 0, rel::oid, false, format('the security labels of %s', rel),
  string_agg(format('security label for %I on %s %s is %L', provider, regexp_replace(type, '^table ', ''), identity, label), '; '), null
  from tree join pg_seclabel on objoid = rel and classoid = 'pg_class'::regclass, pg_identify_object(classoid, objoid, objsubid) group by rel`;
@@ -99,6 +123,7 @@ const kinds = [
   childrenSql,
   functions,
   triggers,
+  partitionTriggers,
   views,
   rules,
   otherPolicies,
@@ -106,6 +131,10 @@ const kinds = [
   publications,
   labels,
   unloggedRows,
+  unloggedPositions,
+  partitionGenerations,
+  otherColumns,
+  otherDefaults,
   otherDependents,
 ];
 

@@ -120,6 +120,8 @@ const formatTiedTable = (major: number): string => String.raw`create role app; $
   create trigger quiet before update on orders for each row execute function suppress_redundant_updates_trigger();
   alter table orders disable trigger quiet; create rule kept as on delete to orders do instead nothing;
   create view recent with (security_barrier) as select id from orders; alter view recent owner to app; grant select on recent to clerk;
+  grant update (id) on recent to clerk; comment on view recent is 'new'; alter view recent alter id set default 1;
+  alter table items alter id set default nextval('orders_id_seq');
   create materialized view counted as select count(*) from recent; create index on counted (count);
   create function total(orders) returns int language sql as 'select 1'; revoke all on function total from public;
   create statistics pairs on id, customer from orders;
@@ -159,6 +161,25 @@ async function pasteHierarchies(stage: Stage): Promise<void> {
   assert.equal(await run('table rows'), '7');
 }
 
+async function nameRareLosses(stage: Stage): Promise<void> {
+  const { run, restore } = await openScene(stage);
+  await run(`create table split (id int generated always as identity, twice int) partition by list (id); alter sequence split_id_seq set unlogged;
+    create table split_rest (id int not null, twice int generated always as (2 * id) stored); alter table split attach partition split_rest default;
+    create trigger quiet before update on split for each row execute function suppress_redundant_updates_trigger();
+    alter table split_rest disable trigger quiet; create table audit (former split);
+    insert into split select from generate_series(1, 7); drop table split cascade`);
+  const { omitted, omitted_sql } = await restore('split', '--as=split');
+  expectLines(omitted, [
+    /trigger quiet:/,
+    /state of the trigger/,
+    /unlogged sequence/,
+    /generated column.*twice/,
+    /audit.former/,
+  ]);
+  await run(omitted_sql.join('\n'));
+  assert.equal(await run("select nextval('split_id_seq'), min(tgenabled::text) from pg_trigger"), '8|D');
+}
+
 export const tableDefinitionCases: readonly ProductionCase[] = [
   { name: 'restore-table: an expression keeps its operators, or is taken back', level: 'full', play: keepOperators },
   {
@@ -171,7 +192,12 @@ export const tableDefinitionCases: readonly ProductionCase[] = [
     level: 'full',
     play: compareObjects,
   },
-  { name: 'restore-table: after the printed SQL, pg_dump finds no difference', level: 'full', play: pasteOmissions },
+  { name: 'restore-table: after the printed SQL, pg_dump finds no difference', play: pasteOmissions },
+  {
+    name: 'restore-table: an unlogged sequence continues, and what one partition had is named',
+    versions: [15],
+    play: nameRareLosses,
+  },
   {
     name: 'restore-table: the printed SQL brings partitions and inheritance back',
     level: 'full',
