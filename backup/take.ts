@@ -23,6 +23,8 @@ async function prepareBackup(
 ): Promise<{ readonly store: BackupStore; readonly order: BackupOrder }> {
   const store = await openBackupStore(job);
   const { tool, backups, lineage } = store;
+  const omission = await tool.findOmission();
+  if (omission !== undefined) throw new OperationalError(`a backup would lack data, because ${omission}`);
   const dated = backups.filter((one) => !isDatedAhead(one, timeOfDayMs()));
   const { loss, doubt } = await findLoss(job);
   // The timer repeats a failed backup each hour. While no backup expires, that would fill the archive.

@@ -26,10 +26,7 @@ export async function expireBackups(job: Job, store: BackupStore): Promise<void>
   try {
     const expiry = await store.tool.retention.propose(store, { isPlan: false });
     if (expiry === undefined) return;
-    // Only the later backups replace the expired ones. The damage of an earlier one, which a mirror or an administrator keeps, would stop
-    // the expiry for ever. So would that of a backup which only `limitExpiry` spares.
-    const usable = listUsableBackups(store);
-    const remaining = usable.slice(usable.findLastIndex(({ id }) => expiry.ids.includes(id)) + 1);
+    const remaining = listReplacing(listUsableBackups(store), expiry.ids);
     job.progress('reading the backups that will remain, and their WAL');
     const damage = await findRemainingDamage(job, store, remaining);
     if (damage !== undefined) return job.progress(`warning: no backup expires, because ${damage}`);
@@ -42,6 +39,19 @@ export async function expireBackups(job: Job, store: BackupStore): Promise<void>
     job.signal.throwIfAborted();
     job.progress(`warning: the expired backups could not be removed: ${describeError(error)}`);
   }
+}
+
+/**
+ * Only the later backups replace the expired ones. The damage of an earlier one, which a mirror or an administrator keeps, would stop the
+ * expiry for ever. So would that of a backup which only `limitExpiry` spares. An incremental backup can expire while its full one stays.
+ */
+export function listReplacing<B extends Pick<StoreBackup, 'id' | 'parent'>>(
+  backups: readonly B[],
+  ids: readonly string[],
+): readonly B[] {
+  const expired = backups.filter(({ id }) => ids.includes(id));
+  const last = expired.findLast(({ parent }) => parent === undefined) ?? expired.at(-1);
+  return backups.slice(backups.findIndex((one) => one === last) + 1).filter((one) => !expired.includes(one));
 }
 
 /** Of a large store, the two backups count for which no other can stand in: the oldest and the newest. */

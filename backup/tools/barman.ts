@@ -12,6 +12,7 @@ import { openRetention, selectByKeep } from './barman/retention.ts';
 import { planBackup, takeBackup } from './barman/take.ts';
 import { openWalAccess } from './external/archive.ts';
 import { openToolProgram } from './external/program.ts';
+import { findSkippedLink } from './skipped-links.ts';
 import type { BackupTool } from './tool.ts';
 
 export function openBarman(job: Job, server: string): BackupTool {
@@ -38,6 +39,7 @@ export function openBarman(job: Job, server: string): BackupTool {
       return settings.is_in_recovery === false || Boolean(settings.primary_conninfo);
     },
     canBuildOn: () => Promise.resolve(false),
+    findOmission: () => findSkippedLink(job),
     verifiesNewBackup: false,
     take: async (order) => takeBackup(job, await getBarman(), order),
     planTake: async (order) => planBackup(await getBarman(), order),

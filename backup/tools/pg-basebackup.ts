@@ -27,6 +27,7 @@ import {
   readServerRecord,
   verifyArgv,
 } from './stored-backup.ts';
+import { findSkippedLink } from './skipped-links.ts';
 import { damagedSuffix, type BackupTool, type Damage, type Expiry, type NewWalFile } from './tool.ts';
 
 export function openPgBasebackup(job: Job, { directory, keepDays }: NonNullable<JobSettings['archive']>): BackupTool {
@@ -43,6 +44,7 @@ export function openPgBasebackup(job: Job, { directory, keepDays }: NonNullable<
       }
       await storeNewBackup(job, directory, order);
     },
+    findOmission: () => findSkippedLink(job),
     verifiesNewBackup: true,
     planTake: async (order) => [
       ...listStaleWorkDirectories(directory).map((name) => `remove the failed backup ${name}`),

@@ -18,6 +18,7 @@ import { knowsOtherHosts } from './pgbackrest/hosts.ts';
 import { formatLossOption } from './pgbackrest/manifest.ts';
 import { restoreBackup } from './pgbackrest/restore.ts';
 import { listOutlivingWal, proposeExpiry } from './pgbackrest/retention.ts';
+import { dataFolders } from './skipped-links.ts';
 import type { BackupOrder, BackupTool } from './tool.ts';
 
 export function openPgbackrest(job: Job, stanza: string): BackupTool {
@@ -59,6 +60,7 @@ export function openPgbackrest(job: Job, stanza: string): BackupTool {
       );
       if (order.loss === undefined) await expectIntactPages(program, key);
     },
+    findOmission: () => findExcludedData(program),
     verifiesNewBackup: false,
     planTake: async (order) => [
       `take a ${chooseType(order)} backup of the stanza ${stanza} into repo${await getWrittenRepository()} of pgBackRest`,
@@ -88,6 +90,15 @@ export function openPgbackrest(job: Job, stanza: string): BackupTool {
 }
 
 const chooseType = ({ parent }: BackupOrder): string => (parent === undefined ? 'full' : 'diff');
+
+async function findExcludedData(program: Pgbackrest): Promise<string | undefined> {
+  const [, list = ''] = /^current: (.*)$/m.exec(await program.run('help', 'backup', 'exclude')) ?? [];
+  const isOfData = (path: string): boolean =>
+    [...dataFolders, 'pg_tblspc'].some((folder) => `${path}/`.startsWith(`${folder}/`)) &&
+    !/pgsql_tmp|lost\+found/.test(path);
+  const path = list.split(', ').find(isOfData);
+  return path && `pgBackRest is configured with exclude=${path}. Remove that line`;
+}
 
 /** Older backups may have the last good copy of a damaged page, so such a backup counts as failed. */
 async function expectIntactPages(program: Pgbackrest, key: number): Promise<void> {

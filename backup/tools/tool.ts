@@ -59,6 +59,8 @@ export type BackupTool = {
   readonly worksOnStandby: () => Promise<boolean>;
   /** Returns true if `take` can base an incremental backup on this one. Reads none of its data. */
   readonly canBuildOn: (parent: Backup) => Promise<boolean>;
+  /** Returns a sentence, with a remedy, about data of the server that `take` would leave out without failing. */
+  readonly findOmission: () => Promise<string | undefined>;
   /** Takes a backup, and removes none. */
   readonly take: (order: BackupOrder) => Promise<void>;
   /** True if `take` verifies the files that it has written. */

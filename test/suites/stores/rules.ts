@@ -1,8 +1,9 @@
 // The rules that hold for every store.
 import assert from 'node:assert/strict';
-import { readFileSync, rmSync, statSync, truncateSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { appendFileSync, readFileSync, rmSync, statSync, truncateSync, writeFileSync } from 'node:fs';
+import { dirname, join } from 'node:path';
 import { addRow } from '../../harness/backup/points.ts';
+import { locateConfiguration } from '../../harness/backup/releases.ts';
 import {
   addServer,
   archiveAll,
@@ -17,7 +18,7 @@ import {
   untilTrue,
 } from '../../harness/backup/servers.ts';
 import { findFile, locateStore } from '../../harness/backup/stores.ts';
-import { promote, sql, stop, type Instance } from '../../harness/postgres/instance.ts';
+import { promote, sql, start, stop, type Instance } from '../../harness/postgres/instance.ts';
 import {
   addStore,
   expectContent,
@@ -192,6 +193,29 @@ async function workOnStandby(stage: Stage): Promise<void> {
   for (const run of ['backup take --plan', 'backup take']) await expectJob(stage, standby, { run, ...outcome });
 }
 
+/** Each tool has its own way to skip a database without an error. */
+async function skipDatabase(stage: Stage): Promise<void> {
+  const primary = await openPast(stage, 3);
+  const before = listBackups(stage);
+  const folder = dirname(await readValue(primary, "pg_relation_filepath('texts')"));
+  if (stage.kind.tool === 'pgbackrest') appendFileSync(locateConfiguration(stage), `\nexclude=${folder}/\n`);
+  else {
+    await stop(primary, 'fast');
+    asPostgres('mv', join(primary.data, folder), join(primary.folder, 'moved'));
+    asPostgres('ln', '-s', join(primary.folder, 'moved'), join(primary.data, folder));
+    await start(primary);
+  }
+  await expectJob(stage, primary, { run: 'backup take', code: 1, says: new RegExp(`would lack data.*${folder}`) });
+  assert.deepEqual(listBackups(stage), before);
+}
+
+async function protectBackups(stage: Stage): Promise<void> {
+  const primary = await openPast(stage);
+  const folder = join(locateStore(stage), stage.kind.backups);
+  asPostgres('find', folder, '-type', 'f', '-exec', 'chmod', 'a-w', '{}', '+');
+  await expectContent(stage, await loseServers(stage, primary));
+}
+
 export const rules: Readonly<Record<string, (stage: Stage) => Promise<void>>> = {
   'a store that is added after a failover gets the history file, and restores without it': addStoreAfterFailover,
   'a deleted history file is reported and replaced, and stops no restore': (stage) => loseHistory(stage, rmSync),
@@ -202,6 +226,8 @@ export const rules: Readonly<Record<string, (stage: Stage) => Promise<void>>> = 
     damagePartialSegment,
   'no backup builds on a damaged one, and none expires in its favour': damageParent,
   'no backup expires while the remaining WAL is damaged': expireOnlyBeforeIntactWal,
+  'a backup that would skip a database is refused': skipDatabase,
+  'a backup that is protected against writes is restored': protectBackups,
   'one run removes only the oldest of the expired backups': expireSlowly,
   'the new primary archives the segment that the lost one had not archived': fillGap,
   'after a failover with a gap that no node can fill, one backup is due at once': backUpAfterGap,
