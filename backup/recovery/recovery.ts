@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { deleteFile, readText as readFileText } from '../../lib/host/files/disk.ts';
 import { OperationalError } from '../../lib/host/processes/exec.ts';
 import type { Job } from '../../lib/jobs/job.ts';
+import { runProgram } from '../../lib/jobs/programs.ts';
 import { queryServer } from '../../lib/jobs/server.ts';
 import { readLsn, readText, requireRow } from '../../lib/postgres/client/row.ts';
 import { parseControlData } from '../../lib/postgres/data/controldata.ts';
@@ -90,6 +91,8 @@ async function copyBackup(job: Job, plan: RecoveryPlan, tablespaces: PrivateTabl
   expectFreeSpace(needs);
   job.progress(`copying the backup ${backup.id}`);
   await tool.fetch(backup, data, ({ location }) => places.get(location) ?? throwUnlisted(location));
+  // An administrator may have protected the backup against writes.
+  await runProgram(job, ['chmod', '-R', 'u+w', '--', data, ...places.values()]);
   createEmptyDirectories(data);
   tablespaces.linkToLocations();
   const configured = readConfiguredSettings(job, plan);

@@ -106,16 +106,14 @@ const listNames = (directory: string): readonly string[] => (isMissing(directory
 const listPaths = (directory: string): readonly string[] => listNames(directory).map((name) => join(directory, name));
 
 async function copyInto(job: Job, directory: string, paths: readonly string[]): Promise<void> {
-  if (paths.length === 0) return;
-  await runProgram(job, [
-    'cp',
-    '-r',
-    '--preserve=mode',
-    '--reflink=auto',
-    `--target-directory=${directory}`,
-    '--',
-    ...paths,
-  ]);
-  // An administrator may have protected the backup against writes.
-  await runProgram(job, ['chmod', '-R', 'u+w', '--', directory]);
+  if (paths.length > 0)
+    await runProgram(job, [
+      'cp',
+      '-r',
+      '--preserve=mode',
+      '--reflink=auto',
+      `--target-directory=${directory}`,
+      '--',
+      ...paths,
+    ]);
 }
