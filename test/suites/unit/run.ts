@@ -12,19 +12,20 @@ import { countFile, describeFile } from './report.ts';
 
 const { files, withImports, hashFiles } = readCheckout();
 const hashOfAll = hashFiles(files);
+const hashOfRecordings = hashFiles(files.filter((file) => file.startsWith('test/recordings/')));
 
-/** Code that knows the path of the checkout may read any of its files. */
+/** Code that knows the path of the checkout may read any of its files, unless it only names a recording. */
 const readers = new Set(
   files.filter(
     (file) =>
       /^(test|scripts|packaging)\/.*\.ts$/.test(file) &&
-      /import\.meta|process\.cwd|globSync/.test(readFileSync(join(root, file), 'utf8')),
+      /import\.meta(?!.*recordings)|process\.cwd|globSync/.test(readFileSync(join(root, file), 'utf8')),
   ),
 );
 
 function hashTest(file: string): string {
   const sources = withImports([file, 'jest.config.js', 'scripts/jest-transform.cjs', 'package-lock.json']);
-  return file + (sources.some((source) => readers.has(source)) ? hashOfAll : hashFiles(sources));
+  return file + (sources.some((source) => readers.has(source)) ? hashOfAll : hashFiles(sources) + hashOfRecordings);
 }
 
 // Tests skip themselves without these programs, and the gate accepts no skipped test.

@@ -83,9 +83,9 @@ async function play(request: Request, sources: Sources): Promise<readonly Outcom
   const all = await readCatalog(request.parts, sources);
   const stamp = request.record ? beginRecording(request, all) : undefined;
   const jobs = chooseJobs(request, all);
-  if (extent !== 'fast') announce(jobs, request);
-  if (jobs.some(({ part }) => !part.computes)) await holdExecutable(sources);
   if (extent === 'fast') return playJobs(jobs, ({ part }) => playUnlessPassed(part, sources));
+  announce(jobs, request);
+  if (jobs.some(({ part }) => !part.computes)) await holdExecutable(sources);
   const untilMs = minutes === undefined ? undefined : Date.now() + minutes * 60_000;
   return playJobs(jobs, (job) => playJob(job, { seed, untilMs, stamp, isTimed: extent === 'timed' }), untilMs);
 }

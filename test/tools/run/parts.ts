@@ -39,12 +39,14 @@ export type Part = Traits &
 const programOf = (name: string): string => `test/suites/${name.replace('-', '/')}/run.ts`;
 
 function tool(name: string, title: string, args: readonly string[]): Part {
-  return { name, title, kind: 'tool', args, computes: true, inDefaultRun: 'always', fastArgs: [] };
+  return { name, title, kind: 'tool', args, computes: true, inDefaultRun: 'always' };
 }
 
 function check(name: string, title: string, args: readonly string[] = []): Part {
-  return { name, title, kind: 'check', args: [programOf(name), ...args], inDefaultRun: 'always', fastArgs: [] };
+  return { name, title, kind: 'check', args: [programOf(name), ...args], inDefaultRun: 'always' };
 }
+
+const inFastRun = (part: Part, ...fastArgs: readonly string[]): Part => ({ ...part, fastArgs });
 
 function suite(name: string, title: string, traits: Traits = {}): Part {
   return { name, title, kind: 'suite', args: [programOf(name)], ...traits };
@@ -59,24 +61,28 @@ export const formerNames: Readonly<Record<string, string>> = {
 };
 
 export const parts: readonly Part[] = [
-  tool('types', 'types (tsc)', [
-    'node_modules/.bin/tsc',
-    '--incremental',
-    '--tsBuildInfoFile',
-    join(resultsFolder, 'tsc'),
-  ]),
-  { ...tool('lint', 'lint (eslint)', [programOf('lint')]), fastArgs: ['--changed'] },
-  tool('format', 'formatting (prettier)', [
-    'node_modules/.bin/prettier',
-    '--check',
-    '--cache',
-    '--cache-strategy=content',
-    `--cache-location=${join(resultsFolder, 'prettier')}`,
-    '.',
-  ]),
+  inFastRun(
+    tool('types', 'types (tsc)', [
+      'node_modules/.bin/tsc',
+      '--incremental',
+      '--tsBuildInfoFile',
+      join(resultsFolder, 'tsc'),
+    ]),
+  ),
+  inFastRun(tool('lint', 'lint (eslint)', [programOf('lint')]), '--changed'),
+  inFastRun(
+    tool('format', 'formatting (prettier)', [
+      'node_modules/.bin/prettier',
+      '--check',
+      '--cache',
+      '--cache-strategy=content',
+      `--cache-location=${join(resultsFolder, 'prettier')}`,
+      '.',
+    ]),
+  ),
   tool('directions', 'folder directions (dependency-cruiser)', ['node_modules/.bin/depcruise', ...sourceFolders]),
   tool('dead', 'dead code (knip)', ['node_modules/.bin/knip']),
-  tool('docs-current', 'generated pages are up to date', ['scripts/docs.ts', '--check']),
+  inFastRun(tool('docs-current', 'generated pages are up to date', ['scripts/docs.ts', '--check'])),
   {
     name: 'contract-commands',
     title: 'the gate plays every change of data or roles, and every plan',
@@ -86,12 +92,12 @@ export const parts: readonly Part[] = [
   },
   { ...check('contract', 'commands, outputs and files keep what each release had'), computes: true },
   { ...check('shell', 'every shell program that runs on a node (shellcheck)'), computes: true },
-  {
+  inFastRun({
     ...check('wording', 'the words of the field, in code, tests and pages', [...sourceFolders, 'docs', '*.md']),
     computes: true,
-  },
+  }),
   check('build', 'the executable starts'),
-  { ...check('unit', 'unit tests (jest)'), fastArgs: ['--cached'] },
+  inFastRun(check('unit', 'unit tests (jest)'), '--cached'),
   suite('sync', 'synchronous mode: no acknowledged row is lost, whatever is cut', {
     testbed: 'own',
     inDefaultRun: 'always',
