@@ -14,7 +14,7 @@ import { sqlOn } from '../../harness/region/several.ts';
 import { waitForPrimary } from '../../harness/region/until.ts';
 import { data, shell } from '../../harness/region/words.ts';
 import { expect, untilFits } from '../../harness/waiting.ts';
-import { isPromotionSince, parseLines } from '../../harness/region/history.ts';
+import { isPromotionSince, parseLines } from '../../harness/endings/history-entries.ts';
 
 const cfha = (region: Monitored, ...words: readonly string[]) => region.on('admin', [region.cfha, ...words]);
 

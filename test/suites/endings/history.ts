@@ -1,7 +1,7 @@
 // The history of each ending: its entries, their causes, and phases that add up to the gap of a client.
 import { playEnding, type Ending } from '../../harness/endings/ending.ts';
 import { noteRow } from '../../harness/endings/play.ts';
-import { isPromotionSince, parseLines, type Entry } from '../../harness/region/history.ts';
+import { isPromotionSince, parseLines, type Entry } from '../../harness/endings/history-entries.ts';
 import { getPath, type Monitored } from '../../harness/region/kinds/monitored.ts';
 import { sqlOn } from '../../harness/region/several.ts';
 import { expect, untilFits } from '../../harness/waiting.ts';
