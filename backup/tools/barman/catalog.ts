@@ -1,12 +1,12 @@
 // Queries Barman, and lists its backups. The commands have their names of Barman 2, such as list-backup, which later versions also accept.
 import { join } from 'node:path';
 import type * as z from 'zod';
-import { isMissing, readText } from '../../../lib/host/files/disk.ts';
+import { isMissing, listDirectory, readText } from '../../../lib/host/files/disk.ts';
 import { catchToolError, describeFailure, ToolError, type ToolProgram } from '../external/program.ts';
 import type { BackupTablespace } from '../tool.ts';
 import { backupListSchema, backupSchema, parseOutput, type Settings, type StoredBackup } from './formats.ts';
 import { parseInfoFile } from './info-file.ts';
-import { addManifestSizes } from './manifest.ts';
+import { addManifestSizes, hasManifest } from './manifest.ts';
 
 export type BarmanProgram = ToolProgram & { readonly server: string };
 export type Barman = BarmanProgram & { readonly settings: Settings };
@@ -32,10 +32,23 @@ export async function query<T>(
   return answer;
 }
 
+/** Barman leaves out a backup without backup.info, and calls one EMPTY whose file has no status (infofile.py). */
+const recordedStates = ['STARTED', 'WAITING_FOR_WALS', 'DONE', 'SYNCING', 'FAILED'];
+
 /** `known`: backups that need not be described again. */
 export async function readCatalog(barman: Barman, known: readonly StoredBackup[]): Promise<Catalog> {
-  const [backups, problems]: [StoredBackup[], string[]] = [[], []];
-  for (const { backup_id: id, status } of await query(barman, backupListSchema, ['list-backup'])) {
+  const base = barman.settings.basebackups_directory;
+  const folders = listDirectory(base);
+  const listed = await query(barman, backupListSchema, ['list-backup']);
+  const backups: StoredBackup[] = [];
+  const problems = folders
+    .filter((id) => !listed.some(({ backup_id, status }) => backup_id === id && recordedStates.includes(status)))
+    .filter((id) => hasManifest(join(base, id, 'data')))
+    .map(
+      (id) =>
+        `the backup ${id} is damaged: ${join(base, id)} has its data, but its backup.info is missing or has no status`,
+    );
+  for (const { backup_id: id, status } of listed) {
     if (status !== 'DONE') {
       barman.warn(`cfha does not use the backup ${id}, because its status in Barman is ${status}`);
       continue;

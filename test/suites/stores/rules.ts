@@ -1,6 +1,6 @@
 // The rules that hold for every store.
 import assert from 'node:assert/strict';
-import { appendFileSync, readFileSync, rmSync, statSync, truncateSync, writeFileSync } from 'node:fs';
+import { appendFileSync, globSync, readFileSync, rmSync, statSync, truncateSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { addRow } from '../../harness/backup/points.ts';
 import { locateConfiguration } from '../../harness/backup/releases.ts';
@@ -209,6 +209,16 @@ async function skipDatabase(stage: Stage): Promise<void> {
   assert.deepEqual(listBackups(stage), before);
 }
 
+async function loseDescription(stage: Stage): Promise<void> {
+  const primary = await openPast(stage);
+  const id = listBackups(stage)[2] ?? '';
+  const files = globSync(`${locateStore(stage)}/${stage.kind.backups}/{${id}/backup.*,../meta/${id}-*}`);
+  for (const damage of [truncateSync, rmSync]) {
+    for (const file of files) damage(file);
+    await expectDamage(stage, primary, new RegExp(`BACKUP_DAMAGED.*${id}`));
+  }
+}
+
 async function protectBackups(stage: Stage): Promise<void> {
   const primary = await openPast(stage);
   const folder = join(locateStore(stage), stage.kind.backups);
@@ -227,6 +237,7 @@ export const rules: Readonly<Record<string, (stage: Stage) => Promise<void>>> = 
   'no backup builds on a damaged one, and none expires in its favour': damageParent,
   'no backup expires while the remaining WAL is damaged': expireOnlyBeforeIntactWal,
   'a backup that would skip a database is refused': skipDatabase,
+  'a backup whose description is emptied or removed is reported': loseDescription,
   'a backup that is protected against writes is restored': protectBackups,
   'one run removes only the oldest of the expired backups': expireSlowly,
   'the new primary archives the segment that the lost one had not archived': fillGap,
