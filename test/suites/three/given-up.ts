@@ -49,7 +49,11 @@ async function giveUpTimeline(stage: Stage): Promise<void> {
     const isRefused = async () => (await readAttribute(stage, node, 'evidence'))?.startsWith('diverged');
     await waitUntil(`the comparison finds that ${node} has diverged`, isRefused, 240);
     assert.doesNotMatch(await sql(stage, chosen, 'select application_name from pg_stat_replication'), RegExp(node));
-    assert.match((await stage.on(chosen, ['cfha', 'status'])).stdout, RegExp(`cfha rejoin ${node}`));
+    const { code, stdout, stderr } = await stage.on(chosen, ['cfha', 'unlock', node, '--yes']);
+    assert(
+      code === 2 && /--accept-loss \d+/.test(stdout + stderr),
+      `cfha unlock asks for no consent:\n${stdout}${stderr}`,
+    );
     await stage.must(chosen, ['cfha', 'rejoin', node, '--clone', '--yes']);
     await waitUntilStreaming(stage, node);
     await untilNotes(stage, node, 'new\nshared\n');
