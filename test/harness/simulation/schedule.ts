@@ -231,6 +231,9 @@ function hasSubscriber(seed: number, { subscriber }: Wanted): boolean {
   return subscriber ?? seed % 4 === 0;
 }
 
+const drawPauseMs = (random: Random): number =>
+  chance(random, 0.5) ? between(random, 50, 4000) : between(random, 3000, 25_000);
+
 export function scheduleOf(seed: number, wanted: Wanted = {}): Schedule {
   const random = seeded(seed);
   const drawn = {
@@ -244,7 +247,7 @@ export function scheduleOf(seed: number, wanted: Wanted = {}): Schedule {
   const faults: Fault[] = [];
   let at = calmMs;
   for (let n = 0; n < count; n++) {
-    at += chance(random, 0.5) ? between(random, 50, 4000) : between(random, 3000, 25_000);
+    at += drawPauseMs(random);
     faults.push(aFault(random, nodes, at));
   }
   // Drawn last, so that the other faults of a seed stay as they were.

@@ -103,3 +103,6 @@ it('a consent to a loss ends when another node becomes the primary (seed 83398)'
 it.each([116, 127, 144])('a running standby follows no other timeline with the number of its own (seed %i)', (seed) =>
   expect(simulate(scheduleOf(seed, { givenUp: true })).violation).toBeUndefined(),
 );
+
+it('a forced promotion of a rogue sees that the marked servers have stopped (seed 264360177)', () =>
+  expect(simulate(scheduleOf(264_360_177)).violation).toBeUndefined());

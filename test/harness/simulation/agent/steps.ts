@@ -133,11 +133,14 @@ function takeRepMode(files: Node['files'], content: string | undefined): void {
   files.names = parseRepModeConf(content ?? '');
 }
 
+const startsPromotion = ({ key, value }: NamedStep<'set attribute'>): boolean =>
+  key === 'promoting' && value !== undefined;
+
 function setAttribute(step: NamedStep<'set attribute'>, { world, node, enter, done }: Carried): void {
   const { name, lifetime } = attributes[step.key];
   const attribute = name('pg');
   checkAttributeWrite(world, node, step);
-  if (step.key === 'promoting' && step.value !== undefined) acceptLoss(world, node);
+  if (startsPromotion(step)) acceptLoss(world, node);
   const failed = node.attributesLost && chance(world.random, 0.6);
   // A write that failed may still have taken effect.
   if (!failed || chance(world.random, 0.5))

@@ -46,7 +46,7 @@ export function watch(world: World, node: Node): void {
       if (node.lrm.watch !== which) return;
       if (outcome.exit === (node.lrm.role === 'promoted' ? 'promoted' : 'success')) return again(intervalMs);
       // The CIB shows a stopped server at once. That is modelled only where a promotion waits for it, so other seeds keep their events.
-      if (outcome.exit === 'notRunning' && world.chosen !== undefined)
+      if (outcome.exit === 'notRunning' && isPromotionForced(world))
         write(world, node, { node: node.name, state: { role: undefined } });
       fail(world, node, `monitor: ${outcome.exit}`);
     };
@@ -65,3 +65,7 @@ export function fail(world: World, node: Node, why: string): void {
   const controller = controllerOf(world, node);
   if (controller !== undefined) world.hooks.evaluate(controller);
 }
+
+const isPromotionForced = ({ chosen, nodes }: World): boolean =>
+  chosen !== undefined ||
+  nodes.some(({ name, copy }) => copy.nodes[name]?.attributes.reboot['pg-accept-loss'] === 'all');

@@ -147,11 +147,14 @@ export function checkSubscriber(world: World, node: Node): void {
   const { subscriber } = world;
   const last = subscriber?.rows.length ?? 0;
   if (subscriber === undefined || last === 0 || node.server.wal[last - 1] === subscriber.rows[last - 1]) return;
-  const isAccepted = node.copy.nodes[node.name]?.attributes.reboot['pg-accept-loss'] !== undefined;
-  // After an accepted loss the subscriber stays ahead until its repair. Without a slot, it gets an error and no rows.
-  const awaitsRepair = world.chosen !== undefined && node.server.slot === undefined;
-  if (!isAccepted && !awaitsRepair)
+  if (!mayLackRows(world, node))
     broken(world, rules.ahead, `the subscriber has ${last} records, ${node.name} lacks some`);
+}
+
+/** After an accepted loss the subscriber stays ahead until its repair. Without a slot, it gets an error and no rows. */
+function mayLackRows(world: World, node: Node): boolean {
+  const isAccepted = node.copy.nodes[node.name]?.attributes.reboot['pg-accept-loss'] !== undefined;
+  return isAccepted || (world.chosen !== undefined && node.server.slot === undefined);
 }
 
 /** What the agent finds of the slots. */
