@@ -61,7 +61,8 @@ export function openProcedures(release: string): void {
       ? ['reboot:db2', 'switchover:db2', 'reboot:db1']
       : ['stop-region', 'swap', 'start-region', 'clone:db1'];
     assert.partialDeepStrictEqual(read, { ...given.procedure, kind, finished, awaitsAccept: !isRolling });
-    assert.equal(new Set(read?.finished).size, (JSON.parse(text) as { done: unknown[] }).done.length);
+    const stored = JSON.parse(text) as { done?: unknown[]; finished?: unknown[] };
+    assert.equal(new Set(read?.finished).size, (stored.done ?? stored.finished)?.length);
   }
 }
 

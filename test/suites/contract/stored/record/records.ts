@@ -48,7 +48,7 @@ export async function writeProcedures(tree: string, spec: unknown): Promise<obje
   const file = String(await load(tree, 'update/procedure.ts#procedureFile'));
   const texts: Record<string, string> = {};
   for (const [kind, place] of Object.entries(stepLists)) {
-    const procedure = { ...given.procedure, kind, finished: [] };
+    const procedure = { ...given.procedure, kind, settings: [], finished: [], awaitsAccept: false };
     const steps = (await call(tree, place, region, procedure, { command: 'true', reboot: true })) as readonly object[];
     const idle = steps.map((step) => ({ ...step, run: () => undefined }));
     // The record of a rolling update is removed after its last step, so one more step reads it.
