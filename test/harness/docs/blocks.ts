@@ -4,8 +4,11 @@ const hostsByComment = { '# on each server': 'servers', "# on the administrator'
 
 export type Block = Readonly<{ hosts: (typeof hostsByComment)[keyof typeof hostsByComment]; script: string }>;
 
+/** A block of the kind `text` shows an output. */
 export function listScripts(page: string): readonly string[] {
-  return [...page.matchAll(/^ *```.*\n([^]*?)^ *```$/gm)].map(([, script = '']) => script);
+  return [...page.matchAll(/^ *```(.*)\n([^]*?)^ *```$/gm)].flatMap(([, kind, script = '']) =>
+    kind === 'text' ? [] : script,
+  );
 }
 
 /** Returns all fenced blocks of a page. Throws if one names no hosts, so that no block escapes the test. */
