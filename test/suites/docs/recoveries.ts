@@ -101,7 +101,7 @@ async function removeRegion(stage: Stage): Promise<void> {
 async function dropTable(stage: Stage, digest: string): Promise<void> {
   await sqlOn(stage, 'db1', 'drop table sales.orders');
   await followRunbook(stage, 'docs/troubleshoot/restore-table.md', async (follow) => {
-    await follow('Steps');
+    expect(!(await follow('Steps')).includes('Not restored'), 'a part of a plain table is not restored');
   });
   await expectOrders(stage, digest, 'sales.orders_restored');
 }
