@@ -39,7 +39,7 @@ export function openBarman(job: Job, server: string): BackupTool {
       return settings.is_in_recovery === false || Boolean(settings.primary_conninfo);
     },
     canBuildOn: () => Promise.resolve(false),
-    findOmission: () => findSkippedLink(job),
+    findOmission: () => Promise.resolve(findSkippedLink(job.settings.data)),
     verifiesNewBackup: false,
     take: async (order) => takeBackup(job, await getBarman(), order),
     planTake: async (order) => planBackup(await getBarman(), order),

@@ -44,7 +44,7 @@ export function openPgBasebackup(job: Job, { directory, keepDays }: NonNullable<
       }
       await storeNewBackup(job, directory, order);
     },
-    findOmission: () => findSkippedLink(job),
+    findOmission: () => Promise.resolve(findSkippedLink(job.settings.data)),
     verifiesNewBackup: true,
     planTake: async (order) => [
       ...listStaleWorkDirectories(directory).map((name) => `remove the failed backup ${name}`),
