@@ -62,7 +62,7 @@ async function giveUpTimeline(stage: Stage): Promise<void> {
 
 export const givenUpCase: RegionCase = {
   name: 'async: no node follows another timeline with the number of one that was given up',
-  level: 'release',
+  level: 'full',
   labels: ['data-safety'],
   mode: 'async',
   play: giveUpTimeline,
