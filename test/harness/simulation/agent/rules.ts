@@ -46,6 +46,9 @@ export function shown(snapshot: Snapshot, variant: Variant, self: string): Snaps
 function withoutHistory(snapshot: Snapshot): Snapshot {
   const { session, cluster } = snapshot;
   if (session === undefined || !('answer' in session) || cluster === undefined) return snapshot;
+  // Only an election is blind. Beside a primary, a wrong timeline would keep every standby from following it.
+  const hasPrimary = Object.values(cluster.nodes).some(({ role }) => role === 'Promoted');
+  if (hasPrimary || !session.answer.inRecovery) return snapshot;
   const nodes = Object.entries(cluster.nodes).map(([name, node]) => {
     const { 'pg-timeline': _, ...forever } = node.attributes.forever;
     const { 'pg-xlog-history': __, ...reboot } = node.attributes.reboot;
