@@ -6,7 +6,7 @@ const programs = `^(${folders.join('|')})/`;
 
 /** The decisions, which are pure whatever their headers say. */
 const core =
-  '^(meta/|packaging/(package-contents|deb|rpm|notices|sbom)|agent/(snapshot|table|steps|reasons|decide|rules/)|bootstrap/(plan/|look/facts|messages/messages)|(backup|feed|maintenance)/rules/|operate/watcher/rules|sites/(rules/|status/(pair-report|site-problems)|gate/record|lease/(majority|voter)\\.|wal-retention/policy)|support/diagnose/(steps|diagnosis|text)|verify/(static/(checks|facts\\.|check|cib-queries|node-script|setting-names)|drills/(drill\\.|result|state-differences)|region/(drill|observation|situation)|measure/|report/|sites/(checks|drill|site-loss-drills|observation|site-script)))';
+  '^(meta/|packaging/(package-contents|deb|rpm|notices|sbom)|agent/(snapshot|table|steps|reasons|decide|rules/)|bootstrap/(plan/|look/facts|messages/messages)|(backup|feed|maintenance)/rules/|watcher/act/rules|sites/(rules/|status/(pair-report|site-problems)|gate/record|lease/(majority|voter)\\.|wal-retention/policy)|support/diagnose/(steps|diagnosis|text)|verify/(static/(checks|facts\\.|check|cib-queries|node-script|setting-names)|drills/(drill\\.|result|state-differences)|region/(drill|observation|situation)|measure/|report/|sites/(checks|drill|site-loss-drills|observation|site-script)))';
 
 function claimsPurity(file) {
   const [header] = /^(\/\/.*\n)*/.exec(readFileSync(`${__dirname}/${file}`, 'utf8'));
@@ -27,12 +27,8 @@ const doors = [
   '^lib/postgres/client/session\\.ts$',
 ];
 
-/** What only presents the state of a region (`operate/state/`). */
-const presenters = [
-  '^(health|operate/(check|watch))/',
-  '^operate/(status|status/(status-text|node-table)|recorder/(region-record|events))\\.ts$',
-  '^operate/observation/(endpoint-status|fleet|remote-status|status-object)\\.ts$',
-];
+/** What only presents the report on a region (`status/report/`). */
+const presenters = ['^(health|status/present)/', '^operate/recorder/events\\.ts$'];
 
 const directions = folders.flatMap((folder) => {
   const closed = folders.filter((other) => other !== folder && !allowedImports.get(folder).includes(other));
@@ -88,7 +84,7 @@ module.exports = {
       severity: 'error',
       from: { path: presenters },
       to: {
-        path: '^(lib/pacemaker/cib/|operate/(cib-query|local-query|readiness/|status/(facts|findings|region-status|fencing/)))',
+        path: '^(lib/pacemaker/cib/|status/(collect|facts)/)',
       },
     },
     {

@@ -2,7 +2,7 @@
 import type { Argv } from '../lib/host/processes/exec.ts';
 import { isSameNode } from '../lib/pacemaker/node-name.ts';
 import { findNode, getNodeName, type View } from '../lib/pacemaker/cib/region-view.ts';
-import { parseExitReason } from './status/exit-reason.ts';
+import { parseExitReason } from '../status/facts/exit-reason.ts';
 import {
   buildRunStep,
   endCommand,

@@ -15,20 +15,20 @@ import {
   type ActionContext,
 } from '../agent/context.ts';
 import { readParameters, type Environment } from '../agent/invocation.ts';
-import { lookAtStorage } from './storage/facts.ts';
-import { describeHang } from './storage/problems.ts';
+import { lookAtStorage } from '../status/collect/storage.ts';
+import { describeHang } from '../status/judge/cluster/storage.ts';
 import { monotonicMs } from '../lib/host/clock.ts';
 import { OperationalError, type Exec } from '../lib/host/processes/exec.ts';
 import { findUser, getOwnIdentity } from '../lib/host/identity.ts';
 import { createSpawnExec } from '../lib/host/processes/spawn.ts';
-import { describeCibQueryFailure } from './cib-query.ts';
+import { describeCibQueryFailure } from '../status/collect/cib-query.ts';
 import { defaultLogPath, readLastLoggedFailure } from '../lib/pacemaker/failure-log.ts';
 import { queryCibArgv } from '../lib/pacemaker/cib/state.ts';
 import { parseCibConfiguration, type Configuration } from '../lib/pacemaker/cib/configuration.ts';
 import type { Output } from '../lib/host/terminal.ts';
 import { isPostgresAgent } from '../meta/agent-names.ts';
 import { formatReason } from '../agent/reasons.ts';
-import { readBlockingFencings } from './fencing/history.ts';
+import { readBlockingFencings } from '../status/collect/fencing/history.ts';
 import type { Problem } from '../meta/status-problems.ts';
 import { describeSystemError } from '../lib/host/system-error.ts';
 

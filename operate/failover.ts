@@ -3,7 +3,7 @@ import type { Argv } from '../lib/host/processes/exec.ts';
 import { writeAttributeArgv } from '../lib/pacemaker/attributes.ts';
 import { attributes } from '../meta/attributes.ts';
 import { isSameNode } from '../lib/pacemaker/node-name.ts';
-import { findMaintenanceObjection } from './status/pause-text.ts';
+import { findMaintenanceObjection } from '../status/judge/cluster/pause-text.ts';
 import {
   endCommand,
   firstDefined,
@@ -14,7 +14,7 @@ import {
   type RegionCommand,
   refuseIf,
 } from './region-command.ts';
-import { listCandidateLosses, isRecordedEligible, listPossibleLosses } from './status/promotion-loss.ts';
+import { listCandidateLosses, isRecordedEligible, listPossibleLosses } from '../status/judge/cluster/promotion-loss.ts';
 import {
   getNodeName,
   findNode,
@@ -24,9 +24,9 @@ import {
   type NodeView,
   type View,
 } from '../lib/pacemaker/cib/region-view.ts';
-import { findStandbySiteObjection } from './status/advice/remedies.ts';
+import { findStandbySiteObjection } from '../status/judge/nodes/node-problems.ts';
 import { quorumRemedy } from '../meta/status-problems.ts';
-import { awaitsFencing, describeConfirmOff } from './status/fencing/failed-fencing.ts';
+import { awaitsFencing, describeConfirmOff } from '../status/judge/fencing/failed-fencing.ts';
 import {
   buildReaderConstraintId,
   formatReaders,

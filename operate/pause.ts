@@ -8,8 +8,12 @@ import {
   type NodeView,
   type View,
 } from '../lib/pacemaker/cib/region-view.ts';
-import { predictReactionToResume, type ServerStates } from './status/pause-end.ts';
-import { formatEndMaintenanceCommand, isManualMaintenance, formatLocalTime } from './status/pause-text.ts';
+import { predictReactionToResume, type ServerStates } from '../status/judge/cluster/pause-end.ts';
+import {
+  formatEndMaintenanceCommand,
+  isManualMaintenance,
+  formatLocalTime,
+} from '../status/judge/cluster/pause-text.ts';
 import {
   endCommand,
   firstDefined,

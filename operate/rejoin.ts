@@ -2,16 +2,16 @@
 // backup) into a node attribute. The agent reads that attribute in its `start` action. The agent rewinds or clones the data, and publishes
 // its progress in another attribute.
 import { isSameNode } from '../lib/pacemaker/node-name.ts';
-import { findMaintenanceObjection } from './status/pause-text.ts';
+import { findMaintenanceObjection } from '../status/judge/cluster/pause-text.ts';
 import type { Argv } from '../lib/host/processes/exec.ts';
 import { createBanArgv, deleteConstraintArgv } from '../lib/pacemaker/cib/temporary-ban.ts';
 import { writeAttributeArgv } from '../lib/pacemaker/attributes.ts';
 import { attributes } from '../meta/attributes.ts';
 import type { RejoinMethod } from '../meta/parameter-types.ts';
 import { cleanupArgv, hasFailedAgain } from './cleanup.ts';
-import { parseExitReason, type ExitReason } from './status/exit-reason.ts';
-import { describeDivergedWal } from './status/advice/refused-start.ts';
-import { listRejoins, formatRejoinProgress } from './status/rejoin-progress.ts';
+import { parseExitReason, type ExitReason } from '../status/facts/exit-reason.ts';
+import { describeDivergedWal } from '../status/judge/nodes/refused-start.ts';
+import { listRejoins, formatRejoinProgress } from '../status/facts/rejoin-progress.ts';
 import {
   describeStandbyStopWait,
   endCommand,

@@ -14,7 +14,7 @@ import {
 import type { Argv } from '../lib/host/processes/exec.ts';
 import { writeAttributeArgv } from '../lib/pacemaker/attributes.ts';
 import { attributes } from '../meta/attributes.ts';
-import { findMaintenanceObjection } from './status/pause-text.ts';
+import { findMaintenanceObjection } from '../status/judge/cluster/pause-text.ts';
 import {
   endCommand,
   firstDefined,

@@ -21,7 +21,7 @@ import {
   type NodeView,
   type View,
 } from '../lib/pacemaker/cib/region-view.ts';
-import { findMaintenanceObjection } from './status/pause-text.ts';
+import { findMaintenanceObjection } from '../status/judge/cluster/pause-text.ts';
 import {
   describeFollowing,
   isFollowing,

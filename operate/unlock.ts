@@ -1,7 +1,7 @@
 // cfha unlock: start a former primary whose start the agent refuses because of the file PGSQL.lock. That file protects WAL that the new
 // primary might lack. To discard such WAL, an administrator must give its exact number of bytes.
-import { readAgentParameters } from './status/agent-parameters.ts';
-import { describeDivergedWal } from './status/advice/refused-start.ts';
+import { readAgentParameters } from '../status/facts/agent-parameters.ts';
+import { describeDivergedWal } from '../status/judge/nodes/refused-start.ts';
 import { buildConsentStep, waitForStreaming, listRejoinRefusals, nextClearFailuresStep } from './rejoin.ts';
 import {
   endCommand,

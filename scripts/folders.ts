@@ -7,14 +7,16 @@ const features = {
   bootstrap: ['feed'],
   clients: ['bootstrap'],
   feed: [],
-  health: ['operate'],
+  health: ['status'],
   maintenance: [],
-  operate: ['agent'],
+  operate: ['agent', 'status'],
   sites: ['backup', 'bootstrap', 'wal'],
-  support: ['bootstrap', 'operate', 'verify'],
-  update: ['bootstrap', 'operate'],
-  verify: ['bootstrap', 'operate', 'sites'],
+  status: ['agent'],
+  support: ['bootstrap', 'operate', 'status', 'verify'],
+  update: ['bootstrap', 'operate', 'status'],
+  verify: ['bootstrap', 'operate', 'sites', 'status'],
   wal: [],
+  watcher: ['agent', 'operate', 'status'],
 };
 
 export const allowedImports = new Map<string, readonly string[]>([

@@ -6,8 +6,8 @@ import { writeAttributeArgv } from '../lib/pacemaker/attributes.ts';
 import { findNode, isPrimary, findPrimaryNode, getAttribute, type View } from '../lib/pacemaker/cib/region-view.ts';
 import { cloneResourceArgv, disableCloneArgv, enableCloneArgv } from '../lib/pacemaker/clone-resource.ts';
 import { attributes, type AttributeKey } from '../meta/attributes.ts';
-import { readAgentParameters } from '../operate/status/agent-parameters.ts';
-import { formatRejoinProgress, listRejoins } from '../operate/status/rejoin-progress.ts';
+import { readAgentParameters } from '../status/facts/agent-parameters.ts';
+import { formatRejoinProgress, listRejoins } from '../status/facts/rejoin-progress.ts';
 import { addFeedMarking, markFeedsIncomplete } from './feeds/positions.ts';
 import { createStep, type Procedure, type Step } from './procedure.ts';
 import {

@@ -35,7 +35,7 @@ export const checkDeclaration = declareCommand({
     return 3;
   },
   run: async ({ name, warning, critical, list, resource }, { output }) => {
-    const { checkCommand, listServicesCommand } = await import('../../operate/check/command.ts');
+    const { checkCommand, listServicesCommand } = await import('../../status/present/check/command.ts');
     return list ? listServicesCommand(output) : await checkCommand({ name, warning, critical, resource }, output);
   },
 });

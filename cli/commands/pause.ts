@@ -52,7 +52,7 @@ export const resumeDeclaration = declareCommand({
   run: async (options, { terminal }) => {
     const { performRegionCommand } = await import('../../operate/change/perform.ts');
     const { resumeRegion } = await import('../../operate/pause.ts');
-    const { readServerStates } = await import('../../operate/server-states.ts');
+    const { readServerStates } = await import('../../status/collect/server/server-states.ts');
     return performRegionCommand(
       async (view, exec) => resumeRegion(view.pause === undefined ? {} : await readServerStates(view, exec)),
       options,

@@ -1,11 +1,11 @@
 // cfha status
 import type { Output } from '../../lib/host/terminal.ts';
-import type { StatusSource } from '../../operate/watch/command.ts';
+import type { StatusSource } from '../../status/present/watch/command.ts';
 import { declareCommand } from '../declaration.ts';
 import { resourceOption } from '../options/shared.ts';
 import { openRegionNodes } from '../region-nodes.ts';
 import { printFromReportArchive } from '../report-file.ts';
-import type { RemoteRegion } from '../../operate/observation/remote-status.ts';
+import type { RemoteRegion } from '../../status/present/remote/remote-status.ts';
 import { declareSwitch, declareText } from '../options/values.ts';
 
 export const statusDeclaration = declareCommand({
@@ -62,10 +62,10 @@ async function showStatus(names: readonly string[], { json, watch }: StatusOptio
   const files = names.filter((name) => /\.ya?ml$/.test(name));
   if (files.length === 0 && names.length < 2) {
     if (watch) {
-      const { createLocalSource } = await import('../../operate/watch/sources.ts');
+      const { createLocalSource } = await import('../../status/present/watch/sources.ts');
       return watchStatus([createLocalSource(names[0])], output);
     }
-    const { statusCommand } = await import('../../operate/status.ts');
+    const { statusCommand } = await import('../../status/command.ts');
     return statusCommand({ resource: names[0], json }, output);
   }
   if (files.length < names.length) {
@@ -83,7 +83,7 @@ async function showRemoteStatus(
   { json, watch }: StatusOptions,
   output: Output,
 ): Promise<number> {
-  const { createSshRegion } = await import('../../operate/observation/remote-status.ts');
+  const { createSshRegion } = await import('../../status/present/remote/remote-status.ts');
   const opened = await Promise.all(files.map((file) => openRegionNodes(file, output)));
   const regions = opened.filter((nodes) => nodes !== undefined);
   try {
@@ -104,7 +104,7 @@ async function showEndpointStatus(
   { host = [], fleet, ...options }: EndpointOptions,
   output: Output,
 ): Promise<number> {
-  const { createEndpointRegion, readFleetFile } = await import('../../operate/observation/fleet.ts');
+  const { createEndpointRegion, readFleetFile } = await import('../../status/present/remote/fleet.ts');
   const { OperationalError } = await import('../../lib/host/processes/exec.ts');
   try {
     if (names.length > 0)
@@ -130,14 +130,18 @@ async function showRegions(
   output: Output,
 ): Promise<number> {
   if (!watch)
-    return (await import('../../operate/observation/remote-status.ts')).remoteStatusCommand(regions, { json }, output);
-  const { createRemoteSource } = await import('../../operate/watch/sources.ts');
+    return (await import('../../status/present/remote/remote-status.ts')).remoteStatusCommand(
+      regions,
+      { json },
+      output,
+    );
+  const { createRemoteSource } = await import('../../status/present/watch/sources.ts');
   return watchStatus(regions.map(createRemoteSource), output);
 }
 
 async function watchStatus(sources: readonly StatusSource[], output: Output): Promise<number> {
   const { openScreen } = await import('../../lib/host/screen.ts');
-  const { watchStatusCommand } = await import('../../operate/watch/command.ts');
+  const { watchStatusCommand } = await import('../../status/present/watch/command.ts');
   const screen = openScreen();
   if (screen !== undefined) return watchStatusCommand(sources, screen);
   output.err('cfha: --watch needs a terminal. In a script, use cfha status --json\n');

@@ -59,7 +59,7 @@ export const switchoverDeclaration = declareCommand({
       return resumePoolersCommand(options, terminal());
     }
     if (toPreferred === true) {
-      const { runReturn } = await import('../../operate/placement/return-run.ts');
+      const { runReturn } = await import('../../watcher/act/placement/return-run.ts');
       return runReturn(options, terminal());
     }
     if (scheduled !== undefined) {

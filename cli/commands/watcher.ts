@@ -55,14 +55,14 @@ export const watcherDeclaration = declareCommand({
   },
   run: async ({ resource, reportOnly, powerOn, storageGuard, install, measureOnly, ...options }, { output }) => {
     const { storageLimit = selectDefaultStorageLimit(reportOnly) } = options;
-    const { installMeasurements, runMeasurements } = await import('../../operate/measurements/service.ts');
+    const { installMeasurements, runMeasurements } = await import('../../watcher/service.ts');
     if (install === true) return installMeasurements(resource, options, output);
     if (measureOnly === true) return runMeasurements(resource, output);
     if (storageGuard) {
-      const { runStorageGuard } = await import('../../operate/storage/guard.ts');
+      const { runStorageGuard } = await import('../../watcher/storage/guard.ts');
       return runStorageGuard({ resource, limitSeconds: storageLimit }, output);
     }
-    const { runWatcher } = await import('../../operate/watcher/command.ts');
+    const { runWatcher } = await import('../../watcher/command.ts');
     return runWatcher({ resource, reportOnly, powerOn, storageLimit }, output);
   },
 });

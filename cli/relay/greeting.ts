@@ -5,7 +5,7 @@ import { createSpawnExec } from '../../lib/host/processes/spawn.ts';
 import { readLocalName } from '../../lib/pacemaker/attributes.ts';
 import { findPrimaryNode } from '../../lib/pacemaker/cib/region-view.ts';
 import { parseCorosyncConf } from '../../lib/pacemaker/corosync/conf.ts';
-import { readRegion } from '../../operate/cib-query.ts';
+import { readRegion } from '../../status/collect/cib-query.ts';
 import type { Greeting } from '../../lib/host/relay/messages.ts';
 import { listUndelayedStandbys } from '../../lib/pacemaker/standbys.ts';
 

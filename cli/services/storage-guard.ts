@@ -1,7 +1,7 @@
 // The bundle of the storage guard, as the watcher starts it.
 import { standardOutput } from '../../lib/host/terminal.ts';
 import { isValidStorageLimit } from '../../meta/watcher.ts';
-import { runStorageGuard } from '../../operate/storage/guard.ts';
+import { runStorageGuard } from '../../watcher/storage/guard.ts';
 import { flag, parseWholeNumber, readServiceOptions, text, type StartService } from './call.ts';
 
 export const startService: StartService = (args) => {

@@ -1,8 +1,8 @@
 // The bundle of cfha-watcher.service and cfha-measure.service.
 import { standardOutput } from '../../lib/host/terminal.ts';
 import { isValidStorageLimit, selectDefaultStorageLimit } from '../../meta/watcher.ts';
-import { runMeasurements } from '../../operate/measurements/service.ts';
-import { runWatcher } from '../../operate/watcher/command.ts';
+import { runMeasurements } from '../../watcher/service.ts';
+import { runWatcher } from '../../watcher/command.ts';
 import { flag, parseWholeNumber, readServiceOptions, text, type StartService } from './call.ts';
 
 const options = { resource: text, 'storage-limit': text, 'report-only': flag, 'power-on': flag, 'measure-only': flag };

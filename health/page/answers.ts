@@ -1,5 +1,5 @@
 // Draws the verdict, the advice and the answers of `cfha status`. Pure.
-import type { Answer } from '../../operate/status/status-text.ts';
+import type { Answer } from '../../status/present/status-text.ts';
 import { element as e, type Content, type Html } from './html.ts';
 import { drawSign, type Tone } from './parts.ts';
 import type { Summary } from './summary.ts';

@@ -1,6 +1,6 @@
 // Draws the results of the backup jobs. The status's warnings decide which of them are overdue. Pure.
 import type { RegionRecord } from '../../lib/pacemaker/status-record.ts';
-import type { StatusObject } from '../../operate/observation/status-object.ts';
+import type { StatusObject } from '../../status/report/status-object.ts';
 import { element as e, type Content, type Html } from './html.ts';
 import { describeAge, drawNote, drawSection, drawSign, drawTime, type Tone } from './parts.ts';
 

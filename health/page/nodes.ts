@@ -1,8 +1,8 @@
 // Draws the nodes as a tree: the clients' address, the primary, and a line of replication to each other node. Pure.
 import { isSameNode } from '../../lib/pacemaker/node-name.ts';
-import type { ReportedNode, StatusObject } from '../../operate/observation/status-object.ts';
-import { isUnknown } from '../../operate/status/answer.ts';
-import { describeNode, isSynchronous } from '../../operate/status/node-table.ts';
+import type { ReportedNode, StatusObject } from '../../status/report/status-object.ts';
+import { isUnknown } from '../../status/judge/answer.ts';
+import { describeNode, isSynchronous } from '../../status/present/node-table.ts';
 import { element as e, type Content, type Html } from './html.ts';
 import { drawNote, drawSection, drawSign, type Tone } from './parts.ts';
 import type { Summary } from './summary.ts';

@@ -1,6 +1,6 @@
 // The parts that the sections of the page share. Pure.
 import { unitMs } from '../../lib/units/duration.ts';
-import { formatLocalTime } from '../../operate/status/pause-text.ts';
+import { formatLocalTime } from '../../status/judge/cluster/pause-text.ts';
 import { element as e, type Content, type Html } from './html.ts';
 
 /** How good a state is. Each tone has a colour and a sign, and the page says the same in words. */

@@ -2,9 +2,9 @@
 import { isSameNode } from '../../lib/pacemaker/node-name.ts';
 import { selectSite, type SiteSummary } from '../../lib/pair/site-record.ts';
 import { formatSize } from '../../lib/units/size.ts';
-import { combineStatus, nodeStatusSchema, type NodeStatus } from '../../operate/observation/endpoint-status.ts';
-import { describeVerdict, type ReportedNode, type StatusObject } from '../../operate/observation/status-object.ts';
-import { listAnswers, type Answer } from '../../operate/status/status-text.ts';
+import { combineStatus, nodeStatusSchema, type NodeStatus } from '../../status/present/remote/endpoint-status.ts';
+import { describeVerdict, type ReportedNode, type StatusObject } from '../../status/report/status-object.ts';
+import { listAnswers, type Answer } from '../../status/present/status-text.ts';
 import type { HealthCheckResult } from '../answer.ts';
 import { buildNodeStatusBody } from '../node-status.ts';
 import type { Tone } from './parts.ts';

@@ -1,7 +1,7 @@
 // Performs a command that changes a running region: makes its plan, prepares the shutdown of the primary, and pauses the poolers.
 import { changedPlanMessage, performChange, type ChangeOptions, type Proposal } from '../../lib/command/change.ts';
 import { printPlan } from '../../lib/command/plan.ts';
-import { readRegion } from '../cib-query.ts';
+import { readRegion } from '../../status/collect/cib-query.ts';
 import { performSteps, pollIntervalMs, type StepContext } from './step-loop.ts';
 import { createStepPrinter } from './step-printer.ts';
 import { isDeepStrictEqual } from 'node:util';
@@ -15,7 +15,7 @@ import { readPoolers, type Poolers } from '../../lib/postgres/client/pooler.ts';
 import { isPromotionPlan } from '../history/signs.ts';
 import { checkpointBeforePause, createPoolerPauseToggle } from '../switchover/pooler-pause.ts';
 import { findUnloggedLoss, warnAboutUnloggedTables } from '../switchover/unlogged-query.ts';
-import { prepareShutdown } from '../recovery/preparation.ts';
+import { prepareShutdown } from './preparation.ts';
 
 export type RegionCommandOptions = ChangeOptions & {
   readonly resource: string | undefined;

@@ -4,9 +4,9 @@ import { monotonicMs, timeOfDayMs } from '../../lib/host/clock.ts';
 import { OperationalError, type Exec } from '../../lib/host/processes/exec.ts';
 import { selectNextStep, type CommandStep, type CommandProgress, type RegionCommand } from '../region-command.ts';
 import { getAttribute, type View } from '../../lib/pacemaker/cib/region-view.ts';
-import { watchReplayPosition } from '../observation/replay-position.ts';
+import { watchReplayPosition } from './replay-position.ts';
 import { watchRecoveryRecords } from '../../meta/recovery-record.ts';
-import { listRecoveries } from '../recovery/steps.ts';
+import { listRecoveries } from '../../status/judge/nodes/recovery.ts';
 
 export const pollIntervalMs = 250;
 

@@ -4,7 +4,7 @@ import type { Terminal } from '../../lib/host/terminal.ts';
 import { findNode, type View } from '../../lib/pacemaker/cib/region-view.ts';
 import { performRegionCommand, type RegionCommandOptions } from '../change/perform.ts';
 import type { RegionCommand } from '../region-command.ts';
-import { awaitsFencing } from '../status/fencing/failed-fencing.ts';
+import { awaitsFencing } from '../../status/judge/fencing/failed-fencing.ts';
 import { nextConfirmationStep, planConfirmation } from './confirmation.ts';
 import { lookForSignsOfLife } from './signs-of-life.ts';
 

@@ -19,8 +19,8 @@ import {
   type CommandProgress,
   type CommandStep,
 } from '../region-command.ts';
-import { awaitsFencing } from '../status/fencing/failed-fencing.ts';
-import { isRecordedEligible } from '../status/promotion-loss.ts';
+import { awaitsFencing } from '../../status/judge/fencing/failed-fencing.ts';
+import { isRecordedEligible } from '../../status/judge/cluster/promotion-loss.ts';
 import type { SignsOfLife } from './signs-of-life.ts';
 
 /** `signs`: undefined if cfha has not looked for them. */

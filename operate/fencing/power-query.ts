@@ -4,7 +4,7 @@ import { runInOwnUnitArgv } from '../../lib/host/processes/systemd.ts';
 import { formatAgentInput, listHiddenOptions, powerOffExitCode } from '../../lib/pacemaker/fencing/agent-call.ts';
 import { getAgentName, usesDisk, type Device, type PowerQuery } from '../../lib/pacemaker/fencing/device.ts';
 import { summariseAgentError } from '../../lib/pacemaker/fencing/agent-error.ts';
-import { locateAgent, revealSecrets } from './device-files.ts';
+import { locateAgent, revealSecrets } from '../../status/collect/fencing/device-files.ts';
 
 export type PowerAnswer = { readonly power?: 'on' | 'off'; readonly problem?: string };
 

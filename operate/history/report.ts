@@ -1,6 +1,6 @@
 // The text and the JSON object of `cfha history`.
 import { cleanLine } from '../../lib/host/foreign-text.ts';
-import { formatLocalTime } from '../status/pause-text.ts';
+import { formatLocalTime } from '../../status/judge/cluster/pause-text.ts';
 import type { HistoryEntry } from './entry.ts';
 
 export const entryKindLabels: Readonly<Record<HistoryEntry['kind'], string>> = {

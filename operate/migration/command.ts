@@ -16,8 +16,12 @@ import { timeOfDayMs } from '../../lib/host/clock.ts';
 import { OperationalError, type Exec } from '../../lib/host/processes/exec.ts';
 import { createSpawnExec } from '../../lib/host/processes/spawn.ts';
 import { queryCibArgv } from '../../lib/pacemaker/cib/state.ts';
-import { queryLocalServer } from '../local-query.ts';
-import { primaryTimelineSql, parsePrimaryTimeline, findStalePromotions } from '../status/timeline-records.ts';
+import { queryLocalServer } from '../../status/collect/server/local-query.ts';
+import {
+  primaryTimelineSql,
+  parsePrimaryTimeline,
+  findStalePromotions,
+} from '../../status/judge/cluster/timeline-records.ts';
 import { parseRegionView } from '../../lib/pacemaker/cib/region-view.ts';
 import { buildAdoptionCibPaths, type ResourceState } from '../../lib/pacemaker/cib/migration.ts';
 import type { Terminal } from '../../lib/host/terminal.ts';

@@ -20,16 +20,16 @@ import {
   type RegionRecord,
   type TimelineEnd,
 } from '../../lib/pacemaker/status-record.ts';
-import { queryCib } from '../cib-query.ts';
+import { queryCib } from '../../status/collect/cib-query.ts';
+import { collectStatusFacts, readCorosyncConf } from '../../status/collect/facts.ts';
 import type { HistoryEntry } from '../history/entry.ts';
 import { buildEntryJson } from '../history/report.ts';
-import { planProblemCodesUpdate, publishProblemCodesArgv } from '../observation/node-reports.ts';
+import { planProblemCodesUpdate, publishProblemCodesArgv } from '../../status/judge/node-reports.ts';
 import type { EventFacts } from './events.ts';
 import { openOutbox } from './outbox.ts';
-import { buildRegionRecord } from './region-record.ts';
+import { buildRegionRecord } from '../../status/present/region-record.ts';
 import { readTimelineEnds, readOwnHistory, retentionMs, type HistorySource } from './saved-history.ts';
-import { collectStatusFacts, readCorosyncConf } from '../state/read.ts';
-import { buildRegionState, type RegionState } from '../state/region-state.ts';
+import { buildRegionState, type RegionState } from '../../status/report/region-state.ts';
 
 /**
  * The interval between two runs of each of the recorder's tasks. A shorter interval would gain little: most values in the status come from

@@ -15,7 +15,7 @@ import { runInOwnUnitArgv } from '../../lib/host/processes/systemd.ts';
 import { limits } from '../../lib/limits.ts';
 import { deliveryFailureFile, monitoringFile, statusStateDirectory } from '../../lib/pacemaker/status-record.ts';
 import { findEvents, type EventFacts, type EventMemory, type RegionEvent } from './events.ts';
-import { readJsonFile, writeJsonIfChanged } from './saved-files.ts';
+import { readJsonFile, writeJsonIfChanged } from '../../lib/host/files/json-files.ts';
 import { isRootControlledFile } from '../../lib/host/files/as-owner.ts';
 
 const outboxFile = `${statusStateDirectory}/events.json`;

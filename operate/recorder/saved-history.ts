@@ -15,8 +15,8 @@ import { historyMessageCodes, buildMessageKey } from '../history/message-entries
 import type { HistoryEntry } from '../history/entry.ts';
 import { buildHistoryScript, parseNodeRecords, removeRepeatedLines, savedLinesFile } from '../history/node-script.ts';
 import { createLastWriteLine, createPrimaryLine, parseLoggedEvents, type RegionResources } from '../history/signs.ts';
-import { queryLocalServer } from '../local-query.ts';
-import { writeJsonIfChanged } from './saved-files.ts';
+import { queryLocalServer } from '../../status/collect/server/local-query.ts';
+import { writeJsonIfChanged } from '../../lib/host/files/json-files.ts';
 
 /** How long the saved log lines are retained: one year. */
 export const retentionMs = 366 * 86_400_000;

@@ -3,7 +3,7 @@ import type { Exec } from '../../lib/host/processes/exec.ts';
 import type { Terminal } from '../../lib/host/terminal.ts';
 import type { View } from '../../lib/pacemaker/cib/region-view.ts';
 import { calculateConstraintExpiry, performRegionCommand, type RegionCommandOptions } from '../change/perform.ts';
-import { queryLocalServer } from '../local-query.ts';
+import { queryLocalServer } from '../../status/collect/server/local-query.ts';
 import { listKnownReceivers, parseShutdownBlockers, shutdownBlockersSql } from './shutdown-blockers.ts';
 import { createSwitchoverCommand } from './switchover.ts';
 

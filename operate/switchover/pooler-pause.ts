@@ -16,7 +16,7 @@ import { describeSessionFailure } from '../../lib/postgres/client/failure.ts';
 import { readPoolers, withPoolerConsole, type Poolers } from '../../lib/postgres/client/pooler.ts';
 import type { Session } from '../../lib/postgres/client/session.ts';
 import { quoteIdentifier } from '../../lib/postgres/sql/quoting.ts';
-import { createMonitorContext } from '../local-query.ts';
+import { createMonitorContext } from '../../status/collect/server/local-query.ts';
 import { regionFileAdvice } from '../../lib/region-variable.ts';
 
 const lockFile = '/run/cfha-poolers/pause.lock';

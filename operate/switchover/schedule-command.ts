@@ -7,10 +7,10 @@ import { getInvokedPath } from '../../lib/host/processes/own-executable.ts';
 import type { Terminal } from '../../lib/host/terminal.ts';
 import { readLocalName } from '../../lib/pacemaker/attributes.ts';
 import { performRegionCommand, type RegionCommandOptions } from '../change/perform.ts';
-import { readRegion } from '../cib-query.ts';
+import { readRegion } from '../../status/collect/cib-query.ts';
 import { cancelScheduledSwitchover, scheduleSwitchover } from './schedule.ts';
 import { findReasonToCancelSwitchover } from './scheduled-run.ts';
-import { readRegionStatus } from '../state/read.ts';
+import { readRegionStatus } from '../../status/read.ts';
 import { formatCaller } from '../../lib/host/identity.ts';
 import { parseStartTime } from '../time-input.ts';
 

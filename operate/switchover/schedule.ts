@@ -7,7 +7,7 @@ import { getNodeName, findPrimaryNode, type View } from '../../lib/pacemaker/cib
 import { formatUnit, startWithTimers } from '../../lib/host/system-files/unit-text.ts';
 import { unitFilePath } from '../../lib/host/processes/systemd.ts';
 import { installUnitsArgv } from '../../lib/host/system-files/installation.ts';
-import { formatLocalTime } from '../status/pause-text.ts';
+import { formatLocalTime } from '../../status/judge/cluster/pause-text.ts';
 import { findSwitchoverTarget } from './switchover.ts';
 import {
   endCommand,

@@ -10,10 +10,10 @@ import { readLocalName } from '../../lib/pacemaker/attributes.ts';
 import { recordSwitchoverResultArgv, type ScheduledSwitchover } from '../../lib/pacemaker/cib/schedule.ts';
 import type { View } from '../../lib/pacemaker/cib/region-view.ts';
 import { switchoverCommand } from './command.ts';
-import { readRegion } from '../cib-query.ts';
+import { readRegion } from '../../status/collect/cib-query.ts';
 import { findDueSchedule, removeTimerArgv } from './schedule.ts';
-import { readRegionStatus } from '../state/read.ts';
-import type { RegionStatus } from '../status/region-status.ts';
+import { readRegionStatus } from '../../status/read.ts';
+import type { RegionStatus } from '../../status/judge/region-status.ts';
 
 /** A switchover is cancelled if its start would be delayed by more than this time. */
 const maxStartDelayMs = 300_000;

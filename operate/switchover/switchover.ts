@@ -1,8 +1,8 @@
 // cfha switchover: Pacemaker demotes the primary and promotes a standby, without data loss. A temporary constraint forbids the promotion of
 // the old primary. The constraint expires by itself if this process is killed.
-import { readCause } from '../status/answer.ts';
-import { findMaintenanceObjection } from '../status/pause-text.ts';
-import { readPromotionObstacle } from '../status/advice/standby-obstacle.ts';
+import { readCause } from '../../status/judge/answer.ts';
+import { findMaintenanceObjection } from '../../status/judge/cluster/pause-text.ts';
+import { readPromotionObstacle } from '../../status/judge/nodes/standby-obstacle.ts';
 import {
   describeRoleChangeWait,
   endCommand,
@@ -28,8 +28,8 @@ import {
   type View,
 } from '../../lib/pacemaker/cib/region-view.ts';
 import { quorumRemedy } from '../../meta/status-problems.ts';
-import { findDamagedNodes } from '../observation/job-findings.ts';
-import { isRecordedEligible } from '../status/promotion-loss.ts';
+import { findDamagedNodes } from '../../status/judge/cluster/job-findings.ts';
+import { isRecordedEligible } from '../../status/judge/cluster/promotion-loss.ts';
 import { createBanArgv, deleteConstraintArgv } from '../../lib/pacemaker/cib/temporary-ban.ts';
 import { nodeChangeAdvice, parseNodeChangeId } from '../../lib/pacemaker/node-change.ts';
 import { listPromotableNodes } from '../../lib/pacemaker/standbys.ts';

@@ -14,7 +14,7 @@ import {
   type UnloggedTable,
 } from '../../lib/postgres/server/unlogged.ts';
 import { quoteLiteral } from '../../lib/postgres/sql/quoting.ts';
-import { createMonitorContext } from '../local-query.ts';
+import { createMonitorContext } from '../../status/collect/server/local-query.ts';
 import type { RegionCommand } from '../region-command.ts';
 
 const timeoutMs = 10_000;

@@ -6,7 +6,7 @@ import { collectFacts } from '../../verify/static/facts-collection.ts';
 import { diagnoseRegion, type Diagnosis, type DiagnosedProblem } from './diagnosis.ts';
 import { formatDiagnosis } from './text.ts';
 import { predictNodeLosses } from './node-loss.ts';
-import { parseStatusJson } from '../../operate/observation/status-object.ts';
+import { parseStatusJson } from '../../status/report/status-object.ts';
 import type { JudgedCheck } from '../../verify/static/check.ts';
 import { judgeStaticChecks } from '../../verify/static/checks.ts';
 

@@ -9,7 +9,7 @@ import { parseJson } from '../../lib/json.ts';
 import { formatLimit, limits } from '../../lib/limits.ts';
 import type { HistoryEntry } from '../../operate/history/entry.ts';
 import { buildEntryJson, formatHistory } from '../../operate/history/report.ts';
-import { parseStatusJson } from '../../operate/observation/status-object.ts';
+import { parseStatusJson } from '../../status/report/status-object.ts';
 import type { Diagnosis } from '../diagnose/diagnosis.ts';
 import { formatDiagnosis } from '../diagnose/text.ts';
 import { formatChecks } from '../../verify/report/static-text.ts';

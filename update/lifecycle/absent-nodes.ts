@@ -3,7 +3,7 @@ import { executablePath } from '../../bootstrap/inventory/paths.ts';
 import { createSpawnExec } from '../../lib/host/processes/spawn.ts';
 import { findNode, type View } from '../../lib/pacemaker/cib/region-view.ts';
 import { probeHost } from '../../operate/fencing/signs-of-life.ts';
-import { awaitsFencing } from '../../operate/status/fencing/failed-fencing.ts';
+import { awaitsFencing } from '../../status/judge/fencing/failed-fencing.ts';
 import { listNodes, runOn, waitUntil } from '../region.ts';
 import { failIf, type ReachedRegion, type Step } from './plan.ts';
 import { describeSilence, surveyRegion } from './survey.ts';

@@ -2,8 +2,8 @@
 import { findNode, findPrimaryNode, getAttribute, type View } from '../../lib/pacemaker/cib/region-view.ts';
 import { readStopRecord } from '../../lib/pacemaker/stop-record.ts';
 import { isSynchronousStatus } from '../../meta/attributes.ts';
-import { readAgentParameters } from '../../operate/status/agent-parameters.ts';
-import { isRecordedEligible } from '../../operate/status/promotion-loss.ts';
+import { readAgentParameters } from '../../status/facts/agent-parameters.ts';
+import { isRecordedEligible } from '../../status/judge/cluster/promotion-loss.ts';
 
 /** `promotable`: the nodes that answer, and may be the primary. `absent`: those that do not answer. */
 export type Attendance = Readonly<Record<'promotable' | 'absent', readonly string[]>>;

@@ -3,7 +3,7 @@ import { dirname } from 'node:path';
 import type { View } from '../../lib/pacemaker/cib/region-view.ts';
 import { testWriteSql } from '../../lib/postgres/server/health-state.ts';
 import { formatLsn } from '../../lib/postgres/wal/lsn.ts';
-import { readAgentParameters } from '../../operate/status/agent-parameters.ts';
+import { readAgentParameters } from '../../status/facts/agent-parameters.ts';
 import {
   clientArgv,
   readNodeControlData,

@@ -6,7 +6,7 @@ import { enableCloneArgv } from '../../lib/pacemaker/clone-resource.ts';
 import { getReplayDelaySeconds, isReader } from '../../lib/pacemaker/node-roles.ts';
 import { deleteStopRecordArgv, isDisabled, isStoppedByCommand } from '../../lib/pacemaker/stop-record.ts';
 import { acceptedLossArgv } from '../../operate/failover.ts';
-import { readAgentParameters } from '../../operate/status/agent-parameters.ts';
+import { readAgentParameters } from '../../status/facts/agent-parameters.ts';
 import { expectNoNodeChange } from '../membership.ts';
 import { describeReplay, runOn, scriptArgv, waitUntil } from '../region.ts';
 import { planWithoutAbsentNodes, type Confirmation } from './absent-nodes.ts';

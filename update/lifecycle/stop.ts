@@ -13,7 +13,7 @@ import {
   writeStopRecordArgv,
 } from '../../lib/pacemaker/stop-record.ts';
 import { findUnloggedLossOnHost } from '../../lib/postgres/server/unlogged.ts';
-import { awaitsFencing } from '../../operate/status/fencing/failed-fencing.ts';
+import { awaitsFencing } from '../../status/judge/fencing/failed-fencing.ts';
 import { expectNoNodeChange } from '../membership.ts';
 import { listNodes, runOn, scriptArgv, waitUntil } from '../region.ts';
 import { failIf, type AddResult, type Planner, type ReachedRegion, type Step } from './plan.ts';

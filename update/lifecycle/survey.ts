@@ -11,7 +11,7 @@ import { parseCib, readPrimitive, type Cib, type Primitive } from '../../lib/pac
 import { queryCibArgv } from '../../lib/pacemaker/cib/state.ts';
 import { readSavedCibArgv } from '../../lib/pacemaker/stop-record.ts';
 import { isOwnAgent, isPostgresAgent } from '../../meta/agent-names.ts';
-import { readAgentParameters } from '../../operate/status/agent-parameters.ts';
+import { readAgentParameters } from '../../status/facts/agent-parameters.ts';
 import { expectSameNodes } from '../membership.ts';
 import { listNodes, runOn, scriptArgv } from '../region.ts';
 import { failIf, type ReachedRegion } from './plan.ts';

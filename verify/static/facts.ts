@@ -5,7 +5,7 @@ import type { View } from '../../lib/pacemaker/cib/region-view.ts';
 import type { Values } from '../../lib/pacemaker/cib/element.ts';
 import type { PlatformFacts } from './platform-facts.ts';
 import type { ConfigurationVerdict } from '../../bootstrap/files/configuration-test.ts';
-import type { FeedServiceVerdict } from '../../operate/readiness/feed-service-verdict.ts';
+import type { FeedServiceVerdict } from '../../status/facts/topics/feed-service.ts';
 
 export type PrimitiveOperation = Values & { readonly name: string };
 

@@ -5,7 +5,7 @@ import { OperationalError, type Result } from '../../lib/host/processes/exec.ts'
 import { getOwn } from '../../lib/own-property.ts';
 import type { NodeFacts, ServerFacts, ReplicationSlotFacts, ConnectionTest } from './facts.ts';
 import { parsePlatform } from './platform-facts.ts';
-import { judgeFeedService, parseFeedServiceState } from '../../operate/readiness/feed-service-verdict.ts';
+import { judgeFeedService, parseFeedServiceState } from '../../status/facts/topics/feed-service.ts';
 
 export type ClockReading = Pick<NodeFacts, 'clockMs' | 'clockErrorMs'>;
 

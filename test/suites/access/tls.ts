@@ -17,7 +17,7 @@ import { buildCertificatesInstalledGoals, buildSettingsWrittenGoal } from '../..
 import { listClearTextFindings } from '../../../bootstrap/preflight/findings/access.ts';
 import { waitForSocketEvent, upgradeToTls } from '../../../lib/postgres/client/tls-upgrade.ts';
 import { probeWithStartupMessage } from '../../../lib/postgres/client/ssl-probe.ts';
-import { certificateSql } from '../../../operate/observation/server-certificate.ts';
+import { certificateSql } from '../../../status/collect/server/certificate.ts';
 import { openDrillSession } from '../../../verify/client/session.ts';
 import { asSuperuser, contextOf, drift, look, must, reach, type Server } from '../../harness/bootstrap/server.ts';
 import type { Case } from '../../harness/suite/case.ts';

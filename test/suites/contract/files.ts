@@ -11,7 +11,7 @@ const schemaPlaces: Readonly<Record<string, readonly string[]>> = {
   'global.yaml': ['sites/config/schema.ts#pairSchema', 'global/spec.ts#schema'],
   'sites.yaml': ['sites/bootstrap/schema.ts#sitesFileSchema'],
   'feed.yaml': ['feed/file/schema.ts#feedSchema'],
-  'fleet.yaml': ['operate/observation/fleet.ts#fleetSchema'],
+  'fleet.yaml': ['status/present/remote/fleet.ts#fleetSchema'],
   'jobs.json': ['lib/jobs/settings.ts#jobSettingsSchema'],
   'poolers.json': ['lib/postgres/client/pooler.ts#poolersSchema'],
   'witness.json': ['sites/witness/witness-file.ts#witnessSchema'],

@@ -2,14 +2,14 @@
 import assert from 'node:assert/strict';
 import { createSpawnExec } from '../../../lib/host/processes/spawn.ts';
 import { readHealthState, type HealthState } from '../../../lib/postgres/server/health-state.ts';
-import { createMonitorContext } from '../../../operate/local-query.ts';
-import { readOwnServer } from '../../../operate/observation/own-server.ts';
+import { createMonitorContext } from '../../../status/collect/server/local-query.ts';
+import { readOwnServer } from '../../../status/collect/server/own-server.ts';
 import { primary, standbyOf, type Site } from '../../harness/health/site.ts';
 import { port, sql, start, stop, type Instance } from '../../harness/postgres/instance.ts';
 import type { Case } from '../../harness/suite/case.ts';
 import { waitUntil } from '../../harness/waiting.ts';
 import { aView } from '../../unit/operate/pretend-view.ts';
-import { readServerCatalog } from '../../../operate/readiness/server/catalog.ts';
+import { readServerCatalog } from '../../../watcher/measure/server/catalog.ts';
 
 function untilState({ data, folder }: Instance, fits: (state: HealthState) => boolean, role = '') {
   const view = aView({ parameters: { pgdata: data, socketdir: folder, monitor_user: role } });

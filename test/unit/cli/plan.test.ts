@@ -21,7 +21,7 @@ jest.unstable_mockModule('../../../lib/host/network/port-probe.ts', () => ({
   probePort: () => Promise.resolve('silent'),
 }));
 // The status opens connections of its own, which no Exec sees.
-jest.unstable_mockModule('../../../operate/state/read.ts', () => ({ readRegionStatus: jest.fn() }));
+jest.unstable_mockModule('../../../status/read.ts', () => ({ readRegionStatus: jest.fn() }));
 jest.unstable_mockModule('../../../operate/switchover/scheduled-run.ts', () => ({
   findReasonToCancelSwitchover: jest.fn(),
 }));

@@ -10,10 +10,10 @@ const note = (service: string) => (options: unknown) => {
   started.push([service, options]);
   return Promise.resolve(0);
 };
-jest.unstable_mockModule('../../../operate/watcher/command.ts', () => ({ runWatcher: note('watcher') }));
-jest.unstable_mockModule('../../../operate/storage/guard.ts', () => ({ runStorageGuard: note('guard') }));
+jest.unstable_mockModule('../../../watcher/command.ts', () => ({ runWatcher: note('watcher') }));
+jest.unstable_mockModule('../../../watcher/storage/guard.ts', () => ({ runStorageGuard: note('guard') }));
 jest.unstable_mockModule('../../../operate/recorder/command.ts', () => ({ recordStatusCommand: note('recorder') }));
-jest.unstable_mockModule('../../../operate/measurements/service.ts', () => ({
+jest.unstable_mockModule('../../../watcher/service.ts', () => ({
   runMeasurements: note('measurements'),
   installMeasurements: note('installation'),
 }));

@@ -11,7 +11,7 @@ import { listSecrets } from '../../../bootstrap/secrets.ts';
 import { parseFeedSpec } from '../../../feed/file/feed-file.ts';
 import { hashText } from '../../../lib/host/files/transfer.ts';
 import type { FeedServiceState } from '../../../meta/feed/service.ts';
-import { createLastingJudge } from '../../../operate/readiness/feed-service-verdict.ts';
+import { createLastingJudge } from '../../../status/facts/topics/feed-service.ts';
 import { upgradeNodes } from '../../../update/cfha-upgrade/rolling.ts';
 import { aContext, aSpec, PretendHosts } from '../bootstrap/pretend-hosts.ts';
 

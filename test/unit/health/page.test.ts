@@ -2,9 +2,9 @@ import { describe, expect, it } from '@jest/globals';
 import type { HealthCheckResult } from '../../../health/answer.ts';
 import { formatPage } from '../../../health/page/page.ts';
 import { summarize } from '../../../health/page/summary.ts';
-import { buildRegionRecord } from '../../../operate/recorder/region-record.ts';
-import { buildRegionState } from '../../../operate/state/region-state.ts';
-import { listAnswers } from '../../../operate/status/status-text.ts';
+import { buildRegionRecord } from '../../../status/present/region-record.ts';
+import { buildRegionState } from '../../../status/report/region-state.ts';
+import { listAnswers } from '../../../status/present/status-text.ts';
 import { aView, primary, standby } from '../operate/pretend-view.ts';
 import { findingWith, primaryState, siteSummary, standbyState } from './states.ts';
 

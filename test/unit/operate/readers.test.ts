@@ -6,7 +6,7 @@ import { parseRegionView } from '../../../lib/pacemaker/cib/region-view.ts';
 import { OperationalError } from '../../../lib/host/processes/exec.ts';
 import { parseUnreachableNodes } from '../../../lib/pacemaker/corosync/links.ts';
 import { parseFenceHistory } from '../../../lib/pacemaker/fencing/history.ts';
-import { describeCibQueryFailure } from '../../../operate/cib-query.ts';
+import { describeCibQueryFailure } from '../../../status/collect/cib-query.ts';
 
 const recorded = readFileSync(join(import.meta.dirname, '../../recordings/cibadmin/2.1.5/region.xml'), 'utf8');
 const answer = (stdout: string) => ({ code: 0, stdout, stderr: '' });

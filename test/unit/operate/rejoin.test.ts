@@ -1,6 +1,6 @@
 import { describe, expect, it } from '@jest/globals';
 import { rejoinNode } from '../../../operate/rejoin.ts';
-import { listRejoins, formatRejoinProgress } from '../../../operate/status/rejoin-progress.ts';
+import { listRejoins, formatRejoinProgress } from '../../../status/facts/rejoin-progress.ts';
 import { unlockNode } from '../../../operate/unlock.ts';
 import { aNodeView, aView, play, primary, standby, withNode } from './pretend-view.ts';
 

@@ -5,7 +5,7 @@ import {
   findWorstExitCode,
   remoteStatusCommand,
   type RemoteRegion,
-} from '../../../operate/observation/remote-status.ts';
+} from '../../../status/present/remote/remote-status.ts';
 
 const answer = (code: number, stdout: string, stderr = ''): Result => ({ code, stdout, stderr });
 const dark: Result = { code: undefined, stdout: '', stderr: '', failure: 'timed out' };

@@ -13,7 +13,7 @@ import {
   findDueSchedule,
   scheduleSwitchover,
 } from '../../../operate/switchover/schedule.ts';
-import { describeScheduledSwitchover } from '../../../operate/status/pause-text.ts';
+import { describeScheduledSwitchover } from '../../../status/judge/cluster/pause-text.ts';
 import { parseStartTime } from '../../../operate/time-input.ts';
 import { findReasonToCancelSwitchover, captureLastMessage } from '../../../operate/switchover/scheduled-run.ts';
 import { aView, play, primary, standby } from './pretend-view.ts';

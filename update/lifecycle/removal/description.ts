@@ -4,7 +4,7 @@ import { OperationalError } from '../../../lib/host/processes/exec.ts';
 import type { Primitive } from '../../../lib/pacemaker/cib/sections.ts';
 import { formatNodeSlotName } from '../../../lib/pacemaker/node-name.ts';
 import { findPackaging } from '../../../lib/postgres/packagings.ts';
-import { readAgentParameters } from '../../../operate/status/agent-parameters.ts';
+import { readAgentParameters } from '../../../status/facts/agent-parameters.ts';
 import { runAsPostgres, runOn, scriptArgv } from '../../region.ts';
 import { failIf, type ReachedRegion } from '../plan.ts';
 import type { Server } from '../server.ts';

@@ -1,7 +1,7 @@
 // Checks of the region’s current state. The region must be healthy before a drill.
 import { isTrue, parseRole } from '../../../lib/pacemaker/cib/values.ts';
 import { passCheck, passIf, failIfProblems, type Check } from '../check.ts';
-import { findStalePromotions } from '../../../operate/status/timeline-records.ts';
+import { findStalePromotions } from '../../../status/judge/cluster/timeline-records.ts';
 import { findPrimaryNode, getAttribute } from '../../../lib/pacemaker/cib/region-view.ts';
 import { isFollowing } from '../../../lib/pacemaker/standbys.ts';
 

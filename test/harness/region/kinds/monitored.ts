@@ -2,8 +2,8 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { parseJson } from '../../../../lib/json.ts';
-import { combineStatus, nodeStatusSchema } from '../../../../operate/observation/endpoint-status.ts';
-import { parseStatusJson, type StatusObject } from '../../../../operate/observation/status-object.ts';
+import { combineStatus, nodeStatusSchema } from '../../../../status/present/remote/endpoint-status.ts';
+import { parseStatusJson, type StatusObject } from '../../../../status/report/status-object.ts';
 import type { Pair } from '../../endings/ending.ts';
 import type { Level } from '../../suite/entry.ts';
 import type { RegionCase } from '../../suite/on-testbed.ts';

@@ -5,7 +5,7 @@ import {
   shouldHoldMonitor,
   type StorageFacts,
   type StorageReport,
-} from '../../../../operate/storage/rules.ts';
+} from '../../../../status/judge/cluster/storage-rules.ts';
 import { orderFencing } from '../cluster/fencing.ts';
 import { synchronousStandbys } from '../schedule.ts';
 import { later, onNode, tell, type Node, type World } from '../world.ts';

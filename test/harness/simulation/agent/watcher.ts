@@ -1,7 +1,7 @@
 // The watcher, with its real rules. Each of its commands takes effect some time after the decision, when the facts may have changed.
 import { formatLastFailure, lastFailureAttribute } from '../../../../lib/pacemaker/last-failure.ts';
-import { findClearingStep } from '../../../../operate/watcher/clearing-rules.ts';
-import { findFenceablePrimary, findReasonNotToReport } from '../../../../operate/watcher/rules.ts';
+import { findClearingStep } from '../../../../watcher/act/clearing-rules.ts';
+import { findFenceablePrimary, findReasonNotToReport } from '../../../../watcher/act/rules.ts';
 import { fail } from '../cluster/executor.ts';
 import { orderFencing } from '../cluster/fencing.ts';
 import { controllerOf } from '../cluster/membership.ts';

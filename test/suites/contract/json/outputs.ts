@@ -20,11 +20,11 @@ const dayTwo = ['operate/command-run.ts', 'cli/commands/region.ts'];
 const printed: readonly Output[] = [
   {
     name: 'status',
-    paths: ['operate/status.ts', 'operate/observation/status-json.ts', 'cli/commands/status.ts'],
+    paths: ['status/command.ts', 'operate/observation/status-json.ts', 'cli/commands/status.ts'],
     printsNull: true,
   },
-  { name: 'status FILE', paths: ['operate/observation/remote-status.ts'] },
-  { name: 'status --host', paths: ['operate/observation/fleet.ts'] },
+  { name: 'status FILE', paths: ['status/present/remote/remote-status.ts'] },
+  { name: 'status --host', paths: ['status/present/remote/fleet.ts'] },
   { name: 'explain', paths: ['operate/explain.ts', 'cli/commands/explain.ts'] },
   { name: 'explain CODE', paths: ['operate/messages/documented-message.ts'] },
   { name: 'history', paths: ['operate/history/report.ts'] },
@@ -56,7 +56,7 @@ const printed: readonly Output[] = [
   { name: 'wal init', paths: ['wal/administration.ts'], ...reported },
   { name: 'certificates', paths: ['clients/certificates/command.ts'], ...reported },
   { name: 'serve --install', paths: ['health/installation.ts'], ...reported },
-  { name: 'watcher --install', paths: ['operate/measurements/service.ts'], ...reported },
+  { name: 'watcher --install', paths: ['watcher/service.ts'], ...reported },
   { name: 'backup', paths: ['backup/commands.ts', 'backup/take.ts'], ...job },
   { name: 'backup restore', paths: ['backup/restore.ts'], ...job },
   { name: 'backup restore-table', paths: ['backup/table/command.ts'], ...job },

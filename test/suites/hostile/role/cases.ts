@@ -13,7 +13,7 @@ import { healthRole, healthRoleSql } from '../../../../lib/postgres/server/healt
 import { waitForCheckpoint } from '../../../../lib/postgres/server/promotion-checkpoint.ts';
 import { serverStatusSql } from '../../../../lib/postgres/server/queries.ts';
 import { terminateConflictingSessionsSql } from '../../../../lib/postgres/server/replay-conflicts.ts';
-import { primaryTimelineSql } from '../../../../operate/status/timeline-records.ts';
+import { primaryTimelineSql } from '../../../../status/judge/cluster/timeline-records.ts';
 import { shutdownBlockersSql } from '../../../../operate/switchover/shutdown-blockers.ts';
 import { buildRetentionSql } from '../../../../sites/wal-retention/policy.ts';
 import { serverFactsQuery } from '../../../../verify/static/node-script.ts';
@@ -24,7 +24,7 @@ import { aSpec } from '../../../unit/bootstrap/pretend-hosts.ts';
 import { expectThat, type Case } from '../server/case.ts';
 import { hostileDatabase, readOnly, type HostileDatabase } from './server.ts';
 import { healthStateSql } from '../../../../lib/postgres/server/health-state.ts';
-import { certificateSql } from '../../../../operate/observation/server-certificate.ts';
+import { certificateSql } from '../../../../status/collect/server/certificate.ts';
 
 const port = 5432;
 const verifiers = { replicator: 'SCRAM-SHA-256$4096:c2FsdA==$a:b', cloudforms: 'SCRAM-SHA-256$4096:c2FsdA==$a:b' };

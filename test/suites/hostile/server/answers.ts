@@ -21,7 +21,7 @@ import { hostileDatabase, type HostileDatabase } from '../role/server.ts';
 import { flood, message } from './asking-server.ts';
 import { expectThat, type Case } from './case.ts';
 import { healthStateSql, readHealthState } from '../../../../lib/postgres/server/health-state.ts';
-import { certificateSql, readCertificateExpiry } from '../../../../operate/observation/server-certificate.ts';
+import { certificateSql, readCertificateExpiry } from '../../../../status/collect/server/certificate.ts';
 
 const canary = '/var/tmp/hostile-server-canary';
 const huge = 300 * 1024 * 1024;

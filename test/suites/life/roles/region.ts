@@ -1,5 +1,5 @@
 // A region of three nodes whose roles change.
-import { parseStatusJson, type StatusObject } from '../../../../operate/observation/status-object.ts';
+import { parseStatusJson, type StatusObject } from '../../../../status/report/status-object.ts';
 import { withRegionFile, type Stage } from '../../../harness/region/stage.ts';
 import { shell, sql } from '../../../harness/region/words.ts';
 import { waitUntil } from '../../../harness/waiting.ts';

@@ -11,7 +11,7 @@ import { parseFenceMetadata } from '../../../../lib/pacemaker/fencing/metadata.t
 import type { PlacedDevice } from '../../../../lib/pacemaker/fencing/setup.ts';
 import { slowAgents } from '../../../../lib/pacemaker/fencing/timeout.ts';
 import { queryPower } from '../../../../operate/fencing/power-query.ts';
-import { endSuspensionArgv } from '../../../../operate/fencing/suspended-machine.ts';
+import { endSuspensionArgv } from '../../../../watcher/act/fencing/suspended-machine.ts';
 import { formatPowerQueries } from '../../../../verify/static/scripts/power-script.ts';
 import { inEachRelease, type Release } from '../../../harness/platforms/in-release.ts';
 import type { Machine, Power } from '../../../harness/testbed/vcenter/inventory.ts';

@@ -1,6 +1,6 @@
 // The code of a reason, of which Pacemaker keeps the first 127 bytes.
 import { formatExitReason, maxExitReasonBytes, reasons, formatReason, type Reason } from '../../../../agent/reasons.ts';
-import { parseExitReason } from '../../../../operate/status/exit-reason.ts';
+import { parseExitReason } from '../../../../status/facts/exit-reason.ts';
 import { expect } from '../../../harness/waiting.ts';
 import type { FunctionCase } from '../case.ts';
 

@@ -3,8 +3,8 @@ import type { View } from '../../../../lib/pacemaker/cib/region-view.ts';
 import type { FenceEvent } from '../../../../lib/pacemaker/fencing/history.ts';
 import { promoteWithoutPrimary } from '../../../../operate/failover.ts';
 import { nextConfirmationStep, planConfirmation, type Confirmation } from '../../../../operate/fencing/confirmation.ts';
-import { describeReadyFencing, findFencingProblems } from '../../../../operate/status/fencing/problems.ts';
-import { judgeRegion } from '../../../../operate/status/region-status.ts';
+import { describeReadyFencing, findFencingProblems } from '../../../../status/judge/fencing/problems.ts';
+import { judgeRegion } from '../../../../status/judge/region-status.ts';
 import { aNodeView, aView, play, primary, standby, withNode } from '../pretend-view.ts';
 
 const now = new Date('2026-01-01');

@@ -2,8 +2,8 @@ import { expect, it } from '@jest/globals';
 import type { Command } from '../../../../lib/host/processes/exec.ts';
 import { parseLoggedAgentError } from '../../../../lib/pacemaker/fencing/agent-error.ts';
 import { listPowerQueries } from '../../../../lib/pacemaker/fencing/device.ts';
-import { testDevice } from '../../../../operate/fencing/device-test.ts';
-import { isCurrent, isTestDue } from '../../../../operate/fencing/test-schedule.ts';
+import { testDevice } from '../../../../watcher/measure/fencing/device-test.ts';
+import { isCurrent, isTestDue } from '../../../../watcher/measure/fencing/test-schedule.ts';
 
 it('a test only queries, ends at the first failure, and shows no password', async () => {
   const device = { id: 'pdu', agent: 'stonith:fence_apc', attributes: { password: 'open-sesame', action: 'reboot' } };

@@ -3,13 +3,13 @@ import type { DesiredConfiguration } from '../../../../bootstrap/plan/cib/desire
 import { findFencePlacementDifferences } from '../../../../bootstrap/plan/cib/fence-placement-differences.ts';
 import { parseCibConfiguration } from '../../../../lib/pacemaker/cib/configuration.ts';
 import { listFenceObstacles } from '../../../../lib/pacemaker/fencing/levels.ts';
-import type { DeviceTest } from '../../../../operate/fencing/topics.ts';
+import type { DeviceTest } from '../../../../status/facts/topics/fencing.ts';
 import {
   describeReadyFencing,
   doesDeviceAnswer,
   findFencingProblems,
   findFencingWarnings,
-} from '../../../../operate/status/fencing/problems.ts';
+} from '../../../../status/judge/fencing/problems.ts';
 import { aView } from '../pretend-view.ts';
 import { editCib, into, intoDevice, levels, location, property, readView, role, type Edit } from './region.ts';
 

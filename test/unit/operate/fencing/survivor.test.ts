@@ -1,6 +1,6 @@
 import { expect, it } from '@jest/globals';
 import type { FenceEvent } from '../../../../lib/pacemaker/fencing/history.ts';
-import { countsAsFenced } from '../../../../operate/fencing/survivor.ts';
+import { countsAsFenced } from '../../../../watcher/act/fencing/survivor.ts';
 
 const fenced: FenceEvent = {
   action: 'reboot',

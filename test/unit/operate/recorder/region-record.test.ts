@@ -1,9 +1,9 @@
 import { expect, it } from '@jest/globals';
-import { buildRegionRecord } from '../../../../operate/recorder/region-record.ts';
-import type { StandbyLag } from '../../../../operate/status/facts.ts';
+import { buildRegionRecord } from '../../../../status/present/region-record.ts';
+import type { StandbyLag } from '../../../../status/facts/facts.ts';
 import type { View } from '../../../../lib/pacemaker/cib/region-view.ts';
 import { aNodeView, aView, primary, standby } from '../pretend-view.ts';
-import { buildRegionState } from '../../../../operate/state/region-state.ts';
+import { buildRegionState } from '../../../../status/report/region-state.ts';
 
 const now = new Date(1_764_050_012_000);
 const corosync = { name: 'region1', nodes: [{ name: 'DB1', address: '10.0.0.11' }], twoNode: true, waitForAll: true };

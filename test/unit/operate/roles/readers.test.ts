@@ -3,7 +3,7 @@ import { buildHealthAnswer } from '../../../../health/answer.ts';
 import type { NodeView, View } from '../../../../lib/pacemaker/cib/region-view.ts';
 import { promoteWithoutPrimary } from '../../../../operate/failover.ts';
 import { putIntoStandby } from '../../../../operate/standby.ts';
-import { judgeRegion, type FactsOutsideCib } from '../../../../operate/status/region-status.ts';
+import { judgeRegion, type FactsOutsideCib } from '../../../../status/judge/region-status.ts';
 import { createSwitchoverCommand, findSwitchoverTarget } from '../../../../operate/switchover/switchover.ts';
 import { standbyState } from '../../health/states.ts';
 import { aView, primary, standby } from '../pretend-view.ts';

@@ -1,0 +1,62 @@
+// Makes the test commit of `cfha status`, on whichever node the command runs.
+import type { ActionContext } from '../../../agent/context.ts';
+import { readOwnPidFile } from '../../../agent/look/files.ts';
+import { buildAgentConnectionTarget } from '../../../agent/look/local-connection.ts';
+import { monotonicMs } from '../../../lib/host/clock.ts';
+import { asServiceUser } from '../../../lib/host/files/as-owner.ts';
+import { readTextIfSmall } from '../../../lib/host/files/bounded-read.ts';
+import { getOwnIdentity } from '../../../lib/host/identity.ts';
+import { OperationalError } from '../../../lib/host/processes/exec.ts';
+import { limits } from '../../../lib/limits.ts';
+import { findNode, findPrimaryNode, isPrimary, type View } from '../../../lib/pacemaker/cib/region-view.ts';
+import { findPrimaryStall } from '../../judge/cluster/storage.ts';
+import type { StorageReports } from '../../judge/cluster/storage-rules.ts';
+import { buildPrimaryTarget } from './primary-target.ts';
+import { testCommit, type CommitResult } from './test-commit.ts';
+
+/** PostgreSQL logs each refused login, so a service that asks every few seconds repeats the last refusal for this time. */
+const refusalValidMs = 60_000;
+let refusal = { untilMs: 0, result: undefined as CommitResult | undefined };
+
+const untested = (because: string): CommitResult => ({ outcome: 'untested', because });
+
+export async function commitOnPrimary(
+  view: View,
+  context: ActionContext | undefined,
+  reports: StorageReports,
+): Promise<CommitResult> {
+  const reason = findReasonNotToCommit(view, reports);
+  if (reason !== undefined) return untested(reason);
+  if (refusal.result !== undefined && monotonicMs() < refusal.untilMs) return refusal.result;
+  if (context === undefined) return untested('this node has no PostgreSQL');
+  if (![0, context.user.uid].includes(getOwnIdentity().uid))
+    return { outcome: 'untested', because: 'only root can log in as the agent does', todo: 'run cfha status as root' };
+  const result = await commitFromNode(view, context);
+  if (result.outcome === 'refused') refusal = { result, untilMs: monotonicMs() + refusalValidMs };
+  return result;
+}
+
+/** A primary that is about to be replaced gets no commit, because a record that reaches no standby would make a rewind necessary. */
+function findReasonNotToCommit(view: View, reports: StorageReports): string | undefined {
+  const primary = findPrimaryNode(view);
+  if (primary === undefined || !isPrimary(view, primary)) return 'the cluster has no single working primary';
+  if (primary.pendingOperation === 'demote') return `${primary.name} is being demoted`;
+  if (!view.quorate) return 'this node has no quorum';
+  return findPrimaryStall({ view, reports }) && 'the storage of the primary hangs';
+}
+
+async function commitFromNode(view: View, context: ActionContext): Promise<CommitResult> {
+  if (findNode(view, context.call.node) !== findPrimaryNode(view)) return commitOverNetwork(context);
+  return testCommit(buildAgentConnectionTarget(context, readOwnPidFile(context)));
+}
+
+async function commitOverNetwork({ call, user }: ActionContext): Promise<CommitResult> {
+  const read = (file: string) =>
+    Promise.resolve(asServiceUser(user, () => readTextIfSmall(file, limits.credentialFile.max)));
+  try {
+    return await testCommit(await buildPrimaryTarget(call.parameters, user, read));
+  } catch (error) {
+    if (error instanceof OperationalError) return untested(error.message);
+    throw error;
+  }
+}

@@ -1,0 +1,104 @@
+// Collects what a status needs besides the CIB: the local server, a test commit, and what the nodes have published.
+import type { ActionContext } from '../../agent/context.ts';
+import { exists, readText } from '../../lib/host/files/disk.ts';
+import type { Exec } from '../../lib/host/processes/exec.ts';
+import { readLocalName } from '../../lib/pacemaker/attributes.ts';
+import { findNode, type View } from '../../lib/pacemaker/cib/region-view.ts';
+import { parseCorosyncConf, type CorosyncConf } from '../../lib/pacemaker/corosync/conf.ts';
+import { deliveryFailureFile } from '../../lib/pacemaker/status-record.ts';
+import { inspectDataDirectoryParent } from '../../lib/postgres/data/data-directory.ts';
+import type { ParameterValues } from '../../meta/parameters.ts';
+import type { Warning } from '../../meta/status-problems.ts';
+import { readAgentParameters } from '../facts/agent-parameters.ts';
+import type { FactsOutsideCib } from '../facts/facts.ts';
+import { combineStepTimes } from '../facts/topics/steps.ts';
+import { commitOnPrimary } from './commit/on-primary.ts';
+import { readFenceHistory } from './fencing/history.ts';
+import { readFenceTestResult } from './fencing/test-files.ts';
+import { readMeasurements } from './measurements.ts';
+import { measureOwnBacklog } from './server/backlog.ts';
+import { createMonitorContext } from './server/local-query.ts';
+import { readOwnServer } from './server/own-server.ts';
+import { completeServerStates } from './server/server-states.ts';
+import { measureStandbyLags } from './server/standby-lags.ts';
+import { findUnresponsiveNodes } from './silent-nodes.ts';
+import { lookAtStorage } from './storage.ts';
+
+/**
+ * Reads the facts that are not in the CIB. The sources are read at the same time, and each has its own time limit. `knownNode`: this node's
+ * name, if the caller has it.
+ */
+export async function collectStatusFacts(view: View, exec: Exec, knownNode?: string): Promise<FactsOutsideCib> {
+  const [own, fencings, silent, measurements] = await Promise.all([
+    collectOwnFacts(view, exec, knownNode),
+    readFenceHistory(view, exec),
+    findUnresponsiveNodes(view, exec),
+    readMeasurements(exec),
+  ]);
+  return {
+    ...own,
+    ...fencings,
+    silent: { ...own.silent, ...silent },
+    measurements,
+    steps: combineStepTimes(view, measurements),
+    fenceProof: readFenceTestResult(),
+    corosync: readCorosyncConf(),
+    now: new Date(),
+  };
+}
+
+export function readCorosyncConf(): CorosyncConf | undefined {
+  const text = readText('/etc/corosync/corosync.conf');
+  return text === undefined ? undefined : parseCorosyncConf(text);
+}
+
+type OwnFacts = Omit<FactsOutsideCib, 'fencing' | 'now'>;
+
+/** Touches the data disk, the agent's tmpdir and the servers only if this node's disk does not hang. */
+async function collectOwnFacts(view: View, exec: Exec, knownNode: string | undefined): Promise<OwnFacts> {
+  const node = knownNode ?? (await readLocalName(exec));
+  const parameters = readAgentParameters(view);
+  const { reports: storage, ownHang } = await lookAtStorage(parameters, exec, { access: 'write', knownNode: node });
+  if (ownHang !== undefined) {
+    const because = 'the disk of this node does not answer';
+    return { node, storage, local: undefined, commit: { outcome: 'untested', because } };
+  }
+  const context = await createMonitorContext(view, exec, node);
+  const [commit, facts] = await Promise.all([commitOnPrimary(view, context, storage), queryServers(view, context)]);
+  return { ...facts, node, storage, commit, copyObstacle: findCloneObstacle(parameters) };
+}
+
+async function queryServers(view: View, context: ActionContext | undefined): Promise<OwnFacts> {
+  const readRoles = async (local: OwnFacts['local']) =>
+    view.maintenance ? completeServerStates(view, context, local) : undefined;
+  if (context === undefined) return { local: undefined, servers: await readRoles(undefined) };
+  const { isHung, ...own } = await readOwnServer(context);
+  const node = findNode(view, context.call.node);
+  const silent = isHung && node?.role !== undefined ? { [node.name]: 'a local query timed out' } : {};
+  const warnings = [...own.warnings, ...findEventDeliveryWarning(context.call.node)];
+  const [lags, backlogs, servers] = await Promise.all([
+    measureStandbyLags(view, own.local, context),
+    measureOwnBacklog(context, own.local),
+    readRoles(own.local),
+  ]);
+  return { ...own, silent, warnings, lags, backlogs, servers };
+}
+
+function findEventDeliveryWarning(node: string): readonly Warning[] {
+  const says = `${node} cannot deliver its events to the receiver (monitoring.events)`;
+  return exists(deliveryFailureFile)
+    ? [{ code: 'EVENTS_WAIT', node, says, todo: `journalctl -t cfha-status, on ${node}` }]
+    : [];
+}
+
+/**
+ * Returns why a base backup cannot replace this node's data (a clone). Returns undefined if it can, if the agent's parameter `rejoin`
+ * allows no clone, or if cfha cannot read the data directory.
+ */
+function findCloneObstacle({ rejoin, pgdata }: ParameterValues): string | undefined {
+  try {
+    return rejoin.includes('clone') ? inspectDataDirectoryParent(pgdata).obstacle : undefined;
+  } catch {
+    return undefined;
+  }
+}

@@ -1,0 +1,85 @@
+// Queries the local PostgreSQL server for `cfha status`.
+import type { ActionContext } from '../../../agent/context.ts';
+import { OperationalError } from '../../../lib/host/processes/exec.ts';
+import { query, type Row } from '../../../lib/postgres/client/session.ts';
+import {
+  addArchiveStall,
+  archiveStallQuery,
+  healthStateSql,
+  readHealthState,
+  type HealthState,
+} from '../../../lib/postgres/server/health-state.ts';
+import { findServerWarnings } from '../../../lib/postgres/server/warnings.ts';
+import type { Warning } from '../../../meta/status-problems.ts';
+import { cleanLine } from '../../../lib/host/foreign-text.ts';
+import { readOwnPidFile } from '../../../agent/look/files.ts';
+import { buildAgentConnectionTarget } from '../../../agent/look/local-connection.ts';
+import type { FactsOutsideCib } from '../../facts/facts.ts';
+import { certificateSql, readCertificateExpiry } from './certificate.ts';
+
+/** What the PostgreSQL server of this node reports for `cfha status`. */
+type OwnServer = Pick<FactsOutsideCib, 'local' | 'certificateExpiry' | 'drift'> & {
+  readonly warnings: readonly Warning[];
+  readonly isHung: boolean;
+};
+
+/** The maximum number of warnings. A limit is needed because the server can report any number of slots and standbys. */
+const maxWarnings = 20;
+
+// Selects the settings from cfha.conf, which bootstrap writes, that a later configuration file overrides. The query ignores the agent's own
+// files, which override settings on purpose. Only a superuser can run this query.
+const driftSql = `with lines as materialized (select lower(name) as name, setting, sourcefile, seqno from pg_file_settings)
+ select coalesce(string_agg(distinct name, ' '), '') as names from lines ours join lines later using (name)
+ where ours.sourcefile like '%/cfha.conf' and later.seqno > ours.seqno and later.setting <> ours.setting
+ and later.sourcefile !~ '/(recovery|rep_mode|logical_wait)[.]conf$'`;
+
+export async function readOwnServer(context: ActionContext): Promise<OwnServer> {
+  const { node, parameters } = context.call;
+  const isSuperuser = parameters.monitor_user === '';
+  // cfha's sessions normally turn default_transaction_read_only off. This session does not, so that the query reports the server's value.
+  // The exception is a login as the agent's `monitor_user`. That role might be read-only on purpose, and would make a writable primary look
+  // read-only.
+  const settings = isSuperuser ? { default_transaction_read_only: undefined } : {};
+  const answers = await query(
+    { ...buildAgentConnectionTarget(context, readOwnPidFile(context)), settings },
+    (rows) => listStatements(rows[0]?.[0] ?? {}, isSuperuser)[rows.length],
+  );
+  const row = answers.reduce<Row>((all, answer) => ('rows' in answer ? { ...all, ...answer.rows[0] } : all), {});
+  const local = parseState(row);
+  const drift = typeof row['names'] === 'string' ? row['names'].split(' ').filter(Boolean) : undefined;
+  const warnings = [...(local === undefined ? [] : findServerWarnings(local, node)), ...findDriftWarnings(node, drift)];
+  // Counting the waiting WAL files may be slow on a server that serves its clients.
+  const statements = listStatements(row, isSuperuser);
+  const isHung = answers.some(
+    (one, n) => 'failure' in one && one.failure.kind === 'hung' && statements[n] !== archiveStallQuery,
+  );
+  const certificateExpiry = readCertificateExpiry(row);
+  return { local, drift, certificateExpiry, isHung, warnings: warnings.slice(0, maxWarnings) };
+}
+
+/** PostgreSQL rejects a whole statement if the role may not call one of its functions. So the first row decides which follow. */
+function listStatements(row: Row, isSuperuser: boolean): readonly string[] {
+  return [
+    healthStateSql,
+    ...(row['may_read_files'] === true ? [certificateSql] : []),
+    ...(isSuperuser ? [driftSql] : []),
+    ...(parseState(row)?.archive.mayTestStall === true ? [archiveStallQuery] : []),
+  ];
+}
+
+/** Returns undefined if a column is missing or has an unexpected value. */
+function parseState(row: Row): HealthState | undefined {
+  try {
+    return addArchiveStall(readHealthState(row), row);
+  } catch (error) {
+    if (error instanceof OperationalError) return undefined;
+    throw error;
+  }
+}
+
+function findDriftWarnings(node: string, names: readonly string[] = []): readonly Warning[] {
+  const says = `on ${node}, another file overrides settings of the region file: ${cleanLine(names.join(', '), 300)}`;
+  return names.length === 0
+    ? []
+    : [{ code: 'SETTINGS_DRIFT', node, says, todo: 'cfha bootstrap REGION.yaml --check, which names each line' }];
+}

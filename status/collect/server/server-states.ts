@@ -1,0 +1,46 @@
+// Queries the role of PostgreSQL on all online nodes while the region is paused (`cfha pause`). A pause is Pacemaker's maintenance mode. No
+// monitor runs in that mode, so the roles in the CIB may be outdated.
+import { isSameNode } from '../../../lib/pacemaker/node-name.ts';
+import type { ActionContext } from '../../../agent/context.ts';
+import type { Exec } from '../../../lib/host/processes/exec.ts';
+import type { View } from '../../../lib/pacemaker/cib/region-view.ts';
+import { createMonitorContext } from './local-query.ts';
+import type { ServerState, ServerStates } from '../../judge/cluster/pause-end.ts';
+import type { HealthState } from '../../../lib/postgres/server/health-state.ts';
+import { queryOtherServer } from './other-server.ts';
+import { readOwnServer } from './own-server.ts';
+
+/** Returns the role of PostgreSQL on each online node. */
+export async function readServerStates(view: View, exec: Exec): Promise<ServerStates> {
+  const context = await createMonitorContext(view, exec);
+  return completeServerStates(view, context, context && (await readOwnServer(context)).local);
+}
+
+/** Like `readServerStates`, for a caller that has asked the local server already. */
+export async function completeServerStates(
+  view: View,
+  context: ActionContext | undefined,
+  local: HealthState | undefined,
+): Promise<ServerStates> {
+  const stateOf = async (name: string): Promise<ServerState> => {
+    if (context === undefined)
+      return { role: 'none', because: 'not queried: the service user (pgdba) does not exist on this node' };
+    if (isSameNode(name, context.call.node)) return classifyLocalServer(local);
+    const answer = await queryOtherServer(name, context);
+    if ('silent' in answer) return { role: 'none', because: answer.silent.replace(/^.* failed: /, '') };
+    return answer.inRecovery ? { role: 'standby', follows: streamsFrom(local, name) } : { role: 'primary' };
+  };
+  const online = view.nodes.filter((node) => node.online);
+  return Object.fromEntries(await Promise.all(online.map(async ({ name }) => [name, await stateOf(name)] as const)));
+}
+
+function classifyLocalServer(local: HealthState | undefined): ServerState {
+  if (local === undefined) return { role: 'none', because: 'no connection on this node' };
+  return local.inRecovery ? { role: 'standby', follows: local.missingBytes !== undefined } : { role: 'primary' };
+}
+
+/** Undefined unless the local server is the primary: only that one knows which standbys stream. */
+function streamsFrom(local: HealthState | undefined, node: string): boolean | undefined {
+  if (local?.inRecovery !== false) return undefined;
+  return local.standbys.some(({ name, state }) => isSameNode(name ?? '', node) && state === 'streaming');
+}

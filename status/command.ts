@@ -1,0 +1,23 @@
+// cfha status, on a node.
+import { OperationalError } from '../lib/host/processes/exec.ts';
+import { createSpawnExec } from '../lib/host/processes/spawn.ts';
+import type { Output } from '../lib/host/terminal.ts';
+import { askForFenceTest } from './collect/fencing/test-files.ts';
+import { readRegionState } from './read.ts';
+import { formatStatus } from './present/status-text.ts';
+
+type StatusOptions = { readonly resource: string | undefined; readonly json: boolean };
+
+/** Returns a `StatusExitCode`, or 1 if the cluster does not answer. */
+export async function statusCommand({ resource, json }: StatusOptions, { out, err }: Output): Promise<number> {
+  askForFenceTest();
+  try {
+    const { status } = await readRegionState(resource, createSpawnExec(), 'all nodes');
+    out(json ? `${JSON.stringify(status)}\n` : formatStatus(status));
+    return status.code;
+  } catch (error) {
+    if (!(error instanceof OperationalError)) throw error;
+    err(`cfha: ${error.message}\n`);
+    return 1;
+  }
+}

@@ -1,0 +1,41 @@
+// What a node publishes about its server's fitness to be the primary. Pure.
+import * as z from 'zod';
+import { recordOf } from '../../../lib/record-schema.ts';
+import type { Topic } from '../topic.ts';
+
+export const defectSchema = z.object({
+  code: z.enum(['SOFTWARE_MISSING', 'SETTINGS_UNFIT', 'PROMOTION_BLOCKED']),
+  /** Completes "on db2, …". */
+  says: z.string(),
+  todo: z.string(),
+  /** True if the defect counts only on a standby whose primary does not have it. Otherwise a failover would change nothing. */
+  relative: z.boolean().optional(),
+});
+
+export type Defect = z.infer<typeof defectSchema>;
+
+const schema = z.object({
+  defects: z.array(defectSchema),
+  /** The versions of the libraries by which the databases sort text. */
+  sorting: recordOf(z.string()),
+  /** The rules of pg_hba.conf for clients on other hosts, in their order. */
+  rules: z.array(z.tuple([z.number(), z.string()])),
+  /** True if pg_hba.conf has changed since the server has loaded it. */
+  unloaded: z.boolean(),
+  /** The problems of slots and certificate, which only a query on this node shows. */
+  own: z.array(
+    z.object({
+      code: z.enum(['SLOTS_UNLIMITED', 'SLOTS_UNUSED', 'CERTIFICATE_EXPIRES']),
+      says: z.string(),
+      todo: z.string(),
+    }),
+  ),
+  /** The settings that wait for a restart. */
+  pending: z.array(z.string()),
+});
+
+export const ownProblemsSchema = schema.shape.own;
+
+export type ServerFitness = z.infer<typeof schema>;
+
+export const serverTopic: Topic<ServerFitness> = { name: 'server', subject: 'its software and settings', schema };

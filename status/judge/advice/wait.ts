@@ -1,0 +1,37 @@
+// The only source of the advice to wait. Waiting is advised while a named step is within its time, or measurably advances. Pure.
+import { getOwn } from '../../../lib/own-property.ts';
+import type { StepTimes } from '../../facts/topics/steps.ts';
+import { marks } from './selection.ts';
+
+/**
+ * `step`: a noun, such as "the fencing of db1". `seconds`: the time since the step began. `idleSeconds`: the time since it last advanced.
+ * A step whose time is unknown is not waited for.
+ */
+export type AwaitedStep = { readonly step: string; readonly limitSeconds: number } & (
+  { readonly seconds: number | undefined } | { readonly idleSeconds: number | undefined }
+);
+
+/** Returns the advice to wait for a step, or `otherwise` once the step is overdue. */
+export function adviseWait(awaited: AwaitedStep, otherwise: string): string {
+  const { step, limitSeconds } = awaited;
+  const seconds = 'seconds' in awaited ? awaited.seconds : awaited.idleSeconds;
+  // A start far in the future comes from another node's clock, and must not prolong the wait.
+  if (seconds === undefined || !(Math.abs(seconds) <= limitSeconds)) return otherwise;
+  return 'seconds' in awaited
+    ? `${marks.wait}${step} has taken ${Math.max(0, Math.round(seconds))} s of at most ${Math.round(limitSeconds)} s`
+    : `${marks.wait}${step} advances`;
+}
+
+/** `steps`: how long the present steps have lasted, as the watchers have timed them. */
+export type StepFacts = { readonly steps?: StepTimes | undefined };
+
+/** `key`: the step's key in `listSteps`. `limitSeconds` applies unless Pacemaker has a timeout for the step. */
+type TimedStep = { readonly key: string; readonly step: string; readonly limitSeconds: number };
+
+/** Like `adviseWait`, for a step that the watchers time. If none does, the administrator gets the limit and the remedy. */
+export function adviseOnStep({ steps }: StepFacts, { key, step, limitSeconds }: TimedStep, otherwise: string): string {
+  const time = getOwn(steps, key);
+  if (time === undefined) return `if ${step}${marks.standstill}${limitSeconds} s: ${otherwise}`;
+  const spent = time.advances === true ? { idleSeconds: time.seconds } : { seconds: time.seconds };
+  return adviseWait({ step, limitSeconds: time.limit ?? limitSeconds, ...spent }, otherwise);
+}

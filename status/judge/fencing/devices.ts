@@ -1,0 +1,80 @@
+// Judges whether the other nodes could fence a node now: by the configuration, by Pacemaker's monitor, and by their own tests. Pure.
+import { getOwn } from '../../../lib/own-property.ts';
+import { findNode, type NodeView, type View } from '../../../lib/pacemaker/cib/region-view.ts';
+import { describeMissingDevice, listFenceLevels, type FenceStep } from '../../../lib/pacemaker/fencing/levels.ts';
+import type { Problem } from '../../../meta/status-problems.ts';
+import { reportsState } from '../../../lib/pacemaker/fencing/device.ts';
+import { deviceTestsTopic, type DeviceTests } from '../../facts/topics/fencing.ts';
+import { judgeTopic, type Measurements } from '../../facts/topic.ts';
+import { adviseIfLasting } from '../advice/selection.ts';
+
+/** `level`: the first level that works; undefined if none does. `defects`: those of all levels. */
+export type FenceVerdict = { readonly level: readonly FenceStep[] | undefined; readonly defects: readonly Problem[] };
+
+type Question = { readonly view: View; readonly target: string; readonly measurements: Measurements | undefined };
+
+export function judgeFencingOf(question: Question): FenceVerdict {
+  const { view, target } = question;
+  const others = view.nodes.filter(({ name }) => name !== target);
+  const survivors = others.some(({ online }) => online) ? others.filter(({ online }) => online) : others;
+  const levels = listFenceLevels(
+    view.fenceSetup,
+    target,
+    survivors.map(({ name }) => name),
+  );
+  if (levels.length === 0) return { level: undefined, defects: [buildUnusable(describeMissingDevice(target))] };
+  const defects = levels.map((level) => level.flatMap((step) => findDefects(step, question)));
+  return { level: levels.find((_, n) => defects[n]?.length === 0), defects: defects.flat() };
+}
+
+function buildUnusable({ says, todo }: Pick<Problem, 'says' | 'todo'>): Problem {
+  return { code: 'FENCE_DEVICE_UNUSABLE', says: `no: ${says}`, todo };
+}
+
+/** Pacemaker may choose any of the executors, so the test of each one counts. */
+function findDefects({ id, executors, obstacle }: FenceStep, question: Question): readonly Problem[] {
+  if (obstacle !== undefined) return [buildUnusable(obstacle)];
+  const { view } = question;
+  const tested = view.nodes
+    .filter(({ name, online }) => online && executors.includes(name))
+    .flatMap((node) => findTestDefects(id, node, question));
+  if (!view.devices.some((device) => device.id === id && device.failed)) return tested;
+  const says = `no: the fence device ${id} has failed in Pacemaker`;
+  return [
+    { code: 'FENCE_DEVICE_FAILED', says, todo: `when the fence device is repaired: pcs stonith cleanup ${id}` },
+    ...tested,
+  ];
+}
+
+/** The watchdog needs no test: with stonith-watchdog-timeout, Pacemaker refuses to run on a node without sbd. */
+function findTestDefects(id: string, node: NodeView, question: Question): readonly Problem[] {
+  const { view, target, measurements } = question;
+  const device = view.fenceSetup.devices.find((one) => one.id === id);
+  if (device === undefined || findNode(view, target)?.online !== true) return [];
+  if (reportsState(device))
+    return judgeTopic(measurements, { node, topic: deviceTestsTopic }, (tests) =>
+      judgeTest(tests, { id, from: node.name }, question),
+    );
+  const isMonitored = view.devices.some((one) => one.id === id && one.startedOn?.includes(node.name) === true);
+  if (isMonitored || device.agent.startsWith('stonith:fence_')) return [];
+  const says = `unknown: only Pacemaker can test the fence device ${id}, which is not started on ${node.name}`;
+  return [{ code: 'NOT_MEASURED', says, todo: `clone the fence device ${id}, so that every node monitors it` }];
+}
+
+function judgeTest(
+  { unit, devices }: DeviceTests,
+  { id, from }: Readonly<Record<'id' | 'from', string>>,
+  { view, target }: Question,
+): readonly Problem[] {
+  const { on, failure } = getOwn(devices, id) ?? {};
+  const repeat = `systemctl restart ${unit}, on ${from}`;
+  if (failure !== undefined && findNode(view, failure.node)?.online === true) {
+    const says = `no: asked from ${from}, the fence device ${id} ${failure.says}`;
+    const todo = `repair the fence device ${id}, or the access of ${from} to it; then repeat the test: ${repeat}`;
+    return [{ code: 'FENCE_PROOF_FAILED', node: failure.node, says, todo }];
+  }
+  const says = `unknown: ${from} has no recent answer of the fence device ${id}`;
+  return on?.includes(target) === true
+    ? []
+    : [{ code: 'NOT_MEASURED', node: from, says, todo: adviseIfLasting(repeat) }];
+}

@@ -1,0 +1,108 @@
+// Whether a lost node could be fenced, for `cfha status`. Pure.
+import { getOwn } from '../../../lib/own-property.ts';
+import { findPrimaryNode, getNodeName, type View } from '../../../lib/pacemaker/cib/region-view.ts';
+import type { FenceProof } from '../../../lib/pacemaker/fencing/device.ts';
+import { isConfirmation, type FenceEvent } from '../../../lib/pacemaker/fencing/history.ts';
+import { listFenceLevels, watchdogDeviceId } from '../../../lib/pacemaker/fencing/levels.ts';
+import type { Problem, Warning } from '../../../meta/status-problems.ts';
+import { deviceTestsTopic, type DeviceTest } from '../../facts/topics/fencing.ts';
+import { readTopic, type Measurements } from '../../facts/topic.ts';
+import { readCause } from '../answer.ts';
+import { formatLocalTime } from '../cluster/pause-text.ts';
+import { judgeFencingOf } from './devices.ts';
+import { findBlockingFencings, findPastFencingFailures, type FenceHistoryFacts } from './failed-fencing.ts';
+
+export type FencingFacts = FenceHistoryFacts & {
+  /** This node's last test of a fence device. */
+  readonly fenceProof?: FenceProof | undefined;
+  readonly measurements?: Measurements | undefined;
+  readonly now: Date;
+};
+
+const isMeasured = ({ code }: Problem): boolean => code !== 'NOT_MEASURED';
+
+/** A standby that cannot be fenced is a problem too: after its loss, Pacemaker recovers nothing, and synchronous commits wait. */
+export function findFencingProblems(view: View, facts: FencingFacts): readonly Problem[] {
+  const missing = findMissingFencing(view);
+  if (missing.length > 0) return missing;
+  const defects = view.nodes.flatMap(({ name: target, role }) => {
+    const { level, defects: all } = judgeFencingOf({ view, target, measurements: facts.measurements });
+    return level === undefined ? all.filter((one) => role === 'Promoted' || isMeasured(one)) : [];
+  });
+  return [...removeRepeated(defects), ...findPastFencingFailures(view, facts)];
+}
+
+/** Returns the defects of levels for which another level steps in. */
+export function findFencingWarnings(view: View, { measurements }: FencingFacts): readonly Warning[] {
+  const defects = view.nodes
+    .map(({ name: target }) => judgeFencingOf({ view, target, measurements }))
+    .flatMap(({ level, defects: all }) => (view.stonith && level !== undefined ? all.filter(isMeasured) : []));
+  return removeRepeated(defects).map((defect) => ({
+    ...defect,
+    code: 'FENCING_DEGRADED',
+    says: `${readCause(defect)}; another fencing level still works`,
+  }));
+}
+
+function removeRepeated(problems: readonly Problem[]): readonly Problem[] {
+  return [...new Map(problems.map((problem) => [problem.says, problem])).values()];
+}
+
+/** Returns false if Pacemaker's monitor, a node's test or the fencing that is under way contradicts the device. */
+export function doesDeviceAnswer(view: View, id: string, facts: FencingFacts): boolean {
+  const levels = findBlockingFencings(view, facts).flatMap(({ node = '' }) =>
+    listFenceLevels(view.fenceSetup, node, []),
+  );
+  return ![
+    view.devices.some((device) => device.id === id && device.failed),
+    view.fenceSetup.devices.some((device) => device.id === id && device.disabled),
+    listTests(view.nodes, id, facts.measurements).some(({ failure }) => failure !== undefined),
+    levels.flat().some((step) => step.id === id),
+  ].includes(true);
+}
+
+/** Describes the evidence that the primary could be fenced. */
+export function describeReadyFencing(view: View, { fencing, measurements }: FencingFacts): string {
+  const target = getNodeName(findPrimaryNode(view));
+  const { level = [] } = judgeFencingOf({ view, target, measurements });
+  const standbys = view.nodes.filter(({ name }) => name !== target);
+  const evidence = level.map(({ id, executors }) =>
+    id === watchdogDeviceId
+      ? `${target} would be fenced by its watchdog`
+      : `the fence device ${id} has answered ${executors.join(', ')}${describeAge(listTests(standbys, id, measurements))}`,
+  );
+  const last = fencing?.findLast(({ status }) => status !== 'pending');
+  return `${evidence.join(', ')}${last === undefined ? '' : ` (last: ${describeFencing(last)})`}`;
+}
+
+function listTests(nodes: View['nodes'], id: string, measurements: Measurements | undefined): readonly DeviceTest[] {
+  const readings = nodes.map((node) => readTopic(measurements, node, deviceTestsTopic));
+  return readings.flatMap((reading) => ('value' in reading ? (getOwn(reading.value.devices, id) ?? []) : []));
+}
+
+function describeAge(tests: readonly DeviceTest[]): string {
+  const ages = tests.flatMap(({ within }) => within ?? []);
+  return ages.length === 0 ? '' : ` within the last ${Math.max(...ages)} s`;
+}
+
+function findMissingFencing({ stonith, devices, watchdogFencing }: View): readonly Problem[] {
+  if (!stonith)
+    return [
+      {
+        code: 'FENCING_OFF',
+        says: 'no: fencing is off (stonith-enabled=false)',
+        todo: 'pcs property set stonith-enabled=true',
+      },
+    ];
+  if (devices.length > 0 || watchdogFencing === true) return [];
+  const todo = 'cfha bootstrap REGION.yaml; without a region file, create a fence device';
+  return [{ code: 'FENCE_DEVICE_MISSING', says: 'no: the cluster has no fence device', todo }];
+}
+
+function describeFencing(event: FenceEvent): string {
+  const { action, target, status, endedMs } = event;
+  const at = endedMs === undefined ? '' : ` at ${formatLocalTime(endedMs)}`;
+  return isConfirmation(event)
+    ? `an administrator confirmed ${target} off${at}`
+    : `${action} of ${target}${at}: ${status}`;
+}

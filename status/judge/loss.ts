@@ -1,0 +1,35 @@
+// What a failure of the primary would lose now, as a number and as a sentence. Pure.
+import { findPrimaryNode, findNode, type View } from '../../lib/pacemaker/cib/region-view.ts';
+import { formatSize } from '../../lib/units/size.ts';
+import type { FactsOutsideCib } from '../facts/facts.ts';
+import { readSyncState } from '../report/nodes.ts';
+import { listStreamingSuccessors } from '../../lib/pacemaker/standbys.ts';
+import { isReader } from '../../lib/pacemaker/node-roles.ts';
+
+/** `lossBytes`: the WAL of acknowledged commits that no standby has on disk, at most; missing if that is unknown or has no bound. */
+export type PossibleLoss = { readonly loss: string; readonly lossBytes?: number };
+
+export function judgePossibleLoss(view: View, { lags = [], local }: FactsOutsideCib): PossibleLoss {
+  if (findPrimaryNode(view) === undefined) return { loss: 'unknown: there is no primary' };
+  const streaming = listStreamingSuccessors(view);
+  if (streaming.length === 0) return { loss: 'everything written since a standby last streamed' };
+  const names = streaming.flatMap((node) => (readSyncState(view, node) === 'async' ? [] : node.name)).join(' or ');
+  if (names !== '')
+    return {
+      loss: `nothing acknowledged: ${names} has each commit on disk before the client gets its answer`,
+      lossBytes: 0,
+    };
+  const [best] = lags.filter(({ node }) => !isReader(findNode(view, node))).toSorted((a, b) => a.bytes - b.bytes);
+  if (best === undefined)
+    return {
+      loss: 'the WAL that the standby has not received, not measured here: run cfha status on a node where PostgreSQL runs',
+    };
+  const missing = `${formatSize(best.bytes)} that ${best.node} does not have on disk yet`;
+  const time = describeTime(best.seconds, local?.silentSeconds);
+  return { loss: `${missing}${time}, and the writes during the failure itself`, lossBytes: best.bytes };
+}
+
+function describeTime(lagSeconds: number | undefined, ageSeconds: number | undefined): string {
+  if (lagSeconds !== undefined) return ` (${lagSeconds.toFixed(2)} s)`;
+  return ageSeconds === undefined ? '' : `, as of ${ageSeconds.toFixed(0)} s ago`;
+}

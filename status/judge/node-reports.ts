@@ -1,0 +1,60 @@
+// Some problems are visible only on one node, such as a failing archive on the primary. On that node, cfha-status.service publishes the
+// codes of these problems in a node attribute. Without that attribute, `cfha status` on the other nodes would report a healthy region.
+// Pure.
+import type { Argv } from '../../lib/host/processes/exec.ts';
+import { writeAttributeArgv } from '../../lib/pacemaker/attributes.ts';
+import { findNode, type View } from '../../lib/pacemaker/cib/region-view.ts';
+import { isSameNode } from '../../lib/pacemaker/node-name.ts';
+import type { Warning } from '../../meta/status-problems.ts';
+import { judgeRegion, type FactsOutsideCib, type RegionStatus } from './region-status.ts';
+
+const problemCodesAttribute = 'cfha-reports';
+
+const listProblemCodes = ({ notWritable, problems, warnings }: RegionStatus): readonly string[] => [
+  ...new Set([notWritable ?? [], [...problems, ...warnings].map(({ code }) => code)].flat()),
+];
+
+/** Returns the command that publishes a node's problem codes in its node attribute; without codes, the command deletes the attribute. */
+export function publishProblemCodesArgv(node: string, codes = ''): Argv {
+  return writeAttributeArgv({
+    node,
+    name: problemCodesAttribute,
+    lifetime: 'reboot',
+    value: codes === '' ? undefined : codes,
+  });
+}
+
+/**
+ * Returns the command that publishes the codes of the problems that only this node can detect; undefined if the attribute has them already.
+ * Also returns undefined during a failover, because a write to the CIB would delay the failover.
+ */
+export function planProblemCodesUpdate(view: View, facts: FactsOutsideCib, node: string): Argv | undefined {
+  const status = judgeRegion(view, facts);
+  const { fencing, servers, measurements, storage, now } = facts;
+  const silent = Object.fromEntries(Object.entries(facts.silent ?? {}).filter(([name]) => !isSameNode(name, node)));
+  const visible = listProblemCodes(
+    judgeRegion(view, { local: undefined, fencing, silent, servers, measurements, storage, now }),
+  );
+  const codes = listProblemCodes(status)
+    .filter((code) => !visible.includes(code))
+    .join(' ');
+  const own = findNode(view, node);
+  if (own === undefined || status.change !== undefined) return undefined;
+  return codes === (own.attributes[problemCodesAttribute] ?? '') ? undefined : publishProblemCodesArgv(node, codes);
+}
+
+/**
+ * Adds a warning to `facts` for each other online node that has published problem codes. Codes that this node has detected itself are left
+ * out.
+ */
+export function addPeerProblemWarnings(view: View, facts: FactsOutsideCib, ownNode: string): FactsOutsideCib {
+  const known = listProblemCodes(judgeRegion(view, facts));
+  const reports = view.nodes.flatMap(({ name: node, online, attributes }): Warning | [] => {
+    const published = attributes[problemCodesAttribute]?.match(/[A-Z_]{1,40}/g) ?? [];
+    const codes = published.filter((code) => !known.includes(code)).slice(0, 10);
+    return online && codes.length > 0 && !isSameNode(node, ownNode)
+      ? { code: 'NODE_REPORTS', node, says: `${node} reports ${codes.join(', ')}`, todo: `cfha status, on ${node}` }
+      : [];
+  });
+  return { ...facts, warnings: [...(facts.warnings ?? []), ...reports] };
+}

@@ -1,0 +1,205 @@
+// Combines the answers from all HTTP endpoints (`cfha serve`) of a region, or of a pair of sites, into one status. In an answer,
+// Pacemaker's state can be five seconds old, while PostgreSQL's state is current. So the status includes failures of PostgreSQL that
+// Pacemaker has not detected yet. A problem that Pacemaker reports stays in the status even if PostgreSQL looks healthy. Pure.
+import * as z from 'zod';
+import { isSameNode } from '../../../lib/pacemaker/node-name.ts';
+import { unknownWriteCode } from '../../../meta/status-problems.ts';
+import { problemSchema, statusSchema, type ReportedProblem, type StatusObject } from '../../report/status-object.ts';
+import { adviseOnSilentServer } from '../../judge/advice/step-advice.ts';
+import { selectAdvice } from '../../judge/advice/selection.ts';
+
+/** The answer of `cfha serve` to GET /status. `region`: the output of `cfha status --json` for that node's cluster, if available. */
+export const nodeStatusSchema = z.object({
+  node: z.string(),
+  server: z.object({
+    role: z.enum(['primary', 'standby']).nullable(),
+    /** Why the server does not answer. */
+    failure: z.string().nullable(),
+    /**
+     * True if the server is a primary and a recent test write has succeeded. In a pair of sites, the site's packet filter must also admit
+     * clients.
+     */
+    writable: z.boolean(),
+    timeline: z.number().nullish(),
+    /** The WAL that the standby does not have on disk; null unless the server is a standby that streams. */
+    lag_bytes: z.number().nullable(),
+    warnings: z.array(problemSchema),
+  }),
+  region: statusSchema.nullable(),
+  cluster_problem: z.string().nullable(),
+});
+
+export type NodeStatus = z.infer<typeof nodeStatusSchema>;
+export type FailedEndpoint = { readonly host: string; readonly problem: string };
+
+const noSentences = { write: undefined, loss: undefined, failover: undefined };
+
+/** Returns one status for the answers of all endpoints. `answers` must have at least one element. */
+export function combineStatus(answers: readonly NodeStatus[], silent: readonly FailedEndpoint[]): StatusObject {
+  const writers = answers.filter(({ server }) => server.writable);
+  const primaries = answers.filter(({ server }) => server.role === 'primary');
+  const records = [...writers, ...primaries, ...answers].flatMap(({ region }) => region ?? []);
+  const base = records[0] ?? buildStatusWithoutCluster(answers, writers[0]);
+  const outage = base.code !== 4 && writers.length === 0 ? detectOutage(base, answers, silent) : {};
+  const readers = answers.filter((one) => isFromReader(one, base));
+  const problems = removeRepeatedProblems([
+    ...findSeveralPrimaries(writers),
+    ...(outage.problems ?? []),
+    ...[base, ...records].flatMap((record) => record.problems),
+    ...answers.filter((one) => !readers.includes(one)).flatMap(findServerProblem),
+    ...answers.flatMap(findClusterProblem),
+  ]);
+  const warnings = removeRepeatedProblems([
+    ...silent.map(({ host, problem }) =>
+      createProblem('ENDPOINT_SILENT', host, [
+        `the endpoint on ${host} does not answer (${problem})`,
+        `systemctl status cfha-serve, on ${host}`,
+      ]),
+    ),
+    ...(silent.length === 0 ? findUnqueriedNodes(base, answers) : []),
+    ...answers.flatMap(({ server, region }) => [...server.warnings, ...(region?.warnings ?? [])]),
+    ...readers.flatMap((one) => findReaderWarning(one, base)),
+  ]);
+  const status = { ...base, ...outage, problems, warnings, failover_ready: problems.length === 0 };
+  // The sentences of one node's record stay only if all endpoints answer, and report the same problems.
+  const isConfirmed = silent.length === 0 && JSON.stringify(problems) === JSON.stringify(base.problems);
+  return { ...status, ...selectExitCodeAndAdvice(status), ...(!isConfirmed && noSentences) };
+}
+
+function selectExitCodeAndAdvice({
+  writable,
+  not_writable: reason,
+  problems,
+  warnings,
+  todo,
+}: StatusObject): Pick<StatusObject, 'code' | 'todo'> {
+  const all = [...problems, ...warnings];
+  const advice = selectAdvice(all.map((one) => one.todo)) ?? todo;
+  if (writable) return { code: all.length === 0 ? 0 : 3, todo: advice };
+  return { code: reason === unknownWriteCode ? 3 : 4, todo: reason === 'STORAGE_STALLED' ? todo : advice };
+}
+
+const createProblem = (code: string, node: string, [says, todo]: readonly [string, string]): ReportedProblem => ({
+  code,
+  node,
+  says,
+  todo,
+});
+
+/**
+ * Returns the status fields for an outage: the cluster records a primary, but no endpoint reports a writable server. If the primary's
+ * endpoint refuses the connection, no outage is reported: `cfha serve` might be stopped while PostgreSQL runs.
+ */
+function detectOutage(
+  { primary }: StatusObject,
+  answers: readonly NodeStatus[],
+  silent: readonly FailedEndpoint[],
+): Partial<StatusObject> {
+  const node = primary ?? '';
+  const hasAnswered = answers.some((one) => isSameNode(one.node, node));
+  const isUnreachable = silent.length > 0 && silent.every(({ problem }) => /no answer within|UNREACH/.test(problem));
+  if (!hasAnswered && !isUnreachable) return {};
+  const says = `the primary on ${node} does not answer, or does not accept writes; Pacemaker has not reacted yet`;
+  return {
+    writable: false,
+    not_writable: 'SERVER_SILENT',
+    change: { phase: 'detection', node },
+    problems: [{ code: 'SERVER_SILENT', node, says, todo: adviseOnSilentServer(node) }],
+  };
+}
+
+function findUnqueriedNodes({ nodes }: StatusObject, answers: readonly NodeStatus[]): readonly ReportedProblem[] {
+  return nodes
+    .filter(({ name, online }) => online && !answers.some(({ node }) => isSameNode(node, name)))
+    .map(({ name }) => ({
+      code: 'ENDPOINT_SILENT',
+      node: name,
+      says: `${name} was not queried`,
+      todo: `add ${name} to --host or to the fleet file`,
+    }));
+}
+
+function findSeveralPrimaries([first, second]: readonly NodeStatus[]): readonly ReportedProblem[] {
+  if (first === undefined || second === undefined || isSameNode(first.node, second.node)) return [];
+  return [
+    createProblem('PRIMARIES_SEVERAL', first.node, [
+      `${first.node} and ${second.node} both accept writes`,
+      `cfha status, on ${first.node}`,
+    ]),
+  ];
+}
+
+function findServerProblem({ node, server, region, cluster_problem: cluster }: NodeStatus): readonly ReportedProblem[] {
+  const command = region === null && cluster === null ? `cfha sites status, on ${node}` : `cfha explain --on ${node}`;
+  if (server.failure !== null)
+    return [
+      createProblem('SERVER_SILENT', node, [`the server on ${node} does not answer (${server.failure})`, command]),
+    ];
+  const isDisconnected = server.role === 'standby' && server.lag_bytes === null;
+  return isDisconnected
+    ? [createProblem('STANDBY_DISCONNECTED', node, [`${node} does not stream from a primary`, command])]
+    : [];
+}
+
+function isFromReader({ node }: NodeStatus, { nodes }: StatusObject): boolean {
+  return nodes.some(({ name, reader, role }) => reader === true && role !== 'primary' && isSameNode(name, node));
+}
+
+/** No failover needs a reader's server. A delayed reader that replays on time need not stream. */
+function findReaderWarning(answer: NodeStatus, { nodes }: StatusObject): readonly ReportedProblem[] {
+  const isOnTime = nodes.some((one) => one.replay_on_time === true && isSameNode(one.name, answer.node));
+  if (isOnTime && answer.server.failure === null) return [];
+  return findServerProblem(answer).map((problem) => ({ ...problem, code: 'READER_UNFIT' }));
+}
+
+function findClusterProblem({ node, cluster_problem: problem }: NodeStatus): readonly ReportedProblem[] {
+  return problem === null
+    ? []
+    : [
+        createProblem('CLUSTER_SILENT', node, [
+          `${node}: ${problem}`,
+          `systemctl status pacemaker cfha-status, on ${node}`,
+        ]),
+      ];
+}
+
+function removeRepeatedProblems(problems: readonly ReportedProblem[]): ReportedProblem[] {
+  const alike = Map.groupBy(problems, ({ code, node }) => JSON.stringify([code, node]));
+  return [...alike.values()].flatMap((group) => group.slice(0, 1));
+}
+
+/** Returns the status of a pair of sites, or of a region whose cluster is stopped, from the state of the PostgreSQL servers alone. */
+function buildStatusWithoutCluster(answers: readonly NodeStatus[], writer: NodeStatus | undefined): StatusObject {
+  const lags = answers.flatMap(({ server }) => server.lag_bytes ?? []);
+  const todo = answers.some((one) => one.cluster_problem !== null)
+    ? 'pcs cluster start --all, on a node'
+    : 'cfha sites status, on a site';
+  const [code, says] =
+    writer === undefined
+      ? ['PRIMARY_MISSING', 'no server accepts writes']
+      : ['STANDBY_DISCONNECTED', 'no standby streams'];
+  return {
+    code: 0,
+    address: null,
+    change: null,
+    warnings: [],
+    todo: 'nothing',
+    ...(writer === undefined
+      ? { writable: false, not_writable: code, primary: null }
+      : { writable: true, not_writable: null, primary: writer.node }),
+    loss_bytes: lags.length === 0 ? null : Math.min(...lags),
+    problems: writer !== undefined && lags.length > 0 ? [] : [{ code, node: null, says, todo }],
+    nodes: answers.map(({ node, server }) => ({
+      name: node,
+      online: true,
+      answers: server.failure === null,
+      role: server.role,
+      lag_bytes: server.lag_bytes,
+      timeline: server.timeline,
+      in_standby: false,
+      status: null,
+      data_status: null,
+      failures: 0,
+    })),
+  };
+}

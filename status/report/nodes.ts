@@ -1,0 +1,66 @@
+// The state of each node of a region. Pure.
+import { getOwn } from '../../lib/own-property.ts';
+import { findNode, getAttribute, isStreaming, type NodeView, type View } from '../../lib/pacemaker/cib/region-view.ts';
+import { readLastFailure } from '../../lib/pacemaker/last-failure.ts';
+import { unitMs } from '../../lib/units/duration.ts';
+import { isSameNode } from '../../lib/pacemaker/node-name.ts';
+import type { NodeRecord } from '../../lib/pacemaker/status-record.ts';
+import { isSynchronousStatus } from '../../meta/attributes.ts';
+import type { FactsOutsideCib } from '../facts/facts.ts';
+import { isReplayOnTime } from '../../lib/pacemaker/standbys.ts';
+import { getReplayDelaySeconds, isReader } from '../../lib/pacemaker/node-roles.ts';
+
+const roleNames = { Promoted: 'primary', Unpromoted: 'standby' } as const;
+
+export function buildNodeState(view: View, node: NodeView, facts: FactsOutsideCib) {
+  const lag = facts.lags?.find((one) => isSameNode(one.node, node.name));
+  return {
+    name: node.name,
+    address: findAddress(node, facts),
+    online: node.online,
+    answers: node.online && getOwn(facts.silent, node.name) === undefined,
+    role: node.role && roleNames[node.role],
+    reader: isReader(node),
+    replay_delay_seconds: getReplayDelaySeconds(node),
+    replay_on_time: isReplayOnTime(view, node),
+    in_standby: node.standby,
+    rejoining: getAttribute(view, node, 'rejoin') !== undefined,
+    status: getAttribute(view, node, 'status'),
+    data_status: getAttribute(view, node, 'dataStatus'),
+    sync: readSyncState(view, node),
+    timeline: findTimeline(view, node, facts),
+    lag_bytes: lag?.bytes,
+    lag_seconds: lag?.seconds,
+    failures: Number.isFinite(node.failures) ? node.failures : ('INFINITY' as const),
+    last_failure: describeLastFailure(node, facts.now),
+  };
+}
+
+/** Returns the last failure that the watcher has recorded; undefined after a day. */
+function describeLastFailure({ attributes }: NodeView, now: Date) {
+  const last = readLastFailure(attributes);
+  if (last === undefined || now.getTime() - last.at * 1000 > unitMs.days) return undefined;
+  return { at: new Date(last.at * 1000).toISOString(), in_a_row: last.inRow, cause: last.cause };
+}
+
+function findAddress(node: NodeView, { corosync }: FactsOutsideCib): string | undefined {
+  return corosync?.nodes.find(({ name }) => isSameNode(name, node.name))?.address;
+}
+
+export function readSyncState(view: View, node: NodeView): NodeRecord['sync'] {
+  if (!isStreaming(view, node)) return null;
+  const dataStatus = getAttribute(view, node, 'dataStatus');
+  if (!isSynchronousStatus(dataStatus)) return 'async';
+  return dataStatus === 'STREAMING|QUORUM' ? 'quorum' : 'sync';
+}
+
+/** The local server reports its timeline. A primary and the standbys that stream from it have the same one. */
+function findTimeline(view: View, node: NodeView, { local, node: name = '' }: FactsOutsideCib): number | undefined {
+  if (local === undefined) return undefined;
+  const own = findNode(view, name);
+  const sharesTimeline = local.inRecovery ? local.missingBytes !== undefined : isPromoted(own);
+  const isKnown = node === own || (sharesTimeline && (isPromoted(node) || isStreaming(view, node)));
+  return isKnown ? local.server.timeline : undefined;
+}
+
+const isPromoted = (node: NodeView | undefined): boolean => node?.role === 'Promoted';

@@ -1,0 +1,80 @@
+// The part of a region's state that leaves the node: the object of `cfha status --json`. Pure.
+import { findPrimaryNode, type View } from '../../lib/pacemaker/cib/region-view.ts';
+import { describePreference, describeReaders } from '../judge/cluster/placement.ts';
+import { isConfirmation } from '../../lib/pacemaker/fencing/history.ts';
+import { describeBackups, listBackupResults } from '../judge/cluster/job-findings.ts';
+import type { ReportedNode, StatusObject } from './status-object.ts';
+import { listReadyStandbys } from '../judge/cluster/candidates.ts';
+import { doesDeviceAnswer } from '../judge/fencing/problems.ts';
+import { describeScheduledSwitchover } from '../judge/cluster/pause-text.ts';
+import type { FactsOutsideCib, RegionStatus } from '../judge/region-status.ts';
+import { listRejoins } from '../facts/rejoin-progress.ts';
+import { buildNodeState } from './nodes.ts';
+
+/** The keys are documented in docs/reference/status-json.md. The compiler demands each key that a reader of `StatusObject` uses. */
+export function buildStatusJson(view: View, facts: FactsOutsideCib, status: RegionStatus) {
+  const { code, change, problems, warnings, notWritable } = status;
+  return replaceUndefined({
+    // The code is never 0 while a monitoring alert would fire.
+    code: code === 0 && warnings.length > 0 ? 3 : code,
+    writable: notWritable === undefined,
+    not_writable: notWritable,
+    failover_ready: problems.length === 0,
+    ready_standbys: listReadyStandbys(view, problems),
+    primary: findPrimaryNode(view)?.name,
+    address: view.vip?.address,
+    readers_vip: describeReaders(view, facts),
+    preferred_primary: describePreference(view, facts),
+    loss_bytes: status.lossBytes,
+    change: change && { phase: change.phase, node: change.node, says: change.says },
+    problems: problems.map(buildFinding),
+    warnings: warnings.map(buildFinding),
+    backups: listBackupResults(view, facts.now),
+    feeds: facts.local?.slots.flatMap(({ name, active, backlogBytes }) =>
+      backlogBytes === null ? [] : { slot: name, connected: active, backlog_bytes: backlogBytes },
+    ),
+    nodes: view.nodes.map((node) => buildNodeState(view, node, facts)),
+    quorate: view.quorate,
+    maintenance: view.maintenance,
+    paused_until: formatTime(view.pause?.until),
+    fencing: buildFencing(view, facts),
+    write: status.write,
+    loss: status.loss,
+    failover: status.failover,
+    pause: status.pause,
+    schedule: describeScheduledSwitchover(view, facts.now),
+    last_backup: describeBackups(view)[0],
+    rejoins: listRejoins(view, facts.now),
+    todo: status.todo,
+  }) satisfies Required<StatusObject> & { nodes: Required<ReportedNode>[] };
+}
+
+function buildFinding({ code, node, says, todo }: RegionStatus['problems' | 'warnings'][number]) {
+  return { code, node, says, todo };
+}
+
+function buildFencing(view: View, facts: FactsOutsideCib) {
+  const last = facts.fencing?.at(-1);
+  return {
+    enabled: view.stonith,
+    devices: view.devices.map(({ id }) => ({ id, answers: doesDeviceAnswer(view, id, facts) })),
+    last: last && {
+      target: last.target,
+      action: last.action,
+      status: last.status,
+      ended: formatTime(last.endedMs),
+      by_administrator: isConfirmation(last),
+    },
+    tested: formatTime(facts.fenceProof?.atMs),
+  };
+}
+
+function formatTime(ms: number | undefined): string | undefined {
+  return ms === undefined ? undefined : new Date(ms).toISOString();
+}
+
+type WithNulls<T> = T extends undefined ? null : { -readonly [K in keyof T]: WithNulls<T[K]> };
+
+function replaceUndefined<T>(data: T): WithNulls<T> {
+  return JSON.parse(JSON.stringify(data, (_, value: unknown) => value ?? null)) as WithNulls<T>;
+}

@@ -1,0 +1,14 @@
+import { expect, it } from '@jest/globals';
+import { diagnoseDisconnectedStandby } from '../../../status/judge/nodes/disconnected-standby.ts';
+import { aView, standby } from '../operate/pretend-view.ts';
+
+const reach = (silent: object) => ({ reach: { value: { port: 5432, silent } } });
+
+it.each([
+  [{}, { db1: 'ETIMEDOUT' }, 'the firewall from db2'],
+  [{}, {}, 'cfha restart db2'],
+  [{ db2: 'ETIMEDOUT' }, { db1: 'ETIMEDOUT' }, 'cfha restart db2'],
+])('the primary misses %j, the standby %j: %s', (ofPrimary, ofStandby, advice) => {
+  const measurements = { db1: reach(ofPrimary), db2: reach(ofStandby) };
+  expect(diagnoseDisconnectedStandby(aView(), standby('db2'), { measurements }).todo).toContain(advice);
+});

@@ -1,0 +1,101 @@
+import { describe, expect, it } from '@jest/globals';
+import { findShortages, type DirectoryRoom } from '../../../../status/facts/topics/disks.ts';
+import { findUnfitStandbys } from '../../../../status/judge/servers/fitness.ts';
+import type { ServerFitness } from '../../../../status/facts/topics/server.ts';
+import { judgeRegion } from '../../../../status/judge/region-status.ts';
+import { aView, primary, standby } from '../../operate/pretend-view.ts';
+
+describe('a disk', () => {
+  const room = {
+    path: '/my data/pg',
+    holdsData: true,
+    space: { total: 100e9, free: 50e9 },
+    inodes: { total: 0, free: 0 },
+  };
+  it.each<[string | undefined, Partial<DirectoryRoom>, string]>([
+    [undefined, {}, 'rw,errors=remount-ro'],
+    ['low space', { space: { total: 100e9, free: 9e9 } }, 'rw'],
+    [undefined, { space: { total: 100e9, free: 9e9 }, holdsData: false }, 'rw'],
+    ['full space', { space: { total: 100e9, free: 20e6 } }, 'rw'],
+    ['full inodes', { space: { total: 100e9, free: 9e9 }, inodes: { total: 9000, free: 0 } }, 'rw'],
+    ['read-only space', {}, 'rw,emergency_ro'],
+    [undefined, { path: '/my database' }, 'ro'],
+  ])('is %s with %j, %s', (verdict, changes, options) => {
+    const mounts = `1 0 8:1 / / rw - xfs /dev/a rw\n2 1 8:2 / /my\\040data rw shared:1 - ext4 /dev/b ${options}\n`;
+    expect(findShortages([{ ...room, ...changes }], mounts).map(({ state, of }) => `${state} ${of}`)[0]).toBe(verdict);
+  });
+});
+
+describe('a standby, compared with its primary', () => {
+  const fit: ServerFitness = {
+    defects: [],
+    sorting: { glibc: '2.28' },
+    rules: [[1, 'a']],
+    unloaded: false,
+    pending: [],
+    own: [],
+  };
+  const lacks = (relative: boolean) => ({
+    defects: [{ code: 'SOFTWARE_MISSING', says: 'x', todo: 'y', relative } as const],
+  });
+  it.each<[string, Partial<ServerFitness>, Partial<ServerFitness>]>([
+    ['SOFTWARE_MISSING', lacks(true), {}],
+    ['', lacks(true), lacks(true)],
+    ['SOFTWARE_MISSING', lacks(false), lacks(false)],
+    ['COLLATIONS_DIFFER', { sorting: { glibc: '2.34' } }, {}],
+    ['SETTINGS_UNFIT', { rules: [] }, {}],
+    [
+      'SETTINGS_UNFIT',
+      {
+        rules: [
+          [1, 'b'],
+          [2, 'a'],
+        ],
+      },
+      {},
+    ],
+    [
+      '',
+      {
+        rules: [
+          [5, 'a'],
+          [6, 'b'],
+        ],
+      },
+      {},
+    ],
+    ['NOT_MEASURED', { unloaded: true }, {}],
+  ])('has "%s" with %j against %j', (code, own, other) => {
+    const measurements = {
+      db1: { server: { value: { ...fit, ...other } } },
+      db2: { server: { value: { ...fit, ...own } } },
+    };
+    expect(
+      findUnfitStandbys(aView(), { measurements })
+        .map((one) => one.code)
+        .join(),
+    ).toBe(code);
+  });
+});
+
+describe('the standby that would be promoted', () => {
+  const judge = (...states: readonly string[]) => {
+    const standbys = states.map((state, n) => standby(`db${n + 2}`, { attributes: { 'pg-data-status': state } }));
+    const view = aView({ parameters: { rep_mode: 'sync' }, nodes: [primary('db1'), ...standbys] });
+    return judgeRegion(view, { local: undefined, fencing: [], now: new Date() }).failover[0];
+  };
+  it('is a synchronous one', () => expect(judge('STREAMING|ASYNC', 'STREAMING|SYNC')).toMatch(/^yes: db3 streams/));
+  it('is none before the return to synchronous mode', () => expect(judge('STREAMING|ASYNC')).toMatch(/^not yet/));
+  it.each([
+    [3, false],
+    [4, false],
+    [5, true],
+  ])('is ready among %i nodes with one offline: %s', (count, isReady) => {
+    const others = Array.from({ length: count - 2 }, (_, n) => standby(`db${n + 3}`));
+    const nodes = [primary('db1'), standby('db2', { online: false, role: undefined }), ...others];
+    const { failover } = judgeRegion(aView({ nodes }), { local: undefined, fencing: [], now: new Date() });
+    expect(failover.join().includes('ready: db3')).toBe(isReady);
+  });
+  it('is named beside the problem of another', () =>
+    expect(judge('DISCONNECT', 'STREAMING|SYNC')).toMatch(/^no: db2 .*ready: db3/));
+});

@@ -1,0 +1,40 @@
+import { expect, it } from '@jest/globals';
+import { buildPrimaryTarget } from '../../../../status/collect/commit/primary-target.ts';
+import { findObstacle } from '../../../../status/collect/commit/test-commit.ts';
+import { findCommitProblem } from '../../../../status/judge/commit.ts';
+import { readAgentParameters } from '../../../../status/facts/agent-parameters.ts';
+import { aView } from '../../operate/pretend-view.ts';
+
+function buildTarget(sslmode: string, ca?: string) {
+  const parameters = readAgentParameters(aView({ parameters: { primary_conninfo_opt: `sslmode=${sslmode}` } }));
+  const user = { name: 'postgres', uid: 26, gid: 26, home: '/home' };
+  return buildPrimaryTarget(parameters, user, (file) => Promise.resolve(file.endsWith('root.crt') ? ca : undefined));
+}
+
+it.each([
+  ['require', undefined, true],
+  ['require', 'CA', true],
+  ['verify-ca', 'CA', true],
+  ['verify-full', 'CA', false],
+])('reads sslmode=%s with the root certificate %s as libpq does', async (sslmode, ca, requiresTlsOfAnyHost) => {
+  expect(await buildTarget(sslmode, ca)).toMatchObject({ ca, requiresTlsOfAnyHost });
+});
+
+it.each(['verify-ca', 'verify-full'])('refuses %s without a root certificate', async (sslmode) => {
+  await expect(buildTarget(sslmode)).rejects.toThrow('root.crt');
+});
+
+it.each([
+  [true, undefined],
+  [false, 'read-only'],
+])('judges read-only databases, with an application in postgres: %s', (writesInPostgres, outcome) => {
+  const server = { isStandby: false, mayCommit: true, isFull: false, isReadOnly: false, earlier: null };
+  const found = { ...server, readOnly: ['archive'], areAllReadOnly: true, writesInPostgres };
+  expect(findObstacle(found, { user: 'postgres' })?.outcome).toBe(outcome);
+});
+
+it('sends the user to the primary only if an untested commit has no remedy of its own', () => {
+  const untested = { outcome: 'untested', because: 'x' } as const;
+  expect(findCommitProblem(untested, 'db1')?.todo).toBe('cfha status, on db1');
+  expect(findCommitProblem({ ...untested, todo: 'as root' }, 'db1')?.todo).toBe('as root');
+});

@@ -1,0 +1,92 @@
+// The switchover to the preferred primary, which the watcher starts. No administrator reads its plan, so it refuses at any doubt.
+import { regionLockFile, regionLockHolderFile } from '../../../lib/change-marks.ts';
+import { timeOfDayMs } from '../../../lib/host/clock.ts';
+import { deleteFile, replaceFile } from '../../../lib/host/files/disk.ts';
+import { takeFileLock } from '../../../lib/host/files/file-lock.ts';
+import { OperationalError, type Exec } from '../../../lib/host/processes/exec.ts';
+import { createSpawnExec } from '../../../lib/host/processes/spawn.ts';
+import { runReportingErrors, type Terminal } from '../../../lib/host/terminal.ts';
+import { writeAttributeArgv } from '../../../lib/pacemaker/attributes.ts';
+import { findNode, getNodeName, isPrimary, type View } from '../../../lib/pacemaker/cib/region-view.ts';
+import { readPreference, returnCaller } from '../../../lib/pacemaker/placement/preference.ts';
+import { returnResultFile } from '../../../meta/watcher.ts';
+import {
+  calculateConstraintExpiry,
+  performRegionCommand,
+  type RegionCommandOptions,
+} from '../../../operate/change/perform.ts';
+import { readMeasurements } from '../../../status/collect/measurements.ts';
+import { buildRefusal, buildRunStep, type RegionCommand } from '../../../operate/region-command.ts';
+import { countReturns, returnCountAttribute } from '../../../status/facts/topics/placement.ts';
+import { readRegionStatus } from '../../../status/read.ts';
+import { findShutdownBlockers } from '../../../operate/switchover/command.ts';
+import { captureLastMessage } from '../../../operate/switchover/scheduled-run.ts';
+import { createSwitchoverCommand } from '../../../operate/switchover/switchover.ts';
+import { findUnloggedLoss } from '../../../operate/switchover/unlogged-query.ts';
+import { createRegionReader } from '../../region.ts';
+import { findReturnObstacle } from './return-rules.ts';
+
+const privateFile = { uid: 0, gid: 0, mode: 0o600 };
+
+/** Returns the exit code of the switchover, and leaves its last message for the watcher. */
+export function runReturn(options: RegionCommandOptions, terminal: Terminal): Promise<number> {
+  const { last, out, err } = captureLastMessage(terminal);
+  return runReportingErrors(terminal, async () => {
+    const code = await runReportingErrors({ err }, () => returnUnderLock(options, { ...terminal, out, err }));
+    replaceFile(returnResultFile, last(), privateFile);
+    return code;
+  });
+}
+
+/** Bootstrap and updates lock every node, so the lock of this one excludes them. */
+async function returnUnderLock(options: RegionCommandOptions, terminal: Terminal): Promise<number> {
+  const { view, node } = await createRegionReader(options.resource, createSpawnExec())();
+  if (!isPrimary(view, findNode(view, node))) throw new OperationalError(`${node} is not the primary`);
+  const caller = `${returnCaller} on ${node}`;
+  const lock = await takeFileLock(regionLockFile, caller);
+  if ('holder' in lock) throw new OperationalError('another command is changing the region');
+  try {
+    replaceFile(regionLockHolderFile, `${caller}\n`, privateFile);
+    return await performRegionCommand(createReturnCommand, options, { ...terminal, caller });
+  } finally {
+    deleteFile(regionLockHolderFile);
+    lock.release();
+  }
+}
+
+async function findDoubt(switchover: RegionCommand, view: View, exec: Exec): Promise<string | undefined> {
+  const { notWritable, write, problems } = await readRegionStatus(view, exec);
+  if (notWritable !== undefined) return `Writable: ${write}`;
+  if (problems[0] !== undefined) return `Failover works: ${problems[0].says}`;
+  const loss = await findUnloggedLoss(switchover, () => Promise.resolve(view), exec);
+  return loss.length === 0 ? undefined : 'a switchover may empty unlogged tables';
+}
+
+async function createReturnCommand(first: View, exec: Exec): Promise<RegionCommand> {
+  const preference = readPreference(first.meta);
+  if (preference === undefined) throw new OperationalError('the region has no preferred primary');
+  const switchover = createSwitchoverCommand(
+    preference.node,
+    calculateConstraintExpiry(),
+    await findShutdownBlockers(first, exec),
+  );
+  const doubt = await findDoubt(switchover, first, exec);
+  const measurements = await readMeasurements(exec);
+  return {
+    ...switchover,
+    // The plan is made again after the checkpoint, by when the window may have closed.
+    plan: (view) => {
+      const obstacle = findReturnObstacle({ view, preference, measurements, nowMs: timeOfDayMs() }) ?? doubt;
+      return obstacle === undefined
+        ? switchover.plan(view)
+        : buildRefusal(obstacle, `remove the cause, or run cfha switchover --to ${preference.node}`);
+    },
+    // The count comes first, so that it includes an attempt that fails or is killed.
+    next: (view, progress) => {
+      if (progress.done.includes('count')) return switchover.next(view, progress);
+      const target = findNode(view, preference.node);
+      const count = { ...returnCountAttribute, node: getNodeName(target), value: String(countReturns(target) + 1) };
+      return buildRunStep('count', 'count this return', writeAttributeArgv(count));
+    },
+  };
+}

@@ -1,0 +1,31 @@
+// Everything that a node measures about itself for the other nodes.
+import { createBacklogMeasurer } from './backlog.ts';
+import { createDisksMeasurer } from './disks.ts';
+import { createFeedServiceMeasurer } from './feed-service.ts';
+import { agentErrorMeasurer } from './fencing/agent-error.ts';
+import { createFailureMeasurer } from './last-failure.ts';
+import { createPacketLossMeasurer } from './packet-loss.ts';
+import { placementMeasurer } from './placement.ts';
+import { reachMeasurer } from './reach.ts';
+import { createSavedCibMeasurer } from './saved-cib.ts';
+import { createServerMeasurer } from './server/measurer.ts';
+import { createStepsMeasurer } from './steps.ts';
+import type { Measurer } from '../measurer.ts';
+import { createDeviceTester } from './fencing/device-test.ts';
+
+export function createMeasurers(): readonly Measurer[] {
+  return [
+    createDisksMeasurer(),
+    createServerMeasurer(),
+    createSavedCibMeasurer(),
+    createFailureMeasurer(),
+    placementMeasurer,
+    reachMeasurer,
+    createPacketLossMeasurer(),
+    createStepsMeasurer(),
+    createBacklogMeasurer(),
+    createDeviceTester(),
+    agentErrorMeasurer,
+    createFeedServiceMeasurer(),
+  ];
+}

@@ -1,0 +1,119 @@
+// Asks the local server for its settings, and for what its databases need from the host. A standby has the catalogs of its primary. No
+// query loads a library or a locale, so a missing one causes no error in the server's log.
+import * as z from 'zod';
+import type { ConnectionTarget, Row } from '../../../lib/postgres/client/session.ts';
+import { parseJson } from '../../../lib/json.ts';
+import { getOwn } from '../../../lib/own-property.ts';
+import { recordOf } from '../../../lib/record-schema.ts';
+import { queryRows } from '../../../status/collect/server/service-access.ts';
+import { healthStateSql } from '../../../lib/postgres/server/health-state.ts';
+import { certificateSql } from '../../../status/collect/server/certificate.ts';
+
+/** Reading pg_file_settings also updates pending_restart in this session, so this statement comes first. */
+const fileSettingsSql = `select lower(name) as name, setting, error, sourcefile || ' line ' || sourceline as place from pg_file_settings order by seqno`;
+
+const serverSql = `select json_build_object(
+ 'settings', (select json_object_agg(name, setting) from pg_settings where name ~ '^(lc_|ssl$|ssl_.*_file$)|_preload_libraries$'
+   or name in ('listen_addresses', 'dynamic_library_path', 'hba_file')
+   or name = 'default_transaction_read_only' and source in ('configuration file', 'command line')),
+ 'pending', array(select json_build_object('name', lower(name), 'moot', source in ('command line', 'override')
+   or not pg_is_in_recovery() and name ~ '^(recovery_target|restore_command)') from pg_settings where pending_restart),
+ 'libraries', (select setting from pg_config where name = 'PKGLIBDIR'),
+ 'share', (select setting from pg_config where name = 'SHAREDIR'),
+ 'unloaded', coalesce((pg_stat_file(current_setting('hba_file'), true)).modification between pg_conf_load_time() and now(), false),
+ 'rules', array(select to_json(r) from pg_hba_file_rules r),
+ 'tablespaces', array(select oid::text from pg_tablespace where oid >= 16384),
+ 'databases', array(select json_build_object('name', datname, 'locales', array[datcollate, datctype]) from pg_database
+   where datallowconn and not datistemplate and datconnlimit <> -2 order by datname))::text as server`;
+
+/** Objects from oid 16384 on were created after initdb. */
+export const databaseNeedsSql = `with used as (select * from pg_collation where oid >= 16384
+   or oid in (select refobjid from pg_depend where refclassid = 'pg_collation'::regclass))
+ select 'library' as kind, probin as name, '' as detail from pg_proc where probin is not null and (oid >= 16384 or proname = 'plpgsql_call_handler')
+ union select 'extension', extname, extversion from pg_extension
+ union select 'dictionary', tmplname, dictinitoption from pg_ts_dict join pg_ts_template t on t.oid = dicttemplate where dictinitoption is not null
+ union select 'locale', unnest(array[collcollate::text, collctype::text]), '' from used where collprovider = 'c'
+ union select 'icu', pg_collation_actual_version(oid), '' from pg_collation where collname = 'und-x-icu' and (exists (select from used where collprovider = 'i')
+   or (select to_json(d) ->> 'datlocprovider' = 'i' from pg_database d where datname = current_database()))
+ order by 1, 2, 3`;
+
+const text = z.string().nullable();
+const names = z.array(z.string());
+const fileSettingsSchema = z.array(z.object({ name: text, setting: text, error: text, place: text }));
+
+const serverSchema = z.object({
+  settings: recordOf(z.string()),
+  /** `moot`: a restart would change nothing. */
+  pending: z.array(z.object({ name: z.string(), moot: z.boolean() })),
+  libraries: z.string(),
+  share: z.string(),
+  unloaded: z.boolean(),
+  tablespaces: names,
+  rules: z.array(
+    z.object({
+      line_number: z.number(),
+      type: text,
+      database: names.nullable(),
+      user_name: names.nullable(),
+      address: text,
+      netmask: text,
+      auth_method: text,
+      options: names.nullable(),
+      error: text,
+    }),
+  ),
+  databases: z.array(z.object({ name: z.string(), locales: names })),
+});
+
+const needsSchema = z.array(
+  z.object({
+    kind: z.enum(['library', 'extension', 'dictionary', 'locale', 'icu']),
+    name: z.string(),
+    detail: z.string(),
+  }),
+);
+
+export type ServerCatalog = z.infer<typeof serverSchema> & {
+  readonly files: z.infer<typeof fileSettingsSchema>;
+  readonly replication?: Row | undefined;
+};
+export type DatabaseNeed = z.infer<typeof needsSchema>[number];
+
+export async function readServerCatalog(target: ConnectionTarget): Promise<ServerCatalog> {
+  const [files, [row] = [], [replication] = []] = await queryRows(target, [
+    fileSettingsSql,
+    serverSql,
+    `select * from (${healthStateSql}) state, (${certificateSql}) certificate`,
+  ]);
+  return {
+    ...serverSchema.parse(parseJson(String(row?.['server']))),
+    files: fileSettingsSchema.parse(files),
+    replication,
+  };
+}
+
+/** Returns the value that a setting has after the next restart. */
+export function readNextValue({ files, settings }: ServerCatalog, setting: string): string {
+  return files.findLast(({ name }) => name === setting)?.setting ?? getOwn(settings, setting) ?? '';
+}
+
+/** Each database costs a session, so a server with many of them is read in turns. */
+const databasesPerTurn = 8;
+
+/** Returns a function that gives the needs of all named databases. A call reads each new database, and those read longest ago. */
+export function createNeedsReader(): (
+  target: ConnectionTarget,
+  databases: readonly string[],
+) => Promise<readonly DatabaseNeed[]> {
+  const known = new Map<string, readonly DatabaseNeed[]>();
+  return async (target, databases) => {
+    [...known.keys()]
+      .filter((name, n) => n < databasesPerTurn || !databases.includes(name))
+      .forEach((name) => known.delete(name));
+    for (const database of databases.filter((name) => !known.has(name))) {
+      const [rows] = await queryRows({ ...target, database, otherDatabase: undefined }, [databaseNeedsSql]);
+      known.set(database, needsSchema.parse(rows));
+    }
+    return databases.flatMap((name) => known.get(name) ?? []);
+  };
+}

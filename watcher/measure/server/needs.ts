@@ -1,0 +1,141 @@
+// Lists the files and locales that a server needs to start and to serve its databases, and has the script that looks for them. Pure.
+import { basename, dirname, resolve } from 'node:path';
+import { quoted } from '../../../lib/host/processes/shell.ts';
+import type { ParameterValues } from '../../../meta/parameters.ts';
+import { readNextValue, type DatabaseNeed, type ServerCatalog } from './catalog.ts';
+import type { Defect } from '../../../status/facts/topics/server.ts';
+import { isTrueSetting } from '../../../lib/postgres/settings/config-text.ts';
+
+/** A need is met if one of its `candidates` passes the test. `defect`: what is reported otherwise. */
+export type Need = {
+  readonly test: 'file' | 'program' | 'library' | 'extension' | 'locale' | 'private' | 'writable';
+  readonly candidates: readonly string[];
+  readonly defect: Defect;
+};
+
+/** Reads the server's library path, then lines `NUMBER TEST CANDIDATE`. Prints the number of each line that passes its test. */
+export const needsScript = `read -r LD_LIBRARY_PATH; export LD_LIBRARY_PATH
+any() { for file; do [ -r "$file" ] && return; done; }
+while read -r number test one; do
+  case $test in
+    file) [ -r "$one" ] ;;
+    program) [ -x "$one" ] ;;
+    library) [ -f "$one" ] && links=$(ldd "$one" 2>&1) && [ "\${links#*not found}" = "$links" ] ;;
+    extension) any "$one.sql" "$one"--*.sql "\${one%--*}"--*"--\${one##*--}.sql" ;;
+    locale) [ -z "$(env LC_ALL="$one" locale charmap 2>&1 >/dev/null)" ] ;;
+    # The watcher's sandbox makes some directories read-only, so the owner's permissions count too.
+    writable) [ -w "$one" ] || { [ -O "$one" ] && [ $((0$(stat -L -c %a "$one") & 0700)) = $((0700)) ]; } ;;
+    private) [ -O "$one" ] && [ $((0$(stat -L -c %a "$one") & 0727)) = $((0700)) ] ;;
+  esac && echo "$number"
+done; true`;
+
+function describeMissing(what: string, relative: boolean): Defect {
+  return { code: 'SOFTWARE_MISSING', says: `${what} is missing or unusable`, todo: `install ${what}`, relative };
+}
+
+function needLibrary(catalog: ServerCatalog, name: string, relative: boolean): Need {
+  const directories = readNextValue(catalog, 'dynamic_library_path').split(':');
+  // From version 18 on, the path is also searched for a name that begins with $libdir.
+  const plain = name.replace(/^\$libdir\//, '');
+  const paths = [name, ...directories.map((one) => `${one}/${plain}`)].map((one) =>
+    one.replace(/^\$libdir/, () => catalog.libraries),
+  );
+  const candidates = [...new Set(paths)].filter((one) => one.startsWith('/')).flatMap((one) => [one, `${one}.so`]);
+  const defect = describeMissing(`the ${relative ? '' : 'preloaded '}library ${basename(name)}`, relative);
+  const todo = relative ? defect.todo : `${defect.todo}, or remove it from shared_preload_libraries and its like`;
+  return { test: 'library', candidates, defect: { ...defect, todo } };
+}
+
+function needLocale(name: string, relative: boolean): readonly Need[] {
+  if (['', 'C', 'POSIX'].includes(name)) return [];
+  return [{ test: 'locale', candidates: [name], defect: describeMissing(`the locale ${name}`, relative) }];
+}
+
+const dictionarySuffixes = new Map(
+  Object.entries({ stopwords: 'stop', dictfile: 'dict', afffile: 'affix', synonyms: 'syn', rules: 'rules' }),
+);
+
+function needDictionaryFiles({ share }: ServerCatalog, { name: template, detail }: DatabaseNeed): readonly Need[] {
+  return [...detail.matchAll(/(\w+) = '(\w+)'/g)].flatMap(([, option = '', name = '']): Need | [] => {
+    const suffix = template === 'thesaurus' && option === 'dictfile' ? 'ths' : dictionarySuffixes.get(option);
+    if (suffix === undefined) return [];
+    const file = `${share}/tsearch_data/${name}.${suffix}`;
+    return { test: 'file', candidates: [file], defect: describeMissing(`the text-search file ${file}`, true) };
+  });
+}
+
+export function listDatabaseNeeds(catalog: ServerCatalog, need: DatabaseNeed): readonly Need[] {
+  const { kind, name, detail } = need;
+  switch (kind) {
+    case 'library':
+      return [needLibrary(catalog, name, true)];
+    case 'extension': {
+      // A package without a script for this version is older than the database, and its library lacks functions.
+      const defect = describeMissing(`version ${detail} of the extension ${name}`, true);
+      return [{ test: 'extension', candidates: [`${catalog.share}/extension/${name}--${detail}`], defect }];
+    }
+    case 'dictionary':
+      return needDictionaryFiles(catalog, need);
+    case 'locale':
+      return needLocale(name, true);
+    case 'icu':
+      return [];
+  }
+}
+
+/** Splits a setting such as shared_preload_libraries. */
+export function splitList(value: string): readonly string[] {
+  return value
+    .split(',')
+    .map((one) => one.trim().replaceAll('"', ''))
+    .filter(Boolean);
+}
+
+const writtenDirectories = ['base', 'global', 'pg_wal', 'pg_wal/archive_status', 'pg_xact', 'pg_replslot'];
+
+/** Returns what the agent needs to promote the server, and the server to start and to open its databases. */
+export function listStartNeeds(
+  catalog: ServerCatalog,
+  { pgctl, psql, pgdata, pgdba }: ParameterValues,
+): readonly Need[] {
+  const next = (name: string): string => readNextValue(catalog, name);
+  const programs = [pgctl, psql, ...['postgres', 'pg_controldata'].map((name) => `${dirname(pgctl)}/${name}`)];
+  const tlsFiles = isTrueSetting(next('ssl'))
+    ? ['ssl_cert_file', 'ssl_key_file', 'ssl_ca_file'].map(next).filter(Boolean)
+    : [];
+  const files = tlsFiles.map((one) => resolve(pgdata, one));
+  const tablespaces = catalog.tablespaces.map((oid) => `pg_tblspc/${oid}`);
+  const directories = [...writtenDirectories, ...tablespaces].map((one) => resolve(pgdata, one));
+  const locales = [
+    ...['lc_monetary', 'lc_numeric', 'lc_time', 'lc_messages'].map(next),
+    ...catalog.databases.flatMap((one) => one.locales),
+  ];
+  const needPath = (test: Need['test'], path: string, [says, todo]: readonly [string, string]): Need => ({
+    test,
+    candidates: [path],
+    defect: { code: 'SETTINGS_UNFIT', says, todo },
+  });
+  return [
+    ...programs.map((one): Need => ({
+      test: 'program',
+      candidates: [one],
+      defect: describeMissing(`the program ${one}`, false),
+    })),
+    ...['shared_preload_libraries', 'session_preload_libraries']
+      .map(next)
+      .flatMap(splitList)
+      .map((one) => needLibrary(catalog, one, false)),
+    ...locales.flatMap((one) => needLocale(one, false)),
+    ...files.map((one) => needPath('file', one, [`${pgdba} cannot read ${one}`, `restore ${one}`])),
+    ...directories.map((one) =>
+      needPath('writable', one, [
+        `${one} is missing, or its permissions keep ${pgdba} from writing`,
+        `chown ${pgdba} ${quoted(one)} && chmod u+rwx ${quoted(one)}`,
+      ]),
+    ),
+    needPath('private', pgdata, [
+      `the owner or the permissions of ${pgdata} prevent a start`,
+      `chown ${pgdba} ${quoted(pgdata)} && chmod 700 ${quoted(pgdata)}`,
+    ]),
+  ];
+}

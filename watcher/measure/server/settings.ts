@@ -1,0 +1,121 @@
+// Finds the settings and the rules of pg_hba.conf with which a server would not start, or would not serve the application.
+import { createHash } from 'node:crypto';
+import { findWildcard, isAddress, isInNetwork, isLoopback, isSameAddress } from '../../../lib/host/network/address.ts';
+import type { View } from '../../../lib/pacemaker/cib/region-view.ts';
+import { readAgentParameters } from '../../../status/facts/agent-parameters.ts';
+import { readNextValue, type ServerCatalog } from './catalog.ts';
+import type { Listening } from './hosts.ts';
+import type { Defect, ServerFitness } from '../../../status/facts/topics/server.ts';
+import { isTrueSetting } from '../../../lib/postgres/settings/config-text.ts';
+
+type Rule = ServerCatalog['rules'][number];
+
+const unfit = (says: string, todo: string, relative = false): Defect => ({
+  code: 'SETTINGS_UNFIT',
+  says,
+  todo,
+  relative,
+});
+const reload = 'then select pg_reload_conf()';
+
+export function findSettingDefects(
+  catalog: ServerCatalog,
+  { view, node }: { readonly view: View; readonly node: string },
+  listening: Listening,
+): readonly Defect[] {
+  const hasNoTls = !isTrueSetting(catalog.settings['ssl']) || !isTrueSetting(readNextValue(catalog, 'ssl'));
+  return [
+    ...findInvalidLines(catalog),
+    ...findReadOnlyDefault(catalog),
+    ...findDeafness(listening, view, node),
+    ...(hasNoTls ? [unfit('TLS is off', `set ssl = on, ${reload}`, true)] : []),
+    ...findMissingReplicationRule(catalog, readAgentParameters(view).repuser),
+  ];
+}
+
+function findInvalidLines({ files, pending, rules, settings }: ServerCatalog): readonly Defect[] {
+  // pg_file_settings also has an error for a valid change that needs a restart. A removed setting of that kind has no place.
+  const invalid = files.filter(
+    ({ name, error, place }) => error !== null && place !== null && !pending.some((one) => one.name === name),
+  );
+  // The error of a rule can quote a password, so it is not published.
+  const invalidRules = rules
+    .filter(({ type }) => type === null)
+    .map(({ line_number: line }) => ({ place: `${settings['hba_file'] ?? ''} line ${line}`, error: 'invalid rule' }));
+  return [...invalid, ...invalidRules].map(({ place, error }) =>
+    unfit(`${place ?? ''} prevents a start: ${error ?? ''}`, `correct ${place ?? ''}, ${reload}`),
+  );
+}
+
+function findReadOnlyDefault(catalog: ServerCatalog): readonly Defect[] {
+  const name = 'default_transaction_read_only';
+  if (!isTrueSetting(catalog.settings[name]) && !isTrueSetting(readNextValue(catalog, name))) return [];
+  return [unfit(`${name} is on`, `alter system set ${name} = off; select pg_reload_conf()`, true)];
+}
+
+function findDeafness(listening: Listening, view: View, node: string): readonly Defect[] {
+  // A server that restarts at its promotion may listen at any name of the virtual IP.
+  if (view.vip === undefined || readAgentParameters(view).restart_on_promote) return [];
+  const { address } = view.vip;
+  const fitting = ['*', findWildcard(address), address];
+  const fits = (one: string): boolean => fitting.some((other) => isSameAddress(one, other));
+  const says = `listen_addresses lacks ${address}`;
+  if (!listening.next.some(fits)) return [unfit(says, "alter system set listen_addresses = '*'")];
+  return listening.now.some(fits) ? [] : [unfit(says, `cfha restart ${node}`)];
+}
+
+function isRemote({ type, address }: Rule): boolean {
+  const isLocal = address === null || address === 'localhost' || (isAddress(address) && isLoopback(address));
+  return type !== null && !isLocal;
+}
+
+function findMissingReplicationRule({ rules }: ServerCatalog, repuser: string): readonly Defect[] {
+  // A group or a pattern may match the user.
+  const matches = (name: string): boolean => name === repuser || /^(all$|[+/])/.test(name);
+  const admits = ({ database, user_name: users, auth_method: method }: Rule): boolean =>
+    method !== 'reject' && (database ?? []).includes('replication') && (users ?? []).some(matches);
+  if (rules.filter(isRemote).some(admits)) return [];
+  return [unfit('pg_hba.conf admits no standby', `add a replication line for ${repuser} to pg_hba.conf, ${reload}`)];
+}
+
+/** Each node may name its peers, so the rules for single nodes lose their address, and then count once. */
+function mergeNodeRules(rules: readonly Rule[], nodeHosts: readonly string[]): readonly Rule[] {
+  const isForNode = ({ address, netmask }: Rule): boolean =>
+    nodeHosts.some((host) =>
+      netmask === null
+        ? host.toLowerCase() === address?.toLowerCase()
+        : isInNetwork(`${address ?? ''}/${netmask}`, host),
+    );
+  const seen = new Set<string>();
+  return rules.flatMap((rule) => {
+    if (!isForNode(rule)) return rule;
+    const general = { ...rule, address: 'a node', netmask: null };
+    if (seen.has(formatRule(general))) return [];
+    seen.add(formatRule(general));
+    return general;
+  });
+}
+
+const formatRule = (rule: Rule): string => JSON.stringify({ ...rule, line_number: 0, error: null });
+
+const maxRules = 200;
+
+/**
+ * Returns the line and a short digest of each rule for clients on other hosts. Rules for replication are left out, because they may name
+ * the other nodes. The last digest covers all rules beyond `maxRules`.
+ */
+export function digestClientRules(
+  { rules }: Pick<ServerCatalog, 'rules'>,
+  repuser: string,
+  nodeHosts: readonly string[],
+): ServerFitness['rules'] {
+  const remote = rules.filter(
+    (rule) => isRemote(rule) && rule.database?.join() !== 'replication' && rule.user_name?.join() !== repuser,
+  );
+  const forClients = mergeNodeRules(remote, nodeHosts);
+  const texts = forClients.map(formatRule);
+  return forClients.slice(0, maxRules).map(({ line_number: line }, n) => {
+    const covered = texts.slice(n, n === maxRules - 1 ? undefined : n + 1);
+    return [line, createHash('sha256').update(covered.join()).digest('hex').slice(0, 6)];
+  });
+}

@@ -1,0 +1,72 @@
+// Repeats the measurement of one topic, and lets its result expire.
+import { findNode, getAttribute } from '../lib/pacemaker/cib/region-view.ts';
+import type { WatcherContext } from './region.ts';
+import type { Entry, Topic } from '../status/facts/topic.ts';
+import { formatErrorMessage } from '../lib/host/system-error.ts';
+
+export type MeasureContext = Pick<WatcherContext, 'exec' | 'log' | 'signal'> &
+  Awaited<ReturnType<WatcherContext['readRegion']>>;
+
+export type Measurer<T = unknown> = {
+  readonly topic: Topic<T>;
+  /** The pause between two measurements. A change of any node's role ends the pause. */
+  readonly intervalMs: number;
+  /** While a measurement takes longer than this, the topic is unknown. No second measurement starts meanwhile. */
+  readonly limitMs: number;
+  /** Returns undefined if there is nothing to measure. Pacemaker logs each change, so the value must be constant while all is well. */
+  readonly measure: (context: MeasureContext) => Promise<T | undefined>;
+};
+
+export type Measuring = {
+  readonly name: string;
+  /** Starts a measurement if one is due, and does not wait for it. */
+  readonly advance: (context: MeasureContext) => void;
+  readonly readEntry: () => Entry;
+};
+
+const retryMs = 5000;
+
+export function describeRoles({ view }: Pick<MeasureContext, 'view'>): string {
+  return view.nodes
+    .map((node) => [node.online, node.role, node.pendingOperation, getAttribute(view, node, 'recovery') === undefined])
+    .join();
+}
+
+export function startMeasuring(
+  {
+    topic,
+    intervalMs,
+    limitMs,
+    measure,
+  }: Omit<Measurer, 'topic'> & { readonly topic: Pick<Topic<unknown>, 'name' | 'perRole'> },
+  readClockMs: () => number,
+): Measuring {
+  let entry: Entry = {};
+  let startedMs: number | undefined;
+  let dueMs = 0;
+  let roles = '';
+  const run = async (context: MeasureContext): Promise<void> => {
+    startedMs = readClockMs();
+    roles = describeRoles(context);
+    const role = topic.perRole === true ? findNode(context.view, context.node)?.role : undefined;
+    try {
+      entry = { value: await measure(context), role };
+      dueMs = readClockMs() + intervalMs;
+    } catch (error) {
+      entry = { failure: formatErrorMessage(error) };
+      dueMs = readClockMs() + Math.min(intervalMs, retryMs);
+    }
+    startedMs = undefined;
+  };
+  return {
+    name: topic.name,
+    advance: (context) => {
+      if (startedMs !== undefined) return;
+      // After a time without measurements, as in a suspended process, the last result says nothing about the present.
+      if (readClockMs() > dueMs + limitMs + retryMs) entry = {};
+      if (readClockMs() >= dueMs || roles !== describeRoles(context)) void run(context);
+    },
+    readEntry: () =>
+      readClockMs() - (startedMs ?? Infinity) > limitMs ? { failure: `no result within ${limitMs / 1000} s` } : entry,
+  };
+}

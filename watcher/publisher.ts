@@ -1,0 +1,82 @@
+// Runs the measurements of this node, and publishes their results to all nodes.
+import { monotonicMs } from '../lib/host/clock.ts';
+import { OperationalError, type Exec } from '../lib/host/processes/exec.ts';
+import { repeatTask } from '../lib/host/task-loop.ts';
+import {
+  publishMeasurementsArgv,
+  renewMeasurementStamp,
+  withdrawMeasurementsArgv,
+} from '../lib/pacemaker/measurement-attribute.ts';
+import type { CibListener } from './overheard-cib.ts';
+import type { WatcherContext } from './region.ts';
+import { encodeEntries } from '../status/collect/measurements.ts';
+import { startActing, type Actor } from './actor.ts';
+import { describeRoles, startMeasuring, type MeasureContext, type Measurer } from './measurer.ts';
+
+/** The time between two looks at the results. A look starts no process unless something is due. */
+const tickMs = 1000;
+/** The age at which a reading of the CIB is replaced. */
+const steadyMs = 5000;
+/** The same for `unsettledForMs` after a change of roles, because further changes follow. */
+const unsettledMs = 2000;
+const unsettledForMs = 15_000;
+/** The time after which an unchanged value is sent again, because a restart of Pacemaker loses it. */
+const resendMs = 30_000;
+/** Measurements use the last CIB for this time, if Pacemaker gives no newer one. */
+const maxRegionAgeMs = 15_000;
+
+type PublisherContext = WatcherContext & { readonly readOverheardCib?: CibListener['readSince'] };
+
+/** Measures and publishes until the signal is aborted, and then withdraws the results. `directory`: where the stamp is kept. */
+export async function publishMeasurements(
+  context: PublisherContext,
+  { measurers, actors = [] }: { readonly measurers: readonly Measurer[]; readonly actors?: readonly Actor[] },
+  directory: string,
+): Promise<void> {
+  const topics = [
+    ...measurers.map((one) => startMeasuring(one, monotonicMs)),
+    ...actors.map((one) => startActing(one, monotonicMs)),
+  ];
+  const send = createSender(context.exec);
+  let region: MeasureContext | undefined;
+  let readMs = 0;
+  let changedMs = monotonicMs();
+  let roles = '';
+  let ageMs = 0;
+  const selectMaxAgeMs = (): number => (monotonicMs() - changedMs < unsettledForMs ? unsettledMs : steadyMs);
+  const follow = async (): Promise<void> => {
+    const overheard = context.readOverheardCib?.(Math.max(readMs, monotonicMs() - selectMaxAgeMs()));
+    ageMs = 0;
+    region = { ...context, ...(await context.readRegion(overheard?.result)) };
+    readMs = overheard?.atMs ?? monotonicMs();
+    ageMs = monotonicMs() - readMs;
+    if (roles !== describeRoles(region)) changedMs = readMs;
+    roles = describeRoles(region);
+  };
+  const publish = async (): Promise<void> => {
+    if (region === undefined) return;
+    if (monotonicMs() - readMs > maxRegionAgeMs) {
+      region = undefined;
+      return send(encodeEntries({}), roles);
+    }
+    for (const { advance } of topics) advance(region);
+    await send(encodeEntries(Object.fromEntries(topics.map(({ name, readEntry }) => [name, readEntry()]))), roles);
+    renewMeasurementStamp(directory);
+  };
+  await Promise.all([
+    repeatTask(follow, () => Math.max(0, selectMaxAgeMs() - ageMs), context),
+    repeatTask(publish, () => tickMs, context),
+  ]);
+  await context.exec({ argv: withdrawMeasurementsArgv, timeoutMs: 2000 });
+}
+
+/** Returns a function that publishes a value if it or the roles have changed, or after `resendMs`. That function throws on a failure. */
+function createSender(exec: Exec): (value: string, roles: string) => Promise<void> {
+  let sent = { value: '', roles: '', atMs: 0 };
+  return async (value, roles) => {
+    if (value === sent.value && roles === sent.roles && monotonicMs() - sent.atMs < resendMs) return;
+    const { code, failure, stderr } = await exec({ argv: publishMeasurementsArgv(value), timeoutMs: 3000 });
+    if (code !== 0) throw new OperationalError(`the measurements are not published: ${failure ?? stderr.trim()}`);
+    sent = { value, roles, atMs: monotonicMs() };
+  };
+}
