@@ -140,6 +140,12 @@ export const attributes = {
     means:
       'why this standby cannot be promoted, as CODE: cause. CODE is REPLAY_PAUSED, LIMITS_BELOW or SETTING_OUTRANKS; or, also on a primary, LOGIN_REFUSED or FULL',
   },
+  unfit: {
+    name: (r) => `${r}-unfit`,
+    lifetime: 'reboot',
+    means:
+      'code of the problem by which this standby could not serve the application as the primary. The watcher writes it, and the agent prefers other standbys',
+  },
   restart: {
     name: (r) => `${r}-restart`,
     lifetime: 'reboot',
