@@ -1,6 +1,7 @@
 // The promotion score of each node. No other file decides or writes a score: a rule in eslint.config.js enforces that.
 //   -INFINITY  banned     Pacemaker never promotes this node.
 //   100        candidate  A standby whose data-status shows that it is up to date: Pacemaker may promote it without an election.
+//                         Also an unfit standby that has won an election together with a fit one.
 //   1000       elected    The primary, or the standby that has won the election. Above 100, so that Pacemaker keeps the primary.
 // A node without a score is not promoted either: the resource has not been started on that node.
 import type { PromotionScore } from '../../meta/attributes.ts';
@@ -9,6 +10,7 @@ import type { RuleArguments } from '../decision.ts';
 import type { Snapshot } from '../snapshot.ts';
 import type { Step } from '../steps.ts';
 import { applyAttributeChange, findNode, setAttribute, setOwnAttribute, readAttribute } from './attributes.ts';
+import { isFitStandby, isUnfit } from './fitness.ts';
 import { isNodeRecovering } from './recovery/progress.ts';
 import { countNeededConfirmations } from './sync/sync-names.ts';
 import { isReaderNode } from './readers.ts';
@@ -70,6 +72,15 @@ export function electThisNode({ snapshot, call }: RuleArguments): readonly Step[
   return setOwnAttribute(snapshot, call, { key: 'score', value: electedScore });
 }
 
+/** Returns the step that lets Pacemaker promote this node only if it cannot promote an elected one. */
+export function nominateThisNode({ snapshot, call }: RuleArguments): readonly Step[] {
+  return setOwnAttribute(snapshot, call, { key: 'score', value: candidateScore });
+}
+
+export function isPeerElected(node: string, { snapshot, call }: RuleArguments): boolean {
+  return readAttribute(snapshot, call, { node, key: 'score' }) === electedScore;
+}
+
 export function banPeer(peer: string, context: RuleArguments): readonly Step[] {
   return setPeerScore(peer, bannedScore, context);
 }
@@ -90,8 +101,18 @@ export function setStandbyScore(peer: string, record: StandbyRecord, context: Ru
   const members = context.call.members.filter((node) => !isReaderNode(node, context));
   return setPeerScore(
     peer,
-    isRecovering || isLockedOut ? bannedScore : calculateStandbyScore(record, { ...context.call, members }),
+    isRecovering || isLockedOut || yieldsToFitCandidate(peer, context)
+      ? bannedScore
+      : calculateStandbyScore(record, { ...context.call, members }),
     context,
+  );
+}
+
+/** Pacemaker would choose among several candidates blindly. An unfit standby without that score can still win an election. */
+function yieldsToFitCandidate(peer: string, context: RuleArguments): boolean {
+  return (
+    isUnfit(peer, context) &&
+    context.call.members.some((node) => isFitStandby(node, context) && isCandidate(node, context))
   );
 }
 

@@ -7,14 +7,23 @@ import { exit, exitAfter, type RuleArguments, type Decision } from '../../decisi
 import type { Reason } from '../../reasons.ts';
 import type { Snapshot } from '../../snapshot.ts';
 import type { Step } from '../../steps.ts';
+import { isFitStandby, isUnfit } from '../fitness.ts';
 import { findPossiblePrimary } from '../sync/record-proof.ts';
 import { setOwnAttribute, readAttribute } from '../attributes.ts';
+import { readAcceptedLoss } from './lag.ts';
 import { findPromotionLosses, publishHistory } from './wal-completeness.ts';
 import { formatTimelineId, parseTimelineId } from './timeline-record.ts';
 import { findIneligibility, findMissingNodesReason } from './eligibility.ts';
 import { formatWalEnd, readPublishedPosition, deletePublishedPosition } from './published-wal-end.ts';
 import { awaitPositions, findElectionObstacle, listNodesWithoutPosition } from './election-wait.ts';
-import { banThisNode, electThisNode } from '../promotion-score.ts';
+import {
+  banThisNode,
+  electThisNode,
+  isCandidate,
+  isElected,
+  isPeerElected,
+  nominateThisNode,
+} from '../promotion-score.ts';
 import { countsInElection, isReaderNode, listElectionPeers } from '../readers.ts';
 
 /** Runs one round of the election, on a standby that sees no primary. */
@@ -132,10 +141,7 @@ function decideElection(candidate: Candidate, { snapshot, call }: RuleArguments)
   const missing = findMissingNodesReason({ snapshot, call });
   if (missing !== undefined) return exit('success', missing);
   const best = findWinningPosition(candidate, { snapshot, call });
-  if (best === position) {
-    const steps = [...electThisNode({ snapshot, call }), ...deleteElectionFiles(snapshot)];
-    return exitAfter('success', steps, { code: 'ELECTED', position });
-  }
+  if (best === position) return winElection(position, { snapshot, call });
   const steps: readonly Step[] = [
     ...setOwnAttribute(snapshot, call, { key: 'dataStatus', value: 'DISCONNECT', must: true }),
     ...deleteElectionFiles(snapshot),
@@ -143,6 +149,46 @@ function decideElection(candidate: Candidate, { snapshot, call }: RuleArguments)
   ];
   const isVoter = call.parameters.synchronous_standbys > 0;
   return exitAfter('success', isVoter ? deleteElectionFiles(snapshot) : steps, { code: 'OUTVOTED', position, best });
+}
+
+/**
+ * Gives a node with the newest WAL its score. An unfit node lets fit nodes with the same WAL get theirs first, and then takes a lower one.
+ * So Pacemaker still promotes the unfit node if a constraint forbids the others, as in a switchover.
+ */
+function winElection(position: string, context: RuleArguments): Decision {
+  const preferred = listPreferredPeers(position, context);
+  const isDue = isCandidate(context.call.node, context) || preferred.every((node) => isPeerElected(node, context));
+  const score = preferred.length === 0 ? electThisNode(context) : nominateThisNode(context);
+  return (
+    (isDue ? undefined : awaitPreferredPeers(position, context)) ??
+    exitAfter('success', [...score, ...deleteElectionFiles(context.snapshot)], { code: 'ELECTED', position })
+  );
+}
+
+/** No node is preferred to one that is elected already, or that an administrator has chosen. */
+function listPreferredPeers(position: string, context: RuleArguments): readonly string[] {
+  const { snapshot, call } = context;
+  if (!isUnfit(call.node, context) || isElected(context) || readAcceptedLoss(snapshot, call) >= 0) return [];
+  return listElectionPeers(context).filter(
+    (node) => isFitStandby(node, context) && readPublishedPosition(node, context) === position,
+  );
+}
+
+/** An unfit node counts this many rounds more than a fit one needs at most. */
+const yieldedRounds = 2;
+
+/** Waits briefly, or counts one more round. Returns undefined after the last round. */
+function awaitPreferredPeers(position: string, context: RuleArguments): Decision | undefined {
+  const content = formatElectionFile(position, context);
+  const round = context.snapshot.notes.at(-1) === content ? context.snapshot.notes.length : 0;
+  const of = context.call.parameters.xlog_check_count + yieldedRounds;
+  if (round >= of) return undefined;
+  const step: Step = { do: 'write file', file: `xlog_note.${round}`, content };
+  if (round > 0) return exitAfter('success', [step], { code: 'COUNTING', round, of });
+  return (
+    awaitPositions(context) ??
+    exitAfter('success', [...deleteElectionFiles(context.snapshot), step], { code: 'POSITIONS_CHANGED' })
+  );
 }
 
 /**

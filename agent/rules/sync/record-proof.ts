@@ -9,6 +9,7 @@ import type { RuleArguments } from '../../decision.ts';
 import { getServerStatus, type Snapshot } from '../../snapshot.ts';
 import type { Step } from '../../steps.ts';
 import { findNode, setOwnAttribute, readAttribute } from '../attributes.ts';
+import { isSpareStandby } from './replacement.ts';
 import { isEligibleDataStatus } from './standby-record.ts';
 import { listAbsentAwaitedPeers, isSlotSyncEnabled } from './logical-wait.ts';
 import { getSyncNames } from './sync-names.ts';
@@ -258,13 +259,13 @@ function listPeersToDisqualify({ snapshot, call }: RuleArguments): readonly stri
     : [];
 }
 
-/** Returns the nodes in synchronous_standby_names whose standbys do not stream. */
+/** Returns the nodes in synchronous_standby_names whose standbys do not stream, or have been replaced. */
 function listSyncNamesToRemove(action: string, snapshot: Snapshot, call: AgentCall): readonly string[] {
   if (action !== 'monitor' && action !== 'notify') return [];
   const streaming = listStreamingPeers({ snapshot, call });
   const absent =
     getServerStatus(snapshot)?.inRecovery === false
-      ? call.members.filter((name) => !streaming.includes(name))
+      ? call.members.filter((name) => !streaming.includes(name) || isSpareStandby(name, streaming, { snapshot, call }))
       : listCertainlyAbsentPeers({ snapshot, call });
   return getSyncNames(snapshot).filter((name) => absent.includes(name));
 }

@@ -35,19 +35,21 @@ import type { Reason } from '../../reasons.ts';
 import type { Snapshot } from '../../snapshot.ts';
 import type { Step } from '../../steps.ts';
 import {
+  canRelyOnDataStatusChange,
+  findMemberWithoutRecord,
   findWhyCommitsMustWait,
   isKnownDown,
   isLostAndNotFenced,
-  canRelyOnDataStatusChange,
+  listStreamingPeers,
   needsRecordProof,
   recordCommitWait,
-  findMemberWithoutRecord,
   type BlockingPeer,
 } from './record-proof.ts';
 import { applyAttributeChange, readAttribute } from '../attributes.ts';
 import { setStandbyScore } from '../promotion-score.ts';
 import { admitToLogicalWait, releaseLogicalWait } from './logical-standbys.ts';
 import { isSlotSyncEnabled } from './logical-wait.ts';
+import { isReplacement, isSpareStandby } from './replacement.ts';
 import { awaitSyncPoint, deleteSyncPoint, type CatchUpPositions } from './sync-point.ts';
 import { isSynchronousNode, recordStandby, countSynchronousAfterChange } from './standby-record.ts';
 import {
@@ -181,6 +183,11 @@ function formatDataStatus(sender: StandbySender | undefined): string {
 
 /** Returns the steps for one standby in synchronous mode, by its state in pg_stat_replication. */
 function updateSyncStandby(peer: string, sender: StandbySender | undefined, seen: PrimaryContext): StandbyUpdate {
+  if (isSpareStandby(peer, listStreamingPeers(seen), seen)) {
+    // This standby confirms commits until it has left, so no wait is reported.
+    const { steps, again } = updateNonStreamingStandby(peer, 'STREAMING|ASYNC', seen);
+    return { steps, again };
+  }
   const dataStatus = formatDataStatus(sender);
   if (isSynchronousStatus(dataStatus))
     return recordCaughtUpStandby(peer, dataStatus, { ...seen, flushed: sender?.flushed });
@@ -222,7 +229,8 @@ type PrimaryContext = RuleArguments & { readonly answer: ServerStatus };
 function makeStandbySynchronous(peer: string, context: RuleArguments): StandbyUpdate {
   const { snapshot, call } = context;
   const names = getSyncNames(snapshot);
-  if (names.includes(peer) || hasExternalStandbys(call) || !canAddSyncName(snapshot, call))
+  const hasPlace = canAddSyncName(snapshot, call) || isReplacement(peer, context);
+  if (names.includes(peer) || hasExternalStandbys(call) || !hasPlace)
     return { steps: recordStandby(peer, 'STREAMING|ASYNC', context) };
   const all = [...names, peer];
   const nameChangeSteps = changeSyncNames(all, call);

@@ -60,6 +60,13 @@ function strike(world: World, fault: Fault): void {
       return promoteByHand(world, node);
     case 'restart requested':
       return write(world, node, { node: node.name, lifetime: 'reboot', name: 'pg-restart', value: `${world.now}` });
+    case 'unfit':
+      return during(world, fault.ms, (on) => markUnfit(world, node, on));
+    case 'switched over to':
+      return during(world, fault.ms, (on) => {
+        world.target = on ? node : undefined;
+        evaluateSoon(world, node);
+      });
     case 'made a reader':
       return makeReader(world, node, fault.ms);
     case 'timeline given up':
@@ -135,6 +142,11 @@ function hamper(world: World, node: Node, fault: Hampering): void {
       node.powerToo = fault.kind === 'power lost at a step';
       if (node.powerToo) later(world, 30_000, () => powerOn(world, node, 0));
   }
+}
+
+function markUnfit(world: World, node: Node, isUnfit: boolean): void {
+  const value = isUnfit ? 'SETTINGS_UNFIT' : undefined;
+  if (node.stack) write(world, node, { node: node.name, lifetime: 'reboot', name: 'pg-unfit', value });
 }
 
 function during(world: World, ms: number, set: (on: boolean) => unknown): void {

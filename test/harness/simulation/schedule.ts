@@ -48,7 +48,7 @@ export type Fault = { readonly at: number } & (
   | { readonly kind: 'promoted by hand' | 'restart requested'; readonly node: Target }
   | { readonly kind: 'power lost, started by a unit'; readonly node: Target; readonly ms: number }
   | { readonly kind: 'made a reader' | 'timeline given up'; readonly node: Target; readonly ms: number }
-  | { readonly kind: 'promotion fails'; readonly node: Target; readonly ms: number }
+  | { readonly kind: 'promotion fails' | 'unfit' | 'switched over to'; readonly node: Target; readonly ms: number }
 );
 
 export type FaultKind = Fault['kind'];
@@ -226,6 +226,12 @@ function drawLongCrash(
   ];
 }
 
+/** In every fifth schedule with a choice of standbys, a node is unfit around each of the other faults. */
+function drawUnfitness(random: Random, { seed, nodes }: Pick<Schedule, 'seed' | 'nodes'>, others: readonly Fault[]): readonly Fault[] {
+  if (seed % 5 !== 2 || nodes < 3) return [];
+  return others.map(({ at }) => ({ at: at - between(random, 0, 6000), kind: 'unfit', node: between(random, 0, nodes - 1), ms: duration(random) }));
+}
+
 /** Every fourth schedule has one. That is not drawn, so the others stay as they were. */
 function hasSubscriber(seed: number, { subscriber }: Wanted): boolean {
   return subscriber ?? seed % 4 === 0;
@@ -256,6 +262,7 @@ export function scheduleOf(seed: number, wanted: Wanted = {}): Schedule {
   if (wanted.longRecoveries !== false) faults.push(...drawLongRecoveries(random, nodes, at));
   faults.push(...drawLockouts(random, nodes, at));
   faults.push(...drawUnseenCut(random, { seed, nodes }, at), ...drawLongCrash(random, { seed, nodes }, at));
+  faults.push(...drawUnfitness(random, { seed, nodes }, faults));
   const options = { subscriber: hasSubscriber(seed, wanted), watcher: seed % 3 !== 0 };
   const played = wanted.givenUp === true ? drawGivenUpTimeline(random, nodes) : faults;
   return addReaders({ seed, jitter: drawn.jitter, mode, nodes, faults: played, ...options }, wanted, random);

@@ -236,6 +236,8 @@ export type World = {
   readonly subscriber: Subscriber | undefined;
   /** The node for which an administrator has accepted the loss of newer data. */
   chosen?: Node;
+  /** The only node that a switchover lets Pacemaker promote. */
+  target?: Node | undefined;
   /** No client writes until then. */
   idleUntil?: number;
   fencingFails: 'no' | 'fails' | 'late';

@@ -97,7 +97,7 @@ function roles(world: World, controller: Node, able: readonly Node[]): Work | un
   const promoted = able.filter((node) => node.lrm.role === 'promoted');
   // A lasting reader has no constraint here, so that the agent's rules alone must prevent its promotion.
   const isPermitted = (node: Node): boolean =>
-    isLastingReader(world, node) || !isReader(controller.copy.nodes[node.name]);
+    (world.target ?? node) === node && (isLastingReader(world, node) || !isReader(controller.copy.nodes[node.name]));
   const chosen = best(
     controller,
     [...promoted, ...able.filter((node) => node.lrm.role === 'started')].filter(isPermitted),
