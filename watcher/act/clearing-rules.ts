@@ -1,22 +1,48 @@
-// Decides when the watcher clears a failure of PostgreSQL, so that the node rejoins before failure-timeout. Pure. See docs/decisions/0029.
-import { findNode, findPrimaryNode, isPrimary, type NodeView, type View } from '../../lib/pacemaker/cib/region-view.ts';
+// Decides when the watcher clears a failure of PostgreSQL, so that the server starts before failure-timeout. Pure. See docs/decisions/0029.
+import {
+  findNode,
+  findPrimaryNode,
+  getAttribute,
+  isPrimary,
+  type NodeView,
+  type View,
+} from '../../lib/pacemaker/cib/region-view.ts';
 import { isTrue } from '../../lib/pacemaker/cib/values.ts';
 import { readLastFailure, type LastFailure } from '../../lib/pacemaker/last-failure.ts';
+import { listSuccessors } from '../../status/judge/cluster/storage-rules.ts';
 import { hasClearableFailure } from '../../status/judge/nodes/clearable-failure.ts';
 import type { LocalView } from './rules.ts';
 
-/** The waits after the first failures in a row. Each further failure lasts until failure-timeout. */
-const backOffSeconds: readonly number[] = [0, 15, 30];
+/**
+ * The waits after the first failures in a row. Each further failure lasts until failure-timeout. The waits of the only possible primary
+ * are shorter, because they are outages.
+ */
+const backOffSeconds = { standby: [0, 15, 30], primary: [0, 0, 5, 15, 30] } as const;
+/** A failover that has not started its promotion after this time has an obstacle, such as maximum_lag_on_failover. */
+const failoverSeconds = 30;
 /** A row of failures ends when the node has had none for this time. */
 const rowEndSeconds = 600;
 
+const hasStopped = (own: NodeView): boolean =>
+  own.role === undefined && own.pendingOperation === undefined && !own.failing;
+
 /**
- * True if the node's server has stopped, and another node serves as the primary. Any sooner, a cleared failure could make Pacemaker restart
- * the failed primary in place, or delay the promotion.
+ * Returns the role for which the stopped server should start; undefined during a failover. A cleared failure could then make Pacemaker
+ * restart the failed primary in place, or delay the promotion.
  */
-function isRecoveryComplete(view: View, own: NodeView): boolean {
-  const hasStopped = own.role === undefined && own.pendingOperation === undefined && !own.failing;
-  return hasStopped && hasServingPrimary(view);
+function findNextRole(view: View, own: NodeView, isOverdue: boolean): keyof typeof backOffSeconds | undefined {
+  if (hasServingPrimary(view)) return 'standby';
+  const isReplaced = view.nodes.some(
+    ({ role, pendingOperation }) => role === 'Promoted' || pendingOperation === 'promote',
+  );
+  if (isReplaced || getAttribute(view, own, 'dataStatus') !== 'LATEST') return undefined;
+  return isOverdue || !hasSuccessor(view) ? 'primary' : undefined;
+}
+
+/** Judges by the CIB alone, as if the storage of every node worked. */
+function hasSuccessor(view: View): boolean {
+  const works = { state: 'works', seconds: 0, detail: '', limitSeconds: 0, primaryWalSeconds: 0 } as const;
+  return listSuccessors({ view, reports: Object.fromEntries(view.nodes.map(({ name }) => [name, works])) }).length > 0;
 }
 
 function hasServingPrimary(view: View): boolean {
@@ -48,14 +74,20 @@ export type ClearingStep = { readonly do: 'nothing' | 'wait' | 'back off' | 'cle
 export function findClearingStep({ view, node }: LocalView, nowMs: number): ClearingStep {
   const own = findNode(view, node);
   if (own?.failedAt === undefined || !hasClearableFailure(view, own) || !isManaged(view, own)) return { do: 'nothing' };
-  if (!isRecoveryComplete(view, own)) return { do: 'wait' };
-  const failure = countFailure(own, own.failedAt);
-  const isRecorded = readLastFailure(own.attributes)?.at === failure.at;
-  return { do: selectStepByTime(failure, nowMs), ...(isRecorded ? {} : { record: failure }) };
+  return hasStopped(own) ? selectStep(view, own, { failure: countFailure(own, own.failedAt), nowMs }) : { do: 'wait' };
 }
 
-/** The time of a failure comes from the clock of the node that schedules, which may be ahead. */
-function selectStepByTime({ at, inRow }: LastFailure, nowMs: number): 'clear' | 'back off' {
-  const waitSeconds = backOffSeconds[inRow - 1] ?? Infinity;
-  return Math.max(0, nowMs / 1000 - at) >= waitSeconds ? 'clear' : 'back off';
+function selectStep(
+  view: View,
+  own: NodeView,
+  { failure, nowMs }: { failure: LastFailure; nowMs: number },
+): ClearingStep {
+  // The time of a failure comes from the clock of the node that schedules, which may be ahead.
+  const seconds = Math.max(0, nowMs / 1000 - failure.at);
+  const isOverdue = seconds >= failoverSeconds;
+  const role = findNextRole(view, own, isOverdue);
+  const record = readLastFailure(own.attributes)?.at === failure.at ? {} : { record: failure };
+  // A new attribute makes Pacemaker plan its failover again. So the record waits too, but not until the failure expires.
+  if (role === undefined) return { do: 'wait', ...(isOverdue ? record : {}) };
+  return { do: seconds >= (backOffSeconds[role][failure.inRow - 1] ?? Infinity) ? 'clear' : 'back off', ...record };
 }

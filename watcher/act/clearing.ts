@@ -1,4 +1,4 @@
-// Clears a failure of this node's PostgreSQL as soon as another node serves, so that the region soon has two copies again.
+// Clears a failure of this node's PostgreSQL as soon as another node serves, or if no other node may become the primary.
 import { setTimeout as sleep } from 'node:timers/promises';
 import { monotonicMs, timeOfDayMs } from '../../lib/host/clock.ts';
 import { formatErrorMessage } from '../../lib/host/system-error.ts';
@@ -23,7 +23,7 @@ async function advanceClearing({ readRegion, exec, log }: WatcherContext): Promi
     if (step.do === 'back off') log(`PostgreSQL has failed ${step.record.inRow} times in a row, so its start waits`);
   }
   if (step.do === 'clear') {
-    log('another node serves as the primary; clearing the failure, so that PostgreSQL starts again');
+    log('no failover is under way; clearing the failure, so that PostgreSQL starts again');
     await runProgram(cleanupArgv(view, node), exec);
   }
   const isUnnoticed = step.do === 'nothing' && findNode(view, node)?.role !== undefined && !view.maintenance;

@@ -55,3 +55,35 @@ it('counts a recorded failure once, and counts from one again after ten minutes'
   expect(decide(after(`${failedAt} 2 x`), {}, 15)).toEqual({ do: 'clear' });
   expect(decide(after(`${failedAt - 600} 40 x`))).toMatchObject({ do: 'clear', record: { inRow: 1 } });
 });
+
+const dataStatus = `${aView({}).resource}-data-status`;
+const outOfDate = standby('db1', { attributes: { [dataStatus]: 'DISCONNECT' } });
+
+function decideForLastPrimary(peer: NodeView, seconds: number, before = 0) {
+  const own = failed({ attributes: { [dataStatus]: 'LATEST', 'cfha-last-failure': `${failedAt - 9} ${before} x` } });
+  return decide(own, { nodes: [peer, own] }, seconds);
+}
+
+it.each([
+  ['is out of date', outOfDate, 0, 'clear'],
+  ['is stopped', standby('db1', { role: undefined }), 0, 'clear'],
+  ['may be promoted', standby('db1'), 29, 'wait'],
+  ['is not promoted after all', standby('db1'), 30, 'clear'],
+  ['is being promoted', standby('db1', { pendingOperation: 'promote' }), 30, 'wait'],
+])('a crashed primary whose standby %s', (_, ...[peer, seconds, step]) =>
+  expect(decideForLastPrimary(peer, seconds).do).toBe(step),
+);
+
+it('slows down the crash loop of the only possible primary, and records each crash', () => {
+  const rows = [0, 1, 2, 3, 4, 5];
+  const findWait = (before: number) =>
+    [...Array(60).keys()].find((seconds) => decideForLastPrimary(outOfDate, seconds, before).do === 'clear');
+  expect(rows.map(findWait)).toEqual([0, 0, 5, 15, 30, undefined]);
+  expect(rows.map((before) => decideForLastPrimary(outOfDate, 0, before).record?.inRow)).toEqual([1, 2, 3, 4, 5, 6]);
+});
+
+it('records a failure that will expire without a primary', () =>
+  expect(decide(failed(), { nodes: [outOfDate, failed()] }, 30)).toMatchObject({
+    do: 'wait',
+    record: { at: failedAt },
+  }));

@@ -7,7 +7,6 @@ import {
   type StorageReport,
 } from '../../../../status/judge/cluster/storage-rules.ts';
 import { orderFencing } from '../cluster/fencing.ts';
-import { synchronousStandbys } from '../schedule.ts';
 import { later, onNode, tell, type Node, type World } from '../world.ts';
 import { buildView, drawCommandMs } from './view.ts';
 
@@ -26,15 +25,10 @@ function buildReport({ now }: World, { hang }: Node): StorageReport {
 }
 
 function buildFacts(world: World, node: Node): StorageFacts {
-  const { mode } = world.schedule;
-  const parameters = {
-    rep_mode: mode === 'async' ? mode : 'sync',
-    synchronous_standbys: `${synchronousStandbys[mode]}`,
-  };
   const members = world.nodes.filter(({ bit }) => (node.members & bit) !== 0);
   const quorate = world.nodes.length === 2 || 2 * members.length > world.nodes.length;
   return {
-    view: { ...buildView(world, node), parameters, quorate },
+    view: { ...buildView(world, node), quorate },
     reports: Object.fromEntries(members.map((one) => [one.name, buildReport(world, one)])),
   };
 }

@@ -1,6 +1,7 @@
 // What the services of a node see of the region, and how long their commands take.
 import type { NodeView, View } from '../../../../lib/pacemaker/cib/region-view.ts';
 import { chance } from '../../random.ts';
+import { synchronousStandbys } from '../schedule.ts';
 import { span, type Node, type World } from '../world.ts';
 
 function readFailure({ now }: World, lrm: Node['lrm']): Pick<NodeView, 'failures' | 'failedAt'> {
@@ -26,10 +27,11 @@ export function buildView(world: World, { copy }: Node): View {
       monitored: role !== undefined,
     };
   });
+  const { mode } = world.schedule;
   return {
     resource: 'pg',
     clone: 'pg-clone',
-    parameters: {},
+    parameters: { rep_mode: mode === 'async' ? mode : 'sync', synchronous_standbys: `${synchronousStandbys[mode]}` },
     meta: { 'migration-threshold': '1', 'failure-timeout': '60s' },
     nodes,
     quorate: true,

@@ -26,7 +26,7 @@ function deliverReport(world: World, node: Node): void {
   if (node.stack && node.lrm.role !== 'stopped') fail(world, node, 'reported by the watcher');
 }
 
-/** Clears the failure of a stopped server when another node serves, and after its back-off. */
+/** Clears the failure of a stopped server when another node serves or none may, and after its back-off. */
 export function clearFailure(world: World, node: Node): void {
   if (world.schedule.watcher !== true) return;
   const decide = (): void => {
