@@ -1,6 +1,7 @@
 // Decides what the agent does for one action, from a snapshot of the server and the cluster. Pure.
 import { isReplicated, type AgentCall } from './invocation.ts';
 import type { Decision } from './decision.ts';
+import { restoreIncludesBefore, restoresIncludes } from './rules/settings/lost-includes.ts';
 import { classifyServer, type Snapshot } from './snapshot.ts';
 import { replicatedTable, singleServerTable, type TableAction } from './table.ts';
 import { stopMarkedServer } from './rules/election/give-up.ts';
@@ -16,5 +17,8 @@ export function decide(action: Action, snapshot: Snapshot, call: AgentCall): Dec
   if (stop !== undefined) return stop;
   const table = isReplicated(call) ? replicatedTable : singleServerTable;
   const cell: Decision | ((s: Snapshot, c: AgentCall) => Decision) = table[classifyServer(snapshot)][action];
-  return followRecovery(action, { snapshot, call }, () => (typeof cell === 'function' ? cell(snapshot, call) : cell));
+  const decision = followRecovery(action, { snapshot, call }, () =>
+    typeof cell === 'function' ? cell(snapshot, call) : cell,
+  );
+  return restoresIncludes(action, call) ? restoreIncludesBefore(decision, { snapshot, call }) : decision;
 }

@@ -98,11 +98,12 @@ async function answerRequest(
   }
 }
 
-const waitingSteps: readonly Step['do'][] = ['wait', 'continue promotion', 'await primary'];
+/** Waits, and attempts that may stay without an effect. */
+const repeatableSteps: readonly Step['do'][] = ['wait', 'continue promotion', 'await primary', 'restore include lines'];
 
-/** Returns the steps whose effect the next snapshot must show: all steps except waits, and none if the decision ends the action. */
+/** Returns the steps whose effect the next snapshot must show: all but the repeatable ones, and none if the decision ends the action. */
 function selectChangingSteps({ steps, then }: Decision): readonly Step[] {
-  return then === 'look again' ? steps.filter((step) => !waitingSteps.includes(step.do)) : [];
+  return then === 'look again' ? steps.filter((step) => !repeatableSteps.includes(step.do)) : [];
 }
 
 function areSameSteps(now: readonly Step[], before: readonly Step[]): boolean {

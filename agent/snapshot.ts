@@ -11,6 +11,7 @@ import type { Reason } from './reasons.ts';
 import type { TimelineHistory } from '../lib/postgres/wal/timeline-history.ts';
 import type { DivergenceEvidence } from './rules/rejoin/divergence.ts';
 import type { Cluster } from '../lib/pacemaker/cib/state.ts';
+import type { IncludedFile } from './steps.ts';
 
 /** The server's answer to the agent's query, or the error. */
 export type StatusQueryResult =
@@ -165,6 +166,8 @@ export type Snapshot = {
   readonly syncNames: readonly string[] | undefined;
   /** The slots in logical_wait.conf; undefined if the file is missing or does not have the agent's format. */
   readonly logicalWait?: readonly string[] | undefined;
+  /** The agent's files that exist, but have no include line in the configuration file. Only a recurring monitor reads this. */
+  readonly lostIncludes?: readonly IncludedFile[];
   /** The state of the cluster from the CIB. Undefined: not queried, or unreadable; `clusterFailure` then has the error. */
   readonly cluster: Cluster | undefined;
   readonly clusterFailure?: string | undefined;

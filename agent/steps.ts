@@ -15,6 +15,8 @@ export type AgentFileName =
   | 'standby.signal'
   | 'postmaster.pid';
 
+export type IncludedFile = 'recovery.conf' | 'rep_mode.conf' | 'logical_wait.conf';
+
 /** A setting for the server's command line. `instead`: the place of the overridden value, such as a file and line. */
 export type SettingOverride = { readonly name: string; readonly value: string; readonly instead: string };
 
@@ -33,7 +35,9 @@ export type Step =
     }
   | { readonly do: 'write file'; readonly file: AgentFileName; readonly content: string }
   | { readonly do: 'remove file'; readonly file: AgentFileName }
-  | { readonly do: 'include in configuration'; readonly file: 'recovery.conf' | 'rep_mode.conf' | 'logical_wait.conf' }
+  | { readonly do: 'include in configuration'; readonly file: IncludedFile }
+  /** Adds the lines, and reloads the server only if that has worked. A failure does not fail the action. */
+  | { readonly do: 'restore include lines'; readonly files: readonly IncludedFile[] }
   | { readonly do: 'remove from configuration'; readonly file: 'rep_mode.conf' | 'logical_wait.conf' }
   | { readonly do: 'make directories' }
   | {

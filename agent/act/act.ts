@@ -25,6 +25,8 @@ export async function executeStep(step: Step, context: ActionContext, cache: Act
     case 'include in configuration':
     case 'remove from configuration':
       return executeFileStep(step, context);
+    case 'restore include lines':
+      return restoreIncludeLines(step, context);
     case 'make directories':
       return prepareDirectories(step, context);
     case 'start server':

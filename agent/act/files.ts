@@ -9,6 +9,7 @@ import { removeStartedRewind, writeStartedRewind } from '../records/rewind.ts';
 import { changeIncludeLine } from '../rules/settings/include-line.ts';
 import type { ActionContext } from '../context.ts';
 import { resumeArchiving } from './rewind/unarchived-wal.ts';
+import { reloadServer } from './server.ts';
 import { makeStatsDirectory, runDirectory } from './stats-directory.ts';
 import { describeStep, type AgentFileName } from '../steps.ts';
 import { makeTmpdir } from '../records/tmpdir.ts';
@@ -83,6 +84,19 @@ function changeConfigInclude(
   asTargetOwner(config, context.user, () => {
     rewriteFile(config, (text) => changeIncludeLine(text, `${tmpdir}/${step.file}`, wanted));
   });
+}
+
+export function restoreIncludeLines(step: NamedStep<'restore include lines'>, context: ActionContext): StepOutcome {
+  const { config, tmpdir } = context.call.parameters;
+  const include = (text: string, file: string): string => changeIncludeLine(text, `${tmpdir}/${file}`, true);
+  try {
+    asTargetOwner(config, context.user, () => {
+      rewriteFile(config, (text) => step.files.reduce(include, text));
+    });
+  } catch (error) {
+    return { remark: { code: 'STEP_FAILED', step: describeStep(step), message: formatErrorMessage(error) } };
+  }
+  return reloadServer(context);
 }
 
 /**

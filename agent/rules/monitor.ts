@@ -130,11 +130,10 @@ function isDefaultMonitorSql(call: AgentCall): boolean {
   return call.parameters.monitor_sql === parameters.monitor_sql.default;
 }
 
-/**
- * The step that adds the include line for rep_mode.conf. The action `start` writes that line, so a server that was started in another way
- * may lack the line.
- */
-const includeRepModeConfStep: Step = { do: 'include in configuration', file: 'rep_mode.conf' };
+/** A server that the agent has not started may lack the line for rep_mode.conf. For later monitors, see settings/lost-includes.ts. */
+function includeRepModeConf({ probe }: AgentCall): readonly Step[] {
+  return probe ? [{ do: 'include in configuration', file: 'rep_mode.conf' }] : [];
+}
 
 /**
  * Takes another snapshot if the standby names in rep_mode.conf have changed, if the server has not loaded them, or if a standby is catching
@@ -150,7 +149,7 @@ function lookAgainOrFinish(
   );
   if (switched) return lookAgainAfterReload(steps, { snapshot, call });
   if (again !== 'at once' && hasUnloadedSyncNames(answer, snapshot, call))
-    return lookAgainAfterReload([...steps, includeRepModeConfStep, { do: 'reload server' }], { snapshot, call });
+    return lookAgainAfterReload([...steps, ...includeRepModeConf(call), { do: 'reload server' }], { snapshot, call });
   return again === undefined
     ? exitAfter('promoted', steps, because ?? warnAboutUnreadableStandbys(answer, call))
     : awaitStandbys('promoted', { steps, again }, { snapshot, call });

@@ -1,5 +1,5 @@
 // Decides when the agent reads the configuration files: before a server starts, or if replication has a problem. A monitor of a healthy
-// server reads none.
+// server only looks for its include lines (lost-includes.ts).
 import { getOwn } from '../../../lib/own-property.ts';
 import { isReplicated, type AgentCall } from '../../invocation.ts';
 import { getServerStatus, hasPromotedNode, type Snapshot } from '../../snapshot.ts';

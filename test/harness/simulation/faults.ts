@@ -9,7 +9,7 @@ import { write } from './cluster/store.ts';
 import { giveUpTimeline } from './given-up.ts';
 import { prolongRecoveries } from './postgres/recovery.ts';
 import { interrupted, resume } from './postgres/replication.ts';
-import { crash, promoteByHand, restartAfterCrash } from './postgres/server.ts';
+import { crash, promoteByHand, reload, restartAfterCrash } from './postgres/server.ts';
 import { inWords, type Fault, type Target } from './schedule.ts';
 import { later, nodeAt, tell, type Node, type World } from './world.ts';
 import { makeReader } from './cluster/roles.ts';
@@ -60,6 +60,9 @@ function strike(world: World, fault: Fault): void {
       return promoteByHand(world, node);
     case 'restart requested':
       return write(world, node, { node: node.name, lifetime: 'reboot', name: 'pg-restart', value: `${world.now}` });
+    case 'include lines lost':
+      node.files.included = false;
+      return reload(world, node);
     case 'unfit':
       return during(world, fault.ms, (on) => markUnfit(world, node, on));
     case 'switched over to':

@@ -45,10 +45,11 @@ export type Fault = { readonly at: number } & (
   | { readonly kind: 'moved by an administrator'; readonly node: Target; readonly ms: number }
   | { readonly kind: 'long recoveries'; readonly takes: readonly (number | 'for ever')[] }
   | { readonly kind: 'clock jumps'; readonly node: Target; readonly by: number }
-  | { readonly kind: 'promoted by hand' | 'restart requested'; readonly node: Target }
+  | { readonly kind: 'promoted by hand' | 'restart requested' | 'include lines lost'; readonly node: Target }
   | { readonly kind: 'power lost, started by a unit'; readonly node: Target; readonly ms: number }
   | { readonly kind: 'made a reader' | 'timeline given up'; readonly node: Target; readonly ms: number }
-  | { readonly kind: 'promotion fails' | 'unfit' | 'switched over to'; readonly node: Target; readonly ms: number }
+  | { readonly kind: 'promotion fails'; readonly node: Target; readonly ms: number }
+  | { readonly kind: 'unfit' | 'switched over to'; readonly node: Target; readonly ms: number }
 );
 
 export type FaultKind = Fault['kind'];
@@ -227,9 +228,18 @@ function drawLongCrash(
 }
 
 /** In every fifth schedule with a choice of standbys, a node is unfit around each of the other faults. */
-function drawUnfitness(random: Random, { seed, nodes }: Pick<Schedule, 'seed' | 'nodes'>, others: readonly Fault[]): readonly Fault[] {
+function drawUnfitness(
+  random: Random,
+  { seed, nodes }: Pick<Schedule, 'seed' | 'nodes'>,
+  others: readonly Fault[],
+): readonly Fault[] {
   if (seed % 5 !== 2 || nodes < 3) return [];
-  return others.map(({ at }) => ({ at: at - between(random, 0, 6000), kind: 'unfit', node: between(random, 0, nodes - 1), ms: duration(random) }));
+  return others.map(({ at }) => ({
+    at: at - between(random, 0, 6000),
+    kind: 'unfit',
+    node: between(random, 0, nodes - 1),
+    ms: duration(random),
+  }));
 }
 
 /** Every fourth schedule has one. That is not drawn, so the others stay as they were. */

@@ -239,6 +239,8 @@ function after(step: Step, s: Snapshot): Snapshot {
       return { ...s, ...(s.failedCopy === undefined ? {} : { failedCopy: { ...s.failedCopy, byConsent: false } }) };
     case 'recover server':
       return { ...s, evidence: recovered(s.evidence), preservedWal: undefined };
+    case 'restore include lines':
+      return after({ do: 'reload server' }, { ...s, lostIncludes: [] });
     case 'resume replay':
       return answering(s, (answer) => ({ ...answer, pausedWith: undefined }));
     case 'report ended server':

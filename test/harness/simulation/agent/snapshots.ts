@@ -85,6 +85,7 @@ export function localOf(world: World, node: Node, remainingMs: number): Local {
     ranAsStandby: files.ranAsStandby,
     notes: files.notes,
     syncNames: files.names,
+    lostIncludes: files.included || files.names === undefined ? [] : ['rep_mode.conf'],
     logicalWait: files.logicalWait,
     nowMs: epochMs + world.now + node.clockSkew,
     remainingMs,

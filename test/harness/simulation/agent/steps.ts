@@ -38,6 +38,9 @@ export function carryOut(step: Step, carried: Carried): void {
       return promoteServer(carried);
     case 'continue promotion':
       return awaitPromotion(carried);
+    case 'restore include lines':
+      node.files.included = true;
+      return carryOut({ do: 'reload server' }, carried);
     case 'reload server':
       reload(world, node);
       return done(undefined);
