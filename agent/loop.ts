@@ -99,7 +99,13 @@ async function answerRequest(
 }
 
 /** Waits, and attempts that may stay without an effect. */
-const repeatableSteps: readonly Step['do'][] = ['wait', 'continue promotion', 'await primary', 'restore include lines'];
+const repeatableSteps: readonly Step['do'][] = [
+  'wait',
+  'continue promotion',
+  'await primary',
+  'restore include lines',
+  'end sessions',
+];
 
 /** Returns the steps whose effect the next snapshot must show: all but the repeatable ones, and none if the decision ends the action. */
 function selectChangingSteps({ steps, then }: Decision): readonly Step[] {

@@ -105,7 +105,7 @@ export const remedies: Readonly<Record<keyof typeof reasons, string>> = {
     '`install -d -o postgres -m 700 DIRECTORY` on that node (on the intended volume), then `cfha cleanup`. Create the directory on every node before `CREATE TABLESPACE`: a standby without the directory stops (`cfha verify`: `TABLESPACES`).',
   SYNC_NAMES_UNREAD:
     'Restore the include line of `rep_mode.conf` at the end of `postgresql.conf`, and remove `ALTER SYSTEM` settings of `synchronous_standby_names`. Until then, commits do not wait for the standby.',
-  FULL: 'Find the client that leaks connections, or raise max_connections. The agent does not touch the server.',
+  FULL: 'Find the client that leaks connections, or raise max_connections. The agent ends sessions only on a standby, for an election or a promotion.',
   LOGIN_REFUSED:
     'Repair the cause in the parentheses; `cfha status` prints the command. A running server is not stopped, but no server starts or is promoted on this node. See [The agent cannot log in](troubleshoot/operations.md#the-agent-cannot-log-in).',
   RUNS_AS_PRIMARY:

@@ -71,6 +71,8 @@ export type Step =
    */
   | { readonly do: 'stop server'; readonly fastSeconds: number }
   | { readonly do: 'reload server' }
+  /** Ends the sessions of all clients, without a session of its own. */
+  | { readonly do: 'end sessions' }
   /** Runs a checkpoint if the server answers. The checkpoint's only purpose is to shorten the shutdown that follows. */
   | { readonly do: 'checkpoint' }
   /** Resumes a paused replay. A failure does not prevent the promotion. */

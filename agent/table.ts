@@ -3,6 +3,7 @@
 // stopped), so each rule must be correct regardless of the earlier steps. Facts that must outlive an action are in Pacemaker's node
 // attributes.
 import { exit, waitOrFail, type Decision, type Rule } from './decision.ts';
+import { freeConnectionsForPromotion } from './rules/election/full-standby.ts';
 import { describeServerFailure, type ServerState } from './snapshot.ts';
 import { failWithoutSession, monitorWithoutSession } from './rules/lockout.ts';
 import { awaitStart } from './rules/settings/recovery-archive.ts';
@@ -40,7 +41,7 @@ export const replicatedTable = {
   stopping:   { monitor: monitorUnlessRejoining(awaitServer),          start: startUnlessRejoining(awaitServer),          stop: stopAfterRejoinJob(stopServer), promote: awaitServer,          demote: demoteServer },
   standby:    { monitor: monitorStandby,                               start: finishStandbyStart,                         stop: stopAfterRejoinJob(stopServer), promote: promoteStandby,       demote: demoteStandby },
   primary:    { monitor: monitorPrimary,                               start: refuseStartOfPrimary,                       stop: stopAfterRejoinJob(stopServer), promote: finishPromotion,      demote: demoteServer },
-  full:       { monitor: monitorWithoutSession,                        start: awaitServer,                                stop: stopAfterRejoinJob(stopServer), promote: awaitServer,          demote: demoteServer },
+  full:       { monitor: monitorWithoutSession,                        start: awaitServer,                                stop: stopAfterRejoinJob(stopServer), promote: freeConnectionsForPromotion, demote: demoteServer },
   locked:     { monitor: monitorUnlessRejoining(monitorWithoutSession), start: startUnlessRejoining(failWithoutSession),  stop: stopAfterRejoinJob(stopServer), promote: failWithoutSession,   demote: demoteServer },
   hung:       { monitor: monitorUnlessRejoining(awaitHungServer),      start: startUnlessRejoining(awaitHungServer),      stop: stopAfterRejoinJob(stopServer), promote: awaitHungServer,      demote: demoteServer },
   unreadable: { monitor: monitorUnlessRejoining(failUnreadableServer), start: startUnlessRejoining(failUnreadableServer), stop: stopAfterRejoinJob(stopServer), promote: failUnreadableServer, demote: demoteServer },

@@ -4,11 +4,11 @@ import { writeAttributeArgv } from '../../lib/pacemaker/attributes.ts';
 import type { Argv, Result } from '../../lib/host/processes/exec.ts';
 import { getOwn } from '../../lib/own-property.ts';
 import { changeNodeAttribute } from '../../lib/pacemaker/cib/state.ts';
-import { executeFileStep, prepareDirectories } from './files.ts';
+import { executeFileStep, prepareDirectories, restoreIncludeLines } from './files.ts';
 import { archiveFirstSegment, findStartFailure, promoteServer, startServer } from './pg-ctl.ts';
 import { executeRejoinJobStep } from './rejoin-job.ts';
 import { executeRejoinStep } from './rejoin.ts';
-import { executeSlotStep, runCheckpoint, reloadServer, resumeReplay, stopServer } from './server.ts';
+import { endSessions, executeSlotStep, runCheckpoint, reloadServer, resumeReplay, stopServer } from './server.ts';
 import type { ActionCache } from '../look/look.ts';
 import { timeLeftMs, type ActionContext } from '../context.ts';
 import { describeProgramExit, convertExitToOutcome, type StepOutcome, type NamedStep } from './outcome.ts';
@@ -44,6 +44,8 @@ export async function executeStep(step: Step, context: ActionContext, cache: Act
       return stopServer(step, context);
     case 'reload server':
       return reloadServer(context);
+    case 'end sessions':
+      return endSessions(context);
     case 'checkpoint':
       return runCheckpoint(context);
     case 'resume replay':

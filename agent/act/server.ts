@@ -1,8 +1,15 @@
 // Executes the steps that stop or change the running PostgreSQL server.
 import { deleteFile } from '../../lib/host/files/disk.ts';
 import { asServiceUser } from '../../lib/host/files/as-owner.ts';
-import { sendSignal, type Process } from '../../lib/host/processes/processes.ts';
+import {
+  isServerProcess,
+  listChildren,
+  readCommandLine,
+  sendSignal,
+  type Process,
+} from '../../lib/host/processes/processes.ts';
 import { query, type ConnectionTarget } from '../../lib/postgres/client/session.ts';
+import { isSessionTitle } from '../../lib/postgres/server/children.ts';
 import { shutDown } from '../../lib/postgres/server/shutdown.ts';
 import {
   endArchiver,
@@ -82,6 +89,15 @@ async function buildShutdownBlockerTimers(
 export function reloadServer(context: ActionContext): StepOutcome {
   const postmaster = findOwnPostmaster(context, readOwnPidFile(context));
   if (postmaster !== undefined) sendSignal(postmaster, 'SIGHUP');
+  return {};
+}
+
+/** Ends the clients' sessions with the signal that pg_terminate_backend() sends. */
+export function endSessions(context: ActionContext): StepOutcome {
+  const postmaster = findOwnPostmaster(context, readOwnPidFile(context));
+  const server = buildServerIdentity(context);
+  for (const child of postmaster === undefined ? [] : listChildren(postmaster))
+    if (isSessionTitle(readCommandLine(child)) && isServerProcess(child.pid, server)) sendSignal(child, 'SIGTERM');
   return {};
 }
 

@@ -7,6 +7,7 @@ import type { Reason } from '../reasons.ts';
 import { findPromotedNode, type Snapshot } from '../snapshot.ts';
 import type { Step } from '../steps.ts';
 import { readAttribute } from './attributes.ts';
+import { freeConnectionsForElection } from './election/full-standby.ts';
 import { hasLostReceiver } from './election/lost-receiver.ts';
 import { deletePublishedPosition } from './election/published-wal-end.ts';
 import { banRoguePrimary, findNoQuorumReason, findRogueReasonInCib } from './election/rogue-primary.ts';
@@ -54,7 +55,7 @@ function isFirstProbe({ snapshot, call }: RuleArguments): boolean {
   );
 }
 
-/** A standby that cannot report its end of WAL leaves the election. At the connection limit it stays a candidate: a promotion waits. */
+/** A standby that cannot report its end of WAL leaves the election. At the connection limit it stays a candidate. */
 function monitorStandby(because: Reason, context: RuleArguments): Decision {
   const { snapshot, call } = context;
   if (snapshot.cluster === undefined) return exit('success', because);
@@ -64,7 +65,9 @@ function monitorStandby(because: Reason, context: RuleArguments): Decision {
     ...(isBanned ? [...banThisNode(context), ...deletePublishedPosition(snapshot, call)] : []),
     ...recordRestartEnd(context),
   ];
-  return restartOnRequest(context, 'standby') ?? exitAfter('success', steps, because);
+  return (
+    restartOnRequest(context, 'standby') ?? freeConnectionsForElection(context) ?? exitAfter('success', steps, because)
+  );
 }
 
 function monitorPrimary(because: Reason, context: RuleArguments): Decision {

@@ -6,6 +6,7 @@ import type { Step } from '../steps.ts';
 import { setOwnAttribute, readAttribute } from './attributes.ts';
 import { holdElection } from './election/election.ts';
 import { awaitPositions, isInstanceStopping } from './election/election-wait.ts';
+import { freeConnectionsForElection } from './election/full-standby.ts';
 import { formatWalEnd, deletePublishedPosition } from './election/published-wal-end.ts';
 import { hasCandidateNode } from './promotion-score.ts';
 import { isNodeRecovering } from './recovery/progress.ts';
@@ -80,7 +81,10 @@ function deleteElectionAttributes(snapshot: Snapshot, call: AgentCall): Decision
  * election=published, the nodes hold their election as soon as the primary is demoted or fenced, and not in their next monitors.
  */
 function publishBaselineAndElect(snapshot: Snapshot, call: AgentCall): Decision {
-  const election = needsElection({ snapshot, call }) ? joinElection({ snapshot, call }) : exit('success');
+  const context = { snapshot, call };
+  const election = needsElection(context)
+    ? (freeConnectionsForElection(context) ?? joinElection(context))
+    : exit('success');
   return { ...election, steps: [...publishBaseline(snapshot, call), ...election.steps] };
 }
 

@@ -52,6 +52,14 @@ export function lacksWalSenders(postmaster: Process): boolean {
   return titles.length > 0 && !titles.some((title) => title.includes(': walsender ')) && isAlive(postmaster);
 }
 
+/** Returns true for the title of a client's session: role, database, then `[local]` or `HOST(PORT)`. A WAL sender is no such session. */
+export function isSessionTitle(title: string): boolean {
+  const words = title.slice(title.lastIndexOf(': ') + 2);
+  return (
+    title.startsWith('postgres: ') && !words.startsWith('walsender ') && / (?:\[local\]|\S+\(\d+\))(?: |$)/.test(words)
+  );
+}
+
 /** Returns the children that still wait for the first message of their client. A child gets a title only after that message. */
 export function listSilentConnections(postmaster: Process): readonly Process[] {
   const inherited = isAlive(postmaster) ? readCommandLine(postmaster) : '';

@@ -247,6 +247,7 @@ function after(step: Step, s: Snapshot): Snapshot {
     case 'continue promotion':
     case 'archive first segment':
     case 'await primary':
+    case 'end sessions':
     case 'checkpoint':
     case 'include in configuration':
     case 'remove from configuration':

@@ -44,6 +44,9 @@ export function carryOut(step: Step, carried: Carried): void {
     case 'reload server':
       reload(world, node);
       return done(undefined);
+    case 'end sessions':
+      node.full = false;
+      return done(undefined);
     case 'drop slot':
       node.server.slot = undefined;
       return done(undefined);
