@@ -356,6 +356,9 @@ const toolFaults: readonly Fault[] = [
   fault(125, 'crm_mon cuts off an exit reason', [test('suites/reports/cases/56-code-first.ts', 'the code comes first')]),
   fault(126, 'fencing is disabled with another spelling', [test('suites/reports/cases/57-values-of-pacemaker.ts', 'every value that Pacemaker takes')]),
   fault(127, 'an administrator checks whether a node can be promoted', [test('suites/reports/cases/58-explain.ts', 'would promote it')]),
+  fault(128, 'configuration management replaces postgresql.conf', [test('suites/reports/cases/59-lost-includes.ts', 'loses its include lines')]),
+  fault(129, 'a superuser’s job takes every connection of the standby', [test('suites/reports/cases/60-full-standby.ts', 'no free connection')]),
+  fault(130, 'the synchronous standby could not serve the application', [test('suites/reports/cases/61-unfit-standby.ts', 'becomes unfit')]),
 ]; // prettier-ignore
 
 export const faultGroups = { Process: processFaults, Node: nodeFaults, Network: networkFaults, Storage: storageFaults, 'Load and configuration': loadFaults, 'Two data centres, and a global database': dataCentreFaults, 'The server’s environment, and faults of other tools': environmentFaults, 'Directories, environment and slots': directoryFaults, 'Archive, base backup and recovery': recoveryFaults, 'The role of the primary': primaryRoleFaults, 'Settings and sessions': settingFaults, 'Defaults of other programs, and the output of cfha': toolFaults }; // prettier-ignore

@@ -6,4 +6,6 @@ export const numbers: readonly number[] = [
   37, 38, 39, 40, 41, 42, 43, 44, 45, 46, 47,
   // Seen on nodes, in what cfha and the agent report.
   50, 51, 52, 53, 54, 55, 56, 57, 58,
+  // Faults that the agent mends by itself.
+  59, 60, 61,
 ];

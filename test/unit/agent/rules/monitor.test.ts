@@ -117,7 +117,7 @@ describe('the monitor of a primary in sync mode', () => {
   it('loads names that the server does not have, and looks again a second later', () => {
     const decision = watch({ syncNames: ['db2'], session: { answer: aPrimary({ senders: [inSync] }) } });
     expect(summary(decision)).toEqual({
-      steps: ['include in configuration rep_mode.conf', 'reload server', 'wait 1000 ms'],
+      steps: ['reload server', 'wait 1000 ms'],
       then: 'look again',
       code: undefined,
     });

@@ -1,5 +1,9 @@
 import { describe, expect, it } from '@jest/globals';
-import { hasProcessTitle, measureRestoreCommandMs } from '../../../../../lib/postgres/server/children.ts';
+import {
+  hasProcessTitle,
+  isSessionTitle,
+  measureRestoreCommandMs,
+} from '../../../../../lib/postgres/server/children.ts';
 
 const wal = '000000010000000000000003';
 
@@ -30,3 +34,12 @@ describe('the title of a process of the server', () => {
     expect(measureRestoreCommandMs({ pid: process.pid })).toBeUndefined();
   });
 });
+
+it.each([
+  ['postgres: postgres postgres [local] idle', true],
+  ['postgres: 15/main: app shop ::1(40112) idle in transaction', true],
+  ['postgres: app shop 10.0.0.7(40112)', true],
+  ['postgres: 15/main: walsender replicator 10.0.0.2(40112) streaming 0/3000000', false],
+  ['postgres: shop(2) east: startup recovering 000000010000000000000003', false],
+  ['postgres: walreceiver streaming 0/3000000', false],
+])('%j: session %s', (title, is) => expect(isSessionTitle(title)).toBe(is));
