@@ -1,0 +1,45 @@
+import { expect, it } from '@jest/globals';
+import { decide } from '../../../../../agent/decide.ts';
+import type { Snapshot } from '../../../../../agent/snapshot.ts';
+import { describeStep } from '../../../../../agent/steps.ts';
+import { aCall, aNode, aPrimary, aSnapshotOfEachState, history } from '../../pretend-region.ts';
+
+const nodes = {
+  db1: aNode('db1', { score: '1000', dataStatus: 'LATEST', timeline: history }, { role: 'Promoted' }),
+  db2: aNode('db2', { dataStatus: 'STREAMING|QUORUM', syncPoint: '0000000002000000' }),
+  db3: aNode('db3', { dataStatus: 'STREAMING|QUORUM' }),
+};
+const call = aCall({ rep_mode: 'sync', node_list: 'db1 db2 db3', synchronous_standbys: '1' });
+
+function monitor(state: 'primary' | 'locked', changes: Partial<Snapshot> = {}): readonly string[] {
+  const cluster = { nodes, quorate: true, fencing: true };
+  const lost: Snapshot = {
+    ...aSnapshotOfEachState[state],
+    cluster,
+    syncNames: ['db2', 'db3'],
+    lostIncludes: ['rep_mode.conf'],
+  };
+  return decide('monitor', { ...lost, ...changes }, call)
+    .steps.map(describeStep)
+    .filter((step) => !step.startsWith('set status'));
+}
+
+it.each(['primary', 'locked'] as const)(
+  'a %s server that may have committed alone first records its standbys as out',
+  (state) =>
+    expect(monitor(state)).toEqual([
+      'set dataStatus of db2 to STREAMING|ASYNC',
+      'delete syncPoint of db2',
+      'set dataStatus of db3 to STREAMING|ASYNC',
+      'write rep_mode.conf',
+      'restore include lines',
+    ]),
+);
+
+it('restores the lines at once if the server has not reloaded without them', () => {
+  const answer = aPrimary({ synchronousStandbyNames: 'ANY 1 ("db2", "db3")' });
+  expect(monitor('primary', { session: { answer } })[0]).toBe('restore include lines');
+});
+
+it('keeps the evidence while the CIB cannot be read', () =>
+  expect(monitor('primary', { cluster: undefined })).toEqual([]));
