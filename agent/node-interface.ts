@@ -25,6 +25,7 @@ export function createNodeInterface(context: ActionContext, log: WriteLogLine): 
       if (step.do !== 'wait') log('info', `step: ${describeStep(step)}`);
       const outcome = await executeStep(step, context, cache);
       if (step.do !== 'wait') cache.lastStepMs = monotonicMs();
+      if (outcome.info !== undefined) log('info', formatReason(outcome.info));
       if (outcome.remark !== undefined) log('warning', formatReason(outcome.remark));
       return outcome.failed;
     },

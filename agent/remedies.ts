@@ -151,6 +151,8 @@ export const remedies: Readonly<Record<keyof typeof reasons, string>> = {
     'Nothing: new commits already wait for the standby. The standby becomes promotable when it also has all earlier commits.',
   REJOINING: runningRejoinRemedy,
   CLONING: runningRejoinRemedy,
+  WAL_PRESERVED:
+    'The primary lacks these commits. In mode sync their clients got no acknowledgement, unless synchronous_commit was off or local.',
   REJOIN_NOTE:
     'Look at the files that the message names. [Rewind and clone](concepts/rejoin.md) explains each of them.',
   CLONE_REFUSED:

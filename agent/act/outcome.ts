@@ -4,8 +4,8 @@ import { maskSecretForms } from '../../lib/host/secrets/forms.ts';
 import type { Reason } from '../reasons.ts';
 import { describeStep, type Step } from '../steps.ts';
 
-/** The result of a step. Without `failed` the step has succeeded; `remark` is then a warning. */
-export type StepOutcome = { readonly failed?: Reason; readonly remark?: Reason };
+/** The result of a step. Without `failed` the step has succeeded; `remark` is then a warning, and `info` a plain message. */
+export type StepOutcome = { readonly failed?: Reason; readonly remark?: Reason; readonly info?: Reason };
 
 /** The type of the step with this name, such as `NamedStep<'start server'>`. */
 export type NamedStep<D extends Step['do']> = Extract<Step, { do: D }>;

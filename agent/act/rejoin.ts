@@ -59,24 +59,27 @@ export async function executeRejoinStep(step: RejoinStep, context: ActionContext
   try {
     await killLeftoverPrograms(context);
     if (step.do === 'remove old data') return await tryRemoveOldData(step, context);
-    const what = (await performRejoinStep(step, context)).filter(Boolean).join('; ').replaceAll('\n', '; ');
-    return what === '' ? {} : { remark: { code: 'REJOIN_NOTE', what } };
+    if (step.do === 'preserve diverged WAL') return await preserveDivergedWal(step, context);
+    return joinNotes(await performRejoinStep(step, context));
   } catch (error) {
     const message = formatErrorMessage(error);
     return { failed: { code: 'REJOIN_FAILED', step: describeStep(step), message } };
   }
 }
 
+function joinNotes(notes: readonly string[]): StepOutcome {
+  const what = notes.filter(Boolean).join('; ').replaceAll('\n', '; ');
+  return what === '' ? {} : { remark: { code: 'REJOIN_NOTE', what } };
+}
+
 /** Returns what an administrator must know about the step. Empty texts are ignored. */
 async function performRejoinStep(
-  step: Exclude<RejoinStep, { do: 'remove old data' }>,
+  step: Exclude<RejoinStep, { do: 'remove old data' | 'preserve diverged WAL' }>,
   context: ActionContext,
 ): Promise<readonly string[]> {
   switch (step.do) {
     case 'recover server':
       return [await runCrashRecovery(context)];
-    case 'preserve diverged WAL':
-      return preserveDivergedWal(step, context);
     case 'keep unarchived WAL':
       return [await keepUnarchivedWal(parseLsn(step.end) ?? 0n, context)];
     case 'rewind':
@@ -138,7 +141,7 @@ function copyControlFile(from: string, to: string, { user }: ActionContext): voi
 async function preserveDivergedWal(
   step: NamedStep<'preserve diverged WAL'>,
   context: ActionContext,
-): Promise<readonly string[]> {
+): Promise<StepOutcome> {
   const { folder: name, fork, end, timeline } = step;
   const { pgdata } = context.call.parameters;
   const folder = buildPreservedWalPath(name, context);
@@ -169,10 +172,10 @@ async function preserveDivergedWal(
   });
   writePreservedWalRecord(context.call, name, { ...record, ...(noRewind === undefined ? {} : { noRewind }) });
   copyControlFile(join(pgdata, 'global'), folder, context);
-  return [
-    unarchived,
-    incomplete === undefined ? '' : `${folder}/record.json does not list all lost transactions (${incomplete})`,
-  ];
+  const file = `${folder}/record.json`;
+  const gap = incomplete === undefined ? '' : `${file} does not list all lost transactions (${incomplete})`;
+  const commits = `${transactions.length}${gap === '' ? '' : ' or more'}`;
+  return { ...joinNotes([unarchived, gap]), info: { code: 'WAL_PRESERVED', commits, file } };
 }
 
 async function listCommittedTransactions(span: WalSpan, context: ActionContext): Promise<CommitList> {

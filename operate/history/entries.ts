@@ -3,7 +3,7 @@
 import { isSameNode } from '../../lib/pacemaker/node-name.ts';
 import { returnCaller } from '../../lib/pacemaker/placement/preference.ts';
 import { asyncmonFailureExplanation } from '../../meta/watcher.ts';
-import { findLoss } from './loss.ts';
+import { findLoss, findProtection } from './loss.ts';
 import { isPromotionPlan, parsePlannedPrimary, type LoggedEvent } from './signs.ts';
 import { type PhaseName, type Phase, type HistoryEntry, automaticInitiator } from './entry.ts';
 import { findMessageEntries } from './message-entries.ts';
@@ -24,7 +24,7 @@ export function findHistoryEntries(events: readonly LoggedEvent[]): readonly His
     const [before, after] = [promotions[n - 1], promotions[n + 1]];
     const during = events.filter(({ atMs }) => atMs > (before?.atMs ?? -Infinity) && atMs <= promotion.atMs);
     const later = events.filter(({ atMs }) => atMs > promotion.atMs && atMs <= (after?.atMs ?? Infinity));
-    return buildPromotionEntry(promotion, { ...findFormerPrimary(before?.node, during), later });
+    return buildPromotionEntry(promotion, { ...findFormerPrimary(before?.node, during), later }, events);
   });
   const others = [
     ...findStandaloneFencings(events, changes),
@@ -60,7 +60,11 @@ function findFormerPrimary(
 }
 
 /** Returns the history entry for one promotion: a failover, a switchover, a restart of the primary, or the start of the region. */
-function buildPromotionEntry(promotion: Promotion, around: EventsAroundPromotion): HistoryEntry {
+function buildPromotionEntry(
+  promotion: Promotion,
+  around: EventsAroundPromotion,
+  all: readonly LoggedEvent[],
+): HistoryEntry {
   const { node, atMs } = promotion;
   const address = around.later.find((event) => event.kind === 'address' && isSameNode(event.node, node))?.atMs;
   const trigger = findRoleLossCause(around);
@@ -81,7 +85,7 @@ function buildPromotionEntry(promotion: Promotion, around: EventsAroundPromotion
   const by = findManualFailoverInitiator(around.during, beganMs) ?? trigger.by;
   const common = { atMs: beganMs, node, from: around.from, cause, by, phases };
   if (isSameNode(around.from, node)) return { kind: 'restart', ...common };
-  const loss = findLoss(node, around.from, around);
+  const loss = findLoss(node, around.from, { ...around, isPlanned, protection: findProtection(all, beganMs, atMs) });
   return { ...common, loss, ...(isPlanned ? classifyPlannedChange(node, around) : { kind: 'failover' }) };
 }
 

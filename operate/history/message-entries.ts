@@ -22,7 +22,7 @@ const refusalCodes = [
 ];
 
 /** The codes of the agent's messages that appear in the history. */
-export const historyMessageCodes = [...rejoinCodes, ...refusalCodes, 'PROMOTING'];
+export const historyMessageCodes = [...rejoinCodes, ...refusalCodes, 'PROMOTING', 'WAL_PRESERVED'];
 
 /**
  * Returns a key that is the same for all repetitions of a message. For a clone or a rewind the key includes the text, so that each reason

@@ -35,7 +35,7 @@ timeout 5 stonith_admin --history='*' --verbose --output-as=xml 2>/dev/null
 echo @log
 print_cluster_logs ${sinceSeconds} | grep -E "$words" | tail -n 50000
 echo @journal
-timeout 20 journalctl --quiet --no-pager --output=short-unix --identifier=corosync --identifier=cfha --since='@${sinceSeconds}' _UID=0 2>/dev/null |
+timeout 20 journalctl --quiet --no-pager --output=short-unix --identifier=corosync --identifier=cfha --identifier=cfpgsql --since='@${sinceSeconds}' _UID=0 2>/dev/null |
   grep -E "$words" | tail -n 20000
 echo @saved
 head -c 16000000 ${savedLinesFile} 2>/dev/null

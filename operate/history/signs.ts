@@ -18,6 +18,9 @@ export type LoggedEvent = { readonly atMs: number } & (
   | { readonly kind: 'last write' }
   /** A Pacemaker operation of the PostgreSQL resource has failed on the node. Only that node logs the reason (`because`). */
   | { readonly kind: 'failed'; readonly node: string; readonly operation: string; readonly because?: string }
+  /** A watcher has measured whether the primary's settings let every commit wait for its disk and its synchronous standbys. */
+  | { readonly kind: 'commits protected' }
+  | { readonly kind: 'commits unprotected'; readonly because: string }
   /** Corosync has logged that it cannot reach another node. */
   | { readonly kind: 'silence' }
   /** Pacemaker has decided to fence the node. */
@@ -112,6 +115,16 @@ const eventParsers: readonly (readonly [RegExp, EventParser])[] = [
     /^(?:\[KNET *\] link: host: \d+ link: \d+ is down|\[TOTEM *\] (?:Token has not been received|A processor failed))/,
     (_, { atMs }) => ({ kind: 'silence', atMs }),
   ],
+  // A rejoin in the background writes to the journal.
+  [
+    /^INFO: \[(WAL_PRESERVED)\] (.*)$/,
+    ([code = '', text = ''], { atMs, node }) => ({ kind: 'message', node, code, text, atMs }),
+  ],
+  [/^cfha watcher: \[COMMITS_PROTECTED\]/, (_, { atMs }) => ({ kind: 'commits protected', atMs })],
+  [
+    /^cfha watcher: \[COMMITS_UNPROTECTED\] (.*)$/,
+    ([because = ''], { atMs }) => ({ kind: 'commits unprotected', because, atMs }),
+  ],
   [
     /^confirmed by (.+? on \S+): (.*)$/,
     ([by = '', plan = ''], { atMs, program }) =>
@@ -162,6 +175,7 @@ export const loggedEventPatterns = [
   'Token has not been received',
   'A processor failed',
   'confirmed by ',
+  '\\[(COMMITS_(UN)?PROTECTED|WAL_PRESERVED)\\]',
 ];
 
 /**

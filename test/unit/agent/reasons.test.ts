@@ -80,6 +80,7 @@ const samples: { readonly [C in Code]: Sample<C> } = {
   REJOINING: [{}, 'cfha status'],
   CLONING: [{ why: long }, 'could not receive'],
   COPY_FAILS: [{ primary: other, node, count: 2, words: long }, other, `cfha rejoin ${node} --clone`],
+  WAL_PRESERVED: [{ commits: '12', file: path }, '12'],
   REJOIN_NOTE: [{ what: `${path} remains` }, path],
   CLONE_REFUSED: [{ why: long, because: `${path} is no directory` }, path],
   DATA_MISSING: [{ directory: path, what: 'empty' }, path, 'cfha rejoin NODE --clone'],

@@ -69,7 +69,9 @@ async function rewindBusyPrimary(stage: Stage, end: 'immediate' | 'fast'): Promi
     config,
     ...(end === 'immediate' ? { restore_command: '' } : {}),
   });
-  expectStart(await agent.start([former.folder]), 'succeeds');
+  const started = await agent.start([former.folder]);
+  expectStart(started, 'succeeds');
+  expectStart(started, 'succeeds', /INFO: \[WAL_PRESERVED\] .*: 6, listed in/);
   const { complete, transactions } = readLostTransactions(agent);
   expect(complete && transactions.length === 6, `${transactions.length} lost transactions are listed`);
   await expectSameRows(pair);

@@ -124,7 +124,10 @@ it.each([
 );
 
 it.each([
-  ['with every commit that was acknowledged', 'no acknowledged commit; 144 bytes of WAL that only db1 had'],
+  [
+    'with every commit that was acknowledged',
+    '144 bytes of WAL that only db1 had; not acknowledged to a client, unless synchronous_commit was off or local',
+  ],
   ['the loss is unknown', '144 bytes of WAL that only db1 had'],
 ])('the loss of a promotion "%s" is: %s', (text, says) => {
   const promoting = { kind: 'message', node: 'db2', code: 'PROMOTING', text, atMs: 8_999_000 } as const;
