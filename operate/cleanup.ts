@@ -2,16 +2,18 @@
 import type { Argv } from '../lib/host/processes/exec.ts';
 import { isSameNode } from '../lib/pacemaker/node-name.ts';
 import { findNode, getNodeName, type View } from '../lib/pacemaker/cib/region-view.ts';
-import { parseExitReason } from '../status/facts/exit-reason.ts';
+import { findDeparture, formatFailureCause } from './failed-step.ts';
 import {
   buildRunStep,
   endCommand,
+  endIfFailed,
+  firstDefined,
   isPostgresRunning,
   refuseUnknownNode,
   waitUntilLimit,
-  type CommandStep,
   type CommandPlan,
   type CommandProgress,
+  type CommandStep,
   type RegionCommand,
 } from './region-command.ts';
 
@@ -64,13 +66,13 @@ function nextCleanupStep(view: View, progress: CommandProgress, name: string | u
   if (repeated.length > 0) return endCommand(1, ...repeated.map((one) => describeRepeatedFailure(view, one)));
   if (failed.length === 0 && wanted.every((name) => isPostgresRunning(findNode(view, name))))
     return endCommand(0, `PostgreSQL runs on ${wanted.join(', ')} again`);
-  return waitUntilLimit(progress, `PostgreSQL runs on ${wanted.join(', ')}`, 'see cfha status for the remedy');
+  const departure = firstDefined(...wanted.map((one) => findDeparture(view, progress.before, one)));
+  return (
+    endIfFailed(departure) ??
+    waitUntilLimit(progress, `PostgreSQL runs on ${wanted.join(', ')}`, 'see cfha status for the remedy')
+  );
 }
 
 function describeRepeatedFailure(view: View, name: string): string {
-  const { reason } = findNode(view, name) ?? {};
-  if (reason === undefined)
-    return `PostgreSQL failed again on ${name}; for the cause: cfha explain --on ${name}, and pacemaker.log there`;
-  const { code, words } = parseExitReason(reason);
-  return `PostgreSQL failed again on ${name}: ${words}${code === undefined ? '' : ` (what to do: cfha explain ${code})`}`;
+  return `PostgreSQL failed again on ${name}${formatFailureCause({ name, reason: findNode(view, name)?.reason })}`;
 }

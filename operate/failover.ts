@@ -4,6 +4,7 @@ import { writeAttributeArgv } from '../lib/pacemaker/attributes.ts';
 import { attributes } from '../meta/attributes.ts';
 import { isSameNode } from '../lib/pacemaker/node-name.ts';
 import { findMaintenanceObjection } from '../status/judge/cluster/pause-text.ts';
+import { findNewFailure } from './failed-step.ts';
 import {
   endCommand,
   firstDefined,
@@ -16,11 +17,12 @@ import {
 } from './region-command.ts';
 import { listCandidateLosses, isRecordedEligible, listPossibleLosses } from '../status/judge/cluster/promotion-loss.ts';
 import {
-  getNodeName,
   findNode,
-  listLogicalSlots,
   findPrimaryNode,
   getAttribute,
+  getNodeName,
+  isPrimary,
+  listLogicalSlots,
   type NodeView,
   type View,
 } from '../lib/pacemaker/cib/region-view.ts';
@@ -164,11 +166,12 @@ function nextFailoverStep(view: View, progress: CommandProgress, { to, loss }: F
     return deleteAcceptedLoss(view, progress, endCommand(0, `${name} is the primary`));
   if (loss !== undefined && !accepted)
     return { do: 'run', mark: 'accept', says: 'record the accepted loss', argv: acceptedLossArgv(view, name, loss) };
-  if (progress.stopping || progress.done.includes('forget') || progress.sinceMs >= promotionLimitSeconds * 1000)
+  const failure = findPromotionFailure(view, progress.before, name);
+  if (failure !== undefined || hasGivenUp(progress))
     return deleteAcceptedLoss(
       view,
       progress,
-      endCommand(1, `${name} was not promoted`, `for the cause: cfha explain --on ${name}`),
+      endCommand(1, `${name} was not promoted`, failure ?? `for the cause: cfha explain --on ${name}`),
     );
   return { do: 'wait', for: `${name} is promoted`, seconds: promotionLimitSeconds };
 
@@ -182,6 +185,14 @@ function nextFailoverStep(view: View, progress: CommandProgress, { to, loss }: F
       ? { do: 'run', mark: 'forget', says: 'delete the record of the accepted loss', argv }
       : last;
   }
+}
+
+const hasGivenUp = ({ stopping, done, sinceMs }: CommandProgress): boolean =>
+  stopping || done.includes('forget') || sinceMs >= promotionLimitSeconds * 1000;
+
+function findPromotionFailure(view: View, before: View, name: string): string | undefined {
+  const other = view.nodes.find((node) => node.name !== name && isPrimary(view, node));
+  return other === undefined ? findNewFailure(view, before, name) : `${other.name} has become the primary`;
 }
 
 function hasFinishedPromotion(view: View, name: string): boolean {

@@ -104,6 +104,11 @@ export function isPostgresRunning(node: NodeView | undefined): boolean {
   return node?.role !== undefined;
 }
 
+/** Returns the step that ends a command after a failure from failed-step.ts; undefined without a failure. */
+export function endIfFailed(failure: string | undefined): CommandStep | undefined {
+  return failure === undefined ? undefined : endCommand(1, failure, 'see cfha status for the remedy');
+}
+
 const waitLimitSeconds = 120;
 
 /**

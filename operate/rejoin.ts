@@ -12,17 +12,19 @@ import { cleanupArgv, hasFailedAgain } from './cleanup.ts';
 import { parseExitReason, type ExitReason } from '../status/facts/exit-reason.ts';
 import { describeDivergedWal } from '../status/judge/nodes/refused-start.ts';
 import { listRejoins, formatRejoinProgress } from '../status/facts/rejoin-progress.ts';
+import { findDeparture } from './failed-step.ts';
 import {
-  describeStandbyStopWait,
-  endCommand,
-  firstDefined,
   buildRefusal,
   buildRunStep,
-  type CommandStep,
+  describeStandbyStopWait,
+  endCommand,
+  endIfFailed,
+  firstDefined,
+  refuseIf,
   type CommandPlan,
   type CommandProgress,
+  type CommandStep,
   type RegionCommand,
-  refuseIf,
 } from './region-command.ts';
 import {
   getNodeName,
@@ -220,9 +222,16 @@ export function waitForStreaming(view: View, progress: CommandProgress, name: st
       last: endCommand(0, `${name} ${describeFollowing(view, node)}`),
     });
   if (progress.done.length > 0 && hasFailedAgain(view, progress, name)) return retryOrFail(view, progress, name);
+  const last = endIfFailed(findDeparture(view, progress.before, name));
+  return last === undefined
+    ? waitWhileAdvancing(view, progress, name)
+    : nextConsentDeletionStep(view, progress, { name, last });
+}
+
+function waitWhileAdvancing(view: View, progress: CommandProgress, name: string): CommandStep {
   if (progress.stopping)
     return endCommand(1, `interrupted: the rejoin of ${name} continues; to see its progress: cfha status`);
-  return isStalled(progress) && !isJobSilentlyAtWork(view, node, progress)
+  return isStalled(progress) && !isJobSilentlyAtWork(view, findNode(view, name), progress)
     ? nextConsentDeletionStep(view, progress, {
         name,
         last: endCommand(1, `${name} does not stream`, 'see cfha status for the remedy'),

@@ -15,19 +15,21 @@ import type { Argv } from '../lib/host/processes/exec.ts';
 import { writeAttributeArgv } from '../lib/pacemaker/attributes.ts';
 import { attributes } from '../meta/attributes.ts';
 import { findMaintenanceObjection } from '../status/judge/cluster/pause-text.ts';
+import { findFailedStart, findNewFailure } from './failed-step.ts';
 import {
-  endCommand,
-  firstDefined,
   buildRefusal,
+  buildRunStep,
+  endCommand,
+  endIfFailed,
+  firstDefined,
   isPostgresRunning,
+  refuseIf,
   refuseUnknownNode,
   waitUntilLimit,
-  type CommandStep,
   type CommandPlan,
   type CommandProgress,
+  type CommandStep,
   type RegionCommand,
-  refuseIf,
-  buildRunStep,
 } from './region-command.ts';
 import { describeFollowing, isFollowing } from '../lib/pacemaker/standbys.ts';
 
@@ -118,14 +120,28 @@ function nextRestartStep(view: View, progress: CommandProgress, request: Restart
 function waitForRestart(view: View, progress: CommandProgress, { name, id }: RestartRequest): CommandStep {
   const node = findNode(view, name);
   const state = getAttribute(view, node, 'restart');
-  if (state === id && (progress.stopping || progress.sinceMs > requestPickupTimeoutMs))
+  const failure = findRestartFailure(view, progress.before, name);
+  if (state === id && isRequestVoid(progress, failure))
     return buildRunStep('withdraw', 'withdraw the request', restartRequestArgv(view, node, undefined));
   const successor = findNewPrimary(view, progress.before, name);
   if (successor !== undefined)
     return endCommand(1, `PostgreSQL did not start on ${name}: ${successor.name} is the primary`, statusAdvice);
   return state === `${id} done` && hasReplicationRecovered(view, progress.before)
     ? endCommand(0, describeSuccess(view, getNodeName(node)))
-    : waitUntilLimit(progress, `PostgreSQL has restarted on ${name} and all standbys stream`, statusAdvice);
+    : (endIfFailed(failure) ??
+        waitUntilLimit(progress, `PostgreSQL has restarted on ${name} and all standbys stream`, statusAdvice));
+}
+
+const isRequestVoid = ({ stopping, sinceMs }: CommandProgress, failure: string | undefined): boolean =>
+  stopping || sinceMs > requestPickupTimeoutMs || failure !== undefined;
+
+/** The restart runs in a monitor, so a server that does not start fails that monitor. */
+function findRestartFailure(view: View, before: View, name: string): string | undefined {
+  const standbys = before.nodes.filter((node) => isStreaming(before, node));
+  return firstDefined(
+    findNewFailure(view, before, name),
+    ...standbys.map((node) => findFailedStart(view, before, node.name)),
+  );
 }
 
 /** Returns the node that has replaced the node `name` as the primary; undefined if there is none. */

@@ -1,15 +1,17 @@
 // cfha standby and unstandby: stop and start PostgreSQL on a node for maintenance.
+import { findFailedStart, findNewFailure, joinIfAllFailed } from './failed-step.ts';
 import {
+  buildRefusal,
   describeRoleChangeWait,
   describeStandbyStopWait,
   endCommand,
-  buildRefusal,
+  endIfFailed,
   isPostgresRunning,
   refuseUnknownNode,
   waitUntilLimit,
-  type CommandStep,
   type CommandPlan,
   type CommandProgress,
+  type CommandStep,
   type RegionCommand,
 } from './region-command.ts';
 import {
@@ -84,10 +86,17 @@ function nextStandbyStep(view: View, progress: CommandProgress, name: string): C
   const node = findNode(view, name);
   if (node?.standby === true && !isPostgresRunning(node) && isPrimary(view, primary))
     return endCommand(0, `${name} is in standby; the primary is ${getNodeName(primary)}`);
-  return waitUntilLimit(
-    progress,
-    `PostgreSQL has stopped on ${name} and another node is the primary`,
-    `see cfha status for the remedy`,
+  const others = listPromotableNodes(progress.before).filter(
+    (one) => one.online && !one.standby && one.name !== getNodeName(node),
+  );
+  const failure = joinIfAllFailed(others.map((one) => findNewFailure(view, progress.before, one.name)));
+  return (
+    endIfFailed(failure) ??
+    waitUntilLimit(
+      progress,
+      `PostgreSQL has stopped on ${name} and another node is the primary`,
+      `see cfha status for the remedy`,
+    )
   );
 }
 
@@ -113,7 +122,10 @@ function nextStandbyEndStep(view: View, progress: CommandProgress, name: string)
   if (isFollowing(view, node)) return endCommand(0, `${name} ${describeFollowing(view, node)}`);
   if (isPrimary(view, node)) return endCommand(0, `${name} is the primary`);
   const now = getAttribute(view, node, 'status') === 'STOP' ? 'PostgreSQL is stopped' : 'it does not stream';
-  return waitUntilLimit(progress, `${name} streams`, `${now}; see cfha status for the remedy`);
+  return (
+    endIfFailed(findFailedStart(view, progress.before, name)) ??
+    waitUntilLimit(progress, `${name} streams`, `${now}; see cfha status for the remedy`)
+  );
 }
 
 function buildStandbyModeStep(mark: 'standby' | 'unstandby', node: string, value: 'on' | 'off'): CommandStep {

@@ -6,6 +6,7 @@ import { writeAttributeArgv } from '../lib/pacemaker/attributes.ts';
 import { findNode, isPrimary, findPrimaryNode, getAttribute, type View } from '../lib/pacemaker/cib/region-view.ts';
 import { cloneResourceArgv, disableCloneArgv, enableCloneArgv } from '../lib/pacemaker/clone-resource.ts';
 import { attributes, type AttributeKey } from '../meta/attributes.ts';
+import { findFailedStart, joinIfAllFailed } from '../operate/failed-step.ts';
 import { readAgentParameters } from '../status/facts/agent-parameters.ts';
 import { formatRejoinProgress, listRejoins } from '../status/facts/rejoin-progress.ts';
 import { addFeedMarking, markFeedsIncomplete } from './feeds/positions.ts';
@@ -16,11 +17,12 @@ import {
   readView,
   runAsPostgres,
   runOn,
+  throwIfFailed,
   waitUntil,
-  type Installation,
   type ConnectedRegion,
+  type Installation,
 } from './region.ts';
-import { isFollowing } from '../lib/pacemaker/standbys.ts';
+import { isFollowing, listPromotableNodes } from '../lib/pacemaker/standbys.ts';
 
 /**
  * Throws if a node is absent, or if the region is paused. An absent node could return as a primary with the data from before the upgrade or
@@ -66,9 +68,12 @@ export function createStepWhileStopped(
 
 export function createRegionStartStep(region: ConnectedRegion, on: string): Step {
   return createStep('start-region', 'start PostgreSQL: clients can connect again', async () => {
-    await runOn(region, on, enableCloneArgv(await readView(region)));
+    const before = await readView(region);
+    const candidates = listPromotableNodes(before).filter(({ online, standby }) => online && !standby);
+    await runOn(region, on, enableCloneArgv(before));
     await waitUntil(region, 'a node is the primary and clients can connect', async () => {
       const view = await readView(region);
+      throwIfFailed(joinIfAllFailed(candidates.map(({ name }) => findFailedStart(view, before, name))));
       const isServing = isPrimary(view, findPrimaryNode(view)) && (view.vip === undefined || view.vip.on !== undefined);
       return isServing || describeReplay(region, on, readAgentParameters(view).pgdata);
     });
@@ -174,6 +179,7 @@ async function cloneNode(region: ConnectedRegion, node: string): Promise<void> {
   await runOn(region, node, setStandbyModeArgv(node, undefined));
   await waitUntil(region, `${node} streams`, async () => {
     const view = await readView(region);
+    throwIfFailed(findFailedStart(view, before, node));
     const [rejoin] = listRejoins(view, new Date(timeOfDayMs() - (timeOfDayMs() % 10_000)));
     if (rejoin !== undefined) return formatRejoinProgress(rejoin);
     return isFollowing(view, findNode(view, node)) || describeReplay(region, node, readAgentParameters(view).pgdata);

@@ -18,6 +18,8 @@ export type ConnectedRegion = {
   readonly spec: RegionSpec;
   readonly hosts: Hosts;
   readonly report: (line: string) => void;
+  /** Set for a command that must clean up after Ctrl-C. `waitUntil` then throws. */
+  readonly stopping?: () => boolean;
 };
 
 export const listNodes = ({ spec }: ConnectedRegion): readonly string[] => spec.nodes.map(({ name }) => name);
@@ -86,7 +88,7 @@ const [limitSeconds, pollMs, reportMs] = [600, 500, 5000];
  * restarts the time limit. So a server that fails and replays the same WAL again makes no progress.
  */
 export async function waitUntil(
-  { report }: Pick<ConnectedRegion, 'report'>,
+  { report, stopping }: Pick<ConnectedRegion, 'report' | 'stopping'>,
   state: string,
   probe: () => Promise<boolean | string>,
 ): Promise<void> {
@@ -103,8 +105,14 @@ export async function waitUntil(
     }
     if (monotonicMs() - advancedMs > limitSeconds * 1000)
       throw new OperationalError(`not reached within ${limitSeconds} s: ${state}. See cfha status`);
+    if (stopping?.() === true) throw new OperationalError(`interrupted while waiting until ${state}`);
     await sleep(pollMs);
   }
+}
+
+/** Ends a wait after a failure from operate/failed-step.ts. */
+export function throwIfFailed(failure: string | undefined): void {
+  if (failure !== undefined) throw new OperationalError(`${failure}. See cfha status`);
 }
 
 // Prints the WAL segment that the startup process of the server in $1 has open. That works before the server accepts connections.
