@@ -41,7 +41,9 @@ export const startDeclaration = declareCommand({
   run: async ({ confirmOff = [], ...options }, { terminal }) => {
     const { lifecycleCommand } = await import('../../update/lifecycle/command.ts');
     const { planStart } = await import('../../update/lifecycle/start.ts');
-    return lifecycleCommand((region) => planStart(region, { ...options, confirmOff }), options, terminal());
+    const opened = terminal();
+    const request = { ...options, confirmOff, stopping: opened.stopping, runUninterrupted: opened.runUninterrupted };
+    return lifecycleCommand((region) => planStart(region, request), request, opened);
   },
 });
 

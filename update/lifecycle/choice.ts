@@ -1,5 +1,12 @@
 // Decides which node `cfha start` lets Pacemaker promote, and what that may lose. Pure.
-import { findNode, findPrimaryNode, getAttribute, type View } from '../../lib/pacemaker/cib/region-view.ts';
+import {
+  findNode,
+  findPrimaryNode,
+  getAttribute,
+  type NodeView,
+  type View,
+} from '../../lib/pacemaker/cib/region-view.ts';
+import { isSameNode } from '../../lib/pacemaker/node-name.ts';
 import { readStopRecord } from '../../lib/pacemaker/stop-record.ts';
 import { isSynchronousStatus } from '../../meta/attributes.ts';
 import { readAgentParameters } from '../../status/facts/agent-parameters.ts';
@@ -64,4 +71,43 @@ function describeStandbyLoss(view: View, { promotable, absent }: Attendance): st
   return synchronous !== undefined && !lacksVoters(view, absent)
     ? `${synchronous} was a synchronous standby when it went down. If the primary continued without it, all commits since then are lost; otherwise no acknowledged one`
     : `commits did not have to wait for ${promotable.join(' or ')}. All that only ${absent.join(' or ')} has received are lost, and their number is unknown`;
+}
+
+/** Nodes with equal WAL are all elected, one after the other. The chosen one gets this time to take part. */
+const electionGraceMs = 30_000;
+
+/** Returns a function that tells whether the agents, which compare the present WAL, have decided against the node of the record. */
+export function watchElection(before: View, chosen: string): (view: View, nowMs: number) => boolean {
+  let absentSinceMs = Infinity;
+  return (view, nowMs) => {
+    absentSinceMs = isPassedOver(view, chosen) ? Math.min(absentSinceMs, nowMs) : Infinity;
+    const hasConceded =
+      readDataStatus(view, chosen) === 'DISCONNECT' && readDataStatus(before, chosen) !== 'DISCONNECT';
+    return hasConceded || isBehindWinner(view, chosen) || nowMs - absentSinceMs >= electionGraceMs;
+  };
+}
+
+/** Returns the elected nodes; none if the chosen node is among them. */
+function listWinners(view: View, chosen: string): readonly NodeView[] {
+  const elected = view.nodes.filter((node) => node.online && getAttribute(view, node, 'score') === '1000');
+  return elected.some(({ name }) => isSameNode(name, chosen)) ? [] : elected;
+}
+
+/** With quorum commit a loser keeps its data-status. The positions have a fixed number of digits. */
+function isBehindWinner(view: View, chosen: string): boolean {
+  const own = getAttribute(view, findNode(view, chosen), 'xlogLoc');
+  return (
+    own !== undefined && listWinners(view, chosen).some((node) => (getAttribute(view, node, 'xlogLoc') ?? '') > own)
+  );
+}
+
+/** A server on an earlier timeline runs, but publishes no position. Without that comparison, the winners must have had all WAL at the stop. */
+function isPassedOver(view: View, chosen: string): boolean {
+  const node = findNode(view, chosen);
+  const isSilent = (['xlogLoc', 'recovery'] as const).every((key) => getAttribute(view, node, key) === undefined);
+  const complete = (readStopRecord(view) ?? []).map((name) => findNode(view, name));
+  const winners = listWinners(view, chosen);
+  return (
+    node?.role === 'Unpromoted' && isSilent && winners.length > 0 && winners.every((one) => complete.includes(one))
+  );
 }

@@ -13,7 +13,7 @@ import { findSilentNodes } from './survey.ts';
 /** Exit code 0: done, or nothing to do; 1: a step has failed; 2: refused, and nothing was changed. */
 export async function lifecycleCommand(
   planner: Planner,
-  options: ChangeOptions & { readonly file: string },
+  options: ChangeOptions & { readonly file: string; readonly stopping?: () => boolean },
   terminal: ChangeTerminal,
 ): Promise<number> {
   const spec = readRegionSpec(options.file, terminal);
@@ -35,7 +35,7 @@ export async function lifecycleCommand(
     }
   };
   try {
-    return await performChange({ plan }, options, terminal);
+    return await performChange({ plan, stopping: options.stopping ?? (() => false) }, options, terminal);
   } finally {
     if ('release' in lock) await lock.release();
     await hosts.close();

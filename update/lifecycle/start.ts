@@ -1,23 +1,22 @@
 // cfha start: starts a region after `cfha stop` or a loss of power.
-import { timeOfDayMs } from '../../lib/host/clock.ts';
-import { findNode, getAttribute, isPrimary, isStreaming, type View } from '../../lib/pacemaker/cib/region-view.ts';
-import { createBanArgv, deleteConstraintArgv } from '../../lib/pacemaker/cib/temporary-ban.ts';
-import { enableCloneArgv } from '../../lib/pacemaker/clone-resource.ts';
-import { getReplayDelaySeconds, isReader } from '../../lib/pacemaker/node-roles.ts';
-import { deleteStopRecordArgv, isDisabled, isStoppedByCommand } from '../../lib/pacemaker/stop-record.ts';
-import { acceptedLossArgv } from '../../operate/failover.ts';
-import { readAgentParameters } from '../../status/facts/agent-parameters.ts';
+import type { Terminal } from '../../lib/host/terminal.ts';
+import { findNode, isStreaming, type View } from '../../lib/pacemaker/cib/region-view.ts';
+import { getReplayDelaySeconds } from '../../lib/pacemaker/node-roles.ts';
+import { isDisabled, isStoppedByCommand } from '../../lib/pacemaker/stop-record.ts';
 import { expectNoNodeChange } from '../membership.ts';
-import { describeReplay, runOn, scriptArgv, waitUntil } from '../region.ts';
+import { scriptArgv, waitUntil } from '../region.ts';
 import { planWithoutAbsentNodes, type Confirmation } from './absent-nodes.ts';
 import { choosePrimary, type Choice } from './choice.ts';
 import { failIf, type AddResult, type ReachedRegion, type Step, type StepPlan } from './plan.ts';
 import { expectCommit, locateServer } from './server.ts';
+import { describeProgress, findServingNode, listActiveNodes, listCandidates, startPrimary } from './start-primary.ts';
 import { runOnAll, surveyRegion, surveySupportedRegion } from './survey.ts';
 
-type StartOptions = Confirmation & { readonly acceptLoss: string | undefined };
+type StartOptions = Confirmation &
+  Pick<Terminal, 'stopping' | 'runUninterrupted'> & { readonly acceptLoss: string | undefined };
 
-export async function planStart(region: ReachedRegion, options: StartOptions): Promise<StepPlan> {
+export async function planStart(reached: ReachedRegion, options: StartOptions): Promise<StepPlan> {
+  const region = { ...reached, stopping: options.stopping };
   const { view } = await surveySupportedRegion(region);
   failIf(
     isDisabled(view) && !isStoppedByCommand(view),
@@ -28,7 +27,7 @@ export async function planStart(region: ReachedRegion, options: StartOptions): P
     'the region is paused, so Pacemaker would start nothing. First run cfha resume',
   );
   const withoutAbsent = await planWithoutAbsentNodes(region, view, options);
-  const promotable = listActiveNodes(region, view).filter((node) => !isReader(findNode(view, node)));
+  const promotable = listCandidates(region, view);
   failIf(promotable.length === 0, `none of the nodes that answer may be promoted: ${region.present.join(', ')}`);
   const absent = [...region.silent.keys()];
   const choice = choosePrimary(view, { promotable, absent });
@@ -45,7 +44,10 @@ export async function planStart(region: ReachedRegion, options: StartOptions): P
         choice.proven === undefined
           ? 'wait until the region has a primary'
           : `start PostgreSQL, with ${choice.proven} as the primary`,
-      run: () => startPrimary(region, choice),
+      run: () =>
+        options.runUninterrupted('Stopping after the temporary constraint is removed.', () =>
+          startPrimary(region, choice),
+        ),
     },
     { says: 'wait until the standbys stream, and test a commit', run: (addResult) => finishStart(region, addResult) },
   ];
@@ -56,9 +58,6 @@ export async function planStart(region: ReachedRegion, options: StartOptions): P
     warnings: listWarnings(choice, absent),
   };
 }
-
-const listActiveNodes = ({ present }: ReachedRegion, view: View): readonly string[] =>
-  present.filter((node) => findNode(view, node)?.standby === false);
 
 function listWarnings({ proven, forced, loss }: Choice, absent: readonly string[]): readonly string[] {
   if (absent.length === 0) return [];
@@ -84,75 +83,6 @@ async function startCluster(region: ReachedRegion): Promise<void> {
     const { view } = await surveyRegion(region);
     return region.present.every((node) => findNode(view, node)?.online === true);
   });
-}
-
-const banId = 'cfha-start';
-const banMs = 600_000;
-
-/** After a clean stop all nodes have the same WAL, so only a ban makes the election's result certain. */
-async function startPrimary(region: ReachedRegion, { proven, forced }: Choice): Promise<void> {
-  const { view, on } = await surveyRegion(region);
-  failIf(view.maintenance, 'the region is paused, so Pacemaker starts nothing. Run cfha resume');
-  const node = findNode(view, proven ?? '')?.name;
-  if (node !== undefined)
-    await runOn(
-      region,
-      on,
-      createBanArgv(view, {
-        id: banId,
-        operation: 'ne',
-        node,
-        role: 'Promoted',
-        until: new Date(timeOfDayMs() + banMs),
-      }),
-    );
-  try {
-    for (const one of forced) await runOn(region, on, acceptedLossArgv(view, one, 'all'));
-    if (isStoppedByCommand(view)) await runOn(region, on, enableCloneArgv(view));
-    await waitUntil(region, 'a node is the primary, and has the virtual IP', async () => {
-      const now = (await surveyRegion(region)).view;
-      return (
-        findServingNode(region, now) !== undefined ||
-        describeProgress(region, now, proven === undefined ? region.present : [proven])
-      );
-    });
-  } finally {
-    await runOn(region, on, deleteConstraintArgv(banId));
-    for (const one of region.present) await runOn(region, on, acceptedLossArgv(view, one, undefined));
-  }
-  await runOn(region, on, deleteStopRecordArgv(view));
-  region.report('  the region has a primary again');
-}
-
-function findServingNode({ present }: ReachedRegion, view: View): string | undefined {
-  const serving = view.nodes.find(
-    (node) =>
-      isPrimary(view, node) &&
-      node.pendingOperation === undefined &&
-      (view.vip === undefined || view.vip.on === node.name),
-  );
-  return present.find((name) => findNode(view, name) === serving);
-}
-
-/** Returns a text for `waitUntil` that changes while one of the nodes advances. Throws if Pacemaker has given up on all of them. */
-async function describeProgress(
-  region: ReachedRegion,
-  view: View,
-  awaited: readonly string[],
-): Promise<string | false> {
-  const nodes = awaited.flatMap((name) => findNode(view, name) ?? []);
-  const reasons = nodes.map(({ name, reason = 'no reason is recorded' }) => `${name} (${reason})`);
-  failIf(
-    nodes.every(({ failures }) => failures === Infinity),
-    `PostgreSQL does not start on ${reasons.join(', ')}. See cfha status`,
-  );
-  const describe = async (name: string): Promise<string | false> => {
-    const rejoin = getAttribute(view, findNode(view, name), 'rejoin');
-    return rejoin === undefined
-      ? describeReplay(region, name, readAgentParameters(view).pgdata)
-      : `${name} rejoins: ${rejoin}`;
-  };
-  return (await Promise.all(awaited.map(describe))).filter(Boolean).join('; ') || false;
 }
 
 /** Returns undefined until the standby is back. One with a replay delay streams only when its own WAL has run out. */
