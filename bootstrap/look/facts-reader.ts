@@ -17,6 +17,7 @@ import { decodeMountText } from '../../lib/host/storage/mount-table.ts';
 import type { InvalidLine } from '../access/access-merge.ts';
 import { parseUnits } from '../inventory/common-facts.ts';
 import { decodeBase64, parseScriptOutput, type ScriptOutput } from '../inventory/script-output.ts';
+import { parseDeviceVote } from './device-vote.ts';
 import type {
   DataFacts,
   FileFacts,
@@ -46,6 +47,7 @@ export function parseHostFacts(result: Result, resource: string): { host: HostFa
     units: parseUnits(answer),
     outdatedServices: answer.all('outdated'),
     corosync: corosync === undefined ? undefined : parseCorosyncConf(corosync),
+    deviceVote: parseDeviceVote(answer),
     authenticated: answer.all('authenticated').filter((name) => name !== 'known_hosts'),
     data: parseDataFacts(answer.one('data') ?? ''),
     server: parseServerFacts(answer),

@@ -8,6 +8,7 @@ import type { InvalidLine } from '../access/access-merge.ts';
 import type { Configuration } from '../../lib/pacemaker/cib/configuration.ts';
 import type { RepositoryState } from '../repository/state.ts';
 import type { ServerUse } from '../setting-changes/server-use.ts';
+import type { DeviceVote } from './device-vote.ts';
 
 export type FileFacts = { readonly sha256: string; readonly mode: string; readonly owner: string };
 
@@ -121,6 +122,8 @@ export type HostFacts = {
   /** The systemd services that still run the former cfha executable, because they were not restarted after its replacement. */
   readonly outdatedServices?: readonly string[];
   readonly corosync: CorosyncFacts | undefined;
+  /** Undefined without `quorum` in the region file. */
+  readonly deviceVote?: DeviceVote | undefined;
   /** The hosts for which pcs on this host has an authentication token (`pcs host auth`). */
   readonly authenticated: readonly string[];
   readonly data: DataFacts;

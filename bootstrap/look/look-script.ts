@@ -16,6 +16,7 @@ import { logDirectoryScript } from '../files/server-log.ts';
 import { listDatabases, listRoles, publicPasswords } from '../files/roles.ts';
 import { formatUnitQuery, resolveNameScript } from '../inventory/common-facts.ts';
 import type { NodeLayout } from '../inventory/node-layout.ts';
+import { formatDeviceVoteScript } from './device-vote.ts';
 import { dataAndServerFactsScript, fileFactsScript, serviceUserFactsPrograms } from './owner-files-script.ts';
 import { certificateFilePath, executablePath, listComparedFiles } from '../inventory/paths.ts';
 import { formatSbdFactsScript, sbdSettingsPath, sbdUnit } from '../files/sbd.ts';
@@ -123,6 +124,7 @@ SELECT json_build_object(
   'attributes', (SELECT json_object_agg(rolname, array_remove(ARRAY[CASE WHEN rolcanlogin THEN 'login' END,
                    CASE WHEN rolcreatedb THEN 'createdb' END, CASE WHEN rolcreaterole THEN 'createrole' END,
                    CASE WHEN rolreplication THEN 'replication' END, CASE WHEN rolsuper THEN 'superuser' END,
+                   CASE WHEN rolvaliduntil < now() + interval '30 days' THEN 'expires' END,
                    CASE WHEN NOT has_function_privilege(a.oid, 'pg_ls_archive_statusdir()', 'execute') THEN 'no archive status' END, 'connections ' || rolconnlimit], NULL)
                    || ARRAY(SELECT 'member of ' || pg_get_userbyid(roleid) FROM pg_auth_members WHERE member = a.oid))
                  FROM pg_authid a WHERE rolname IN (${roles})),
@@ -187,5 +189,5 @@ export function formatHostFactsScript(
     options: formatPgOptionsAssignment(),
     question: formatServerFactsSql(spec),
   };
-  return `${formatAssignments(variables)}${functions}${hostFactsProgram}${formatStorageAndRoutesScript(spec, layout, name)}${formatWalVolumeScript(spec, layout)}${formatRepositoryFactsScript(spec)}${formatSbdFactsScript(spec, layout)}${formatLabelsScript(spec, layout, name)}echo end\n`;
+  return `${formatAssignments(variables)}${functions}${hostFactsProgram}${formatStorageAndRoutesScript(spec, layout, name)}${formatWalVolumeScript(spec, layout)}${formatRepositoryFactsScript(spec)}${formatSbdFactsScript(spec, layout)}${formatLabelsScript(spec, layout, name)}${formatDeviceVoteScript(spec)}echo end\n`;
 }

@@ -12,17 +12,14 @@ import { buildAccessWrittenGoal } from './goals/access.ts';
 import { buildArchiveGoalsBeforeInstance, buildArchiveGoalsAfterInstance } from './goals/archive.ts';
 import * as cluster from './goals/cluster.ts';
 import * as configuration from './goals/configuration.ts';
+import { buildQuorumDevicePresentGoals } from './goals/corosync/quorum-device.ts';
 import { buildFirewallConfiguredGoal } from './goals/firewall.ts';
 import { buildDatabasesPresentGoal } from './goals/data/databases.ts';
 import { buildBackupTakenGoals } from './goals/data/first-backup.ts';
 import * as nodes from './goals/nodes.ts';
 import { buildInstanceInitialisedGoal } from './goals/data/first-instance.ts';
 import * as postgres from './goals/data/standby-data.ts';
-import {
-  buildPrimaryPreferredGoals,
-  buildSecondRingPresentGoals,
-  buildQuorumDevicePresentGoals,
-} from './goals/corosync/quorum.ts';
+import { buildPrimaryPreferredGoals, buildSecondRingPresentGoals } from './goals/corosync/quorum.ts';
 import * as provision from './goals/storage-and-routes.ts';
 import { buildLinkTimersGoal } from './goals/corosync/link-timers.ts';
 import { buildSbdGoals } from './goals/corosync/sbd.ts';

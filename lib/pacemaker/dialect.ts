@@ -17,18 +17,21 @@ export type Dialect = {
   readonly property: (ours: string) => string;
   /** Returns the arguments that name a node for `pcs stonith level remove`. */
   readonly target: (node: string) => readonly string[];
+  /** Whether pcs can give a node a new certificate for the quorum device, while the device stays configured. */
+  readonly renewsDeviceCertificate: boolean;
 };
 
 type ProgramVersions = Readonly<Record<string, string | undefined>>;
 
 /** Returns the role names, property names and pcs arguments for these versions. Missing versions default to pcs 0.11 and Pacemaker 2.1. */
-export function selectDialect({ pcs = '0.11', pacemaker = '2.1' }: ProgramVersions): Dialect {
+export function selectDialect({ pcs = '0.11.5', pacemaker = '2.1' }: ProgramVersions): Dialect {
   const former = isEarlierVersion(pcs, [0, 11]);
   const renamed = !isEarlierVersion(pacemaker, [3, 0, 2]);
   return {
     role: (ours) => (former ? (getOwn(legacyRoleNames, ours) ?? ours) : ours),
     property: (ours) => (renamed ? (getOwn(renamedOptions, ours) ?? ours) : ours),
     target: (node) => (former ? [node] : ['target', node]),
+    renewsDeviceCertificate: !isEarlierVersion(pcs, [0, 11, 5]),
   };
 }
 

@@ -107,6 +107,16 @@ export const quorumDeviceUpdateArgv = (host: string, algorithm: string, timeouts
   `host=${host}`,
   `algorithm=${algorithm}`,
 ];
+export const quorumDeviceRemoveArgv: Argv = ['pcs', 'quorum', 'device', 'remove'];
+/** Replaces this node's certificate by one from the quorum host. pcs has the command for the system role ha_cluster. */
+export const quorumCertificateArgv = (host: string, cluster: string): Argv => [
+  'pcs',
+  'quorum',
+  'device',
+  'setup_local_qnetd_certs',
+  host,
+  cluster,
+];
 export const quorumHeuristicsArgv = (options: Values): Argv => [
   'pcs',
   'quorum',

@@ -21,7 +21,7 @@ import {
   buildNodesAuthenticatedGoal,
   setHaclusterPasswordCommand,
 } from '../../plan/goals/cluster.ts';
-import { buildQuorumDevicePresentGoals } from '../../plan/goals/corosync/quorum.ts';
+import { buildQuorumDevicePresentGoals } from '../../plan/goals/corosync/quorum-device.ts';
 import { listBaseBackupCommands } from '../../plan/goals/data/standby-data.ts';
 import { buildFirewallConfiguredGoal } from '../../plan/goals/firewall.ts';
 import {

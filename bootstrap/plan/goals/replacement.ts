@@ -6,8 +6,9 @@ import type { RegionContext } from '../../context.ts';
 import { getHostFacts } from '../../look/facts.ts';
 import type { Command, Goal } from '../goal.ts';
 import { isRegionCluster, setHaclusterPasswordCommand } from './cluster.ts';
+import { quorumDeviceUnit } from './corosync/quorum-device.ts';
+import { listLoginRepairs } from './data/replication-login.ts';
 import { listBaseBackupCommands } from './data/standby-data.ts';
-import { quorumDeviceUnit } from './corosync/quorum.ts';
 import { findPrimary } from './region.ts';
 
 export function buildReplacementClonedGoal(context: RegionContext, name: string): Goal {
@@ -18,7 +19,9 @@ export function buildReplacementClonedGoal(context: RegionContext, name: string)
       getHostFacts(facts, name).data.state === 'ours' ? [] : [`${name}: no base backup in ${context.layout.data}`],
     commands: (facts) => {
       const primary = context.spec.nodes.find((node) => node.name === findPrimary(context, facts));
-      return primary === undefined ? [] : listBaseBackupCommands(context, name, primary);
+      return primary === undefined
+        ? []
+        : [...listLoginRepairs(context, facts), ...listBaseBackupCommands(context, name, primary)];
     },
   };
 }

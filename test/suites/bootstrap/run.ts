@@ -4,6 +4,7 @@ import { onTestbed, type RegionCase } from '../../harness/suite/on-testbed.ts';
 import { runSuite } from '../../harness/suite/suite.ts';
 import { bootstrapScenarios } from './cases/cases.ts';
 import { changedDeviceRefused } from './cases/changed-device.ts';
+import { changedQuorumHost } from './cases/quorum-host.ts';
 import { quorumDevice } from './cases/quorum.ts';
 import { replacedNode } from './cases/replacement.ts';
 
@@ -16,6 +17,7 @@ await runSuite<RegionCase>({
     namesOfAnyCase,
     replacedNode,
     { ...quorumDevice, nodes: 3 },
+    changedQuorumHost,
   ],
   play: onTestbed(),
 });

@@ -7,6 +7,7 @@ import { backupSourceCases } from './backup-source-cases.ts';
 import { confinementCases } from './confinement-cases.ts';
 import { fixtureCases } from './fixture-cases.ts';
 import { agentCases } from './rejoin/agent-cases.ts';
+import { loginCases } from './rejoin/login-cases.ts';
 import { walCases } from './rejoin/wal-cases.ts';
 import { restoreCases } from './restore-cases.ts';
 import { secondServerCases } from './second-server-cases.ts';
@@ -35,6 +36,7 @@ const cases = [
   ...upkeepCases,
   ...agentCases,
   ...walCases,
+  ...loginCases,
   ...settingCases,
   ...sourceCases,
   ...backupSourceCases,

@@ -15,7 +15,6 @@ import type { Cluster } from '../../../lib/pacemaker/cib/state.ts';
 import { parseFenceMetadata } from '../../../lib/pacemaker/fencing/metadata.ts';
 import { selectDialect } from '../../../lib/pacemaker/dialect.ts';
 import { emptyConfiguration, type Configuration } from '../../../lib/pacemaker/cib/configuration.ts';
-import type { Values } from '../../../lib/pacemaker/cib/element.ts';
 import { recordedRegion } from '../../harness/region/kinds/recorded.ts';
 import { edit, nodesOfSetup, withAgent, withLinkTimers, withTotem, pairs } from './pretend-pcs.ts';
 import { sourceEffects } from './pretend-sources.ts';
@@ -347,7 +346,11 @@ export class PretendHosts implements SideEffects {
     }
   }
 
-  private quorumDevice(host: Host, { host: at = '', algorithm = '', timeout }: Values): string | undefined {
+  private quorumDevice(host: Host, args: readonly string[]): string | undefined {
+    if (args.includes('setup_local_qnetd_certs')) return undefined;
+    if (args.includes('heuristics'))
+      return this.corosync((before) => ({ ...before, heuristics: { ...before.heuristics, ...pairs(args) } }));
+    const { host: at = '', algorithm = '', timeout } = pairs(args);
     if (!host.authenticated.includes(at)) return 'not authenticated';
     for (const one of Object.values(this.hosts))
       one.units = { ...one.units, 'corosync-qdevice.service': { active: true, enabled: true } };
@@ -401,9 +404,7 @@ export class PretendHosts implements SideEffects {
           nodes: before.nodes.map((node) => ({ ...node, second: pairs(args)[node.name] ?? '' })),
         }));
       case 'quorum device':
-        return args.includes('heuristics')
-          ? this.corosync((before) => ({ ...before, heuristics: { ...before.heuristics, ...pairs(args) } }))
-          : this.quorumDevice(host, pairs(args));
+        return this.quorumDevice(host, args);
       case 'cluster start':
       case 'cluster enable':
         return host.corosync === undefined ? 'no cluster' : this.units(args.includes('start'));

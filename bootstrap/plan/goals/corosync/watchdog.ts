@@ -13,7 +13,7 @@ import { isRegionCluster } from '../cluster.ts';
 import { listCibUpdateCommands } from '../configuration.ts';
 import { isFileUpToDate, listNodeNames } from '../nodes.ts';
 import { findPrimary } from '../region.ts';
-import { hasSlowQuorumDevice } from './quorum.ts';
+import { hasSlowQuorumDevice } from './quorum-device.ts';
 import { listSbdRestartCommands } from './sbd-restart.ts';
 import { describeSbdFile, writeSbdFileCommand } from './sbd.ts';
 

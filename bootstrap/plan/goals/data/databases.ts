@@ -9,6 +9,7 @@ import {
   listRolePasswords,
   listRoles,
   publicPasswords,
+  type WantedRole,
 } from '../../../files/roles.ts';
 import { matchesVerifier } from '../../../../lib/postgres/sql/password-verifier.ts';
 import { quoteIdentifier } from '../../../../lib/postgres/sql/quoting.ts';
@@ -16,26 +17,29 @@ import { getHostFacts, type Facts, type HostFacts, type ServerFacts } from '../.
 import { listAgentParameters } from '../../../region-file/schema.ts';
 import type { Goal } from '../../goal.ts';
 import { listNodeNames } from '../nodes.ts';
+import { listLoginRepairs, listMissingLoginClauses } from './replication-login.ts';
 import { runSqlArgv } from './standby-data.ts';
 
 type PrimaryFacts = Extract<ServerFacts, { state: 'primary' }>;
 
-function findRoleMismatches(
-  { roles, attributes }: PrimaryFacts,
-  { spec, passwords }: RegionContext,
-): readonly string[] {
-  const secrets = listRolePasswords(spec, passwords);
+function findRoleMismatch(role: WantedRole, server: PrimaryFacts, context: RegionContext): readonly string[] {
+  const { spec, passwords } = context;
+  const stored = getOwn(server.roles, role.name);
+  if (stored === undefined) return [`role ${role.name} is missing`];
+  const secret = getOwn(listRolePasswords(spec, passwords), role.name);
+  const differences = [
+    ...(secret === undefined || matchesVerifier(stored, secret) ? [] : ['different password']),
+    ...(role.name === spec.postgres.replication.user
+      ? listMissingLoginClauses(context, server).map((clause) => `the standbys need ${clause}`)
+      : findRoleDifferences(role, getOwn(server.attributes, role.name) ?? [])),
+  ];
+  return differences.length === 0 ? [] : [`role ${role.name} differs from the region file: ${differences.join(', ')}`];
+}
+
+function findRoleMismatches(server: PrimaryFacts, context: RegionContext): readonly string[] {
+  const { roles, attributes } = server;
   return [
-    ...listRoles(spec).flatMap((role) => {
-      const stored = getOwn(roles, role.name);
-      if (stored === undefined) return [`role ${role.name} is missing`];
-      const secret = getOwn(secrets, role.name);
-      const password = secret === undefined || matchesVerifier(stored, secret) ? [] : ['different password'];
-      const differences = [...password, ...findRoleDifferences(role, getOwn(attributes, role.name) ?? [])];
-      return differences.length === 0
-        ? []
-        : [`role ${role.name} differs from the region file: ${differences.join(', ')}`];
-    }),
+    ...listRoles(context.spec).flatMap((role) => findRoleMismatch(role, server, context)),
     ...(roles[healthRole] === undefined ? [`role ${healthRole} of cfha serve is missing`] : []),
     ...(attributes[healthRole]?.includes('no archive status') === true
       ? [`role ${healthRole} may not list the files that wait for the archiver`]
@@ -92,6 +96,7 @@ export function buildDatabasesPresentGoal(context: RegionContext): Goal {
       ];
     },
     commands: (facts) => [
+      ...listLoginRepairs(context, facts),
       {
         on: primary(facts),
         summary: 'create roles and databases',
@@ -105,7 +110,10 @@ export function buildDatabasesPresentGoal(context: RegionContext): Goal {
 
 /** Returns the commands that repair the replication role on the primary; none if it matches the region file. No standby streams before. */
 export function listReplicationRoleRepairs(context: RegionContext, facts: Facts): ReturnType<Goal['commands']> {
-  const goal = buildDatabasesPresentGoal(context);
-  const differs = goal.lacks(facts).some((one) => one.startsWith(`role ${context.spec.postgres.replication.user} `));
-  return differs && context.adoption === undefined ? goal.commands(facts) : [];
+  const role = listRoles(context.spec).find(({ name }) => name === context.spec.postgres.replication.user);
+  if (role === undefined || context.adoption !== undefined) return [];
+  const differs = Object.values(facts.hosts).some(
+    ({ server }) => server.state === 'primary' && findRoleMismatch(role, server, context).length > 0,
+  );
+  return differs ? buildDatabasesPresentGoal(context).commands(facts) : [];
 }

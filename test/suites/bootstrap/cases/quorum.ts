@@ -18,7 +18,7 @@ async function votes({ nodes: [first], must }: Stage): Promise<string> {
   return (await must(first, ['corosync-quorumtool', '-s']).catch(String)).replaceAll(/ +/g, ' ');
 }
 
-const untilVotes = (stage: Stage, given: number) =>
+export const untilVotes = (stage: Stage, given: number) =>
   waitUntil(`${given} votes of 3`, async () => {
     const text = await votes(stage);
     return text.includes('Expected votes: 3') && text.includes(`Total votes: ${given}\n`) && text.includes('Quorate: Yes');
