@@ -231,14 +231,21 @@ function keepLongerTimeout(
     : operation;
 }
 
+/** Only fencing lets a failover follow a failed stop. That is Pacemaker's default, so `on-fail` is written only in place of another value. */
+function fenceAfterFailedStop(operation: ResourceOperation, found: ConfiguredResource): ResourceOperation {
+  const isSet = operation.name === 'stop' && findPresentOperation(operation, found)?.['on-fail'] !== undefined;
+  return isSet ? { ...operation, 'on-fail': 'fence' } : operation;
+}
+
 /**
  * Returns a single difference that covers all missing operations of a resource. Existing operations with the same name and role but other
  * values are removed first: pcs refuses two monitors with the same interval, whatever their roles.
  */
 function findOperationDifferences(
-  { id, agent, operations }: DesiredResource,
+  { id, agent, operations: wanted }: DesiredResource,
   found: ConfiguredResource,
 ): CibDifference[] {
+  const operations = wanted.map((one) => fenceAfterFailedStop(one, found));
   const missing = operations.filter((one) => !found.operations.some((other) => isSameOperation(one, other)));
   if (missing.length === 0) return [];
   const conflictingOperations = found.operations.filter(
