@@ -21,7 +21,7 @@ import {
   needsSchedulingTest,
   listSchedulingFindings,
 } from './preflight/findings/node-differences.ts';
-import { listMissingCaFindings, listCertificateFindings } from './preflight/findings/certificates.ts';
+import { listCertificateFindings, listExpiryNotes, listMissingCaFindings } from './preflight/findings/certificates.ts';
 import {
   listClearTextFindings,
   listClientNameFindings,
@@ -305,6 +305,7 @@ export async function collectFindings(
     ...listSizingFindings(context.spec, await measureCapacities(context.spec, hosts, names), facts),
     ...listSchedulingFindings(context.spec, delays),
     ...listCertificateFindings(context, { certificates, at: new Date(timeOfDayMs()), locateKey }),
+    ...listExpiryNotes(certificates, new Date(timeOfDayMs())),
     ...listMissingCaFindings(context, certificates, facts),
     ...listSettingFindings(context, settings, locateKey),
     ...listSettingLineFindings(context, facts, locateKey),

@@ -1,6 +1,13 @@
 // Checks a server's certificate as libpq does with sslmode=verify-full.
 // https://www.postgresql.org/docs/current/libpq-ssl.html#LIBQ-SSL-CERTIFICATES
-import { createPrivateKey, X509Certificate, type KeyObject } from 'node:crypto';
+import { createPrivateKey, type X509Certificate, type KeyObject } from 'node:crypto';
+import { cleanLine } from '../../lib/host/foreign-text.ts';
+import {
+  findChainExpiry,
+  isIssuedBy,
+  parseCertificates,
+  type ChainExpiry,
+} from '../../lib/host/network/certificate-chain.ts';
 import { listMovingAddresses } from '../inventory/virtual-ips.ts';
 import { isAddress } from '../../lib/host/network/address.ts';
 import { findKeyFormProblem } from '../../lib/host/network/key-pair.ts';
@@ -62,20 +69,10 @@ export function findCertificateProblems({ pem }: NodeCertificate, wanted: Certif
       isTrusted(certificate, { intermediate, roots: parseCertificates(ca), at: wanted.at }),
     )
       ? []
-      : ['the CA has not signed the certificate']),
+      : [describeDistrust(pem, wanted)]),
     ...findKeyUsageProblems(certificate),
     ...findNameProblems(certificate, wanted),
   ];
-}
-
-/** Returns all certificates of a PEM text in their order; none if one of them cannot be read. */
-function parseCertificates(pem: string): readonly X509Certificate[] {
-  try {
-    const blocks = pem.match(/-----BEGIN CERTIFICATE-----[^]*?-----END CERTIFICATE-----/g) ?? [];
-    return blocks.map((block) => new X509Certificate(block));
-  } catch {
-    return [];
-  }
 }
 
 function parsePrivateKey(pem: string): KeyObject | undefined {
@@ -86,9 +83,26 @@ function parsePrivateKey(pem: string): KeyObject | undefined {
   }
 }
 
-/** Returns the expiry date of a node's certificate; undefined if the certificate cannot be parsed. */
-export function parseExpiryDate({ pem }: NodeCertificate): Date | undefined {
-  return parseCertificates(pem)[0]?.validToDate;
+/** Returns the distinct CA files of all nodes. */
+export const listAuthorities = (certificates: Certificates): string[] => [
+  ...new Set(Object.values(certificates).flatMap((one) => one?.ca ?? [])),
+];
+
+/** Returns when a certificate is first refused under one of the CA files; undefined if the certificate cannot be parsed. */
+export function findEarliestExpiry(pem: string, authorities: readonly string[]): ChainExpiry | undefined {
+  return authorities
+    .flatMap((ca) => findChainExpiry(pem, ca) ?? [])
+    .toSorted((a, b) => a.expiry.getTime() - b.expiry.getTime())[0];
+}
+
+export const describeExpiring = ({ isAuthority, subject }: ChainExpiry): string =>
+  isAuthority ? `the CA "${cleanLine(subject)}"` : 'the certificate';
+
+function describeDistrust(pem: string, { authorities, at }: CertificateRequirements): string {
+  const first = findEarliestExpiry(pem, authorities);
+  return first?.isAuthority === true && first.expiry < at
+    ? `${describeExpiring(first)} expired on ${formatDate(first.expiry)}`
+    : 'the CA has not signed the certificate';
 }
 
 const formatDate = (date: Date): string => date.toISOString().slice(0, 10);
@@ -115,10 +129,6 @@ function isTrusted(certificate: X509Certificate, chain: TrustContext, depth = 0)
     (one) => one.ca && isIssuedBy(certificate, one) && findValidityProblems(one, at).length === 0,
   );
   return issuer !== undefined && depth < 10 && isTrusted(issuer, chain, depth + 1);
-}
-
-function isIssuedBy(certificate: X509Certificate, issuer: X509Certificate): boolean {
-  return certificate.checkIssued(issuer) && certificate.verify(issuer.publicKey);
 }
 
 const serverAuthOid = '1.3.6.1.5.5.7.3.1';

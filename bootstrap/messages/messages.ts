@@ -569,6 +569,10 @@ export const preflightNotes = {
     `when the primary moves, or Pacemaker restarts it, ${r.loss}`,
     'A restart in place, for a setting of PostgreSQL without --switchover, keeps the rows.',
   ],
+  ADOPT_CONSTRAINT: (r: { id: string }): MessageText => [
+    `the constraint ${r.id} is left over from a move or a ban: it can prevent a failover, or move the primary back after one`,
+    `The adoption keeps the constraint. Delete it on a node: pcs constraint delete ${r.id}.`,
+  ],
   ADOPT_SYNC: (_: object): MessageText => [
     'after the adoption, commits wait for a lost synchronous standby until its node is fenced, or confirms that the standby must not be promoted. The former resource agent, pgsql, did not wait for that',
     'To continue without waiting, set agent.parameters.go_alone: unproven. A network partition can then lose acknowledged commits.',
@@ -699,6 +703,10 @@ export const preflightNotes = {
     'SELinux is enforcing',
     `cfha labels PostgreSQL’s directories and the port ${r.port}. Your own archive_command, NFS options and Debian’s policy need your attention first (docs/build/disks-and-logs.md#selinux).`,
   ],
+  CHAIN_EXPIRES: (r: HostDetails & { what: string; date: string }): MessageText => [
+    `${r.what} is valid only until ${r.date}: after that, standbys and clients that verify this node cannot connect`,
+    'Replace that certificate, and run the same command again (docs/build/access-and-tls.md).',
+  ],
   FIPS_MODE: (_: HostDetails): MessageText => [
     'the host is in FIPS mode, but cfha contains its own OpenSSL, which is not validated',
     'Check that your rules permit this. Give each role a SCRAM password, because PostgreSQL 14 and later cannot check md5 passwords in this mode.',
@@ -710,6 +718,10 @@ export const preflightNotes = {
   FENCING_UNCHECKED_TLS: (_: object): MessageText => [
     'fencing.options has ssl_insecure: the certificate of the fence device is not checked',
     'Install the device’s CA certificate on the nodes and set ssl: 1 instead (docs/build/fencing.md#the-vcenters-certificate).',
+  ],
+  QUORUM_ODD_NODES: (r: { count: number }): MessageText => [
+    `the algorithm ffsplit is for an even number of nodes, and the region has ${r.count}: while the quorum host is down, the region survives one lost node fewer than without a quorum device`,
+    'When all nodes have joined, run pcs quorum device remove on a node. Then delete quorum from the region file, and run cfha bootstrap again.',
   ],
   SUPPORT_MIGRATION: (_: object): MessageText => [
     'a virtual machine that is migrated while it is a cluster member may be fenced; Red Hat does not support this (access.redhat.com/articles/3131111)',
@@ -811,9 +823,16 @@ export function isPreflightWarningCode(code: string): boolean {
   return Object.hasOwn(preflightWarnings, code);
 }
 
-/** Whether a note is about a difference between the region file and the region. `cfha bootstrap --check` prints no other notes. */
+/** Whether a note is about a difference between the region file and the region, or about an expiry. `cfha bootstrap --check` prints no other notes. */
 export function isDriftNote({ code }: Message): boolean {
-  return ['ACCESS_FOREIGN', 'KEY_RENAMED', 'TIMEOUT_LONGER', 'TIMEOUT_TIGHT', 'SETTINGS_BY_HAND'].includes(code);
+  return [
+    'ACCESS_FOREIGN',
+    'KEY_RENAMED',
+    'TIMEOUT_LONGER',
+    'TIMEOUT_TIGHT',
+    'SETTINGS_BY_HAND',
+    'CHAIN_EXPIRES',
+  ].includes(code);
 }
 
 export function isNote({ code }: Message): boolean {

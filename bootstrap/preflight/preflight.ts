@@ -7,9 +7,10 @@ import { listManualAccessNotes } from './findings/access.ts';
 import { listAdoptionFindings } from './findings/adoption.ts';
 import { listStorageAndMountFindings } from './findings/provision.ts';
 import {
-  listHandBuiltClusterFindings,
-  listResourceIdFindings,
   listClusterFindings,
+  listHandBuiltClusterFindings,
+  listOddNodesNotes,
+  listResourceIdFindings,
   listWrongAgentFindings,
 } from './findings/cluster.ts';
 import { listReplacementFindings } from './findings/replacement.ts';
@@ -76,6 +77,7 @@ export function listRegionFindings(context: RegionContext, { facts, probes, port
     ...listAdoptionFindings(context, facts, isBuilt),
     ...listApplicationNotes(context, facts),
     ...listManualAccessNotes(context, facts),
+    ...listOddNodesNotes(context),
     ...listStandbySiteFindings(facts),
     ...listNodeRoleFindings(context, facts, isBuilt),
     ...(isBuilt ? [...listWrongAgentFindings(context, facts), ...listTimeoutFindings(context, facts)] : []),

@@ -56,7 +56,7 @@ export const sameFaults: readonly (readonly OwnedCode[])[] = [
   ['status SLOTS_UNUSED', 'verify SLOTS_OF_STANDBYS'],
   ['status SLOT_LOST', 'verify SLOTS_ACTIVE', 'feed SLOT_LOST'],
   ['status ARCHIVE_FAILING', 'verify ARCHIVE_WORKS', 'sites-verify ARCHIVE'],
-  ['status CERTIFICATE_EXPIRES', 'verify CERTIFICATES'],
+  ['status CERTIFICATE_EXPIRES', 'bootstrap CHAIN_EXPIRES', 'verify CERTIFICATES'],
   ['status DISK_NEARLY_FULL', 'verify DISKS'],
   ['status RESTART_PENDING', 'verify SETTINGS_RUNNING'],
   ['sites-status GATE_CLOSED', 'health GATE_CLOSED'],

@@ -3,6 +3,7 @@ import { dirname, resolve } from 'node:path';
 import { performChange, type ChangeOptions, type Proposal } from '../../lib/command/change.ts';
 import type { Report } from '../../lib/command/plan.ts';
 import { timeOfDayMs } from '../../lib/host/clock.ts';
+import type { ChainExpiry } from '../../lib/host/network/certificate-chain.ts';
 import { OperationalError } from '../../lib/host/processes/exec.ts';
 import { quoted } from '../../lib/host/processes/shell.ts';
 import type { Output } from '../../lib/host/terminal.ts';
@@ -14,7 +15,12 @@ import {
   issueCertificates,
   readIssuedCertificates,
 } from '../../bootstrap/certificates/authority.ts';
-import { parseExpiryDate, type Certificates } from '../../bootstrap/certificates/certificate.ts';
+import {
+  describeExpiring,
+  findEarliestExpiry,
+  listAuthorities,
+  type Certificates,
+} from '../../bootstrap/certificates/certificate.ts';
 
 type CertificatesOptions = ChangeOptions & { readonly file: string; readonly renew: boolean; readonly newCa: boolean };
 
@@ -74,18 +80,20 @@ function proposeRenewal({ file, newCa }: CertificatesOptions, spec: RegionSpec):
 function reportExpiryDates({ nodes }: RegionSpec, certificates: Certificates, report: Report): void {
   for (const { name } of nodes) {
     const found = getOwn(certificates, name);
-    const expiry = found && parseExpiryDate(found);
+    const first = found && findEarliestExpiry(found.pem, listAuthorities(certificates));
     report(
       'certificate',
-      { node: name, expires: expiry?.toISOString() ?? null },
-      `${name.padEnd(12)} ${formatExpiry(expiry)}`,
+      { node: name, expires: first?.expiry.toISOString() ?? null },
+      `${name.padEnd(12)} ${formatExpiry(first)}`,
     );
   }
 }
 
-function formatExpiry(expiry: Date | undefined): string {
-  if (expiry === undefined) return 'no certificate yet: cfha bootstrap issues it';
+function formatExpiry(first: ChainExpiry | undefined): string {
+  if (first === undefined) return 'no certificate yet: cfha bootstrap issues it';
+  const { expiry, isAuthority } = first;
+  const cause = isAuthority ? `, with ${describeExpiring(first)}` : '';
   const days = Math.floor((expiry.getTime() - timeOfDayMs()) / 86_400_000);
   const date = expiry.toISOString().slice(0, 10);
-  return days < 0 ? `expired on ${date}` : `expires on ${date}, in ${String(days)} days`;
+  return days < 0 ? `expired on ${date}${cause}` : `expires on ${date}, in ${String(days)} days${cause}`;
 }

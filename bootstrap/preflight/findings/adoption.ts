@@ -40,6 +40,7 @@ function listAdoptionReadinessFindings(context: RegionContext, facts: Facts, fou
     ...listPasswordFindings(context, facts),
     ...listEncryptionFindings(context, found),
     ...listAccessChangeFindings(context, facts),
+    ...listLeftoverConstraintNotes(facts),
     ...(isOwnAgent(found.agent) ? [] : [...listHealthFindings(context, facts), ...listSyncModeFindings(context)]),
   ];
 }
@@ -51,6 +52,12 @@ function listAdoptionReadinessFindings(context: RegionContext, facts: Facts, fou
  */
 function buildMaintenanceModeFinding(resource: string, isAdopted: boolean): Message {
   return { code: 'ADOPT_MAINTENANCE', command: `cfha migrate ${resource}${isAdopted ? '' : ' --back'} --yes` };
+}
+
+/** `pcs resource move` and `ban` leave constraints with these ids. */
+function listLeftoverConstraintNotes(facts: Facts): Message[] {
+  const ids = findClusterFacts(facts)?.configuration.constraintIds ?? [];
+  return ids.filter((id) => /^cli-(prefer|ban|standby)-/.test(id)).map((id) => ({ code: 'ADOPT_CONSTRAINT', id }));
 }
 
 /** Returns ADOPT_TLS if the standbys require TLS now, and the region file has none. */

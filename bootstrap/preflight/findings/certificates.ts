@@ -1,8 +1,15 @@
-// Findings about the certificates of the nodes. Only the files in `nodes[].tls` are checked, because cfha reissues its own certificates
+// Findings about the certificates of the nodes. Only the files in `nodes[].tls` can be unusable, because cfha reissues its own certificates
 // when they are invalid.
 import { getOwn } from '../../../lib/own-property.ts';
 import { authorityFolderPath } from '../../certificates/authority.ts';
-import { listCertificateNames, findCertificateProblems, type Certificates } from '../../certificates/certificate.ts';
+import {
+  describeExpiring,
+  findCertificateProblems,
+  findEarliestExpiry,
+  listAuthorities,
+  listCertificateNames,
+  type Certificates,
+} from '../../certificates/certificate.ts';
 import type { RegionContext } from '../../context.ts';
 import { authorityFilePath } from '../../inventory/paths.ts';
 import type { Facts } from '../../look/facts.ts';
@@ -23,7 +30,7 @@ export function listCertificateFindings(
   { spec, layout }: RegionContext,
   { certificates, at, locateKey }: CertificateCheckInput,
 ): Message[] {
-  const authorities = [...new Set(Object.values(certificates).flatMap((one) => one?.ca ?? []))];
+  const authorities = listAuthorities(certificates);
   return spec.nodes.flatMap((node, i) => {
     const found = getOwn(certificates, node.name);
     if (node.tls === undefined || found === undefined) return [];
@@ -36,6 +43,19 @@ export function listCertificateFindings(
       because,
       names: names.join(', '),
     }));
+  });
+}
+
+const expiryNoticeMs = 30 * 86_400_000;
+
+/** Returns CHAIN_EXPIRES for each node whose chain ends soon. Of a certificate that cfha is about to issue, only the CA counts. */
+export function listExpiryNotes(certificates: Certificates, at: Date): Message[] {
+  const authorities = listAuthorities(certificates);
+  return Object.entries(certificates).flatMap(([host, found]): Message[] => {
+    const first = found && findEarliestExpiry(found.pem || found.ca, authorities);
+    if (first === undefined || first.expiry.getTime() - at.getTime() > expiryNoticeMs) return [];
+    const what = describeExpiring({ ...first, isAuthority: first.isAuthority || found?.pem === '' });
+    return [{ code: 'CHAIN_EXPIRES', host, what, date: first.expiry.toISOString().slice(0, 10) }];
   });
 }
 

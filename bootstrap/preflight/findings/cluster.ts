@@ -106,3 +106,10 @@ export function listWrongAgentFindings({ spec, layout, adoption }: RegionContext
     adoption !== undefined && resource === spec.cluster.resources.postgresql;
   return foreign.filter((one) => !isReplaced(one)).map((one) => ({ code: 'AGENT_DIFFERS', ...one }));
 }
+
+/** With ffsplit the device has one vote, which raises the quorum of an odd number of nodes: corosync-qdevice(8). */
+export function listOddNodesNotes({ spec: { quorum, nodes } }: RegionContext): Message[] {
+  return quorum?.algorithm === 'ffsplit' && nodes.length % 2 === 1
+    ? [{ code: 'QUORUM_ODD_NODES', count: nodes.length }]
+    : [];
+}

@@ -333,3 +333,6 @@ export const ofReplacement = ['REPLACED_IS_MEMBER', 'REPLACED_WITHOUT_PRIMARY'] 
 
 /** Findings about a change of the nodes: provoked in the suite life. */
 export const ofNodeChanges = ['NODE_CHANGE_BLOCKED', 'FORMER_ADDRESS_USED'] as const;
+
+/** Notes that need no host: provoked in test/unit/bootstrap/. */
+export const ofUnitTests = ['ADOPT_CONSTRAINT', 'CHAIN_EXPIRES', 'QUORUM_ODD_NODES'] as const;

@@ -1,4 +1,8 @@
 import { describe, expect, it } from '@jest/globals';
+import { parseScriptOutput } from '../../../bootstrap/inventory/script-output.ts';
+import { parseDeviceVote } from '../../../bootstrap/look/device-vote.ts';
+import { buildQuorumDevicePresentGoals } from '../../../bootstrap/plan/goals/corosync/quorum-device.ts';
+import { listOddNodesNotes } from '../../../bootstrap/preflight/findings/cluster.ts';
 import { findConsistencyProblems } from '../../../bootstrap/region-file/consistency.ts';
 import { listPortOpenings } from '../../../bootstrap/files/network/port-openings.ts';
 import { buildDesiredConfiguration } from '../../../bootstrap/plan/cib/desired-configuration.ts';
@@ -7,6 +11,7 @@ import { listRegionFindings } from '../../../bootstrap/preflight/preflight.ts';
 import { reachGoals } from '../../../bootstrap/apply/goal-loop.ts';
 import { formatNewAccessFile } from '../../../bootstrap/access/region-rules.ts';
 import { parseCorosyncConf } from '../../../lib/pacemaker/corosync/conf.ts';
+import { selectDialect } from '../../../lib/pacemaker/dialect.ts';
 import { endsTheSame } from './killed-anywhere.ts';
 import { aContext, aFile, aSpec, PretendHosts } from './pretend-hosts.ts';
 
@@ -112,8 +117,43 @@ describe('a region with two rings, several addresses and a quorum device', () =>
     await run(hosts);
     const lms = aContext(aSpec({ ...everything, quorum: { ...everything.quorum, algorithm: 'lms' } }));
     await run(hosts, lms);
-    expect(story(hosts)).toBe('db2: start corosync-qdevice.service\ndb1: change the quorum device');
+    expect(story(hosts)).toBe('db2: authenticate arbiter\ndb2: get a certificate from arbiter\ndb2: restart corosync-qdevice.service\ndb1: change the quorum device');
   }); // prettier-ignore
+
+  const renewal = [
+    'db2: authenticate arbiter',
+    'db2: get a certificate from arbiter',
+    'db2: restart corosync-qdevice.service',
+  ];
+  const addedAgain = [
+    'db1: authenticate arbiter',
+    'db1: remove the quorum device',
+    'db1: add the quorum device',
+    'db1: restore the quorum device’s heuristics',
+  ];
+
+  it.each([
+    ['0.11.5', 'arbiter:5403\nState:\t\t\tConnected', 'A,V,NMW', []],
+    ['0.11.5', 'arbiter:5403\nState:\t\t\tConnected', 'A,NV,NMW', renewal],
+    ['0.11.5', 'arbiter:5403\nState:\t\t\tConnect failed', 'A,V,NMW', renewal],
+    ['0.11.5', 'former:5403\nState:\t\t\tConnected', 'A,V,NMW', renewal],
+    ['0.10.8', 'arbiter:5403\nState:\t\t\tConnecting', 'A,NV,NMW', addedAgain],
+  ])('with pcs %s, judges and repairs a daemon that reports %j and %s', async (...[pcs, state, flags, repair]) => {
+    const hosts = new PretendHosts(context);
+    await run(hosts);
+    const text = `QNetd host:\t\t${state}\n  1  1  A,V,NMW 10.77.0.11\n  2  1  ${flags} 10.77.0.12 (local)\n`;
+    const stdout = `device-vote ${btoa(text)}\nend\n`;
+    hosts.host('db2').deviceVote = parseDeviceVote(parseScriptOutput({ code: 0, stdout, stderr: '' }));
+    const [, goal] = buildQuorumDevicePresentGoals({ ...context, dialect: selectDialect({ pcs }) });
+    expect(goal?.lacks(hosts.facts)).toHaveLength(Math.sign(repair.length));
+    expect(goal?.commands(hosts.facts).map(({ on, summary }) => `${on}: ${summary}`)).toEqual(repair);
+  });
+
+  it('warns of a third node with ffsplit', () => {
+    const third = { name: 'db3', address: '10.77.0.13', second_address: '10.88.0.13' };
+    const three = { ...context, spec: aSpec({ ...everything, nodes: [...nodes, third] }) };
+    expect([context, three].map(listOddNodesNotes)).toEqual([[], [{ code: 'QUORUM_ODD_NODES', count: 3 }]]);
+  });
 
   it('has a resource for each address, all with the primary, and standbys that use theirs', () => {
     const { resources, constraints } = buildDesiredConfiguration(spec, context.layout);

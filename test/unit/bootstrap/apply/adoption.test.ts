@@ -44,6 +44,20 @@ describe('a cluster that was built by hand', () => {
     expect(findUnreachedGoals(listGoals(context), hosts.facts)).toEqual([]);
   });
 
+  it('fences after a failed stop, where it blocked', async () => {
+    const hosts = await builtByHand();
+    const { resources = {} } = findClusterFacts(hosts.facts)?.configuration ?? {};
+    const postgresql = resources['postgresql'];
+    if (postgresql === undefined) throw new Error('no resource');
+    const operations = postgresql.operations.map((one) =>
+      one.name === 'stop' ? { ...one, id: 'stop-0', 'on-fail': 'block' } : one,
+    );
+    hosts.configure({ resources: { ...resources, postgresql: { ...postgresql, operations } } });
+    expect(await run(hosts)).toMatchObject({ ended: 'done', waiting: [] });
+    const adopted = findClusterFacts(hosts.facts)?.configuration.resources['postgresql']?.operations;
+    expect(adopted?.filter(({ name }) => name === 'stop')).toMatchObject([{ 'on-fail': 'fence' }]);
+  });
+
   it('gets its roles from one goal while it is adopted, and from none while it is released', () => {
     const listRoleGoals = (from: RegionContext) =>
       listGoals(from).flatMap(({ id }) => (['database/present', 'adopt/roles'].includes(id) ? [id] : []));
@@ -117,6 +131,14 @@ describe('the preflight of cfha adopt', () => {
 
   it('finds nothing in a healthy cluster but the lines of its administrator', async () => {
     expect(new Set(codes((await builtByHand()).facts))).toEqual(new Set(['ACCESS_FOREIGN']));
+  });
+
+  it('names a constraint that a move has left', async () => {
+    const hosts = await builtByHand();
+    hosts.configure({ constraintIds: ['order-1', 'cli-prefer-postgresql-clone'] });
+    expect(listAdoptionFindings(adopting, hosts.facts, true)).toEqual([
+      { code: 'ADOPT_CONSTRAINT', id: 'cli-prefer-postgresql-clone' },
+    ]);
   });
 
   it('refuses bare hosts, which cfha bootstrap would turn into a region', () => {
