@@ -17,7 +17,7 @@ import { decodeMountText } from '../../lib/host/storage/mount-table.ts';
 import type { InvalidLine } from '../access/access-merge.ts';
 import { parseUnits } from '../inventory/common-facts.ts';
 import { decodeBase64, parseScriptOutput, type ScriptOutput } from '../inventory/script-output.ts';
-import { parseDeviceVote } from './device-vote.ts';
+import { parseDeviceVote } from './fencing/device-vote.ts';
 import type {
   DataFacts,
   FileFacts,

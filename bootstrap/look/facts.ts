@@ -8,7 +8,7 @@ import type { InvalidLine } from '../access/access-merge.ts';
 import type { Configuration } from '../../lib/pacemaker/cib/configuration.ts';
 import type { RepositoryState } from '../repository/state.ts';
 import type { ServerUse } from '../setting-changes/server-use.ts';
-import type { DeviceVote } from './device-vote.ts';
+import type { DeviceVote } from './fencing/device-vote.ts';
 
 export type FileFacts = { readonly sha256: string; readonly mode: string; readonly owner: string };
 

@@ -16,7 +16,7 @@ import { logDirectoryScript } from '../files/server-log.ts';
 import { listDatabases, listRoles, publicPasswords } from '../files/roles.ts';
 import { formatUnitQuery, resolveNameScript } from '../inventory/common-facts.ts';
 import type { NodeLayout } from '../inventory/node-layout.ts';
-import { formatDeviceVoteScript } from './device-vote.ts';
+import { formatDeviceVoteScript } from './fencing/device-vote.ts';
 import { dataAndServerFactsScript, fileFactsScript, serviceUserFactsPrograms } from './owner-files-script.ts';
 import { certificateFilePath, executablePath, listComparedFiles } from '../inventory/paths.ts';
 import { formatSbdFactsScript, sbdSettingsPath, sbdUnit } from '../files/sbd.ts';

@@ -1,6 +1,6 @@
 import { describe, expect, it } from '@jest/globals';
 import { parseScriptOutput } from '../../../bootstrap/inventory/script-output.ts';
-import { parseDeviceVote } from '../../../bootstrap/look/device-vote.ts';
+import { parseDeviceVote } from '../../../bootstrap/look/fencing/device-vote.ts';
 import { buildQuorumDevicePresentGoals } from '../../../bootstrap/plan/goals/corosync/quorum-device.ts';
 import { listOddNodesNotes } from '../../../bootstrap/preflight/findings/cluster.ts';
 import { findConsistencyProblems } from '../../../bootstrap/region-file/consistency.ts';
