@@ -2,7 +2,7 @@
 // Source: PostgreSQL src/backend/backup/basebackup.c (sendDir).
 import { lstatSync } from 'node:fs';
 import { basename, join } from 'node:path';
-import { listDirectory } from '../../lib/host/files/disk.ts';
+import { listPaths } from '../../lib/host/files/directories.ts';
 
 /** The directories without whose content a server lacks rows. */
 export const dataFolders = ['base', 'global', 'pg_xact', 'pg_multixact', 'pg_twophase'];
@@ -15,9 +15,6 @@ export function findSkippedLink(data: string): string | undefined {
   const [link] = [...dataFolders.map((name) => join(data, name)), ...tablespaces].flatMap(listLinks);
   return link && `pg_basebackup skips the symbolic link ${link}. Put its target in its place`;
 }
-
-const listPaths = (directory: string): readonly string[] =>
-  listDirectory(directory).map((name) => join(directory, name));
 
 /** The server may remove files meanwhile. No backup has its temporary files. */
 function listLinks(path: string): readonly string[] {

@@ -1,9 +1,9 @@
 // Reads and copies one backup in cfha's own archive, the directory ARCHIVE/backups/ID. There, backup.json is the description
 // (wal/archive-contents/backups.ts), and data/ is the base backup. Each tablespace is the directory data/pg_tblspc/OID, so no link leads out
 // of a backup. server.json has the server's tablespaces and settings. The backups of earlier releases lack that file, and have no tablespace.
-import { readdirSync } from 'node:fs';
-import { join } from 'node:path';
+import { basename, join } from 'node:path';
 import * as z from 'zod';
+import { listPaths } from '../../lib/host/files/directories.ts';
 import { isMissing, readText, replaceWithSymlink } from '../../lib/host/files/disk.ts';
 import { OperationalError, type Argv } from '../../lib/host/processes/exec.ts';
 import type { Job } from '../../lib/jobs/job.ts';
@@ -39,7 +39,8 @@ const locateServerRecord = (archive: string, id: string): string =>
 
 /** Without server.json, the locations are unknown. Any location serves a restore that keeps the tablespaces in its own directory. */
 function listUnrecordedTablespaces(archive: string, id: string): ServerRecord['tablespaces'] {
-  return listNames(join(buildBackupDataPath(archive, id), 'pg_tblspc'))
+  return listPaths(join(buildBackupDataPath(archive, id), 'pg_tblspc'))
+    .map((path) => basename(path))
     .filter((name) => /^\d+$/.test(name))
     .map((oid) => ({ oid, location: `/cfha-unknown-location/${oid}`, bytes: 0 }));
 }
@@ -73,6 +74,7 @@ type BackupCopy = { readonly backup: Backup; readonly into: string; readonly pla
 export async function copyStoredBackup(job: Job, archive: string, { backup, into, place }: BackupCopy): Promise<void> {
   const data = buildBackupDataPath(archive, backup.id);
   const chain = [...(backup.parent === undefined ? [] : [buildBackupDataPath(archive, backup.parent)]), data];
+  // A backup may have lost an empty directory. pg_verifybackup notices the loss of any other.
   for (const one of chain) await runProgram(job, verifyArgv(job, one));
   const { tablespaces } = readServerRecord(archive, backup);
   makePrivateDirectory(into);
@@ -99,11 +101,6 @@ export async function copyStoredBackup(job: Job, archive: string, { backup, into
     replaceWithSymlink(link, directory);
   }
 }
-
-/** A backup may have lost an empty directory. pg_verifybackup notices the loss of any other. */
-const listNames = (directory: string): readonly string[] => (isMissing(directory) ? [] : readdirSync(directory));
-
-const listPaths = (directory: string): readonly string[] => listNames(directory).map((name) => join(directory, name));
 
 async function copyInto(job: Job, directory: string, paths: readonly string[]): Promise<void> {
   if (paths.length > 0)

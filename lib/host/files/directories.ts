@@ -1,9 +1,20 @@
-// Creates temporary directories, and removes directories with their content.
+// Lists directories, creates temporary ones, and removes directories with their content.
 import { lstatSync, mkdtempSync, readdirSync, rmdirSync, rmSync } from 'node:fs';
 import { dirname, join } from 'node:path';
+import { getErrorCode } from '../system-error.ts';
 import { setOwnerAndMode, deleteFile, syncDirectory, type FileOwner } from './disk.ts';
 import type { User } from '../identity.ts';
 import { asPathOwner, asServiceUser } from './as-owner.ts';
+
+/** Returns the paths in a directory; none if there is no such directory. Throws if the directory cannot be read. */
+export function listPaths(directory: string): readonly string[] {
+  try {
+    return readdirSync(directory).map((name) => join(directory, name));
+  } catch (error) {
+    if (['ENOENT', 'ENOTDIR'].includes(getErrorCode(error) ?? '')) return [];
+    throw error;
+  }
+}
 
 /** Creates a directory whose name is the prefix and a random suffix. */
 export function createTemporaryDirectory(prefix: string, as: FileOwner & { readonly mode: number }): string {

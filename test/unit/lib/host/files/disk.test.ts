@@ -1,8 +1,8 @@
 import { afterEach, beforeEach, describe, expect, it } from '@jest/globals';
 import { execFileSync } from 'node:child_process';
-import { existsSync, linkSync, lstatSync, mkdirSync, readFileSync, rmSync, symlinkSync, truncateSync, writeFileSync } from 'node:fs'; // prettier-ignore
+import { existsSync, linkSync, lstatSync, mkdirSync, readFileSync, rmdirSync, rmSync, symlinkSync, truncateSync, writeFileSync } from 'node:fs'; // prettier-ignore
 import { join } from 'node:path';
-import { createTemporaryDirectory, removeDirectoryTree } from '../../../../../lib/host/files/directories.ts';
+import { createTemporaryDirectory, listPaths, removeDirectoryTree } from '../../../../../lib/host/files/directories.ts';
 import { copyFile, rewriteFile, replaceFile } from '../../../../../lib/host/files/disk.ts';
 import { asServiceUser } from '../../../../../lib/host/files/as-owner.ts';
 import { makeRootPlace, makeServicePlace, serviceUser } from '../../../service-user.ts';
@@ -45,6 +45,13 @@ describe('in another user’s directory, as that user', () => {
       rmSync(from);
     }
     expect(existsSync(join(place, 'to'))).toBe(false);
+  });
+
+  it('lists a missing directory as empty, but not an unreadable one', () => {
+    expect(listPaths(join(place, 'base'))).toEqual([]);
+    mkdirSync(join(place, 'base'), { mode: 0o300 });
+    expect(() => asTheUser(() => listPaths(join(place, 'base')))).toThrow(/EACCES/);
+    rmdirSync(join(place, 'base'));
   });
 
   it('waits for no pipe, and copies no more than is expected', () => {
