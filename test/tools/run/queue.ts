@@ -21,25 +21,38 @@ const fail = (part: Part, reason: string): Outcome => ({
 
 /** No job starts after `untilMs`, a time of day. */
 export async function playJobs(jobs: readonly Job[], play: Play, untilMs = Infinity): Promise<readonly Outcome[]> {
-  const testbeds = new Set(jobs.flatMap(({ part }) => (part.testbed ? placeOf(part) : [])));
-  await claimTestbeds([...testbeds]);
+  const leaveTestbed = await holdTestbeds(jobs);
   const interruption = new AbortController();
   // The parts that run get the signal as well, and end.
   for (const signal of stopSignals) process.on(signal, () => interruption.abort()).on(signal, stopRecording);
   const outcomes: Outcome[] = [];
   const running = new Set<string>();
   const timer = setInterval(() => say(formatProgress(outcomes, jobs.length, [...running])), 60_000);
-  await runInLanes(jobs, async (job) => {
+  const playIfDue = async (job: Job): Promise<void> => {
     if (interruption.signal.aborted || Date.now() > untilMs) return;
     running.add(job.part.name);
     const playing = playOnCores(job, play, interruption.signal);
     outcomes.push(await playing.catch((error: unknown) => fail(job.part, describeError(error))));
     running.delete(job.part.name);
+  };
+  await runInLanes(jobs, async (job) => {
+    await playIfDue(job);
+    await leaveTestbed(job).catch((error: unknown) => outcomes.push(fail(job.part, describeError(error))));
   });
   clearInterval(timer);
-  for (const name of testbeds) await stopIfShared(name, '--wipe');
   if (interruption.signal.aborted) throw new Error('interrupted');
   return outcomes;
+}
+
+/** Returns what to call after each job. The last job of a testbed frees it for other runs. */
+async function holdTestbeds(jobs: readonly Job[]): Promise<(ended: Job) => Promise<void>> {
+  const open = new Map(jobs.filter(({ part }) => part.testbed).map((job) => [job, placeOf(job.part)]));
+  const releases = await claimTestbeds([...open.values()]);
+  return async (ended) => {
+    const name = placeOf(ended.part);
+    if (open.delete(ended) && ![...open.values()].includes(name))
+      await stopIfShared(name, '--wipe').finally(releases.get(name));
+  };
 }
 
 async function playOnCores(job: Job, play: Play, signal: AbortSignal): Promise<Outcome> {

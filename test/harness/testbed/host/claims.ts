@@ -34,17 +34,20 @@ export async function claimOneOf(names: readonly string[], signal?: AbortSignal)
   }
 }
 
-/** All runs claim in the same order, so that no two wait for each other. */
-async function claimAll(names: readonly string[], signal?: AbortSignal): Promise<Release> {
-  const releases: Release[] = [];
-  for (const name of new Set(names.toSorted())) releases.push(await claimOneOf([name], signal));
-  return () => releases.forEach((release) => release());
+/**
+ * Two runs on one testbed would load their own states there, and remove each other's nodes. A run claims all its testbeds before any core,
+ * and all runs claim in the same order, so that no two wait for each other.
+ */
+export async function claimTestbeds(names: readonly string[]): Promise<ReadonlyMap<string, Release>> {
+  const releases = new Map<string, Release>();
+  for (const name of new Set(names.toSorted())) releases.set(name, await claimOneOf([`the testbed ${name}`]));
+  return releases;
 }
-
-/** Two runs on one testbed would load their own states there, and remove each other's nodes. */
-export const claimTestbeds = (names: readonly string[]): Promise<Release> =>
-  claimAll(names.map((name) => `the testbed ${name}`));
 
 export const claimCore = (signal?: AbortSignal): Promise<Release> => claimOneOf(slots, signal);
 
-export const claimAllCores = (signal?: AbortSignal): Promise<Release> => claimAll(slots, signal);
+export async function claimAllCores(signal?: AbortSignal): Promise<Release> {
+  const releases: Release[] = [];
+  for (const slot of slots.toSorted()) releases.push(await claimOneOf([slot], signal));
+  return () => releases.forEach((release) => release());
+}
