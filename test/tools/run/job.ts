@@ -22,16 +22,27 @@ export async function playJob({ part, cases, ...job }: Job, terms: Terms): Promi
   const folder = mkdtempSync(join(resultsFolder, 'job-'));
   const [file, ledger] = [join(folder, 'instalment'), join(folder, 'ledger')];
   writeFileSync(file, JSON.stringify({ ledger, names: cases.map(({ name }) => name), untilMs } satisfies Instalment));
+  // The time in which an idle part has waited for a processor says nothing about the next run.
+  let share = 1;
+  const scale = (seconds: number): number => Math.round(seconds * share * 10) / 10;
   const save = (): void => {
     if (stamp === undefined) return;
-    const fresh = readLedger(ledger).map((one) => ({ ...one, ...stamp, part: part.name, seed }));
+    const fresh = readLedger(ledger).map((one) => ({
+      ...one,
+      ...stamp,
+      part: part.name,
+      seed,
+      seconds: scale(one.seconds),
+    }));
     changeResults((results) => ({ cases: [...results.cases, ...fresh] }));
   };
   // A run that is killed loses at most the results of its last minute.
   const timer = setInterval(save, 60_000);
   try {
-    if (part.kind !== 'suite') return recordWhole(ledger, await perform(part, []));
-    return await perform(part, [`--instalment=${file}`, `--seed=${seed}`, ...(terms.isTimed ? ['--timed'] : [])]);
+    const options = [`--instalment=${file}`, `--seed=${seed}`, ...(terms.isTimed ? ['--timed'] : [])];
+    const outcome = await perform(part, part.kind === 'suite' ? options : []);
+    share = outcome.share ?? 1;
+    return part.kind === 'suite' ? outcome : recordWhole(ledger, outcome);
   } finally {
     clearInterval(timer);
     save();

@@ -13,8 +13,14 @@ import {
 import type { Part } from './parts.ts';
 import { runNode } from './process.ts';
 
-/** `remarks`: what the end of the run repeats about failed and skipped tests. */
-export type Outcome = Readonly<{ part: Part; counts: Counts; remarks: readonly string[]; seconds: number }>;
+/** `remarks`: what the end of the run repeats about failed and skipped tests. `share`: as in `Ran`. */
+export type Outcome = Readonly<{
+  part: Part;
+  counts: Counts;
+  remarks: readonly string[];
+  seconds: number;
+  share?: number;
+}>;
 
 /** The longest case, the saturation of `fast`, prints nothing for an hour. */
 const silentMinutes = 80;
@@ -41,18 +47,22 @@ export async function perform(part: Part, options: readonly string[]): Promise<O
 async function runAndCount(
   { name, kind, computes }: Part,
   args: readonly string[],
-): Promise<Pick<Outcome, 'counts' | 'remarks'>> {
+): Promise<Pick<Outcome, 'counts' | 'remarks' | 'share'>> {
   const onLine = (line: string): void => {
     if (!isCountsLine(line)) say(`  ${name.padEnd(12)} ${line}`);
   };
-  const { code, lines } = await runNode(args, { silentMinutes, onLine, isIdle: computes });
+  const { code, lines, share } = await runNode(args, { silentMinutes, onLine, isIdle: computes });
   const counts =
     kind === 'tool'
       ? countVerdicts([code === 0 ? 'passed' : 'failed'])
       : judged(countsOfOutput(lines) ?? countUnfinished(lines), code);
   const remarks = findUnpassed(lines);
   const isExplained = counts.failed === 0 || remarks.some((line) => line.startsWith('FAIL'));
-  return { counts, remarks: isExplained ? remarks : [...remarks, ...lines.slice(-shownAgain), `exit code ${code}`] };
+  return {
+    counts,
+    share,
+    remarks: isExplained ? remarks : [...remarks, ...lines.slice(-shownAgain), `exit code ${code}`],
+  };
 }
 
 /** Counts the results that a part has printed before it was stopped. The stop itself is one more failure. */

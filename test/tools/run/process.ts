@@ -3,7 +3,8 @@ import { spawn, type ChildProcess } from 'node:child_process';
 import { createInterface } from 'node:readline';
 import { root } from '../../harness/checkout.ts';
 
-export type Ran = Readonly<{ code: number; lines: readonly string[] }>;
+/** `share`: the part of its time in which an idle program had a processor; 1 for any other program. */
+export type Ran = Readonly<{ code: number; lines: readonly string[]; share: number }>;
 
 type RunOptions = Readonly<{
   /** The program is stopped after this time without any output. */
@@ -16,7 +17,12 @@ type RunOptions = Readonly<{
 export const stopSignals = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const;
 
 /** With autogroups, the kernel compares the priorities of sessions, and `nice` alone counts only within one: sched(7). */
-const idle = ['sh', '-c', '{ echo 19 >/proc/self/autogroup; } 2>/dev/null; exec nice -n 19 "$@"', 'sh'];
+const idle = [
+  'bash',
+  '-c',
+  '{ echo 19 >/proc/self/autogroup; } 2>/dev/null; TIMEFORMAT=cpu=%P; time nice -n 19 "$@"',
+  'bash',
+];
 
 /** Runs `node` with these arguments. */
 export async function runNode(args: readonly string[], { silentMinutes, onLine, isIdle }: RunOptions): Promise<Ran> {
@@ -24,7 +30,12 @@ export async function runNode(args: readonly string[], { silentMinutes, onLine, 
   const child = spawn(program, words, { cwd: root, detached: true, stdio: ['ignore', 'pipe', 'pipe'] });
   const lines: string[] = [];
   const hung = `FAIL stopped after ${silentMinutes} minutes without output`;
+  let share = 1;
   const note = (line: string): void => {
+    if (isIdle && /^cpu=\d/.test(line)) {
+      share = Math.min(1, parseFloat(line.slice('cpu='.length)) / 100);
+      return;
+    }
     silence.refresh();
     lines.push(line);
     onLine?.(line);
@@ -39,7 +50,7 @@ export async function runNode(args: readonly string[], { silentMinutes, onLine, 
   const code = await exitCode(child);
   clearTimeout(silence);
   for (const signal of stopSignals) process.off(signal, pass);
-  return { lines, code: lines.includes(hung) ? 124 : code };
+  return { lines, share, code: lines.includes(hung) ? 124 : code };
 }
 
 /** Runs a program that prepares or tidies up, and returns its lines. Throws them if it fails. */
