@@ -30,6 +30,16 @@ const damages: Readonly<Record<string, (bytes: Buffer, random: Random) => Buffer
   'has two wrong bits': (bytes, random) => flipBit(flipBit(bytes, random), random),
 };
 
+/**
+ * The number of segments between two backups depends on timing, and so do their names. So a seed chooses a file of the archive by its
+ * distance from a backup's history file, or from an end of the archive.
+ */
+function drawFile(random: Random, files: readonly string[]): string {
+  const backups = files.flatMap((file, n) => (/\.[\dA-F]{8}\.backup/.test(file) ? n : []));
+  if (backups.length === 0) return pick(random, files);
+  return files.at((pick(random, [0, ...backups]) + between(random, -3, 3)) % files.length) ?? '';
+}
+
 type Damage = { readonly file: string; readonly says: string; readonly content: Buffer | undefined };
 
 function drawDamages(store: string, random: Random): readonly Damage[] {
@@ -38,7 +48,7 @@ function drawDamages(store: string, random: Random): readonly Damage[] {
     .map(({ parentPath, name }) => join(parentPath, name))
     .sort();
   return [...Map.groupBy(files, (file) => sorts.find((sort) => sort.test(file))).values()].map((ofSort) => {
-    const file = pick(random, ofSort);
+    const file = drawFile(random, ofSort);
     const bytes = readFileSync(file);
     const [how, damage] = pick(random, Object.entries(damages).slice(0, bytes.length === 0 ? 1 : undefined));
     return { file, says: `${relative(store, file)} ${how}`, content: damage(bytes, random) };
