@@ -1,4 +1,5 @@
-// The states that are provoked in a region, and what its monitoring must report of each.
+// The states that are provoked in a region, and what its monitoring must report of each. A state that is only an entry of the CIB
+// belongs in test/unit/status/cib-states.test.ts.
 import { getPath, untilGreen, untilStatus, type Monitored } from '../../harness/region/kinds/monitored.ts';
 import { sqlOn } from '../../harness/region/several.ts';
 import { waitForPrimary } from '../../harness/region/until.ts';
@@ -41,8 +42,6 @@ const set = (role: Role, ...settings: readonly string[]): Act =>
   sql(role, `${settings.map((one) => `alter system set ${one};`).join('')} select pg_reload_conf()`);
 const reset = (role: Role): Act => sql(role, 'alter system reset all; select pg_reload_conf()');
 const restart = sh('primary', 'cfha restart $primary --yes');
-const editStandbyAccess = (edit: string): Act =>
-  sh('standby', `sed -i '${edit}' ${data}/pg_hba.conf; runuser -u postgres -- ${bin}/pg_ctl reload -D ${data}`);
 const cleanup = sh('primary', 'crm_resource --cleanup');
 const pause = sh('primary', 'cfha pause --for 30m --why test --yes');
 const resume = sh('primary', 'cfha resume --yes');
@@ -51,10 +50,6 @@ const segments = (count: number): Act =>
   sql('primary', "select from pg_logical_emit_message(true, 'x', ''), pg_switch_wal(), pg_sleep(0.5);".repeat(count));
 const createSlot = sql('primary', "select pg_create_physical_replication_slot('reports', true)");
 const dropSlot = sql('primary', "select pg_drop_replication_slot('reports')");
-const property =
-  (text: string): Act =>
-  (region) =>
-    pcs(region, region.primary, 'property', 'set', text);
 const parameter =
   (text: string): Act =>
   (region) =>
@@ -62,7 +57,6 @@ const parameter =
 const device = (name: string, value: string): Act => sh('primary', `crm_resource -r fencing -p ${name} -v '${value}'`);
 const route = (role: Role, verb: string, address: string): Act => sh(role, `ip route ${verb} unreachable ${address}`);
 const repeatProof = (['primary', 'standby'] as const).map((role) => sh(role, 'systemctl restart cfha-watcher'));
-const passfile = '~postgres/.cfha/replication.pgpass';
 const disconnected = { status: [3, 'STANDBY_DISCONNECTED'], check: ['lag', 2] } as const;
 const refuseRewinds = [parameter('rejoin=manual'), untilGreen];
 
@@ -73,14 +67,6 @@ const ofServers: readonly ProvokedState[] = [
     alerts: ['StandbyNotStreaming', 'ProblemStandbyDisconnected'],
     provoke: [sh('standby', `iptables -I OUTPUT -d ${vipAddress} -m owner --uid-owner postgres -j REJECT`), reconnect],
     undo: [sh('standby', 'iptables -D OUTPUT 1')],
-  },
-  {
-    name: 'the standby has a wrong password',
-    ...disconnected,
-    alerts: ['StandbyNotStreaming'],
-    diagnosis: 'REPLICATION_LOGIN',
-    provoke: [sh('standby', `sed -i 's/$/x/' ${passfile}`), reconnect],
-    undo: [sh('standby', `sed -i 's/x$//' ${passfile}`)],
   },
   {
     name: 'a foreign line of pg_hba.conf rejects the standby',
@@ -119,15 +105,6 @@ const ofServers: readonly ProvokedState[] = [
     alerts: ['ArchiveFailing'],
     provoke: [set('primary', 'archive_mode = on', "archive_command = 'cp %p /dev/full'"), restart, segments(1)],
     undo: [reset('primary'), restart],
-  },
-  {
-    name: 'the standby refuses the login of its agent',
-    status: [3, 'AGENT_LOCKED_OUT'],
-    check: ['failover', 1],
-    alerts: ['ProblemAgentLockedOut'],
-    provoke: [editStandbyAccess('1i local all postgres reject')],
-    undo: [editStandbyAccess('1d')],
-    level: 'full',
   },
   {
     name: 'the replay of the standby is paused',
@@ -230,30 +207,6 @@ const ofCluster: readonly ProvokedState[] = [
     undo: [sh('primary', 'systemctl start cfha-serve')],
   },
   {
-    name: 'maintenance',
-    status: [3, 'MAINTENANCE'],
-    check: ['failover', 1],
-    alerts: ['ProblemMaintenance'],
-    provoke: [pause],
-    undo: [resume],
-  },
-  {
-    name: 'a node is in standby',
-    status: [3, 'NODE_IN_STANDBY'],
-    check: ['failover', 1],
-    alerts: ['ProblemNodeInStandby'],
-    provoke: [sh('primary', 'cfha standby $standby --yes')],
-    undo: [sh('primary', 'cfha unstandby $standby --yes')],
-  },
-  {
-    name: 'a node is banned',
-    status: [3, 'CONSTRAINTS_LEFT'],
-    check: ['failover', 1],
-    alerts: ['ProblemServerStopped', 'ProblemConstraintsLeft'],
-    provoke: [sh('primary', 'crm_resource --ban -r postgresql-clone -N $standby; crm_resource --wait')],
-    undo: [sh('primary', 'crm_resource --clear -r postgresql-clone')],
-  },
-  {
     name: 'the cluster is stopped on a node',
     status: [3, 'NODE_OFFLINE'],
     check: ['failover', 1],
@@ -268,22 +221,6 @@ const ofCluster: readonly ProvokedState[] = [
     alerts: ['NotWritable', 'ProblemPrimaryMissing'],
     provoke: [sh('primary', 'pcs resource disable postgresql-clone --wait=200')],
     undo: [sh('primary', 'pcs resource enable postgresql-clone')],
-  },
-  {
-    name: 'the virtual IP is stopped',
-    status: [4, 'VIP_ELSEWHERE'],
-    check: ['writable', 2],
-    alerts: ['ProblemVipElsewhere'],
-    provoke: [sh('primary', 'pcs resource disable pgvip --wait=200')],
-    undo: [sh('primary', 'pcs resource enable pgvip')],
-  },
-  {
-    name: 'fencing is off',
-    status: [3, 'FENCING_OFF'],
-    check: ['fencing', 2],
-    alerts: ['ProblemFencingOff'],
-    provoke: [property('stonith-enabled=false')],
-    undo: [property('stonith-enabled=true')],
   },
   {
     name: 'the fence device has a wrong name of a machine',
