@@ -129,11 +129,9 @@ function formatPeers({ peers = {}, ours, unit }: Figure): string {
 export function reportTable({ bench, figures, unmeasured = [] }: Report): string {
   const used = columns.filter(([, cell]) => figures.some((f) => cell(f) !== ''));
   const rows = [used.map(([head]) => head), ...figures.map((f) => used.map(([, cell]) => cell(f)))];
-  const widths = used.map((_, column) => Math.max(...rows.map((row) => (row[column] ?? '').length)));
-  const lines = rows.map((row) => row.map((cell, i) => cell.padEnd(widths[i] ?? 0)).join('  '));
   return [
     `bench ${bench}`,
-    ...lines.map((line) => line.trimEnd()),
+    alignColumns(rows),
     ...figures.flatMap(formatPhases),
     ...unmeasured.map(({ name, reason }) => `${name}: NOT MEASURED: ${reason}`),
   ].join('\n');
@@ -144,4 +142,9 @@ function formatPhases({ name, phases }: Figure): readonly string[] {
     const words = Object.entries(own).map(([phase, seconds]) => `${phase} +${seconds}`);
     return words.length === 0 ? [] : [`${name}, ${subject}: ${words.join(', ')}`];
   });
+}
+
+export function alignColumns(rows: readonly (readonly string[])[]): string {
+  const pad = (cell: string, n: number): string => cell.padEnd(Math.max(...rows.map((row) => row[n]?.length ?? 0)));
+  return rows.map((row) => row.map(pad).join('  ').trimEnd()).join('\n');
 }

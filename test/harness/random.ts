@@ -15,6 +15,12 @@ function next(random: Random): number {
   return ((t ^ (t >>> 14)) >>> 0) / 4294967296;
 }
 
+/** Returns a source of numbers from 0 to 1, without 1. */
+export function randomFrom(state: number): () => number {
+  const random = { state };
+  return () => next(random);
+}
+
 /** A whole number, both ends included. */
 export function between(random: Random, low: number, high: number): number {
   return low + Math.floor(next(random) * (high - low + 1));

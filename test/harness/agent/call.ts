@@ -2,6 +2,7 @@
 import { spawn } from 'node:child_process';
 import { closeSync, openSync, readFileSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
+import { readOrUndefined } from '../../../lib/host/files/bounded-read.ts';
 import { log, nodeFolder, type Side } from './side.ts';
 import { environment } from './pacemaker.ts';
 import { ourAgent, upstreamAgent } from './programs.ts';
@@ -15,15 +16,6 @@ export type Call = {
 
 /** Exit code of a call that was ended because it took too long. */
 export const tookTooLong = 124;
-
-function parentOf(pid: string): number {
-  try {
-    const stat = readFileSync(`/proc/${pid}/stat`, 'utf8');
-    return Number(stat.slice(stat.lastIndexOf(')') + 2).split(' ')[1]);
-  } catch {
-    return -1;
-  }
-}
 
 /** All processes below one, itself included. */
 export function family(root: number): number[] {
@@ -73,3 +65,10 @@ export async function callAgent(side: Side, call: Call): Promise<number> {
   log(side, `${call.action} on ${call.node}: ${code} after ${Math.round(performance.now() - started)} ms`);
   return code;
 }
+
+/** Returns no text for a process that has ended. */
+export const readProc = (pid: number | string, file: string): string =>
+  readOrUndefined(() => readFileSync(`/proc/${pid}/${file}`, 'utf8')) ?? '';
+
+export const parentOf = (pid: number | string): number =>
+  Number(/.*\) \S (\d+)/s.exec(readProc(pid, 'stat'))?.[1] ?? -1);

@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { promisify } from 'node:util';
 import pg from 'pg';
 import { becomesTrue } from '../waiting.ts';
-import { family, kill } from './call.ts';
+import { family, kill, parentOf, readProc } from './call.ts';
 import { dataFolder, socketFolder, vipNode, type Side } from './side.ts';
 
 export type Server = {
@@ -105,7 +105,7 @@ export function postmaster(side: Side, node: string): number | undefined {
   const inside = new Set(pids.map(Number));
   // A child that has just ended, such as a WAL receiver without a primary, has no parent any more.
   const isOutside = (pid: number): boolean => pid !== -1 && !inside.has(pid);
-  return [...inside].find((pid) => commandLine(pid).includes('postgres') && isOutside(parent(pid)));
+  return [...inside].find((pid) => readProc(pid, 'cmdline').includes('postgres') && isOutside(parentOf(pid)));
 }
 
 function workingFolder(pid: string): string {
@@ -113,22 +113,6 @@ function workingFolder(pid: string): string {
     return readlinkSync(`/proc/${pid}/cwd`);
   } catch {
     return '';
-  }
-}
-
-function commandLine(pid: number): string {
-  try {
-    return readFileSync(`/proc/${pid}/cmdline`, 'utf8');
-  } catch {
-    return '';
-  }
-}
-
-function parent(pid: number): number {
-  try {
-    return Number(/\) \S (\d+)/.exec(readFileSync(`/proc/${pid}/stat`, 'utf8'))?.[1] ?? -1);
-  } catch {
-    return -1;
   }
 }
 
@@ -176,7 +160,7 @@ export async function crash(side: Side, node: string): Promise<void> {
 }
 
 /** A process that has ended counts as long as its parent has not taken note: kill -0, which upstream asks, finds it. */
-const alive = (pid: number) => commandLine(pid) !== '' || parent(pid) !== -1;
+const alive = (pid: number) => readProc(pid, 'cmdline') !== '' || parentOf(pid) !== -1;
 
 /** Returns the primary that the standbys have to follow, and the standbys that run; undefined if there is nothing to wait for. */
 function streams(side: Side): { source: string; standbys: string[] } | undefined {

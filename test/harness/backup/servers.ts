@@ -88,11 +88,12 @@ export async function untilReplayed(primary: Instance, standby: Instance): Promi
 export const untilArchived = (primary: Instance) =>
   untilTrue(primary, "select count(*) = 0 from pg_ls_archive_statusdir() where name ~ 'ready'");
 
-/** Completes a segment, and waits until archive_command has accepted it. */
-export async function archiveAll(primary: Instance): Promise<void> {
+/** Completes a segment, and returns its name when archive_command has accepted it. */
+export async function archiveAll(primary: Instance): Promise<string> {
   await sql(primary, "select pg_logical_emit_message(true, 'test', '')");
   const name = await readValue(primary, 'pg_walfile_name(pg_switch_wal())');
   await untilTrue(primary, `select last_archived_wal >= '${name}' from pg_stat_archiver`);
+  return name;
 }
 
 /** The primary ends without a checkpoint, when the archive and the standby have what it has completed. */

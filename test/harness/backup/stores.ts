@@ -1,10 +1,10 @@
 // A primary that archives into the store of pgBackRest or Barman, with the configurations of docs/operate/backup-tools.md.
 import { globSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { sql, type Instance } from '../postgres/instance.ts';
+import type { Instance } from '../postgres/instance.ts';
 import { expect } from '../waiting.ts';
 import { locateConfiguration, type ToolName } from './releases.ts';
-import { asPostgres, makeFolder, readValue, startPrimary, untilTrue, type World } from './servers.ts';
+import { archiveAll, asPostgres, makeFolder, startPrimary, type World } from './servers.ts';
 
 /** `lines`: further lines of the tool's configuration. */
 type Setup = { readonly tool: ToolName; readonly lines?: readonly string[]; readonly settings?: string };
@@ -55,16 +55,8 @@ export async function startArchivingPrimary(world: World, setup: Setup): Promise
   const primary = await startPrimary(world, `archive_command = '${command}'\n${setup.settings ?? ''}`);
   configure(world, primary, setup);
   if (!isBarman) pgbackrest('stanza-create');
-  await archiveSegment(primary);
+  await archiveAll(primary);
   return primary;
-}
-
-/** Completes the current segment, and returns its name when the archive has it. */
-export async function archiveSegment(primary: Instance): Promise<string> {
-  await sql(primary, "select pg_logical_emit_message(true, 'test', '')");
-  const name = await readValue(primary, 'pg_walfile_name(pg_switch_wal())');
-  await untilTrue(primary, `select last_archived_wal >= '${name}' from pg_stat_archiver`);
-  return name;
 }
 
 /** Returns the last path that matches a pattern. */

@@ -1,8 +1,6 @@
 // Region files and servers that bootstrap must refuse: exit code 2, with the words that help, and nothing changed.
-import { writeFileSync } from 'node:fs';
-import { join } from 'node:path';
 import { expectNoChange } from '../region/node-contents.ts';
-import type { Stage } from '../region/stage.ts';
+import { withRegionFile, type Stage } from '../region/stage.ts';
 import { expect } from '../waiting.ts';
 
 type Edit = (text: string) => string;
@@ -31,9 +29,7 @@ export type Refused = Readonly<{ code: number; text: string }>;
 
 /** Bootstraps with a file of its own beside the right one. */
 export async function tryFile(stage: Stage, edit: Edit): Promise<Refused> {
-  const path = join(stage.region.folder, 'wrong.yaml');
-  writeFileSync(path, edit(stage.region.text));
-  const { code, stdout, stderr } = await stage.on('admin', [stage.cfha, 'bootstrap', path]);
+  const { code, stdout, stderr } = await withRegionFile(stage, 'wrong.yaml', edit(stage.region.text)).bootstrap();
   return { code, text: stdout + stderr };
 }
 

@@ -4,7 +4,7 @@ import { bin, data, shell, sql, waitUntilOffline, whileStopped } from '../region
 import { addressOf } from '../testbed/layout.ts';
 import { expect, waitUntil } from '../waiting.ts';
 import { limitWal } from './disk.ts';
-import type { Ending } from './ending.ts';
+import type { Ending, Pair } from './ending.ts';
 
 async function waitForRefusal(stage: Stage, on: string, reason: string): Promise<void> {
   // A failure that the watcher has cleared remains in a node attribute.
@@ -32,6 +32,16 @@ const emptyData = (stage: Stage, node: string) => shell(stage, node, `find ${dat
 
 const slowNetwork = (stage: Stage, node: string) =>
   shell(stage, node, 'tc qdisc replace dev eth0 root tbf rate 3mbit burst 64kb latency 300ms');
+
+async function beginSlowBaseBackup(stage: Stage, { primary, standby }: Pair): Promise<void> {
+  await slowNetwork(stage, primary);
+  await whileStopped(stage, { primary, standby }, () => emptyData(stage, standby));
+  await waitUntil(
+    'the progress of the base backup is shown',
+    async () => progressIn(await statusOn(stage, primary)),
+    90,
+  );
+}
 
 const clone: NonNullable<Ending['remedy']> = {
   says: 'a base backup, cleanup',
@@ -102,13 +112,7 @@ export const standbyDataEndings: readonly Ending[] = [
     level: 'full',
     seconds: 240,
     disrupt: async (stage, { primary, standby }) => {
-      await slowNetwork(stage, primary);
-      await whileStopped(stage, { primary, standby }, () => emptyData(stage, standby));
-      await waitUntil(
-        'the progress of the base backup is shown',
-        async () => progressIn(await statusOn(stage, primary)),
-        90,
-      );
+      await beginSlowBaseBackup(stage, { primary, standby });
       await stage.testbed.power('off', standby);
       await waitUntilOffline(stage, standby);
       await shell(stage, primary, 'tc qdisc del dev eth0 root');
@@ -152,13 +156,7 @@ export const standbyDataEndings: readonly Ending[] = [
     level: 'full',
     seconds: 300,
     disrupt: async (stage, { primary, standby }) => {
-      await slowNetwork(stage, primary);
-      await whileStopped(stage, { primary, standby }, () => emptyData(stage, standby));
-      await waitUntil(
-        'the progress of the base backup is shown',
-        async () => progressIn(await statusOn(stage, primary)),
-        90,
-      );
+      await beginSlowBaseBackup(stage, { primary, standby });
       const start = performance.now();
       await waitUntil(
         'the base backup takes longer than the timeout of start',

@@ -58,11 +58,7 @@ export async function playEnding(stage: Stage, ending: Ending): Promise<Row> {
 /** The change may restart PostgreSQL and exchange the roles. */
 async function configure(stage: Stage, node: string, parameters: readonly string[]): Promise<void> {
   await stage.must(node, ['pcs', 'resource', 'update', 'postgresql', ...parameters, '--wait=120']);
-  const both = async () => {
-    const seen = await stage.look();
-    return seen !== undefined && allStream(stage, seen);
-  };
-  await waitUntil(`all nodes stream with ${parameters.join(' ')}`, both, 60);
+  await untilAllStream(stage, 60);
 }
 
 /** Plays an ending on the region as it is. */
@@ -130,13 +126,7 @@ type Recovery = Readonly<{ byItself: boolean; after: number | undefined; needed:
 
 async function recover(stage: Stage, ending: Ending, pair: Pair): Promise<Recovery> {
   const start = performance.now();
-  const streaming = async (seconds: number): Promise<boolean> => {
-    const both = async () => {
-      const seen = await stage.look();
-      return seen !== undefined && allStream(stage, seen);
-    };
-    return waitUntil('all nodes stream', both, seconds).catch(() => false);
-  };
+  const streaming = (seconds: number) => untilAllStream(stage, seconds).then(Boolean, () => false);
   const after = () => (performance.now() - start) / 1000;
   // If the agent must refuse, the nodes must not stream within 40 s.
   if (await streaming(ending.recoversAlone === false ? 40 : (ending.seconds ?? 120)))
@@ -175,4 +165,10 @@ function problemsOf(
     ...when(row.byItself && !byItself, 'the region recovered by itself, and must not'),
     ...when(!row.byItself && byItself, 'the region did not recover by itself'),
   ];
+}
+
+/** Returns the primary. */
+export function untilAllStream(stage: Stage, seconds: number): Promise<string> {
+  const find = () => stage.look().then((seen) => seen !== undefined && allStream(stage, seen) && primaryOf(seen));
+  return waitUntil('all nodes stream', find, seconds);
 }

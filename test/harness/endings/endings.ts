@@ -4,7 +4,18 @@ import { primaryOf } from '../region/seen.ts';
 import type { Stage } from '../region/stage.ts';
 import { untilMoreRows } from '../region/survived.ts';
 import { waitForPrimary } from '../region/until.ts';
-import { bin, data, pcs, rebootBoth, shell, sql, stopNode, waitUntilStreaming, whileStopped } from '../region/words.ts';
+import {
+  bin,
+  data,
+  killPostmaster,
+  pcs,
+  rebootBoth,
+  shell,
+  sql,
+  stopNode,
+  waitUntilStreaming,
+  whileStopped,
+} from '../region/words.ts';
 import { expect, waitUntil } from '../waiting.ts';
 import { standbyDataEndings } from './data.ts';
 import { fillDisk, freeDisk, limitWal, smallDisk } from './disk.ts';
@@ -157,7 +168,7 @@ const failures: readonly Ending[] = [
     level: 'full',
     maxLostRows: 1, // a commit may be acknowledged while the WAL sender has died already
     disrupt: async (stage, { primary, standby }) => {
-      await shell(stage, primary, `kill -9 $(head -n1 ${data}/postmaster.pid)`);
+      await killPostmaster(stage, primary);
       await waitForPrimary(stage, standby);
     },
   },

@@ -1,4 +1,5 @@
 // Endings as tests, and the table of their results.
+import { alignColumns } from '../figures.ts';
 import type { Stage } from '../region/stage.ts';
 import type { Entry } from '../suite/entry.ts';
 import type { RegionCase } from '../suite/on-testbed.ts';
@@ -31,16 +32,7 @@ export const summary = (): string => tableText(rows);
 const heads = ['ending', 'gap', 'acknowledged', 'lost', 'streaming after', 'by itself', 'needed'] as const;
 
 function tableText(rows: readonly Row[]): string {
-  const lines = [heads, ...rows.map(cells)];
-  const widths = heads.map((_, column) => Math.max(...lines.map((line) => line[column]?.length ?? 0)));
-  return lines
-    .map((line) =>
-      line
-        .map((cell, column) => cell.padEnd(widths[column] ?? 0))
-        .join('  ')
-        .trimEnd(),
-    )
-    .join('\n');
+  return alignColumns([heads, ...rows.map(cells)]);
 }
 
 function cells({ name, client, streamingAfter, byItself, needed, wrong }: Row): readonly string[] {

@@ -1,7 +1,7 @@
 // A region with nodes whose processors are emulated: longer timeouts, fewer questions, and saved states.
 import { createHash } from 'node:crypto';
 import { readFileSync } from 'node:fs';
-import { allStream, playWithClient, readPair, type Ending } from '../endings/ending.ts';
+import { playWithClient, readPair, untilAllStream, type Ending } from '../endings/ending.ts';
 import { rowCase } from '../endings/play.ts';
 import { readCrmMon } from '../region/seen.ts';
 import { expectBootstrap, withRegionFile, type Stage } from '../region/stage.ts';
@@ -9,7 +9,7 @@ import { turnOffThrottling } from '../region/throttling.ts';
 import { pcs, shell } from '../region/words.ts';
 import type { RegionCase } from '../suite/on-testbed.ts';
 import { sleep } from '../testbed/processes.ts';
-import { expect, waitUntil } from '../waiting.ts';
+import { expect } from '../waiting.ts';
 import { ask, patience, pauseMs } from './waits.ts';
 
 /** Returns the stage for emulated nodes. `edit` changes the text of the region file. */
@@ -48,11 +48,7 @@ export async function expectFencings(stage: Stage, count: number, work: () => Pr
 }
 
 export async function waitUntilAllStream(stage: Stage): Promise<void> {
-  const streams = async () => {
-    const seen = await stage.look();
-    return seen !== undefined && allStream(stage, seen);
-  };
-  await waitUntil('all nodes stream', streams, patience);
+  await untilAllStream(stage, patience);
 }
 
 /** `cfha switchover` waits 60 s for the new standby, which may be too short here. So the state decides, not the exit code. */

@@ -121,3 +121,25 @@ export function spare(instance: Instance): string {
   execFileSync('cp', ['-a', instance.data, copy]); // with its owner, which cpSync does not keep
   return copy;
 }
+
+export async function setArchiveCommand(primary: Instance, command: string): Promise<void> {
+  await sql(primary, `alter system set archive_command = '${command}'`);
+  await sql(primary, 'select pg_reload_conf()');
+  await untilTrue(primary, `current_setting('archive_command') = '${command}'`);
+}
+
+/** Starts a server whose configuration file is outside its data directory. */
+export const startWith = ({ rig, data, folder }: Instance, config: string): Promise<string> =>
+  must(rig, [
+    'pg_ctl',
+    '-w',
+    '-t',
+    '600',
+    '-D',
+    data,
+    '-l',
+    join(folder, 'log'),
+    '-o',
+    `-c config_file=${config}`,
+    'start',
+  ]);

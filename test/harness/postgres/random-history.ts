@@ -3,6 +3,7 @@ import { closeSync, fsyncSync, openSync, readFileSync, rmSync, statSync, writeSy
 import { join } from 'node:path';
 import { kill, family } from '../agent/call.ts';
 import type { Rig } from '../agent/side.ts';
+import { randomFrom } from '../random.ts';
 import { becomesTrue } from '../waiting.ts';
 import {
   copied,
@@ -19,15 +20,10 @@ import {
 } from './instance.ts';
 import { lastFile, walFiles } from './wal.ts';
 
-/** Mulberry32: the same seed makes the same history. */
+/** The same seed makes the same history. */
 export function dice(seed: number): (sides: number) => number {
-  let state = seed >>> 0;
-  return (sides) => {
-    state = (state + 0x6d2b79f5) >>> 0;
-    let t = Math.imul(state ^ (state >>> 15), 1 | state);
-    t = (t + Math.imul(t ^ (t >>> 7), 61 | t)) ^ t;
-    return ((t ^ (t >>> 14)) >>> 0) % sides;
-  };
+  const next = randomFrom(seed);
+  return (sides) => (next() * 2 ** 32) % sides;
 }
 
 export type World = {

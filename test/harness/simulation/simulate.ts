@@ -92,7 +92,7 @@ function slotParameters(variant: Variant): Readonly<Record<string, string>> {
   return { replication_slot_name: 'ha', logical_slots: variant === 'sends-at-once' ? 'keep' : 'synchronised' };
 }
 
-function aNode(place: Place, schedule: Schedule, variant: Variant): Node {
+export function aNode(place: Place, schedule: Schedule, variant: Variant): Node {
   const off = { frozen: false, slowDisk: false, slowCheckpointer: false, stack: false, waitsForAll: false };
   const not = { leaving: false, vip: false, powerToo: false, attributesLost: false, attributesLate: false };
   const rogue = { promotionFails: false, startsServer: false };

@@ -13,16 +13,14 @@ import {
   take,
   type World,
 } from '../../harness/backup/servers.ts';
-import { sql, untilTrue, type Instance } from '../../harness/postgres/instance.ts';
+import { setArchiveCommand, sql, type Instance } from '../../harness/postgres/instance.ts';
 import type { Case } from '../../harness/suite/case.ts';
 import { addRow, expectRestore } from '../../harness/backup/points.ts';
 
 async function setCompression({ cfha, archive }: World, primary: Instance, compression: string): Promise<void> {
   await archiveAll(primary);
   const command = `CFHA_WAL_AHEAD=on ${cfha} wal archive %p %f --directory ${archive} --compression ${compression}`;
-  await sql(primary, `alter system set archive_command = '${command}'`);
-  await sql(primary, 'select pg_reload_conf()');
-  await untilTrue(primary, `current_setting('archive_command') = '${command}'`);
+  await setArchiveCommand(primary, command);
 }
 
 const findCurrentSegment = (primary: Instance): Promise<string> =>

@@ -10,7 +10,7 @@ import { ask, asService, createSource, oldData, stopSource, type Move } from '..
 /** Prepares the source, at `path` if it has one. */
 type Preparation = (move: Move, path: string) => Promise<Source>;
 
-const preparations: Readonly<Record<string, Preparation>> = {
+export const preparations = {
   dump: (move) => Promise.resolve(dumped(move)),
   dump_file: async ({ from: { root, port, bindir } }, path) => {
     await must(asService(`${bindir}/pg_dump`, '-h', root, '-p', String(port), '-Fc', '-f', path, 'vmdb_production'));
@@ -31,7 +31,7 @@ const preparations: Readonly<Record<string, Preparation>> = {
     renameSync(oldData(move), path);
     return { upgrade: { data: path, programs: move.from.bindir } };
   },
-};
+} satisfies Readonly<Record<string, Preparation>>;
 
 const rowsSql = 'SELECT count(*), sum(hashtextextended(vms::text, 7)) FROM vms';
 

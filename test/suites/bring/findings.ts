@@ -23,6 +23,7 @@ import {
   type Move,
 } from '../../harness/bootstrap/source.ts';
 import { ensureGermanLocale, germanLocale } from '../../harness/postgres/locale.ts';
+import { preparations } from './awkward-paths.ts';
 
 /** PostgreSQL 17 has no adminpack any more. The Austrian locale exists for the source server only. */
 export async function findMissingParts(move: Move): Promise<void> {
@@ -103,17 +104,8 @@ export async function findCollationsOfUpgrade(move: Move): Promise<void> {
 
 /** Each function prepares a running server as a source of the region's own version. */
 export const physicalCopies: Readonly<Record<string, (move: Move) => Promise<Source>>> = {
-  clone: async (move) => {
-    appendFileSync(join(oldData(move), 'pg_hba.conf'), 'host replication all 127.0.0.1/32 scram-sha-256\n');
-    await ask(move.from, 'postgres', 'SELECT pg_reload_conf()');
-    return { clone: dumped(move)['dump'] };
-  },
-  tar: async (move) => {
-    const tar = join(move.from.root, 'main.tar');
-    await stopSource(move);
-    await must(asService('tar', '-C', move.from.root, '-cf', tar, 'main'));
-    return { tar };
-  },
+  clone: preparations.clone,
+  tar: (move) => preparations.tar(move, join(move.from.root, 'main.tar')),
   in_place: async (move) => {
     await stopSource(move);
     renameSync(oldData(move), join(move.to.root, 'main'));

@@ -3,6 +3,8 @@
 import { execFileSync, spawnSync } from 'node:child_process';
 import { chmodSync, copyFileSync, existsSync, readFileSync, readdirSync, realpathSync, statSync } from 'node:fs';
 import { join } from 'node:path';
+import { readText } from '../../../lib/host/files/disk.ts';
+import { readProc } from '../../harness/agent/call.ts';
 import { environment } from '../../harness/agent/pacemaker.ts';
 import { ourAgent } from '../../harness/agent/programs.ts';
 import { file, killServer, sql } from '../../harness/agent/scenario.ts';
@@ -256,18 +258,8 @@ function readLog(side: Side): string {
 
 function everythingWritten(side: Side): string {
   const lines = readdirSync('/proc').filter((name) => /^\d+$/.test(name));
-  const commandLines = lines.map((pid) =>
-    existsSync(`/proc/${pid}/cmdline`) ? readSafely(`/proc/${pid}/cmdline`) : '',
-  );
-  return [readLog(side), readSafely(join(nodeFolder(side, 'n1'), 'pg.log')), ...commandLines].join('\n');
-}
-
-function readSafely(path: string): string {
-  try {
-    return readFileSync(path, 'utf8');
-  } catch {
-    return ''; // a process that has ended
-  }
+  const commandLines = lines.map((pid) => readProc(pid, 'cmdline'));
+  return [readLog(side), readText(join(nodeFolder(side, 'n1'), 'pg.log')), ...commandLines].join('\n');
 }
 
 function someoneWorksIn(folder: string): boolean {

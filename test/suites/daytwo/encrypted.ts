@@ -1,7 +1,7 @@
 // The keys `monitoring.tls` and `monitoring.events.url` on nodes.
 import { readFileSync } from 'node:fs';
 import { monitoredCase, type Monitored } from '../../harness/region/kinds/monitored.ts';
-import { withRegionFile } from '../../harness/region/stage.ts';
+import { expectBootstrap, withRegionFile } from '../../harness/region/stage.ts';
 import { shell } from '../../harness/region/words.ts';
 import { adminAddress } from '../../harness/testbed/layout.ts';
 import { expect, untilFits } from '../../harness/waiting.ts';
@@ -23,8 +23,7 @@ async function encryptMonitoring(region: Monitored): Promise<void> {
   region.background([process.execPath, '-e', receiver, pem, events]);
   const keys = `tls: { cert: ${onNodes}, client_ca: ${onNodes} }, events: { url: 'https://${adminAddress}:8443/', ca: ${onNodes} }`;
   const encrypted = withRegionFile(region, 'encrypted.yaml', region.region.text.replace(/events: \{.*?\}/, keys));
-  const { code, stdout, stderr } = await encrypted.bootstrap();
-  expect(code === 0, stdout + stderr);
+  await expectBootstrap(encrypted, 0);
   const readStatus = (tls: object) =>
     region.on('admin', [
       region.cfha,

@@ -2,7 +2,7 @@
 import { appendFileSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { replaceFile } from '../../../lib/host/files/disk.ts';
-import { family } from '../../harness/agent/call.ts';
+import { family, readProc } from '../../harness/agent/call.ts';
 import { call } from '../../harness/agent/interruption/interrupt.ts';
 import { pair } from '../../harness/agent/scenarios/golden.ts';
 import { endServers, postmaster } from '../../harness/agent/servers.ts';
@@ -129,14 +129,6 @@ export const slowStartup: Case<Rig> = {
 
 const secret = 'hunter2-never-to-be-seen';
 
-function readsOf(pid: number, file: string): string {
-  try {
-    return readFileSync(`/proc/${pid}/${file}`, 'utf8');
-  } catch {
-    return '';
-  }
-}
-
 /** Between fork and exec a child is still the agent, or the script that has become it. */
 function isChild(command: string, agent: string): boolean {
   return command !== '' && command !== agent && !/^\/bin\/bash\0.*cfpgsql\0/.test(command);
@@ -148,13 +140,13 @@ function watching(found: string[]): (pid: number) => void {
     const look = () => {
       const members = family(agent);
       for (const pid of members) {
-        const command = readsOf(pid, 'cmdline');
+        const command = readProc(pid, 'cmdline');
         if (command.includes(secret))
           found.push(`the command line of ${command.replaceAll('\0', ' ')} holds the secret`);
-        const child = isChild(command, readsOf(agent, 'cmdline'));
-        if (child && readsOf(pid, 'environ').includes(secret)) found.push(`the environment of ${command} holds it`);
+        const child = isChild(command, readProc(agent, 'cmdline'));
+        if (child && readProc(pid, 'environ').includes(secret)) found.push(`the environment of ${command} holds it`);
       }
-      if (readsOf(agent, 'stat') !== '' && !readsOf(agent, 'stat').includes(') Z ')) setImmediate(look);
+      if (readProc(agent, 'stat') !== '' && !readProc(agent, 'stat').includes(') Z ')) setImmediate(look);
     };
     look();
   };
@@ -174,7 +166,7 @@ export const secrets: Case<Rig> = {
           const { output } = await call(side, { action, node: 'n1', env, watch: watching(found) });
           if (output.includes(secret)) found.push(`${action} prints the secret`);
           const server = postmaster(side, 'n1');
-          if (server !== undefined && readsOf(server, 'environ').includes(secret))
+          if (server !== undefined && readProc(server, 'environ').includes(secret))
             found.push('the server has it in its environment');
         }
         const note = readFileSync(join(nodeFolder(side, 'n1'), 'tmp/recovery.conf'), 'utf8');

@@ -8,7 +8,7 @@ import { shell } from '../../harness/region/words.ts';
 import { addressOf } from '../../harness/testbed/layout.ts';
 import { expect, waitUntil } from '../../harness/waiting.ts';
 
-const listVictims = ({ testbed }: Stage, since: string) =>
+export const listVictims = ({ testbed }: Stage, since: string) =>
   testbed
     .fenceLog()
     .flatMap(({ at, operation, node }) => (at > since && operation === 'PowerOffVM_Task' ? [node] : []));

@@ -13,7 +13,7 @@ import { runSuite } from '../../harness/suite/suite.ts';
 import { withClient } from '../../harness/testbed/client-process.ts';
 import { addressOf } from '../../harness/testbed/layout.ts';
 import { expect, staysWhile, waitUntil } from '../../harness/waiting.ts';
-import { cutBesideQuorumDevice } from './quorum-device.ts';
+import { cutBesideQuorumDevice, listVictims } from './quorum-device.ts';
 import { backOff, rejoinAtOnce } from './rejoining.ts';
 import { saturate } from './saturation.ts';
 import { readWatcherLog, signalPostmaster, waitForLine, waitForWatcher } from './watcher-log.ts';
@@ -91,17 +91,14 @@ async function cutRepeatedly(stage: Stage, cuts: number): Promise<void> {
     const primary = await waitForWatcher(stage);
     const standby = stage.otherThan(primary);
     const since = new Date().toISOString();
-    const listVictims = () =>
-      stage.testbed
-        .fenceLog()
-        .flatMap(({ at, operation, node }) => (at > since && operation === 'PowerOffVM_Task' ? [node] : []));
     const route = (verb: string) => shell(stage, primary, `ip route ${verb} blackhole ${addressOf(standby)}`);
     await route('add');
-    await waitUntil('a node is fenced', () => Promise.resolve(listVictims().length > 0), 120);
+    await waitUntil('a node is fenced', () => Promise.resolve(listVictims(stage, since).length > 0), 120);
     await route('del');
     await waitForPower(stage);
     await untilHealthy(stage, 240);
-    expect(listVictims().join() === standby, `cut ${n}: fenced were ${listVictims().join(', ')}, not ${standby}`);
+    const victims = listVictims(stage, since).join();
+    expect(victims === standby, `cut ${n}: fenced were ${victims}, not ${standby}`);
   }
   stage.say(`${cuts} cuts: only the standby was fenced`);
 }

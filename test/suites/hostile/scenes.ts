@@ -1,6 +1,7 @@
 // The situations in which the agent is called: what has happened before, which servers run, and the action.
 import { chownSync } from 'node:fs';
 import { join } from 'node:path';
+import { notice } from '../../harness/agent/interruption/actions.ts';
 import {
   act,
   configure,
@@ -44,14 +45,6 @@ const two = (more: Readonly<Record<string, string>> = {}) => pair('async', { ...
 const first: readonly Step[] = [act('start', 'n1'), act('promote', 'n1'), vip('n1'), monitor('n1')];
 const both: readonly Step[] = [...first, act('start', 'n2'), monitor('n2')];
 const atProbe = { OCF_RESKEY_CRM_meta_interval: '0' };
-
-const notice = (type: string, operation: string, names: Readonly<Record<string, string>>) => ({
-  OCF_RESKEY_CRM_meta_notify_type: type,
-  OCF_RESKEY_CRM_meta_notify_operation: operation,
-  ...Object.fromEntries(
-    Object.entries(names).map(([key, value]) => [`OCF_RESKEY_CRM_meta_notify_${key}_uname`, value]),
-  ),
-});
 
 function giveLog(side: Side): Promise<void> {
   const { uid, gid } = side.rig.owner;

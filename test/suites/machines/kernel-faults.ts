@@ -20,7 +20,7 @@ import { expectReboot, patience, runLater } from '../../harness/machines/waits.t
 import { expectBootstrap, type Stage } from '../../harness/region/stage.ts';
 import { untilMoreRows } from '../../harness/region/survived.ts';
 import { waitForPrimary } from '../../harness/region/until.ts';
-import { shell, sql } from '../../harness/region/words.ts';
+import { killPostmaster, shell, sql } from '../../harness/region/words.ts';
 import { groupsOf } from '../../harness/testbed/host/cgroups.ts';
 import { nodeFiles } from '../../harness/testbed/layout.ts';
 import { sendToMonitor } from '../../harness/testbed/machine/access.ts';
@@ -134,7 +134,7 @@ async function shiftClock(stage: Stage, shift: string): Promise<void> {
 async function crashWithWrongClock(stage: Stage): Promise<void> {
   await shiftClock(stage, '+1 day');
   await shiftClock(stage, '-25 hours');
-  await shell(stage, machine, `kill -KILL "$(head -n 1 ${stage.paths.data}/postmaster.pid)"`);
+  await killPostmaster(stage, machine);
   await waitForPrimary(stage, container, patience);
   await waitUntilAllStream(stage);
   await makePrimary(stage, machine);

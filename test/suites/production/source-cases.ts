@@ -14,7 +14,7 @@ import {
 import { join } from 'node:path';
 import { asPostgres, makeFolder, readValue, untilTrue } from '../../harness/backup/servers.ts';
 import { expectEqual } from '../../harness/bootstrap/goals.ts';
-import { must, sql, start, stop, type Instance } from '../../harness/postgres/instance.ts';
+import { must, sql, start, startWith, stop, type Instance } from '../../harness/postgres/instance.ts';
 import { expectContent, readContent, unloggedRows } from '../../harness/production/content.ts';
 import { addLateTablespace, runScript, workOneRound, type Production } from '../../harness/production/database.ts';
 import { features } from '../../harness/production/features.ts';
@@ -61,21 +61,6 @@ async function moveConfigurationOut(from: Production, data = from.data): Promise
   );
   return join(etc, 'postgresql.conf');
 }
-
-const startWith = ({ rig, data, folder }: Instance, config: string): Promise<string> =>
-  must(rig, [
-    'pg_ctl',
-    '-w',
-    '-t',
-    '600',
-    '-D',
-    data,
-    '-l',
-    join(folder, 'log'),
-    '-o',
-    `-c config_file=${config}`,
-    'start',
-  ]);
 
 async function byDump(stage: Stage): Promise<void> {
   const from = await startSource(stage);

@@ -14,7 +14,7 @@ import {
   startServer,
   startStandby,
 } from '../../harness/backup/servers.ts';
-import { must, sql, stop, type Instance } from '../../harness/postgres/instance.ts';
+import { must, sql, startWith, stop, type Instance } from '../../harness/postgres/instance.ts';
 import type { Demands } from '../../harness/production/combination.ts';
 import { expectContent, readContent, unloggedRows } from '../../harness/production/content.ts';
 import { addLateTablespace, runScript, startProduction, type Production } from '../../harness/production/database.ts';
@@ -97,21 +97,6 @@ async function moveConfigurationOut(server: Production): Promise<string> {
   await startWith(server, config);
   return config;
 }
-
-const startWith = ({ rig, data, folder }: Instance, config: string) =>
-  must(rig, [
-    'pg_ctl',
-    '-D',
-    data,
-    '-w',
-    '-t',
-    '600',
-    '-l',
-    `${folder}/log`,
-    '-o',
-    `-c config_file=${config}`,
-    'start',
-  ]);
 
 async function refuseEarly(stage: Stage): Promise<void> {
   const server = await startProduction(stage, { ...small, with: ['tablespaces'] });

@@ -1,9 +1,8 @@
 // A pause of a region: nothing reacts while it lasts, and it ends without an administrator.
 import { untilHealthy, type Stage } from '../../harness/region/stage.ts';
+import { killPostmaster } from '../../harness/region/words.ts';
 import type { RegionCase } from '../../harness/suite/on-testbed.ts';
 import { expect, waitUntil } from '../../harness/waiting.ts';
-
-const killServer = ['sh', '-c', 'kill -9 $(head -n1 /var/lib/postgresql/*/main/postmaster.pid)'] as const;
 
 async function primaryOf(stage: Stage): Promise<string> {
   return (await stage.look())?.promoted[0] ?? '';
@@ -42,7 +41,7 @@ const killed: RegionCase = {
     const primary = await primaryOf(stage);
     const standby = stage.otherThan(primary);
     await stage.must(primary, pause('1h'));
-    await stage.must(primary, killServer);
+    await killPostmaster(stage, primary);
     const told = await status(stage, standby);
     expect(told.includes(`no: ${primary} was the primary, and the server there does not answer`), `the status has stale records:\n${told}`);
     const asked = await stage.on(standby, ['cfha', 'resume']);

@@ -1,4 +1,5 @@
 // A case played with a client and a look at both gates, and the tables of what came of them.
+import { alignColumns } from '../../harness/figures.ts';
 import { gtm, ports, sites, type Check, type Pair, type SiteNode } from '../../harness/sites/pair.ts';
 import type { Report } from '../../harness/testbed/client/gaps.ts';
 import { addressOf } from '../../harness/testbed/layout.ts';
@@ -106,12 +107,7 @@ export function tableText(rows: readonly Row[]): string {
     bothMs === undefined ? '?' : `${bothMs} ms`,
     [manualSteps, ...wrong.map((line) => `FAIL: ${line}`)].filter(Boolean).join('; '),
   ]);
-  return columns([heads, ...cells]);
-}
-
-function columns(lines: readonly (readonly string[])[]): string {
-  const widths = lines[0]?.map((_, column) => Math.max(...lines.map((line) => line[column]?.length ?? 0))) ?? [];
-  return lines.map((line) => line.map((cell, column) => cell.padEnd(widths[column] ?? 0)).join('  ').trimEnd()).join('\n'); // prettier-ignore
+  return alignColumns([heads, ...cells]);
 }
 
 export type Compared = Readonly<{
@@ -149,7 +145,7 @@ export function comparedText(rows: readonly Compared[]): string {
     String(landed),
   ]);
   const head = ['fault', 'rules', 'gap', 'acknowledged', 'lost', 'two ports open', 'connections to a standby'];
-  return columns([head, ...cells]);
+  return alignColumns([head, ...cells]);
 }
 
 const gapOf = (report: Report | undefined): string =>

@@ -18,7 +18,7 @@ import {
   untilTrue,
 } from '../../harness/backup/servers.ts';
 import { findFile, locateStore } from '../../harness/backup/stores.ts';
-import { promote, sql, start, stop, type Instance } from '../../harness/postgres/instance.ts';
+import { promote, setArchiveCommand, sql, start, stop, type Instance } from '../../harness/postgres/instance.ts';
 import {
   addStore,
   expectContent,
@@ -151,9 +151,7 @@ async function expireSlowly(stage: Stage): Promise<void> {
 async function failOverWithGap(stage: Stage, change?: (file: string) => void): Promise<Instance> {
   const primary = await openPast(stage);
   const standby = await startStandby(stage, primary);
-  await sql(primary, "alter system set archive_command = 'false'");
-  await sql(primary, 'select pg_reload_conf()');
-  await untilTrue(primary, "select current_setting('archive_command') = 'false'");
+  await setArchiveCommand(primary, 'false');
   await addRow(primary);
   const name = await readValue(primary, 'pg_walfile_name(pg_switch_wal())');
   await untilTrue(primary, 'select failed_count > 0 from pg_stat_archiver');

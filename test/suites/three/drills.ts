@@ -1,5 +1,5 @@
 // Endings of a region with three nodes: it loses any node, and a second one after the first has returned.
-import { allStream, readPair, type Ending, type Pair } from '../../harness/endings/ending.ts';
+import { readPair, untilAllStream, type Ending, type Pair } from '../../harness/endings/ending.ts';
 import type { Stage } from '../../harness/region/stage.ts';
 import { untilMoreRows } from '../../harness/region/survived.ts';
 import { waitForPower, waitForNextPromotion } from '../../harness/region/until.ts';
@@ -18,7 +18,7 @@ async function loseStandby(stage: Stage, { primary, standby }: Pair): Promise<vo
   await stage.testbed.power('off', standby);
   await untilMoreRows(stage, primary, 50);
   await waitForPower(stage);
-  await untilAllStream(stage);
+  await untilAllStream(stage, 240);
   const now = (await readPair(stage)).primary;
   expect(now === primary, `the loss of the standby ${standby} moved the primary from ${primary} to ${now}`);
 }
@@ -34,21 +34,13 @@ async function loseStandbyDuringCibWrite(stage: Stage, pair: Pair): Promise<void
   await loseStandby(stage, pair);
 }
 
-async function untilAllStream(stage: Stage): Promise<void> {
-  const all = async (): Promise<boolean> => {
-    const seen = await stage.look();
-    return seen !== undefined && allStream(stage, seen);
-  };
-  await waitUntil('all three stream', all, 240);
-}
-
 /** Both standbys have the same WAL, so only the command decides which one is promoted. Each node is named twice. */
 async function switchToEachNode(stage: Stage, { primary }: Pair): Promise<void> {
   const standbys = stage.nodes.filter((node) => node !== primary);
   for (const target of [...standbys, primary, ...standbys.toReversed(), primary]) {
     await stage.must(target, ['cfha', 'switchover', '--to', target, '--yes']);
     await untilMoreRows(stage, target, 50);
-    await untilAllStream(stage);
+    await untilAllStream(stage, 240);
   }
 }
 
@@ -99,7 +91,7 @@ export function drillsOf(maxLostRows: number): readonly Ending[] {
       seconds: 240,
       disrupt: async (stage, { primary }) => {
         const next = await losePrimary(stage, primary);
-        await untilAllStream(stage);
+        await untilAllStream(stage, 240);
         await losePrimary(stage, next);
       },
     },

@@ -1,5 +1,6 @@
 // The suites on real servers, played with every major version of PostgreSQL; a table shows what passed with which.
 import { root } from '../../harness/checkout.ts';
+import { alignColumns } from '../../harness/figures.ts';
 import { majorVersions, ensureInstallation, type MajorVersion } from '../../harness/postgres/installations.ts';
 import { playHere, say, type Case } from '../../harness/suite/case.ts';
 import { countsOfOutput, findUnpassed, judged, type Counts } from '../../harness/suite/counts.ts';
@@ -59,9 +60,8 @@ function formatTable(): string {
     ['PostgreSQL', ...played.map(({ what }) => what)],
     ...[...rows.values()].map(({ release, cells }) => [release, ...played.map(({ what }) => cell(cells.get(what)))]),
   ];
-  const widths = (lines[0] ?? []).map((_, i) => Math.max(...lines.map((line) => line[i]?.length ?? 0)));
-  return lines.map((line) => line.map((text, i) => text.padEnd(widths[i] ?? 0)).join('  ').trimEnd()).join('\n');
-} // prettier-ignore
+  return alignColumns(lines);
+}
 
 await runSuite<Case<undefined>>({
   cases: majorVersions.flatMap((major) =>

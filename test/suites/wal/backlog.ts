@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { readValue, sql, start, untilTrue, type Instance } from '../../harness/postgres/instance.ts';
+import { readValue, setArchiveCommand, start, untilTrue, type Instance } from '../../harness/postgres/instance.ts';
 import { crash } from '../../harness/postgres/random-history.ts';
 import type { Case } from '../../harness/suite/case.ts';
 import { installPackages } from '../../harness/suite/debian-packages.ts';
@@ -14,12 +14,6 @@ const listWaiting = ({ data }: Instance): string[] =>
   readdirSync(join(data, 'pg_wal/archive_status'))
     .flatMap((mark) => /^(\w+)\.ready$/.exec(mark)?.[1] ?? [])
     .sort();
-
-async function setArchiveCommand(one: Instance, command: string): Promise<void> {
-  await sql(one, `alter system set archive_command = '${command}'`);
-  await sql(one, 'select pg_reload_conf()');
-  await untilTrue(one, `current_setting('archive_command') = '${command}'`);
-}
 
 type Backlog = { readonly one: Instance; readonly segments: ReadonlyMap<string, Buffer> };
 

@@ -7,46 +7,15 @@ import { follow } from '../../harness/simulation/postgres/replication.ts';
 import { commit, losePower, promote, start } from '../../harness/simulation/postgres/server.ts';
 import { take } from '../../harness/simulation/queue.ts';
 import { scheduleOf } from '../../harness/simulation/schedule.ts';
-import { simulate } from '../../harness/simulation/simulate.ts';
-import { aLrm, aServer, aWorld, nodeAt, type Node, type World } from '../../harness/simulation/world.ts';
+import { aNode, simulate } from '../../harness/simulation/simulate.ts';
+import { aWorld, nodeAt, type Node, type World } from '../../harness/simulation/world.ts';
 import { shrink } from '../../tools/simulate/shrink.ts';
 
 const names = ['db1', 'db2', 'db3'];
 
-function aNode(name: string, index: number): Node {
-  const off = { frozen: false, slowDisk: false, slowCheckpointer: false, waitsForAll: false, leaving: false };
-  const not = { vip: false, powerToo: false, attributesLost: false, attributesLate: false, transition: false };
-  const rogue = { promotionFails: false, startsServer: false };
-  const numbers = { boot: 1, members: 7, view: 1, killAgentAfter: 0, clockSkew: 0, fencing: 0 };
-  return {
-    name,
-    index,
-    bit: 1 << index,
-    call: aCall(name, {}),
-    power: true,
-    stack: true,
-    evaluating: false,
-    held: [],
-    inbox: [],
-    lrm: aLrm(),
-    server: aServer(),
-    copy: firstCopy(names),
-    ...off,
-    ...not,
-    ...numbers,
-    ...rogue,
-    files: {
-      standbySignal: true,
-      hasPrimary: true,
-      ranAsStandby: false,
-      lock: false,
-      rogueLock: false,
-      notes: [],
-      repMode: undefined,
-      names: undefined,
-      included: false,
-    },
-  };
+function aMember(name: string, index: number): Node {
+  const node = aNode({ name, index, names }, scheduleOf(1), 'ours');
+  return { ...node, call: aCall(name, {}), copy: firstCopy(names), stack: true, members: 7, view: 1 };
 }
 
 let world: World;
@@ -64,7 +33,7 @@ function play(ms: number): void {
 
 beforeEach(() => {
   const schedule = { ...scheduleOf(1), nodes: 3, faults: [] };
-  world = aWorld({ schedule, variant: 'ours', told: true }, names.map(aNode));
+  world = aWorld({ schedule, variant: 'ours', told: true }, names.map(aMember));
   [db1, db2] = [nodeAt(world, 0), nodeAt(world, 1)];
 });
 

@@ -20,7 +20,7 @@ const primary: readonly Step[] = [act('start', 'n1'), act('promote', 'n1'), vip(
 const both: readonly Step[] = [...primary, act('start', 'n2')];
 const slots = { replication_slot_name: 'slot' };
 
-const notice = (type: string, operation: string, names: Readonly<Record<string, string>>) => {
+export const notice = (type: string, operation: string, names: Readonly<Record<string, string>>) => {
   const env: Record<string, string> = {
     OCF_RESKEY_CRM_meta_notify_type: type,
     OCF_RESKEY_CRM_meta_notify_operation: operation,

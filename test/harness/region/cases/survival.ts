@@ -1,13 +1,13 @@
 // What a bootstrapped region survives.
 import { withClient } from '../../testbed/client-process.ts';
 import { unhealthy } from '../seen.ts';
-import type { Stage } from '../stage.ts';
 import { untilHealthy } from '../stage.ts';
 import { expectKept, survive, untilFollows } from '../survived.ts';
 import type { RegionCase } from '../../suite/on-testbed.ts';
 import { limitTime } from '../../suite/time-limits.ts';
 import { addressOf } from '../../testbed/layout.ts';
 import { expect, staysWhile, waitUntil } from '../../waiting.ts';
+import { killPostmaster, waitUntilOffline } from '../words.ts';
 
 const plugPulled: RegionCase = {
   name: 'the primary loses its power: the standby is promoted, the old primary fenced, no acknowledged row lost',
@@ -36,7 +36,6 @@ const serverKilled: RegionCase = {
   covers: ['cleanup'],
   ends: 'otherwise',
   play: async (stage) => {
-    const kill = ['sh', '-c', 'kill -9 $(head -n1 /var/lib/postgresql/*/main/postmaster.pid)'];
     // Neither Pacemaker nor the watcher may clear the failure.
     await stage.must(stage.nodes[0], [
       'crm_resource',
@@ -49,7 +48,7 @@ const serverKilled: RegionCase = {
       '0',
     ]);
     const survived = await survive(stage, async (primary) => {
-      await stage.must(primary, kill);
+      await killPostmaster(stage, primary);
     });
     // asynchronous: a commit may be acknowledged while the WAL sender has died already (measured upstream: 1 run in 3)
     expectKept(survived, 1);
@@ -111,7 +110,7 @@ const standbyLost: RegionCase = {
     const standby = stage.otherThan(primary);
     const report = await withClient(stage.client(300), async () => {
       await stage.testbed.power('off', standby);
-      await untilGone(stage, standby);
+      await waitUntilOffline(stage, standby);
       await waitUntil(
         'a healthy region',
         async () => {
@@ -125,9 +124,5 @@ const standbyLost: RegionCase = {
     stage.say(`client: longest gap ${report.longestGap.toFixed(1)} s`);
   },
 };
-
-async function untilGone(stage: Stage, node: string): Promise<void> {
-  await waitUntil(`${node} is seen as gone`, async () => (await stage.look())?.online.includes(node) === false, 60);
-}
 
 export const regionScenarios: readonly RegionCase[] = [quiet, plugPulled, serverKilled, standbyLost, oneReturns];

@@ -3,13 +3,12 @@ import type { RegionCase } from '../../suite/on-testbed.ts';
 import { ipv6Of, ipv6PrefixLength, vipAddress } from '../../testbed/layout.ts';
 import { expect } from '../../waiting.ts';
 import { readCrmMon } from '../seen.ts';
-import { untilHealthy, withRegionFile, type Stage } from '../stage.ts';
+import { expectBootstrap, untilHealthy, withRegionFile, type Stage } from '../stage.ts';
 import { expectKept, survive, untilFollows } from '../survived.ts';
 
 /** Builds the region, takes the primary's power, and moves the primary back. */
 async function buildAndMove(stage: Stage): Promise<void> {
-  const made = await stage.bootstrap();
-  expect(made.code === 0, `exit code ${String(made.code)}\n${made.stdout}${made.stderr}`);
+  await expectBootstrap(stage, 0);
   await untilHealthy(stage, 60);
   const again = await stage.bootstrap();
   expect(again.stdout.includes('nothing was executed'), `second run:\n${again.stdout}${again.stderr}`);
@@ -26,8 +25,7 @@ async function buildAndMove(stage: Stage): Promise<void> {
   const log = await stage.must(moved.before, ['sh', '-c', 'cat /var/lib/postgresql/*/main/log/*']);
   const sinceDemotion = log.slice(log.lastIndexOf('entering standby mode'));
   expect(!sinceDemotion.includes('walreceiver due to timeout'), `${moved.before} has waited for a dead connection:\n${sinceDemotion}`);
-  const check = await stage.bootstrap('--check');
-  expect(check.code === 0, `--check: exit code ${String(check.code)}\n${check.stdout}${check.stderr}`);
+  await expectBootstrap(stage, 0, '--check');
   const verified = await stage.on('admin', [stage.cfha, 'verify', stage.region.path, '--static'], { timeoutMs: 300_000 });
   stage.say(verified.stdout);
   expect(!/critical/i.test(verified.stdout), `cfha verify --static:\n${verified.stdout}${verified.stderr}`);
@@ -93,8 +91,7 @@ export const bothFamilies: RegionCase = {
   ends: 'otherwise',
   play: async (stage) => {
     const region = withRegionFile(stage, 'both.yaml', inBothFamilies(stage.region.text));
-    const made = await region.bootstrap();
-    expect(made.code === 0, `exit code ${String(made.code)}\n${made.stdout}${made.stderr}`);
+    await expectBootstrap(region, 0);
     await untilHealthy(region, 60);
     const links = await stage.must(stage.nodes[0], ['corosync-cfgtool', '-s']);
     expect(/LINK ID 1 udp\s+addr\s*=\s*fd00:77::11/.test(links), `no second ring with IPv6:\n${links}`);
@@ -106,8 +103,7 @@ export const bothFamilies: RegionCase = {
       expectKept(moved);
       await untilHealthy(region, 60);
     }
-    const check = await region.bootstrap('--check');
-    expect(check.code === 0, `--check: exit code ${String(check.code)}\n${check.stdout}${check.stderr}`);
+    await expectBootstrap(region, 0, '--check');
   },
 };
 

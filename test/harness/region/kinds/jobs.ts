@@ -1,15 +1,13 @@
 // A region with further keys in its file, and with a WAL archive on a disk that both nodes have.
 import { once } from 'node:events';
-import { allStream } from '../../endings/ending.ts';
-import { expect, waitUntil } from '../../waiting.ts';
+import { untilAllStream } from '../../endings/ending.ts';
+import { expect } from '../../waiting.ts';
 import { withDisks } from '../disks.ts';
-import { primaryOf } from '../seen.ts';
-import { withRegionFile, type Stage } from '../stage.ts';
+import { expectBootstrap, withRegionFile, type Stage } from '../stage.ts';
 
 export async function applyRegionFile(plain: Stage, text: string): Promise<Stage> {
   const stage = withRegionFile(plain, 'jobs.yaml', text);
-  const { code, stdout, stderr } = await stage.bootstrap('--restart');
-  expect(code === 0, `cfha bootstrap: exit code ${code}\n${stdout}${stderr}`);
+  await expectBootstrap(stage, 0, '--restart');
   return stage;
 }
 
@@ -30,13 +28,7 @@ export function withArchive(plain: Stage, text: string, play: (stage: Stage) => 
 }
 
 /** Waits until the standby streams, and returns the primary. */
-export function untilPrimary(stage: Stage): Promise<string> {
-  return waitUntil(
-    'the standby streams',
-    () => stage.look().then((seen) => seen !== undefined && allStream(stage, seen) && primaryOf(seen)),
-    300,
-  );
-}
+export const untilPrimary = (stage: Stage): Promise<string> => untilAllStream(stage, 300);
 
 /** Starts cfha, and kills it when `mustDie` accepts its output so far. Returns the exit code, which is null after the kill. */
 export async function runUntil(stage: Stage, words: readonly string[], mustDie: (output: string) => boolean) {

@@ -11,7 +11,7 @@ import type { Options } from '../../suite/options.ts';
 import { addressOf } from '../../testbed/layout.ts';
 import { killProcessGroup } from '../../testbed/processes.ts';
 import { expect, untilFits, waitUntil } from '../../waiting.ts';
-import { withRegionFile, type Stage } from '../stage.ts';
+import { expectBootstrap, withRegionFile, type Stage } from '../stage.ts';
 
 export const eventCommand = '/usr/local/sbin/cfha-event';
 export const installReceiver = `printf '#!/bin/sh\\ncat >>/root/events\\n' >${eventCommand}; touch /root/events; chmod 755 ${eventCommand}`;
@@ -72,8 +72,7 @@ async function ensureMonitoring(plain: Stage): Promise<Stage> {
   const stage = withRegionFile(plain, 'monitored.yaml', plain.region.text + monitoringKey);
   if ((await stage.on(stage.nodes[0], ['test', '-e', '/etc/cfha/monitoring.json'])).code === 0) return stage;
   for (const node of stage.nodes) await stage.must(node, ['sh', '-c', installReceiver]);
-  const { code, stdout, stderr } = await stage.bootstrap();
-  expect(code === 0, `cfha bootstrap: exit code ${code}\n${stdout}${stderr}`);
+  await expectBootstrap(stage, 0);
   return stage;
 }
 

@@ -5,11 +5,12 @@ import type { RegionCase } from '../../suite/on-testbed.ts';
 import { withClient } from '../../testbed/client-process.ts';
 import { watchStartups } from '../../testbed/client/clear-startups.ts';
 import { adminAddress, vipAddress } from '../../testbed/layout.ts';
-import { expect, waitUntil } from '../../waiting.ts';
+import { expect } from '../../waiting.ts';
 import { primaryOf } from '../seen.ts';
 import { untilHealthy, withRegionFile, type Stage } from '../stage.ts';
 import { describeReport, untilMoreRows } from '../survived.ts';
 import { limitTime } from '../../suite/time-limits.ts';
+import { waitForPrimary } from '../until.ts';
 
 /** The certificate of the CA that `tls.issue: internal` creates. */
 export const locateCa = ({ region }: Stage): string => join(region.folder, 'dc1-tls/ca.crt');
@@ -46,12 +47,7 @@ async function loseDivergedPrimary(stage: Stage, primary: string): Promise<void>
   await stage.must(primary, ['pkill', '-STOP', '-f', 'postgres: .*[w]alsender']);
   await stage.must(primary, sql("select pg_logical_emit_message(false, 'here only', repeat('x', 1000000))"));
   await stage.testbed.power('off', primary);
-  const next = stage.otherThan(primary);
-  const promoted = async () => {
-    const seen = await stage.look();
-    return seen !== undefined && primaryOf(seen) === next;
-  };
-  await waitUntil(`${next} is the primary`, promoted, 120);
+  await waitForPrimary(stage, stage.otherThan(primary));
 }
 
 async function findPrimary(stage: Stage, seconds: number): Promise<string> {

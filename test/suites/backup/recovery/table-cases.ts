@@ -4,6 +4,7 @@ import { existsSync, truncateSync } from 'node:fs';
 import { join } from 'node:path';
 import { onReleases, type ToolName } from '../../../harness/backup/releases.ts';
 import {
+  archiveAll,
   expectJob,
   failOver,
   startJob,
@@ -12,7 +13,7 @@ import {
   take,
   type World,
 } from '../../../harness/backup/servers.ts';
-import { archiveSegment, configure, startArchivingPrimary } from '../../../harness/backup/stores.ts';
+import { configure, startArchivingPrimary } from '../../../harness/backup/stores.ts';
 import { openTableCommand } from '../../../harness/backup/table.ts';
 import { readValue, sql, untilTrue } from '../../../harness/postgres/instance.ts';
 import { expectOnlyPlan, stracePackage } from '../../../harness/postgres/only-plan.ts';
@@ -44,13 +45,13 @@ async function restoreFromTool(world: World, tool: ToolName): Promise<void> {
   await take(world, primary);
   await sql(primary, 'create table lost as select generate_series(1, 7) as n');
   await sql(primary, 'drop table lost');
-  const segment = await archiveSegment(primary);
-  await archiveSegment(primary);
+  const segment = await archiveAll(primary);
+  await archiveAll(primary);
   await failOver(primary, standby);
   configure(world, standby, setup);
   await sql(standby, 'alter system set wal_keep_size = 0');
   await sql(standby, 'select pg_reload_conf()');
-  await archiveSegment(standby);
+  await archiveAll(standby);
   await sql(standby, 'checkpoint');
   assert(!existsSync(join(standby.data, 'pg_wal', segment)), 'the search will not need the archive');
   await openTableCommand(world, standby).restore('lost');

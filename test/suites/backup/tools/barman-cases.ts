@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { onReleases } from '../../../harness/backup/releases.ts';
 import {
   addServer,
+  archiveAll,
   asPostgres,
   expectJob,
   flipByte,
@@ -12,13 +13,7 @@ import {
   readValue,
   type World,
 } from '../../../harness/backup/servers.ts';
-import {
-  archiveSegment,
-  configure,
-  findFile,
-  locateStore,
-  startArchivingPrimary,
-} from '../../../harness/backup/stores.ts';
+import { configure, findFile, locateStore, startArchivingPrimary } from '../../../harness/backup/stores.ts';
 import { sql, start, stop } from '../../../harness/postgres/instance.ts';
 import { addRow, expectRestore } from '../../../harness/backup/points.ts';
 import { restoreLayout } from './common-cases.ts';
@@ -46,8 +41,8 @@ async function passFailedBackup(world: World): Promise<void> {
 async function findCutFile(world: World): Promise<void> {
   const primary = await startArchivingPrimary(world, { tool, lines: ['compression = gzip'] });
   await expectJob(world, primary, { run: 'backup take' });
-  const name = await archiveSegment(primary);
-  await archiveSegment(primary);
+  const name = await archiveAll(primary);
+  await archiveAll(primary);
   await stop(primary, 'fast');
   asPostgres('barman', '--quiet', 'archive-wal', 'dc1');
   await expectJob(world, primary, { run: 'backup check', says: /have no damage/ });
@@ -73,7 +68,7 @@ async function restoreIncrementalBackup(world: World): Promise<void> {
   await expectJob(world, primary, { run: 'backup take' });
   const last = await addRow(primary);
   asPostgres('barman', '--quiet', 'backup', '--incremental=latest', '--immediate-checkpoint', 'dc1');
-  await archiveSegment(primary);
+  await archiveAll(primary);
   asPostgres('barman', '--quiet', 'archive-wal', 'dc1');
   asPostgres('barman', '--quiet', 'check-backup', 'dc1', 'latest');
   await expectJob(world, primary, { run: 'backup list', says: /incremental/ });

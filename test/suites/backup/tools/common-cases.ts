@@ -7,6 +7,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { onReleases, type ToolName } from '../../../harness/backup/releases.ts';
 import {
   addServer,
+  archiveAll,
   asPostgres,
   expectJob,
   failOver,
@@ -16,7 +17,6 @@ import {
   type World,
 } from '../../../harness/backup/servers.ts';
 import {
-  archiveSegment,
   configure,
   findFile,
   locateStore,
@@ -48,7 +48,7 @@ async function restoreAcrossFailover(world: World, tool: ToolName): Promise<void
   await stop(standby, 'fast');
   await expectRestore(world, standby, { ...last, to: 'latest' });
   await start(standby);
-  const name = await archiveSegment(standby);
+  const name = await archiveAll(standby);
   for (const command of ['take', 'prove', 'check', 'list'])
     await expectJob(world, standby, { run: `backup ${command}` });
   const segment = findFile(`${store}/**/${name}*`);
@@ -68,9 +68,9 @@ async function findDamagedWal(world: World, tool: ToolName): Promise<void> {
   const primary = await startArchivingPrimary(world, { tool, lines: uncompressed[tool] });
   await expectJob(world, primary, { run: 'backup take' });
   await addRow(primary);
-  const name = await archiveSegment(primary);
+  const name = await archiveAll(primary);
   const last = await addRow(primary);
-  await archiveSegment(primary);
+  await archiveAll(primary);
   await stop(primary, 'fast');
   await expectJob(world, primary, { run: 'backup check', says: /have no damage/ });
   const segment = findFile(`${locateStore(world)}/**/${name}*`);
@@ -89,7 +89,7 @@ async function findDamagedWal(world: World, tool: ToolName): Promise<void> {
 async function findMissingEndOfBackup(world: World, tool: ToolName): Promise<void> {
   const primary = await startArchivingPrimary(world, { tool });
   await expectJob(world, primary, { run: 'backup take' });
-  const kept = await archiveSegment(primary);
+  const kept = await archiveAll(primary);
   await expectJob(world, primary, { run: 'backup take' });
   await stop(primary, 'immediate');
   await expectJob(world, primary, { run: 'backup check', says: /have no damage/ });
@@ -120,7 +120,7 @@ export async function restoreLayout(world: World, tool: ToolName, lines: readonl
   await addRow(primary);
   await expectJob(world, primary, { run: 'backup take' });
   const last = await addRow(primary);
-  await archiveSegment(primary);
+  await archiveAll(primary);
   await expectJob(world, primary, { run: 'backup check', says: /intact/ });
   await stop(primary, 'immediate');
   rmSync(primary.data, { recursive: true });

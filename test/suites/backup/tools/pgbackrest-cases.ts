@@ -3,6 +3,7 @@ import { chmodSync, globSync, readFileSync, rmSync, truncateSync, writeFileSync 
 import { join } from 'node:path';
 import { onReleases } from '../../../harness/backup/releases.ts';
 import {
+  archiveAll,
   expectJob,
   flipByte,
   makeFolder,
@@ -10,14 +11,7 @@ import {
   startPrimary,
   type World,
 } from '../../../harness/backup/servers.ts';
-import {
-  archiveSegment,
-  configure,
-  findFile,
-  locateStore,
-  pgbackrest,
-  startArchivingPrimary,
-} from '../../../harness/backup/stores.ts';
+import { configure, findFile, locateStore, pgbackrest, startArchivingPrimary } from '../../../harness/backup/stores.ts';
 import { sql, start, stop } from '../../../harness/postgres/instance.ts';
 import { expect } from '../../../harness/waiting.ts';
 import { addRow, expectRestore } from '../../../harness/backup/points.ts';
@@ -42,8 +36,8 @@ async function useTwoRepositories(world: World): Promise<void> {
   await expectCheck(0, /intact/);
   pgbackrest('--repo=2', '--start-fast', '--type=full', 'backup');
   const last = { ...(await addRow(primary)), to: 'latest' };
-  const name = await archiveSegment(primary);
-  await archiveSegment(primary);
+  const name = await archiveAll(primary);
+  await archiveAll(primary);
   await stop(primary, 'immediate');
 
   const file = findFile(`${second}/backup/dc1/2*F/pg_data/global/1262.zst`);
@@ -92,7 +86,7 @@ async function readEachFormat(world: World): Promise<void> {
   for (const format of ['none', 'gz', 'bz2', 'lz4', 'zst']) {
     configure(world, primary, { tool, lines: [`compress-type=${format}`, 'log-level-console=detail'] });
     await sql(primary, `create table ${format}_rows as select md5(n::text) from generate_series(1, 20000) n`);
-    await archiveSegment(primary);
+    await archiveAll(primary);
   }
   const last = await addRow(primary);
   await expectRestore(world, primary, { ...last, to: 'latest' });
@@ -134,7 +128,7 @@ async function expireWalEarly(world: World): Promise<void> {
     lines: ['compress-type=lz4', 'repo1-retention-archive=1'],
   });
   await expectJob(world, primary, { run: 'backup take' });
-  await archiveSegment(primary);
+  await archiveAll(primary);
   await expectJob(world, primary, { run: 'backup take --full' });
   await expectJob(world, primary, { run: 'backup list', says: /only up to the missing/ });
   await expectJob(world, primary, { run: 'backup check', says: /without the WAL after it[^]*intact/ });

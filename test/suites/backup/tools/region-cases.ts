@@ -2,8 +2,8 @@
 import { appendFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { onReleases, type ToolName } from '../../../harness/backup/releases.ts';
-import { take, type World } from '../../../harness/backup/servers.ts';
-import { archiveSegment, startArchivingPrimary } from '../../../harness/backup/stores.ts';
+import { archiveAll, take, type World } from '../../../harness/backup/servers.ts';
+import { startArchivingPrimary } from '../../../harness/backup/stores.ts';
 import { sql, stop } from '../../../harness/postgres/instance.ts';
 import { readContent } from '../../../harness/production/content.ts';
 import { addRegion } from '../../../harness/production/restored-region.ts';
@@ -16,7 +16,7 @@ async function restoreFromTool(world: World, tool: ToolName): Promise<void> {
   await take(world, original);
   await sql(original, 'insert into rows select generate_series(1, 1000)');
   const content = await readContent(original);
-  await archiveSegment(original);
+  await archiveAll(original);
   await stop(original, 'immediate');
   rmSync(original.data, { recursive: true });
   const region = addRegion(world);

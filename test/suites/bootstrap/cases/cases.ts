@@ -1,8 +1,9 @@
 // The part "bootstrap": from bare servers to a region, interrupted, repeated, and refused where it must be.
 import { expectRefusal, tryFile, wrongFiles } from '../../../harness/bootstrap/bad-input.ts';
-import { chance, runBootstrap } from '../../../harness/bootstrap/events.ts';
+import { runBootstrap } from '../../../harness/bootstrap/events.ts';
 import { everyFinding } from '../../../harness/bootstrap/findings.ts';
 import { failure, inOneGo, secondRun } from '../../../harness/bootstrap/in-one-go.ts';
+import { randomFrom } from '../../../harness/random.ts';
 import { packaged } from '../../../harness/region/kinds/bare-servers.ts';
 import { untilHealthy, type Stage } from '../../../harness/region/stage.ts';
 import type { RegionCase } from '../../../harness/suite/on-testbed.ts';
@@ -106,7 +107,7 @@ const killed: RegionCase = {
   play: async (stage, { seed }) => {
     stage.say(`seed ${seed} (again: --seed ${seed})`);
     const goals = await plannedGoals(stage);
-    const next = chance(seed + 1);
+    const next = randomFrom(seed + 1);
     const kills = new Map<string, number>();
     for (let runs = 0; runs <= goals.length + 1; runs++) {
       const ended = await runBootstrap(stage, (goal) => {

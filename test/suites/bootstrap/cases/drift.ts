@@ -2,7 +2,7 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expectNoChange } from '../../../harness/region/node-contents.ts';
-import { untilHealthy, type Stage } from '../../../harness/region/stage.ts';
+import { expectBootstrap, untilHealthy, type Stage } from '../../../harness/region/stage.ts';
 import type { RegionCase } from '../../../harness/suite/on-testbed.ts';
 import { expect, waitUntil } from '../../../harness/waiting.ts';
 
@@ -19,21 +19,15 @@ const changes: readonly (readonly [goal: string, where: 0 | 1, script: string])[
   ['nodes/secrets', 1, 'chmod 644 /etc/cfha/fencing.password'],
 ];
 
-async function ended(stage: Stage, code: number, ...more: readonly string[]): Promise<string> {
-  const { code: found, stdout, stderr } = await stage.bootstrap(...more);
-  expect(found === code, `bootstrap ${more.join(' ')}: exit code ${String(found)}, not ${code}\n${stdout}${stderr}`);
-  return stdout + stderr;
-}
-
 async function play(stage: Stage): Promise<void> {
-  await ended(stage, 0, '--check');
+  await expectBootstrap(stage, 0, '--check');
   const before = await postmasters(stage);
   for (const [, where, script] of changes) await stage.must(stage.nodes[where], ['sh', '-euc', script]);
-  const drift = await expectNoChange(stage, 'bootstrapped', () => ended(stage, 3, '--check'));
+  const drift = await expectNoChange(stage, 'bootstrapped', () => expectBootstrap(stage, 3, '--check'));
   stage.say(drift);
   for (const [goal] of changes) expect(drift.includes(goal), `--check does not say ${goal}:\n${drift}`);
-  await ended(stage, 0);
-  await ended(stage, 0, '--check');
+  await expectBootstrap(stage, 0);
+  await expectBootstrap(stage, 0, '--check');
   expect(String(await postmasters(stage)) === String(before), 'PostgreSQL was restarted by the repair');
   await restarts(stage);
   await locked(stage);
@@ -62,7 +56,7 @@ async function locked(stage: Stage): Promise<void> {
     const holds = async () =>
       (await stage.on(stage.nodes[1], ['cat', '/run/cfha-region.holder'])).stdout.includes('anna');
     await waitUntil('the lock is held', holds, 10);
-    const text = await ended(stage, 2);
+    const text = await expectBootstrap(stage, 2);
     expect(text.includes('HOST_LOCKED') && text.includes('anna'), `it does not say who:\n${text}`);
   } finally {
     child.kill('SIGKILL');

@@ -1,9 +1,7 @@
 // A region for which everything is prepared that can be: disks for the data, a shared WAL archive, routes, logrotate.
-import { writeFileSync } from 'node:fs';
-import { join } from 'node:path';
 import { expectRefusal } from '../../../harness/bootstrap/bad-input.ts';
 import { withDisks, type Disk } from '../../../harness/region/disks.ts';
-import { untilHealthy, type Stage } from '../../../harness/region/stage.ts';
+import { untilHealthy, withRegionFile, type Stage } from '../../../harness/region/stage.ts';
 import type { RegionCase } from '../../../harness/suite/on-testbed.ts';
 import { expect, waitUntil } from '../../../harness/waiting.ts';
 
@@ -18,9 +16,7 @@ function prepared(text: string, device = '/dev/data'): string {
 
 /** Runs bootstrap with a file of its own beside the right one. */
 async function run(stage: Stage, text: string, ...more: readonly string[]) {
-  const path = join(stage.region.folder, 'prepared.yaml');
-  writeFileSync(path, text);
-  const { code, stdout, stderr } = await stage.on('admin', [stage.cfha, 'bootstrap', path, ...more]);
+  const { code, stdout, stderr } = await withRegionFile(stage, 'prepared.yaml', text).bootstrap(...more);
   return { code, text: stdout + stderr };
 }
 

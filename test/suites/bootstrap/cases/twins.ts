@@ -1,7 +1,5 @@
 // The same file twice: what differs between two regions is what differs between their files.
-import { writeFileSync } from 'node:fs';
-import { join } from 'node:path';
-import { begin, untilHealthy, type Stage } from '../../../harness/region/stage.ts';
+import { begin, untilHealthy, withRegionFile, type Stage } from '../../../harness/region/stage.ts';
 import type { RegionCase } from '../../../harness/suite/on-testbed.ts';
 import { expect } from '../../../harness/waiting.ts';
 
@@ -29,9 +27,7 @@ async function configuration(stage: Stage): Promise<string> {
 }
 
 async function built(stage: Stage, text: string): Promise<string> {
-  const path = join(stage.region.folder, 'twin.yaml');
-  writeFileSync(path, text);
-  const made = await stage.on('admin', [stage.cfha, 'bootstrap', path]);
+  const made = await withRegionFile(stage, 'twin.yaml', text).bootstrap();
   expect(made.code === 0, `exit code ${String(made.code)}\n${made.stdout}${made.stderr}`);
   return configuration(stage);
 }

@@ -17,8 +17,9 @@ import { serverStatusSql, readServerStatus } from '../../../../lib/postgres/serv
 import { queryTimelineHistory } from '../../../../lib/postgres/wal/walsender.ts';
 import { parseServerWalState, serverWalStateSql } from '../../../../wal/required-wal.ts';
 import { postgresPrograms } from '../../../harness/agent/programs.ts';
+import { int32, message } from '../../../harness/postgres/wire.ts';
 import { hostileDatabase, type HostileDatabase } from '../role/server.ts';
-import { flood, message } from './asking-server.ts';
+import { flood } from './asking-server.ts';
 import { expectThat, type Case } from './case.ts';
 import { healthStateSql, readHealthState } from '../../../../lib/postgres/server/health-state.ts';
 import { certificateSql, readCertificateExpiry } from '../../../../status/collect/server/certificate.ts';
@@ -42,12 +43,6 @@ const values: Readonly<Record<string, string | undefined>> = {
 export type Change = {
   readonly at: number;
   readonly with: 'nothing else' | 'huge' | 'notices without end' | { readonly value: string | undefined };
-};
-
-const int32 = (value: number): Buffer => {
-  const bytes = Buffer.alloc(4);
-  bytes.writeInt32BE(value);
-  return bytes;
 };
 
 /** Columns are counted over all answers of all connections. */

@@ -2,6 +2,7 @@
 import { createServer, type Socket } from 'node:net';
 import { TLSSocket } from 'node:tls';
 import { selfSigned } from '../../../harness/postgres/certificate.ts';
+import { int32, message, ready, welcome } from '../../../harness/postgres/wire.ts';
 
 /** What it sends, message by message; the next one when the client has answered. `start TLS` only for a client that asks. */
 export type Manner = {
@@ -20,36 +21,23 @@ export type AskingServer = {
   readonly close: () => void;
 };
 
-const int32 = (value: number): Buffer => {
-  const bytes = Buffer.alloc(4);
-  bytes.writeInt32BE(value);
-  return bytes;
-};
-
-export function message(type: string, ...parts: readonly (Buffer | string)[]): Buffer {
-  const body = Buffer.concat(parts.map((part) => Buffer.from(part)));
-  return Buffer.concat([Buffer.from(type), int32(body.length + 4), body]);
-}
-
 const request = (number: number, rest: Buffer | string = ''): Buffer => message('R', int32(number), rest);
 const inClearText = request(3);
 const asMd5 = request(5, 'salt');
 const sasl = request(10, 'SCRAM-SHA-256\0\0');
-const ready = message('Z', 'I');
-const letIn = Buffer.concat([request(0), message('K', int32(1), int32(1)), ready]);
 const notice = message('N', 'SNOTICE\0VNOTICE\0C00000\0MPlease wait.\0\0');
 
 export const manners: readonly Manner[] = [
-  { name: 'clear text', says: [inClearText, letIn] },
-  { name: 'md5', says: [asMd5, letIn] },
-  { name: 'SCRAM, and then clear text', says: [sasl, inClearText, letIn] },
-  { name: 'clear text behind a notice, in pieces', says: [Buffer.concat([notice, inClearText.subarray(0, 3)]), inClearText.subarray(3), letIn] },
-  { name: 'clear text in a message that claims to be longer', says: [message('R', int32(3), Buffer.alloc(40)), letIn] },
+  { name: 'clear text', says: [inClearText, welcome] },
+  { name: 'md5', says: [asMd5, welcome] },
+  { name: 'SCRAM, and then clear text', says: [sasl, inClearText, welcome] },
+  { name: 'clear text behind a notice, in pieces', says: [Buffer.concat([notice, inClearText.subarray(0, 3)]), inClearText.subarray(3), welcome] },
+  { name: 'clear text in a message that claims to be longer', says: [message('R', int32(3), Buffer.alloc(40)), welcome] },
   { name: 'clear text after it has let the client in', says: [Buffer.concat([request(0), inClearText, ready]), ready] },
-  { name: 'clear text behind TLS', says: [inClearText, letIn], tls: true },
-  { name: 'md5 behind TLS', says: [asMd5, letIn], tls: true },
+  { name: 'clear text behind TLS', says: [inClearText, welcome], tls: true },
+  { name: 'md5 behind TLS', says: [asMd5, welcome], tls: true },
   { name: 'SCRAM without end', says: [sasl], floods: true },
-  { name: 'crypt and GSSAPI, which are no methods here', says: [request(4, 'xy'), request(7), letIn] },
+  { name: 'crypt and GSSAPI, which are no methods here', says: [request(4, 'xy'), request(7), welcome] },
 ]; // prettier-ignore
 
 export function askingServer({ says, tls, floods }: Manner): Promise<AskingServer> {

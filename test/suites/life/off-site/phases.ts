@@ -9,7 +9,7 @@ import { runUntil, untilPrimary } from '../../../harness/region/kinds/jobs.ts';
 import { sqlOn } from '../../../harness/region/several.ts';
 import { expectBootstrap, withRegionFile, type Stage } from '../../../harness/region/stage.ts';
 import { waitForPrimary } from '../../../harness/region/until.ts';
-import { shell, whileFailuresLast } from '../../../harness/region/words.ts';
+import { killPostmaster, shell, whileFailuresLast } from '../../../harness/region/words.ts';
 import { offerPackages } from '../../../harness/testbed/disks/packages.ts';
 import { adminAddress } from '../../../harness/testbed/layout.ts';
 import { expect, untilFits } from '../../../harness/waiting.ts';
@@ -109,7 +109,7 @@ export async function failOverWithoutS3({ plain: stage, s3 }: Site): Promise<voi
   await sqlOn(stage, former, 'select pg_switch_wal()');
   await untilStatus(stage, former, (text) => text.includes('ARCHIVE_FAILING'));
   await whileFailuresLast(stage, former, async () => {
-    await shell(stage, former, `kill -KILL "$(head -n 1 ${stage.paths.data}/postmaster.pid)"`);
+    await killPostmaster(stage, former);
     await waitForPrimary(stage, stage.otherThan(former), 300);
     await s3.start();
   });

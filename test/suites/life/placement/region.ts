@@ -4,7 +4,7 @@ import { locateCa } from '../../../harness/region/kinds/tls.ts';
 import { withTls } from '../../../harness/region/kinds/tls.ts';
 import { expectBootstrap, untilHealthy, withRegionFile, type Stage } from '../../../harness/region/stage.ts';
 import { waitForPrimary } from '../../../harness/region/until.ts';
-import { shell, sql, whileFailuresLast } from '../../../harness/region/words.ts';
+import { killPostmaster, shell, sql, whileFailuresLast } from '../../../harness/region/words.ts';
 import { expectNoLoss, whileUndisturbed } from '../../../harness/region/writing.ts';
 import type { RegionCase } from '../../../harness/suite/on-testbed.ts';
 import { vipAddress } from '../../../harness/testbed/layout.ts';
@@ -58,7 +58,7 @@ async function followLag(stage: Stage): Promise<void> {
 async function failOverAndReturn(stage: Stage): Promise<void> {
   await shell(stage, 'db2', 'mkdir -p /var/lib/cfha; touch /var/lib/cfha/drills');
   await whileFailuresLast(stage, 'db2', async () => {
-    await shell(stage, 'db1', `kill -KILL "$(head -1 ${stage.paths.data}/postmaster.pid)"`);
+    await killPostmaster(stage, 'db1');
     await waitForPrimary(stage, 'db2', 240);
     await untilStatus(stage, /Readers: .*\(db2, the primary\)/);
   });

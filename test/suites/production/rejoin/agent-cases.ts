@@ -13,6 +13,7 @@ import {
   untilReplayed,
 } from '../../../harness/backup/servers.ts';
 import { follow, promote, sql, stop, type Instance } from '../../../harness/postgres/instance.ts';
+import { archiveCommits } from '../../../harness/production/backups.ts';
 import type { WalPlace } from '../../../harness/production/combination.ts';
 import { expectContent, readContent, unloggedRows } from '../../../harness/production/content.ts';
 import {
@@ -28,7 +29,7 @@ import { mountVolume, type ProductionCase, type Stage } from '../../../harness/p
 import { startStandbyNode, type Standby } from '../../../harness/production/standby.ts';
 import { must } from '../../../harness/testbed/processes.ts';
 import { expect } from '../../../harness/waiting.ts';
-import { archiveCommits, expectStart, placeAgent, type Method, type Pair } from './pair.ts';
+import { expectStart, placeAgent, type Method, type Pair } from './pair.ts';
 
 /** A role as bootstrap makes it, which may not measure a tablespace. */
 const replicatorSql = `CREATE ROLE cloner LOGIN REPLICATION; GRANT EXECUTE ON FUNCTION pg_ls_dir(text, boolean, boolean),

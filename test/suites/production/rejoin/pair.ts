@@ -4,8 +4,7 @@ import { join } from 'node:path';
 import { record } from '../../../harness/agent/pacemaker.ts';
 import { act, file } from '../../../harness/agent/scenario.ts';
 import { makeSide, nodeFolder } from '../../../harness/agent/side.ts';
-import { untilTrue } from '../../../harness/backup/servers.ts';
-import { sql, type Instance } from '../../../harness/postgres/instance.ts';
+import type { Instance } from '../../../harness/postgres/instance.ts';
 import { expectOnlyChanges } from '../../../harness/production/guard.ts';
 import type { Stage } from '../../../harness/production/stage.ts';
 import { expect } from '../../../harness/waiting.ts';
@@ -41,12 +40,6 @@ export async function placeAgent(
     return { code, log: readFileSync(join(nodeFolder(side, 'n1'), 'agent.log'), 'utf8') };
   };
   return { tmpdir: join(nodeFolder(side, 'n1'), 'tmp'), start };
-}
-
-/** Returns when the archive has every commit. */
-export async function archiveCommits(primary: Instance): Promise<void> {
-  await sql(primary, 'select pg_switch_wal()');
-  await untilTrue(primary, "select count(*) = 0 from pg_ls_archive_statusdir() where name ~ 'ready'");
 }
 
 /** Without `says`, expects a success without a note. */

@@ -10,9 +10,10 @@ import {
   untilReplayed,
 } from '../../../harness/backup/servers.ts';
 import { must, promote, sql, stop, type Instance } from '../../../harness/postgres/instance.ts';
+import { archiveCommits } from '../../../harness/production/backups.ts';
 import { mountVolume, type ProductionCase, type Stage } from '../../../harness/production/stage.ts';
 import { expect } from '../../../harness/waiting.ts';
-import { archiveCommits, expectStart, placeAgent, type Agent, type Method, type Pair } from './pair.ts';
+import { expectStart, placeAgent, type Agent, type Method, type Pair } from './pair.ts';
 
 /** A checkpoint keeps only two segments. */
 const shortMemory = 'wal_keep_size = 2MB\nmax_wal_size = 1GB\ncheckpoint_timeout = 1h\nwal_recycle = off';

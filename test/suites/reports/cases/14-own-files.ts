@@ -2,19 +2,8 @@
 import { chownSync, lstatSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Cluster } from '../../../harness/agent/cluster.ts';
-import {
-  act,
-  configure,
-  fault,
-  file,
-  folder,
-  join_,
-  leave,
-  monitor,
-  vip,
-  work,
-  type Step,
-} from '../../../harness/agent/scenario.ts';
+import { act, configure, fault, file, folder, monitor, vip, type Step } from '../../../harness/agent/scenario.ts';
+import { apart } from '../../../harness/agent/scenarios/parted.ts';
 import { dataFolder } from '../../../harness/agent/side.ts';
 import { expect } from '../../../harness/waiting.ts';
 import type { ServersCase } from '../case.ts';
@@ -40,22 +29,11 @@ const diverged: readonly Step[] = [
   vip('n1'),
   act('start', 'n2'),
 ];
-const parted: readonly Step[] = [
-  act('stop', 'n2'),
-  work('n1'),
-  leave('n1'),
-  vip(undefined),
-  act('start', 'n2'),
-  act('promote', 'n2'),
-  vip('n2'),
-  work('n2'),
-  join_('n1'),
-];
 
 async function part(pair: Cluster): Promise<void> {
   await pair.must(0, ...diverged);
   await pair.must(8, monitor('n1'));
-  await pair.must(0, ...parted);
+  await pair.must(0, ...apart());
 }
 
 async function expectOwn(pair: Cluster): Promise<void> {

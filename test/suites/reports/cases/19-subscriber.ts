@@ -1,5 +1,6 @@
 // A subscriber outside the region, through switchovers, killed primaries and lost standbys, on PostgreSQL 17.
-import { readdirSync, readFileSync } from 'node:fs';
+import { readdirSync } from 'node:fs';
+import { parentOf, readProc } from '../../../harness/agent/call.ts';
 import type { Cluster } from '../../../harness/agent/cluster.ts';
 import {
   configure,
@@ -107,14 +108,8 @@ class Feed {
 
 /** The WAL receiver of a node's server. */
 function receiverOf(region: Cluster, node: string): number {
-  const isReceiver = (pid: string): boolean => {
-    try {
-      const parent = /\) \S (\d+)/.exec(readFileSync(`/proc/${pid}/stat`, 'utf8'))?.[1];
-      return Number(parent) === region.postmaster(node) && readFileSync(`/proc/${pid}/cmdline`, 'utf8').includes('walreceiver'); // prettier-ignore
-    } catch {
-      return false; // it has ended
-    }
-  };
+  const isReceiver = (pid: string): boolean =>
+    parentOf(pid) === region.postmaster(node) && readProc(pid, 'cmdline').includes('walreceiver');
   const pid = readdirSync('/proc').find((name) => /^\d+$/.test(name) && isReceiver(name));
   if (pid === undefined) throw new Error(`${node} has no WAL receiver`);
   return Number(pid);

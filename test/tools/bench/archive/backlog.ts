@@ -6,14 +6,13 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { Rig } from '../../../harness/agent/side.ts';
 import { asPostgres, makeFolder } from '../../../harness/backup/servers.ts';
 import { figure, type Figure, type Goal } from '../../../harness/figures.ts';
-import { must, readLog, sql } from '../../../harness/postgres/instance.ts';
+import { must, readLog, setArchiveCommand, sql } from '../../../harness/postgres/instance.ts';
 import {
   createRepository,
   formatPgbackrestArchiving,
   measureMegabytes,
   measureSeconds,
   onArchiveStage,
-  setArchiveCommand,
   type ArchiveStage,
 } from './stage.ts';
 

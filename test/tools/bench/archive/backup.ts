@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import type { Rig } from '../../../harness/agent/side.ts';
 import { addServer, expectJob, startServer, take } from '../../../harness/backup/servers.ts';
 import { figure, type Figure } from '../../../harness/figures.ts';
-import { must, port, stop, untilTrue, type Instance } from '../../../harness/postgres/instance.ts';
+import { must, port, setArchiveCommand, stop, untilTrue, type Instance } from '../../../harness/postgres/instance.ts';
 import {
   createRepository,
   formatPgbackrestArchiving,
@@ -13,7 +13,6 @@ import {
   measureSeconds,
   onArchiveStage,
   runPgbackrest,
-  setArchiveCommand,
   type ArchiveStage,
 } from './stage.ts';
 

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { makeFolder, makeWorld, startPrimary, stopWorld, type World } from '../../../harness/backup/servers.ts';
 import type { Rig } from '../../../harness/agent/side.ts';
-import { sql, untilTrue, type Instance } from '../../../harness/postgres/instance.ts';
+import type { Instance } from '../../../harness/postgres/instance.ts';
 
 export type ArchiveStage = { readonly world: World; readonly primary: Instance };
 
@@ -22,12 +22,6 @@ export async function onArchiveStage<T>(
     await stopWorld(world);
     rmSync(world.root, { recursive: true, force: true });
   }
-}
-
-export async function setArchiveCommand(primary: Instance, command: string): Promise<void> {
-  await sql(primary, `alter system set archive_command = '${command}'`);
-  await sql(primary, 'select pg_reload_conf()');
-  await untilTrue(primary, `current_setting('archive_command') = '${command}'`);
 }
 
 const listPgbackrestWords = ({ root }: World) => ['pgbackrest', `--config=${root}/pgbackrest.conf`, '--stanza=bench'];

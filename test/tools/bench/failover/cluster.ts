@@ -1,6 +1,5 @@
 // What the bench needs of a booted subject.
 import type { Stage } from '../../../harness/region/stage.ts';
-import { data, shell } from '../../../harness/region/words.ts';
 import type { Subject, Work } from './rows.ts';
 
 export type Cluster = Readonly<{
@@ -17,6 +16,3 @@ export type Cluster = Readonly<{
   /** Whether the subject would promote this streaming standby. Undefined if its former primary never returns as one by itself. */
   isEligible?: (standby: string) => Promise<boolean>;
 }>;
-
-export const killPostmaster = (stage: Stage, node: string): Promise<string> =>
-  shell(stage, node, `kill -KILL $(head -n1 ${data}/postmaster.pid)`);

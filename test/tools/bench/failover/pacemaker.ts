@@ -6,10 +6,10 @@ import { parseJournal } from '../../../../verify/measure/phases.ts';
 import { mendShellfuncs } from '../../../harness/migration/by-hand.ts';
 import { readCrmMon, type Seen } from '../../../harness/region/seen.ts';
 import { begin, untilHealthy, type Stage } from '../../../harness/region/stage.ts';
-import { shell, stopNode } from '../../../harness/region/words.ts';
+import { killPostmaster, shell, stopNode } from '../../../harness/region/words.ts';
 import { sleep } from '../../../harness/testbed/processes.ts';
 import { waitUntil } from '../../../harness/waiting.ts';
-import { killPostmaster, type Cluster } from './cluster.ts';
+import type { Cluster } from './cluster.ts';
 import type { Patroni, Subject, Work } from './rows.ts';
 
 type Agent = Exclude<Subject, Patroni>;

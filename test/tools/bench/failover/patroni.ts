@@ -1,10 +1,10 @@
 // Patroni as a subject, on the nodes of the plain pair.
 import type { Stage } from '../../../harness/region/stage.ts';
-import { shell, sql } from '../../../harness/region/words.ts';
+import { killPostmaster, shell, sql } from '../../../harness/region/words.ts';
 import { addressOf } from '../../../harness/testbed/layout.ts';
 import { sleep } from '../../../harness/testbed/processes.ts';
 import { expect, waitUntil } from '../../../harness/waiting.ts';
-import { killPostmaster, type Cluster } from './cluster.ts';
+import type { Cluster } from './cluster.ts';
 import { startEtcd } from './etcd.ts';
 import { ensurePackages } from './patroni-packages.ts';
 import { createDatabase, installPatroni, restPort, timings } from './patroni-setup.ts';

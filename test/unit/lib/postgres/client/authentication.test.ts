@@ -1,13 +1,7 @@
 import { describe, expect, it } from '@jest/globals';
 import { AuthenticationReader, type PasswordMethod } from '../../../../../lib/postgres/client/authentication.ts';
+import { int32, message } from '../../../../harness/postgres/wire.ts';
 
-const int32 = (value: number): Buffer => {
-  const bytes = Buffer.alloc(4);
-  bytes.writeInt32BE(value);
-  return bytes;
-};
-const message = (type: string, body: Buffer): Buffer =>
-  Buffer.concat([Buffer.from(type), int32(body.length + 4), body]);
 const request = (number: number, rest = ''): Buffer => message('R', Buffer.concat([int32(number), Buffer.from(rest)]));
 const scram = [request(10, 'SCRAM-SHA-256\0\0'), request(11, 'r=x,s=y,i=4096'), request(12, 'v=z')];
 

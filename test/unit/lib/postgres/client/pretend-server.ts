@@ -2,19 +2,10 @@
 // https://www.postgresql.org/docs/current/protocol-message-formats.html
 import { createServer, type Server } from 'node:net';
 import { join } from 'node:path';
+import { int16, int32, message, ready, text, welcome } from '../../../../harness/postgres/wire.ts';
 
 type Value = string | number | boolean | null;
 export type Answer = Readonly<Record<string, Value>> | { readonly sqlState: string };
-
-const int16 = (value: number): Buffer => Buffer.from([(value >> 8) & 0xff, value & 0xff]);
-const int32 = (value: number): Buffer => Buffer.concat([int16(value >> 16), int16(value)]);
-const text = (value: string): Buffer => Buffer.from(`${value}\0`);
-function message(type: string, ...parts: readonly Buffer[]): Buffer {
-  const body = Buffer.concat(parts);
-  return Buffer.concat([Buffer.from(type), int32(body.length + 4), body]);
-}
-const ready = message('Z', Buffer.from('I'));
-const welcome = Buffer.concat([message('R', int32(0)), message('K', int32(1), int32(1)), ready]);
 
 /** The type's number in pg_type. */
 const typeOf = (value: Value): number => (typeof value === 'boolean' ? 16 : typeof value === 'number' ? 23 : 25);

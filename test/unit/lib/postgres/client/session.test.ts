@@ -6,6 +6,7 @@ import { afterEach, beforeEach, describe, expect, it } from '@jest/globals';
 import { getOwnIdentity } from '../../../../../lib/host/identity.ts';
 import { createPersistentSession } from '../../../../../lib/postgres/client/persistent-session.ts';
 import { query, type ConnectionTarget } from '../../../../../lib/postgres/client/session.ts';
+import { int16, int32, message, ready, text, welcome } from '../../../../harness/postgres/wire.ts';
 
 let folder: string;
 let server: Server | undefined;
@@ -16,15 +17,6 @@ afterEach(() => {
   rmSync(folder, { recursive: true });
 });
 
-const int16 = (value: number): Buffer => Buffer.from([(value >> 8) & 0xff, value & 0xff]);
-const int32 = (value: number): Buffer => Buffer.concat([int16(value >> 16), int16(value)]);
-const text = (value: string): Buffer => Buffer.from(`${value}\0`);
-function message(type: string, ...parts: readonly Buffer[]): Buffer {
-  const body = Buffer.concat(parts);
-  return Buffer.concat([Buffer.from(type), int32(body.length + 4), body]);
-}
-const ready = message('Z', Buffer.from('I'));
-const welcome = Buffer.concat([message('R', int32(0)), message('K', int32(1), int32(1)), ready]);
 const column = (name: string, type: number): Buffer =>
   message('T', int16(1), text(name), int32(0), int16(0), int32(type), int16(-1), int32(-1), int16(0));
 const row = (value: string): Buffer => message('D', int16(1), int32(Buffer.byteLength(value)), Buffer.from(value));
