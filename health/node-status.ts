@@ -2,9 +2,10 @@
 import { selectRegion } from '../lib/pacemaker/status-record.ts';
 import { listRecordedProblems, selectSite } from '../lib/pair/site-record.ts';
 import { findCurrentMissingBytes, type HealthState } from '../lib/postgres/server/health-state.ts';
-import { findServerWarnings } from '../lib/postgres/server/warnings.ts';
+import type { Warning } from '../status/judge/finding.ts';
+import { findServerWarnings } from '../status/judge/servers/warnings.ts';
 import { isSameNode } from '../lib/pacemaker/node-name.ts';
-import type { Warning } from '../meta/status-problems.ts';
+import { wordFinding, type Worded } from '../status/report/wording.ts';
 import { isWritable, type HealthCheckResult } from './answer.ts';
 
 /** Returns the body of /status. `host` is used as the node's name if cfha-status.service has saved no status of the region. */
@@ -38,7 +39,7 @@ function buildServerFields(checkResult: HealthCheckResult, node: string) {
 }
 
 /** The primary cannot tell a reader's delay from a lag, but the region's status can. */
-function isIntendedLag({ code, node = '' }: Warning, { record }: HealthCheckResult): boolean {
+function isIntendedLag({ code, node = '' }: Worded<Warning>, { record }: HealthCheckResult): boolean {
   const nodes = selectRegion(record)?.nodes ?? [];
   return code === 'STANDBY_LAGGING' && nodes.some((one) => one.replay_on_time === true && isSameNode(one.name, node));
 }
@@ -50,6 +51,6 @@ function buildRoleLagAndWarnings(state: HealthState, node: string) {
     timeline: state.server.timeline,
     lag_bytes: findCurrentMissingBytes(state) ?? null,
     replay_lag_bytes: state.lagBytes ?? null,
-    warnings: findServerWarnings(state, node),
+    warnings: findServerWarnings(state, node).map(wordFinding),
   };
 }

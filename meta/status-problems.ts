@@ -187,14 +187,6 @@ export const unknownWriteCode = 'WRITE_UNTESTED' satisfies ProblemCode;
 
 export type ProblemCode = keyof typeof statusProblems;
 
-/** A problem of a region with its exact remedy. `node`: the node that the problem is about. */
-export type Problem = {
-  readonly code: ProblemCode;
-  readonly node?: string | undefined;
-  readonly says: string;
-  readonly todo: string;
-};
-
 /** Conditions that need an administrator, although clients can write and a failover works. With any of them, `cfha status` exits with 3. */
 export const statusWarnings = {
   ARCHIVE_FAILING: [
@@ -292,8 +284,8 @@ export const statusWarnings = {
   ],
 } as const satisfies Readonly<Record<string, ProblemText>>;
 
-/** A warning of `cfha status`. CERTIFICATE_EXPIRES is a `Problem` if a standby verifies the certificate, and otherwise a `Warning`. */
-export type Warning = Omit<Problem, 'code'> & { readonly code: keyof typeof statusWarnings | 'CERTIFICATE_EXPIRES' };
+/** CERTIFICATE_EXPIRES is a problem if a standby verifies the certificate, and otherwise a warning. */
+export type WarningCode = keyof typeof statusWarnings | 'CERTIFICATE_EXPIRES';
 
 /** The smallest acceptable safe_wal_size of a replication slot, for the warning and for its alert. */
 export const minSlotSafeBytes: number = 512 * 1024 ** 2;

@@ -3,6 +3,8 @@
 import { accessSync, constants } from 'node:fs';
 import { isMissing } from '../lib/host/files/disk.ts';
 import { explainState, type Explanation } from '../agent/explain.ts';
+import type { Problem } from '../status/judge/finding.ts';
+import type { Worded } from '../status/report/wording.ts';
 import { formatDecisionFacts } from './decision-facts.ts';
 import { takeSnapshot, type ActionCache } from '../agent/look/look.ts';
 import { addStartFacts, readRejoinFacts } from '../agent/look/rejoin-facts.ts';
@@ -29,7 +31,6 @@ import type { Output } from '../lib/host/terminal.ts';
 import { isPostgresAgent } from '../meta/agent-names.ts';
 import { formatReason } from '../agent/reasons.ts';
 import { readBlockingFencings } from '../status/collect/fencing/history.ts';
-import type { Problem } from '../meta/status-problems.ts';
 import { describeSystemError } from '../lib/host/system-error.ts';
 
 type ExplainOptions = {
@@ -100,7 +101,7 @@ export async function explainCommand(options: ExplainOptions, env: Environment, 
 }
 
 function formatResult(
-  explanation: Explanation & { readonly failedFencings: readonly Problem[] },
+  explanation: Explanation & { readonly failedFencings: readonly Worded<Problem>[] },
   { json }: ExplainOptions,
   env: Environment,
 ): string {
@@ -110,7 +111,7 @@ function formatResult(
     : formatExplanation(explanation, failure) + explanation.failedFencings.map(formatFailedFencing).join('');
 }
 
-const formatFailedFencing = ({ says, todo }: Problem): string => `\nFencing works: ${says}\nTo do: ${todo}\n`;
+const formatFailedFencing = ({ says, todo }: Worded<Problem>): string => `\nFencing works: ${says}\nTo do: ${todo}\n`;
 
 type AgentEnvironmentResult =
   { readonly environment: Environment } | { readonly problem: string; readonly exitCode: number };

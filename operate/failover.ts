@@ -3,6 +3,7 @@ import type { Argv } from '../lib/host/processes/exec.ts';
 import { writeAttributeArgv } from '../lib/pacemaker/attributes.ts';
 import { attributes } from '../meta/attributes.ts';
 import { isSameNode } from '../lib/pacemaker/node-name.ts';
+import { findStandbySiteObjection } from '../status/judge/advice/no-primary.ts';
 import { findMaintenanceObjection } from '../status/judge/cluster/pause-text.ts';
 import { findNewFailure } from './failed-step.ts';
 import {
@@ -26,7 +27,6 @@ import {
   type NodeView,
   type View,
 } from '../lib/pacemaker/cib/region-view.ts';
-import { findStandbySiteObjection } from '../status/judge/nodes/node-problems.ts';
 import { quorumRemedy } from '../meta/status-problems.ts';
 import { awaitsFencing, describeConfirmOff } from '../status/judge/fencing/failed-fencing.ts';
 import {

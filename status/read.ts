@@ -1,8 +1,8 @@
 // Reads the state of a region on one of its nodes: the CIB, the local server, and what the other nodes have published.
 import type { Exec } from '../lib/host/processes/exec.ts';
 import { collectStatusFacts } from './collect/facts.ts';
-import { addPeerProblemWarnings } from './judge/node-reports.ts';
-import { judgeRegion, type RegionStatus } from './judge/region-status.ts';
+import { addPeerProblemWarnings } from './report/node-reports.ts';
+import { judgeRegion, type RegionStatus } from './report/region-status.ts';
 import type { View } from '../lib/pacemaker/cib/region-view.ts';
 import { readRegion } from './collect/cib-query.ts';
 import { buildRegionState, type RegionState } from './report/region-state.ts';

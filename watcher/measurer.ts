@@ -50,7 +50,7 @@ export function startMeasuring(
     roles = describeRoles(context);
     const role = topic.perRole === true ? findNode(context.view, context.node)?.role : undefined;
     try {
-      entry = { value: await measure(context), role };
+      entry = { value: await measure(context), role, within: Math.ceil((intervalMs + limitMs) / 1000) };
       dueMs = readClockMs() + intervalMs;
     } catch (error) {
       entry = { failure: formatErrorMessage(error) };

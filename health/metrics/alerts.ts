@@ -2,7 +2,7 @@
 // generated from this table. The Prometheus targets of each region need a label `region`, as docs/reference/metrics.md shows. Pure.
 import { lagLimits } from '../../lib/postgres/lag-limits.ts';
 import { formatSize } from '../../lib/units/size.ts';
-import { statusProblems, minSlotSafeBytes, type ProblemCode, type Warning } from '../../meta/status-problems.ts';
+import { statusProblems, minSlotSafeBytes, type ProblemCode, type WarningCode } from '../../meta/status-problems.ts';
 import { siteProblems, type SiteProblemCode } from '../../meta/site-problems.ts';
 import { maxJobAgeSeconds } from '../../meta/job-results.ts';
 
@@ -15,7 +15,7 @@ export type AlertDeclaration = {
   readonly seconds: number;
   readonly says: string;
   /** The code under which `cfha status` reports the same problem. docs/messages.md has the remedy for each code. */
-  readonly code: ProblemCode | Warning['code'] | SiteProblemCode;
+  readonly code: ProblemCode | WarningCode | SiteProblemCode;
   /** How to trigger the alert in a test region. */
   readonly drill: string;
 };

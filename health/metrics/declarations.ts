@@ -4,7 +4,7 @@ import { statusProblems } from '../../meta/status-problems.ts';
 import { programVersion } from '../../meta/program-version.ts';
 import { selectRegion } from '../../lib/pacemaker/status-record.ts';
 import { isWritable } from '../answer.ts';
-import { isArchiveFailing } from '../../lib/postgres/server/warnings.ts';
+import { isArchiveFailing } from '../../status/judge/servers/warnings.ts';
 import { createSample, listSamples, createRegionReader, createServerReader } from './samples.ts';
 import { createSummaryReader, type MetricDeclaration } from './samples.ts';
 import { nodeMetrics } from './node-declarations.ts';

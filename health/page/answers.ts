@@ -1,5 +1,5 @@
 // Draws the verdict, the advice and the answers of `cfha status`. Pure.
-import type { Answer } from '../../status/present/status-text.ts';
+import type { StatusLine } from '../../status/present/status-text.ts';
 import { element as e, type Content, type Html } from './html.ts';
 import { drawSign, type Tone } from './parts.ts';
 import type { Summary } from './summary.ts';
@@ -26,7 +26,7 @@ export function drawAnswers({ answers }: Summary): Html {
   );
 }
 
-function drawRow({ label, texts }: Answer): Content {
+function drawRow({ label, texts }: StatusLine): Content {
   return [
     e('dt', {}, label === 'Warning' && drawSign('warning'), label),
     texts.map((text) => e('dd', {}, markCode(text))),
@@ -47,7 +47,7 @@ const leadTones: ReadonlyMap<string, Tone> = new Map([
 /** Splits an answer into its first words, which can also be a size, and the rest. */
 const leadPattern = new RegExp(`^(${[...leadTones.keys()].join('|')}|[\\d.]+ (?:bytes?|.B))\\b[:,;]? ?(.*)`, 's');
 
-function drawQuestion({ label, texts }: Answer): Html {
+function drawQuestion({ label, texts }: StatusLine): Html {
   const [first = '', ...more] = texts;
   const [, lead = '', rest = first] = leadPattern.exec(first) ?? [];
   const tone = leadTones.get(lead);

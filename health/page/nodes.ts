@@ -1,7 +1,6 @@
 // Draws the nodes as a tree: the clients' address, the primary, and a line of replication to each other node. Pure.
 import { isSameNode } from '../../lib/pacemaker/node-name.ts';
-import type { ReportedNode, StatusObject } from '../../status/report/status-object.ts';
-import { isUnknown } from '../../status/judge/answer.ts';
+import { readAnswer, type ReportedNode, type StatusObject } from '../../status/report/status-object.ts';
 import { describeNode, isSynchronous } from '../../status/present/node-table.ts';
 import { element as e, type Content, type Html } from './html.ts';
 import { drawNote, drawSection, drawSign, type Tone } from './parts.ts';
@@ -31,8 +30,8 @@ export function drawNodes({ status, nodes }: Summary): Html {
 const drawLink = (kind: 'solid' | 'dashed' | 'cut', label: string): Html =>
   e('div', { class: `link ${kind}` }, e('span', {}, label));
 
-function drawWrites({ writable, code, write = '' }: StatusObject): Html {
-  const isCertain = code === 4 && !isUnknown({ says: write });
+function drawWrites({ writable, code, write: says = '', write_answer: answer }: StatusObject): Html {
+  const isCertain = code === 4 && readAnswer({ answer, says }) !== 'unknown';
   return writable ? drawLink('solid', 'write') : drawLink('cut', isCertain ? 'cannot write' : 'unknown');
 }
 

@@ -4,12 +4,12 @@ import { selectSite, type SiteSummary } from '../../lib/pair/site-record.ts';
 import { formatSize } from '../../lib/units/size.ts';
 import { combineStatus, nodeStatusSchema, type NodeStatus } from '../../status/present/remote/endpoint-status.ts';
 import { describeVerdict, type ReportedNode, type StatusObject } from '../../status/report/status-object.ts';
-import { listAnswers, type Answer } from '../../status/present/status-text.ts';
+import { listAnswers, type StatusLine } from '../../status/present/status-text.ts';
 import type { HealthCheckResult } from '../answer.ts';
 import { buildNodeStatusBody } from '../node-status.ts';
 import type { Tone } from './parts.ts';
 
-type Verdict = Readonly<{ tone: Tone; headline: string; answers: readonly Answer[] }>;
+type Verdict = Readonly<{ tone: Tone; headline: string; answers: readonly StatusLine[] }>;
 
 export type Summary = Verdict &
   Readonly<{
@@ -65,9 +65,9 @@ function judgeRegion(status: StatusObject): Verdict {
   return { tone: exitCodeTones[status.code], headline, answers: listAnswers(status) };
 }
 
-const answer = (label: string, text: string): Answer => ({ label, texts: [text] });
+const answer = (label: string, text: string): StatusLine => ({ label, texts: [text] });
 
-function listWarnings({ server }: NodeStatus): readonly Answer[] {
+function listWarnings({ server }: NodeStatus): readonly StatusLine[] {
   return [
     ...(server.failure === null ? [] : [answer('Warning', `PostgreSQL on this host: ${server.failure}`)]),
     ...server.warnings.map(({ says, code }) => answer('Warning', `${says} [${code}]`)),
@@ -107,7 +107,7 @@ function judgeSiteWritability({ writable }: SiteSummary, { server }: NodeStatus)
 function selectSiteHeadline(
   writable: Writability,
   site: SiteSummary,
-  warnings: readonly Answer[],
+  warnings: readonly StatusLine[],
 ): Omit<Verdict, 'answers'> {
   if (writable === 'no') return { tone: 'bad', headline: 'not writable' };
   if (!site.isFailoverReady) return { tone: 'warning', headline: 'no safe failover' };

@@ -1,4 +1,5 @@
 // What the standbys of a region are good for, by their roles. Pure.
+import { isSynchronousStatus } from '../../meta/attributes.ts';
 import {
   findPrimaryNode,
   getAttribute,
@@ -8,6 +9,7 @@ import {
   type View,
 } from './cib/region-view.ts';
 import { getReplayDelaySeconds, isReader } from './node-roles.ts';
+import type { NodeRecord } from './status-record.ts';
 
 /** Returns the primary, and the nodes whose role lets them replace it. */
 export function listPromotableNodes({ nodes }: View): readonly NodeView[] {
@@ -40,4 +42,11 @@ export function isFollowing(view: View, node: NodeView | undefined): boolean {
 /** Describes a standby for which `isFollowing` is true. */
 export function describeFollowing(view: View, node: NodeView | undefined): string {
   return isStreaming(view, node) ? `streams from ${getNodeName(findPrimaryNode(view))}` : 'replays with its delay';
+}
+
+export function readSyncState(view: View, node: NodeView): NodeRecord['sync'] {
+  if (!isStreaming(view, node)) return null;
+  const dataStatus = getAttribute(view, node, 'dataStatus');
+  if (!isSynchronousStatus(dataStatus)) return 'async';
+  return dataStatus === 'STREAMING|QUORUM' ? 'quorum' : 'sync';
 }

@@ -11,8 +11,8 @@ import { watchCheckpointer } from '../../lib/postgres/recovery/sample.ts';
 import { createMonitorContext } from '../../status/collect/server/local-query.ts';
 import { readMeasurements } from '../../status/collect/measurements.ts';
 import { readTopic } from '../../status/facts/topic.ts';
+import { formatRemedy } from '../../status/report/wording.ts';
 import { buildRefusal, type CommandPlan, type Preparation } from '../region-command.ts';
-import { readCause } from '../../status/judge/answer.ts';
 import { backlogTopic, describeBacklog, type Backlog } from '../../status/judge/nodes/backlog.ts';
 
 type PreparationWorld = {
@@ -45,10 +45,13 @@ async function awaitReplay(
     const backlog = await readLongBacklog(node, exec);
     const [problem] = describeBacklog(node.name, backlog);
     if (backlog === undefined || problem === undefined) break;
-    const says = readCause(problem);
+    const { says, todo } = problem;
     if (backlog.bytes < least.bytes) least = { bytes: backlog.bytes, atMs: monotonicMs() };
     if (monotonicMs() - least.atMs > maxIdleMs)
-      return buildRefusal(says, `${problem.todo}; or let the clients wait for the replay: cfha switchover --force`);
+      return buildRefusal(
+        says,
+        `${formatRemedy(todo)}; or let the clients wait for the replay: cfha switchover --force`,
+      );
     report(`clients continue while ${says}`);
   }
   return undefined;

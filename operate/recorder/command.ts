@@ -24,7 +24,7 @@ import { queryCib } from '../../status/collect/cib-query.ts';
 import { collectStatusFacts, readCorosyncConf } from '../../status/collect/facts.ts';
 import type { HistoryEntry } from '../history/entry.ts';
 import { buildEntryJson } from '../history/report.ts';
-import { planProblemCodesUpdate, publishProblemCodesArgv } from '../../status/judge/node-reports.ts';
+import { planProblemCodesUpdate, publishProblemCodesArgv } from '../../status/report/node-reports.ts';
 import type { EventFacts } from './events.ts';
 import { openOutbox } from './outbox.ts';
 import { buildRegionRecord } from '../../status/present/region-record.ts';

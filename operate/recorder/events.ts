@@ -5,7 +5,7 @@ import { isSameNode } from '../../lib/pacemaker/node-name.ts';
 import type { HistoryEntry } from '../history/entry.ts';
 import { buildEntryJson, entryKindLabels } from '../history/report.ts';
 import { statusWarnings } from '../../meta/status-problems.ts';
-import { readCause } from '../../status/judge/answer.ts';
+import { readCause } from '../../status/report/wording.ts';
 import type { RecordedProblem } from '../../lib/pacemaker/status-record.ts';
 
 export type RegionEvent = {

@@ -9,11 +9,12 @@ import { runReportingErrors, type Terminal } from '../../lib/host/terminal.ts';
 import { readLocalName } from '../../lib/pacemaker/attributes.ts';
 import { recordSwitchoverResultArgv, type ScheduledSwitchover } from '../../lib/pacemaker/cib/schedule.ts';
 import type { View } from '../../lib/pacemaker/cib/region-view.ts';
+import { isUnknown } from '../../status/judge/finding.ts';
 import { switchoverCommand } from './command.ts';
 import { readRegion } from '../../status/collect/cib-query.ts';
 import { findDueSchedule, removeTimerArgv } from './schedule.ts';
 import { readRegionStatus } from '../../status/read.ts';
-import type { RegionStatus } from '../../status/judge/region-status.ts';
+import type { RegionStatus } from '../../status/report/region-status.ts';
 
 /** A switchover is cancelled if its start would be delayed by more than this time. */
 const maxStartDelayMs = 300_000;
@@ -66,14 +67,11 @@ async function recordResult(present: View, exec: Exec, { at, node, result }: Swi
 }
 
 /** Returns why a scheduled switchover is cancelled; undefined in a healthy region. */
-export function findReasonToCancelSwitchover({
-  code,
-  write,
-  failover,
-}: Pick<RegionStatus, 'code' | 'write' | 'failover'>): string | undefined {
-  // A missing measurement is no evidence against the switchover.
-  const reason = code === 4 ? write : failover.find((line) => !/^(yes|unknown)\b/.test(line));
-  return reason?.replace(/^no: /, '');
+export function findReasonToCancelSwitchover({ code, judgement }: RegionStatus): string | undefined {
+  const { notWritable, problems, warnings } = judgement;
+  // A missing measurement is no evidence against the switchover, and a switchover is a way to restart the primary.
+  const objections = [...problems, ...warnings].filter((one) => !isUnknown(one) && one.code !== 'RESTART_PENDING');
+  return (code === 4 ? notWritable : objections[0])?.says;
 }
 
 type SwitchoverContext = { readonly view: View; readonly exec: Exec; readonly terminal: Terminal };

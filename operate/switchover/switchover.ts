@@ -1,8 +1,8 @@
 // cfha switchover: Pacemaker demotes the primary and promotes a standby, without data loss. A temporary constraint forbids the promotion of
 // the old primary. The constraint expires by itself if this process is killed.
-import { readCause } from '../../status/judge/answer.ts';
 import { findMaintenanceObjection } from '../../status/judge/cluster/pause-text.ts';
 import { readPromotionObstacle } from '../../status/judge/nodes/standby-obstacle.ts';
+import { formatRemedy } from '../../status/report/wording.ts';
 import {
   describeRoleChangeWait,
   endCommand,
@@ -89,7 +89,7 @@ function isPrimaryReachable(view: View): boolean {
 function refuseIfTargetDamaged(plan: CommandPlan, view: View, to: string | undefined): CommandPlan {
   const damage = findDamagedNodes(view).find(({ node }) => node === findSwitchoverTarget(view, to)?.name);
   return 'plan' in plan && damage !== undefined
-    ? buildRefusal(readCause(damage), `${damage.todo}; or switch over anyway: cfha switchover --force`)
+    ? buildRefusal(damage.says, `${formatRemedy(damage.todo)}; or switch over anyway: cfha switchover --force`)
     : plan;
 }
 
@@ -184,7 +184,7 @@ function listSwitchoverRefusals(
       `PostgreSQL has failed on ${name}`,
       `repair the cause that cfha status shows, then cfha cleanup ${name}`,
     ),
-    obstacle && buildRefusal(readCause(obstacle), obstacle.todo),
+    obstacle && buildRefusal(obstacle.says, formatRemedy(obstacle.todo)),
     refuseIf(!isStreaming(view, target), `${name} does not stream from the primary`, 'see cfha status for the remedy'),
     // In synchronous mode, the agent promotes an asynchronous standby only after it has compared the WAL of all nodes. That comparison
     // needs PostgreSQL running on every node, but without demote_to=standby the old primary stays stopped.

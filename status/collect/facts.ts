@@ -8,10 +8,10 @@ import { parseCorosyncConf, type CorosyncConf } from '../../lib/pacemaker/corosy
 import { deliveryFailureFile } from '../../lib/pacemaker/status-record.ts';
 import { inspectDataDirectoryParent } from '../../lib/postgres/data/data-directory.ts';
 import type { ParameterValues } from '../../meta/parameters.ts';
-import type { Warning } from '../../meta/status-problems.ts';
 import { readAgentParameters } from '../facts/agent-parameters.ts';
 import type { FactsOutsideCib } from '../facts/facts.ts';
 import { combineStepTimes } from '../facts/topics/steps.ts';
+import { act, type Warning } from '../judge/finding.ts';
 import { commitOnPrimary } from './commit/on-primary.ts';
 import { readFenceHistory } from './fencing/history.ts';
 import { readFenceTestResult } from './fencing/test-files.ts';
@@ -87,7 +87,7 @@ async function queryServers(view: View, context: ActionContext | undefined): Pro
 function findEventDeliveryWarning(node: string): readonly Warning[] {
   const says = `${node} cannot deliver its events to the receiver (monitoring.events)`;
   return exists(deliveryFailureFile)
-    ? [{ code: 'EVENTS_WAIT', node, says, todo: `journalctl -t cfha-status, on ${node}` }]
+    ? [{ code: 'EVENTS_WAIT', node, says, todo: act('journalctl -t cfha-status', node) }]
     : [];
 }
 

@@ -9,7 +9,12 @@ import { recordOf } from '../../lib/record-schema.ts';
 import type { Measurements } from '../facts/topic.ts';
 
 const entriesSchema = recordOf(
-  z.object({ value: z.unknown().optional(), failure: z.string().optional(), role: z.string().optional() }),
+  z.object({
+    value: z.unknown().optional(),
+    failure: z.string().optional(),
+    role: z.string().optional(),
+    within: z.number().optional(),
+  }),
 );
 
 /**

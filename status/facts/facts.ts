@@ -1,8 +1,8 @@
 // What `cfha status` reads besides the CIB.
 import type { HealthState } from '../../lib/postgres/server/health-state.ts';
-import type { Warning } from '../../meta/status-problems.ts';
 import type { CommitResult } from '../collect/commit/test-commit.ts';
 import type { StorageReports } from '../judge/cluster/storage-rules.ts';
+import type { Warning } from '../judge/finding.ts';
 import type { Measurements } from './topic.ts';
 import type { FencingFacts } from '../judge/fencing/problems.ts';
 import type { ServerStates } from '../judge/cluster/pause-end.ts';

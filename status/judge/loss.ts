@@ -1,16 +1,16 @@
 // What a failure of the primary would lose now, as a number and as a sentence. Pure.
-import { findPrimaryNode, findNode, type View } from '../../lib/pacemaker/cib/region-view.ts';
+import { findNode } from '../../lib/pacemaker/cib/region-view.ts';
 import { formatSize } from '../../lib/units/size.ts';
-import type { FactsOutsideCib } from '../facts/facts.ts';
-import { readSyncState } from '../report/nodes.ts';
-import { listStreamingSuccessors } from '../../lib/pacemaker/standbys.ts';
+import { listStreamingSuccessors, readSyncState } from '../../lib/pacemaker/standbys.ts';
 import { isReader } from '../../lib/pacemaker/node-roles.ts';
+import type { Region } from './region.ts';
 
 /** `lossBytes`: the WAL of acknowledged commits that no standby has on disk, at most; missing if that is unknown or has no bound. */
 export type PossibleLoss = { readonly loss: string; readonly lossBytes?: number };
 
-export function judgePossibleLoss(view: View, { lags = [], local }: FactsOutsideCib): PossibleLoss {
-  if (findPrimaryNode(view) === undefined) return { loss: 'unknown: there is no primary' };
+export function judgePossibleLoss(region: Region): PossibleLoss {
+  const { view, lags = [], local } = region;
+  if (region.primary === undefined) return { loss: 'unknown: there is no primary' };
   const streaming = listStreamingSuccessors(view);
   if (streaming.length === 0) return { loss: 'everything written since a standby last streamed' };
   const names = streaming.flatMap((node) => (readSyncState(view, node) === 'async' ? [] : node.name)).join(' or ');

@@ -18,7 +18,7 @@ export function buildRegionRecord(state: RegionState): Required<RegionRecord> {
     fencing: {
       enabled: fencing.enabled,
       devices: fencing.devices.map(({ id, answers }) => ({ id, failed: !answers })),
-      last: state.fencing.lastFinished,
+      last: state.lastFencing,
     },
     certificateExpiry: own.certificateExpiry ? Math.floor(own.certificateExpiry.getTime() / 1000) : null,
     drift: own.drift?.length ?? null,

@@ -2,9 +2,8 @@
 import { wrapWords } from '../../lib/host/text-box.ts';
 import { formatSize } from '../../lib/units/size.ts';
 import { unknownWriteCode } from '../../meta/status-problems.ts';
-import type { ReportedNode, ReportedProblem, StatusObject } from '../report/status-object.ts';
+import { readAnswer, type ReportedNode, type ReportedProblem, type StatusObject } from '../report/status-object.ts';
 import { formatNodeTable, isSynchronous } from './node-table.ts';
-import { readAnswer } from '../judge/answer.ts';
 
 const labelWidth = 24;
 
@@ -19,15 +18,15 @@ export function formatStatus(status: StatusObject, columns = Infinity): string {
   return [...answers, '', ...formatNodeTable(status.nodes), ''].join('\n');
 }
 
-export type Answer = { readonly label: string; readonly texts: readonly string[] };
+export type StatusLine = { readonly label: string; readonly texts: readonly string[] };
 
-function answer(label: string, ...given: readonly (string | null | undefined)[]): readonly Answer[] {
+function answer(label: string, ...given: readonly (string | null | undefined)[]): readonly StatusLine[] {
   const texts = given.filter((text) => text != null);
   return texts.length === 0 ? [] : [{ label, texts }];
 }
 
 /** A status that is combined from endpoints, or that comes from cfha 1.0.0, lacks some sentences. The figures stand in for them. */
-export function listAnswers(status: StatusObject): readonly Answer[] {
+export function listAnswers(status: StatusObject): readonly StatusLine[] {
   return [
     ...answer('Under way', status.change?.says),
     ...answer('Paused', ...(status.pause ?? [])),
@@ -58,7 +57,7 @@ function describeWritability({ writable, not_writable: reason, primary, address 
 }
 
 function describeLoss({ loss_bytes: bytes, primary, nodes }: StatusObject): string {
-  if (primary !== null && nodes.some(isSynchronous)) return 'nothing acknowledged';
+  if (primary !== null && bytes !== null && nodes.some(isSynchronous)) return 'nothing acknowledged';
   return bytes === null ? 'unknown' : `${formatSize(bytes)}, and the writes during the failure itself`;
 }
 
@@ -68,6 +67,7 @@ function describeFailover({ failover, problems, warnings }: StatusObject): reado
 }
 
 /** A problem that only an endpoint shows does not start with an answer. */
-function addAnswer({ code, says }: ReportedProblem): string {
-  return readAnswer({ says }) === undefined ? `${code === 'CLUSTER_SILENT' ? 'unknown' : 'no'}: ${says}` : says;
+function addAnswer(problem: ReportedProblem): string {
+  const { code, says } = problem;
+  return readAnswer(problem) === undefined ? `${code === 'CLUSTER_SILENT' ? 'unknown' : 'no'}: ${says}` : says;
 }

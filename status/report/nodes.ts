@@ -4,10 +4,8 @@ import { findNode, getAttribute, isStreaming, type NodeView, type View } from '.
 import { readLastFailure } from '../../lib/pacemaker/last-failure.ts';
 import { unitMs } from '../../lib/units/duration.ts';
 import { isSameNode } from '../../lib/pacemaker/node-name.ts';
-import type { NodeRecord } from '../../lib/pacemaker/status-record.ts';
-import { isSynchronousStatus } from '../../meta/attributes.ts';
 import type { FactsOutsideCib } from '../facts/facts.ts';
-import { isReplayOnTime } from '../../lib/pacemaker/standbys.ts';
+import { isReplayOnTime, readSyncState } from '../../lib/pacemaker/standbys.ts';
 import { getReplayDelaySeconds, isReader } from '../../lib/pacemaker/node-roles.ts';
 
 const roleNames = { Promoted: 'primary', Unpromoted: 'standby' } as const;
@@ -45,13 +43,6 @@ function describeLastFailure({ attributes }: NodeView, now: Date) {
 
 function findAddress(node: NodeView, { corosync }: FactsOutsideCib): string | undefined {
   return corosync?.nodes.find(({ name }) => isSameNode(name, node.name))?.address;
-}
-
-export function readSyncState(view: View, node: NodeView): NodeRecord['sync'] {
-  if (!isStreaming(view, node)) return null;
-  const dataStatus = getAttribute(view, node, 'dataStatus');
-  if (!isSynchronousStatus(dataStatus)) return 'async';
-  return dataStatus === 'STREAMING|QUORUM' ? 'quorum' : 'sync';
 }
 
 /** The local server reports its timeline. A primary and the standbys that stream from it have the same one. */

@@ -1,22 +1,26 @@
 // The state of a region, as one node finds it. Status, check, the recorder and the endpoint only present this model. Pure.
-import { findNode, type View } from '../../lib/pacemaker/cib/region-view.ts';
+import type { View } from '../../lib/pacemaker/cib/region-view.ts';
 import { isConfirmation } from '../../lib/pacemaker/fencing/history.ts';
+import { isSameNode } from '../../lib/pacemaker/node-name.ts';
 import type { RegionRecord } from '../../lib/pacemaker/status-record.ts';
-import { countShortDisks, findDiskProblems, findDiskWarnings } from '../judge/servers/disks.ts';
+import type { FactsOutsideCib } from '../facts/facts.ts';
 import { readAgentParameters } from '../facts/agent-parameters.ts';
-import { findBlockingFencings } from '../judge/fencing/failed-fencing.ts';
-import { findFencingProblems, findFencingWarnings } from '../judge/fencing/problems.ts';
-import { judgeRegion, type FactsOutsideCib } from '../judge/region-status.ts';
-import { readFeedService } from '../judge/servers/feed-service.ts';
+import { disksTopic } from '../facts/topics/disks.ts';
+import { feedServiceTopic } from '../facts/topics/feed-service.ts';
+import { deriveRegion } from '../judge/region.ts';
+import { readValue } from '../judge/servers/members.ts';
+import { reportOnRegion } from './region-status.ts';
 import { buildStatusJson } from './status-json.ts';
 
 export type RegionState = Readonly<ReturnType<typeof buildRegionState>>;
 
 export function buildRegionState(view: View, facts: FactsOutsideCib) {
   const { node = '', local: server, certificateExpiry, drift, fenceProof, now } = facts;
+  const region = deriveRegion(view, facts);
+  const member = region.members.find(({ name }) => isSameNode(name, node));
   return {
     name: facts.corosync?.name ?? '',
-    status: buildStatusJson(view, facts, judgeRegion(view, facts)),
+    status: buildStatusJson(region, reportOnRegion(region)),
     parameters: readAgentParameters(view),
     /** What concerns only the node that has read the state. */
     own: {
@@ -25,15 +29,10 @@ export function buildRegionState(view: View, facts: FactsOutsideCib) {
       certificateExpiry,
       drift,
       fenceProof,
-      feedService: readFeedService(findNode(view, node), facts)?.state,
-      shortDisks: countShortDisks(findNode(view, node), facts),
+      feedService: readValue(region, member, feedServiceTopic)?.state,
+      shortDisks: readValue(region, member, disksTopic)?.filter(({ state }) => state !== 'read-only').length,
     },
-    disks: { problems: findDiskProblems(view, facts), warnings: findDiskWarnings(view, facts) },
-    fencing: {
-      blocking: findBlockingFencings(view, facts),
-      findings: [...findFencingProblems(view, facts), ...findFencingWarnings(view, facts)],
-      lastFinished: findLastFinishedFencing(facts),
-    },
+    lastFencing: findLastFinishedFencing(facts),
     switchover: findWaitingSwitchover(view),
     now,
   };

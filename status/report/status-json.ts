@@ -1,18 +1,22 @@
 // The part of a region's state that leaves the node: the object of `cfha status --json`. Pure.
-import { findPrimaryNode, type View } from '../../lib/pacemaker/cib/region-view.ts';
+import type { View } from '../../lib/pacemaker/cib/region-view.ts';
+import type { FactsOutsideCib } from '../facts/facts.ts';
 import { describePreference, describeReaders } from '../judge/cluster/placement.ts';
 import { isConfirmation } from '../../lib/pacemaker/fencing/history.ts';
 import { describeBackups, listBackupResults } from '../judge/cluster/job-findings.ts';
+import type { Verdict } from '../judge/condition.ts';
+import type { Region } from '../judge/region.ts';
 import type { ReportedNode, StatusObject } from './status-object.ts';
-import { listReadyStandbys } from '../judge/cluster/candidates.ts';
 import { doesDeviceAnswer } from '../judge/fencing/problems.ts';
 import { describeScheduledSwitchover } from '../judge/cluster/pause-text.ts';
-import type { FactsOutsideCib, RegionStatus } from '../judge/region-status.ts';
+import type { RegionStatus } from './region-status.ts';
 import { listRejoins } from '../facts/rejoin-progress.ts';
 import { buildNodeState } from './nodes.ts';
+import { wordFinding } from './wording.ts';
 
 /** The keys are documented in docs/reference/status-json.md. The compiler demands each key that a reader of `StatusObject` uses. */
-export function buildStatusJson(view: View, facts: FactsOutsideCib, status: RegionStatus) {
+export function buildStatusJson(facts: Region, status: RegionStatus) {
+  const { view } = facts;
   const { code, change, problems, warnings, notWritable } = status;
   return replaceUndefined({
     // The code is never 0 while a monitoring alert would fire.
@@ -20,15 +24,16 @@ export function buildStatusJson(view: View, facts: FactsOutsideCib, status: Regi
     writable: notWritable === undefined,
     not_writable: notWritable,
     failover_ready: problems.length === 0,
-    ready_standbys: listReadyStandbys(view, problems),
-    primary: findPrimaryNode(view)?.name,
+    ready_standbys: status.readyStandbys,
+    primary: facts.primary?.name,
     address: view.vip?.address,
     readers_vip: describeReaders(view, facts),
     preferred_primary: describePreference(view, facts),
     loss_bytes: status.lossBytes,
     change: change && { phase: change.phase, node: change.node, says: change.says },
-    problems: problems.map(buildFinding),
-    warnings: warnings.map(buildFinding),
+    problems,
+    warnings,
+    conditions: status.judgement.verdicts.map(buildCondition),
     backups: listBackupResults(view, facts.now),
     feeds: facts.local?.slots.flatMap(({ name, active, backlogBytes }) =>
       backlogBytes === null ? [] : { slot: name, connected: active, backlog_bytes: backlogBytes },
@@ -39,6 +44,7 @@ export function buildStatusJson(view: View, facts: FactsOutsideCib, status: Regi
     paused_until: formatTime(view.pause?.until),
     fencing: buildFencing(view, facts),
     write: status.write,
+    write_answer: status.judgement.notWritable?.answer,
     loss: status.loss,
     failover: status.failover,
     pause: status.pause,
@@ -49,8 +55,8 @@ export function buildStatusJson(view: View, facts: FactsOutsideCib, status: Regi
   }) satisfies Required<StatusObject> & { nodes: Required<ReportedNode>[] };
 }
 
-function buildFinding({ code, node, says, todo }: RegionStatus['problems' | 'warnings'][number]) {
-  return { code, node, says, todo };
+function buildCondition({ name, effect, state, maxAgeSeconds, findings }: Verdict) {
+  return { name, effect, state, max_age_seconds: maxAgeSeconds, findings: findings.map(wordFinding) };
 }
 
 function buildFencing(view: View, facts: FactsOutsideCib) {

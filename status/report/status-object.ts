@@ -2,14 +2,27 @@
 // without a cluster lacks it. Other keys are preserved.
 import * as z from 'zod';
 import { parseJson } from '../../lib/json.ts';
+import { answers, type Answer } from '../judge/finding.ts';
+import { parseAnswer } from './wording.ts';
 
 const text = z.string().nullable();
+
+const answer = z.enum(answers).nullish().catch('unknown');
 
 export const problemSchema = z.object({
   code: z.string(),
   node: text.default(null),
   says: z.string(),
   todo: z.string(),
+  answer,
+  remedy: z.looseObject({ kind: z.string(), lossy: z.boolean().nullish(), besides: text.optional() }).nullish(),
+});
+
+const conditionSchema = z.looseObject({
+  name: z.string(),
+  effect: z.string(),
+  state: z.string(),
+  findings: z.array(problemSchema),
 });
 
 const nodeSchema = z.looseObject({
@@ -46,7 +59,9 @@ export const statusSchema = z.looseObject({
   warnings: z.array(problemSchema).default([]),
   nodes: z.array(nodeSchema),
   feeds: z.array(z.looseObject({ slot: z.string(), backlog_bytes: z.number() })).nullish(),
+  conditions: z.array(conditionSchema).optional(),
   write: z.string().optional(),
+  write_answer: answer,
   loss: z.string().optional(),
   failover: z.array(z.string()).optional(),
   pause: z.array(z.string()).optional(),
@@ -56,6 +71,7 @@ export const statusSchema = z.looseObject({
 });
 
 export type StatusObject = z.infer<typeof statusSchema>;
+export type ReportedCondition = z.infer<typeof conditionSchema>;
 export type ReportedNode = z.infer<typeof nodeSchema>;
 export type ReportedProblem = z.infer<typeof problemSchema>;
 
@@ -68,4 +84,9 @@ export function parseStatusJson(json: string): StatusObject | undefined {
 export function describeVerdict({ code, problems }: Readonly<{ code: number; problems?: unknown }>): string {
   if (code !== 3) return code === 0 ? 'healthy' : 'NOT WRITABLE';
   return Array.isArray(problems) && problems.length === 0 ? 'warning' : 'no safe failover';
+}
+
+/** Undefined for a warning, and for a problem that only an endpoint shows. */
+export function readAnswer({ answer: given, says }: Pick<ReportedProblem, 'answer' | 'says'>): Answer | undefined {
+  return given ?? parseAnswer(says);
 }

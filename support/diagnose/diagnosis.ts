@@ -2,8 +2,9 @@
 import { quoted } from '../../lib/host/processes/shell.ts';
 import { getOwn } from '../../lib/own-property.ts';
 import { isSameNode } from '../../lib/pacemaker/node-name.ts';
-import { readAnswer, readCause } from '../../status/judge/answer.ts';
-import { judgeRegion, type RegionStatus } from '../../status/judge/region-status.ts';
+import { readAnswer } from '../../status/report/status-object.ts';
+import { readCause } from '../../status/report/wording.ts';
+import { judgeRegion, type RegionStatus } from '../../status/report/region-status.ts';
 import { isFailedCheck, judgeStaticChecks } from '../../verify/static/checks.ts';
 import type { VerifyFacts } from '../../verify/static/facts.ts';
 import { diagnosisSteps, stepForOtherCodes, type DiagnosisStep } from './steps.ts';

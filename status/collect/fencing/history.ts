@@ -8,8 +8,9 @@ import {
   selectAttemptToExplain,
   type FenceHistoryFacts,
 } from '../../judge/fencing/failed-fencing.ts';
+import type { Problem } from '../../judge/finding.ts';
+import { wordFinding, type Worded } from '../../report/wording.ts';
 import { revealSecrets } from './device-files.ts';
-import type { Problem } from '../../../meta/status-problems.ts';
 import { readRegion } from '../cib-query.ts';
 import { timeOfDayMs } from '../../../lib/host/clock.ts';
 
@@ -25,9 +26,9 @@ export async function readFenceHistory(view: View, exec: Exec): Promise<FenceHis
   return { fencing, fenceAgentError: attempt && (await readAgentError(attempt, view, exec)) };
 }
 
-export async function readBlockingFencings(resource: string, exec: Exec): Promise<readonly Problem[]> {
+export async function readBlockingFencings(resource: string, exec: Exec): Promise<readonly Worded<Problem>[]> {
   const view = await readRegion(exec, resource);
-  return findBlockingFencings(view, { ...(await readFenceHistory(view, exec)), now: new Date() });
+  return findBlockingFencings(view, { ...(await readFenceHistory(view, exec)), now: new Date() }).map(wordFinding);
 }
 
 async function readAgentError(

@@ -9,8 +9,8 @@ import {
   readHealthState,
   type HealthState,
 } from '../../../lib/postgres/server/health-state.ts';
-import { findServerWarnings } from '../../../lib/postgres/server/warnings.ts';
-import type { Warning } from '../../../meta/status-problems.ts';
+import { act, type Warning } from '../../judge/finding.ts';
+import { findServerWarnings } from '../../judge/servers/warnings.ts';
 import { cleanLine } from '../../../lib/host/foreign-text.ts';
 import { readOwnPidFile } from '../../../agent/look/files.ts';
 import { buildAgentConnectionTarget } from '../../../agent/look/local-connection.ts';
@@ -81,5 +81,5 @@ function findDriftWarnings(node: string, names: readonly string[] = []): readonl
   const says = `on ${node}, another file overrides settings of the region file: ${cleanLine(names.join(', '), 300)}`;
   return names.length === 0
     ? []
-    : [{ code: 'SETTINGS_DRIFT', node, says, todo: 'cfha bootstrap REGION.yaml --check, which names each line' }];
+    : [{ code: 'SETTINGS_DRIFT', node, says, todo: act('cfha bootstrap REGION.yaml --check, which names each line') }];
 }

@@ -1,10 +1,11 @@
 // The advice for steps and states that several problems share. Pure.
 import type { NodeView, View } from '../../../lib/pacemaker/cib/region-view.ts';
+import { act, type Remedy } from '../finding.ts';
 import { adviseOnStep, type StepFacts } from './wait.ts';
 import { nodeChangeAdvice, parseNodeChangeId } from '../../../lib/pacemaker/node-change.ts';
 
 /** Pacemaker ends an operation at its timeout. If the operation stays pending, Pacemaker itself or the node's disk hangs. */
-export function adviseOnOperation({ name, pendingOperation: operation = '' }: NodeView, facts: StepFacts): string {
+export function adviseOnOperation({ name, pendingOperation: operation = '' }: NodeView, facts: StepFacts): Remedy {
   const step = { key: `${operation} ${name}`, step: `the ${operation} operation on ${name}`, limitSeconds: 60 };
   return adviseOnStep(
     facts,
@@ -14,8 +15,8 @@ export function adviseOnOperation({ name, pendingOperation: operation = '' }: No
 }
 
 /** A command of cfha removes its constraint when it ends. The constraint expires after ten minutes, but stays in the CIB. */
-export function adviseOnOwnConstraint(id: string, facts: StepFacts): string {
-  if (parseNodeChangeId(id) !== undefined) return nodeChangeAdvice;
+export function adviseOnOwnConstraint(id: string, facts: StepFacts): Remedy {
+  if (parseNodeChangeId(id) !== undefined) return act(nodeChangeAdvice);
   return adviseOnStep(
     facts,
     { key: `constraint ${id}`, step: `the command that has set ${id}`, limitSeconds: 600 },
@@ -29,11 +30,13 @@ export function adviseOnPath({ nodes }: View): string {
   return `check its network and the firewalls between it and ${members.join(' and ') || 'the others'}`;
 }
 
-export function adviseOnAbsentNode(view: View, name: string): string {
-  return `power the node on if it is off, and ${adviseOnPath(view)}, then: pcs cluster start ${name}`;
+export function adviseOnAbsentNode(view: View, name: string): Remedy {
+  return act(`power the node on if it is off, and ${adviseOnPath(view)}, then: pcs cluster start ${name}`);
 }
 
 /** Pacemaker's monitor uses the local socket, so it may never notice what the clients see. */
-export function adviseOnSilentServer(name: string): string {
-  return `check that ${name} runs, and that no firewall blocks its port. Pacemaker reacts only if the node leaves or its monitor fails`;
+export function adviseOnSilentServer(name: string): Remedy {
+  return act(
+    `check that ${name} runs, and that no firewall blocks its port. Pacemaker reacts only if the node leaves or its monitor fails`,
+  );
 }

@@ -1,7 +1,7 @@
 // The only source of the advice to wait. Waiting is advised while a named step is within its time, or measurably advances. Pure.
 import { getOwn } from '../../../lib/own-property.ts';
 import type { StepTimes } from '../../facts/topics/steps.ts';
-import { marks } from './selection.ts';
+import { act, type Remedy } from '../finding.ts';
 
 /**
  * `step`: a noun, such as "the fencing of db1". `seconds`: the time since the step began. `idleSeconds`: the time since it last advanced.
@@ -12,14 +12,13 @@ export type AwaitedStep = { readonly step: string; readonly limitSeconds: number
 );
 
 /** Returns the advice to wait for a step, or `otherwise` once the step is overdue. */
-export function adviseWait(awaited: AwaitedStep, otherwise: string): string {
+export function adviseWait(awaited: AwaitedStep, otherwise: string): Remedy {
   const { step, limitSeconds } = awaited;
   const seconds = 'seconds' in awaited ? awaited.seconds : awaited.idleSeconds;
   // A start far in the future comes from another node's clock, and must not prolong the wait.
-  if (seconds === undefined || !(Math.abs(seconds) <= limitSeconds)) return otherwise;
-  return 'seconds' in awaited
-    ? `${marks.wait}${step} has taken ${Math.max(0, Math.round(seconds))} s of at most ${Math.round(limitSeconds)} s`
-    : `${marks.wait}${step} advances`;
+  if (seconds === undefined || !(Math.abs(seconds) <= limitSeconds)) return act(otherwise);
+  const wait = { kind: 'wait', step, limit: Math.round(limitSeconds) } as const;
+  return 'seconds' in awaited ? { ...wait, seconds: Math.max(0, Math.round(seconds)) } : wait;
 }
 
 /** `steps`: how long the present steps have lasted, as the watchers have timed them. */
@@ -29,9 +28,9 @@ export type StepFacts = { readonly steps?: StepTimes | undefined };
 type TimedStep = { readonly key: string; readonly step: string; readonly limitSeconds: number };
 
 /** Like `adviseWait`, for a step that the watchers time. If none does, the administrator gets the limit and the remedy. */
-export function adviseOnStep({ steps }: StepFacts, { key, step, limitSeconds }: TimedStep, otherwise: string): string {
+export function adviseOnStep({ steps }: StepFacts, { key, step, limitSeconds }: TimedStep, otherwise: string): Remedy {
   const time = getOwn(steps, key);
-  if (time === undefined) return `if ${step}${marks.standstill}${limitSeconds} s: ${otherwise}`;
+  if (time === undefined) return { kind: 'act if stalled', step, limit: limitSeconds, action: otherwise };
   const spent = time.advances === true ? { idleSeconds: time.seconds } : { seconds: time.seconds };
   return adviseWait({ step, limitSeconds: time.limit ?? limitSeconds, ...spent }, otherwise);
 }

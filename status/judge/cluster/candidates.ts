@@ -1,8 +1,9 @@
 // Which standbys Pacemaker would promote, as far as the CIB shows it. Pure.
 import { findPrimaryNode, isStreaming, type View } from '../../../lib/pacemaker/cib/region-view.ts';
 import { isTrue } from '../../../lib/pacemaker/cib/values.ts';
-import type { Problem } from '../../../meta/status-problems.ts';
-import { adviseOnStep, type StepFacts } from '../advice/wait.ts';
+import { adviseOnStep } from '../advice/wait.ts';
+import { act, type Problem } from '../finding.ts';
+import type { Region } from '../region.ts';
 import { isRecordedEligible } from './promotion-loss.ts';
 import { listPromotableNodes, listStreamingSuccessors } from '../../../lib/pacemaker/standbys.ts';
 
@@ -31,29 +32,32 @@ export function listReadyStandbys(view: View, problems: readonly Problem[]): rea
 }
 
 /** Returns a problem if no standby may be promoted, although no node has a problem of its own. */
-export function findMissingCandidate(view: View, facts: StepFacts): readonly Problem[] {
-  const primary = findPrimaryNode(view);
+export function findMissingCandidate(region: Region): readonly Problem[] {
+  const { view, primary } = region;
   if (primary === undefined || listCandidates(view).length > 0) return [];
   const code = 'PROMOTION_BLOCKED';
   if (listPromotableNodes(view).length === 1)
-    return [{ code, says: 'no: the region has no standby', todo: 'add a node' }];
+    return [{ code, answer: 'no', says: 'the region has no standby', todo: act('add a node') }];
   const step = { key: 'synchronous', step: 'the return to synchronous replication', limitSeconds: 60 };
   const todo = adviseOnStep(
-    facts,
+    region,
     step,
     `reduce the writes until a standby has caught up; if it has: cfha explain --on ${primary.name}`,
   );
-  const says = 'not yet: no standby is synchronous, so none would be promoted';
-  return listPromotableNodes(view).some((node) => isStreaming(view, node)) ? [{ code, says, todo }] : [];
+  const says = 'no standby is synchronous, so none would be promoted';
+  return listPromotableNodes(view).some((node) => isStreaming(view, node))
+    ? [{ code, answer: 'not yet', says, todo }]
+    : [];
 }
 
-export function findUnmanagedNodes({ nodes }: View): readonly Problem[] {
+export function findUnmanagedNodes({ view: { nodes } }: Region): readonly Problem[] {
   return nodes
     .filter(({ attributes }) => isTrue(attributes['maintenance']))
     .map(({ name: node }) => ({
       code: 'MAINTENANCE',
       node,
-      todo: `pcs node unmaintenance ${node}`,
-      says: `no: ${node} is in maintenance, so Pacemaker promotes and demotes nothing there`,
+      todo: act(`pcs node unmaintenance ${node}`),
+      answer: 'no',
+      says: `${node} is in maintenance, so Pacemaker promotes and demotes nothing there`,
     }));
 }

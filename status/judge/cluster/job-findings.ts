@@ -8,7 +8,7 @@ import {
   maxJobAgeSeconds,
   readJobResult,
 } from '../../../meta/job-results.ts';
-import type { Problem, Warning } from '../../../meta/status-problems.ts';
+import { act, type Problem, type Remedy, type Warning } from '../finding.ts';
 import { formatLocalTime } from './pause-text.ts';
 
 /** Returns a problem for each node on which the last `cfha scan` has found damaged data. */
@@ -19,24 +19,24 @@ export function findDamagedNodes(view: View): readonly Problem[] {
     const todo = adviseOnDamage(node, primary);
     return damage === undefined
       ? []
-      : { code: 'DATA_DAMAGED', node, says: `no: on ${node}, ${cleanLine(damage)}`, todo };
+      : { code: 'DATA_DAMAGED', node, answer: 'no', says: `on ${node}, ${cleanLine(damage)}`, todo };
   });
 }
 
 /** A clone repairs only a standby, and only from an intact primary. */
-function adviseOnDamage(node: string, primary: string | undefined): string {
+function adviseOnDamage(node: string, primary: string | undefined): Remedy {
   const repair =
     primary === undefined || primary === node
       ? 'rebuild a damaged index with REINDEX, or restore a damaged table (cfha explain DATA_DAMAGED)'
       : `cfha scan --on ${primary}; if that finds nothing: cfha rejoin ${node} --clone`;
-  return `${repair}, then cfha scan --on ${node}`;
+  return act(`${repair}, then cfha scan --on ${node}`);
 }
 
 /** Returns a warning for each node whose last daily scan has failed. */
 export function findFailedScans({ nodes }: View): readonly Warning[] {
   return nodes.flatMap(({ name: node, attributes }) => {
     const problem = readJobResult(attributes, 'scanrun')?.problem;
-    const todo = `journalctl -u cfha-scan on ${node}, then cfha scan --on ${node}`;
+    const todo = act(`journalctl -u cfha-scan on ${node}, then cfha scan --on ${node}`);
     return problem === undefined
       ? []
       : { code: 'SCAN_FAILED', node, says: `the last scan of ${node} has failed: ${cleanLine(problem)}`, todo };
@@ -71,7 +71,11 @@ const isBackupTimerOlderThan = (nodes: View['nodes'], maxAge: number, now: Date)
 /** Until the first backup nothing can be restored, however new the region is. */
 function findMissingFirstBackup(nodes: View['nodes'], job: string): Warning | [] {
   return job === 'backup' && findBackupTimerInstallTime(nodes) !== undefined
-    ? { code: 'BACKUP_OLD', says: 'no backup has finished yet, so nothing can be restored', todo: 'cfha backup take' }
+    ? {
+        code: 'BACKUP_OLD',
+        says: 'no backup has finished yet, so nothing can be restored',
+        todo: act('cfha backup take'),
+      }
     : [];
 }
 
@@ -84,10 +88,14 @@ export function findBackupWarnings({ nodes }: View, now: Date): readonly Warning
     const result = findNewestJobResult(nodes, job, now.getTime());
     if (result === undefined)
       return isBackupTimerOlderThan(nodes, maxAge, now)
-        ? { code, says: `no ${noun} has finished yet`, todo: `journalctl -u cfha-backup on each node, then ${command}` }
+        ? {
+            code,
+            says: `no ${noun} has finished yet`,
+            todo: act(`journalctl -u cfha-backup on each node, then ${command}`),
+          }
         : findMissingFirstBackup(nodes, job);
     const { node, problem, succeededAt } = result;
-    const todo = `journalctl -u cfha-backup on ${node}, then ${command}${formatNodeOption(job, node)}`;
+    const todo = act(`journalctl -u cfha-backup on ${node}, then ${command}${formatNodeOption(job, node)}`);
     if (problem !== undefined) return { code, node, says: `the last ${noun} has failed: ${cleanLine(problem)}`, todo };
     const age = succeededAt === 0 ? 'has a time in the future' : `is too old (${formatLocalTime(succeededAt * 1000)})`;
     return now.getTime() / 1000 - succeededAt > maxAge ? { code, node, says: `the last ${noun} ${age}`, todo } : [];

@@ -3,8 +3,8 @@ import type { FenceEvent } from '../../../lib/pacemaker/fencing/history.ts';
 import { isSameNode, findValueForNode } from '../../../lib/pacemaker/node-name.ts';
 import { findPrimaryNode, getAttribute, type NodeView, type View } from '../../../lib/pacemaker/cib/region-view.ts';
 import { adviseOnPath } from '../advice/step-advice.ts';
-import { addAction } from '../advice/selection.ts';
 import { adviseWait } from '../advice/wait.ts';
+import type { Remedy } from '../finding.ts';
 import { isRecordedEligible } from './promotion-loss.ts';
 import { findBlockingFencings, isConfirmedOff } from '../fencing/failed-fencing.ts';
 import { findAwaitedRecovery } from '../nodes/recovery.ts';
@@ -21,7 +21,7 @@ export type OngoingChange = {
   readonly node: string;
   readonly says: string;
   /** The advice, for a step that has its own clock. */
-  readonly todo?: string;
+  readonly todo?: Remedy;
 };
 
 export type ChangeFacts = {
@@ -122,8 +122,11 @@ function findRebootAfterFencing(view: View, { fencing = [], now }: ChangeFacts):
     const last = fencing.findLast(({ target }) => isSameNode(target, name));
     const agoMs = last === undefined ? Infinity : measureMsSinceReboot(last, now);
     const seconds = Math.round(agoMs / 1000);
-    const wait = adviseWait({ step: `the reboot of ${name}`, seconds, limitSeconds: maxRebootMs / 1000 }, '');
-    const todo = addAction(wait, `power ${name} on if it is off, and ${adviseOnPath(view)}`);
+    const besides = `power ${name} on if it is off, and ${adviseOnPath(view)}`;
+    const todo = {
+      ...adviseWait({ step: `the reboot of ${name}`, seconds, limitSeconds: maxRebootMs / 1000 }, besides),
+      besides,
+    };
     if (agoMs < maxRebootMs)
       return { phase: 'return', node: name, says: `${name} was fenced ${seconds} s ago and is rebooting`, todo };
   }

@@ -68,7 +68,7 @@ export function describeLostPrimary(view: View, servers: ServerStates): string |
   const name = getNodeName(findPrimaryNode(view));
   const state = getOwn(servers, name);
   if (name === '' || state?.role === 'primary') return undefined;
-  return `no: ${name} was the primary, and ${describeServer(state)}`;
+  return `${name} was the primary, and ${describeServer(state)}`;
 }
 
 function describeServer(state: ServerState | undefined): string {

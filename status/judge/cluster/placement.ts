@@ -2,10 +2,10 @@
 import { findNode, findPrimaryNode, isPrimary, type View } from '../../../lib/pacemaker/cib/region-view.ts';
 import { readPreference } from '../../../lib/pacemaker/placement/preference.ts';
 import type { ReadersVip } from '../../../lib/pacemaker/placement/readers-vip.ts';
-import type { Warning } from '../../../meta/status-problems.ts';
 import { readTopic, type Reading, type Topic } from '../../facts/topic.ts';
 import type { FactsOutsideCib } from '../../facts/facts.ts';
 import { countReturns, hasAddressFailed, maxReturns, readersTopic, returnTopic } from '../../facts/topics/placement.ts';
+import { act, type Warning } from '../finding.ts';
 
 type Facts = Pick<FactsOutsideCib, 'measurements'>;
 
@@ -67,7 +67,7 @@ export function findReadersWarnings(view: View, facts: Facts): readonly Warning[
       code: 'READERS_VIP_MISPLACED',
       node: failed?.name,
       says: failed === undefined ? `readers: ${says}` : `the virtual IP for readers has failed on ${failed.name}`,
-      todo: `pcs resource enable ${vip.id}; pcs resource clear ${vip.id}; pcs resource cleanup ${vip.id}`,
+      todo: act(`pcs resource enable ${vip.id}; pcs resource clear ${vip.id}; pcs resource cleanup ${vip.id}`),
     },
   ];
 }
@@ -78,6 +78,11 @@ export function findReturnWarnings(view: View): readonly Warning[] {
   const { name: node } = preferred;
   const says = `the primary no longer returns to ${node}, because ${maxReturns} returns have not lasted a day`;
   return [
-    { code: 'RETURNS_STOPPED', node, says, todo: `repair what cfha history shows, then cfha switchover --to ${node}` },
+    {
+      code: 'RETURNS_STOPPED',
+      node,
+      says,
+      todo: act(`repair what cfha history shows, then cfha switchover --to ${node}`),
+    },
   ];
 }

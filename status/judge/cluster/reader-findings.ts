@@ -2,8 +2,8 @@
 import { findNode, findPrimaryNode, getAttribute, type View } from '../../../lib/pacemaker/cib/region-view.ts';
 import { isDelayInForce, getReplayDelaySeconds, isReader } from '../../../lib/pacemaker/node-roles.ts';
 import { isReplayOnTime } from '../../../lib/pacemaker/standbys.ts';
-import type { Problem, ProblemCode, Warning } from '../../../meta/status-problems.ts';
-import { readCause } from '../answer.ts';
+import type { ProblemCode } from '../../../meta/status-problems.ts';
+import { act, downgradeToWarning, type Problem, type Warning } from '../finding.ts';
 import { needsOfflineNode } from './candidates.ts';
 import { awaitsFencing } from '../fencing/failed-fencing.ts';
 
@@ -44,7 +44,7 @@ export function explainAbsentReader(view: View, problem: Problem): Problem {
 export function findReaderWarnings(view: View, problems: readonly Problem[]): readonly Warning[] {
   const faults = problems
     .filter((one) => concernsOnlyReader(view, one) && !promotionCodes.includes(one.code))
-    .map((one): Warning => ({ ...one, code: 'READER_UNFIT', says: readCause(one) }));
+    .map((one) => downgradeToWarning(one, 'READER_UNFIT'));
   return [...faults, ...findMissingDelays(view)];
 }
 
@@ -56,7 +56,9 @@ function findMissingDelays(view: View): readonly Warning[] {
       code: 'READER_UNFIT',
       node,
       says: `${node} does not report the replay delay of the region file`,
-      todo: `if this lasts, remove recovery_min_apply_delay from the configuration files of ${node}, and run cfha restart ${node}`,
+      todo: act(
+        `if this lasts, remove recovery_min_apply_delay from the configuration files of ${node}, and run cfha restart ${node}`,
+      ),
     }));
 }
 

@@ -7,10 +7,10 @@ import {
   type View,
 } from '../../../lib/pacemaker/cib/region-view.ts';
 import { findValueForNode } from '../../../lib/pacemaker/node-name.ts';
-import type { Problem } from '../../../meta/status-problems.ts';
-import { adviseIfLasting } from '../advice/selection.ts';
 import { adviseWait } from '../advice/wait.ts';
 import type { FactsOutsideCib } from '../../facts/facts.ts';
+import { act, actIfLasting, type Problem, type Remedy } from '../finding.ts';
+import { adviseRepair } from '../servers/storage.ts';
 import {
   findReasonNotToReplace,
   findReport,
@@ -28,17 +28,19 @@ export function describeHang(node: string, { state, seconds, detail }: StorageCo
     : `the storage of ${node} hangs: no write to ${detail} has completed for at least ${seconds} s`;
 }
 
-export function adviseRepair(node: string): string {
-  return `repair the disk or the file server of ${node} (dmesg there may name the cause)`;
-}
-
 /** Returns the stall of the primary's storage, as its own guard or that of a standby has seen it. */
 export function findPrimaryStall(facts: StorageFacts): Problem | undefined {
   const primary = findPrimaryNode(facts.view);
   const stall = primary && selectPrimaryCondition(facts, primary);
   if (primary === undefined || stall?.state !== 'stalled') return undefined;
-  const says = `no: ${describeHang(primary.name, stall)}`;
-  return { code: 'STORAGE_STALLED', node: primary.name, says, todo: advisePrimary(facts, primary, stall.seconds) };
+  const says = describeHang(primary.name, stall);
+  return {
+    code: 'STORAGE_STALLED',
+    node: primary.name,
+    answer: 'no',
+    says,
+    todo: advisePrimary(facts, primary, stall.seconds),
+  };
 }
 
 function selectPrimaryCondition({ view, reports }: StorageFacts, primary: NodeView): StorageCondition | undefined {
@@ -48,37 +50,38 @@ function selectPrimaryCondition({ view, reports }: StorageFacts, primary: NodeVi
   return (own?.seconds ?? 0) === 0 && seconds > 0 ? { state: 'stalled', seconds, detail: 'pg_wal' } : own;
 }
 
-function advisePrimary(facts: StorageFacts, primary: NodeView, seconds: number): string {
+function advisePrimary(facts: StorageFacts, primary: NodeView, seconds: number): Remedy {
   const { name } = primary;
   const reason = findReasonNotToReplace(facts, primary);
-  if (reason !== undefined) return `${adviseRepair(name)}. This primary is not replaced, because ${reason}`;
+  if (reason !== undefined) return act(`${adviseRepair(name)}. This primary is not replaced, because ${reason}`);
   const successors = listSuccessors(facts);
   const byHand = `${adviseRepair(name)}; or fail over: pcs stonith fence ${name}, on ${successors[0]?.name ?? ''}`;
   const limit = Math.max(...successors.map((node) => findReport(facts.reports, node)?.limitSeconds ?? 0));
   // Without a guard on the primary, nothing may count the seconds on.
-  if (limit === 0 || findReport(facts.reports, primary)?.limitSeconds === 0) return byHand;
+  if (limit === 0 || findReport(facts.reports, primary)?.limitSeconds === 0) return act(byHand);
   const step = `the replacement of ${name}, which is fenced after ${limit} s without progress,`;
   return adviseWait({ step, seconds, limitSeconds: limit + fencingSeconds }, byHand);
 }
 
 /** A file system that is read-only outside the guard's sandbox too is DISK_READ_ONLY, whose remedy comes first. */
-function adviseOnSandbox(node: string): string {
-  return `cfha watcher --install, on ${node}. If this stays, add that directory to ReadWritePaths of the service`;
+function adviseOnSandbox(node: string): Remedy {
+  return act(`cfha watcher --install, on ${node}. If this stays, add that directory to ReadWritePaths of the service`);
 }
 
 function judgeReport({ name: node }: NodeView, report: StorageCondition): readonly Problem[] {
-  const todo = adviseRepair(node);
+  const todo = act(adviseRepair(node));
   switch (report.state) {
     case 'stalled':
-      return [{ code: 'STORAGE_STALLED', node, says: `no: ${describeHang(node, report)}`, todo }];
+      return [{ code: 'STORAGE_STALLED', node, answer: 'no', says: describeHang(node, report), todo }];
     case 'slow':
-      return [{ code: 'STORAGE_STALLED', node, says: `unsure: ${describeHang(node, report)}`, todo }];
+      return [{ code: 'STORAGE_STALLED', node, answer: 'unsure', says: describeHang(node, report), todo }];
     case 'failed':
       return [
         {
           code: 'NOT_MEASURED',
           node,
-          says: `unknown: the test of the storage of ${node} fails: ${report.detail}`,
+          answer: 'unknown',
+          says: `the test of the storage of ${node} fails: ${report.detail}`,
           todo: report.detail.includes('EROFS') ? adviseOnSandbox(node) : todo,
         },
       ];
@@ -94,8 +97,10 @@ function judgeUntested(view: View, node: NodeView, { measurements }: Facts): rea
   const { name } = node;
   const isServing = isPrimary(view, node) || isStreaming(view, node);
   if (!isServing || findValueForNode(measurements, name) === undefined) return [];
-  const todo = adviseIfLasting(`cfha watcher --install, on ${name}`);
-  return [{ code: 'NOT_MEASURED', node: name, says: `unknown: ${name} has not tested its storage yet`, todo }];
+  const todo = actIfLasting('cfha watcher --install', name);
+  return [
+    { code: 'NOT_MEASURED', node: name, answer: 'unknown', says: `${name} has not tested its storage yet`, todo },
+  ];
 }
 
 /** A stall of the primary is left out, because `Writable` reports it, and a failover is its cure. */

@@ -1,12 +1,12 @@
 // Judges whether the other nodes could fence a node now: by the configuration, by Pacemaker's monitor, and by their own tests. Pure.
 import { getOwn } from '../../../lib/own-property.ts';
-import { findNode, type NodeView, type View } from '../../../lib/pacemaker/cib/region-view.ts';
+import { findNode, type FailoverObjection, type NodeView, type View } from '../../../lib/pacemaker/cib/region-view.ts';
 import { describeMissingDevice, listFenceLevels, type FenceStep } from '../../../lib/pacemaker/fencing/levels.ts';
-import type { Problem } from '../../../meta/status-problems.ts';
 import { reportsState } from '../../../lib/pacemaker/fencing/device.ts';
 import { deviceTestsTopic, type DeviceTests } from '../../facts/topics/fencing.ts';
-import { judgeTopic, type Measurements } from '../../facts/topic.ts';
-import { adviseIfLasting } from '../advice/selection.ts';
+import type { Measurements } from '../../facts/topic.ts';
+import { act, actIfLasting, type Problem } from '../finding.ts';
+import { judgeTopic } from '../servers/members.ts';
 
 /** `level`: the first level that works; undefined if none does. `defects`: those of all levels. */
 export type FenceVerdict = { readonly level: readonly FenceStep[] | undefined; readonly defects: readonly Problem[] };
@@ -27,8 +27,8 @@ export function judgeFencingOf(question: Question): FenceVerdict {
   return { level: levels.find((_, n) => defects[n]?.length === 0), defects: defects.flat() };
 }
 
-function buildUnusable({ says, todo }: Pick<Problem, 'says' | 'todo'>): Problem {
-  return { code: 'FENCE_DEVICE_UNUSABLE', says: `no: ${says}`, todo };
+function buildUnusable({ says, todo }: FailoverObjection): Problem {
+  return { code: 'FENCE_DEVICE_UNUSABLE', answer: 'no', says, todo: act(todo) };
 }
 
 /** Pacemaker may choose any of the executors, so the test of each one counts. */
@@ -39,9 +39,14 @@ function findDefects({ id, executors, obstacle }: FenceStep, question: Question)
     .filter(({ name, online }) => online && executors.includes(name))
     .flatMap((node) => findTestDefects(id, node, question));
   if (!view.devices.some((device) => device.id === id && device.failed)) return tested;
-  const says = `no: the fence device ${id} has failed in Pacemaker`;
+  const says = `the fence device ${id} has failed in Pacemaker`;
   return [
-    { code: 'FENCE_DEVICE_FAILED', says, todo: `when the fence device is repaired: pcs stonith cleanup ${id}` },
+    {
+      code: 'FENCE_DEVICE_FAILED',
+      answer: 'no',
+      says,
+      todo: act(`when the fence device is repaired: pcs stonith cleanup ${id}`),
+    },
     ...tested,
   ];
 }
@@ -57,8 +62,15 @@ function findTestDefects(id: string, node: NodeView, question: Question): readon
     );
   const isMonitored = view.devices.some((one) => one.id === id && one.startedOn?.includes(node.name) === true);
   if (isMonitored || device.agent.startsWith('stonith:fence_')) return [];
-  const says = `unknown: only Pacemaker can test the fence device ${id}, which is not started on ${node.name}`;
-  return [{ code: 'NOT_MEASURED', says, todo: `clone the fence device ${id}, so that every node monitors it` }];
+  const says = `only Pacemaker can test the fence device ${id}, which is not started on ${node.name}`;
+  return [
+    {
+      code: 'NOT_MEASURED',
+      answer: 'unknown',
+      says,
+      todo: act(`clone the fence device ${id}, so that every node monitors it`),
+    },
+  ];
 }
 
 function judgeTest(
@@ -67,14 +79,17 @@ function judgeTest(
   { view, target }: Question,
 ): readonly Problem[] {
   const { on, failure } = getOwn(devices, id) ?? {};
-  const repeat = `systemctl restart ${unit}, on ${from}`;
+  const repeat = `systemctl restart ${unit}`;
   if (failure !== undefined && findNode(view, failure.node)?.online === true) {
-    const says = `no: asked from ${from}, the fence device ${id} ${failure.says}`;
-    const todo = `repair the fence device ${id}, or the access of ${from} to it; then repeat the test: ${repeat}`;
-    return [{ code: 'FENCE_PROOF_FAILED', node: failure.node, says, todo }];
+    const says = `asked from ${from}, the fence device ${id} ${failure.says}`;
+    const todo = act(
+      `repair the fence device ${id}, or the access of ${from} to it; then repeat the test: ${repeat}`,
+      from,
+    );
+    return [{ code: 'FENCE_PROOF_FAILED', node: failure.node, answer: 'no', says, todo }];
   }
-  const says = `unknown: ${from} has no recent answer of the fence device ${id}`;
+  const says = `${from} has no recent answer of the fence device ${id}`;
   return on?.includes(target) === true
     ? []
-    : [{ code: 'NOT_MEASURED', node: from, says, todo: adviseIfLasting(repeat) }];
+    : [{ code: 'NOT_MEASURED', node: from, answer: 'unknown', says, todo: actIfLasting(repeat, from) }];
 }

@@ -4,11 +4,11 @@ import { findNode, type NodeView, type View } from '../../../lib/pacemaker/cib/r
 import { isConfirmation, type FenceEvent } from '../../../lib/pacemaker/fencing/history.ts';
 import { listFenceObstacles } from '../../../lib/pacemaker/fencing/levels.ts';
 import { isSameNode } from '../../../lib/pacemaker/node-name.ts';
-import type { Problem } from '../../../meta/status-problems.ts';
 import { agentErrorTopic } from '../../facts/topics/fencing.ts';
 import { readTopic, type Measurements } from '../../facts/topic.ts';
 import { formatLocalTime } from '../cluster/pause-text.ts';
 import { listNodePlugs } from '../../../lib/pacemaker/fencing/device.ts';
+import { act, type Problem } from '../finding.ts';
 
 export type FenceHistoryFacts = {
   /** All recorded fencings, the oldest first. */
@@ -94,8 +94,9 @@ export function findBlockingFencings(view: View, facts: Facts): readonly Problem
   return (failed.length > 0 ? failed : listFailingAttempt(view, facts)).map((event) => ({
     code: 'FENCING_FAILED',
     node: event.target,
-    says: `no: ${describeFailure(view, event, facts)}. The cluster cannot continue until ${event.target} is known to be off`,
-    todo: `${describeConfirmOff(event.target)}. ${describeRepair(view, event)}`,
+    answer: 'no',
+    says: `${describeFailure(view, event, facts)}. The cluster cannot continue until ${event.target} is known to be off`,
+    todo: act(`${describeConfirmOff(event.target)}. ${describeRepair(view, event)}`),
   }));
 }
 
@@ -106,15 +107,17 @@ function describeRepair({ fenceSetup }: View, { target }: FenceEvent): string {
 
 /** Returns the failures that block nothing now. A device that answers again may still lack the right to switch a machine off. */
 export function findPastFencingFailures(view: View, facts: Facts): readonly Problem[] {
-  const says = 'unknown: pacemaker-fenced does not answer on this node';
-  if (facts.isFencerSilent === true) return [{ code: 'NOT_MEASURED', says, todo: 'systemctl status pacemaker' }];
+  const says = 'pacemaker-fenced does not answer on this node';
+  if (facts.isFencerSilent === true)
+    return [{ code: 'NOT_MEASURED', answer: 'unknown', says, todo: act('systemctl status pacemaker') }];
   return listFailedFencings(facts.fencing)
     .filter((event) => !isBlocking(view, event, facts))
     .map((event) => ({
       code: 'FENCING_FAILED',
       node: event.target,
-      says: `unsure: ${describeFailure(view, event, facts)}`,
-      todo: `when the fence device is repaired: pcs stonith history cleanup ${event.target}`,
+      answer: 'unsure',
+      says: `${describeFailure(view, event, facts)}`,
+      todo: act(`when the fence device is repaired: pcs stonith history cleanup ${event.target}`),
     }));
 }
 

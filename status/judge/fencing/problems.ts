@@ -4,11 +4,10 @@ import { findPrimaryNode, getNodeName, type View } from '../../../lib/pacemaker/
 import type { FenceProof } from '../../../lib/pacemaker/fencing/device.ts';
 import { isConfirmation, type FenceEvent } from '../../../lib/pacemaker/fencing/history.ts';
 import { listFenceLevels, watchdogDeviceId } from '../../../lib/pacemaker/fencing/levels.ts';
-import type { Problem, Warning } from '../../../meta/status-problems.ts';
 import { deviceTestsTopic, type DeviceTest } from '../../facts/topics/fencing.ts';
 import { readTopic, type Measurements } from '../../facts/topic.ts';
-import { readCause } from '../answer.ts';
 import { formatLocalTime } from '../cluster/pause-text.ts';
+import { act, downgradeToWarning, removeRepeatedFindings, type Problem, type Warning } from '../finding.ts';
 import { judgeFencingOf } from './devices.ts';
 import { findBlockingFencings, findPastFencingFailures, type FenceHistoryFacts } from './failed-fencing.ts';
 
@@ -29,7 +28,7 @@ export function findFencingProblems(view: View, facts: FencingFacts): readonly P
     const { level, defects: all } = judgeFencingOf({ view, target, measurements: facts.measurements });
     return level === undefined ? all.filter((one) => role === 'Promoted' || isMeasured(one)) : [];
   });
-  return [...removeRepeated(defects), ...findPastFencingFailures(view, facts)];
+  return [...removeRepeatedFindings(defects), ...findPastFencingFailures(view, facts)];
 }
 
 /** Returns the defects of levels for which another level steps in. */
@@ -37,15 +36,10 @@ export function findFencingWarnings(view: View, { measurements }: FencingFacts):
   const defects = view.nodes
     .map(({ name: target }) => judgeFencingOf({ view, target, measurements }))
     .flatMap(({ level, defects: all }) => (view.stonith && level !== undefined ? all.filter(isMeasured) : []));
-  return removeRepeated(defects).map((defect) => ({
-    ...defect,
-    code: 'FENCING_DEGRADED',
-    says: `${readCause(defect)}; another fencing level still works`,
+  return removeRepeatedFindings(defects).map((defect) => ({
+    ...downgradeToWarning(defect, 'FENCING_DEGRADED'),
+    says: `${defect.says}; another fencing level still works`,
   }));
-}
-
-function removeRepeated(problems: readonly Problem[]): readonly Problem[] {
-  return [...new Map(problems.map((problem) => [problem.says, problem])).values()];
 }
 
 /** Returns false if Pacemaker's monitor, a node's test or the fencing that is under way contradicts the device. */
@@ -90,13 +84,14 @@ function findMissingFencing({ stonith, devices, watchdogFencing }: View): readon
     return [
       {
         code: 'FENCING_OFF',
-        says: 'no: fencing is off (stonith-enabled=false)',
-        todo: 'pcs property set stonith-enabled=true',
+        answer: 'no',
+        says: 'fencing is off (stonith-enabled=false)',
+        todo: act('pcs property set stonith-enabled=true'),
       },
     ];
   if (devices.length > 0 || watchdogFencing === true) return [];
-  const todo = 'cfha bootstrap REGION.yaml; without a region file, create a fence device';
-  return [{ code: 'FENCE_DEVICE_MISSING', says: 'no: the cluster has no fence device', todo }];
+  const todo = act('cfha bootstrap REGION.yaml; without a region file, create a fence device');
+  return [{ code: 'FENCE_DEVICE_MISSING', answer: 'no', says: 'the cluster has no fence device', todo }];
 }
 
 function describeFencing(event: FenceEvent): string {

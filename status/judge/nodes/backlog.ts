@@ -4,9 +4,10 @@ import { findPrimaryNode, getAttribute, isStreaming, type View } from '../../../
 import { findValueForNode } from '../../../lib/pacemaker/node-name.ts';
 import type { Lsn } from '../../../lib/postgres/wal/lsn.ts';
 import { formatSize } from '../../../lib/units/size.ts';
-import type { Problem } from '../../../meta/status-problems.ts';
-import { judgeTopic, type Measurements, type Topic } from '../../facts/topic.ts';
+import type { Measurements, Topic } from '../../facts/topic.ts';
 import { adviseWait } from '../advice/wait.ts';
+import { act, type Problem } from '../finding.ts';
+import { judgeTopic } from '../servers/members.ts';
 
 /** The longest replay with which a failover counts as working. */
 export const maxReplaySeconds = 30;
@@ -91,19 +92,29 @@ export function describeBacklog(node: string, backlog: Backlog | undefined): rea
       : has;
   const relieve = `reduce the writes on the primary, or give ${node} faster storage`;
   const texts = {
-    stopped: [`no: a signal has stopped the startup process of ${node}, which replays the WAL`, `cfha restart ${node}`],
-    stalled: [`no: ${has}, and its replay does not advance`, `check the storage and the PostgreSQL log of ${node}`],
-    blocked: [
-      `unknown: ${has}, at an unknown rate: a query blocks the replay`,
-      `end the long queries on ${node}, or lower max_standby_streaming_delay`,
+    stopped: [
+      'no',
+      `a signal has stopped the startup process of ${node}, which replays the WAL`,
+      act(`cfha restart ${node}`),
     ],
-    unmeasured: [`unknown: ${has}, at a rate that is not measured yet`, 'cfha status, again in ten seconds'],
-    growing: [`no: ${takes}, and grows`, relieve],
+    stalled: [
+      'no',
+      `${has}, and its replay does not advance`,
+      act(`check the storage and the PostgreSQL log of ${node}`),
+    ],
+    blocked: [
+      'unknown',
+      `${has}, at an unknown rate: a query blocks the replay`,
+      act(`end the long queries on ${node}, or lower max_standby_streaming_delay`),
+    ],
+    unmeasured: ['unknown', `${has}, at a rate that is not measured yet`, act('cfha status, again in ten seconds')],
+    growing: ['no', `${takes}, and grows`, act(relieve)],
     shrinking: [
-      `not yet: ${takes}`,
+      'not yet',
+      takes,
       adviseWait({ step: `the replay on ${node}`, idleSeconds: 0, limitSeconds: 0 }, relieve),
     ],
   } as const;
-  const [says, todo] = texts[backlog.replay];
-  return [{ code: 'REPLAY_SLOW', node, says, todo }];
+  const [answer, says, todo] = texts[backlog.replay];
+  return [{ code: 'REPLAY_SLOW', node, answer, says, todo }];
 }

@@ -6,12 +6,12 @@ import {
   type NodeView,
   type View,
 } from '../../../lib/pacemaker/cib/region-view.ts';
-import type { Problem } from '../../../meta/status-problems.ts';
-import type { Measurements } from '../../facts/topic.ts';
 import { adviseOnStep, type StepFacts } from '../advice/wait.ts';
+import { act, type Problem } from '../finding.ts';
+import type { Servers } from '../servers/members.ts';
 import { isCutOffFromPrimary } from '../servers/reach.ts';
 
-type Facts = StepFacts & { readonly measurements?: Measurements | undefined };
+type Facts = StepFacts & Servers;
 
 /** A standby tries to connect every 5 s, and the primary's next monitor records it. */
 const limitSeconds = 30;
@@ -23,24 +23,26 @@ export function diagnoseDisconnectedStandby(view: View, node: NodeView, facts: F
   if (slot === 'lost')
     return {
       code,
-      says: `no: ${name} cannot stream: it was absent for longer than its slot retains WAL (max_slot_wal_keep_size)`,
-      todo: adviseClone(name),
+      answer: 'no',
+      says: `${name} cannot stream: it was absent for longer than its slot retains WAL (max_slot_wal_keep_size)`,
+      todo: act(adviseClone(name)),
     };
   const key = `stream ${name}`;
-  const cause = slot === 'missing' ? 'the primary had no replication slot for it' : findCause(view, node, facts);
+  const cause = slot === 'missing' ? 'the primary had no replication slot for it' : findCause(name, facts);
   const remedy = findRemedy(cause ?? '', name, getNodeName(findPrimaryNode(view)));
   return {
     code,
-    says: `no: ${name} does not stream from the primary${cause === undefined ? '' : `: ${cause}`}`,
+    answer: 'no',
+    says: `${name} does not stream from the primary${cause === undefined ? '' : `: ${cause}`}`,
     todo: adviseOnStep(facts, { key, step: `the return of ${name} to streaming`, limitSeconds }, remedy),
   };
 }
 
 /** If packets are dropped, the standby's log has no error until TCP gives up, after two minutes. */
-function findCause(view: View, node: NodeView, { steps, measurements }: Facts): string | undefined {
-  return isCutOffFromPrimary(view, node, measurements)
+function findCause(name: string, facts: Facts): string | undefined {
+  return isCutOffFromPrimary(facts, name)
     ? "the primary's port is unreachable from there"
-    : steps?.[`stream ${node.name}`]?.cause;
+    : facts.steps?.[`stream ${name}`]?.cause;
 }
 
 const adviseClone = (name: string): string =>

@@ -1,11 +1,17 @@
 // Reports the nodes whose server gives the agent no session. A monitor records the cause in the attribute `obstacle`, and a failed start
 // in its exit reason. Pure.
 import { quoted } from '../../../lib/host/processes/shell.ts';
-import { getAttribute, type NodeView, type View } from '../../../lib/pacemaker/cib/region-view.ts';
+import {
+  getAttribute,
+  type FailoverObjection,
+  type NodeView,
+  type View,
+} from '../../../lib/pacemaker/cib/region-view.ts';
 import type { LockoutCause } from '../../../lib/postgres/client/lockout.ts';
 import { quoteIdentifier } from '../../../lib/postgres/sql/quoting.ts';
-import type { Problem } from '../../../meta/status-problems.ts';
 import { readAgentParameters } from '../../facts/agent-parameters.ts';
+import { act, type Problem } from '../finding.ts';
+import type { Region } from '../region.ts';
 
 /** `role` and `database` are quoted for SQL. `reload`: the command that reloads the server without a session. */
 type Login = Readonly<Record<'node' | 'role' | 'database' | 'reload', string>>;
@@ -25,7 +31,7 @@ const remedies: Readonly<Record<LockoutCause, (login: Login) => string>> = {
   socket: ({ node }) => `cfha restart ${node}: only a start creates the socket file`,
 };
 
-export function findLockouts(view: View): readonly Problem[] {
+export function findLockouts({ view }: Region): readonly Problem[] {
   return view.nodes.flatMap((node) => findLockout(view, node) ?? []);
 }
 
@@ -33,10 +39,18 @@ export function findLockouts(view: View): readonly Problem[] {
 export function findLockout(view: View, node: NodeView): Problem | undefined {
   const found = node.online ? describeLockout(view, node) : undefined;
   if (found === undefined) return undefined;
-  const verdict =
-    node.role === 'Promoted' ? `unsure: ${node.name} cannot check its standbys` : `no: ${node.name} cannot be promoted`;
+  const [answer, effect] =
+    node.role === 'Promoted'
+      ? (['unsure', 'cannot check its standbys'] as const)
+      : (['no', 'cannot be promoted'] as const);
   const todo = node.role === undefined ? `${found.todo}; then cfha cleanup ${node.name}` : found.todo;
-  return { code: 'AGENT_LOCKED_OUT', node: node.name, says: `${verdict}: ${found.says}`, todo };
+  return {
+    code: 'AGENT_LOCKED_OUT',
+    node: node.name,
+    answer,
+    says: `${node.name} ${effect}: ${found.says}`,
+    todo: act(todo),
+  };
 }
 
 function readRecord(view: View, node: NodeView): string | undefined {
@@ -44,7 +58,7 @@ function readRecord(view: View, node: NodeView): string | undefined {
   return node.failures > 0 ? node.reason : undefined;
 }
 
-function describeLockout(view: View, node: NodeView): Pick<Problem, 'says' | 'todo'> | undefined {
+function describeLockout(view: View, node: NodeView): FailoverObjection | undefined {
   const record = readRecord(view, node) ?? '';
   if (record.startsWith('FULL: '))
     return {

@@ -1,28 +1,23 @@
 // Finds why a node does not run PostgreSQL or cannot be promoted, and the remedy.
 import { isSameNode } from '../../../lib/pacemaker/node-name.ts';
 import { parseScore, parseDurationSeconds, isTrue } from '../../../lib/pacemaker/cib/values.ts';
+import { findRemedyWithoutPrimary } from '../advice/no-primary.ts';
+import { act, type Problem, type Remedy } from '../finding.ts';
+import type { Servers } from '../servers/members.ts';
 import { hasClearableFailure } from './clearable-failure.ts';
 import { describeDivergedWal } from './refused-start.ts';
 import { parseExitReason, type ExitReason } from '../../facts/exit-reason.ts';
 import { readPromotionObstacle } from './standby-obstacle.ts';
 import { listRejoins, formatRejoinProgress } from '../../facts/rejoin-progress.ts';
-import { isRecordedEligible } from '../cluster/promotion-loss.ts';
-import {
-  findPrimaryNode,
-  getAttribute,
-  type FailoverObjection,
-  type NodeView,
-  type View,
-} from '../../../lib/pacemaker/cib/region-view.ts';
-import type { Problem } from '../../../meta/status-problems.ts';
+import { findPrimaryNode, getAttribute, type NodeView, type View } from '../../../lib/pacemaker/cib/region-view.ts';
 import { diagnoseDisconnectedStandby } from './disconnected-standby.ts';
 import { adviseOnStep, type StepFacts } from '../advice/wait.ts';
 import { adviseOnAbsentNode, adviseOnOperation, adviseOnOwnConstraint } from '../advice/step-advice.ts';
 import { isDisabled, isStoppedByCommand, stoppedRegion } from '../../../lib/pacemaker/stop-record.ts';
 import { describeRecovery } from './recovery.ts';
-import { listPromotableNodes, isFollowing } from '../../../lib/pacemaker/standbys.ts';
+import { isFollowing } from '../../../lib/pacemaker/standbys.ts';
 
-type NodeFacts = StepFacts & { readonly now: Date };
+type NodeFacts = StepFacts & Servers;
 
 /** Returns why a failover to the node would fail; empty if the failover would succeed. */
 export function findNodeProblems(view: View, node: NodeView, facts: NodeFacts): readonly Problem[] {
@@ -35,20 +30,25 @@ function diagnoseNode(view: View, node: NodeView, facts: NodeFacts): readonly Pr
     return [
       {
         code: 'NODE_OFFLINE',
-        says: `no: ${name} is not in the cluster`,
+        answer: 'no',
+        says: `${name} is not in the cluster`,
         todo: adviseOnAbsentNode(view, name),
       },
     ];
   if (node.standby)
-    return [{ code: 'NODE_IN_STANDBY', says: `no: ${name} is in standby`, todo: `cfha unstandby ${name}` }];
+    return [
+      { code: 'NODE_IN_STANDBY', answer: 'no', says: `${name} is in standby`, todo: act(`cfha unstandby ${name}`) },
+    ];
   const recovery = describeRecovery(view, node, facts.now);
-  if (recovery !== undefined) return [{ ...recovery, code: 'CHANGE_UNDER_WAY', says: `not yet: ${recovery.says}` }];
+  if (recovery !== undefined)
+    return [{ ...recovery, code: 'CHANGE_UNDER_WAY', answer: 'not yet', says: recovery.says }];
   const rejoin = listRejoins({ ...view, nodes: [node] }, facts.now)[0];
   if (rejoin !== undefined)
     return [
       {
         code: 'NODE_REJOINING',
-        says: `not yet: ${name} is rejoining: ${formatRejoinProgress(rejoin)}`,
+        answer: 'not yet',
+        says: `${name} is rejoining: ${formatRejoinProgress(rejoin)}`,
         todo: adviseOnStep(
           facts,
           { key: `rejoin ${name}`, step: `the ${rejoin.way} of ${name}`, limitSeconds: 600 },
@@ -60,9 +60,9 @@ function diagnoseNode(view: View, node: NodeView, facts: NodeFacts): readonly Pr
   return findServerProblem(view, node, facts);
 }
 
-function findServerProblem(view: View, node: NodeView, facts: StepFacts): readonly Problem[] {
+function findServerProblem(view: View, node: NodeView, facts: NodeFacts): readonly Problem[] {
   const obstacle = readPromotionObstacle(view, node);
-  if (obstacle !== undefined) return [{ code: 'STANDBY_HINDERED', ...obstacle }];
+  if (obstacle !== undefined) return [obstacle];
   // No standby can stream from a primary that still recovers.
   if (getAttribute(view, findPrimaryNode(view), 'recovery') !== undefined) return [];
   return node.role === 'Unpromoted' && findPrimaryNode(view) !== undefined && !isFollowing(view, node)
@@ -78,7 +78,8 @@ function diagnoseStoppedServer(view: View, node: NodeView, facts: NodeFacts): Pr
   if (what !== undefined)
     return {
       code: 'CHANGE_UNDER_WAY',
-      says: `not yet: PostgreSQL is being ${formatParticiple(what)} on ${name}`,
+      answer: 'not yet',
+      says: `PostgreSQL is being ${formatParticiple(what)} on ${name}`,
       todo: adviseOnOperation(node, facts),
     };
   const reason = node.reason === undefined ? undefined : parseExitReason(node.reason);
@@ -86,8 +87,9 @@ function diagnoseStoppedServer(view: View, node: NodeView, facts: NodeFacts): Pr
   if (locked !== undefined)
     return {
       code: 'FORMER_PRIMARY_LOCKED',
-      says: `no: ${name} was the primary and waits for an administrator: ${locked}`,
-      todo: `cfha unlock ${name}; see "A former primary does not start" in docs/troubleshoot/operations.md`,
+      answer: 'no',
+      says: `${name} was the primary and waits for an administrator: ${locked}`,
+      todo: act(`cfha unlock ${name}; see "A former primary does not start" in docs/troubleshoot/operations.md`),
     };
   return node.failures > 0
     ? diagnoseFailedServer(view, node, { ...facts, reason })
@@ -118,9 +120,10 @@ type RecordedFailure = NodeFacts & { readonly reason: ExitReason | undefined };
 function diagnoseFailedServer(view: View, node: NodeView, failure: RecordedFailure): Problem {
   const { name } = node;
   const { reason, now } = failure;
-  const says = `no: PostgreSQL failed on ${name}: ${reason?.words ?? 'no reason is recorded'}`;
+  const says = `PostgreSQL failed on ${name}: ${reason?.words ?? 'no reason is recorded'}`;
   return {
     code: 'SERVER_FAILED',
+    answer: 'no',
     says: `${says}${describeNextStart(view, node, now)}`,
     todo: findFailureRemedy(view, node, failure),
   };
@@ -156,44 +159,58 @@ const refusedPromotionCodes: readonly (string | undefined)[] = [
 /** Codes of failures after which the agent rejoins the node automatically. */
 const automaticRejoinCodes: readonly (string | undefined)[] = ['ROGUE_PRIMARY', 'COMPARE_FIRST'];
 
-function findRemedyByReasonCode(name: string, { code, words }: ExitReason): string | undefined {
-  if (code === 'COPY_FAILS') return `repair the cause on the primary: ${words}; then cfha rejoin ${name} --clone`;
-  return automaticRejoinCodes.includes(code) ? `cfha cleanup ${name}: it then rejoins automatically` : undefined;
+function findRemedyByReasonCode(name: string, { code, words }: ExitReason): Remedy | undefined {
+  if (code === 'COPY_FAILS') return act(`repair the cause on the primary: ${words}; then cfha rejoin ${name} --clone`);
+  return automaticRejoinCodes.includes(code) ? act(`cfha cleanup ${name}: it then rejoins automatically`) : undefined;
 }
 
-function findFailureRemedy(view: View, { name }: NodeView, { reason, ...facts }: RecordedFailure): string {
+function findFailureRemedy(view: View, { name }: NodeView, { reason, ...facts }: RecordedFailure): Remedy {
   const known = reason === undefined ? undefined : findRemedyByReasonCode(name, reason);
   if (known !== undefined) return known;
   return refusedPromotionCodes.includes(reason?.code)
     ? findRefusedPromotionRemedy(view, name, facts)
-    : `${describeRepair(name, reason)}; then cfha cleanup ${name}`;
+    : act(`${describeRepair(name, reason)}; then cfha cleanup ${name}`);
 }
 
-function findRefusedPromotionRemedy(view: View, name: string, facts: StepFacts): string {
+function findRefusedPromotionRemedy(view: View, name: string, facts: StepFacts): Remedy {
   const primary = findPrimaryNode(view);
-  if (primary !== undefined) return `cfha cleanup ${name}: it starts as a standby of ${primary.name}`;
-  return findRemedyWithoutPrimary(view, facts) ?? `cfha cleanup ${name}: it starts as a standby`;
+  if (primary !== undefined) return act(`cfha cleanup ${name}: it starts as a standby of ${primary.name}`);
+  return findRemedyWithoutPrimary(view, facts) ?? act(`cfha cleanup ${name}: it starts as a standby`);
 }
 
 function describeRepair(name: string, reason: ExitReason | undefined): string {
   if (reason === undefined || reason.words === '')
     return `find the cause: cfha explain --on ${name}, and pacemaker.log there`;
-  return `repair on ${name}: ${reason.words}${reason.code === undefined ? '' : ` (cfha explain ${reason.code})`}`;
+  // The agent's messages are the same on every node.
+  const words = reason.words.replaceAll(/\bNODE\b/g, name);
+  return `repair on ${name}: ${words}${reason.code === undefined ? '' : ` (cfha explain ${reason.code})`}`;
 }
 
 /** Returns why PostgreSQL does not run on a node without a recorded failure, such as a disabled resource or a location constraint. */
 function diagnoseStopWithoutFailure(view: View, { name }: NodeView, facts: StepFacts): Problem {
   const code = 'SERVER_STOPPED';
-  const says = `no: PostgreSQL does not run on ${name}`;
+  const says = `PostgreSQL does not run on ${name}`;
   const ban = view.bans.find(({ node, bans }) => bans && isSameNode(node ?? '', name));
-  if (isStoppedByCommand(view)) return { code, says: `${says}: ${stoppedRegion.says}`, todo: stoppedRegion.todo };
+  if (isStoppedByCommand(view))
+    return { code, answer: 'no', says: `${says}: ${stoppedRegion.says}`, todo: act(stoppedRegion.todo) };
   if (isDisabled(view))
-    return { code, says: `${says}: the resource is disabled`, todo: `pcs resource enable ${view.clone}` };
+    return {
+      code,
+      answer: 'no',
+      says: `${says}: the resource is disabled`,
+      todo: act(`pcs resource enable ${view.clone}`),
+    };
   if (!isTrue(view.meta['is-managed'], true))
-    return { code, says: `${says}: Pacemaker does not manage the resource`, todo: `pcs resource manage ${view.clone}` };
+    return {
+      code,
+      answer: 'no',
+      says: `${says}: Pacemaker does not manage the resource`,
+      todo: act(`pcs resource manage ${view.clone}`),
+    };
   return ban === undefined
     ? {
         code,
+        answer: 'no',
         says,
         todo: adviseOnStep(
           facts,
@@ -203,6 +220,7 @@ function diagnoseStopWithoutFailure(view: View, { name }: NodeView, facts: StepF
       }
     : {
         code,
+        answer: 'no',
         says: `${says}: the constraint ${ban.id} bans it`,
         todo: findBanRemedy(view, { id: ban.id, node: name }, facts),
       };
@@ -213,43 +231,9 @@ function findBanRemedy(
   view: View,
   { id, node }: { readonly id: string; readonly node: string },
   facts: StepFacts,
-): string {
+): Remedy {
   if (id.startsWith('cfha-')) return adviseOnOwnConstraint(id, facts);
   return id.startsWith('cli-')
-    ? `pcs resource clear ${view.clone} ${node}`
-    : `pcs constraint delete ${id}, if it is not needed`;
-}
-
-/** Returns what to do while there is no primary; undefined if no standby runs and no operation is pending. */
-export function findRemedyWithoutPrimary(view: View, facts: StepFacts): string | undefined {
-  const standbys = listPromotableNodes(view).filter(({ online, role }) => online && role === 'Unpromoted');
-  const busy = view.nodes.find((node) => node.online && node.pendingOperation !== undefined);
-  if (busy !== undefined) return adviseOnOperation(busy, facts);
-  if (standbys.length === 0) return undefined;
-  const ofPair = findStandbySiteObjection(view);
-  if (ofPair !== undefined) return `${ofPair.says}: ${ofPair.todo}`;
-  const out = standbys.filter((node) => !isRecordedEligible(view, node));
-  const candidate = standbys.find((node) => !out.includes(node));
-  if (candidate !== undefined)
-    return adviseOnStep(
-      facts,
-      { key: 'election', step: 'the election', limitSeconds: 60 },
-      `cfha failover --to ${candidate.name}, which promotes it or names the obstacle`,
-    );
-  const choices = out.map(({ name }) => `cfha failover --to ${name}`).join(' or ');
-  return `no standby is promoted automatically, because their data may be out of date (${out.map((node) => `${node.name}: ${getAttribute(view, node, 'dataStatus') ?? ''}`).join(', ')}). Choose a node: ${choices} shows what would be lost, and changes nothing without --accept-loss`;
-}
-
-/**
- * Returns why this region must have no primary; undefined if Pacemaker may promote a node. Two regions can be the two sites of a pair, in
- * which one replicates from the other. Only the region that holds the Pacemaker ticket, the permission to promote a node, may then have a
- * primary.
- */
-export function findStandbySiteObjection({ siteRole }: View): FailoverObjection | undefined {
-  if (siteRole === undefined || siteRole === 'leading') return undefined;
-  const state =
-    siteRole === 'following'
-      ? 'follows the other site of its pair as a standby'
-      : 'waits for the Pacemaker ticket that makes it the primary site';
-  return { says: `this region ${state}, so Pacemaker promotes no node`, todo: 'cfha sites status' };
+    ? act(`pcs resource clear ${view.clone} ${node}`)
+    : act(`pcs constraint delete ${id}, if it is not needed`);
 }

@@ -3,8 +3,9 @@ import { findPrimaryNode, getAttribute, type NodeView, type View } from '../../.
 import { formatSize } from '../../../lib/units/size.ts';
 import { parseRecoveryRecord, recoveryPhases, type RecoveryRecord } from '../../../meta/recovery-record.ts';
 import { adviseWait } from '../advice/wait.ts';
+import type { Remedy } from '../finding.ts';
 
-type RecoveryStep = { readonly node: string; readonly says: string; readonly todo: string };
+type RecoveryStep = { readonly node: string; readonly says: string; readonly todo: Remedy };
 
 const purposeWords = { start: 'is starting', restart: 'is restarting', promotion: 'is being promoted' } as const;
 

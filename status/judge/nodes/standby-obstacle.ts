@@ -1,11 +1,7 @@
 // Reads why a standby cannot be promoted, from the node attribute that its agent writes as `CODE: cause`.
 import { getOwn } from '../../../lib/own-property.ts';
-import {
-  getAttribute,
-  type NodeView,
-  type FailoverObjection,
-  type View,
-} from '../../../lib/pacemaker/cib/region-view.ts';
+import { getAttribute, type NodeView, type View } from '../../../lib/pacemaker/cib/region-view.ts';
+import { act, type Problem } from '../finding.ts';
 import { findLockout } from './lockout.ts';
 
 const obstacleRemedies: Readonly<Record<string, (node: string) => string>> = {
@@ -17,13 +13,19 @@ const obstacleRemedies: Readonly<Record<string, (node: string) => string>> = {
 };
 
 /** Returns why the standby cannot be promoted, and the remedy; undefined if it can, or if the node is not a running standby. */
-export function readPromotionObstacle(view: View, node: NodeView): FailoverObjection | undefined {
+export function readPromotionObstacle(view: View, node: NodeView): Problem | undefined {
   return node.role === 'Unpromoted' ? (findLockout(view, node) ?? readReplayObstacle(view, node)) : undefined;
 }
 
-function readReplayObstacle(view: View, node: NodeView): FailoverObjection | undefined {
+function readReplayObstacle(view: View, node: NodeView): Problem | undefined {
   const [, code = '', why = ''] = /^([A-Z_]+): ([^]*)$/.exec(getAttribute(view, node, 'obstacle') ?? '') ?? [];
   if (code === '') return undefined;
   const todo = getOwn(obstacleRemedies, code) ?? ((name: string) => `cfha explain --on ${name}`);
-  return { says: `no: ${node.name}: ${why}`, todo: todo(node.name) };
+  return {
+    code: 'STANDBY_HINDERED',
+    node: node.name,
+    answer: 'no',
+    says: `${node.name}: ${why}`,
+    todo: act(todo(node.name)),
+  };
 }

@@ -1,50 +1,54 @@
-// The problems of a region that the server of this node shows: its slots, its certificate and the place of its data. Pure.
-import type { View } from '../../../lib/pacemaker/cib/region-view.ts';
-import type { Problem, ProblemCode, Warning } from '../../../meta/status-problems.ts';
+// The problems that only a query on a server's own node shows: its slots, its certificate and the place of its data. Pure.
 import type { FactsOutsideCib } from '../../facts/facts.ts';
-import { parseConninfoOrEmpty } from '../../../lib/postgres/client/conninfo.ts';
-import type { HealthState } from '../../../lib/postgres/server/health-state.ts';
+import { serverTopic } from '../../facts/topics/server.ts';
+import { act, actWithLoss, downgradeToWarning, type Problem, type Warning } from '../finding.ts';
+import { readValue, type Servers } from './members.ts';
 
-type ProblemText = readonly [code: ProblemCode, says: string, todo: string];
+export type OwnServerFacts = Pick<FactsOutsideCib, 'local' | 'certificateExpiry' | 'copyObstacle' | 'now'> & {
+  /** True if each standby gets a replication slot. */
+  readonly usesSlots: boolean;
+  /** True if standbys verify the primary's certificate, and so cannot reconnect after its expiry. */
+  readonly verifiesCertificates: boolean;
+};
 
-const listProblemIf = (holds: boolean, ...[code, says, todo]: ProblemText): readonly Problem[] =>
-  holds ? [{ code, says, todo }] : [];
-
-export function findOwnServerProblems(view: View, facts: FactsOutsideCib): readonly Problem[] {
+export function findOwnServerProblems(facts: OwnServerFacts): readonly Problem[] {
   return [
-    ...(verifiesCertificates(view) ? findCertificateExpiryWarning(facts) : []).map((one) => ({
-      ...one,
-      says: `unsure: ${one.says}`,
-    })),
-    ...listProblemIf(
-      hasUnlimitedSlots(view, facts.local),
-      'SLOTS_UNLIMITED',
-      'unsure: the slot of an absent standby retains WAL until the disk of the primary is full (max_slot_wal_keep_size = -1)',
-      `on each node: alter system set max_slot_wal_keep_size = '${suggestSlotLimit(facts.local?.slots ?? [])}'; select pg_reload_conf()`,
-    ),
-    ...listProblemIf(
-      facts.copyObstacle !== undefined,
-      'CLONE_IMPOSSIBLE',
-      `unsure: this node cannot be cloned, although the parameter rejoin allows it: ${facts.copyObstacle ?? ''}`,
-      'move the data directory below the mount point, with pg_wal inside it; or set rejoin=rewind',
-    ),
-    ...listProblemIf(
-      formatUnusedSlotNames(facts.local) !== '',
-      'SLOTS_UNUSED',
-      `unsure: logical slots of a former primary retain WAL on this standby: ${formatUnusedSlotNames(facts.local)}`,
-      'if no client will read them again, here: select pg_drop_replication_slot(NAME); or set logical_slots=drop',
-    ),
+    ...(facts.verifiesCertificates ? findCertificateExpiry(facts) : []),
+    ...findUnlimitedSlots(facts),
+    ...findCloneObstacle(facts),
+    ...findUnusedSlots(facts),
   ];
 }
 
-export function findOwnServerWarnings(view: View, facts: FactsOutsideCib): readonly Warning[] {
-  return [...(facts.warnings ?? []), ...(verifiesCertificates(view) ? [] : findCertificateExpiryWarning(facts))];
+/** Adds the problems that the other nodes have published, so that every node gives the same answer. */
+export function findProblemsOfServers(facts: OwnServerFacts & Servers): readonly Problem[] {
+  const own = findOwnServerProblems(facts);
+  const published = facts.members.flatMap((member) =>
+    (readValue(facts, member, serverTopic)?.own ?? []).map((one): Problem => ({
+      code: one.code,
+      node: member.name,
+      answer: 'unsure',
+      // The published words are those of cfha 1.1.0.
+      says: one.says.replace('unsure: ', '').replace(/this (node|standby)/, member.name),
+      todo: act(one.todo.replace('here:', `on ${member.name}:`)),
+    })),
+  );
+  return [...own, ...published.filter(({ code }) => own.every((one) => one.code !== code))];
 }
 
-/** True if replication slots can retain WAL without a limit: max_slot_wal_keep_size is -1 on this node. */
-function hasUnlimitedSlots({ parameters }: View, local: HealthState | undefined): boolean {
-  const wanted = (parameters['replication_slot_name'] ?? '') !== '';
-  return local?.slotLimit === '-1' && (wanted || local.slots.length > 0);
+export function findCertificateWarnings(facts: OwnServerFacts): readonly Warning[] {
+  const found = facts.verifiesCertificates ? [] : findCertificateExpiry(facts);
+  return found.map((one) => downgradeToWarning(one, 'CERTIFICATE_EXPIRES'));
+}
+
+function findUnlimitedSlots({ local, usesSlots }: OwnServerFacts): readonly Problem[] {
+  if (local?.slotLimit !== '-1' || (!usesSlots && local.slots.length === 0)) return [];
+  const says =
+    'the slot of an absent standby retains WAL until the disk of the primary is full (max_slot_wal_keep_size = -1)';
+  const todo = act(
+    `on each node: alter system set max_slot_wal_keep_size = '${suggestSlotLimit(local.slots)}'; select pg_reload_conf()`,
+  );
+  return [{ code: 'SLOTS_UNLIMITED', answer: 'unsure', says, todo }];
 }
 
 /** A limit below the WAL that a slot retains would invalidate that slot. */
@@ -52,29 +56,31 @@ export function suggestSlotLimit(slots: readonly { readonly retainedBytes: numbe
   return `${Math.max(4, ...slots.map(({ retainedBytes }) => Math.ceil((2 * (retainedBytes ?? 0)) / 2 ** 30)))}GB`;
 }
 
-/** Returns the names of unused logical slots on this standby; `cfha verify` checks the other nodes. */
-function formatUnusedSlotNames(local: HealthState | undefined): string {
-  return local?.inRecovery === true ? local.slots.flatMap((slot) => (slot.isUnused ? slot.name : [])).join(', ') : '';
+function findCloneObstacle({ copyObstacle }: OwnServerFacts): readonly Problem[] {
+  if (copyObstacle === undefined) return [];
+  const says = `this node cannot be cloned, although the parameter rejoin allows it: ${copyObstacle}`;
+  const todo = act('move the data directory below the mount point, with pg_wal inside it; or set rejoin=rewind');
+  return [{ code: 'CLONE_IMPOSSIBLE', answer: 'unsure', says, todo }];
+}
+
+function findUnusedSlots({ local }: OwnServerFacts): readonly Problem[] {
+  const names = local?.inRecovery === true ? local.slots.flatMap((slot) => (slot.isUnused ? slot.name : [])) : [];
+  if (names.length === 0) return [];
+  const says = `logical slots of a former primary retain WAL on this standby: ${names.join(', ')}`;
+  const drops = names.map((name) => `pg_drop_replication_slot('${name}')`).join(', ');
+  const todo = actWithLoss(`if no client will read them again, here: select ${drops}; or set logical_slots=drop`);
+  return [{ code: 'SLOTS_UNUSED', answer: 'unsure', says, todo }];
 }
 
 const certificateWarningMs = 30 * 86_400_000;
 
-/**
- * True if standbys verify the primary's TLS certificate. Such standbys cannot reconnect after the certificate has expired, although open
- * connections stay. So an expiring certificate then counts as a failover problem, not only as a warning.
- */
-const verifiesCertificates = ({ parameters }: View): boolean =>
-  parseConninfoOrEmpty(parameters['primary_conninfo_opt'])['sslmode']?.startsWith('verify-') === true;
+export const certificateRemedy = act(
+  'renew it: cfha certificates REGION.yaml --renew, then cfha bootstrap REGION.yaml',
+);
 
-function findCertificateExpiryWarning(facts: FactsOutsideCib): readonly (Problem & Warning)[] {
-  const { certificateExpiry: expiry, now } = facts;
+function findCertificateExpiry({ certificateExpiry: expiry, now }: OwnServerFacts): readonly Problem[] {
   if (expiry == null || expiry.getTime() - now.getTime() > certificateWarningMs) return [];
   const date = expiry.toISOString().slice(0, 10);
-  return [
-    {
-      code: 'CERTIFICATE_EXPIRES',
-      says: `the TLS certificate of this node's server is valid until ${date}; after that, standbys and clients cannot verify it`,
-      todo: 'renew it: cfha certificates REGION.yaml --renew, then cfha bootstrap REGION.yaml',
-    },
-  ];
+  const says = `the TLS certificate of this node's server, with its CA, is valid until ${date}; after that, standbys and clients cannot verify it`;
+  return [{ code: 'CERTIFICATE_EXPIRES', answer: 'unsure', says, todo: certificateRemedy }];
 }

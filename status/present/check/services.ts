@@ -3,9 +3,10 @@
 import { lagLimits } from '../../../lib/postgres/lag-limits.ts';
 import { formatSize, megabyte } from '../../../lib/units/size.ts';
 import { unknownWriteCode } from '../../../meta/status-problems.ts';
-import { isUnknown, readAnswer, readCause } from '../../judge/answer.ts';
+import { isUnknown } from '../../judge/finding.ts';
+import { readCause } from '../../report/wording.ts';
 import type { Figure } from './threshold.ts';
-import { isArchiveFailing } from '../../../lib/postgres/server/warnings.ts';
+import { isArchiveFailing } from '../../judge/servers/warnings.ts';
 import { countFailures, type RegionState } from '../../report/region-state.ts';
 import { isSynchronous } from '../node-table.ts';
 
@@ -213,8 +214,13 @@ function measureSynchronousStandbys({ status, parameters }: RegionState): Measur
     : createMeasurement('ok', `synchronous: ${names.join(', ')}`, count);
 }
 
-function measureFencing({ status, fencing: { blocking, findings } }: RegionState): Measurement {
-  const worst = blocking[0] ?? findings.find((one) => readAnswer(one) === 'no');
+function listFindings({ conditions }: RegionState['status'], ...names: readonly string[]) {
+  return conditions.filter(({ name }) => names.includes(name)).flatMap(({ findings }) => findings);
+}
+
+function measureFencing({ status }: RegionState): Measurement {
+  const findings = listFindings(status, 'lost_nodes_fenced', 'nodes_fenceable', 'fencing_levels_work');
+  const worst = findings.find(({ answer }) => answer === 'no');
   const devices = createFigure('devices', status.fencing.devices.filter(({ answers }) => answers).length);
   if (worst !== undefined) return createMeasurement('critical', worst.says, devices);
   const [doubt] = findings;
@@ -237,7 +243,8 @@ function measureArchive({ own: { server } }: RegionState): Measurement {
     : createMeasurement('ok', `${waitingFiles} WAL files wait for the archive`, waiting);
 }
 
-function measureDisks({ disks: { problems, warnings } }: RegionState): Measurement {
+function measureDisks({ status }: RegionState): Measurement {
+  const [problems, warnings] = [listFindings(status, 'disks_usable'), listFindings(status, 'disks_have_room')];
   const found = { critical: problems.filter((one) => !isUnknown(one)), warning: warnings, unknown: problems };
   const state = (['critical', 'warning', 'unknown'] as const).find((one) => found[one].length > 0);
   const count = createFigure('disks', found.critical.length + found.warning.length);

@@ -4,9 +4,16 @@
 import * as z from 'zod';
 import { isSameNode } from '../../../lib/pacemaker/node-name.ts';
 import { unknownWriteCode } from '../../../meta/status-problems.ts';
-import { problemSchema, statusSchema, type ReportedProblem, type StatusObject } from '../../report/status-object.ts';
+import {
+  problemSchema,
+  statusSchema,
+  type ReportedCondition,
+  type ReportedProblem,
+  type StatusObject,
+} from '../../report/status-object.ts';
 import { adviseOnSilentServer } from '../../judge/advice/step-advice.ts';
-import { selectAdvice } from '../../judge/advice/selection.ts';
+import { selectAdvice } from '../../report/advice.ts';
+import { formatRemedy } from '../../report/wording.ts';
 
 /** The answer of `cfha serve` to GET /status. `region`: the output of `cfha status --json` for that node's cluster, if available. */
 export const nodeStatusSchema = z.object({
@@ -32,7 +39,7 @@ export const nodeStatusSchema = z.object({
 export type NodeStatus = z.infer<typeof nodeStatusSchema>;
 export type FailedEndpoint = { readonly host: string; readonly problem: string };
 
-const noSentences = { write: undefined, loss: undefined, failover: undefined };
+const noSentences = { write: undefined, write_answer: undefined, loss: undefined, failover: undefined };
 
 /** Returns one status for the answers of all endpoints. `answers` must have at least one element. */
 export function combineStatus(answers: readonly NodeStatus[], silent: readonly FailedEndpoint[]): StatusObject {
@@ -72,11 +79,20 @@ function selectExitCodeAndAdvice({
   problems,
   warnings,
   todo,
+  conditions,
 }: StatusObject): Pick<StatusObject, 'code' | 'todo'> {
   const all = [...problems, ...warnings];
-  const advice = selectAdvice(all.map((one) => one.todo)) ?? todo;
+  const advice = selectAdvice(all) ?? todo;
   if (writable) return { code: all.length === 0 ? 0 : 3, todo: advice };
-  return { code: reason === unknownWriteCode ? 3 : 4, todo: reason === 'STORAGE_STALLED' ? todo : advice };
+  return {
+    code: reason === unknownWriteCode ? 3 : 4,
+    todo: hasOwnRemedy(conditions) || reason === 'STORAGE_STALLED' ? todo : advice,
+  };
+}
+
+/** What keeps clients from writing is in neither list, so only the node's own advice has its remedy. */
+function hasOwnRemedy(conditions: readonly ReportedCondition[] = []): boolean {
+  return conditions.some(({ effect, state }) => effect === 'writing' && state === 'broken');
 }
 
 const createProblem = (code: string, node: string, [says, todo]: readonly [string, string]): ReportedProblem => ({
@@ -104,7 +120,7 @@ function detectOutage(
     writable: false,
     not_writable: 'SERVER_SILENT',
     change: { phase: 'detection', node },
-    problems: [{ code: 'SERVER_SILENT', node, says, todo: adviseOnSilentServer(node) }],
+    problems: [{ code: 'SERVER_SILENT', node, says, todo: formatRemedy(adviseOnSilentServer(node)) }],
   };
 }
 

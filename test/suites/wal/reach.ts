@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { createServerChecker } from '../../../health/watch.ts';
 import { cloneLabel } from '../../../lib/postgres/data/base-backup.ts';
 import { healthRole, healthRoleSql } from '../../../lib/postgres/server/health-role.ts';
-import { findServerWarnings } from '../../../lib/postgres/server/warnings.ts';
+import { findServerWarnings } from '../../../status/judge/servers/warnings.ts';
 import type { WalStatus } from '../../../wal/status.ts';
 import { endCluster, makeCluster } from '../../harness/agent/cluster.ts';
 import { configure, transition } from '../../harness/agent/scenario.ts';

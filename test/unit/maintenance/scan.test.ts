@@ -3,6 +3,7 @@ import type { Job } from '../../../lib/jobs/job.ts';
 import { scanAndReport } from '../../../maintenance/scan/command.ts';
 import { buildJobAttributeName, formatJobResult } from '../../../meta/job-results.ts';
 import { findDamagedNodes, findFailedScans } from '../../../status/judge/cluster/job-findings.ts';
+import { formatRemedy } from '../../../status/report/wording.ts';
 import { aNodeView, aView, primary } from '../operate/pretend-view.ts';
 
 it.each([
@@ -32,5 +33,5 @@ it.each([
   const nodes = [primary('db1'), aNodeView('db2')].map((node) =>
     node.name === damaged ? { ...node, attributes } : node,
   );
-  expect(findDamagedNodes(aView({ nodes }))[0]?.todo).toMatch(todo);
+  expect(formatRemedy(findDamagedNodes(aView({ nodes }))[0]?.todo)).toMatch(todo);
 });

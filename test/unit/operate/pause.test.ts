@@ -6,7 +6,7 @@ import { parseResourceState } from '../../../lib/pacemaker/cib/migration.ts';
 import { parseRegionView } from '../../../lib/pacemaker/cib/region-view.ts';
 import { pauseRegion, resumeRegion } from '../../../operate/pause.ts';
 import type { ServerStates } from '../../../status/judge/cluster/pause-end.ts';
-import { judgeRegion } from '../../../status/judge/region-status.ts';
+import { judgeRegion } from '../../../status/report/region-status.ts';
 import { createSwitchoverCommand } from '../../../operate/switchover/switchover.ts';
 import { formatCaller } from '../../../lib/host/identity.ts';
 import { findReasonProblem, parsePauseDuration } from '../../../operate/time-input.ts';

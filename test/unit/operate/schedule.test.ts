@@ -16,7 +16,8 @@ import {
 import { describeScheduledSwitchover } from '../../../status/judge/cluster/pause-text.ts';
 import { parseStartTime } from '../../../operate/time-input.ts';
 import { findReasonToCancelSwitchover, captureLastMessage } from '../../../operate/switchover/scheduled-run.ts';
-import { aView, play, primary, standby } from './pretend-view.ts';
+import { reportOnRegion } from '../../../status/report/region-status.ts';
+import { aRegion, aView, play, primary, standby } from './pretend-view.ts';
 
 const at = Date.UTC(2026, 11, 19, 2);
 const wanted: ScheduledSwitchover = { at, to: 'db2', by: 'anna on db1', node: 'db1', result: undefined };
@@ -82,9 +83,14 @@ describe('cfha switchover --at', () => {
   });
 
   it('has the reason in its plan if it would be cancelled now', () => {
-    const obstacle = findReasonToCancelSwitchover({ code: 3, write: 'yes', failover: ['no: fencing is off'] });
+    const obstacle = findReasonToCancelSwitchover(reportOnRegion(aRegion(aView({ stonith: false }))));
     expect(JSON.stringify(scheduleSwitchover(wanted, '', obstacle).plan(aView()))).toContain('CANCELLED: fencing is off');
-    expect(findReasonToCancelSwitchover({ code: 0, write: 'yes', failover: ['yes'] })).toBeUndefined();
+    expect(findReasonToCancelSwitchover(reportOnRegion(aRegion(aView(), { measurements: {} })))).toBeUndefined();
+  });
+
+  it.each([['ARCHIVE_FAILING', 'the cause'], ['RESTART_PENDING', undefined]] as const)('with the warning %s, is cancelled for %s', (code, reason) => {
+    const region = aRegion(aView(), { warnings: [{ code, says: 'the cause', todo: undefined }] });
+    expect(findReasonToCancelSwitchover(reportOnRegion(region))).toBe(reason);
   });
 
   it('changes nothing if its time has passed during the question', () => {

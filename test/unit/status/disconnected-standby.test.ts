@@ -1,6 +1,7 @@
 import { expect, it } from '@jest/globals';
 import { diagnoseDisconnectedStandby } from '../../../status/judge/nodes/disconnected-standby.ts';
-import { aView, standby } from '../operate/pretend-view.ts';
+import { formatRemedy } from '../../../status/report/wording.ts';
+import { aRegion, aView, standby } from '../operate/pretend-view.ts';
 
 const reach = (silent: object) => ({ reach: { value: { port: 5432, silent } } });
 
@@ -10,5 +11,7 @@ it.each([
   [{ db2: 'ETIMEDOUT' }, { db1: 'ETIMEDOUT' }, 'cfha restart db2'],
 ])('the primary misses %j, the standby %j: %s', (ofPrimary, ofStandby, advice) => {
   const measurements = { db1: reach(ofPrimary), db2: reach(ofStandby) };
-  expect(diagnoseDisconnectedStandby(aView(), standby('db2'), { measurements }).todo).toContain(advice);
+  expect(
+    formatRemedy(diagnoseDisconnectedStandby(aView(), standby('db2'), aRegion(aView(), { measurements })).todo),
+  ).toContain(advice);
 });

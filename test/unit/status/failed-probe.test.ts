@@ -1,7 +1,7 @@
 import { expect, it } from '@jest/globals';
 import { findNode } from '../../../lib/pacemaker/cib/region-view.ts';
 import { clearRecordedFailures } from '../../../operate/cleanup.ts';
-import { judgeRegion } from '../../../status/judge/region-status.ts';
+import { judgeRegion } from '../../../status/report/region-status.ts';
 import { readView } from '../operate/fencing/region.ts';
 
 const reason = '[PROGRAM_MISSING] pgctl: /usr/bin/pg_ctl is not an executable file';

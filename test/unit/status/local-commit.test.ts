@@ -1,6 +1,6 @@
 import { expect, it } from '@jest/globals';
 import type { FactsOutsideCib } from '../../../status/facts/facts.ts';
-import { judgeRegionWritability, listLastResorts } from '../../../status/judge/writability.ts';
+import { judgeRegion } from '../../../status/report/region-status.ts';
 import { aView, primary, standby } from '../operate/pretend-view.ts';
 import { primaryState } from '../health/states.ts';
 
@@ -31,14 +31,14 @@ it.each<[string, Partial<FactsOutsideCib>, RegExp]>([
   ],
   ['no node admits remote clients', { measurements: { db1: admits(), db2: admits() } }, /^yes/],
 ])('judges a commit through the socket if %s', (_, facts, answer) => {
-  const { says } = judgeRegionWritability(aView({ nodes: [primary('db1'), standby('db2'), standby('db3')] }), {
+  const { write } = judgeRegion(aView({ nodes: [primary('db1'), standby('db2'), standby('db3')] }), {
     local: primaryState,
     commit: { outcome: 'committed', readOnly: [] },
     fencing: [],
     now: new Date(),
     ...facts,
   });
-  expect(says).toMatch(answer);
+  expect(write).toMatch(answer);
 });
 
 it.each([
@@ -46,7 +46,7 @@ it.each([
   ['db2', /^unknown/],
 ])('judges a silent primary on %s, whose own server gives no session', (node, answer) => {
   const facts = { node, local: undefined, fencing: [], now: new Date(), silent: { db1: 'no answer' } };
-  expect(judgeRegionWritability(aView(), facts).says).toMatch(answer);
+  expect(judgeRegion(aView(), facts).write).toMatch(answer);
 });
 
 it.each([
@@ -54,19 +54,17 @@ it.each([
   [false, /^no: there is no primary/],
 ])('judges a primary that has left; awaits its fencing: %s', (lost, answer) => {
   const nodes = [primary('db1', { online: false, role: undefined, ...(lost && { lost }) }), standby('db2')];
-  expect(judgeRegionWritability(aView({ nodes }), { local: undefined, fencing: [], now: new Date() }).says).toMatch(
-    answer,
-  );
+  expect(judgeRegion(aView({ nodes }), { local: undefined, fencing: [], now: new Date() }).write).toMatch(answer);
 });
 
 it('names the firewall if commits wait because no standby reaches the port', () => {
   const facts = { local: undefined, fencing: [], now: new Date(), measurements: { db1: open, db2: closed } };
-  const [resort] = listLastResorts(aView(), { yes: false, code: 'COMMITS_WAIT', says: 'commits wait for db2' }, facts);
-  expect(resort?.todo).toContain('firewalls');
+  const commit = { outcome: 'waits', seconds: 9, event: 'SyncRep' } as const;
+  expect(judgeRegion(aView(), { ...facts, commit }).todo).toContain('firewalls');
 });
 
 it('denies no primary on a node that has not joined the cluster', () => {
   const nodes = [primary, standby].map((build, n) => build(`db${n + 1}`, { online: false, role: undefined }));
   const facts = { node: 'db1', local: undefined, fencing: [], now: new Date() };
-  expect(judgeRegionWritability(aView({ nodes }), facts).says).toMatch(/^unknown: this node has not joined/);
+  expect(judgeRegion(aView({ nodes }), facts).write).toMatch(/^unknown: this node has not joined/);
 });

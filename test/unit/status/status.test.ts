@@ -1,7 +1,8 @@
 import { describe, expect, it } from '@jest/globals';
+import type { FactsOutsideCib } from '../../../status/facts/facts.ts';
 import type { ChangePhase } from '../../../status/judge/cluster/ongoing-change.ts';
 import { parseExitReason } from '../../../status/facts/exit-reason.ts';
-import { judgeRegion, type FactsOutsideCib } from '../../../status/judge/region-status.ts';
+import { judgeRegion } from '../../../status/report/region-status.ts';
 import type { FenceEvent } from '../../../lib/pacemaker/fencing/history.ts';
 import type { View } from '../../../lib/pacemaker/cib/region-view.ts';
 import { aNodeView, aView, primary, standby } from '../operate/pretend-view.ts';
@@ -111,7 +112,7 @@ describe('cfha status', () => {
     const local = (count: number, seconds: number) => ({ ...primaryState, waiting: { count, seconds } }) as const;
     expect(status({ nodes: [primary('db1'), sync] }, { local: local(3, 104.2) })).toMatchObject({
       code: 4,
-      write: 'reads only, at 10.77.0.100 (db1): 3 commits wait for a synchronous standby (SyncRep), the longest for 104 s',
+      write: 'reads only: 3 commits wait for a synchronous standby (SyncRep), the longest for 104 s',
     });
     expect(status({ nodes: [primary('db1'), sync] }, { local: local(1, 0.2) }).write).toMatch(/^yes/);
   }); // prettier-ignore

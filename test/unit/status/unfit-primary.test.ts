@@ -1,6 +1,6 @@
 import { expect, it } from '@jest/globals';
-import { findFitnessWarnings } from '../../../status/judge/servers/fitness.ts';
-import { aView } from '../operate/pretend-view.ts';
+import { findUnfitPrimary } from '../../../status/judge/servers/fitness.ts';
+import { aRegion, aView } from '../operate/pretend-view.ts';
 
 const citext = { code: 'SOFTWARE_MISSING', says: 'the library citext is missing', todo: 'install it', relative: true };
 
@@ -13,5 +13,5 @@ it.each([
   ['lacks too', [citext], []],
 ])('judges a primary without a library that its standby %s', (_, ofStandby, warnings) => {
   const measurements = { db1: measure('Promoted', [citext]), db2: measure('Unpromoted', ofStandby) };
-  expect(findFitnessWarnings(aView(), { measurements }).map(({ says }) => says)).toEqual(warnings);
+  expect(findUnfitPrimary(aRegion(aView(), { measurements })).map(({ says }) => says)).toEqual(warnings);
 });

@@ -2,6 +2,8 @@
 import { monotonicMs } from '../../../lib/host/clock.ts';
 import { OperationalError } from '../../../lib/host/processes/exec.ts';
 import { findNode, findPrimaryNode, getAttribute } from '../../../lib/pacemaker/cib/region-view.ts';
+import { describeReplication } from '../../../status/judge/region.ts';
+import { wordFinding } from '../../../status/report/wording.ts';
 import type { MeasureContext, Measurer } from '../../measurer.ts';
 import { readAgentParameters } from '../../../status/facts/agent-parameters.ts';
 import { findLocalTarget, runServiceScript } from '../../../status/collect/server/service-access.ts';
@@ -67,12 +69,12 @@ async function measureFitness(
     sorting: await readSortingVersions(context, catalog, needs),
     rules: digestClientRules(catalog, parameters.repuser, await listNodeHosts()),
     own: ownProblemsSchema.parse(
-      findOwnServerProblems(context.view, {
+      findOwnServerProblems({
+        ...describeReplication(context.view),
         local: readHealthState(catalog.replication),
         certificateExpiry: readCertificateExpiry(catalog.replication ?? {}),
-        fencing: undefined,
         now: new Date(),
-      }),
+      }).map(wordFinding),
     ),
     unloaded: catalog.unloaded,
     pending: catalog.pending.filter(({ moot }) => !moot).map(({ name }) => name),

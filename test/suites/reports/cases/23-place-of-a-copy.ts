@@ -1,6 +1,6 @@
 // A data directory that no copy can take the place of: found before one is wanted.
 import { parseRegionView } from '../../../../lib/pacemaker/cib/region-view.ts';
-import { judgeRegion } from '../../../../status/judge/region-status.ts';
+import { judgeRegion } from '../../../../status/report/region-status.ts';
 import { judgeStaticChecks } from '../../../../verify/static/checks.ts';
 import { expect } from '../../../harness/waiting.ts';
 import { aNode, facts, recorded } from '../../../unit/verify/pretend-nodes.ts';

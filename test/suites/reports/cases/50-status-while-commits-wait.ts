@@ -1,5 +1,5 @@
 // cfha status while every commit waits for a standby, or while the primary's monitor has failed.
-import { judgeRegion } from '../../../../status/judge/region-status.ts';
+import { judgeRegion } from '../../../../status/report/region-status.ts';
 import { expect } from '../../../harness/waiting.ts';
 import { aView, primary, standby } from '../../../unit/operate/pretend-view.ts';
 import type { FunctionCase } from '../case.ts';

@@ -1,5 +1,5 @@
 // cfha status when there is no primary, and no standby streams.
-import { judgeRegion } from '../../../../status/judge/region-status.ts';
+import { judgeRegion } from '../../../../status/report/region-status.ts';
 import { expect } from '../../../harness/waiting.ts';
 import { aNodeView, aView } from '../../../unit/operate/pretend-view.ts';
 import type { FunctionCase } from '../case.ts';

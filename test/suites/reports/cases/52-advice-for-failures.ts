@@ -1,7 +1,7 @@
 // What cfha advises for a resource that failed, was given up, banned or disabled.
 import type { View } from '../../../../lib/pacemaker/cib/region-view.ts';
 import { clearRecordedFailures } from '../../../../operate/cleanup.ts';
-import { judgeRegion } from '../../../../status/judge/region-status.ts';
+import { judgeRegion } from '../../../../status/report/region-status.ts';
 import { expect } from '../../../harness/waiting.ts';
 import { aNodeView, aView, play, primary } from '../../../unit/operate/pretend-view.ts';
 import type { FunctionCase } from '../case.ts';

@@ -4,7 +4,8 @@ import type { FenceEvent } from '../../../../lib/pacemaker/fencing/history.ts';
 import { promoteWithoutPrimary } from '../../../../operate/failover.ts';
 import { nextConfirmationStep, planConfirmation, type Confirmation } from '../../../../operate/fencing/confirmation.ts';
 import { describeReadyFencing, findFencingProblems } from '../../../../status/judge/fencing/problems.ts';
-import { judgeRegion } from '../../../../status/judge/region-status.ts';
+import { judgeRegion } from '../../../../status/report/region-status.ts';
+import { wordFinding } from '../../../../status/report/wording.ts';
 import { aNodeView, aView, play, primary, standby, withNode } from '../pretend-view.ts';
 
 const now = new Date('2026-01-01');
@@ -57,11 +58,11 @@ describe('after a failed fencing', () => {
 
   it('a history that cannot be read might have one', () => {
     const facts = { now, fencing: undefined, isFencerSilent: true };
-    expect(findFencingProblems(aView(), facts)).toMatchObject([{ code: 'NOT_MEASURED' }]);
+    expect(findFencingProblems(aView(), facts).map(wordFinding)).toMatchObject([{ code: 'NOT_MEASURED' }]);
   });
 
   it('a confirmation is no success of a device', () => {
-    expect(findFencingProblems(aView(), { now, fencing: [failed, confirmed] })).toMatchObject([
+    expect(findFencingProblems(aView(), { now, fencing: [failed, confirmed] }).map(wordFinding)).toMatchObject([
       { todo: expect.stringContaining('pcs stonith history cleanup db1') },
     ]);
     expect(describeReadyFencing(aView(), { now, fencing: [confirmed] })).toContain(

@@ -10,6 +10,7 @@ import {
   findFencingProblems,
   findFencingWarnings,
 } from '../../../../status/judge/fencing/problems.ts';
+import { wordFinding } from '../../../../status/report/wording.ts';
 import { aView } from '../pretend-view.ts';
 import { editCib, into, intoDevice, levels, location, property, readView, role, type Edit } from './region.ts';
 
@@ -119,12 +120,14 @@ describe('the tests by the nodes', () => {
 
   it('need the answer to the standby', () => {
     expect(findFencingProblems(aView(), withStandby({ on: ['db1'] }))).toEqual([]);
-    expect(findFencingProblems(aView(), withStandby())).toMatchObject([{ code: 'NOT_MEASURED', node: 'db2' }]);
+    expect(findFencingProblems(aView(), withStandby()).map(wordFinding)).toMatchObject([
+      { code: 'NOT_MEASURED', node: 'db2' },
+    ]);
   });
 
   it('name a failure, and the command that repeats the test', () => {
     const failed = withStandby({ on: [], failure: { node: 'db1', says: 'refuses the login' } });
-    expect(findFencingProblems(aView(), failed)).toMatchObject([
+    expect(findFencingProblems(aView(), failed).map(wordFinding)).toMatchObject([
       {
         says: expect.stringMatching(/^no: .*db2.*refuses the login/),
         todo: expect.stringContaining('systemctl restart cfha-watcher, on db2'),

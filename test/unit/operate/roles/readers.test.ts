@@ -3,8 +3,10 @@ import { buildHealthAnswer } from '../../../../health/answer.ts';
 import type { NodeView, View } from '../../../../lib/pacemaker/cib/region-view.ts';
 import { promoteWithoutPrimary } from '../../../../operate/failover.ts';
 import { putIntoStandby } from '../../../../operate/standby.ts';
-import { judgeRegion, type FactsOutsideCib } from '../../../../status/judge/region-status.ts';
+import type { FactsOutsideCib } from '../../../../status/facts/facts.ts';
+import { judgeRegion } from '../../../../status/report/region-status.ts';
 import { createSwitchoverCommand, findSwitchoverTarget } from '../../../../operate/switchover/switchover.ts';
+import { wordFinding } from '../../../../status/report/wording.ts';
 import { standbyState } from '../../health/states.ts';
 import { aView, primary, standby } from '../pretend-view.ts';
 
@@ -31,11 +33,11 @@ it.each([
 });
 
 it('takes a delay for no lag while the replay is on time', () => {
-  const lag = { code: 'STANDBY_LAGGING', node: 'db3', says: '', todo: '' } as const;
+  const lag = { code: 'STANDBY_LAGGING', node: 'db3', says: '', todo: undefined } as const;
   const judge = (published: string) =>
     judgeRegion(regionWith(delayed(published)), { ...facts, warnings: [lag] }).warnings;
   expect(judge('60 waiting')).toEqual([]);
-  expect(judge('60 free')).toContain(lag);
+  expect(judge('60 free')).toContainEqual(wordFinding(lag));
 });
 
 it('counts no reader as a successor', () => {

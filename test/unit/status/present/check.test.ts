@@ -1,6 +1,6 @@
 import { describe, expect, it } from '@jest/globals';
 import { measureStandbyLags } from '../../../../status/collect/server/standby-lags.ts';
-import type { FactsOutsideCib } from '../../../../status/judge/region-status.ts';
+import type { FactsOutsideCib } from '../../../../status/facts/facts.ts';
 import { findOptionProblem } from '../../../../status/present/check/command.ts';
 import { formatAllResults, formatCheckResult, judgeMeasurement } from '../../../../status/present/check/result.ts';
 import { services, type Service, type ServiceName } from '../../../../status/present/check/services.ts';

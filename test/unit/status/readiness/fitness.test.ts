@@ -2,8 +2,8 @@ import { describe, expect, it } from '@jest/globals';
 import { findShortages, type DirectoryRoom } from '../../../../status/facts/topics/disks.ts';
 import { findUnfitStandbys } from '../../../../status/judge/servers/fitness.ts';
 import type { ServerFitness } from '../../../../status/facts/topics/server.ts';
-import { judgeRegion } from '../../../../status/judge/region-status.ts';
-import { aView, primary, standby } from '../../operate/pretend-view.ts';
+import { judgeRegion } from '../../../../status/report/region-status.ts';
+import { aRegion, aView, primary, standby } from '../../operate/pretend-view.ts';
 
 describe('a disk', () => {
   const room = {
@@ -71,7 +71,7 @@ describe('a standby, compared with its primary', () => {
       db2: { server: { value: { ...fit, ...own } } },
     };
     expect(
-      findUnfitStandbys(aView(), { measurements })
+      findUnfitStandbys(aRegion(aView(), { measurements }))
         .map((one) => one.code)
         .join(),
     ).toBe(code);

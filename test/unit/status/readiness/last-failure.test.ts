@@ -4,7 +4,7 @@ import { expect, it } from '@jest/globals';
 import { formatExitReason, formatReason } from '../../../../agent/reasons.ts';
 import type { MeasureContext } from '../../../../watcher/measurer.ts';
 import { createFailureMeasurer } from '../../../../watcher/measure/last-failure.ts';
-import { judgeRegion } from '../../../../status/judge/region-status.ts';
+import { judgeRegion } from '../../../../status/report/region-status.ts';
 import { aView, primary, standby } from '../../operate/pretend-view.ts';
 
 const failure = (path: string) =>

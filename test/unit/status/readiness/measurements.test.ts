@@ -7,10 +7,12 @@ import { monotonicMs } from '../../../../lib/host/clock.ts';
 import type { Exec } from '../../../../lib/host/processes/exec.ts';
 import { renewMeasurementStamp, withdrawStaleMeasurements } from '../../../../lib/pacemaker/measurement-attribute.ts';
 import { encodeEntries, readMeasurements } from '../../../../status/collect/measurements.ts';
+import { judgeTopic } from '../../../../status/judge/servers/members.ts';
+import { wordFinding } from '../../../../status/report/wording.ts';
 import { startMeasuring, type MeasureContext } from '../../../../watcher/measurer.ts';
-import { judgeTopic, type Measurements } from '../../../../status/facts/topic.ts';
+import type { Measurements } from '../../../../status/facts/topic.ts';
 import { findReasonToCancelSwitchover } from '../../../../operate/switchover/scheduled-run.ts';
-import { judgeRegion } from '../../../../status/judge/region-status.ts';
+import { judgeRegion } from '../../../../status/report/region-status.ts';
 import { aView, primary, standby } from '../../operate/pretend-view.ts';
 
 const topic = { name: 't', subject: 'it', schema: z.number(), perRole: true };
@@ -30,7 +32,7 @@ describe('published measurements', () => {
     ['in a form', { db2: { t: { value: 'one', role: 'Unpromoted' } } }],
   ])('are unknown: %s', (why, measurements) => {
     const [problem] = judgeTopic(measurements, { node: standby('db2'), topic }, () => []);
-    expect(problem?.says).toMatch(new RegExp(`^unknown: db2 .*${why}`));
+    expect(problem && wordFinding(problem).says).toMatch(new RegExp(`^unknown: db2 .*${why}`));
   });
 
   it('make no green status when absent, but cancel no scheduled switchover', () => {
@@ -63,7 +65,7 @@ describe('published measurements', () => {
       return [calls, readEntry()];
     };
     await look();
-    expect(await look()).toEqual([1, { value: 7, role: 'Unpromoted' }]);
+    expect(await look()).toEqual([1, { value: 7, role: 'Unpromoted', within: 2 }]);
     await look(aView({ nodes: [standby('db1'), primary('db2')] }));
     nowMs = 1001;
     expect(await look()).toEqual([2, { failure: 'no result within 1 s' }]);

@@ -1,7 +1,7 @@
 import { expect, it } from '@jest/globals';
 import { findLossyNetworks } from '../../../../status/judge/cluster/daemons.ts';
 import { createLossCounter } from '../../../../watcher/measure/packet-loss.ts';
-import { aView, primary, standby } from '../../operate/pretend-view.ts';
+import { aRegion, aView, primary, standby } from '../../operate/pretend-view.ts';
 
 it.each([
   ['a steady loss', [0, 14, 28, 42], true],
@@ -22,7 +22,7 @@ it.each([
 it('names both ends of a lossy link', () => {
   const view = aView({ nodes: [primary('db1', { corosyncId: '1' }), standby('db2', { corosyncId: '2' })] });
   const measurements = { db1: { lossy_links: { value: [] } }, db2: { lossy_links: { value: ['node1.link0'] } } };
-  expect(findLossyNetworks(view, { measurements }).map(({ says }) => says)).toEqual([
+  expect(findLossyNetworks(aRegion(view, { measurements })).map(({ says }) => says)).toEqual([
     expect.stringContaining('between db1 and db2 loses packets'),
   ]);
 });

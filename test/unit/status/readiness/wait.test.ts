@@ -3,9 +3,11 @@ import { join } from 'node:path';
 import { describe, expect, it } from '@jest/globals';
 import type { NodeView, View } from '../../../../lib/pacemaker/cib/region-view.ts';
 import { combineStepTimes, createStepClock, listSteps } from '../../../../status/facts/topics/steps.ts';
-import { adviseIfLasting, selectAdvice } from '../../../../status/judge/advice/selection.ts';
-import { adviseOnStep } from '../../../../status/judge/advice/wait.ts';
+import { act, actIfLasting } from '../../../../status/judge/finding.ts';
+import { selectAdvice } from '../../../../status/report/advice.ts';
+import { adviseOnStep, adviseWait } from '../../../../status/judge/advice/wait.ts';
 import { formatStatus } from '../../../../status/present/status-text.ts';
+import { formatRemedy } from '../../../../status/report/wording.ts';
 import { aNodeView, aView, primary, standby } from '../../operate/pretend-view.ts';
 import { buildRegionState } from '../../../../status/report/region-state.ts';
 
@@ -65,15 +67,15 @@ describe('the advice to wait', () => {
     expect(listWaits(900_000)).toEqual([]);
   });
 
-  it('is written in one file only, with the mark that another declares', () => {
+  it('is written in one file only, and worded in another', () => {
     const root = join(import.meta.dirname, '../../../..');
     const files = globSync('{status,watcher}/**/*.ts', { cwd: root });
     const waiting = files.filter((file) =>
-      /(['`]|[;:,] (or |then )?)wait(:|;| for| until)|marks\.wait/i.test(
+      /(['`]|[;:,] (or |then )?)wait(:|;| for| until)|kind: 'wait',/i.test(
         readFileSync(join(root, file), 'utf8').replaceAll(/^\s*(\/?\*|\/\/).*/gm, ''),
       ),
     );
-    expect(waiting.toSorted()).toEqual(['status/judge/advice/selection.ts', 'status/judge/advice/wait.ts']);
+    expect(waiting.toSorted()).toEqual(['status/judge/advice/wait.ts', 'status/report/wording.ts']);
   });
 
   it('hides no other advice', () => {
@@ -102,10 +104,12 @@ it('every problem line of the status has its code', () => {
 
 it('adds to a wait only a remedy that is due now', () => {
   const remedies = [
-    'wait: a step',
+    adviseWait({ step: 'a step', idleSeconds: 0, limitSeconds: 9 }, ''),
     adviseOnStep({}, { key: 'k', step: 'a fencing', limitSeconds: 9 }, 'cfha confirm-off db1'),
-    adviseIfLasting('restart it'),
-    'if the disk is full, free space',
-  ];
-  expect(selectAdvice(remedies)).toBe('wait: a step. Besides: if the disk is full, free space');
+    actIfLasting('restart it'),
+    act('if the disk is full, free space'),
+  ].map((remedy) => ({ remedy, todo: formatRemedy(remedy) }));
+  const ofOlderNode = remedies.map(({ todo }) => ({ todo }));
+  for (const findings of [remedies, ofOlderNode])
+    expect(selectAdvice(findings)).toBe('wait: a step advances. Besides: if the disk is full, free space');
 });

@@ -1,8 +1,9 @@
 import { expect, it } from '@jest/globals';
 import { buildPrimaryTarget } from '../../../../status/collect/commit/primary-target.ts';
 import { findObstacle } from '../../../../status/collect/commit/test-commit.ts';
-import { findCommitProblem } from '../../../../status/judge/commit.ts';
+import { findCommitProblem } from '../../../../status/judge/servers/commit.ts';
 import { readAgentParameters } from '../../../../status/facts/agent-parameters.ts';
+import { formatRemedy } from '../../../../status/report/wording.ts';
 import { aView } from '../../operate/pretend-view.ts';
 
 function buildTarget(sslmode: string, ca?: string) {
@@ -33,8 +34,10 @@ it.each([
   expect(findObstacle(found, { user: 'postgres' })?.outcome).toBe(outcome);
 });
 
-it('sends the user to the primary only if an untested commit has no remedy of its own', () => {
+it('sends nobody to the primary, which cannot see why another node’s commit is untested', () => {
   const untested = { outcome: 'untested', because: 'x' } as const;
-  expect(findCommitProblem(untested, 'db1')?.todo).toBe('cfha status, on db1');
-  expect(findCommitProblem({ ...untested, todo: 'as root' }, 'db1')?.todo).toBe('as root');
+  expect(formatRemedy(findCommitProblem(untested, 'db1')?.todo)).toBe(
+    'if this stays: repair what prevents the test commit on db1',
+  );
+  expect(formatRemedy(findCommitProblem({ ...untested, todo: 'as root' }, 'db1')?.todo)).toBe('as root');
 });

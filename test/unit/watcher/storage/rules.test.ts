@@ -1,7 +1,8 @@
 import { describe, expect, it } from '@jest/globals';
 import type { NodeView, View } from '../../../../lib/pacemaker/cib/region-view.ts';
 import type { CommitResult } from '../../../../status/collect/commit/test-commit.ts';
-import { judgeRegion } from '../../../../status/judge/region-status.ts';
+import { judgeRegion } from '../../../../status/report/region-status.ts';
+import { formatRemedy } from '../../../../status/report/wording.ts';
 import { createReportFollower } from '../../../../watcher/storage/fencing.ts';
 import { findPrimaryStall } from '../../../../status/judge/cluster/storage.ts';
 import { formatReport, readStorageReports } from '../../../../status/collect/storage-reports.ts';
@@ -97,7 +98,9 @@ describe('a primary whose storage hangs', () => {
     [10, /^wait: the replacement of db1/],
     [61, /pcs stonith fence db1, on db2$/],
   ])('has its advice after %d s', (seconds, todo) =>
-    expect(findPrimaryStall({ view: aView(), reports: { db1: stalled(seconds), db2: works } })?.todo).toMatch(todo),
+    expect(
+      formatRemedy(findPrimaryStall({ view: aView(), reports: { db1: stalled(seconds), db2: works } })?.todo),
+    ).toMatch(todo),
   );
 });
 

@@ -1,6 +1,7 @@
 import { expect, it } from '@jest/globals';
 import { renewWatcherSandbox } from '../../../../lib/host/unit-sandbox.ts';
 import { findStorageProblems } from '../../../../status/judge/cluster/storage.ts';
+import { formatRemedy, wordFinding } from '../../../../status/report/wording.ts';
 import { aView } from '../../operate/pretend-view.ts';
 
 it('opens the unit of an earlier watcher once, and keeps its options', () => {
@@ -23,13 +24,13 @@ it.each([
     limitSeconds: 30,
     primaryWalSeconds: 0,
   } as const;
-  expect(findStorageProblems(aView(), { storage: { db2 } })[0]?.todo).toContain(todo);
+  expect(formatRemedy(findStorageProblems(aView(), { storage: { db2 } })[0]?.todo)).toContain(todo);
 });
 
 it('calls the storage of a running server unknown until its guard has tested it', () => {
   const db1 = { state: 'idle', seconds: 0, detail: '', limitSeconds: 30, primaryWalSeconds: 0 } as const;
   const problems = findStorageProblems(aView(), { storage: { db1 }, measurements: { db1: {}, db2: {} } });
-  expect(problems.map(({ says }) => says)).toEqual([
+  expect(problems.map((one) => wordFinding(one).says)).toEqual([
     'unknown: db1 has not tested its storage yet',
     'unknown: db2 has not tested its storage yet',
   ]);

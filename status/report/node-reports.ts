@@ -5,13 +5,15 @@ import type { Argv } from '../../lib/host/processes/exec.ts';
 import { writeAttributeArgv } from '../../lib/pacemaker/attributes.ts';
 import { findNode, type View } from '../../lib/pacemaker/cib/region-view.ts';
 import { isSameNode } from '../../lib/pacemaker/node-name.ts';
-import type { Warning } from '../../meta/status-problems.ts';
-import { judgeRegion, type FactsOutsideCib, type RegionStatus } from './region-status.ts';
+import type { FactsOutsideCib } from '../facts/facts.ts';
+import { act, type Warning } from '../judge/finding.ts';
+import { judgeConditions, type Judgement } from '../judge/judgement.ts';
+import { deriveRegion } from '../judge/region.ts';
 
 const problemCodesAttribute = 'cfha-reports';
 
-const listProblemCodes = ({ notWritable, problems, warnings }: RegionStatus): readonly string[] => [
-  ...new Set([notWritable ?? [], [...problems, ...warnings].map(({ code }) => code)].flat()),
+const listProblemCodes = ({ notWritable, problems, warnings }: Judgement): readonly string[] => [
+  ...new Set([notWritable?.code ?? [], [...problems, ...warnings].map(({ code }) => code)].flat()),
 ];
 
 /** Returns the command that publishes a node's problem codes in its node attribute; without codes, the command deletes the attribute. */
@@ -29,18 +31,21 @@ export function publishProblemCodesArgv(node: string, codes = ''): Argv {
  * Also returns undefined during a failover, because a write to the CIB would delay the failover.
  */
 export function planProblemCodesUpdate(view: View, facts: FactsOutsideCib, node: string): Argv | undefined {
-  const status = judgeRegion(view, facts);
+  const region = deriveRegion(view, facts);
+  const found = listProblemCodes(judgeConditions(region));
+  const visible =
+    found.length === 0 ? [] : listProblemCodes(judgeConditions(deriveRegion(view, selectSharedFacts(facts, node))));
+  const codes = found.filter((code) => !visible.includes(code)).join(' ');
+  const own = findNode(view, node);
+  if (own === undefined || region.change !== undefined) return undefined;
+  return codes === (own.attributes[problemCodesAttribute] ?? '') ? undefined : publishProblemCodesArgv(node, codes);
+}
+
+/** Returns the facts that every other node has too. */
+function selectSharedFacts(facts: FactsOutsideCib, node: string): FactsOutsideCib {
   const { fencing, servers, measurements, storage, now } = facts;
   const silent = Object.fromEntries(Object.entries(facts.silent ?? {}).filter(([name]) => !isSameNode(name, node)));
-  const visible = listProblemCodes(
-    judgeRegion(view, { local: undefined, fencing, silent, servers, measurements, storage, now }),
-  );
-  const codes = listProblemCodes(status)
-    .filter((code) => !visible.includes(code))
-    .join(' ');
-  const own = findNode(view, node);
-  if (own === undefined || status.change !== undefined) return undefined;
-  return codes === (own.attributes[problemCodesAttribute] ?? '') ? undefined : publishProblemCodesArgv(node, codes);
+  return { local: undefined, fencing, silent, servers, measurements, storage, now };
 }
 
 /**
@@ -48,12 +53,12 @@ export function planProblemCodesUpdate(view: View, facts: FactsOutsideCib, node:
  * out.
  */
 export function addPeerProblemWarnings(view: View, facts: FactsOutsideCib, ownNode: string): FactsOutsideCib {
-  const known = listProblemCodes(judgeRegion(view, facts));
+  const known = listProblemCodes(judgeConditions(deriveRegion(view, facts)));
   const reports = view.nodes.flatMap(({ name: node, online, attributes }): Warning | [] => {
     const published = attributes[problemCodesAttribute]?.match(/[A-Z_]{1,40}/g) ?? [];
     const codes = published.filter((code) => !known.includes(code)).slice(0, 10);
     return online && codes.length > 0 && !isSameNode(node, ownNode)
-      ? { code: 'NODE_REPORTS', node, says: `${node} reports ${codes.join(', ')}`, todo: `cfha status, on ${node}` }
+      ? { code: 'NODE_REPORTS', node, says: `${node} reports ${codes.join(', ')}`, todo: act('cfha status', node) }
       : [];
   });
   return { ...facts, warnings: [...(facts.warnings ?? []), ...reports] };

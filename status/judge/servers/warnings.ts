@@ -1,9 +1,10 @@
 // Derives warnings from the state of a server. `cfha status` and the health endpoint both use this file. The thresholds are the same as in
 // cfha's alert rules for Prometheus. The functions do no I/O.
-import { minSlotSafeBytes, type Warning } from '../../../meta/status-problems.ts';
-import { formatSize } from '../../units/size.ts';
-import { lagLimits } from '../lag-limits.ts';
-import type { HealthState, SlotState } from './health-state.ts';
+import { minSlotSafeBytes } from '../../../meta/status-problems.ts';
+import { formatSize } from '../../../lib/units/size.ts';
+import { lagLimits } from '../../../lib/postgres/lag-limits.ts';
+import type { HealthState, SlotState } from '../../../lib/postgres/server/health-state.ts';
+import { act, type Warning } from '../finding.ts';
 
 /** Returns the warnings about archiving, replication slots and lag. `node`: the name of the server's node. */
 export function findServerWarnings(state: HealthState, node: string): readonly Warning[] {
@@ -11,7 +12,7 @@ export function findServerWarnings(state: HealthState, node: string): readonly W
     code: 'ARCHIVE_FAILING',
     node,
     says: `${node} cannot archive WAL, so pg_wal grows until the disk is full`,
-    todo: `read the error in the PostgreSQL log on ${node}`,
+    todo: act(`read the error in the PostgreSQL log on ${node}`),
   };
   return [
     ...(!state.inRecovery && isArchiveFailing(state) ? [archive] : []),
@@ -32,7 +33,7 @@ function findSlotWarning(
   node: string,
 ): Warning | undefined {
   const drop = `if no client needs the slot, run on ${node}: select pg_drop_replication_slot('${name}')`;
-  const todo = backlogBytes === null ? `repair the client of the slot; ${drop}` : `cfha feed status; ${drop}`;
+  const todo = act(backlogBytes === null ? `repair the client of the slot; ${drop}` : `cfha feed status; ${drop}`);
   if (lost)
     return { code: 'SLOT_LOST', node, says: `the slot ${name} on ${node} has lost WAL that its client needs`, todo };
   if (safeBytes !== null && safeBytes < minSlotSafeBytes)
@@ -53,6 +54,6 @@ function findLagWarning(node: string, bytes: number): Warning | undefined {
     code: 'STANDBY_LAGGING',
     node,
     says: `${node} has ${formatSize(bytes)} of WAL to replay`,
-    todo: `cfha explain --on ${node}`,
+    todo: act(`cfha explain --on ${node}`),
   };
 }

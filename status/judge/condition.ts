@@ -1,0 +1,49 @@
+// One condition of health, and its verdict. Pure.
+import { getOwn } from '../../lib/own-property.ts';
+import { readEntries, type Topic } from '../facts/topic.ts';
+import { isUnknown, type Problem, type Warning } from './finding.ts';
+import { readValue, type Member, type Servers } from './servers/members.ts';
+
+/** What a broken condition harms. `upkeep`: nothing yet. */
+export type Effect = 'writing' | 'loss' | 'failover' | 'upkeep';
+
+export type Condition<Facts, Found> = {
+  /** Part of the interface: `cfha status --json` and a metric have it. */
+  readonly name: string;
+  readonly find: (facts: Facts) => readonly Found[];
+  /** The facts without which the lack of a finding proves nothing. */
+  readonly needs?: readonly (keyof Facts)[];
+  /** The measurement on which the condition rests, and who makes it; by default every member that is online. */
+  readonly topic?: Topic<unknown>;
+  readonly of?: Member['role'];
+};
+
+export type Verdict<Found = Problem | Warning> = {
+  readonly name: string;
+  readonly effect: Effect;
+  readonly state: 'holds' | 'broken' | 'unknown';
+  /** The greatest age that the evidence can have; undefined if that is unknown. */
+  readonly maxAgeSeconds: number | undefined;
+  readonly findings: readonly Found[];
+};
+
+export function judgeCondition<Facts extends Servers, Found extends Problem | Warning>(
+  { name, find, needs = [], topic, of }: Condition<Facts, Found>,
+  effect: Effect,
+  facts: Facts,
+): Verdict<Found> {
+  const findings = find(facts);
+  const measuring = facts.members.filter(({ online, role }) => online && role === (of ?? role));
+  const maxAgeSeconds = topic === undefined ? 0 : findMaxAge(facts, measuring, topic);
+  const isProven =
+    findings.length === 0 && maxAgeSeconds !== undefined && needs.every((key) => facts[key] !== undefined);
+  const state = isProven ? 'holds' : findings.every(isUnknown) ? 'unknown' : 'broken';
+  return { name, effect, state, maxAgeSeconds, findings };
+}
+
+function findMaxAge(servers: Servers, members: readonly Member[], topic: Topic<unknown>): number | undefined {
+  const ages = members
+    .filter((member) => readValue(servers, member, topic) !== undefined)
+    .flatMap((member) => getOwn(readEntries(servers.measurements, member), topic.name)?.within ?? []);
+  return ages.length > 0 && ages.length === members.length ? Math.max(...ages) : undefined;
+}

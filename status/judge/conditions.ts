@@ -1,0 +1,108 @@
+// Every condition of a healthy region. In each list the worst comes first, and a cause before its effects, because the first remedy
+// becomes the advice. Pure.
+import { placementTopic, savedCibTopic } from '../facts/topics/cluster.ts';
+import { disksTopic } from '../facts/topics/disks.ts';
+import { deviceTestsTopic } from '../facts/topics/fencing.ts';
+import { lossyLinksTopic, reachTopic } from '../facts/topics/network.ts';
+import { serverTopic } from '../facts/topics/server.ts';
+import { findMissingCandidate, findUnmanagedNodes } from './cluster/candidates.ts';
+import {
+  findChangeUnderWay,
+  findLeftConstraints,
+  findLostQuorum,
+  findMaintenance,
+  findManualPromotion,
+  findProblemsOfNodes,
+  findUnresponsiveServers,
+  findWrongPrimaryCount,
+} from './cluster/cluster-problems.ts';
+import { findLossyNetworks, findPlacementProblems, findUnsavedCibs } from './cluster/daemons.ts';
+import { findBackupWarnings, findDamagedNodes, findFailedScans } from './cluster/job-findings.ts';
+import { findReadersWarnings, findReturnWarnings } from './cluster/placement.ts';
+import { isIntendedLag } from './cluster/reader-findings.ts';
+import { findStorageProblems } from './cluster/storage.ts';
+import {
+  doubtLocalCommit,
+  findFailedCommit,
+  findMisplacedAddress,
+  findServerFault,
+  findStalledPrimary,
+  findUnreadyPrimary,
+  findWaitingCommits,
+} from './cluster/writability.ts';
+import type { Condition } from './condition.ts';
+import { findFencingProblems, findFencingWarnings } from './fencing/problems.ts';
+import type { Problem, Warning } from './finding.ts';
+import { backlogTopic, findSlowReplays } from './nodes/backlog.ts';
+import { findLockouts } from './nodes/lockout.ts';
+import type { Region } from './region.ts';
+import { doubtClientAccess, findRulesMissingOnPrimary } from './servers/client-rules.ts';
+import { doubtCommitOnDisk, findDiskProblems, findDiskWarnings } from './servers/disks.ts';
+import { findFeedServiceWarnings } from './servers/feed-service.ts';
+import { findPendingRestarts, findUnfitPrimary, findUnfitStandbys } from './servers/fitness.ts';
+import { findCertificateWarnings, findProblemsOfServers } from './servers/own-server.ts';
+import { findUnreachableStandbys } from './servers/reach.ts';
+
+export const writingConditions: readonly Condition<Region, Problem>[] = [
+  { name: 'primary_storage_works', find: findStalledPrimary, needs: ['primary', 'storage'] },
+  { name: 'primary_answers', find: findServerFault, needs: ['primary', 'silent'] },
+  { name: 'primary_ready', find: findUnreadyPrimary },
+  { name: 'commits_acknowledged', find: findWaitingCommits, needs: ['primary'] },
+  { name: 'address_on_primary', find: findMisplacedAddress, needs: ['primary'] },
+  { name: 'test_commit_succeeds', find: findFailedCommit, needs: ['primary', 'commit'] },
+  { name: 'tables_can_grow', find: doubtCommitOnDisk, topic: disksTopic, of: 'primary' },
+  { name: 'clients_have_rules', find: doubtClientAccess, topic: serverTopic },
+  { name: 'primary_reachable', find: doubtLocalCommit, topic: reachTopic, of: 'standby', needs: ['primary'] },
+];
+
+export const lossConditions: readonly Condition<Region, Warning>[] = [];
+
+export const failoverConditions: readonly Condition<Region, Problem>[] = [
+  { name: 'lost_nodes_fenced', find: ({ blockingFencings }) => blockingFencings, needs: ['fencing'] },
+  { name: 'roles_settled', find: findChangeUnderWay },
+  { name: 'quorum_present', find: findLostQuorum },
+  { name: 'no_manual_promotion', find: findManualPromotion },
+  { name: 'region_managed', find: findMaintenance },
+  { name: 'storage_works', find: (region) => findStorageProblems(region.view, region), needs: ['storage'] },
+  { name: 'nodes_managed', find: findUnmanagedNodes },
+  { name: 'disks_usable', find: findDiskProblems, topic: disksTopic },
+  { name: 'network_lossless', find: findLossyNetworks, topic: lossyLinksTopic },
+  { name: 'agents_log_in', find: findLockouts },
+  { name: 'one_primary', find: findWrongPrimaryCount },
+  { name: 'standbys_fit', find: findUnfitStandbys, topic: serverTopic, needs: ['primary'] },
+  { name: 'resources_placeable', find: findPlacementProblems, topic: placementTopic, needs: ['primary'] },
+  { name: 'nodes_in_service', find: findProblemsOfNodes },
+  { name: 'successor_exists', find: findMissingCandidate, needs: ['primary'] },
+  { name: 'standbys_reachable', find: findUnreachableStandbys, topic: reachTopic, needs: ['primary'] },
+  { name: 'servers_answer', find: findUnresponsiveServers, needs: ['silent'] },
+  {
+    name: 'replay_in_time',
+    find: (region) => findSlowReplays(region.view, region),
+    topic: backlogTopic,
+    of: 'standby',
+  },
+  { name: 'no_damage_found', find: ({ view }) => findDamagedNodes(view) },
+  { name: 'nodes_fenceable', find: (region) => findFencingProblems(region.view, region), topic: deviceTestsTopic },
+  { name: 'standbys_can_return', find: findProblemsOfServers, topic: serverTopic },
+  { name: 'no_constraints_left', find: findLeftConstraints },
+];
+
+export const upkeepConditions: readonly Condition<Region, Warning>[] = [
+  { name: 'disks_have_room', find: findDiskWarnings, topic: disksTopic },
+  { name: 'cib_saved', find: findUnsavedCibs, topic: savedCibTopic },
+  {
+    name: 'server_in_order',
+    find: ({ view, warnings = [] }) => warnings.filter((one) => !isIntendedLag(view, one)),
+    needs: ['local'],
+  },
+  { name: 'certificate_lasts', find: findCertificateWarnings, needs: ['certificateExpiry'] },
+  { name: 'primary_fit', find: findUnfitPrimary, topic: serverTopic, of: 'primary' },
+  { name: 'settings_applied', find: findPendingRestarts, topic: serverTopic },
+  { name: 'primary_has_all_rules', find: findRulesMissingOnPrimary, topic: serverTopic },
+  { name: 'no_backup_overdue', find: ({ view, now }) => findBackupWarnings(view, now) },
+  { name: 'no_scan_failed', find: ({ view }) => findFailedScans(view) },
+  { name: 'readers_address_placed', find: (region) => findReadersWarnings(region.view, region), needs: ['primary'] },
+  { name: 'returns_continue', find: ({ view }) => findReturnWarnings(view) },
+  { name: 'no_feed_repair_failed', find: findFeedServiceWarnings, needs: ['measurements'] },
+  { name: 'fencing_levels_work', find: (region) => findFencingWarnings(region.view, region), topic: deviceTestsTopic },
+];

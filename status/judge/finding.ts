@@ -1,0 +1,46 @@
+// What a condition finds when it does not hold, and the remedy. The texts are only for readers: no decision reads them. Pure.
+import type { ProblemCode, WarningCode } from '../../meta/status-problems.ts';
+
+/** What a problem answers to "Writable" or "Failover works". `unsure`: a fault that may do harm. `unknown`: a missing measurement. */
+export const answers = ['no', 'reads only', 'not yet', 'unsure', 'unknown'] as const;
+
+export type Answer = (typeof answers)[number];
+
+/** `node`: where to act. `lossy`: the action may give up data, and so is never advised beside a wait. */
+type Action = { readonly action: string; readonly node?: string | undefined; readonly lossy?: true };
+
+/** `step`: a noun, such as "the fencing of db1". `limit`: the seconds that it may take. */
+type Step = { readonly step: string; readonly limit: number };
+
+export type Remedy =
+  | (Action & { readonly kind: 'act' | 'act if lasting' })
+  | (Action & Step & { readonly kind: 'act if stalled' })
+  /** Without `seconds`, the step advances. `besides`: what the administrator can do meanwhile. */
+  | (Step & { readonly kind: 'wait'; readonly seconds?: number; readonly besides?: string });
+
+/** `says`: the evidence. `todo`: undefined if the remedy is that of another finding. */
+type Finding = { readonly node?: string | undefined; readonly says: string; readonly todo: Remedy | undefined };
+
+/** What keeps clients from writing, or would make a failover fail or lose data. */
+export type Problem = Finding & { readonly code: ProblemCode; readonly answer: Answer };
+
+/** What needs an administrator, although clients can write and a failover works. */
+export type Warning = Finding & { readonly code: WarningCode; readonly answer?: undefined };
+
+export const act = (action: string, node?: string): Remedy => ({ kind: 'act', action, node });
+
+/** For a state that usually ends by itself. */
+export const actIfLasting = (action: string, node?: string): Remedy => ({ kind: 'act if lasting', action, node });
+
+export const actWithLoss = (action: string): Remedy => ({ kind: 'act', action, lossy: true });
+
+/** True if the finding is only that something could not be measured. No command refuses to work because of such a finding. */
+export const isUnknown = ({ answer }: { readonly answer?: Answer | null | undefined }): boolean => answer === 'unknown';
+
+export function downgradeToWarning({ node, says, todo }: Problem, code: WarningCode): Warning {
+  return { code, node, says, todo };
+}
+
+export function removeRepeatedFindings<T extends Pick<Finding, 'says'>>(findings: readonly T[]): readonly T[] {
+  return findings.filter((one, n) => findings.findIndex(({ says }) => says === one.says) === n);
+}

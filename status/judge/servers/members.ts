@@ -1,0 +1,71 @@
+// The servers that replicate one database, and what they have measured. Nothing here depends on who manages them. Pure.
+import { readEntries, readTopic, type MeasuredNode, type Measurements, type Topic } from '../../facts/topic.ts';
+import { act, actIfLasting, type Problem } from '../finding.ts';
+
+export type Member = {
+  readonly name: string;
+  readonly online: boolean;
+  /** Undefined unless a server runs. */
+  readonly role: 'primary' | 'standby' | undefined;
+  /** True while the server starts, stops or changes its role. */
+  readonly isChanging: boolean;
+  /** The command that lets a failed server start again; undefined if it has not failed. */
+  readonly revival: string | undefined;
+};
+
+/** Without `measurements`, the caller has not asked for them, and their lack is no finding. */
+export type Servers = {
+  readonly members: readonly Member[];
+  readonly measurements?: Measurements | undefined;
+  readonly now: Date;
+};
+
+export type Measured<T> = T & { readonly node: string };
+
+export const findPrimaryMember = ({ members }: Servers): Member | undefined =>
+  members.find(({ role }) => role === 'primary');
+
+export const listStandbyMembers = ({ members }: Servers): readonly Member[] =>
+  members.filter(({ role }) => role === 'standby');
+
+/** Returns undefined if there is no such member, or it has not measured the topic. */
+export function readValue<T>({ measurements }: Servers, member: Member | undefined, topic: Topic<T>): T | undefined {
+  const reading = member && readTopic(measurements, member, topic);
+  return reading && 'value' in reading ? reading.value : undefined;
+}
+
+/** Returns the problems that `judge` finds in a node's measurement, or NOT_MEASURED if there is none. */
+export function judgeTopic<T>(
+  measurements: Measurements | undefined,
+  { node, topic }: { readonly node: MeasuredNode; readonly topic: Topic<T> },
+  judge: (value: T) => readonly Problem[],
+): readonly Problem[] {
+  if (measurements === undefined) return [];
+  const reading = readTopic(measurements, node, topic);
+  if ('value' in reading) return judge(reading.value);
+  const todo =
+    readEntries(measurements, node) === undefined
+      ? act('cfha watcher --install', node.name)
+      : actIfLasting(
+          `repair what keeps ${node.name} from measuring ${topic.subject}; the measurement repeats by itself`,
+        );
+  return [{ code: 'NOT_MEASURED', node: node.name, answer: 'unknown', says: reading.unknown, todo }];
+}
+
+export type Comparison<T> = (standby: Measured<T>, primary: Measured<T>) => readonly Problem[];
+
+/** Returns a function that finds the problems of each running standby. Both the standby and the primary must have measured the topic. */
+export function compareWithPrimary<T>(
+  topic: Topic<T>,
+  compare: Comparison<T>,
+): (servers: Servers) => readonly Problem[] {
+  return (servers) => {
+    const primary = findPrimaryMember(servers);
+    if (primary === undefined) return [];
+    const judge = (node: Member, find: (value: Measured<T>) => readonly Problem[]) =>
+      judgeTopic(servers.measurements, { node, topic }, (value) => find({ ...value, node: node.name }));
+    return listStandbyMembers(servers).flatMap((node) =>
+      judge(node, (own) => judge(primary, (other) => compare(own, other))),
+    );
+  };
+}

@@ -1,0 +1,17 @@
+// Selects the advice of a status among the remedies of its findings. Pure.
+import type { ReportedProblem } from './status-object.ts';
+import { parseRemedyKind } from './wording.ts';
+
+type Advised = { readonly todo: string; readonly remedy?: ReportedProblem['remedy'] };
+
+const readKind = ({ remedy, todo }: Advised): string => remedy?.kind ?? parseRemedyKind(todo);
+const isLossy = ({ remedy }: Advised): boolean => remedy?.lossy === true;
+
+/** Returns the first remedy; undefined if there is none. If that is to wait, the first action that loses nothing follows it. */
+export function selectAdvice(findings: readonly Advised[]): string | undefined {
+  const [first, ...more] = findings.filter(({ todo }) => todo !== '');
+  if (first === undefined || readKind(first) !== 'wait') return first?.todo;
+  const action = more.find((one) => readKind(one) === 'act' && !isLossy(one));
+  if (action === undefined) return first.todo;
+  return `${first.todo}${first.remedy?.besides == null ? '. Besides:' : ';'} ${action.todo}`;
+}

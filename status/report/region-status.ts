@@ -1,0 +1,101 @@
+// The answers of a status, in words: whether clients can write, what a failure would lose, whether a failover works, what to do.
+import { unknownWriteCode, type ProblemCode } from '../../meta/status-problems.ts';
+import { findLastResort } from '../judge/cluster/writability.ts';
+import { isUnknown, type Problem, type Warning } from '../judge/finding.ts';
+import type { FactsOutsideCib } from '../facts/facts.ts';
+import type { OngoingChange } from '../judge/cluster/ongoing-change.ts';
+import { describePause } from '../judge/cluster/pause-text.ts';
+import { describeReadyFencing } from '../judge/fencing/problems.ts';
+import { judgeConditions, type Judgement } from '../judge/judgement.ts';
+import { maxReplaySeconds } from '../judge/nodes/backlog.ts';
+import { listReadyStandbys } from '../judge/cluster/candidates.ts';
+import { deriveRegion, type Region } from '../judge/region.ts';
+import { selectAdvice } from './advice.ts';
+import { getNodeName, type View } from '../../lib/pacemaker/cib/region-view.ts';
+import { judgePossibleLoss, type PossibleLoss } from '../judge/loss.ts';
+import { wordFinding, type Worded } from './wording.ts';
+
+/** Exit code of `cfha status`. 0: healthy; 3: writable, but there is a warning, or a failover would fail or lose data; 4: not writable. */
+export type StatusExitCode = 0 | 3 | 4;
+
+export type RegionStatus = PossibleLoss & {
+  /** The exit code without regard to warnings. */
+  readonly code: StatusExitCode;
+  readonly warnings: readonly Worded<Warning>[];
+  /** The failover, switchover or restart that is under way. */
+  readonly change: OngoingChange | undefined;
+  /** What prevents clients from writing; undefined if they can write. */
+  readonly notWritable: ProblemCode | undefined;
+  /** Why a failover would fail or lose data, the worst first. */
+  readonly problems: readonly Worded<Problem>[];
+  readonly readyStandbys: readonly string[];
+  readonly judgement: Judgement;
+  /** The lines about the pause (`cfha pause`) and its consequences; empty if the region is not paused. */
+  readonly pause: readonly string[];
+  /** The answers to `Writable` and `Failover works`. */
+  readonly write: string;
+  readonly failover: readonly string[];
+  readonly todo: string;
+};
+
+/** Builds the report of `cfha status` from the CIB (`recorded`) and from the facts that were read elsewhere. */
+export function judgeRegion(view: View, facts: FactsOutsideCib): RegionStatus {
+  return reportOnRegion(deriveRegion(view, facts));
+}
+
+export function reportOnRegion(region: Region): RegionStatus {
+  const judgement = judgeConditions(region);
+  const { notWritable, warnings } = judgement;
+  const problems = judgement.problems.map(wordFinding);
+  const readyStandbys = listReadyStandbys(region.view, judgement.problems);
+  return {
+    code: selectExitCode(judgement),
+    change: region.change,
+    judgement,
+    problems,
+    readyStandbys,
+    warnings: warnings.map(wordFinding),
+    notWritable: notWritable?.code,
+    pause: describePause(region.view, region.now),
+    write: notWritable === undefined ? describeWriting(region) : wordFinding(notWritable).says,
+    ...judgePossibleLoss(region),
+    failover: describeFailover(region, problems, readyStandbys.join(', ')),
+    todo: adviseOnFindings([...region.blockingFencings, ...listByUrgency(region, judgement)]),
+  };
+}
+
+function selectExitCode({ notWritable, problems }: Judgement): StatusExitCode {
+  if (notWritable === undefined) return problems.length === 0 ? 0 : 3;
+  return notWritable.code === unknownWriteCode ? 3 : 4;
+}
+
+function listByUrgency(region: Region, { notWritable, problems, warnings }: Judgement): readonly (Problem | Warning)[] {
+  if (notWritable === undefined) return [...problems, ...warnings];
+  return notWritable.code === unknownWriteCode
+    ? [...problems, notWritable, ...warnings]
+    : [notWritable, ...problems, { ...notWritable, todo: findLastResort(region, notWritable) }];
+}
+
+/** The lack of a measurement is often an effect of another finding, so it counts last. */
+function adviseOnFindings(findings: readonly (Problem | Warning)[]): string {
+  if (findings.length === 0) return 'nothing';
+  const worded = findings.map(wordFinding);
+  return (
+    selectAdvice(worded.filter((one) => !isUnknown(one))) ??
+    selectAdvice(worded) ??
+    'cfha explain, on the node of the primary'
+  );
+}
+
+function describeWriting({ view: { vip }, primary, commit }: Region): string {
+  const place = vip === undefined ? getNodeName(primary) : `${vip.address} (${getNodeName(primary)})`;
+  const readOnly = commit?.outcome === 'committed' ? commit.readOnly.join(', ') : '';
+  return `yes, at ${place}${readOnly === '' ? '' : `, except in ${readOnly} (default_transaction_read_only)`}`;
+}
+
+function describeFailover(region: Region, problems: RegionStatus['problems'], ready: string): readonly string[] {
+  const replay = region.measurements === undefined ? '' : `; the replay takes at most ${maxReplaySeconds} s`;
+  if (problems.length === 0)
+    return [`yes: ${ready} streams; ${describeReadyFencing(region.view, region)}; the cluster has quorum${replay}`];
+  return problems.map(({ says }, n) => (n === 0 && ready !== '' ? `${says}; ready: ${ready}` : says));
+}

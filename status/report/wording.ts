@@ -1,0 +1,53 @@
+// Puts findings and remedies into words, after all decisions. Pure.
+import { answers, type Answer, type Problem, type Remedy, type Warning } from '../judge/finding.ts';
+
+export function formatRemedy(remedy: Remedy | undefined): string {
+  if (remedy === undefined) return '';
+  if (remedy.kind === 'wait') return formatWait(remedy);
+  const action = remedy.node === undefined ? remedy.action : `${remedy.action}, on ${remedy.node}`;
+  if (remedy.kind === 'act if stalled') return `if ${remedy.step} stands still for ${remedy.limit} s: ${action}`;
+  return remedy.kind === 'act' ? action : `if this stays: ${action}`;
+}
+
+function formatWait({ step, seconds, limit, besides }: Extract<Remedy, { kind: 'wait' }>): string {
+  const progress = seconds === undefined ? 'advances' : `has taken ${seconds} s of at most ${limit} s`;
+  return `wait: ${step} ${progress}${besides === undefined ? '' : `. Besides: ${besides}`}`;
+}
+
+/** A finding as it leaves the node. `says` begins with the answer, as in "no: db2 is in standby". `todo` is the text of `remedy`. */
+export type Worded<T extends Problem | Warning> = {
+  readonly code: T['code'];
+  readonly node: string | undefined;
+  readonly answer: T['answer'];
+  readonly says: string;
+  readonly todo: string;
+  readonly remedy: Remedy | undefined;
+};
+
+export function wordFinding<T extends Problem | Warning>({ code, node, answer, says, todo }: T): Worded<T> {
+  return {
+    code,
+    node,
+    answer,
+    says: answer === undefined ? says : `${answer}: ${says}`,
+    todo: formatRemedy(todo),
+    remedy: todo,
+  };
+}
+
+/** Returns the text of a worded finding without its answer. */
+export function readCause({ says }: { readonly says: string }): string {
+  const answer = parseAnswer(says);
+  return answer === undefined ? says : says.slice(`${answer}: `.length);
+}
+
+/** Only for the reports of cfha 1.1.0 and before, which have nothing but the words. */
+export function parseAnswer(says: string): Answer | undefined {
+  return answers.find((answer) => says.startsWith(`${answer}: `));
+}
+
+/** Only for those reports, too. */
+export function parseRemedyKind(todo: string): Remedy['kind'] {
+  if (todo.startsWith('wait: ')) return 'wait';
+  return /^if (this stays: |.* stands still for )/.test(todo) ? 'act if lasting' : 'act';
+}
