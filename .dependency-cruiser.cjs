@@ -6,7 +6,7 @@ const programs = `^(${folders.join('|')})/`;
 
 /** The decisions, which are pure whatever their headers say. */
 const core =
-  '^(meta/|packaging/(package-contents|deb|rpm|notices|sbom)|agent/(snapshot|table|steps|reasons|decide|rules/)|bootstrap/(plan/|look/facts|messages/messages)|(backup|feed|maintenance)/rules/|watcher/act/rules|sites/(rules/|status/(pair-report|site-problems)|gate/record|lease/(majority|voter)\\.|wal-retention/policy)|support/diagnose/(steps|diagnosis|text)|verify/(static/(checks|facts\\.|check|cib-queries|node-script|setting-names)|drills/(drill\\.|result|state-differences)|region/(drill|observation|situation)|measure/|report/|sites/(checks|drill|site-loss-drills|observation|site-script)))';
+  '^(meta/|packaging/(package-contents|deb|rpm|notices|sbom)|agent/(snapshot|table|steps|reasons|decide|rules/)|bootstrap/(plan/|look/facts|messages/messages)|(backup|feed|maintenance)/rules/|watcher/act/rules|status/judge/configuration/|sites/(rules/|status/(pair-report|site-problems)|gate/record|lease/(majority|voter)\\.|wal-retention/policy)|support/diagnose/(steps|diagnosis|text)|verify/(static/(checks|facts\\.|check|cib-queries|node-script|setting-names)|drills/(drill\\.|result|state-differences)|region/(drill|observation|situation)|measure/|report/|sites/(checks|drill|site-loss-drills|observation|site-script)))';
 
 function claimsPurity(file) {
   const [header] = /^(\/\/.*\n)*/.exec(readFileSync(`${__dirname}/${file}`, 'utf8'));
@@ -86,6 +86,24 @@ module.exports = {
       to: {
         path: '^(lib/pacemaker/cib/|status/(collect|facts)/)',
       },
+    },
+    {
+      name: 'the-judge-reads-only-facts',
+      severity: 'error',
+      from: { path: '^status/(facts|judge)/' },
+      to: { path: '^status/(collect|report|present)/' },
+    },
+    {
+      name: 'servers-are-judged-without-pacemaker',
+      severity: 'error',
+      from: { path: '^status/judge/servers/' },
+      to: { path: '^(lib/pacemaker/|status/judge/(?!servers/|finding))' },
+    },
+    {
+      name: 'a-measurer-does-not-act',
+      severity: 'error',
+      from: { path: '^watcher/measure/' },
+      to: { path: '^watcher/act' },
     },
     {
       name: 'core-is-pure',

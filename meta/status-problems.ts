@@ -2,7 +2,7 @@
 // or resource, and the exact command.
 
 /** `text`: the problem. `remedy`: what to do, in Markdown. */
-type ProblemText = readonly [text: string, remedy: string];
+export type ProblemText = readonly [text: string, remedy: string];
 
 export const statusProblems = {
   CHANGE_UNDER_WAY: [
@@ -133,7 +133,7 @@ export const statusProblems = {
     'If the node is lost, make sure that it is off, then run `cfha confirm-off NODE`. Repair the device, then run `pcs stonith history cleanup NODE`. See [The fence device is down](troubleshoot/lost-host.md).',
   ],
   CERTIFICATE_EXPIRES: [
-    'the TLS certificate of the server expires within 30 days; after expiry, standbys cannot verify the server',
+    'the TLS certificate of the server, or its CA, expires within 30 days; after expiry, standbys cannot verify the server',
     'Renew the certificate: `cfha certificates REGION.yaml --renew`, then `cfha bootstrap REGION.yaml`.',
   ],
   SLOTS_UNLIMITED: [
@@ -172,6 +172,30 @@ export const statusProblems = {
     'Pacemaker would not promote a standby, or could not start the virtual IP there',
     'Run the command that `cfha status` prints.',
   ],
+  CONFIGURATION_UNSAFE: [
+    'a critical check of the cluster’s configuration fails, so a failover may go wrong',
+    'Run the command that `cfha status` prints. `cfha explain` with the named check has the reason.',
+  ],
+  QUORUM_FRAGILE: [
+    'the quorum device gives no vote, or the loss of one node would end the quorum and stop PostgreSQL',
+    'Start `corosync-qnetd` on the quorum host, and open its port 5403. `corosync-quorumtool -s` shows the votes.',
+  ],
+  VIP_DUPLICATED: [
+    'a second node has the virtual IP, so clients may reach a standby',
+    'The watcher removes that copy. Otherwise run the `ip address del` that `cfha status` prints.',
+  ],
+  DATABASE_UNUSABLE: [
+    'every login to a database fails on the node, as after the loss of a file',
+    'On the primary: switch over to a standby whose copy opens. On a standby: run `cfha rejoin NODE --clone`.',
+  ],
+  APPLICATION_LOCKED_OUT: [
+    'a role of the application cannot log in or write: because of its password, a limit, a privilege, a setting or `pg_hba.conf`',
+    'Run the statement that `cfha status` prints. If that login is retired, drop the role, or restart the watcher of the primary.',
+  ],
+  REPLICATION_REFUSED: [
+    'a new replication login fails, so no standby could reconnect or follow a new primary',
+    'Run the statement that `cfha status` prints, or `cfha bootstrap REGION.yaml`.',
+  ],
   NOT_MEASURED: [
     'a node has not measured something that a failover needs, so it is unknown whether a failover works',
     'Follow `cfha status`. A node [without the watcher](concepts/readiness.md#without-the-watcher) needs `cfha watcher --install`; one with an older cfha needs an upgrade.',
@@ -186,109 +210,6 @@ export const statusProblems = {
 export const unknownWriteCode = 'WRITE_UNTESTED' satisfies ProblemCode;
 
 export type ProblemCode = keyof typeof statusProblems;
-
-/** Conditions that need an administrator, although clients can write and a failover works. With any of them, `cfha status` exits with 3. */
-export const statusWarnings = {
-  ARCHIVE_FAILING: [
-    'the primary cannot archive WAL, which fills its disk',
-    'Read the error in the log of the server. Free space in the archive, mount it again, or repair the access to its S3 server. If the log has no error, look for an archive_command that hangs.',
-  ],
-  BACKUP_OLD: [
-    'there is no backup yet, the last one has failed, or the newest one is older than 36 hours',
-    'Read `journalctl -u cfha-backup` on each node and repair the cause, then run `cfha backup take`.',
-  ],
-  BACKUP_DAMAGED: [
-    'a backup or its WAL is damaged or missing, so some points in time cannot be restored',
-    'Run `cfha backup take --full` at once. See [A damaged backup](operate/backup.md#a-damaged-backup).',
-  ],
-  RESTORE_UNPROVEN: [
-    'the last trial restore of a backup has failed, or is older than nine days',
-    'Run `cfha backup prove` on a standby, and repair what it reports.',
-  ],
-  SCAN_FAILED: [
-    'the last daily scan of a standby has failed, so damage there may be unknown',
-    'Read `journalctl -u cfha-scan` on that node and repair the cause, then run `cfha scan` there.',
-  ],
-  READERS_VIP_MISPLACED: [
-    'the virtual IP for readers is on no node, is on an unsuitable standby, or has failed on a node',
-    'Repair what `pcs status` shows for that resource, then follow `cfha status`. During a pause the address does not move.',
-  ],
-  RETURNS_STOPPED: [
-    'cfha has stopped returning the primary to the preferred node, because three returns have not lasted a day',
-    'Repair what `cfha history` shows, then run `cfha switchover --to NODE`.',
-  ],
-  FENCING_DEGRADED: [
-    'a fence device does not work, so a fencing depends on another level, and takes longer',
-    'Repair the device as `cfha status` describes.',
-  ],
-  SLOT_LOST: [
-    'WAL that the client of a replication slot needs has been removed',
-    'For logical replication into the global database, run `cfha feed repair`. Drop a slot without a client: `select pg_drop_replication_slot(NAME)`.',
-  ],
-  SLOT_NEARLY_LOST: [
-    'a replication slot is close to `max_slot_wal_keep_size`',
-    'Start the client of the slot, or raise the limit if the disk has room.',
-  ],
-  STANDBY_LAGGING: [
-    'a standby has much WAL to replay, so its promotion takes long',
-    'Look for long queries, a slow disk or a slow network on that standby.',
-  ],
-  READER_UNFIT: [
-    'a reader is absent, does not follow the primary, or lacks its replay delay; a failover does not need it',
-    'Run the command that `cfha status` prints. See [Readers](build/node-roles.md).',
-  ],
-  FEED_STOPPED: [
-    'no subscriber reads a logical slot of the primary',
-    'Run `cfha feed status`, which names the cause: a lost connection, a conflict, or a table with a different schema.',
-  ],
-  FEED_REPAIR_STOPPED: [
-    'the repair service of a node does not run, or hangs, so a failover may stop a feed',
-    'Read `journalctl -u cfha-feed` on that node, then run `systemctl restart cfha-feed` there.',
-  ],
-  FEED_REPAIR_FAILING: [
-    'the repair service of a node cannot check or repair a feed, so the global database may lack rows',
-    'Remove the cause that `cfha status` names. After a change of the feed file or its passwords, run `cfha bootstrap REGION.yaml`.',
-  ],
-  DISK_NEARLY_FULL: [
-    'a disk that PostgreSQL or the cluster needs has less than 10 % of free space or inodes',
-    'Free space or enlarge the disk; never delete files in `pg_wal`.',
-  ],
-  CIB_NOT_SAVED: [
-    'Pacemaker has stopped saving the CIB on a node after a failed write, so a power loss would bring old records back',
-    'Make `/var/lib/pacemaker/cib` writable. Then run `pkill -PIPE -x pacemaker-based` on that node. The next change is saved.',
-  ],
-  PRIMARY_UNFIT: [
-    'the primary runs, but would not start again, admits no standby, or lacks software or a client rule that a standby has',
-    'Correct what `cfha status` names.',
-  ],
-  RESTART_PENDING: ['a changed setting takes effect only at a restart', 'Run `cfha restart NODE`.'],
-  SETTINGS_DRIFT: [
-    'another file overrides settings of the region file on this node',
-    'Move the values into `postgres.settings`, then run `cfha bootstrap REGION.yaml --remove-foreign`.',
-  ],
-  EVENTS_WAIT: [
-    'the command or the URL of `monitoring.events` does not accept an event, so later events wait',
-    'Repair that command or URL; `journalctl -t cfha-status` has its error. `systemctl restart cfha-status` tries again at once.',
-  ],
-  NODE_REPORTS: [
-    'another node has found a problem that is visible only there, such as a failing archive on the primary',
-    'Run `cfha status` on that node, which has the details and the remedy.',
-  ],
-  ENDPOINT_SILENT: [
-    'the HTTP health endpoint of a node does not answer: the node is off, `cfha serve` does not run, ssh fails, or the host was not named',
-    'Run `systemctl status cfha-serve` on that node.',
-  ],
-  CLUSTER_SILENT: [
-    'the HTTP health endpoint of a node gets no status from Pacemaker',
-    'Run `systemctl status pacemaker cfha-status` on that node.',
-  ],
-} as const satisfies Readonly<Record<string, ProblemText>>;
-
-/** CERTIFICATE_EXPIRES is a problem if a standby verifies the certificate, and otherwise a warning. */
-export type WarningCode = keyof typeof statusWarnings | 'CERTIFICATE_EXPIRES';
-
-/** The smallest acceptable safe_wal_size of a replication slot, for the warning and for its alert. */
-export const minSlotSafeBytes: number = 512 * 1024 ** 2;
 
 export const quorumRemedy =
   'start the missing nodes: power them on, check the network and its firewalls, or run pcs cluster start --all. Only if you have made sure that all of them are off: pcs quorum unblock';

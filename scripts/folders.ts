@@ -7,7 +7,7 @@ const features = {
   bootstrap: ['feed'],
   clients: ['bootstrap'],
   feed: [],
-  health: ['status'],
+  health: ['operate', 'status'],
   maintenance: [],
   operate: ['agent', 'status'],
   sites: ['backup', 'bootstrap', 'wal'],

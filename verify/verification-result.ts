@@ -1,6 +1,6 @@
 // The result of `cfha verify` or `cfha sites verify`, from which all reports are generated.
 import type { DrillResult } from './drills/result.ts';
-import type { JudgedCheck } from './static/check.ts';
+import type { JudgedCheck } from '../status/judge/configuration/check.ts';
 
 export type VerificationResult = {
   readonly subject: 'region' | 'pair';

@@ -1,6 +1,5 @@
-// cfha watcher, the unit cfha-watcher.service: shortens a failover by some seconds. The watcher reports a dead postmaster to Pacemaker,
-// kills a frozen one, and fences a primary whose node is powered off. Pacemaker alone would first wait for the next monitor, or for
-// priority-fencing-delay. The watcher also lets a failed node rejoin before failure-timeout. See docs/operate/tuning.md.
+// cfha watcher, the unit cfha-watcher.service: measures this node, and acts on the faults that Pacemaker finds late or never. See
+// docs/concepts/watcher.md.
 import { createActors } from './act/actors.ts';
 import { workMeasurer } from './measure/work.ts';
 import { getOwnIdentity } from '../lib/host/identity.ts';

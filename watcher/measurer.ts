@@ -1,5 +1,6 @@
 // Repeats the measurement of one topic, and lets its result expire.
-import { findNode, getAttribute } from '../lib/pacemaker/cib/region-view.ts';
+import { findNode, findPrimaryNode, getAttribute } from '../lib/pacemaker/cib/region-view.ts';
+import { readRequest } from '../status/facts/request.ts';
 import type { WatcherContext } from './region.ts';
 import type { Entry, Topic } from '../status/facts/topic.ts';
 import { formatErrorMessage } from '../lib/host/system-error.ts';
@@ -9,12 +10,14 @@ export type MeasureContext = Pick<WatcherContext, 'exec' | 'log' | 'signal'> &
 
 export type Measurer<T = unknown> = {
   readonly topic: Topic<T>;
-  /** The pause between two measurements. A change of any node's role ends the pause. */
+  /** The pause between two measurements. A change of any node's role, or a request, ends the pause. */
   readonly intervalMs: number;
   /** While a measurement takes longer than this, the topic is unknown. No second measurement starts meanwhile. */
   readonly limitMs: number;
   /** Returns undefined if there is nothing to measure. Pacemaker logs each change, so the value must be constant while all is well. */
   readonly measure: (context: MeasureContext) => Promise<T | undefined>;
+  /** True after a fault, whose repair should show sooner than after the usual pause. */
+  readonly isUrgent?: () => boolean;
 };
 
 export type Measuring = {
@@ -27,9 +30,16 @@ export type Measuring = {
 const retryMs = 5000;
 
 export function describeRoles({ view }: Pick<MeasureContext, 'view'>): string {
-  return view.nodes
-    .map((node) => [node.online, node.role, node.pendingOperation, getAttribute(view, node, 'recovery') === undefined])
-    .join();
+  return (
+    view.nodes
+      .map((node) => [
+        node.online,
+        node.role,
+        node.pendingOperation,
+        getAttribute(view, node, 'recovery') === undefined,
+      ])
+      .join() + readRequest(view)
+  );
 }
 
 export function startMeasuring(
@@ -38,6 +48,7 @@ export function startMeasuring(
     intervalMs,
     limitMs,
     measure,
+    isUrgent,
   }: Omit<Measurer, 'topic'> & { readonly topic: Pick<Topic<unknown>, 'name' | 'perRole'> },
   readClockMs: () => number,
 ): Measuring {
@@ -49,11 +60,13 @@ export function startMeasuring(
     startedMs = readClockMs();
     roles = describeRoles(context);
     const role = topic.perRole === true ? findNode(context.view, context.node)?.role : undefined;
+    const request = readRequest(context.view) || undefined;
     try {
-      entry = { value: await measure(context), role, within: Math.ceil((intervalMs + limitMs) / 1000) };
-      dueMs = readClockMs() + intervalMs;
+      const value = await measure(context);
+      entry = { value, role, request, within: Math.ceil((intervalMs + limitMs) / 1000) };
+      dueMs = readClockMs() + (isUrgent?.() === true ? retryMs : intervalMs);
     } catch (error) {
-      entry = { failure: formatErrorMessage(error) };
+      entry = { failure: formatErrorMessage(error), request };
       dueMs = readClockMs() + Math.min(intervalMs, retryMs);
     }
     startedMs = undefined;
@@ -69,4 +82,11 @@ export function startMeasuring(
     readEntry: () =>
       readClockMs() - (startedMs ?? Infinity) > limitMs ? { failure: `no result within ${limitMs / 1000} s` } : entry,
   };
+}
+
+/** True if this node's server runs, and no change of roles concerns it. */
+export function isSettled({ view, node }: MeasureContext): boolean {
+  const own = findNode(view, node);
+  const work = own?.pendingOperation ?? getAttribute(view, own, 'recovery');
+  return own?.role !== undefined && work === undefined && findPrimaryNode(view) !== undefined;
 }

@@ -11,8 +11,7 @@ import { declareDuration, declareSwitch, declareText } from '../options/values.t
 
 export const watcherDeclaration = declareCommand({
   word: 'watcher',
-  summary:
-    'Start a failover at once if the primary dies or freezes, or its machine is off (used by cfha-watcher.service)',
+  summary: 'Measure the node, and act on the faults that Pacemaker finds late or never (used by cfha-watcher.service)',
   group: 'service',
   target: 'node',
   effect: 'changes data',
@@ -21,7 +20,7 @@ export const watcherDeclaration = declareCommand({
       'ID of the PostgreSQL resource; with this option the watcher also answers Pacemaker’s monitors of a healthy server',
     ),
     'report-only': declareSwitch(
-      'Kill no frozen server, and skip no fencing delay. The guards against suspended machines still act, and so does a given --storage-limit',
+      'Kill no frozen server, and skip no fencing delay. The other tasks still act, and so does a given --storage-limit',
     ),
     'power-on': declareSwitch('Switch a machine on after its fencing, for fence devices with pcmk_reboot_action=off'),
     'storage-limit': {

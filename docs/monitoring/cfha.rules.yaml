@@ -146,6 +146,38 @@ groups:
           summary: "{{ $labels.region }} {{ $labels.instance }}: another file overrides settings of the region file"
           description: "Run cfha status on a node of the region. The remedy: cfha explain SETTINGS_DRIFT"
           runbook: docs/messages.md#SETTINGS_DRIFT
+      - alert: CfhaCommitsUnprotected
+        expr: "min by (region) (cfha_condition{condition=\"commits_protected\"}) == 0"
+        for: 60s
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.region }} {{ $labels.instance }}: `synchronous_commit`, `fsync` or `full_page_writes` lets a failure lose acknowledged commits"
+          description: "Run cfha status on a node of the region. The remedy: cfha explain COMMITS_UNPROTECTED"
+          runbook: docs/messages.md#COMMITS_UNPROTECTED
+      - alert: CfhaWraparoundNear
+        expr: "min by (region) (cfha_condition{condition=\"transaction_ids_last\"}) == 0"
+        for: 60s
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.region }} {{ $labels.instance }}: a database has used over a billion transaction IDs, and all writes stop shortly before their wraparound"
+          description: "Run cfha status on a node of the region. The remedy: cfha explain WRAPAROUND_NEAR"
+          runbook: docs/messages.md#WRAPAROUND_NEAR
+      - alert: CfhaSequenceEnds
+        expr: "min by (region) (cfha_condition{condition=\"sequences_last\"}) == 0"
+        for: 60s
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.region }} {{ $labels.instance }}: a sequence has used 90 % of the values of `integer` or `smallint`"
+          description: "Run cfha status on a node of the region. The remedy: cfha explain SEQUENCE_ENDS"
+          runbook: docs/messages.md#SEQUENCE_ENDS
+      - alert: CfhaPasswordExpires
+        expr: "min by (region) (cfha_condition{condition=\"passwords_last\"}) == 0"
+        for: 60s
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.region }} {{ $labels.instance }}: the password of the replication role or of a database’s owner expires within 14 days"
+          description: "Run cfha status on a node of the region. The remedy: cfha explain PASSWORD_EXPIRES"
+          runbook: docs/messages.md#PASSWORD_EXPIRES
       - alert: CfhaCertificateExpires
         expr: "cfha_certificate_expiry_timestamp_seconds - time() < 30 * 86400"
         for: 0s
@@ -431,7 +463,7 @@ groups:
         for: 15s
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.region }} {{ $labels.instance }}: the TLS certificate of the server expires within 30 days; after expiry, standbys cannot verify the server"
+          summary: "{{ $labels.region }} {{ $labels.instance }}: the TLS certificate of the server, or its CA, expires within 30 days; after expiry, standbys cannot verify the server"
           description: "Run cfha status on a node of the region. The remedy: cfha explain CERTIFICATE_EXPIRES"
           runbook: docs/messages.md#CERTIFICATE_EXPIRES
       - alert: CfhaProblemSlotsUnlimited
@@ -506,6 +538,54 @@ groups:
           summary: "{{ $labels.region }} {{ $labels.instance }}: Pacemaker would not promote a standby, or could not start the virtual IP there"
           description: "Run cfha status on a node of the region. The remedy: cfha explain PROMOTION_BLOCKED"
           runbook: docs/messages.md#PROMOTION_BLOCKED
+      - alert: CfhaProblemConfigurationUnsafe
+        expr: "max by (region) (cfha_problem{code=\"CONFIGURATION_UNSAFE\"}) > 0"
+        for: 300s
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.region }} {{ $labels.instance }}: a critical check of the cluster’s configuration fails, so a failover may go wrong"
+          description: "Run cfha status on a node of the region. The remedy: cfha explain CONFIGURATION_UNSAFE"
+          runbook: docs/messages.md#CONFIGURATION_UNSAFE
+      - alert: CfhaProblemQuorumFragile
+        expr: "max by (region) (cfha_problem{code=\"QUORUM_FRAGILE\"}) > 0"
+        for: 60s
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.region }} {{ $labels.instance }}: the quorum device gives no vote, or the loss of one node would end the quorum and stop PostgreSQL"
+          description: "Run cfha status on a node of the region. The remedy: cfha explain QUORUM_FRAGILE"
+          runbook: docs/messages.md#QUORUM_FRAGILE
+      - alert: CfhaProblemVipDuplicated
+        expr: "max by (region) (cfha_problem{code=\"VIP_DUPLICATED\"}) > 0"
+        for: 15s
+        labels: { severity: critical }
+        annotations:
+          summary: "{{ $labels.region }} {{ $labels.instance }}: a second node has the virtual IP, so clients may reach a standby"
+          description: "Run cfha status on a node of the region. The remedy: cfha explain VIP_DUPLICATED"
+          runbook: docs/messages.md#VIP_DUPLICATED
+      - alert: CfhaProblemDatabaseUnusable
+        expr: "max by (region) (cfha_problem{code=\"DATABASE_UNUSABLE\"}) > 0"
+        for: 15s
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.region }} {{ $labels.instance }}: every login to a database fails on the node, as after the loss of a file"
+          description: "Run cfha status on a node of the region. The remedy: cfha explain DATABASE_UNUSABLE"
+          runbook: docs/messages.md#DATABASE_UNUSABLE
+      - alert: CfhaProblemApplicationLockedOut
+        expr: "max by (region) (cfha_problem{code=\"APPLICATION_LOCKED_OUT\"}) > 0"
+        for: 15s
+        labels: { severity: critical }
+        annotations:
+          summary: "{{ $labels.region }} {{ $labels.instance }}: a role of the application cannot log in or write: because of its password, a limit, a privilege, a setting or `pg_hba.conf`"
+          description: "Run cfha status on a node of the region. The remedy: cfha explain APPLICATION_LOCKED_OUT"
+          runbook: docs/messages.md#APPLICATION_LOCKED_OUT
+      - alert: CfhaProblemReplicationRefused
+        expr: "max by (region) (cfha_problem{code=\"REPLICATION_REFUSED\"}) > 0"
+        for: 60s
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.region }} {{ $labels.instance }}: a new replication login fails, so no standby could reconnect or follow a new primary"
+          description: "Run cfha status on a node of the region. The remedy: cfha explain REPLICATION_REFUSED"
+          runbook: docs/messages.md#REPLICATION_REFUSED
       - alert: CfhaProblemNotMeasured
         expr: "max by (region) (cfha_problem{code=\"NOT_MEASURED\"}) > 0"
         for: 300s

@@ -5,6 +5,7 @@ import { programVersion } from '../../meta/program-version.ts';
 import { selectRegion } from '../../lib/pacemaker/status-record.ts';
 import { isWritable } from '../answer.ts';
 import { isArchiveFailing } from '../../status/judge/servers/warnings.ts';
+import { conditionMetrics } from './condition-declarations.ts';
 import { createSample, listSamples, createRegionReader, createServerReader } from './samples.ts';
 import { createSummaryReader, type MetricDeclaration } from './samples.ts';
 import { nodeMetrics } from './node-declarations.ts';
@@ -278,6 +279,7 @@ export const metrics = {
     help: 'Number of PostgreSQL settings from the region file that another configuration file overrides on this node',
     read: createRegionReader(({ drift }) => drift),
   },
+  ...conditionMetrics,
   ...nodeMetrics,
   cfha_certificate_expiry_timestamp_seconds: {
     type: 'gauge',

@@ -49,6 +49,8 @@ export type RegionRecord = {
   readonly lossBytes: number | null;
   /** The problems that prevent clients from writing, or that would make a failover fail or lose data. */
   readonly problems: readonly RecordedProblem[];
+  /** The verdict on each condition of health. */
+  readonly conditions?: readonly { readonly name: string; readonly state: 'holds' | 'broken' | 'unknown' }[];
   /** The command that an administrator should run first; null if no action is needed. */
   readonly todo: string | null;
   readonly quorate: boolean;

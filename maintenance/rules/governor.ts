@@ -3,7 +3,7 @@
 import type { MaintenanceSettings } from '../../lib/jobs/settings.ts';
 import { isInHours } from '../../lib/units/time-window.ts';
 import { formatSize } from '../../lib/units/size.ts';
-import { minSlotSafeBytes } from '../../meta/status-problems.ts';
+import { minSlotSafeBytes } from '../../meta/status/warnings.ts';
 
 export type RegionLoad = {
   /** The time of day, such as `03:10`. */

@@ -11,8 +11,6 @@ import { createStopSignal } from '../../lib/host/processes/signals.ts';
 import { createSpawnExec } from '../../lib/host/processes/spawn.ts';
 import { repeatTask } from '../../lib/host/task-loop.ts';
 import type { Output } from '../../lib/host/terminal.ts';
-import { buildRegionView, findNode } from '../../lib/pacemaker/cib/region-view.ts';
-import { parseCibadminOutput } from '../../lib/pacemaker/cib/sections.ts';
 import {
   formatStatusRecord,
   statusRecordDirectory,
@@ -20,7 +18,6 @@ import {
   type RegionRecord,
   type TimelineEnd,
 } from '../../lib/pacemaker/status-record.ts';
-import { queryCib } from '../../status/collect/cib-query.ts';
 import { collectStatusFacts, readCorosyncConf } from '../../status/collect/facts.ts';
 import type { HistoryEntry } from '../history/entry.ts';
 import { buildEntryJson } from '../history/report.ts';
@@ -109,11 +106,7 @@ async function observeRegion(
   last: RecorderState['present'],
 ): Promise<RecorderState['present']> {
   try {
-    const cib = parseCibadminOutput(await queryCib(exec));
-    const view = buildRegionView(cib, resource, timeOfDayMs());
-    // A node keeps its name for as long as it is a member.
-    const knownNode = 'node' in last && findNode(view, last.node)?.online === true ? last.node : undefined;
-    const facts = await collectStatusFacts(view, exec, knownNode);
+    const { view, facts } = await collectStatusFacts(resource, exec, 'node' in last ? last.node : undefined);
     const regionState = buildRegionState(view, facts);
     const { node, server: state } = regionState.own;
     const report = planProblemCodesUpdate(view, facts, node);

@@ -2,9 +2,9 @@
 // causes one event, and another when the problem is solved. Pure.
 import { getOwn } from '../../lib/own-property.ts';
 import { isSameNode } from '../../lib/pacemaker/node-name.ts';
+import { statusWarnings } from '../../meta/status/warnings.ts';
 import type { HistoryEntry } from '../history/entry.ts';
 import { buildEntryJson, entryKindLabels } from '../history/report.ts';
-import { statusWarnings } from '../../meta/status-problems.ts';
 import { readCause } from '../../status/report/wording.ts';
 import type { RecordedProblem } from '../../lib/pacemaker/status-record.ts';
 
@@ -59,6 +59,10 @@ const maxEntryAgeMs = 7 * 86_400_000;
 
 /** The codes of the warnings that every node can detect. Only one node, `EventFacts.reporter`, sends their events. */
 const regionWideWarningCodes = [
+  'COMMITS_UNPROTECTED',
+  'WRAPAROUND_NEAR',
+  'SEQUENCE_ENDS',
+  'PASSWORD_EXPIRES',
   'FENCING_DEGRADED',
   'CIB_NOT_SAVED',
   'DISK_NEARLY_FULL',

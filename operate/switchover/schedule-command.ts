@@ -7,7 +7,6 @@ import { getInvokedPath } from '../../lib/host/processes/own-executable.ts';
 import type { Terminal } from '../../lib/host/terminal.ts';
 import { readLocalName } from '../../lib/pacemaker/attributes.ts';
 import { performRegionCommand, type RegionCommandOptions } from '../change/perform.ts';
-import { readRegion } from '../../status/collect/cib-query.ts';
 import { cancelScheduledSwitchover, scheduleSwitchover } from './schedule.ts';
 import { findReasonToCancelSwitchover } from './scheduled-run.ts';
 import { readRegionStatus } from '../../status/read.ts';
@@ -44,7 +43,7 @@ export async function scheduleSwitchoverCommand(
 async function findCurrentSwitchoverObstacle(resource: string | undefined): Promise<string | undefined> {
   const exec = createSpawnExec();
   try {
-    return findReasonToCancelSwitchover(await readRegionStatus(await readRegion(exec, resource), exec));
+    return findReasonToCancelSwitchover(await readRegionStatus(resource, exec));
   } catch (error) {
     if (error instanceof OperationalError) return undefined; // performRegionCommand reports this error
     throw error;

@@ -82,7 +82,7 @@ async function attemptSwitchover(
   { view, exec, terminal }: SwitchoverContext,
 ): Promise<SwitchoverResult> {
   if (timeOfDayMs() - at > maxStartDelayMs) return describeCancellation(`${node} was off at that time`);
-  const obstacle = findReasonToCancelSwitchover(await readRegionStatus(view, exec));
+  const obstacle = findReasonToCancelSwitchover(await readRegionStatus(view.resource, exec));
   if (obstacle !== undefined) return describeCancellation(obstacle);
   const options = { resource: view.resource, to, plan: false, yes: true, json: false };
   const { last, out, err } = captureLastMessage(terminal);

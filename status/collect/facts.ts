@@ -1,20 +1,28 @@
 // Collects what a status needs besides the CIB: the local server, a test commit, and what the nodes have published.
+import { describeProgramExit } from '../../agent/act/outcome.ts';
 import type { ActionContext } from '../../agent/context.ts';
+import { timeOfDayMs } from '../../lib/host/clock.ts';
 import { exists, readText } from '../../lib/host/files/disk.ts';
 import type { Exec } from '../../lib/host/processes/exec.ts';
 import { readLocalName } from '../../lib/pacemaker/attributes.ts';
-import { findNode, type View } from '../../lib/pacemaker/cib/region-view.ts';
+import { buildRegionView, findNode, type View } from '../../lib/pacemaker/cib/region-view.ts';
+import { parseCibadminOutput } from '../../lib/pacemaker/cib/sections.ts';
 import { parseCorosyncConf, type CorosyncConf } from '../../lib/pacemaker/corosync/conf.ts';
+import { parseVotes, votesArgv } from '../../lib/pacemaker/corosync/votes.ts';
+import { createSimulator } from './simulation.ts';
 import { deliveryFailureFile } from '../../lib/pacemaker/status-record.ts';
 import { inspectDataDirectoryParent } from '../../lib/postgres/data/data-directory.ts';
 import type { ParameterValues } from '../../meta/parameters.ts';
 import { readAgentParameters } from '../facts/agent-parameters.ts';
-import type { FactsOutsideCib } from '../facts/facts.ts';
+import { buildCibFacts } from '../facts/cib-facts.ts';
+import type { StatusFacts } from '../facts/facts.ts';
 import { combineStepTimes } from '../facts/topics/steps.ts';
 import { act, type Warning } from '../judge/finding.ts';
+import { queryCib } from './cib-query.ts';
 import { commitOnPrimary } from './commit/on-primary.ts';
 import { readFenceHistory } from './fencing/history.ts';
 import { readFenceTestResult } from './fencing/test-files.ts';
+import { createForecaster } from './forecast.ts';
 import { readMeasurements } from './measurements.ts';
 import { measureOwnBacklog } from './server/backlog.ts';
 import { createMonitorContext } from './server/local-query.ts';
@@ -24,20 +32,36 @@ import { measureStandbyLags } from './server/standby-lags.ts';
 import { findUnresponsiveNodes } from './silent-nodes.ts';
 import { lookAtStorage } from './storage.ts';
 
+const askScheduler = createForecaster();
+
 /**
- * Reads the facts that are not in the CIB. The sources are read at the same time, and each has its own time limit. `knownNode`: this node's
- * name, if the caller has it.
+ * Reads the CIB, and then the other sources at the same time; each has its own time limit. `lastNode`: this node's name at an earlier
+ * call. Throws `OperationalError` if the cluster does not answer.
  */
-export async function collectStatusFacts(view: View, exec: Exec, knownNode?: string): Promise<FactsOutsideCib> {
-  const [own, fencings, silent, measurements] = await Promise.all([
+export async function collectStatusFacts(
+  resource: string | undefined,
+  exec: Exec,
+  lastNode = '',
+): Promise<{ readonly view: View; readonly facts: StatusFacts }> {
+  const document = parseCibadminOutput(await queryCib(exec));
+  const view = buildRegionView(document, resource, timeOfDayMs());
+  const cib = buildCibFacts(document, view);
+  // A node keeps its name for as long as it is a member.
+  const knownNode = findNode(view, lastNode)?.online === true ? lastNode : undefined;
+  const [own, fencings, silent, measurements, votes] = await Promise.all([
     collectOwnFacts(view, exec, knownNode),
     readFenceHistory(view, exec),
     findUnresponsiveNodes(view, exec),
     readMeasurements(exec),
+    readVotes(exec),
   ]);
-  return {
+  const facts = {
     ...own,
     ...fencings,
+    cib,
+    votes,
+    // The scheduler comes last, so that it takes no processor time from the probes with their short limits.
+    forecast: await askScheduler(document, cib, createSimulator(exec)),
     silent: { ...own.silent, ...silent },
     measurements,
     steps: combineStepTimes(view, measurements),
@@ -45,6 +69,13 @@ export async function collectStatusFacts(view: View, exec: Exec, knownNode?: str
     corosync: readCorosyncConf(),
     now: new Date(),
   };
+  return { view, facts };
+}
+
+/** The exit code only tells whether there is quorum. */
+async function readVotes(exec: Exec): Promise<StatusFacts['votes']> {
+  const result = await exec({ argv: votesArgv, timeoutMs: 5000 });
+  return parseVotes(result.stdout) ?? { failure: describeProgramExit(result) };
 }
 
 export function readCorosyncConf(): CorosyncConf | undefined {
@@ -52,7 +83,7 @@ export function readCorosyncConf(): CorosyncConf | undefined {
   return text === undefined ? undefined : parseCorosyncConf(text);
 }
 
-type OwnFacts = Omit<FactsOutsideCib, 'fencing' | 'now'>;
+type OwnFacts = Omit<StatusFacts, 'fencing' | 'now'>;
 
 /** Touches the data disk, the agent's tmpdir and the servers only if this node's disk does not hang. */
 async function collectOwnFacts(view: View, exec: Exec, knownNode: string | undefined): Promise<OwnFacts> {

@@ -13,6 +13,7 @@ const entriesSchema = recordOf(
     value: z.unknown().optional(),
     failure: z.string().optional(),
     role: z.string().optional(),
+    request: z.string().optional(),
     within: z.number().optional(),
   }),
 );

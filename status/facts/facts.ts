@@ -1,8 +1,11 @@
-// What `cfha status` reads besides the CIB.
+// What `cfha status` reads besides the view of the region.
+import type { Votes } from '../../lib/pacemaker/corosync/votes.ts';
 import type { HealthState } from '../../lib/postgres/server/health-state.ts';
-import type { CommitResult } from '../collect/commit/test-commit.ts';
 import type { StorageReports } from '../judge/cluster/storage-rules.ts';
 import type { Warning } from '../judge/finding.ts';
+import type { CibFacts } from './cib-facts.ts';
+import type { CommitResult } from './commit.ts';
+import type { Forecast } from './forecast.ts';
 import type { Measurements } from './topic.ts';
 import type { FencingFacts } from '../judge/fencing/problems.ts';
 import type { ServerStates } from '../judge/cluster/pause-end.ts';
@@ -13,8 +16,8 @@ import type { CorosyncConf } from '../../lib/pacemaker/corosync/conf.ts';
 /** The WAL that a standby does not have on disk, and the time that a commit needs to get there. Only the primary knows that time. */
 export type StandbyLag = { readonly node: string; readonly bytes: number; readonly seconds?: number | undefined };
 
-/** The facts for `cfha status` that do not come from the CIB. A field is undefined if it could not be read. */
-export type FactsOutsideCib = FencingFacts & {
+/** The facts for `cfha status` that the view of the region lacks. A field is undefined if it could not be read. */
+export type StatusFacts = FencingFacts & {
   /** The node on which the facts were read. */
   readonly node?: string | undefined;
   /** Why a base backup cannot replace the data of this node; set only if the parameter `rejoin` allows a clone. */
@@ -40,5 +43,9 @@ export type FactsOutsideCib = FencingFacts & {
   readonly commit?: CommitResult | undefined;
   readonly storage?: StorageReports | undefined;
   readonly backlogs?: BacklogFacts['backlogs'];
+  /** The configuration in the CIB, the scheduler's answers and Corosync's votes. Each is undefined if it was not asked for. */
+  readonly cib?: CibFacts | undefined;
+  readonly forecast?: Forecast | undefined;
+  readonly votes?: Votes | { readonly failure: string } | undefined;
   readonly now: Date;
 };

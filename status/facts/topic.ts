@@ -18,6 +18,8 @@ export type Entry = {
   readonly value?: unknown;
   readonly failure?: string | undefined;
   readonly role?: string | undefined;
+  /** The request for new measurements that stood when this one began. */
+  readonly request?: string | undefined;
   /** The greatest age of the value, in seconds. */
   readonly within?: number | undefined;
 };

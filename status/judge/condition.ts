@@ -36,7 +36,7 @@ export function judgeCondition<Facts extends Servers, Found extends Problem | Wa
   const measuring = facts.members.filter(({ online, role }) => online && role === (of ?? role));
   const maxAgeSeconds = topic === undefined ? 0 : findMaxAge(facts, measuring, topic);
   const isProven =
-    findings.length === 0 && maxAgeSeconds !== undefined && needs.every((key) => facts[key] !== undefined);
+    findings.length === 0 && maxAgeSeconds !== undefined && needs.every((key) => Reflect.get(facts, key) !== undefined);
   const state = isProven ? 'holds' : findings.every(isUnknown) ? 'unknown' : 'broken';
   return { name, effect, state, maxAgeSeconds, findings };
 }

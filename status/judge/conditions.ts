@@ -1,15 +1,16 @@
 // Every condition of a healthy region. In each list the worst comes first, and a cause before its effects, because the first remedy
 // becomes the advice. Pure.
+import { applicationTopic } from '../facts/topics/application.ts';
 import { placementTopic, savedCibTopic } from '../facts/topics/cluster.ts';
 import { disksTopic } from '../facts/topics/disks.ts';
 import { deviceTestsTopic } from '../facts/topics/fencing.ts';
-import { lossyLinksTopic, reachTopic } from '../facts/topics/network.ts';
+import { loginTopic, lossyLinksTopic, reachTopic } from '../facts/topics/network.ts';
 import { serverTopic } from '../facts/topics/server.ts';
 import { findMissingCandidate, findUnmanagedNodes } from './cluster/candidates.ts';
 import {
   findChangeUnderWay,
+  findContradictingRecords,
   findLeftConstraints,
-  findLostQuorum,
   findMaintenance,
   findManualPromotion,
   findProblemsOfNodes,
@@ -17,8 +18,10 @@ import {
   findWrongPrimaryCount,
 } from './cluster/cluster-problems.ts';
 import { findLossyNetworks, findPlacementProblems, findUnsavedCibs } from './cluster/daemons.ts';
+import { findFailingForecasts } from './cluster/forecast.ts';
 import { findBackupWarnings, findDamagedNodes, findFailedScans } from './cluster/job-findings.ts';
 import { findReadersWarnings, findReturnWarnings } from './cluster/placement.ts';
+import { findFragileQuorum, findLostQuorum } from './cluster/quorum.ts';
 import { isIntendedLag } from './cluster/reader-findings.ts';
 import { findStorageProblems } from './cluster/storage.ts';
 import {
@@ -31,31 +34,51 @@ import {
   findWaitingCommits,
 } from './cluster/writability.ts';
 import type { Condition } from './condition.ts';
+import { configurationConditions } from './configuration/conditions.ts';
 import { findFencingProblems, findFencingWarnings } from './fencing/problems.ts';
 import type { Problem, Warning } from './finding.ts';
 import { backlogTopic, findSlowReplays } from './nodes/backlog.ts';
 import { findLockouts } from './nodes/lockout.ts';
 import type { Region } from './region.ts';
+import {
+  doubtUnmeasuredApplication,
+  findBarredLogins,
+  findExpiringPasswords,
+  findRefusedReplication,
+  findUnopenableDatabases,
+} from './servers/application.ts';
+import { findUnverifiablePrimary } from './servers/certificate.ts';
 import { doubtClientAccess, findRulesMissingOnPrimary } from './servers/client-rules.ts';
 import { doubtCommitOnDisk, findDiskProblems, findDiskWarnings } from './servers/disks.ts';
+import { findLaxSettings } from './servers/durability.ts';
+import { findEndingSequences, findNearWraparound } from './servers/exhaustion.ts';
 import { findFeedServiceWarnings } from './servers/feed-service.ts';
 import { findPendingRestarts, findUnfitPrimary, findUnfitStandbys } from './servers/fitness.ts';
 import { findCertificateWarnings, findProblemsOfServers } from './servers/own-server.ts';
-import { findUnreachableStandbys } from './servers/reach.ts';
+import { doubtAddress, findAddressCopies, findUnreachableStandbys } from './servers/reach.ts';
+
+const ofApplication = { topic: applicationTopic, of: 'primary' } as const;
 
 export const writingConditions: readonly Condition<Region, Problem>[] = [
   { name: 'primary_storage_works', find: findStalledPrimary, needs: ['primary', 'storage'] },
+  { name: 'address_unique', find: findAddressCopies, topic: reachTopic, needs: ['primary'] },
   { name: 'primary_answers', find: findServerFault, needs: ['primary', 'silent'] },
   { name: 'primary_ready', find: findUnreadyPrimary },
   { name: 'commits_acknowledged', find: findWaitingCommits, needs: ['primary'] },
   { name: 'address_on_primary', find: findMisplacedAddress, needs: ['primary'] },
+  { name: 'certificate_valid', find: findUnverifiablePrimary, topic: serverTopic, of: 'primary' },
   { name: 'test_commit_succeeds', find: findFailedCommit, needs: ['primary', 'commit'] },
+  { name: 'databases_open', find: findUnopenableDatabases, ...ofApplication },
+  { name: 'application_admitted', find: findBarredLogins, ...ofApplication },
+  { name: 'address_reachable', find: doubtAddress, topic: reachTopic, of: 'standby', needs: ['primary'] },
   { name: 'tables_can_grow', find: doubtCommitOnDisk, topic: disksTopic, of: 'primary' },
   { name: 'clients_have_rules', find: doubtClientAccess, topic: serverTopic },
   { name: 'primary_reachable', find: doubtLocalCommit, topic: reachTopic, of: 'standby', needs: ['primary'] },
 ];
 
-export const lossConditions: readonly Condition<Region, Warning>[] = [];
+export const lossConditions: readonly Condition<Region, Warning>[] = [
+  { name: 'commits_protected', find: findLaxSettings, ...ofApplication },
+];
 
 export const failoverConditions: readonly Condition<Region, Problem>[] = [
   { name: 'lost_nodes_fenced', find: ({ blockingFencings }) => blockingFencings, needs: ['fencing'] },
@@ -69,9 +92,11 @@ export const failoverConditions: readonly Condition<Region, Problem>[] = [
   { name: 'network_lossless', find: findLossyNetworks, topic: lossyLinksTopic },
   { name: 'agents_log_in', find: findLockouts },
   { name: 'one_primary', find: findWrongPrimaryCount },
+  { name: 'replication_admitted', find: findRefusedReplication, topic: loginTopic, of: 'standby' },
   { name: 'standbys_fit', find: findUnfitStandbys, topic: serverTopic, needs: ['primary'] },
   { name: 'resources_placeable', find: findPlacementProblems, topic: placementTopic, needs: ['primary'] },
   { name: 'nodes_in_service', find: findProblemsOfNodes },
+  { name: 'quorum_survives', find: findFragileQuorum, needs: ['votes'] },
   { name: 'successor_exists', find: findMissingCandidate, needs: ['primary'] },
   { name: 'standbys_reachable', find: findUnreachableStandbys, topic: reachTopic, needs: ['primary'] },
   { name: 'servers_answer', find: findUnresponsiveServers, needs: ['silent'] },
@@ -85,9 +110,16 @@ export const failoverConditions: readonly Condition<Region, Problem>[] = [
   { name: 'nodes_fenceable', find: (region) => findFencingProblems(region.view, region), topic: deviceTestsTopic },
   { name: 'standbys_can_return', find: findProblemsOfServers, topic: serverTopic },
   { name: 'no_constraints_left', find: findLeftConstraints },
+  ...configurationConditions,
+  { name: 'timeline_records', find: findContradictingRecords, needs: ['primary'] },
+  { name: 'scheduler_fails_over', find: findFailingForecasts, needs: ['forecast'] },
+  { name: 'application_measured', find: doubtUnmeasuredApplication, ...ofApplication },
 ];
 
 export const upkeepConditions: readonly Condition<Region, Warning>[] = [
+  { name: 'transaction_ids_last', find: findNearWraparound, ...ofApplication },
+  { name: 'sequences_last', find: findEndingSequences, ...ofApplication },
+  { name: 'passwords_last', find: findExpiringPasswords, ...ofApplication },
   { name: 'disks_have_room', find: findDiskWarnings, topic: disksTopic },
   { name: 'cib_saved', find: findUnsavedCibs, topic: savedCibTopic },
   {

@@ -4,6 +4,8 @@ import { formatSize } from '../../lib/units/size.ts';
 import { listStreamingSuccessors, readSyncState } from '../../lib/pacemaker/standbys.ts';
 import { isReader } from '../../lib/pacemaker/node-roles.ts';
 import type { Region } from './region.ts';
+import { readApplication } from './servers/application.ts';
+import { describeLaxSetting } from './servers/durability.ts';
 
 /** `lossBytes`: the WAL of acknowledged commits that no standby has on disk, at most; missing if that is unknown or has no bound. */
 export type PossibleLoss = { readonly loss: string; readonly lossBytes?: number };
@@ -14,11 +16,7 @@ export function judgePossibleLoss(region: Region): PossibleLoss {
   const streaming = listStreamingSuccessors(view);
   if (streaming.length === 0) return { loss: 'everything written since a standby last streamed' };
   const names = streaming.flatMap((node) => (readSyncState(view, node) === 'async' ? [] : node.name)).join(' or ');
-  if (names !== '')
-    return {
-      loss: `nothing acknowledged: ${names} has each commit on disk before the client gets its answer`,
-      lossBytes: 0,
-    };
+  if (names !== '') return judgeSynchronousLoss(region, names);
   const [best] = lags.filter(({ node }) => !isReader(findNode(view, node))).toSorted((a, b) => a.bytes - b.bytes);
   if (best === undefined)
     return {
@@ -27,6 +25,19 @@ export function judgePossibleLoss(region: Region): PossibleLoss {
   const missing = `${formatSize(best.bytes)} that ${best.node} does not have on disk yet`;
   const time = describeTime(best.seconds, local?.silentSeconds);
   return { loss: `${missing}${time}, and the writes during the failure itself`, lossBytes: best.bytes };
+}
+
+function judgeSynchronousLoss(region: Region, names: string): PossibleLoss {
+  const application = readApplication(region);
+  const lax = application?.lax.find(({ name }) => name === 'synchronous_commit');
+  if (lax !== undefined)
+    return { loss: `the last commits, which do not wait for ${names}: ${describeLaxSetting(lax)}` };
+  const isUnmeasured = application === undefined && region.measurements !== undefined;
+  const proviso = isUnmeasured ? ', if synchronous_commit is on (not measured)' : '';
+  return {
+    loss: `nothing acknowledged: ${names} has each commit on disk before the client gets its answer${proviso}`,
+    lossBytes: 0,
+  };
 }
 
 function describeTime(lagSeconds: number | undefined, ageSeconds: number | undefined): string {

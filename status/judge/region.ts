@@ -7,7 +7,7 @@ import {
   type View,
 } from '../../lib/pacemaker/cib/region-view.ts';
 import { parseConninfoOrEmpty } from '../../lib/postgres/client/conninfo.ts';
-import type { FactsOutsideCib } from '../facts/facts.ts';
+import type { StatusFacts } from '../facts/facts.ts';
 import { completeExitReasons } from '../facts/topics/failure.ts';
 import { findOngoingChange, type OngoingChange } from './cluster/ongoing-change.ts';
 import { findBlockingFencings } from './fencing/failed-fencing.ts';
@@ -15,7 +15,7 @@ import type { Problem } from './finding.ts';
 import type { Member, Servers } from './servers/members.ts';
 import type { OwnServerFacts } from './servers/own-server.ts';
 
-export type Region = FactsOutsideCib &
+export type Region = StatusFacts &
   Servers &
   OwnServerFacts & {
     readonly view: View;
@@ -28,7 +28,7 @@ export type Region = FactsOutsideCib &
     readonly isSynchronous: boolean;
   };
 
-export function deriveRegion(recorded: View, facts: FactsOutsideCib): Region {
+export function deriveRegion(recorded: View, facts: StatusFacts): Region {
   const view = completeExitReasons(recorded, facts.measurements);
   return {
     ...facts,

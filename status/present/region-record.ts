@@ -12,6 +12,7 @@ export function buildRegionRecord(state: RegionState): Required<RegionRecord> {
     writable: status.code !== 4,
     lossBytes: status.loss_bytes,
     problems: code === null ? status.problems : [{ code, says, todo }, ...status.problems],
+    conditions: status.conditions.map((one) => ({ name: one.name, state: one.state })),
     todo: status.code === 0 ? null : todo,
     quorate: status.quorate,
     maintenance: status.maintenance,

@@ -5,7 +5,7 @@ import type { Argv } from '../../lib/host/processes/exec.ts';
 import { writeAttributeArgv } from '../../lib/pacemaker/attributes.ts';
 import { findNode, type View } from '../../lib/pacemaker/cib/region-view.ts';
 import { isSameNode } from '../../lib/pacemaker/node-name.ts';
-import type { FactsOutsideCib } from '../facts/facts.ts';
+import type { StatusFacts } from '../facts/facts.ts';
 import { act, type Warning } from '../judge/finding.ts';
 import { judgeConditions, type Judgement } from '../judge/judgement.ts';
 import { deriveRegion } from '../judge/region.ts';
@@ -30,7 +30,7 @@ export function publishProblemCodesArgv(node: string, codes = ''): Argv {
  * Returns the command that publishes the codes of the problems that only this node can detect; undefined if the attribute has them already.
  * Also returns undefined during a failover, because a write to the CIB would delay the failover.
  */
-export function planProblemCodesUpdate(view: View, facts: FactsOutsideCib, node: string): Argv | undefined {
+export function planProblemCodesUpdate(view: View, facts: StatusFacts, node: string): Argv | undefined {
   const region = deriveRegion(view, facts);
   const found = listProblemCodes(judgeConditions(region));
   const visible =
@@ -42,17 +42,17 @@ export function planProblemCodesUpdate(view: View, facts: FactsOutsideCib, node:
 }
 
 /** Returns the facts that every other node has too. */
-function selectSharedFacts(facts: FactsOutsideCib, node: string): FactsOutsideCib {
-  const { fencing, servers, measurements, storage, now } = facts;
+function selectSharedFacts(facts: StatusFacts, node: string): StatusFacts {
+  const { fencing, servers, measurements, storage, cib, forecast, votes, corosync, now } = facts;
   const silent = Object.fromEntries(Object.entries(facts.silent ?? {}).filter(([name]) => !isSameNode(name, node)));
-  return { local: undefined, fencing, silent, servers, measurements, storage, now };
+  return { local: undefined, fencing, silent, servers, measurements, storage, cib, forecast, votes, corosync, now };
 }
 
 /**
  * Adds a warning to `facts` for each other online node that has published problem codes. Codes that this node has detected itself are left
  * out.
  */
-export function addPeerProblemWarnings(view: View, facts: FactsOutsideCib, ownNode: string): FactsOutsideCib {
+export function addPeerProblemWarnings(view: View, facts: StatusFacts, ownNode: string): StatusFacts {
   const known = listProblemCodes(judgeConditions(deriveRegion(view, facts)));
   const reports = view.nodes.flatMap(({ name: node, online, attributes }): Warning | [] => {
     const published = attributes[problemCodesAttribute]?.match(/[A-Z_]{1,40}/g) ?? [];

@@ -4,13 +4,13 @@ import { findNode, getAttribute, isStreaming, type NodeView, type View } from '.
 import { readLastFailure } from '../../lib/pacemaker/last-failure.ts';
 import { unitMs } from '../../lib/units/duration.ts';
 import { isSameNode } from '../../lib/pacemaker/node-name.ts';
-import type { FactsOutsideCib } from '../facts/facts.ts';
+import type { StatusFacts } from '../facts/facts.ts';
 import { isReplayOnTime, readSyncState } from '../../lib/pacemaker/standbys.ts';
 import { getReplayDelaySeconds, isReader } from '../../lib/pacemaker/node-roles.ts';
 
 const roleNames = { Promoted: 'primary', Unpromoted: 'standby' } as const;
 
-export function buildNodeState(view: View, node: NodeView, facts: FactsOutsideCib) {
+export function buildNodeState(view: View, node: NodeView, facts: StatusFacts) {
   const lag = facts.lags?.find((one) => isSameNode(one.node, node.name));
   return {
     name: node.name,
@@ -41,12 +41,12 @@ function describeLastFailure({ attributes }: NodeView, now: Date) {
   return { at: new Date(last.at * 1000).toISOString(), in_a_row: last.inRow, cause: last.cause };
 }
 
-function findAddress(node: NodeView, { corosync }: FactsOutsideCib): string | undefined {
+function findAddress(node: NodeView, { corosync }: StatusFacts): string | undefined {
   return corosync?.nodes.find(({ name }) => isSameNode(name, node.name))?.address;
 }
 
 /** The local server reports its timeline. A primary and the standbys that stream from it have the same one. */
-function findTimeline(view: View, node: NodeView, { local, node: name = '' }: FactsOutsideCib): number | undefined {
+function findTimeline(view: View, node: NodeView, { local, node: name = '' }: StatusFacts): number | undefined {
   if (local === undefined) return undefined;
   const own = findNode(view, name);
   const sharesTimeline = local.inRecovery ? local.missingBytes !== undefined : isPromoted(own);

@@ -3,7 +3,7 @@ import type { View } from '../../lib/pacemaker/cib/region-view.ts';
 import { isConfirmation } from '../../lib/pacemaker/fencing/history.ts';
 import { isSameNode } from '../../lib/pacemaker/node-name.ts';
 import type { RegionRecord } from '../../lib/pacemaker/status-record.ts';
-import type { FactsOutsideCib } from '../facts/facts.ts';
+import type { StatusFacts } from '../facts/facts.ts';
 import { readAgentParameters } from '../facts/agent-parameters.ts';
 import { disksTopic } from '../facts/topics/disks.ts';
 import { feedServiceTopic } from '../facts/topics/feed-service.ts';
@@ -14,7 +14,7 @@ import { buildStatusJson } from './status-json.ts';
 
 export type RegionState = Readonly<ReturnType<typeof buildRegionState>>;
 
-export function buildRegionState(view: View, facts: FactsOutsideCib) {
+export function buildRegionState(view: View, facts: StatusFacts) {
   const { node = '', local: server, certificateExpiry, drift, fenceProof, now } = facts;
   const region = deriveRegion(view, facts);
   const member = region.members.find(({ name }) => isSameNode(name, node));
@@ -38,7 +38,7 @@ export function buildRegionState(view: View, facts: FactsOutsideCib) {
   };
 }
 
-function findLastFinishedFencing({ fencing }: FactsOutsideCib): RegionRecord['fencing']['last'] {
+function findLastFinishedFencing({ fencing }: StatusFacts): RegionRecord['fencing']['last'] {
   const last = fencing?.findLast((event) => event.endedMs !== undefined && !isConfirmation(event));
   return last?.endedMs === undefined ? null : { at: last.endedMs / 1000, failed: last.status === 'failed' };
 }

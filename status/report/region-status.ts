@@ -2,7 +2,7 @@
 import { unknownWriteCode, type ProblemCode } from '../../meta/status-problems.ts';
 import { findLastResort } from '../judge/cluster/writability.ts';
 import { isUnknown, type Problem, type Warning } from '../judge/finding.ts';
-import type { FactsOutsideCib } from '../facts/facts.ts';
+import type { StatusFacts } from '../facts/facts.ts';
 import type { OngoingChange } from '../judge/cluster/ongoing-change.ts';
 import { describePause } from '../judge/cluster/pause-text.ts';
 import { describeReadyFencing } from '../judge/fencing/problems.ts';
@@ -10,6 +10,7 @@ import { judgeConditions, type Judgement } from '../judge/judgement.ts';
 import { maxReplaySeconds } from '../judge/nodes/backlog.ts';
 import { listReadyStandbys } from '../judge/cluster/candidates.ts';
 import { deriveRegion, type Region } from '../judge/region.ts';
+import { listIdleBarredLogins } from '../judge/servers/application.ts';
 import { selectAdvice } from './advice.ts';
 import { getNodeName, type View } from '../../lib/pacemaker/cib/region-view.ts';
 import { judgePossibleLoss, type PossibleLoss } from '../judge/loss.ts';
@@ -39,7 +40,7 @@ export type RegionStatus = PossibleLoss & {
 };
 
 /** Builds the report of `cfha status` from the CIB (`recorded`) and from the facts that were read elsewhere. */
-export function judgeRegion(view: View, facts: FactsOutsideCib): RegionStatus {
+export function judgeRegion(view: View, facts: StatusFacts): RegionStatus {
   return reportOnRegion(deriveRegion(view, facts));
 }
 
@@ -87,10 +88,15 @@ function adviseOnFindings(findings: readonly (Problem | Warning)[]): string {
   );
 }
 
-function describeWriting({ view: { vip }, primary, commit }: Region): string {
-  const place = vip === undefined ? getNodeName(primary) : `${vip.address} (${getNodeName(primary)})`;
+function describeWriting(region: Region): string {
+  const { view, primary, commit } = region;
+  const place = view.vip === undefined ? getNodeName(primary) : `${view.vip.address} (${getNodeName(primary)})`;
   const readOnly = commit?.outcome === 'committed' ? commit.readOnly.join(', ') : '';
-  return `yes, at ${place}${readOnly === '' ? '' : `, except in ${readOnly} (default_transaction_read_only)`}`;
+  const exceptions = [
+    ...(readOnly === '' ? [] : [`in ${readOnly} (default_transaction_read_only)`]),
+    ...listIdleBarredLogins(region),
+  ];
+  return `yes, at ${place}${exceptions.length === 0 ? '' : `, except ${exceptions.join(', ')}`}`;
 }
 
 function describeFailover(region: Region, problems: RegionStatus['problems'], ready: string): readonly string[] {

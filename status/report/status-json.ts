@@ -1,6 +1,6 @@
 // The part of a region's state that leaves the node: the object of `cfha status --json`. Pure.
 import type { View } from '../../lib/pacemaker/cib/region-view.ts';
-import type { FactsOutsideCib } from '../facts/facts.ts';
+import type { StatusFacts } from '../facts/facts.ts';
 import { describePreference, describeReaders } from '../judge/cluster/placement.ts';
 import { isConfirmation } from '../../lib/pacemaker/fencing/history.ts';
 import { describeBackups, listBackupResults } from '../judge/cluster/job-findings.ts';
@@ -9,7 +9,7 @@ import type { Region } from '../judge/region.ts';
 import type { ReportedNode, StatusObject } from './status-object.ts';
 import { doesDeviceAnswer } from '../judge/fencing/problems.ts';
 import { describeScheduledSwitchover } from '../judge/cluster/pause-text.ts';
-import type { RegionStatus } from './region-status.ts';
+import type { RegionStatus, StatusExitCode } from './region-status.ts';
 import { listRejoins } from '../facts/rejoin-progress.ts';
 import { buildNodeState } from './nodes.ts';
 import { wordFinding } from './wording.ts';
@@ -17,10 +17,9 @@ import { wordFinding } from './wording.ts';
 /** The keys are documented in docs/reference/status-json.md. The compiler demands each key that a reader of `StatusObject` uses. */
 export function buildStatusJson(facts: Region, status: RegionStatus) {
   const { view } = facts;
-  const { code, change, problems, warnings, notWritable } = status;
+  const { change, problems, warnings, notWritable } = status;
   return replaceUndefined({
-    // The code is never 0 while a monitoring alert would fire.
-    code: code === 0 && warnings.length > 0 ? 3 : code,
+    code: countWarningsIn(status),
     writable: notWritable === undefined,
     not_writable: notWritable,
     failover_ready: problems.length === 0,
@@ -55,11 +54,15 @@ export function buildStatusJson(facts: Region, status: RegionStatus) {
   }) satisfies Required<StatusObject> & { nodes: Required<ReportedNode>[] };
 }
 
+/** The code is never 0 while a monitoring alert would fire. */
+const countWarningsIn = ({ code, warnings }: RegionStatus): StatusExitCode =>
+  code === 0 && warnings.length > 0 ? 3 : code;
+
 function buildCondition({ name, effect, state, maxAgeSeconds, findings }: Verdict) {
   return { name, effect, state, max_age_seconds: maxAgeSeconds, findings: findings.map(wordFinding) };
 }
 
-function buildFencing(view: View, facts: FactsOutsideCib) {
+function buildFencing(view: View, facts: StatusFacts) {
   const last = facts.fencing?.at(-1);
   return {
     enabled: view.stonith,

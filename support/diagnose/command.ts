@@ -3,11 +3,10 @@ import { OperationalError } from '../../lib/host/processes/exec.ts';
 import type { Output } from '../../lib/host/terminal.ts';
 import type { Hosts } from '../../lib/host/hosts.ts';
 import { collectFacts } from '../../verify/static/facts-collection.ts';
-import { diagnoseRegion, type Diagnosis, type DiagnosedProblem } from './diagnosis.ts';
+import { diagnoseRegion, type Diagnosis } from './diagnosis.ts';
 import { formatDiagnosis } from './text.ts';
 import { predictNodeLosses } from './node-loss.ts';
-import { parseStatusJson } from '../../status/report/status-object.ts';
-import type { JudgedCheck } from '../../verify/static/check.ts';
+import type { JudgedCheck } from '../../status/judge/configuration/check.ts';
 import { judgeStaticChecks } from '../../verify/static/checks.ts';
 
 export type DiagnoseOptions = {
@@ -37,34 +36,15 @@ export async function collectDiagnosis(
   try {
     const facts = { ...(await collectFacts(hosts, resource)), drift: undefined };
     const reached = { ...hosts, names: facts.nodes.map(({ node }) => node) };
-    const [reported, losses] = await Promise.all([
-      collectStatusProblems(reached, facts.cib.view.resource),
-      predictNodeLosses(reached, facts.cib.view),
-    ]);
+    const losses = await predictNodeLosses(reached, facts.cib.view);
     return {
-      diagnosis: { ...diagnoseRegion({ ...facts, reported }, file, new Date()), losses },
+      diagnosis: { ...diagnoseRegion(facts, file, new Date()), losses },
       checks: judgeStaticChecks(facts),
     };
   } catch (error) {
     if (!(error instanceof OperationalError)) throw error;
     return { diagnosis: buildStoppedClusterDiagnosis(error.message), checks: [] };
   }
-}
-
-/** Returns the problems and warnings of `cfha status` on all nodes. Some problems are visible only on the affected node. */
-async function collectStatusProblems({ names, run }: Hosts, resource: string): Promise<readonly DiagnosedProblem[]> {
-  const results = await Promise.all(
-    names.map((name) => run(name, { argv: ['cfha', 'status', '--json', resource], timeoutMs: 20_000 })),
-  );
-  return results
-    .flatMap(({ stdout }) => parseStatusJson(stdout) ?? [])
-    .flatMap(({ problems, warnings }) => [...problems, ...warnings])
-    .map(({ code, says, node, todo }) => ({
-      code,
-      says,
-      node: node ?? undefined,
-      command: todo === '' ? undefined : todo,
-    }));
 }
 
 /** Returns a diagnosis with a single failed step. Without a CIB, no other step can be evaluated. */

@@ -2,10 +2,11 @@
 import { quoted } from '../../lib/host/processes/shell.ts';
 import { getOwn } from '../../lib/own-property.ts';
 import { isSameNode } from '../../lib/pacemaker/node-name.ts';
-import { readAnswer } from '../../status/report/status-object.ts';
-import { readCause } from '../../status/report/wording.ts';
+import { readAnswer, type ReportedProblem, type StatusObject } from '../../status/report/status-object.ts';
+import { readCause, wordFinding } from '../../status/report/wording.ts';
 import { judgeRegion, type RegionStatus } from '../../status/report/region-status.ts';
 import { isFailedCheck, judgeStaticChecks } from '../../verify/static/checks.ts';
+import { conditionChecks } from '../../verify/static/checks/conditions.ts';
 import type { VerifyFacts } from '../../verify/static/facts.ts';
 import { diagnosisSteps, stepForOtherCodes, type DiagnosisStep } from './steps.ts';
 
@@ -29,9 +30,6 @@ export type JudgedStep = Pick<DiagnosisStep, 'section' | 'says'> & {
 /** What Pacemaker would do if the node were lost now. */
 export type NodeLossPrediction = { readonly node: string; readonly says: string };
 
-/** The facts of `cfha verify`. `reported` adds the problems that `cfha status` reports on each node. */
-export type DiagnosisFacts = VerifyFacts & { readonly reported?: readonly DiagnosedProblem[] };
-
 export type Diagnosis = {
   readonly losses?: readonly NodeLossPrediction[];
   readonly steps: readonly JudgedStep[];
@@ -40,12 +38,12 @@ export type Diagnosis = {
 };
 
 /** Returns the verdict of every diagnosis step. `file` is the path of the region file, if there is one; the suggested commands use it. */
-export function diagnoseRegion(facts: DiagnosisFacts, file: string | undefined, now: Date): Diagnosis {
-  const checks = judgeStaticChecks(facts);
-  const status = judgeStatus(facts, now);
+export function diagnoseRegion(facts: VerifyFacts, file: string | undefined, now: Date): Diagnosis {
+  const checks = judgeStaticChecks(facts).filter(({ code }) => conditionChecks.every((one) => one.code !== code));
+  const findings = listStatusFindings(facts, now);
   const names = facts.cib.view.nodes.map(({ name }) => name);
   const observations = [
-    ...listStatusProblems(status, facts.reported),
+    ...findings.map(describeFinding),
     ...checks
       .filter(isFailedCheck)
       .flatMap(({ code, evidence }) =>
@@ -70,12 +68,12 @@ export function diagnoseRegion(facts: DiagnosisFacts, file: string | undefined, 
       };
     },
   );
-  const worst = status.problems.find(({ todo }) => todo !== '')?.todo;
+  const worst = findings.find((one) => one.todo !== '' && (readAnswer(one) ?? 'unknown') !== 'unknown')?.todo;
   const first = worst ?? steps.find(({ command }) => command !== undefined)?.command;
-  const blocking = facts.reported?.find((one) => one.code === 'FENCING_FAILED' && readAnswer(one) === 'no');
+  const blocking = findings.find((one) => one.code === 'FENCING_FAILED' && readAnswer(one) === 'no');
   return blocking === undefined
     ? { steps, first }
-    : { steps: steps.map((step) => deferTo(blocking, step)), first: blocking.command };
+    : { steps: steps.map((step) => deferTo(describeFinding(blocking), step)), first: blocking.todo };
 }
 
 /** While a fencing fails, Pacemaker recovers nothing, and the lost node runs no command. So no other remedy can work yet. */
@@ -95,19 +93,33 @@ function judgeStatus({ cib: { view }, nodes }: VerifyFacts, now: Date): RegionSt
   return judgeRegion(view, { local: undefined, fencing: undefined, silent: because, now });
 }
 
-function listStatusProblems(
-  { notWritable, write, problems }: RegionStatus,
-  reported: readonly DiagnosedProblem[] = [],
-): readonly DiagnosedProblem[] {
-  const isReported = notWritable === undefined || problems.some(({ code }) => code === notWritable);
-  return [
-    ...(isReported ? [] : [{ code: notWritable, says: write, node: undefined, command: undefined }]),
-    ...problems.map(({ code, says, node, todo }) => ({ code, says, node, command: todo === '' ? undefined : todo })),
-    ...reported.filter(
-      (one, n) =>
-        ![...problems, ...reported.slice(0, n)].some(({ code, node }) => code === one.code && node === one.node),
-    ),
-  ].map((one) => ({ ...one, says: readCause(one) }));
+/** The nodes know most, and some problems show only on one of them. The judgement of the CIB adds to that, and serves nodes without cfha. */
+function listStatusFindings(facts: VerifyFacts, now: Date): readonly ReportedProblem[] {
+  const { notWritable, problems } = judgeStatus(facts, now).judgement;
+  const ofNodes = facts.nodes.flatMap(({ status }) => (status === undefined ? [] : listReported(status)));
+  const ofCib = [...problems, notWritable ?? []].flat().map((one) => ({ ...wordFinding(one), node: one.node ?? null }));
+  const all = [...ofNodes, ...ofCib];
+  return all.filter(
+    (one) => one === all.find(({ code, node }) => code === one.code && (one.node === null || node === one.node)),
+  );
+}
+
+/** A problem with the same code as the obstacle to writing has the remedy. */
+function listReported({
+  conditions = [],
+  not_writable: code,
+  problems,
+  warnings,
+}: StatusObject): readonly ReportedProblem[] {
+  const obstacles = conditions
+    .filter(({ effect }) => effect === 'writing')
+    .flatMap(({ findings }) => findings.filter((one) => one.code === code));
+  return [...obstacles.filter(({ todo }) => todo !== ''), ...problems, ...obstacles, ...warnings];
+}
+
+function describeFinding(finding: ReportedProblem): DiagnosedProblem {
+  const { code, node, todo } = finding;
+  return { code, says: readCause(finding), node: node ?? undefined, command: todo === '' ? undefined : todo };
 }
 
 /** Returns the node that a line such as `db2: …`, `db2 has …` or `db1 → db2: …` is about. In all three examples that node is db2. */

@@ -95,6 +95,9 @@ export const diagnosisSteps: readonly DiagnosisStep[] = [
       'WRITE_UNTESTED',
       'STORAGE_STALLED',
       'VIP_ELSEWHERE',
+      'VIP_DUPLICATED',
+      'DATABASE_UNUSABLE',
+      'APPLICATION_LOCKED_OUT',
       'CHANGE_UNDER_WAY',
     ],
     command: 'cfha status',
@@ -102,7 +105,14 @@ export const diagnosisSteps: readonly DiagnosisStep[] = [
   {
     section: 'C.2',
     says: 'Pacemaker manages PostgreSQL, and no constraint bans a node',
-    codes: ['MAINTENANCE', 'PROMOTED_BY_HAND', 'CONSTRAINTS_LEFT_OVER', 'CONSTRAINTS_LEFT', 'PROMOTION_BLOCKED'],
+    codes: [
+      'MAINTENANCE',
+      'PROMOTED_BY_HAND',
+      'CONSTRAINTS_LEFT_OVER',
+      'CONSTRAINTS_LEFT',
+      'PROMOTION_BLOCKED',
+      'CONFIGURATION_UNSAFE',
+    ],
     command: 'pcs resource clear CLONE',
   },
   {
@@ -120,7 +130,7 @@ export const diagnosisSteps: readonly DiagnosisStep[] = [
   {
     section: 'C.3',
     says: 'pg_hba.conf and the replication password admit every node',
-    codes: ['REPLICATION_LOGIN'],
+    codes: ['REPLICATION_LOGIN', 'REPLICATION_REFUSED', 'PASSWORD_EXPIRES'],
     command: 'cfha bootstrap REGION',
   },
   {
@@ -132,6 +142,7 @@ export const diagnosisSteps: readonly DiagnosisStep[] = [
       'SETTINGS_OUTRANKED',
       'SETTINGS_RUNNING',
       'SETTINGS_DRIFT',
+      'COMMITS_UNPROTECTED',
       'SETTINGS_UNFIT',
       'PRIMARY_UNFIT',
       'RESTART_PENDING',
@@ -164,6 +175,7 @@ export const diagnosisSteps: readonly DiagnosisStep[] = [
     codes: [
       'QUORUM_NOW',
       'QUORUM_LOST',
+      'QUORUM_FRAGILE',
       'NETWORK_LOSSY',
       'FENCING_ENABLED',
       'FENCING_EVERY_NODE',

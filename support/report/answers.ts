@@ -13,7 +13,7 @@ import { parseStatusJson } from '../../status/report/status-object.ts';
 import type { Diagnosis } from '../diagnose/diagnosis.ts';
 import { formatDiagnosis } from '../diagnose/text.ts';
 import { formatChecks } from '../../verify/report/static-text.ts';
-import type { JudgedCheck } from '../../verify/static/check.ts';
+import type { JudgedCheck } from '../../status/judge/configuration/check.ts';
 import { isFailedCheck } from '../../verify/static/checks.ts';
 import { statusFileNames } from './node-files.ts';
 import type { BundleFile } from './tar.ts';

@@ -14,7 +14,7 @@ import { readRegionHistory } from '../../operate/history/command.ts';
 import { collectDiagnosis } from '../diagnose/command.ts';
 import { runScript, type Hosts } from '../../lib/host/hosts.ts';
 import { writeNewReport } from '../../verify/report-files.ts';
-import { parseCibFacts } from '../../verify/static/cib-facts.ts';
+import { parseCibFacts } from '../../status/facts/cib-facts.ts';
 import { formatFirstPage } from './first-page.ts';
 import { createBundleScript, selectLogSpans } from './node-files.ts';
 import { listConfiguredSecrets, parseSecretFile } from './secrets.ts';

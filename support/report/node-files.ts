@@ -7,7 +7,7 @@ import { clusterLogsFunction } from '../../lib/pacemaker/cluster-log.ts';
 import { parseConninfoOrEmpty } from '../../lib/postgres/client/conninfo.ts';
 import { parameters } from '../../meta/parameters.ts';
 import type { HistoryEntry } from '../../operate/history/entry.ts';
-import type { CibFacts } from '../../verify/static/facts.ts';
+import type { CibFacts } from '../../status/facts/cib-facts.ts';
 import { createScriptVariables } from '../../verify/static/node-script.ts';
 import { repositoryFiles } from '../../bootstrap/repository/repository.ts';
 

@@ -1,7 +1,7 @@
 // Specialises the drill types of verify/drills/drill.ts for a region, whose hosts are nodes of a Pacemaker cluster.
 import type { View } from '../../lib/pacemaker/cib/region-view.ts';
+import type { CibFacts } from '../../status/facts/cib-facts.ts';
 import type { Drill, DrillObservation, HostStates, DrillStep } from '../drills/drill.ts';
-import type { CibFacts } from '../static/facts.ts';
 import type { GapLimits } from './gap-limits.ts';
 
 /** The nodes, roles and settings of a healthy region before a drill starts. */

@@ -3,8 +3,9 @@
 // those with the pgsql agent, have wider limits.
 import { parseDurationSeconds } from '../../lib/pacemaker/cib/values.ts';
 import { isSbdDevice } from '../../lib/pacemaker/fencing/device.ts';
-import { listFenceDevices, readFencingProperty } from '../static/cib-queries.ts';
-import type { CibFacts, NodeFacts } from '../static/facts.ts';
+import type { CibFacts } from '../../status/facts/cib-facts.ts';
+import { listFenceDevices, readFencingProperty } from '../../status/facts/cib-queries.ts';
+import type { NodeFacts } from '../static/facts.ts';
 
 /** Seconds without an acknowledged write, for each kind of failure of the primary. */
 export type GapLimits = Readonly<Record<'switchover' | 'crash' | 'freeze' | 'nodeLoss', number>>;

@@ -1,13 +1,14 @@
 // Builds the baseline of a drill: the region's roles and settings before the drill, from the facts that were collected for the read-only
 // checks.
+import type { CibFacts } from '../../status/facts/cib-facts.ts';
 import { isArchiveConfigured } from '../static/archive-settings.ts';
 import { quoted } from '../../lib/host/processes/shell.ts';
 import { getOwn } from '../../lib/own-property.ts';
 import { findPrimaryNode } from '../../lib/pacemaker/cib/region-view.ts';
 import type { ParameterName } from '../../meta/parameters.ts';
 import { findOwnNetworkDevice } from '../static/checks/nodes.ts';
-import { readBindir, readParameter } from '../static/cib-queries.ts';
-import type { CibFacts, NodeFacts } from '../static/facts.ts';
+import { readBindir, readParameter } from '../../status/facts/cib-queries.ts';
+import type { NodeFacts } from '../static/facts.ts';
 import type { RegionBaseline } from './drill.ts';
 import { calculateGapLimits } from './gap-limits.ts';
 import { listPromotableNodes } from '../../lib/pacemaker/standbys.ts';

@@ -1,10 +1,10 @@
 // Reads the configuration, roles and files of a region as lines of text. The lines from before and after the drills are compared.
 import { runScript, type Hosts } from '../../lib/host/hosts.ts';
-import { readParameter } from '../static/cib-queries.ts';
+import type { CibFacts } from '../../status/facts/cib-facts.ts';
+import { readParameter } from '../../status/facts/cib-queries.ts';
 import { quoted } from '../../lib/host/processes/shell.ts';
 import { findPrimaryNode, getAttribute } from '../../lib/pacemaker/cib/region-view.ts';
 import { hideSecretsInSetting } from '../../lib/host/log.ts';
-import type { CibFacts } from '../static/facts.ts';
 
 /**
  * Returns a script that prints what a drill might change on a node: files, firewall rules and routes, one item on each line. Of the IPv6

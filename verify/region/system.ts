@@ -1,12 +1,12 @@
 // Lets the drills observe a region, and judge whether it is healthy.
 import { OperationalError } from '../../lib/host/processes/exec.ts';
 import { listFenceSecrets } from '../../lib/pacemaker/fencing/device.ts';
+import type { CibFacts } from '../../status/facts/cib-facts.ts';
 import { pollUntilGood } from '../drills/polling.ts';
 import type { DrillContext, SystemUnderTest } from '../drills/system.ts';
 import { clusterLogPatterns } from '../measure/phases.ts';
-import { listFenceDevices } from '../static/cib-queries.ts';
+import { listFenceDevices } from '../../status/facts/cib-queries.ts';
 import { collectFacts } from '../static/facts-collection.ts';
-import type { CibFacts } from '../static/facts.ts';
 import type { NodeState, RegionBaseline } from './drill.ts';
 import { findAgreedPrimary, describeRegion, hasRebooted, findRegionProblems, findViewProblems } from './observation.ts';
 import { observeRegion } from './node-states.ts';

@@ -2,7 +2,7 @@
 // configuration.
 import { isFailedCheck } from '../static/checks.ts';
 import type { DrillResult, DrillMeasurements } from '../drills/result.ts';
-import type { JudgedCheck } from '../static/check.ts';
+import type { JudgedCheck } from '../../status/judge/configuration/check.ts';
 import type { VerificationResult } from '../verification-result.ts';
 import type { RegionVerificationResult } from '../region/verify.ts';
 import { formatVerdictCounts } from './static-text.ts';

@@ -1,7 +1,7 @@
 // The report of `cfha verify` as JUnit XML: each check and each drill is a test case.
 import { isFailedCheck } from '../static/checks.ts';
 import type { DrillResult } from '../drills/result.ts';
-import type { JudgedCheck } from '../static/check.ts';
+import type { JudgedCheck } from '../../status/judge/configuration/check.ts';
 import type { VerificationResult } from '../verification-result.ts';
 import { formatElement, escapeMarkup } from '../../lib/markup.ts';
 import { formatDrillResult } from './text.ts';

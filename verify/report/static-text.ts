@@ -1,6 +1,6 @@
 // The results of the static checks for a terminal.
 import { isFailedCheck } from '../static/checks.ts';
-import type { JudgedCheck } from '../static/check.ts';
+import type { JudgedCheck } from '../../status/judge/configuration/check.ts';
 
 const verdictMarks = { held: 'ok  ', broken: 'FAIL', unknown: '?   ', 'without object': '-   ' } as const;
 

@@ -2,8 +2,13 @@
 import { lagLimits } from '../../lib/postgres/lag-limits.ts';
 import { formatSize } from '../../lib/units/size.ts';
 import { formatRetention } from '../../sites/wal-retention/policy.ts';
-import type { JudgedCheck, Check } from '../static/check.ts';
-import { passIf, failIfProblems, createUnknownVerdict, createInapplicableVerdict } from '../static/check.ts';
+import type { JudgedCheck, Check } from '../../status/judge/configuration/check.ts';
+import {
+  passIf,
+  failIfProblems,
+  createUnknownVerdict,
+  createInapplicableVerdict,
+} from '../../status/judge/configuration/check.ts';
 import { acceptsWrites, isStreaming, type PairFacts, type SiteFacts } from './observation.ts';
 import { type AnsweringSite, createBothSitesJudge, createEqualValueJudge, judgeEachSite } from './judges.ts';
 

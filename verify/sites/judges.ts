@@ -1,7 +1,7 @@
 // Combines the facts of both sites into the verdict of one check. Pure.
 import { getOwn } from '../../lib/own-property.ts';
-import type { CheckVerdict } from '../static/check.ts';
-import { passIfEqual, failIfProblems, createUnknownVerdict } from '../static/check.ts';
+import type { CheckVerdict } from '../../status/judge/configuration/check.ts';
+import { passIfEqual, failIfProblems, createUnknownVerdict } from '../../status/judge/configuration/check.ts';
 import type { PairFacts, SiteAnswer, SiteFacts } from './observation.ts';
 
 export type AnsweringSite = { readonly host: string } & SiteFacts;

@@ -1,6 +1,8 @@
 // All static checks, and the function that evaluates them against the collected facts.
+import { nameRemedy } from '../../status/judge/configuration/conditions.ts';
 import { accessChecks } from './checks/access.ts';
-import { constraintChecks } from './checks/constraints.ts';
+import { constraintChecks } from '../../status/judge/configuration/constraints.ts';
+import { conditionChecks } from './checks/conditions.ts';
 import { corosyncChecks } from './checks/corosync.ts';
 import { fencingChecks } from './checks/fencing.ts';
 import { hostLossCheck } from './checks/host-loss.ts';
@@ -9,13 +11,13 @@ import { platformChecks } from './checks/platform.ts';
 import { instanceChecks } from './checks/instance.ts';
 import { quorumChecks } from './checks/quorum.ts';
 import { replicationChecks } from './checks/replication.ts';
-import { resourceChecks } from './checks/resource.ts';
+import { resourceChecks } from '../../status/judge/configuration/resource.ts';
 import { settingChecks } from './checks/settings.ts';
 import { statusChecks } from './checks/status.ts';
-import type { VerifyFacts } from './facts.ts';
-import type { RequiredFacts, Check, JudgedCheck } from './check.ts';
+import type { RegionCheck, VerifyFacts } from './facts.ts';
+import { createUnknownVerdict, type JudgedCheck, type RequiredFacts } from '../../status/judge/configuration/check.ts';
 
-export const staticChecks: readonly Check[] = [
+export const staticChecks: readonly RegionCheck[] = [
   ...fencingChecks,
   hostLossCheck,
   ...quorumChecks,
@@ -29,6 +31,7 @@ export const staticChecks: readonly Check[] = [
   ...settingChecks,
   ...accessChecks,
   ...replicationChecks,
+  ...conditionChecks,
 ];
 
 function describeMissingFacts(asks: RequiredFacts, { cib, nodes, silent, drift }: VerifyFacts): string | undefined {
@@ -45,12 +48,11 @@ function describeMissingFacts(asks: RequiredFacts, { cib, nodes, silent, drift }
 }
 
 export function judgeStaticChecks(facts: VerifyFacts): readonly JudgedCheck[] {
-  return staticChecks.map(({ judge, ...check }) => {
+  return staticChecks.map((check) => {
+    const { judge, repair: _, ...rest } = check;
     const because = describeMissingFacts(check.asks, facts);
-    return {
-      ...check,
-      ...(because === undefined ? judge(facts) : { verdict: 'unknown' as const, evidence: [because] }),
-    };
+    const result = because === undefined ? judge(facts) : createUnknownVerdict(because);
+    return { ...rest, ...result, remedy: result.verdict === 'broken' ? nameRemedy(check, facts.cib) : check.remedy };
   });
 }
 

@@ -14,7 +14,7 @@ import { readLocalName } from '../../lib/pacemaker/attributes.ts';
 import { isFailedCheck, judgeStaticChecks } from './checks.ts';
 import type { VerifyFacts } from './facts.ts';
 import { collectFacts } from './facts-collection.ts';
-import { parseCibFacts } from './cib-facts.ts';
+import { parseCibFacts } from '../../status/facts/cib-facts.ts';
 import { formatChecks } from '../report/static-text.ts';
 import type { Terminal } from '../../lib/host/terminal.ts';
 import { createRegionPage } from '../report/html.ts';

@@ -7,7 +7,8 @@ import { maskSecretForms } from '../../lib/host/secrets/forms.ts';
 import { queryCibArgv } from '../../lib/pacemaker/cib/state.ts';
 import { listFenceSecrets } from '../../lib/pacemaker/fencing/device.ts';
 import { isSegmentName } from '../../lib/postgres/wal/wal-files.ts';
-import type { CibFacts, VerifyFacts, NodeFacts } from './facts.ts';
+import { parseStatusJson } from '../../status/report/status-object.ts';
+import type { VerifyFacts, NodeFacts } from './facts.ts';
 import {
   calculateNodeScriptSeconds,
   clockScript,
@@ -17,8 +18,8 @@ import {
   createTablespacesScript,
 } from './node-script.ts';
 import { parseTablespaces } from './platform-facts.ts';
-import { listFenceDevices, readParameter } from './cib-queries.ts';
-import { parseCibFacts } from './cib-facts.ts';
+import { listFenceDevices, readParameter } from '../../status/facts/cib-queries.ts';
+import { parseCibFacts, type CibFacts } from '../../status/facts/cib-facts.ts';
 import { parseClock, parseNodeFacts, parseConnectionTest, type ClockReading } from './node-facts.ts';
 import { parseScriptOutput } from '../../bootstrap/inventory/script-output.ts';
 import {
@@ -64,7 +65,15 @@ async function readNodeFacts(hosts: Hosts, name: string, cib: CibFacts): Promise
     const node = parseNodeFacts(name, await runScript(hosts, name, script), clock);
     const secrets = listFenceSecrets(listFenceDevices(cib));
     const fencing = node.fencing.map((test) => ({ ...test, says: maskSecrets(test.says, secrets) }));
-    return { node: { ...node, fencing, configuration: await testConfiguration(hosts, name, cib) } };
+    const report = await hosts.run(name, { argv: ['cfha', 'status', '--json', cib.view.resource], timeoutMs: 30_000 });
+    return {
+      node: {
+        ...node,
+        fencing,
+        status: parseStatusJson(report.stdout),
+        configuration: await testConfiguration(hosts, name, cib),
+      },
+    };
   } catch (error) {
     if (!(error instanceof OperationalError)) throw error;
     return { name, silent: error.message };

@@ -1,40 +1,13 @@
 // The facts that the read-only (static) checks of `cfha verify` judge: types only. node-script.ts collects them; node-facts.ts and
 // cib-facts.ts parse them.
 import type { UnitFacts } from '../../bootstrap/look/facts.ts';
-import type { View } from '../../lib/pacemaker/cib/region-view.ts';
 import type { Values } from '../../lib/pacemaker/cib/element.ts';
+import type { CibFacts } from '../../status/facts/cib-facts.ts';
+import type { Check, CibCheck } from '../../status/judge/configuration/check.ts';
+import type { StatusObject } from '../../status/report/status-object.ts';
 import type { PlatformFacts } from './platform-facts.ts';
 import type { ConfigurationVerdict } from '../../bootstrap/files/configuration-test.ts';
 import type { FeedServiceVerdict } from '../../status/facts/topics/feed-service.ts';
-
-export type PrimitiveOperation = Values & { readonly name: string };
-
-export type Primitive = {
-  readonly id: string;
-  /** The full name of the agent, such as `ocf:custom:cfpgsql` or `stonith:fence_vmware_soap`. */
-  readonly agent: string;
-  readonly attributes: Values;
-  readonly meta: Values;
-  readonly operations: readonly PrimitiveOperation[];
-  /** The group of which the resource is a member. */
-  readonly group: string | undefined;
-};
-
-export type CibFacts = {
-  readonly view: View;
-  readonly properties: Values;
-  /** The resource defaults of the cluster (rsc_defaults). */
-  readonly defaults: Values;
-  readonly operationDefaults: Values;
-  readonly primitives: readonly Primitive[];
-  /** The PostgreSQL resource that is checked. */
-  readonly postgres: Primitive;
-  readonly cloneMeta: Values;
-  /** The attributes of each constraint, and its kind as `constraint`: location, colocation or order. */
-  readonly constraints: readonly Values[];
-  /** False if the CIB was saved without its status section. */
-  readonly hasStatus: boolean;
-};
 
 /**
  * The result of one attempt by a node to reach another node or a fence device, or to restore a WAL segment. `says` is the outcome as text.
@@ -145,6 +118,8 @@ export type NodeFacts = {
    */
   readonly watcher: 'full' | 'report-only' | undefined;
   readonly platform: PlatformFacts;
+  /** What `cfha status` reports on the node; undefined without cfha or without a cluster there. */
+  readonly status?: StatusObject | undefined;
 };
 
 export type VerifyFacts = {
@@ -157,3 +132,5 @@ export type VerifyFacts = {
   /** The newer defaults that a region of an earlier release lacks. */
   readonly offers?: readonly string[];
 };
+
+export type RegionCheck = Check<VerifyFacts> & Pick<CibCheck, 'repair'>;

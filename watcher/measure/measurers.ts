@@ -1,12 +1,15 @@
 // Everything that a node measures about itself for the other nodes.
+import { createApplicationMeasurer } from './application/measurer.ts';
+import { createProtectionMeasurer } from './application/protection.ts';
 import { createBacklogMeasurer } from './backlog.ts';
 import { createDisksMeasurer } from './disks.ts';
 import { createFeedServiceMeasurer } from './feed-service.ts';
 import { agentErrorMeasurer } from './fencing/agent-error.ts';
 import { createFailureMeasurer } from './last-failure.ts';
+import { createLoginMeasurer } from './login.ts';
 import { createPacketLossMeasurer } from './packet-loss.ts';
 import { placementMeasurer } from './placement.ts';
-import { reachMeasurer } from './reach.ts';
+import { createReachMeasurer } from './reach.ts';
 import { createSavedCibMeasurer } from './saved-cib.ts';
 import { createServerMeasurer } from './server/measurer.ts';
 import { createStepsMeasurer } from './steps.ts';
@@ -20,7 +23,10 @@ export function createMeasurers(): readonly Measurer[] {
     createSavedCibMeasurer(),
     createFailureMeasurer(),
     placementMeasurer,
-    reachMeasurer,
+    createApplicationMeasurer(),
+    createProtectionMeasurer(),
+    createReachMeasurer(),
+    createLoginMeasurer(),
     createPacketLossMeasurer(),
     createStepsMeasurer(),
     createBacklogMeasurer(),

@@ -15,7 +15,7 @@ import { readPreference, returnCaller } from '../../lib/pacemaker/placement/pref
 import { unitMs } from '../../lib/units/duration.ts';
 import { workTopic } from '../../status/facts/topics/placement.ts';
 import type { MeasureContext, Measurer } from '../measurer.ts';
-import { isUnitWorking } from '../programs.ts';
+import { isUnitWorking } from '../../operate/change/programs.ts';
 
 /** The test takes a free lock for a moment, which could make a command fail. So it runs only if a holder is recorded. */
 async function isLockedByCommand(exec: Exec): Promise<boolean> {

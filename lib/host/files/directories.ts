@@ -23,6 +23,11 @@ export function createTemporaryDirectory(prefix: string, as: FileOwner & { reado
   return directory;
 }
 
+/** Removes a temporary directory that only this process has written to. */
+export function removeOwnDirectory(directory: string): void {
+  rmSync(directory, { recursive: true });
+}
+
 /** Calls `work` as the user who may create, rename or remove a path: root or the service user. */
 type RunWithRights = <T>(work: () => T) => T;
 

@@ -22,6 +22,8 @@ export type HealthState = {
   readonly connections: { readonly used: number; readonly max: number };
   /** max_slot_wal_keep_size, such as `4GB` or `-1`. */
   readonly slotLimit: string;
+  /** The age of the oldest transaction ID that is not frozen. */
+  readonly transactionAge?: number | undefined;
   readonly replayDelay?: ReplayDelay;
   readonly server: ServerDetails;
   readonly wal: WalPositions;
@@ -129,6 +131,7 @@ export const healthStateSql = `with s as (select pg_is_in_recovery() as in_recov
  (select silent from receiver) as silent_seconds, activity.*, current_setting('max_slot_wal_keep_size') as slot_limit,
  current_setting('max_connections')::int - current_setting('superuser_reserved_connections')::int as max_connections,
  has_function_privilege('pg_read_file(text, bigint, bigint, boolean)', 'execute') as may_read_files,
+ (select max(age(datfrozenxid)) from pg_database where datconnlimit <> -2) as transaction_age,
  current_setting('server_version_num')::int as version,
  to_char(pg_postmaster_start_time() at time zone 'UTC', ${utcFormat}) as started,
  (select system_identifier::text from pg_control_system()) as system,
@@ -191,6 +194,7 @@ export function readHealthState(answer: Row | undefined): HealthState {
     waiting: { count: readCount(row, 'waits'), seconds: readOptionalNumber(row, 'wait_seconds') ?? 0 },
     connections: { used: readCount(row, 'connections'), max: readCount(row, 'max_connections') },
     slotLimit: readText(row, 'slot_limit'),
+    transactionAge: typeof row['transaction_age'] === 'number' ? row['transaction_age'] : undefined,
     ...readReplayDelay(row),
     server: {
       version: readCount(row, 'version'),

@@ -9,10 +9,12 @@ import { getOwnIdentity } from '../../../lib/host/identity.ts';
 import { OperationalError } from '../../../lib/host/processes/exec.ts';
 import { limits } from '../../../lib/limits.ts';
 import { findNode, findPrimaryNode, isPrimary, type View } from '../../../lib/pacemaker/cib/region-view.ts';
+import type { ConnectionTarget } from '../../../lib/postgres/client/session.ts';
+import type { CommitResult } from '../../facts/commit.ts';
 import { findPrimaryStall } from '../../judge/cluster/storage.ts';
 import type { StorageReports } from '../../judge/cluster/storage-rules.ts';
 import { buildPrimaryTarget } from './primary-target.ts';
-import { testCommit, type CommitResult } from './test-commit.ts';
+import { testCommit } from './test-commit.ts';
 
 /** PostgreSQL logs each refused login, so a service that asks every few seconds repeats the last refusal for this time. */
 const refusalValidMs = 60_000;
@@ -50,11 +52,16 @@ async function commitFromNode(view: View, context: ActionContext): Promise<Commi
   return testCommit(buildAgentConnectionTarget(context, readOwnPidFile(context)));
 }
 
-async function commitOverNetwork({ call, user }: ActionContext): Promise<CommitResult> {
+/** Returns the login with which this node's standby reaches the primary. */
+export function readPrimaryTarget({ call, user }: ActionContext): Promise<ConnectionTarget> {
   const read = (file: string) =>
     Promise.resolve(asServiceUser(user, () => readTextIfSmall(file, limits.credentialFile.max)));
+  return buildPrimaryTarget(call.parameters, user, read);
+}
+
+async function commitOverNetwork(context: ActionContext): Promise<CommitResult> {
   try {
-    return await testCommit(await buildPrimaryTarget(call.parameters, user, read));
+    return await testCommit(await readPrimaryTarget(context));
   } catch (error) {
     if (error instanceof OperationalError) return untested(error.message);
     throw error;

@@ -5,18 +5,8 @@ import { parseJson } from '../../../lib/json.ts';
 import { describeSessionFailure } from '../../../lib/postgres/client/failure.ts';
 import { openSession, type ConnectionTarget, type Session } from '../../../lib/postgres/client/session.ts';
 import { testWriteSql } from '../../../lib/postgres/server/health-state.ts';
+import type { CommitResult } from '../../facts/commit.ts';
 import { repeatIfBusy } from '../fair-limit.ts';
-
-/**
- * `waits`: this commit or an earlier one has not completed; `event` is PostgreSQL's wait event, if known. `full`: the server admits no
- * further client. `read-only`: `databases` is empty if the setting is the server's. `untested`: no commit was tried.
- */
-export type CommitResult =
-  | { readonly outcome: 'committed'; readonly readOnly: readonly string[] }
-  | { readonly outcome: 'waits'; readonly seconds: number; readonly event: string | null }
-  | { readonly outcome: 'full' }
-  | { readonly outcome: 'read-only'; readonly databases: readonly string[] }
-  | { readonly outcome: 'failed' | 'untested' | 'refused'; readonly because: string; readonly todo?: string };
 
 const application = 'cfha test commit';
 

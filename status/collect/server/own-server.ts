@@ -9,16 +9,17 @@ import {
   readHealthState,
   type HealthState,
 } from '../../../lib/postgres/server/health-state.ts';
+import type { ParameterValues } from '../../../meta/parameters.ts';
 import { act, type Warning } from '../../judge/finding.ts';
 import { findServerWarnings } from '../../judge/servers/warnings.ts';
 import { cleanLine } from '../../../lib/host/foreign-text.ts';
 import { readOwnPidFile } from '../../../agent/look/files.ts';
 import { buildAgentConnectionTarget } from '../../../agent/look/local-connection.ts';
-import type { FactsOutsideCib } from '../../facts/facts.ts';
-import { certificateSql, readCertificateExpiry } from './certificate.ts';
+import type { StatusFacts } from '../../facts/facts.ts';
+import { formatCertificateSql, readCertificateExpiry } from './certificate.ts';
 
 /** What the PostgreSQL server of this node reports for `cfha status`. */
-type OwnServer = Pick<FactsOutsideCib, 'local' | 'certificateExpiry' | 'drift'> & {
+type OwnServer = Pick<StatusFacts, 'local' | 'certificateExpiry' | 'drift'> & {
   readonly warnings: readonly Warning[];
   readonly isHung: boolean;
 };
@@ -42,14 +43,14 @@ export async function readOwnServer(context: ActionContext): Promise<OwnServer> 
   const settings = isSuperuser ? { default_transaction_read_only: undefined } : {};
   const answers = await query(
     { ...buildAgentConnectionTarget(context, readOwnPidFile(context)), settings },
-    (rows) => listStatements(rows[0]?.[0] ?? {}, isSuperuser)[rows.length],
+    (rows) => listStatements(rows[0]?.[0] ?? {}, parameters)[rows.length],
   );
   const row = answers.reduce<Row>((all, answer) => ('rows' in answer ? { ...all, ...answer.rows[0] } : all), {});
   const local = parseState(row);
   const drift = typeof row['names'] === 'string' ? row['names'].split(' ').filter(Boolean) : undefined;
   const warnings = [...(local === undefined ? [] : findServerWarnings(local, node)), ...findDriftWarnings(node, drift)];
   // Counting the waiting WAL files may be slow on a server that serves its clients.
-  const statements = listStatements(row, isSuperuser);
+  const statements = listStatements(row, parameters);
   const isHung = answers.some(
     (one, n) => 'failure' in one && one.failure.kind === 'hung' && statements[n] !== archiveStallQuery,
   );
@@ -58,10 +59,13 @@ export async function readOwnServer(context: ActionContext): Promise<OwnServer> 
 }
 
 /** PostgreSQL rejects a whole statement if the role may not call one of its functions. So the first row decides which follow. */
-function listStatements(row: Row, isSuperuser: boolean): readonly string[] {
+function listStatements(row: Row, parameters: ParameterValues): readonly string[] {
+  const isSuperuser = parameters.monitor_user === '';
   return [
     healthStateSql,
-    ...(row['may_read_files'] === true ? [certificateSql] : []),
+    ...(row['may_read_files'] === true
+      ? [formatCertificateSql(isSuperuser ? parameters.primary_conninfo_opt : undefined)]
+      : []),
     ...(isSuperuser ? [driftSql] : []),
     ...(parseState(row)?.archive.mayTestStall === true ? [archiveStallQuery] : []),
   ];

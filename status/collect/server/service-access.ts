@@ -95,11 +95,26 @@ export async function queryRows(
   target: LocalTarget,
   statements: readonly string[],
 ): Promise<readonly (readonly Row[])[]> {
-  return (await queryLocalTarget(target, statements)).map((answer) => {
-    if ('rows' in answer) return answer.rows;
-    const remedy = isRefusal(answer.failure)
-      ? `. Admit ${target.user} to that database, by peer authentication or with a password in the agent's passfile`
-      : '';
-    throw new OperationalError(`database ${target.database}: ${answer.failure.message}${remedy}`);
-  });
+  return (await queryLocalTarget(target, statements)).map((answer) => requireRows(answer, target));
+}
+
+export function requireRows(answer: QueryResult, { user, database }: ConnectionTarget): readonly Row[] {
+  if ('rows' in answer) return answer.rows;
+  const remedy = isRefusal(answer.failure)
+    ? `. Admit ${user} to that database, by peer authentication or with a password in the agent's passfile`
+    : '';
+  throw new OperationalError(`database ${database}: ${answer.failure.message}${remedy}`);
+}
+
+/** Returns a function that runs work on the local server. Finding the target starts a process, so the target is kept while it works. */
+export function keepLocalTarget(): <T>(access: Access, work: (target: LocalTarget) => Promise<T>) => Promise<T> {
+  let working: LocalTarget | undefined;
+  return async (access, work) => {
+    const target = working ?? (await findLocalTarget(access));
+    working = undefined;
+    if (target === undefined) throw new OperationalError('its server accepts no sessions');
+    const result = await work(target);
+    working = target;
+    return result;
+  };
 }

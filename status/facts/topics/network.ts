@@ -11,8 +11,34 @@ export const lossyLinksTopic: Topic<string[]> = {
 };
 
 /** `silent`: the socket's error for each node that does not answer. */
-const schema = z.object({ port: z.number(), silent: recordOf(z.string()) });
+const schema = z.object({
+  port: z.number(),
+  silent: recordOf(z.string()),
+  /** The clients' virtual IP, as a node finds it that should not have it. `owner`: the node that should. */
+  address: z
+    .object({
+      owner: z.string(),
+      ip: z.string(),
+      error: z.string().optional(),
+      copy: z.object({ cidr: z.string(), device: z.string() }).optional(),
+    })
+    .optional(),
+});
 
 export type Reach = z.infer<typeof schema>;
 
 export const reachTopic: Topic<Reach> = { name: 'reach', subject: 'the ports of the other nodes', schema };
+
+/** `failure`: why a new replication login at `primary` fails. */
+const loginSchema = z.object({
+  primary: z.string(),
+  failure: z.object({ at: z.enum(['handshake', 'authentication']), message: z.string() }).optional(),
+});
+
+export type ReplicationLogin = z.infer<typeof loginSchema>;
+
+export const loginTopic: Topic<ReplicationLogin> = {
+  name: 'login',
+  subject: 'its login at the primary',
+  schema: loginSchema,
+};

@@ -2,6 +2,7 @@
 import * as z from 'zod';
 import { recordOf } from '../../../lib/record-schema.ts';
 import type { Topic } from '../topic.ts';
+import { unopenableSchema } from './application.ts';
 
 export const defectSchema = z.object({
   code: z.enum(['SOFTWARE_MISSING', 'SETTINGS_UNFIT', 'PROMOTION_BLOCKED']),
@@ -32,6 +33,9 @@ const schema = z.object({
   ),
   /** The settings that wait for a restart. */
   pending: z.array(z.string()),
+  unopenable: z.array(unopenableSchema).optional(),
+  /** When the first certificate of the server's chain expires, in ms since 1970. */
+  certificateExpiryMs: z.number().optional(),
 });
 
 export const ownProblemsSchema = schema.shape.own;

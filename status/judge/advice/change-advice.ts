@@ -1,6 +1,6 @@
 // What to do during a failover or a switchover. Pure.
 import { findNode, type View } from '../../../lib/pacemaker/cib/region-view.ts';
-import type { FactsOutsideCib } from '../../facts/facts.ts';
+import type { StatusFacts } from '../../facts/facts.ts';
 import { describeConfirmOff } from '../fencing/failed-fencing.ts';
 import type { OngoingChange } from '../cluster/ongoing-change.ts';
 import type { Remedy } from '../finding.ts';
@@ -10,7 +10,7 @@ import { adviseOnStep } from './wait.ts';
 
 export function adviseOnChange(
   view: View,
-  facts: FactsOutsideCib,
+  facts: StatusFacts,
   { phase, node: name }: OngoingChange,
 ): Remedy | undefined {
   const node = findNode(view, name);

@@ -1,7 +1,7 @@
 // The problems of a region that follow from the state of its cluster. Pure.
-import { quorumRemedy } from '../../../meta/status-problems.ts';
 import { findRemedyWithoutPrimary } from '../advice/no-primary.ts';
-import { act, type Problem, type Remedy } from '../finding.ts';
+import { temporaryConstraintPattern } from '../configuration/constraints.ts';
+import { act, actWithLoss, type Problem, type Remedy } from '../finding.ts';
 import type { Region } from '../region.ts';
 import { predictReactionToResume } from './pause-end.ts';
 import { findMaintenanceObjection } from './pause-text.ts';
@@ -9,6 +9,7 @@ import { findNodeProblems } from '../nodes/node-problems.ts';
 import { adviseOnChange } from '../advice/change-advice.ts';
 import { adviseOnOwnConstraint, adviseOnSilentServer } from '../advice/step-advice.ts';
 import { findAwaitedRecovery } from '../nodes/recovery.ts';
+import { findStalePromotions } from './timeline-records.ts';
 
 export function findChangeUnderWay(region: Region): readonly Problem[] {
   const { view, change } = region;
@@ -22,19 +23,6 @@ export function findChangeUnderWay(region: Region): readonly Problem[] {
       todo: change.todo ?? adviseOnChange(view, region, change),
     },
   ];
-}
-
-export function findLostQuorum({ view: { quorate } }: Region): readonly Problem[] {
-  return quorate
-    ? []
-    : [
-        {
-          code: 'QUORUM_LOST',
-          answer: 'no',
-          says: 'this partition of the cluster has no quorum',
-          todo: act(quorumRemedy),
-        },
-      ];
 }
 
 export function findMaintenance({ view }: Region): readonly Problem[] {
@@ -83,8 +71,12 @@ export function findProblemsOfNodes(region: Region): readonly Problem[] {
 }
 
 export function findLeftConstraints(region: Region): readonly Problem[] {
-  const ids = region.view.bans.filter(({ avoids }) => avoids).map(({ id }) => id);
-  const says = `location constraints ban PostgreSQL from nodes: ${ids.join(', ')}`;
+  const bans = region.view.bans.filter(({ avoids }) => avoids).map(({ id }) => id);
+  const left = (region.cib?.constraints ?? [])
+    .map(({ id = '' }) => id)
+    .filter((id) => temporaryConstraintPattern.test(id));
+  const ids = bans.length > 0 ? bans : left;
+  const says = `location constraints ${bans.length > 0 ? 'ban PostgreSQL from nodes' : 'are left over'}: ${ids.join(', ')}`;
   const [first] = ids;
   if (first === undefined) return [];
   const foreign = ids.filter((id) => !id.startsWith('cfha-')).join(' ');
@@ -111,5 +103,16 @@ export function findUnresponsiveServers({ silent = {} }: Region): readonly Probl
     answer: 'no',
     says: `the server on ${node} does not answer (${because})`,
     todo: adviseOnSilentServer(node),
+  }));
+}
+
+/** A standby's record of a later promotion makes the agent stop the primary at the next probe. */
+export function findContradictingRecords({ view, change, local }: Region): readonly Problem[] {
+  const own = local?.inRecovery === false ? local.server : undefined;
+  return (change === undefined ? findStalePromotions(view, own) : []).map(({ says, todo }) => ({
+    code: 'CONFIGURATION_UNSAFE',
+    answer: 'unsure',
+    says: `${says} (check TIMELINE_RECORDS)`,
+    todo: actWithLoss(`if the data of that timeline are not needed: ${todo}`),
   }));
 }

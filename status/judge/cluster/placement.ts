@@ -3,11 +3,11 @@ import { findNode, findPrimaryNode, isPrimary, type View } from '../../../lib/pa
 import { readPreference } from '../../../lib/pacemaker/placement/preference.ts';
 import type { ReadersVip } from '../../../lib/pacemaker/placement/readers-vip.ts';
 import { readTopic, type Reading, type Topic } from '../../facts/topic.ts';
-import type { FactsOutsideCib } from '../../facts/facts.ts';
+import type { StatusFacts } from '../../facts/facts.ts';
 import { countReturns, hasAddressFailed, maxReturns, readersTopic, returnTopic } from '../../facts/topics/placement.ts';
 import { act, type Warning } from '../finding.ts';
 
-type Facts = Pick<FactsOutsideCib, 'measurements'>;
+type Facts = Pick<StatusFacts, 'measurements'>;
 
 function readFromPrimary<T>(view: View, { measurements }: Facts, topic: Topic<T>): Reading<T> {
   const primary = findPrimaryNode(view);

@@ -8,7 +8,7 @@ import {
 } from '../../../lib/pacemaker/cib/region-view.ts';
 import { findValueForNode } from '../../../lib/pacemaker/node-name.ts';
 import { adviseWait } from '../advice/wait.ts';
-import type { FactsOutsideCib } from '../../facts/facts.ts';
+import type { StatusFacts } from '../../facts/facts.ts';
 import { act, actIfLasting, type Problem, type Remedy } from '../finding.ts';
 import { adviseRepair } from '../servers/storage.ts';
 import {
@@ -90,7 +90,7 @@ function judgeReport({ name: node }: NodeView, report: StorageCondition): readon
   }
 }
 
-type Facts = Pick<FactsOutsideCib, 'storage' | 'measurements'>;
+type Facts = Pick<StatusFacts, 'storage' | 'measurements'>;
 
 /** A node that publishes no measurements either is reported for those, with the same remedy. */
 function judgeUntested(view: View, node: NodeView, { measurements }: Facts): readonly Problem[] {

@@ -18,6 +18,7 @@ import { act, type Answer, type Problem, type Remedy } from '../finding.ts';
 import { describeRecovery } from '../nodes/recovery.ts';
 import type { Region } from '../region.ts';
 import { describeReadOnly, doubtWriting, findCommitProblem, maxCommitWaitSeconds } from '../servers/commit.ts';
+import { findWraparoundRemedy } from '../servers/exhaustion.ts';
 import { adviseOnNetwork, isPrimaryCutOff } from '../servers/reach.ts';
 import { describeLostPrimary } from './pause-end.ts';
 import { findPrimaryStall } from './storage.ts';
@@ -96,9 +97,11 @@ export function findMisplacedAddress({ view: { vip }, primary }: Region): readon
   );
 }
 
-export function findFailedCommit({ commit, primary }: Region): readonly Problem[] {
+export function findFailedCommit(region: Region): readonly Problem[] {
+  const { commit, primary } = region;
   const problem = commit && primary && findCommitProblem(commit, primary.name);
-  return problem === undefined ? [] : [problem];
+  if (problem === undefined) return [];
+  return [commit?.outcome === 'failed' ? { ...problem, todo: findWraparoundRemedy(region) } : problem];
 }
 
 /** On the primary the test commit uses the socket, so it says nothing about the clients' way to the server. */

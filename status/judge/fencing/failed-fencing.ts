@@ -116,7 +116,7 @@ export function findPastFencingFailures(view: View, facts: Facts): readonly Prob
       code: 'FENCING_FAILED',
       node: event.target,
       answer: 'unsure',
-      says: `${describeFailure(view, event, facts)}`,
+      says: describeFailure(view, event, facts),
       todo: act(`when the fence device is repaired: pcs stonith history cleanup ${event.target}`),
     }));
 }

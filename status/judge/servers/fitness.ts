@@ -17,6 +17,17 @@ export const compareDefects: Comparison<{ readonly defects: readonly Defect[] }>
     .filter(({ says, relative }) => relative !== true || !primary.defects.some((one) => one.says === says))
     .map(({ code, says, todo }) => ({ code, node, answer: 'no', says: `on ${node}, ${says}`, todo: act(todo, node) }));
 
+/** A clone repairs only what the primary has intact. */
+const compareDatabases: Comparison<ServerFitness> = ({ node, unopenable = [] }, primary) =>
+  unopenable.map(({ database, error }) => ({
+    code: 'DATABASE_UNUSABLE',
+    node,
+    answer: 'no',
+    says: `no client can open the database ${database} on ${node}: ${error}`,
+    todo:
+      primary.unopenable?.length === 0 ? act(`cfha rejoin ${node} --clone`) : act('repair what that error names', node),
+  }));
+
 const compareSorting: Comparison<ServerFitness> = ({ node, sorting }, primary) =>
   Object.entries(sorting).flatMap(([library, version]): Problem | [] => {
     const wanted = getOwn(primary.sorting, library) ?? version;
@@ -40,7 +51,7 @@ const compareRules: Comparison<ServerFitness> = ({ node, rules, unloaded }, prim
 };
 
 export const findUnfitStandbys = compareWithPrimary(serverTopic, (standby, primary) =>
-  [compareDefects, compareSorting, compareRules].flatMap((compare) => compare(standby, primary)),
+  [compareDefects, compareDatabases, compareSorting, compareRules].flatMap((compare) => compare(standby, primary)),
 );
 
 /** Returns the defects with which the primary would not return after a stop. */

@@ -1,10 +1,10 @@
 // The problems that only a query on a server's own node shows: its slots, its certificate and the place of its data. Pure.
-import type { FactsOutsideCib } from '../../facts/facts.ts';
+import type { StatusFacts } from '../../facts/facts.ts';
 import { serverTopic } from '../../facts/topics/server.ts';
 import { act, actWithLoss, downgradeToWarning, type Problem, type Warning } from '../finding.ts';
 import { readValue, type Servers } from './members.ts';
 
-export type OwnServerFacts = Pick<FactsOutsideCib, 'local' | 'certificateExpiry' | 'copyObstacle' | 'now'> & {
+export type OwnServerFacts = Pick<StatusFacts, 'local' | 'certificateExpiry' | 'copyObstacle' | 'now'> & {
   /** True if each standby gets a replication slot. */
   readonly usesSlots: boolean;
   /** True if standbys verify the primary's certificate, and so cannot reconnect after its expiry. */

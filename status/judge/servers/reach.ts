@@ -1,8 +1,16 @@
 // Whether the servers reach each other. A standby streams even if a firewall closes its own port. Pure.
 import { getOwn } from '../../../lib/own-property.ts';
-import { reachTopic } from '../../facts/topics/network.ts';
-import { act, type Remedy } from '../finding.ts';
-import { compareWithPrimary, findPrimaryMember, listStandbyMembers, readValue, type Servers } from './members.ts';
+import { loginTopic, reachTopic, type Reach, type ReplicationLogin } from '../../facts/topics/network.ts';
+import { act, type Problem, type Remedy } from '../finding.ts';
+import { doubtWriting } from './commit.ts';
+import {
+  compareWithPrimary,
+  findPrimaryMember,
+  listStandbyMembers,
+  readValue,
+  type Measured,
+  type Servers,
+} from './members.ts';
 
 export const findUnreachableStandbys = compareWithPrimary(reachTopic, ({ node, port, silent }, primary) => {
   const error = getOwn(primary.silent, node);
@@ -34,4 +42,48 @@ export function adviseOnNetwork({ members }: Servers): Remedy {
   return act(
     `check the network and the firewalls between ${members.map(({ name }) => name).join(', ')} and the clients`,
   );
+}
+
+/** Returns what the other nodes have found at the virtual IP. A finding from before the address has moved is left out. */
+function listAddressReports(servers: Servers): readonly Measured<NonNullable<Reach['address']>>[] {
+  return servers.members.flatMap((member) => {
+    const address = readValue(servers, member, reachTopic)?.address;
+    return address !== undefined && address.owner === findPrimaryMember(servers)?.name
+      ? { ...address, node: member.name }
+      : [];
+  });
+}
+
+export function findAddressCopies(servers: Servers): readonly Problem[] {
+  return listAddressReports(servers).flatMap(({ node, owner, ip, copy }): Problem | [] => {
+    if (copy === undefined) return [];
+    const says = `the virtual IP ${ip} is on ${node} too, so clients may not reach the primary ${owner}`;
+    return {
+      code: 'VIP_DUPLICATED',
+      node,
+      answer: 'no',
+      says,
+      todo: act(`ip address del ${copy.cidr} dev ${copy.device}`, node),
+    };
+  });
+}
+
+/** The fault may be on the side of the other nodes, so it is only a doubt. */
+export function doubtAddress(servers: Servers): readonly Problem[] {
+  const [first, ...more] = listAddressReports(servers);
+  if (first?.error === undefined || more.some(({ error }) => error === undefined)) return [];
+  return [
+    doubtWriting(`no other node reaches ${first.owner} at ${first.ip} (${first.error})`, adviseOnNetwork(servers)),
+  ];
+}
+
+type LoginFailure = NonNullable<ReplicationLogin['failure']> & Readonly<Record<'standby' | 'primary', string>>;
+
+export function listLoginFailures(servers: Servers): readonly LoginFailure[] {
+  return listStandbyMembers(servers).flatMap((standby) => {
+    const { primary = '', failure } = readValue(servers, standby, loginTopic) ?? {};
+    return failure !== undefined && primary === findPrimaryMember(servers)?.name
+      ? { ...failure, primary, standby: standby.name }
+      : [];
+  });
 }

@@ -1,9 +1,9 @@
 // Derives warnings from the state of a server. `cfha status` and the health endpoint both use this file. The thresholds are the same as in
 // cfha's alert rules for Prometheus. The functions do no I/O.
-import { minSlotSafeBytes } from '../../../meta/status-problems.ts';
 import { formatSize } from '../../../lib/units/size.ts';
 import { lagLimits } from '../../../lib/postgres/lag-limits.ts';
 import type { HealthState, SlotState } from '../../../lib/postgres/server/health-state.ts';
+import { minSlotSafeBytes } from '../../../meta/status/warnings.ts';
 import { act, type Warning } from '../finding.ts';
 
 /** Returns the warnings about archiving, replication slots and lag. `node`: the name of the server's node. */

@@ -202,6 +202,8 @@ function measureSynchronousStandbys({ status, parameters }: RegionState): Measur
   if (parameters.rep_mode !== 'sync') return createMeasurement('ok', 'replication is asynchronous, as configured');
   const names = status.nodes.filter(isSynchronous).map(({ name }) => name);
   const count = createFigure('synchronous', names.length);
+  const [lax] = listFindings(status, 'commits_protected');
+  if (names.length > 0 && lax !== undefined) return createMeasurement('warning', lax.says, count);
   const wanted = parameters.synchronous_standbys;
   if (names.length > 0 && names.length < wanted)
     return createMeasurement('warning', `synchronous: ${names.join(', ')}; synchronous_standbys is ${wanted}`, count);

@@ -17,7 +17,7 @@ import { buildCertificatesInstalledGoals, buildSettingsWrittenGoal } from '../..
 import { listClearTextFindings } from '../../../bootstrap/preflight/findings/access.ts';
 import { waitForSocketEvent, upgradeToTls } from '../../../lib/postgres/client/tls-upgrade.ts';
 import { probeWithStartupMessage } from '../../../lib/postgres/client/ssl-probe.ts';
-import { certificateSql } from '../../../status/collect/server/certificate.ts';
+import { formatCertificateSql } from '../../../status/collect/server/certificate.ts';
 import { openDrillSession } from '../../../verify/client/session.ts';
 import { asSuperuser, contextOf, drift, look, must, reach, type Server } from '../../harness/bootstrap/server.ts';
 import type { Case } from '../../harness/suite/case.ts';
@@ -130,7 +130,7 @@ async function renews(server: Server): Promise<void> {
   expectEqual(done, [`write ${path}, the node’s certificate and its key`, 'reload PostgreSQL'], 'commands');
   expectEqual(await drift(renewed, goalsOf(renewed)), [], 'after the run');
   expectEqual((await servedSerial(context)) === before, false, 'the former certificate is served');
-  const { certificate } = (JSON.parse(await asSuperuser(server, `select row_to_json(r) from (${certificateSql}) r`))) as { certificate?: string };
+  const { certificate } = (JSON.parse(await asSuperuser(server, `select row_to_json(r) from (${formatCertificateSql()}) r`))) as { certificate?: string };
   expectEqual((renewed.certificateFiles['db1']?.[1]?.content ?? '').includes(certificate ?? 'none'), true, 'the certificate that cfha status reads');
   expectEqual((await session.query('SELECT 1 AS one'))[0], { one: 1 }, 'a session from before');
   session.end();

@@ -33,6 +33,10 @@ const tables: readonly Table[] = [
     places: ['verify/static/checks.ts#staticChecks', 'verify/checks.ts#checks'],
     describe: (_, { code }: { code: string }) => [`code ${code}`],
   },
+  ...['writing', 'loss', 'failover', 'upkeep'].map((effect) => ({
+    places: [`status/judge/conditions.ts#${effect}Conditions`],
+    describe: (_: string, { name }: { name: string }) => [`condition ${name} ${effect}`],
+  })),
   { places: ['health/metrics/alerts.ts#alerts'], describe: (name) => [`alert ${name}`] },
   {
     places: ['wal/settings.ts#defaultSettings', 'wal/settings.ts#defaults'],

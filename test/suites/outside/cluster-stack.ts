@@ -81,14 +81,13 @@ async function runCorosync({ root, run, shell }: Release): Promise<void> {
   assert.equal(tolerance, calculateStallTimes(spec).survived);
 }
 
-/** Gives the release the recorded region, in the words that Pacemaker 2.0 knows too. */
-function writeRecordedCib({ root }: Release): void {
-  const cib = readFileSync(join(checkout, 'test/recordings/cibadmin/2.1.5/region.xml'), 'utf8')
-    .replace(/validate-with="[^"]*"/, 'validate-with="pacemaker-3.4"')
-    .replace(/crm_feature_set="[^"]*"/, 'crm_feature_set="3.4.0"')
-    .replaceAll('role="Promoted"', 'role="Master"');
-  writeFileSync(join(root, 'cib.xml'), cib);
-}
+/** The recorded region, in the words that Pacemaker 2.0 knows too. */
+export const recordedCib = readFileSync(join(checkout, 'test/recordings/cibadmin/2.1.5/region.xml'), 'utf8')
+  .replace(/validate-with="[^"]*"/, 'validate-with="pacemaker-3.4"')
+  .replace(/crm_feature_set="[^"]*"/, 'crm_feature_set="3.4.0"')
+  .replaceAll('role="Promoted"', 'role="Master"');
+
+const writeRecordedCib = ({ root }: Release): void => writeFileSync(join(root, 'cib.xml'), recordedCib);
 
 async function queryCib(release: Release): Promise<void> {
   writeRecordedCib(release);

@@ -8,6 +8,7 @@ import { enterpriseLinuxCases } from './enterprise-linux/cases.ts';
 import { clusterStackCases } from './cluster-stack.ts';
 import { fencingCases } from './fencing/cases.ts';
 import { confinedOutputCase } from './confined-output.ts';
+import { listSchedulerCases } from './scheduler.ts';
 import { systemFileCases } from './system-files/cases.ts';
 
 const cases: readonly Case<Server>[] = [
@@ -20,6 +21,6 @@ const cases: readonly Case<Server>[] = [
 ];
 
 await runSuite({
-  cases,
+  cases: ({ seed }) => [...cases, ...listSchedulerCases(seed)],
   play: onServers({ prefix: '/var/tmp/cfo-', jobs: 2, open: makeServer, close: end }),
 });

@@ -3,7 +3,7 @@ import { execFileSync } from 'node:child_process';
 import { copyFileSync, mkdtempSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { isFailedCheck } from '../../../verify/static/checks.ts';
-import type { JudgedCheck } from '../../../verify/static/check.ts';
+import type { JudgedCheck } from '../../../status/judge/configuration/check.ts';
 import { root } from '../../harness/checkout.ts';
 import { cloneRepository } from '../../harness/packages/packages.ts';
 import { expectUpgrade } from '../../harness/packages/upgrade.ts';

@@ -6,7 +6,7 @@ import type { SiteRecord } from '../../../lib/pair/site-record.ts';
 import { statusProblems } from '../../../meta/status-problems.ts';
 import { findingWith, primaryState, regionRecord, siteSummary, standbyState } from './states.ts';
 
-const record = { at: 0, region: regionRecord };
+const record = { at: 0, region: { ...regionRecord, conditions: [{ name: 'one_primary', state: 'holds' } as const] } };
 const seriesIn = (text: string): readonly string[] =>
   text.split('\n').filter((line) => line !== '' && !line.startsWith('#'));
 

@@ -21,7 +21,12 @@ export const slot = {
   backlogBytes: null,
 };
 const archive = { archived: 12, failed: 1, archivedAt: 1_797_622_200, failedAt: 1_797_622_100 };
-const load = { waiting: { count: 0, seconds: 0 }, connections: { used: 90, max: 97 }, slotLimit: '4GB' };
+const load = {
+  transactionAge: 700,
+  waiting: { count: 0, seconds: 0 },
+  connections: { used: 90, max: 97 },
+  slotLimit: '4GB',
+};
 
 export const primaryState: HealthState = {
   ...load,

@@ -6,7 +6,7 @@ import {
   type RegionCommand,
 } from '../../../operate/region-command.ts';
 import type { NodeView, View } from '../../../lib/pacemaker/cib/region-view.ts';
-import type { FactsOutsideCib } from '../../../status/facts/facts.ts';
+import type { StatusFacts } from '../../../status/facts/facts.ts';
 import { deriveRegion } from '../../../status/judge/region.ts';
 
 type Changes = Partial<Omit<NodeView, 'attributes'>> & { readonly attributes?: Readonly<Record<string, string>> };
@@ -105,5 +105,5 @@ export function withNode(view: View, node: NodeView): View {
   return { ...view, nodes: view.nodes.map((other) => (other.name === node.name ? node : other)) };
 }
 
-export const aRegion = (view: View, facts: Partial<FactsOutsideCib> = {}) =>
+export const aRegion = (view: View, facts: Partial<StatusFacts> = {}) =>
   deriveRegion(view, { local: undefined, fencing: [], now: new Date(0), ...facts });

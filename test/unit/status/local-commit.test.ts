@@ -1,5 +1,5 @@
 import { expect, it } from '@jest/globals';
-import type { FactsOutsideCib } from '../../../status/facts/facts.ts';
+import type { StatusFacts } from '../../../status/facts/facts.ts';
 import { judgeRegion } from '../../../status/report/region-status.ts';
 import { aView, primary, standby } from '../operate/pretend-view.ts';
 import { primaryState } from '../health/states.ts';
@@ -16,7 +16,7 @@ const admits = (...digests: string[]) => ({
   },
 });
 
-it.each<[string, Partial<FactsOutsideCib>, RegExp]>([
+it.each<[string, Partial<StatusFacts>, RegExp]>([
   ['one standby reaches the port', { measurements: { db1: open, db2: closed, db3: open } }, /^yes/],
   ['no standby reaches the port', { measurements: { db1: open, db2: closed, db3: closed } }, /^unknown/],
   ['the virtual IP does not answer', { silent: { db1: 'no answer within 1.5 s' } }, /^unknown/],

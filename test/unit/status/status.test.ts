@@ -1,5 +1,5 @@
 import { describe, expect, it } from '@jest/globals';
-import type { FactsOutsideCib } from '../../../status/facts/facts.ts';
+import type { StatusFacts } from '../../../status/facts/facts.ts';
 import type { ChangePhase } from '../../../status/judge/cluster/ongoing-change.ts';
 import { parseExitReason } from '../../../status/facts/exit-reason.ts';
 import { judgeRegion } from '../../../status/report/region-status.ts';
@@ -12,14 +12,14 @@ import { buildRegionState } from '../../../status/report/region-state.ts';
 import { primaryState, slot, standbyState } from '../health/states.ts';
 
 const now = new Date(1_764_050_012_000);
-const asked: FactsOutsideCib = { local: undefined, fencing: undefined, now };
+const asked: StatusFacts = { local: undefined, fencing: undefined, now };
 const stopped = (name: string, changes: Parameters<typeof aNodeView>[1] = {}) =>
   aNodeView(name, { role: undefined, ...changes });
 const failed: typeof stopped = (name, changes) =>
   stopped(name, { failures: Infinity, reason: '[STEP_FAILED] the disk is full', ...changes });
 const out = (name: string) => aNodeView(name, { attributes: { 'pg-data-status': 'DISCONNECT' } });
 const justTimed = { db2: { steps: { value: {} } } };
-const status = (changes: Partial<View>, more: Partial<FactsOutsideCib> = {}) => {
+const status = (changes: Partial<View>, more: Partial<StatusFacts> = {}) => {
   const view = aView(changes);
   const facts = { ...asked, steps: combineStepTimes(view, justTimed), ...more };
   return { ...judgeRegion(view, facts), text: formatStatus(buildRegionState(view, facts).status) };
@@ -207,7 +207,7 @@ describe('cfha status', () => {
 describe('a change that is under way', () => {
   const gone = (name: string, changes = {}) => aNodeView(name, { online: false, role: undefined, ...changes });
   const asyncMode = { parameters: { rep_mode: 'async' } };
-  const steps: readonly (readonly [string, Partial<View>, Partial<FactsOutsideCib>, ChangePhase, string])[] = [
+  const steps: readonly (readonly [string, Partial<View>, Partial<StatusFacts>, ChangePhase, string])[] = [
     ['the primary’s node does not answer', {}, { silent: { db1: 'no answer within 1.5 s' } }, 'detection', 'db1'],
     ['the primary has just failed', { nodes: [primary('db1', { failing: true, failedAt: 1_764_050_010 }), standby('db2')] }, {}, 'detection', 'db1'],
     ['the primary is lost and not fenced', { ...asyncMode, nodes: [gone('db1', { lost: true }), standby('db2')] }, {}, 'fencing', 'db1'],
@@ -227,7 +227,7 @@ describe('a change that is under way', () => {
     expect(found.failover.join()).not.toContain('pcs cluster start');
   });
 
-  const problems: readonly (readonly [string, Partial<View>, Partial<FactsOutsideCib>])[] = [
+  const problems: readonly (readonly [string, Partial<View>, Partial<StatusFacts>])[] = [
     ['a healthy region', {}, { fencing: [fencing('db2', 'success')] }],
     ['a fencing that failed', { nodes: [primary('db2'), gone('db1', { lost: true })] }, { fencing: [fencing('db1', 'failed')] }],
     ['a node that was fenced an hour ago', { nodes: [gone('db1'), primary('db2')] }, { fencing: [fencing('db1', 'success', 3600)] }],

@@ -1,11 +1,12 @@
 // The facts of the two nodes of the recorded region, which is healthy.
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { buildRegionState } from '../../../status/report/region-state.ts';
 import type { RegionBaseline } from '../../../verify/region/drill.ts';
 import { buildRegionBaseline } from '../../../verify/region/situation.ts';
 import type { VerifyFacts, NodeFacts, ServerFacts } from '../../../verify/static/facts.ts';
 import type { PlatformFacts } from '../../../verify/static/platform-facts.ts';
-import { parseCibFacts } from '../../../verify/static/cib-facts.ts';
+import { parseCibFacts } from '../../../status/facts/cib-facts.ts';
 
 export const recorded = readFileSync(join(import.meta.dirname, '../../recordings/cibadmin/2.1.5/region.xml'), 'utf8');
 
@@ -64,11 +65,18 @@ export function aPlatform(changes: Partial<PlatformFacts> = {}): PlatformFacts {
   };
 }
 
+export const healthyStatus = buildRegionState(parseCibFacts(recorded, undefined).view, {
+  local: undefined,
+  fencing: [],
+  now: new Date(0),
+}).status;
+
 export function aNode(node: string, changes: Partial<NodeFacts> = {}): NodeFacts {
   const [other, own] = node === 'db1' ? ['db2', '10.77.0.11'] : ['db1', '10.77.0.12'];
   const yes = (to: string) => ({ to, ok: true, says: 'yes' });
   return {
     node,
+    status: healthyStatus,
     agent: 'a'.repeat(64),
     versions: { pacemaker: '2.1.5', corosync: '3.1.7', postgres: '15.5', cfha: '0.1' },
     corosyncConf: { hash: 'c'.repeat(64), text: conf },

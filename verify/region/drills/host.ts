@@ -1,7 +1,7 @@
 // The drill in which the primary's host is lost together with its fence devices. The host is cut off, not switched off. That looks the
 // same to the other nodes, and also shows that the old primary ends before the new one begins.
 import { quoted } from '../../../lib/host/processes/shell.ts';
-import { listFenceDevices } from '../../static/cib-queries.ts';
+import { listFenceDevices } from '../../../status/facts/cib-queries.ts';
 import type { RegionBaseline, RegionDrill, RegionStep } from '../drill.ts';
 import {
   buildBlockCorosyncCommand,

@@ -2,7 +2,7 @@
 import { findAddressFamily } from '../../../lib/host/network/address.ts';
 import { quoted } from '../../../lib/host/processes/shell.ts';
 import { formatPgOptionsAssignment } from '../../../lib/postgres/client/session-settings.ts';
-import { listFenceDevices } from '../../static/cib-queries.ts';
+import { listFenceDevices } from '../../../status/facts/cib-queries.ts';
 import { buildTableRemoval } from '../../drills/repairs.ts';
 import type { RegionBaseline, RegionStep } from '../drill.ts';
 import { findAgreedPrimary, hasRebooted } from '../observation.ts';

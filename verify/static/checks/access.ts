@@ -1,8 +1,8 @@
 // Checks of access to the server: its files must load, passwords must use SCRAM, and the health endpoint must not connect as a superuser.
 import { getOwn } from '../../../lib/own-property.ts';
 import { parameters } from '../../../meta/parameters.ts';
-import type { WeakPasswords } from '../facts.ts';
-import { passCheck, createUnknownVerdict, failIfProblems, type Check } from '../check.ts';
+import type { RegionCheck, WeakPasswords } from '../facts.ts';
+import { passCheck, createUnknownVerdict, failIfProblems } from '../../../status/judge/configuration/check.ts';
 import { listNodesWithServer } from './each-server.ts';
 
 const authMethodRisks: Readonly<Record<string, string>> = {
@@ -19,7 +19,7 @@ function describeWeakPasswords({ roles, lines }: WeakPasswords): readonly string
   ];
 }
 
-export const accessChecks: readonly Check[] = [
+export const accessChecks: readonly RegionCheck[] = [
   {
     code: 'CONFIGURATION_LOADS',
     severity: 'critical',

@@ -1,8 +1,13 @@
 // Checks of Corosync: its configuration file, its running values and its links.
 import { calculateStallTolerance, knetTickMs, type RunningTimers } from '../../../lib/pacemaker/corosync/stall.ts';
 import { parseTotemOptions } from '../../../lib/pacemaker/corosync/conf.ts';
-import type { NodeFacts } from '../facts.ts';
-import { passIf, passIfEqual, createUnknownVerdict, failIfProblems, type Check } from '../check.ts';
+import type { NodeFacts, RegionCheck } from '../facts.ts';
+import {
+  passIf,
+  passIfEqual,
+  createUnknownVerdict,
+  failIfProblems,
+} from '../../../status/judge/configuration/check.ts';
 import { equalNodesCitation, listValuesByNode } from './nodes.ts';
 
 function findTotemDifferences({ node, corosync, corosyncConf }: NodeFacts): readonly string[] {
@@ -39,7 +44,7 @@ function readRunningTimers({ corosync }: NodeFacts): readonly RunningTimers[] {
   return Object.values(timers).some(Number.isNaN) ? [] : [timers];
 }
 
-export const corosyncChecks: readonly Check[] = [
+export const corosyncChecks: readonly RegionCheck[] = [
   {
     code: 'COROSYNC_CONF_ALIKE',
     severity: 'critical',

@@ -1,7 +1,7 @@
 // What the checks of PostgreSQL share: one verdict over the servers of all nodes.
 import { getOwn } from '../../../lib/own-property.ts';
 import type { NodeFacts, ServerFacts } from '../facts.ts';
-import { createUnknownVerdict, failIfProblems, type CheckVerdict } from '../check.ts';
+import { createUnknownVerdict, failIfProblems, type CheckVerdict } from '../../../status/judge/configuration/check.ts';
 
 export const standbyCitation = 'PostgreSQL manual, 27.2 Log-Shipping Standby Servers, and pg_rewind';
 

@@ -1,9 +1,10 @@
 // Checks of fencing, which every failover needs.
 import { isTrue, parseScore, parseDurationSeconds } from '../../../lib/pacemaker/cib/values.ts';
-import { listFenceDevices, readFencingProperty } from '../cib-queries.ts';
-import type { CibFacts, NodeFacts } from '../facts.ts';
-import { passIf, failIfProblems, createInapplicableVerdict, type Check } from '../check.ts';
-import { listNodePlugs } from '../../../lib/pacemaker/fencing/device.ts';
+import type { CibFacts } from '../../../status/facts/cib-facts.ts';
+import { listFenceDevices, readFencingProperty } from '../../../status/facts/cib-queries.ts';
+import { distinctMachinesCheck } from '../../../status/judge/configuration/cluster.ts';
+import type { NodeFacts, RegionCheck } from '../facts.ts';
+import { passIf, failIfProblems, createInapplicableVerdict } from '../../../status/judge/configuration/check.ts';
 import { listFenceObstacles } from '../../../lib/pacemaker/fencing/levels.ts';
 import { listShortTimeouts } from '../../../lib/pacemaker/fencing/timeout.ts';
 
@@ -37,7 +38,7 @@ function doesQuorumDeviceDecide({ properties }: CibFacts, nodes: readonly NodeFa
 // about a day to use up these attempts.
 const unlimitedAttemptsThreshold = 50_000;
 
-export const fencingChecks: readonly Check[] = [
+export const fencingChecks: readonly RegionCheck[] = [
   {
     code: 'FENCING_ENABLED',
     severity: 'critical',
@@ -69,22 +70,7 @@ export const fencingChecks: readonly Check[] = [
     remedy:
       'pcs stonith create …, pcs stonith enable DEVICE, pcs constraint delete ID, or add the node to pcmk_host_map',
   },
-  {
-    code: 'FENCING_DISTINCT',
-    severity: 'critical',
-    asks: 'configuration',
-    says: 'no fence device maps two nodes to the same machine',
-    source: 'the bug report fence-agents#243, about pcmk_host_map',
-    judge: ({ cib }) =>
-      failIfProblems(
-        cib.view.fenceSetup.devices.flatMap((device) => {
-          const plugs = listNodeNames(cib).flatMap((node) => listNodePlugs(device, node));
-          return new Set(plugs).size < plugs.length ? [`${device.id}: ${plugs.join(', ')}`] : [];
-        }),
-        'each node has its own machine',
-      ),
-    remedy: 'pcs stonith update DEVICE pcmk_host_map="NODE:MACHINE;…"',
-  },
+  distinctMachinesCheck,
   {
     code: 'FENCING_MONITORED',
     severity: 'warning',

@@ -1,8 +1,8 @@
 // Checks whether a failover needs an administrator if a hypervisor or a server's power fails, and takes the fence device with it.
 import { isSbdDevice } from '../../../lib/pacemaker/fencing/device.ts';
-import { failIfProblems, passIf, type Check } from '../check.ts';
-import { listFenceDevices } from '../cib-queries.ts';
-import type { NodeFacts } from '../facts.ts';
+import { failIfProblems, passIf } from '../../../status/judge/configuration/check.ts';
+import { listFenceDevices } from '../../../status/facts/cib-queries.ts';
+import type { NodeFacts, RegionCheck } from '../facts.ts';
 
 const findStoppedSbd = ({ node, runsSbd }: NodeFacts): string[] =>
   runsSbd === true ? [] : [`no: sbd does not run on ${node}`];
@@ -10,7 +10,7 @@ const findStoppedSbd = ({ node, runsSbd }: NodeFacts): string[] =>
 const findMissingVote = ({ node, corosync }: NodeFacts): string[] =>
   corosync['quorum.device.model'] === undefined ? [`no: ${node} has no quorum device`] : [];
 
-export const hostLossCheck: Check = {
+export const hostLossCheck: RegionCheck = {
   code: 'HOST_LOSS',
   severity: 'advice',
   asks: 'nodes',

@@ -1,46 +1,13 @@
 // Checks of what a PostgreSQL instance needs: its own directories, its environment, and a data directory that a base backup can replace.
-import { readParameter } from '../cib-queries.ts';
-import type { ParameterName } from '../../../meta/parameters.ts';
+import { readParameter } from '../../../status/facts/cib-queries.ts';
 import { parseRejoinMethods } from '../../../meta/parameter-types.ts';
-import type { CibFacts, Primitive } from '../facts.ts';
-import { passCheck, createUnknownVerdict, failIfProblems, type Check } from '../check.ts';
-import { isPostgresAgent } from '../../../meta/agent-names.ts';
+import { passCheck, createUnknownVerdict, failIfProblems } from '../../../status/judge/configuration/check.ts';
+import { ownDirectoriesCheck } from '../../../status/judge/configuration/cluster.ts';
+import type { RegionCheck } from '../facts.ts';
 import { judgeEachNode } from './each-server.ts';
 
-/** Returns a message for each pair of PostgreSQL resources that have the same value of the parameter `name`. */
-function findSharedValues(
-  cib: CibFacts,
-  name: ParameterName,
-  isUsedBy: (primitive: Primitive) => boolean,
-): readonly string[] {
-  const users = cib.primitives.filter((one) => isPostgresAgent(one.agent) && isUsedBy(one));
-  return users.flatMap((one, at) =>
-    users
-      .slice(at + 1)
-      .filter((other) => readParameter(one, name) === readParameter(other, name))
-      .map((other) => `${one.id} and ${other.id}: ${name}=${readParameter(one, name)}`),
-  );
-}
-
-export const instanceChecks: readonly Check[] = [
-  {
-    code: 'DIRECTORIES_OWN',
-    severity: 'critical',
-    asks: 'configuration',
-    says: 'no two PostgreSQL resources have the same tmpdir or data directory',
-    source:
-      'ClusterLabs/resource-agents#591: one resource would use the other one’s PGSQL.lock, and continue its unfinished rewind',
-    judge: ({ cib }) =>
-      failIfProblems(
-        [
-          ...findSharedValues(cib, 'tmpdir', (one) => readParameter(one, 'rep_mode') !== 'none'),
-          ...findSharedValues(cib, 'pgdata', () => true),
-        ],
-        'each resource has its own directories',
-      ),
-    remedy:
-      'pcs resource update RESOURCE tmpdir=/var/lib/pgsql/RESOURCE; ignore this if the two never run on the same node',
-  },
+export const instanceChecks: readonly RegionCheck[] = [
+  ownDirectoriesCheck,
   {
     code: 'COPY_POSSIBLE',
     severity: 'warning',

@@ -1,17 +1,16 @@
 // Checks of the nodes: versions, clocks, names, addresses and locks.
-import { readParameter } from '../cib-queries.ts';
+import { readParameter } from '../../../status/facts/cib-queries.ts';
 import { isLoopback, isSameAddress } from '../../../lib/host/network/address.ts';
 import { getOwn } from '../../../lib/own-property.ts';
 import { isSameNode } from '../../../lib/pacemaker/node-name.ts';
-import type { NodeFacts } from '../facts.ts';
+import type { NodeFacts, RegionCheck } from '../facts.ts';
 import {
   passIfEqual,
   passCheck,
   createUnknownVerdict,
   failIfProblems,
   createInapplicableVerdict,
-  type Check,
-} from '../check.ts';
+} from '../../../status/judge/configuration/check.ts';
 
 /** The `source` of the checks that compare the nodes. Trento checks Pacemaker clusters against best practices. */
 export const equalNodesCitation = 'SUSE’s cluster checker Trento: identical versions and files on all nodes';
@@ -37,7 +36,7 @@ export function findOwnNetworkDevice(node: NodeFacts): string | undefined {
   return node.addresses.find(({ address }) => own.includes(address.split('/')[0] ?? ''))?.device.replace(/[:@].*$/, '');
 }
 
-export const nodeChecks: readonly Check[] = [
+export const nodeChecks: readonly RegionCheck[] = [
   {
     code: 'NODES_ANSWER',
     severity: 'critical',
@@ -65,7 +64,7 @@ export const nodeChecks: readonly Check[] = [
     remedy:
       'run cfha upgrade REGION with the cfha that all nodes should have; versions should differ only during an upgrade',
   },
-  ...(['pacemaker', 'corosync', 'postgres'] as const).map((what): Check => ({
+  ...(['pacemaker', 'corosync', 'postgres'] as const).map((what): RegionCheck => ({
     code: `${what.toUpperCase()}_ALIKE`,
     severity: what === 'postgres' ? 'critical' : 'warning',
     asks: 'nodes',

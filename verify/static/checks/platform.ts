@@ -1,8 +1,8 @@
 // Checks of the operating system: collation libraries, tablespace directories, and programs that start or restart services without the
 // cluster.
 import { findPackaging } from '../../../lib/postgres/packagings.ts';
-import type { CibFacts } from '../facts.ts';
-import { readBindir, readParameter } from '../cib-queries.ts';
+import type { CibFacts } from '../../../status/facts/cib-facts.ts';
+import { readBindir, readParameter } from '../../../status/facts/cib-queries.ts';
 import { listAutomaticInstallations, listAutomaticRestarts } from '../../../bootstrap/look/automatic-updates.ts';
 import { selectStartersForData } from '../../../bootstrap/look/postgres-starters.ts';
 import {
@@ -11,8 +11,8 @@ import {
   createUnknownVerdict,
   failIfProblems,
   createInapplicableVerdict,
-  type Check,
-} from '../check.ts';
+} from '../../../status/judge/configuration/check.ts';
+import type { RegionCheck } from '../facts.ts';
 import type { CollationDifference } from '../platform-facts.ts';
 import { listValuesByNode } from './nodes.ts';
 import { listNodesWithServer } from './each-server.ts';
@@ -23,8 +23,8 @@ function describeCollation(node: string, { database, collation, recorded, actual
   return `${node}: database ${database}${collation === undefined ? '' : `, collation ${collation}`}: recorded version ${recorded}, version of this node ${actual ?? 'none'}`;
 }
 
-export const platformChecks: readonly Check[] = [
-  ...(['glibc', 'ICU'] as const).map((library): Check => ({
+export const platformChecks: readonly RegionCheck[] = [
+  ...(['glibc', 'ICU'] as const).map((library): RegionCheck => ({
     code: `${library.toUpperCase()}_ALIKE`,
     severity: 'critical',
     asks: 'nodes',

@@ -1,6 +1,7 @@
 // Checks of quorum. Quorum decides which partition continues to run resources.
-import type { NodeFacts } from '../facts.ts';
-import { passIf, failIfProblems, type Check } from '../check.ts';
+import { quorumPolicyCheck } from '../../../status/judge/configuration/cluster.ts';
+import type { NodeFacts, RegionCheck } from '../facts.ts';
+import { passIf, failIfProblems } from '../../../status/judge/configuration/check.ts';
 
 /** Returns the problems in corosync's vote settings. With a quorum device nothing is checked, because the device has votes of its own. */
 function findVoteProblems({ node, corosync }: NodeFacts, count: number): readonly string[] {
@@ -25,21 +26,8 @@ function findTwoNodeProblems(node: string, corosync: NodeFacts['corosync']): rea
   ];
 }
 
-export const quorumChecks: readonly Check[] = [
-  {
-    code: 'QUORUM_POLICY',
-    severity: 'critical',
-    asks: 'configuration',
-    says: 'a partition without quorum stops its resources',
-    source: 'access.redhat.com/articles/2881341; Pacemaker Explained, no-quorum-policy',
-    judge: ({ cib }) => {
-      const value = cib.properties['no-quorum-policy'];
-      const bad = ['ignore', 'freeze'].includes(value ?? 'stop');
-      return passIf(!bad, `no-quorum-policy is ${value ?? 'not set, which means stop'}`);
-    },
-    remedy:
-      'pcs property set no-quorum-policy=stop; in a two-node cluster, corosync’s two_node lets the surviving node keep quorum',
-  },
+export const quorumChecks: readonly RegionCheck[] = [
+  quorumPolicyCheck,
   {
     code: 'QUORUM_NOW',
     severity: 'critical',

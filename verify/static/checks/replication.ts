@@ -2,14 +2,13 @@
 import { formatSize } from '../../../lib/units/size.ts';
 import { isArchiveConfigured } from '../archive-settings.ts';
 import { standbyLimitNames } from '../../../lib/postgres/settings/standby-limits.ts';
-import type { NodeFacts, ServerFacts, ConnectionTest } from '../facts.ts';
+import type { ConnectionTest, NodeFacts, RegionCheck, ServerFacts } from '../facts.ts';
 import {
   createUnknownVerdict,
   failIfProblems,
   createInapplicableVerdict,
-  type Check,
   type CheckVerdict,
-} from '../check.ts';
+} from '../../../status/judge/configuration/check.ts';
 import { listNodesWithServer } from './each-server.ts';
 import { isReplayOnTime } from '../../../lib/pacemaker/standbys.ts';
 import { findNode } from '../../../lib/pacemaker/cib/region-view.ts';
@@ -40,7 +39,7 @@ function describeLowerSettings({ settings }: ServerFacts, nodes: readonly NodeFa
     .join('');
 }
 
-export const replicationChecks: readonly Check[] = [
+export const replicationChecks: readonly RegionCheck[] = [
   {
     code: 'PORTS_OPEN',
     severity: 'critical',

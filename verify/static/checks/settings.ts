@@ -1,9 +1,14 @@
 // Checks of PostgreSQL's settings: the running values, the files, and differences between the nodes.
 import { maskSecretForms } from '../../../lib/host/secrets/forms.ts';
-import { readOperationTimeout } from '../cib-queries.ts';
-import type { ServerFacts } from '../facts.ts';
+import { readOperationTimeout } from '../../../status/facts/cib-queries.ts';
+import type { RegionCheck, ServerFacts } from '../facts.ts';
 import { settingsEqualOnAllNodes } from '../setting-names.ts';
-import { passIfEqual, passCheck, createUnknownVerdict, failIfProblems, type Check } from '../check.ts';
+import {
+  passIfEqual,
+  passCheck,
+  createUnknownVerdict,
+  failIfProblems,
+} from '../../../status/judge/configuration/check.ts';
 import { parseDurationSeconds } from '../../../lib/pacemaker/cib/values.ts';
 import { isOwnAgent } from '../../../meta/agent-names.ts';
 import { standbyCitation, listNodesWithServer, judgeEachServer, readSetting } from './each-server.ts';
@@ -18,8 +23,8 @@ type SettingCondition = (value: string, nodes: number) => boolean;
 function createSettingCheck(
   code: string,
   [name, isRight]: readonly [string, SettingCondition],
-  rest: Pick<Check, 'says' | 'severity' | 'remedy'>,
-): Check {
+  rest: Pick<RegionCheck, 'says' | 'severity' | 'remedy'>,
+): RegionCheck {
   return {
     code,
     asks: 'nodes',
@@ -46,7 +51,7 @@ function estimateRecoverySeconds(server: ServerFacts): number {
   return (1.5 * Number(readSetting(server, 'max_wal_size')) * 1024 * 1024) / replayBytesPerSecond;
 }
 
-export const settingChecks: readonly Check[] = [
+export const settingChecks: readonly RegionCheck[] = [
   createSettingCheck('WAL_LEVEL', ['wal_level', (value) => value === 'replica' || value === 'logical'], {
     severity: 'critical',
     says: 'wal_level is replica or logical, as a standby requires',

@@ -1,13 +1,14 @@
 // Checks of the region’s current state. The region must be healthy before a drill.
 import { isTrue, parseRole } from '../../../lib/pacemaker/cib/values.ts';
-import { passCheck, passIf, failIfProblems, type Check } from '../check.ts';
+import { passCheck, passIf, failIfProblems } from '../../../status/judge/configuration/check.ts';
 import { findStalePromotions } from '../../../status/judge/cluster/timeline-records.ts';
 import { findPrimaryNode, getAttribute } from '../../../lib/pacemaker/cib/region-view.ts';
 import { isFollowing } from '../../../lib/pacemaker/standbys.ts';
+import type { RegionCheck } from '../facts.ts';
 
 const statusCitation = 'SUSE’s cluster checker Trento; cfha status';
 
-export const statusChecks: readonly Check[] = [
+export const statusChecks: readonly RegionCheck[] = [
   {
     code: 'MAINTENANCE',
     severity: 'critical',

@@ -1,8 +1,9 @@
 // Checks of the replication slots and settings that retain WAL for the standbys.
-import { createUnknownVerdict, createInapplicableVerdict, type Check } from '../check.ts';
+import { createUnknownVerdict, createInapplicableVerdict } from '../../../status/judge/configuration/check.ts';
+import type { RegionCheck } from '../facts.ts';
 import { listNodesWithServer, judgeEachServer, readSetting } from './each-server.ts';
 
-export const walRetentionChecks: readonly Check[] = [
+export const walRetentionChecks: readonly RegionCheck[] = [
   {
     code: 'SLOTS_LIMITED',
     severity: 'warning',

@@ -55,7 +55,7 @@ async function returnUnderLock(options: RegionCommandOptions, terminal: Terminal
 }
 
 async function findDoubt(switchover: RegionCommand, view: View, exec: Exec): Promise<string | undefined> {
-  const { notWritable, write, problems } = await readRegionStatus(view, exec);
+  const { notWritable, write, problems } = await readRegionStatus(view.resource, exec);
   if (notWritable !== undefined) return `Writable: ${write}`;
   if (problems[0] !== undefined) return `Failover works: ${problems[0].says}`;
   const loss = await findUnloggedLoss(switchover, () => Promise.resolve(view), exec);

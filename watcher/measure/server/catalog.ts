@@ -5,22 +5,25 @@ import type { ConnectionTarget, Row } from '../../../lib/postgres/client/session
 import { parseJson } from '../../../lib/json.ts';
 import { getOwn } from '../../../lib/own-property.ts';
 import { recordOf } from '../../../lib/record-schema.ts';
+import { formatCertificateSql } from '../../../status/collect/server/certificate.ts';
 import { queryRows } from '../../../status/collect/server/service-access.ts';
 import { healthStateSql } from '../../../lib/postgres/server/health-state.ts';
-import { certificateSql } from '../../../status/collect/server/certificate.ts';
+import { createDatabaseReader, type DatabaseReader } from './databases.ts';
 
 /** Reading pg_file_settings also updates pending_restart in this session, so this statement comes first. */
 const fileSettingsSql = `select lower(name) as name, setting, error, sourcefile || ' line ' || sourceline as place from pg_file_settings order by seqno`;
 
+export const areRulesUnloadedSql = `coalesce((pg_stat_file(current_setting('hba_file'), true)).modification between pg_conf_load_time() and now(), false)`;
+
 const serverSql = `select json_build_object(
  'settings', (select json_object_agg(name, setting) from pg_settings where name ~ '^(lc_|ssl$|ssl_.*_file$)|_preload_libraries$'
-   or name in ('listen_addresses', 'dynamic_library_path', 'hba_file')
+   or name in ('listen_addresses', 'dynamic_library_path', 'hba_file', 'fsync', 'full_page_writes')
    or name = 'default_transaction_read_only' and source in ('configuration file', 'command line')),
  'pending', array(select json_build_object('name', lower(name), 'moot', source in ('command line', 'override')
    or not pg_is_in_recovery() and name ~ '^(recovery_target|restore_command)') from pg_settings where pending_restart),
  'libraries', (select setting from pg_config where name = 'PKGLIBDIR'),
  'share', (select setting from pg_config where name = 'SHAREDIR'),
- 'unloaded', coalesce((pg_stat_file(current_setting('hba_file'), true)).modification between pg_conf_load_time() and now(), false),
+ 'unloaded', ${areRulesUnloadedSql},
  'rules', array(select to_json(r) from pg_hba_file_rules r),
  'tablespaces', array(select oid::text from pg_tablespace where oid >= 16384),
  'databases', array(select json_build_object('name', datname, 'locales', array[datcollate, datctype]) from pg_database
@@ -41,6 +44,20 @@ const text = z.string().nullable();
 const names = z.array(z.string());
 const fileSettingsSchema = z.array(z.object({ name: text, setting: text, error: text, place: text }));
 
+export const accessRuleSchema = z.object({
+  line_number: z.number(),
+  type: text,
+  database: names.nullable(),
+  user_name: names.nullable(),
+  address: text,
+  netmask: text,
+  auth_method: text,
+  options: names.nullable(),
+  error: text,
+});
+
+export type AccessRule = z.infer<typeof accessRuleSchema>;
+
 const serverSchema = z.object({
   settings: recordOf(z.string()),
   /** `moot`: a restart would change nothing. */
@@ -49,19 +66,7 @@ const serverSchema = z.object({
   share: z.string(),
   unloaded: z.boolean(),
   tablespaces: names,
-  rules: z.array(
-    z.object({
-      line_number: z.number(),
-      type: text,
-      database: names.nullable(),
-      user_name: names.nullable(),
-      address: text,
-      netmask: text,
-      auth_method: text,
-      options: names.nullable(),
-      error: text,
-    }),
-  ),
+  rules: z.array(accessRuleSchema),
   databases: z.array(z.object({ name: z.string(), locales: names })),
 });
 
@@ -79,11 +84,11 @@ export type ServerCatalog = z.infer<typeof serverSchema> & {
 };
 export type DatabaseNeed = z.infer<typeof needsSchema>[number];
 
-export async function readServerCatalog(target: ConnectionTarget): Promise<ServerCatalog> {
+export async function readServerCatalog(target: ConnectionTarget, conninfo = ''): Promise<ServerCatalog> {
   const [files, [row] = [], [replication] = []] = await queryRows(target, [
     fileSettingsSql,
     serverSql,
-    `select * from (${healthStateSql}) state, (${certificateSql}) certificate`,
+    `select * from (${healthStateSql}) state, (${formatCertificateSql(conninfo)}) certificate`,
   ]);
   return {
     ...serverSchema.parse(parseJson(String(row?.['server']))),
@@ -97,23 +102,7 @@ export function readNextValue({ files, settings }: ServerCatalog, setting: strin
   return files.findLast(({ name }) => name === setting)?.setting ?? getOwn(settings, setting) ?? '';
 }
 
-/** Each database costs a session, so a server with many of them is read in turns. */
-const databasesPerTurn = 8;
-
-/** Returns a function that gives the needs of all named databases. A call reads each new database, and those read longest ago. */
-export function createNeedsReader(): (
-  target: ConnectionTarget,
-  databases: readonly string[],
-) => Promise<readonly DatabaseNeed[]> {
-  const known = new Map<string, readonly DatabaseNeed[]>();
-  return async (target, databases) => {
-    [...known.keys()]
-      .filter((name, n) => n < databasesPerTurn || !databases.includes(name))
-      .forEach((name) => known.delete(name));
-    for (const database of databases.filter((name) => !known.has(name))) {
-      const [rows] = await queryRows({ ...target, database, otherDatabase: undefined }, [databaseNeedsSql]);
-      known.set(database, needsSchema.parse(rows));
-    }
-    return databases.flatMap((name) => known.get(name) ?? []);
-  };
+/** Returns a function that gives the needs of the named databases, and those that cannot be opened. */
+export function createNeedsReader(): DatabaseReader<DatabaseNeed> {
+  return createDatabaseReader(databaseNeedsSql, needsSchema);
 }

@@ -1,10 +1,10 @@
 // Measures whether the server of this node has the software and the settings to be the primary.
 import { monotonicMs } from '../../../lib/host/clock.ts';
 import { OperationalError } from '../../../lib/host/processes/exec.ts';
-import { findNode, findPrimaryNode, getAttribute } from '../../../lib/pacemaker/cib/region-view.ts';
+import { readRequest } from '../../../status/facts/request.ts';
 import { describeReplication } from '../../../status/judge/region.ts';
 import { wordFinding } from '../../../status/report/wording.ts';
-import type { MeasureContext, Measurer } from '../../measurer.ts';
+import { isSettled, type MeasureContext, type Measurer } from '../../measurer.ts';
 import { readAgentParameters } from '../../../status/facts/agent-parameters.ts';
 import { findLocalTarget, runServiceScript } from '../../../status/collect/server/service-access.ts';
 import { createNeedsReader, readServerCatalog, type DatabaseNeed, type ServerCatalog } from './catalog.ts';
@@ -21,25 +21,21 @@ import { listNodeHosts, resolveListening } from './hosts.ts';
 import { readHealthState } from '../../../lib/postgres/server/health-state.ts';
 import { readCertificateExpiry } from '../../../status/collect/server/certificate.ts';
 
-const intervalMs = 15_000;
+const intervalMs = 20_000;
 const maxDefects = 30;
 
 export function createServerMeasurer(): Measurer<ServerFitness> {
-  const readNeeds = createNeedsReader();
+  let [readNeeds, request] = [createNeedsReader(), ''];
   let last: { readonly value?: ServerFitness; readonly atMs: number } = { atMs: 0 };
   const measure = async (context: MeasureContext): Promise<ServerFitness | undefined> => {
     // A change of roles gets the processor and the server for itself. The end of the change causes a new measurement.
     if (!isSettled(context)) return monotonicMs() - last.atMs < 2 * intervalMs ? last.value : undefined;
+    // A planned change of the primary wants every database read again.
+    if (request !== readRequest(context.view)) [readNeeds, request] = [createNeedsReader(), readRequest(context.view)];
     last = { value: await measureFitness(context, readNeeds), atMs: monotonicMs() };
     return last.value;
   };
   return { topic: serverTopic, intervalMs, limitMs: 10_000, measure };
-}
-
-function isSettled({ view, node }: MeasureContext): boolean {
-  const own = findNode(view, node);
-  const work = own?.pendingOperation ?? getAttribute(view, own, 'recovery');
-  return own?.role !== undefined && work === undefined && findPrimaryNode(view) !== undefined;
 }
 
 async function measureFitness(
@@ -49,22 +45,20 @@ async function measureFitness(
   const parameters = readAgentParameters(context.view);
   const target = await findLocalTarget(context);
   if (target === undefined) throw new OperationalError('its server accepts no sessions');
-  const catalog = await readServerCatalog(target);
+  const catalog = await readServerCatalog(target, parameters.primary_conninfo_opt);
   const startDefects = await findUnmetNeeds(context, listStartNeeds(catalog, parameters));
   // A database without its locale refuses the session, and that error would hide the cause.
-  const needs =
-    startDefects.length > 0
-      ? []
-      : await readNeeds(
-          target,
-          catalog.databases.map(({ name }) => name),
-        );
+  const databases = startDefects.length > 0 ? [] : catalog.databases.map(({ name }) => name);
+  const { rows: needs, unopenable } = await readNeeds(target, databases);
   const databaseDefects = await findUnmetNeeds(
     context,
     needs.flatMap((need) => listDatabaseNeeds(catalog, need)),
   );
   const settingDefects = findSettingDefects(catalog, context, await resolveListening(catalog));
+  const certificateExpiry = readCertificateExpiry(catalog.replication ?? {});
   return {
+    unopenable: [...unopenable],
+    certificateExpiryMs: certificateExpiry?.getTime(),
     defects: [...startDefects, ...settingDefects, ...databaseDefects].slice(0, maxDefects),
     sorting: await readSortingVersions(context, catalog, needs),
     rules: digestClientRules(catalog, parameters.repuser, await listNodeHosts()),
@@ -72,7 +66,7 @@ async function measureFitness(
       findOwnServerProblems({
         ...describeReplication(context.view),
         local: readHealthState(catalog.replication),
-        certificateExpiry: readCertificateExpiry(catalog.replication ?? {}),
+        certificateExpiry,
         now: new Date(),
       }).map(wordFinding),
     ),

@@ -1,7 +1,8 @@
 // Finds the settings and the rules of pg_hba.conf with which a server would not start, or would not serve the application.
-import { createHash } from 'node:crypto';
+import { X509Certificate, createHash } from 'node:crypto';
 import { findWildcard, isAddress, isInNetwork, isLoopback, isSameAddress } from '../../../lib/host/network/address.ts';
 import type { View } from '../../../lib/pacemaker/cib/region-view.ts';
+import { readCertificateExpiry } from '../../../status/collect/server/certificate.ts';
 import { readAgentParameters } from '../../../status/facts/agent-parameters.ts';
 import { readNextValue, type ServerCatalog } from './catalog.ts';
 import type { Listening } from './hosts.ts';
@@ -27,6 +28,8 @@ export function findSettingDefects(
   return [
     ...findInvalidLines(catalog),
     ...findReadOnlyDefault(catalog),
+    ...findLaxDurability(catalog),
+    ...findNamelessCertificate(catalog, view),
     ...findDeafness(listening, view, node),
     ...(hasNoTls ? [unfit('TLS is off', `set ssl = on, ${reload}`, true)] : []),
     ...findMissingReplicationRule(catalog, readAgentParameters(view).repuser),
@@ -53,6 +56,22 @@ function findReadOnlyDefault(catalog: ServerCatalog): readonly Defect[] {
   return [unfit(`${name} is on`, `alter system set ${name} = off; select pg_reload_conf()`, true)];
 }
 
+function findLaxDurability(catalog: ServerCatalog): readonly Defect[] {
+  return ['fsync', 'full_page_writes', 'synchronous_commit']
+    .filter((name) => /^(off|false|no|0)$/i.test(readNextValue(catalog, name)))
+    .map((name) => unfit(`${name} is off`, `alter system set ${name} = on; select pg_reload_conf()`, true));
+}
+
+/** Clients with verify-full expect the virtual IP in the certificate of whichever node serves them. */
+function findNamelessCertificate({ replication: row = {} }: ServerCatalog, { vip }: View): readonly Defect[] {
+  if (vip === undefined || readCertificateExpiry(row) == null) return [];
+  const certificate = new X509Certificate(String(row['certificate']));
+  if ((certificate.checkIP(vip.address) ?? certificate.checkHost(vip.address)) !== undefined) return [];
+  return [
+    unfit(`the TLS certificate lacks ${vip.address}`, `install a certificate with that address, ${reload}`, true),
+  ];
+}
+
 function findDeafness(listening: Listening, view: View, node: string): readonly Defect[] {
   // A server that restarts at its promotion may listen at any name of the virtual IP.
   if (view.vip === undefined || readAgentParameters(view).restart_on_promote) return [];
@@ -64,7 +83,7 @@ function findDeafness(listening: Listening, view: View, node: string): readonly 
   return listening.now.some(fits) ? [] : [unfit(says, `cfha restart ${node}`)];
 }
 
-function isRemote({ type, address }: Rule): boolean {
+export function isRemote({ type, address }: Rule): boolean {
   const isLocal = address === null || address === 'localhost' || (isAddress(address) && isLoopback(address));
   return type !== null && !isLocal;
 }

@@ -13,6 +13,7 @@ import { healthRole, healthRoleSql } from '../../../../lib/postgres/server/healt
 import { waitForCheckpoint } from '../../../../lib/postgres/server/promotion-checkpoint.ts';
 import { serverStatusSql } from '../../../../lib/postgres/server/queries.ts';
 import { terminateConflictingSessionsSql } from '../../../../lib/postgres/server/replay-conflicts.ts';
+import { formatCertificateSql } from '../../../../status/collect/server/certificate.ts';
 import { primaryTimelineSql } from '../../../../status/judge/cluster/timeline-records.ts';
 import { shutdownBlockersSql } from '../../../../operate/switchover/shutdown-blockers.ts';
 import { buildRetentionSql } from '../../../../sites/wal-retention/policy.ts';
@@ -24,7 +25,6 @@ import { aSpec } from '../../../unit/bootstrap/pretend-hosts.ts';
 import { expectThat, type Case } from '../server/case.ts';
 import { hostileDatabase, readOnly, type HostileDatabase } from './server.ts';
 import { healthStateSql } from '../../../../lib/postgres/server/health-state.ts';
-import { certificateSql } from '../../../../status/collect/server/certificate.ts';
 
 const port = 5432;
 const verifiers = { replicator: 'SCRAM-SHA-256$4096:c2FsdA==$a:b', cloudforms: 'SCRAM-SHA-256$4096:c2FsdA==$a:b' };
@@ -34,7 +34,7 @@ const questions: Readonly<Record<string, string>> = {
   'the agent’s monitor': serverStatusSql,
   'the agent, before a promotion': terminateConflictingSessionsSql,
   'cfha status': healthStateSql,
-  'cfha status, the certificate': certificateSql,
+  'cfha status, the certificate': formatCertificateSql(),
   'cfha status, what holds a shutdown up': shutdownBlockersSql,
   'cfha verify, records of promotions': primaryTimelineSql,
   'cfha wal': serverWalStateSql,

@@ -22,7 +22,7 @@ import { hostileDatabase, type HostileDatabase } from '../role/server.ts';
 import { flood } from './asking-server.ts';
 import { expectThat, type Case } from './case.ts';
 import { healthStateSql, readHealthState } from '../../../../lib/postgres/server/health-state.ts';
-import { certificateSql, readCertificateExpiry } from '../../../../status/collect/server/certificate.ts';
+import { formatCertificateSql, readCertificateExpiry } from '../../../../status/collect/server/certificate.ts';
 
 const canary = '/var/tmp/hostile-server-canary';
 const huge = 300 * 1024 * 1024;
@@ -155,7 +155,7 @@ const clients: readonly Client[] = [
   session('the agent’s monitor, and the look at the other site', serverStatusSql, readServerStatus),
   session('cfha wal', serverWalStateSql, parseServerWalState),
   session('cfha status', healthStateSql, readHealthState),
-  session('cfha check', certificateSql, readCertificateExpiry),
+  session('cfha check', formatCertificateSql(), readCertificateExpiry),
   {
     name: 'cfha feed',
     ask: async ({ folder }) => {

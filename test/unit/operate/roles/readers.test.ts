@@ -3,14 +3,14 @@ import { buildHealthAnswer } from '../../../../health/answer.ts';
 import type { NodeView, View } from '../../../../lib/pacemaker/cib/region-view.ts';
 import { promoteWithoutPrimary } from '../../../../operate/failover.ts';
 import { putIntoStandby } from '../../../../operate/standby.ts';
-import type { FactsOutsideCib } from '../../../../status/facts/facts.ts';
+import type { StatusFacts } from '../../../../status/facts/facts.ts';
 import { judgeRegion } from '../../../../status/report/region-status.ts';
 import { createSwitchoverCommand, findSwitchoverTarget } from '../../../../operate/switchover/switchover.ts';
 import { wordFinding } from '../../../../status/report/wording.ts';
 import { standbyState } from '../../health/states.ts';
 import { aView, primary, standby } from '../pretend-view.ts';
 
-const facts: FactsOutsideCib = { local: undefined, fencing: undefined, now: new Date(0) };
+const facts: StatusFacts = { local: undefined, fencing: undefined, now: new Date(0) };
 const reader = standby('db3', { reader: { delaySeconds: 0 }, attributes: { 'pg-data-status': 'STREAMING|READER' } });
 const delayed = (published: string): NodeView =>
   standby('db3', {

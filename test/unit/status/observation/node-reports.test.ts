@@ -1,10 +1,10 @@
 import { expect, it } from '@jest/globals';
-import type { FactsOutsideCib } from '../../../../status/facts/facts.ts';
+import type { StatusFacts } from '../../../../status/facts/facts.ts';
 import { addPeerProblemWarnings, planProblemCodesUpdate } from '../../../../status/report/node-reports.ts';
 import { aView } from '../../operate/pretend-view.ts';
 
-const plain: FactsOutsideCib = { local: undefined, fencing: [], now: new Date(0) };
-const failing: FactsOutsideCib = { ...plain, warnings: [{ code: 'ARCHIVE_FAILING', says: '', todo: undefined }] };
+const plain: StatusFacts = { local: undefined, fencing: [], now: new Date(0) };
+const failing: StatusFacts = { ...plain, warnings: [{ code: 'ARCHIVE_FAILING', says: '', todo: undefined }] };
 
 function reportOnFirstNode(codes: string) {
   const view = aView();

@@ -1,6 +1,6 @@
 import { describe, expect, it } from '@jest/globals';
 import { measureStandbyLags } from '../../../../status/collect/server/standby-lags.ts';
-import type { FactsOutsideCib } from '../../../../status/facts/facts.ts';
+import type { StatusFacts } from '../../../../status/facts/facts.ts';
 import { findOptionProblem } from '../../../../status/present/check/command.ts';
 import { formatAllResults, formatCheckResult, judgeMeasurement } from '../../../../status/present/check/result.ts';
 import { services, type Service, type ServiceName } from '../../../../status/present/check/services.ts';
@@ -15,7 +15,7 @@ const lags = [{ node: 'db2', bytes: 33_554_432, seconds: 1.25 }];
 
 const local = { ...primaryState, archive: { ...primaryState.archive, isOn: true, waitingFiles: 3 } } as const;
 
-function check(name: ServiceName, changes: Partial<View> = {}, more: Partial<FactsOutsideCib> = {}) {
+function check(name: ServiceName, changes: Partial<View> = {}, more: Partial<StatusFacts> = {}) {
   const view = aView(changes);
   const facts = { local: undefined, fencing: [], lags, now, ...more };
   const service: Service = services[name];

@@ -1,5 +1,6 @@
 import { describe, expect, it } from '@jest/globals';
-import { statusProblems, statusWarnings } from '../../../../meta/status-problems.ts';
+import { statusProblems } from '../../../../meta/status-problems.ts';
+import { statusWarnings } from '../../../../meta/status/warnings.ts';
 import { diagnoseRegion } from '../../../../support/diagnose/diagnosis.ts';
 import { diagnosisSteps } from '../../../../support/diagnose/steps.ts';
 import { formatDiagnosis } from '../../../../support/diagnose/text.ts';

@@ -1,6 +1,6 @@
 import { describe, expect, it } from '@jest/globals';
 import type { NodeView, View } from '../../../../lib/pacemaker/cib/region-view.ts';
-import type { CommitResult } from '../../../../status/collect/commit/test-commit.ts';
+import type { CommitResult } from '../../../../status/facts/commit.ts';
 import { judgeRegion } from '../../../../status/report/region-status.ts';
 import { formatRemedy } from '../../../../status/report/wording.ts';
 import { createReportFollower } from '../../../../watcher/storage/fencing.ts';

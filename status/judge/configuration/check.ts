@@ -1,6 +1,6 @@
 // The types of a static check, which only reads and causes no failure, and of its verdict. The table of checks in docs/reference/checks.md is
 // generated from values of type `Check`.
-import type { VerifyFacts } from './facts.ts';
+import type { CibFacts } from '../../facts/cib-facts.ts';
 
 /** How serious a failed check is. `advice` does not change the exit code. */
 export type Severity = 'critical' | 'warning' | 'advice';
@@ -17,7 +17,7 @@ export type CheckVerdict =
   /** `unknown`: facts are missing. `without object`: the check does not apply. */
   | { readonly verdict: 'unknown' | 'without object'; readonly evidence: readonly string[] };
 
-export type Check<Facts = VerifyFacts> = {
+export type Check<Facts> = {
   readonly code: string;
   readonly severity: Severity;
   readonly asks: RequiredFacts;
@@ -29,8 +29,13 @@ export type Check<Facts = VerifyFacts> = {
   readonly remedy: string;
 };
 
+export type CibCheck = Check<{ readonly cib: CibFacts }> & {
+  /** The remedy as a command for this cluster, if `remedy` is none after its placeholders are filled. */
+  readonly repair?: (cib: CibFacts) => string;
+};
+
 /** A check together with its verdict. */
-export type JudgedCheck = Omit<Check, 'judge'> & CheckVerdict;
+export type JudgedCheck = Omit<Check<never>, 'judge'> & CheckVerdict;
 
 /** Returns the verdict `held`, which means that the check has passed. */
 export function passCheck(...evidence: readonly string[]): CheckVerdict {

@@ -1,11 +1,11 @@
 // Checks of the PostgreSQL resource: its clone, its operations and its parameters.
 import { maskSecretForms } from '../../../lib/host/secrets/forms.ts';
 import { getOwn } from '../../../lib/own-property.ts';
-import { isPromotedRole } from '../../../lib/pacemaker/dialect.ts';
+import { isPromotedRole, selectPromotedRoleName } from '../../../lib/pacemaker/dialect.ts';
 import { isTrue, parseScore, parseDurationSeconds } from '../../../lib/pacemaker/cib/values.ts';
-import type { CibFacts, PrimitiveOperation } from '../facts.ts';
-import { passIf, failIfProblems, type Check } from '../check.ts';
-import { readOperationTimeout } from '../cib-queries.ts';
+import type { CibFacts, PrimitiveOperation } from '../../facts/cib-facts.ts';
+import { passIf, failIfProblems, type CibCheck } from './check.ts';
+import { readOperationTimeout } from '../../facts/cib-queries.ts';
 import { findRequiredTimeoutSeconds } from '../../../meta/actions.ts';
 import { parameters } from '../../../meta/parameters.ts';
 import { parameterTypes } from '../../../meta/parameter-types.ts';
@@ -67,13 +67,13 @@ function findParameterProblems({ postgres }: CibFacts): readonly string[] {
 }
 
 /**
- * Returns a check of one meta attribute of the PostgreSQL clone. The second argument has the attribute's name and the test of its value.
+ * Returns a check of one meta attribute of the PostgreSQL clone. The second argument has the attribute's name, its usual value and the test of its value.
  */
 function createCloneMetaCheck(
   code: string,
-  [meta, isRight]: readonly [string, (value: string | undefined) => boolean],
-  rest: Pick<Check, 'says' | 'severity'>,
-): Check {
+  [meta, wanted, isRight]: readonly [string, string, (value: string | undefined) => boolean],
+  rest: Pick<CibCheck, 'says' | 'severity'>,
+): CibCheck {
   return {
     code,
     asks: 'configuration',
@@ -83,20 +83,20 @@ function createCloneMetaCheck(
       const value = getOwn(cib.cloneMeta, meta) ?? getOwn(cib.cloneMeta, meta.replace('promoted', 'master'));
       return passIf(isRight(value), `${meta} of ${cib.view.clone} is ${value ?? 'not set'}`);
     },
-    remedy: `pcs resource meta CLONE ${meta}=…`,
+    remedy: `pcs resource meta CLONE ${meta}=${wanted}`,
   };
 }
 
-export const resourceChecks: readonly Check[] = [
-  createCloneMetaCheck('CLONE_PROMOTABLE', ['promotable', (value) => isTrue(value)], {
+export const resourceChecks: readonly CibCheck[] = [
+  createCloneMetaCheck('CLONE_PROMOTABLE', ['promotable', 'true', (value) => isTrue(value)], {
     severity: 'critical',
     says: 'the PostgreSQL resource is a promotable clone',
   }),
-  createCloneMetaCheck('CLONE_NOTIFY', ['notify', (value) => isTrue(value)], {
+  createCloneMetaCheck('CLONE_NOTIFY', ['notify', 'true', (value) => isTrue(value)], {
     severity: 'critical',
     says: 'Pacemaker notifies the agents of each promotion (the clone has notify=true)',
   }),
-  createCloneMetaCheck('CLONE_ONE_PRIMARY', ['promoted-max', (value) => (parseScore(value) ?? 1) === 1], {
+  createCloneMetaCheck('CLONE_ONE_PRIMARY', ['promoted-max', '1', (value) => (parseScore(value) ?? 1) === 1], {
     severity: 'critical',
     says: 'Pacemaker promotes at most one PostgreSQL instance',
   }),
@@ -144,6 +144,8 @@ export const resourceChecks: readonly Check[] = [
       ),
     remedy:
       'pcs resource update RESOURCE op monitor interval=4s op monitor interval=3s role=Promoted (with pcs 0.10: role=Master)',
+    repair: ({ view }) =>
+      `cfha bootstrap REGION.yaml; or without a region file: pcs resource update ${view.resource} op monitor interval=4s timeout=60s op monitor interval=3s timeout=60s role=${selectPromotedRoleName(view.featureSet)}`,
   },
   {
     code: 'OPERATION_STOP',
@@ -153,12 +155,17 @@ export const resourceChecks: readonly Check[] = [
     source: 'Pacemaker Explained, on-fail',
     judge: ({ cib }) =>
       failIfProblems(
-        cib.postgres.operations
-          .filter((op) => ['stop', 'demote'].includes(op.name) && ['ignore', 'block'].includes(op['on-fail'] ?? ''))
-          .map((op) => `${op.name}: on-fail is ${op['on-fail'] ?? ''}`),
+        listUnfencedStops(cib).map((op) => `${op.name}: on-fail is ${op['on-fail'] ?? ''}`),
         'on-fail is neither ignore nor block',
       ),
     remedy: 'pcs resource update RESOURCE op stop interval=0s timeout=60s on-fail=fence',
+    repair: (cib) =>
+      listUnfencedStops(cib)
+        .map(
+          (op) =>
+            `pcs resource update ${cib.view.resource} op ${op.name} interval=0s timeout=${readOperationTimeout(cib, op)} on-fail=${op.name === 'stop' ? 'fence' : 'restart'}`,
+        )
+        .join('; '),
   },
   {
     code: 'PARAMETERS_VALID',
@@ -198,6 +205,8 @@ export const resourceChecks: readonly Check[] = [
       );
     },
     remedy: 'pcs resource update RESOURCE node_list="NODE NODE"',
+    repair: ({ view }) =>
+      `pcs resource update ${view.resource} node_list="${view.nodes.map(({ name }) => name).join(' ')}"`,
   },
   {
     code: 'PARAMETERS_SECRET',
@@ -257,3 +266,9 @@ export const resourceChecks: readonly Check[] = [
     remedy: 'pcs resource defaults update resource-stickiness=100',
   },
 ];
+
+function listUnfencedStops({ postgres }: CibFacts): readonly PrimitiveOperation[] {
+  return postgres.operations.filter(
+    (op) => ['stop', 'demote'].includes(op.name) && ['ignore', 'block'].includes(op['on-fail'] ?? ''),
+  );
+}

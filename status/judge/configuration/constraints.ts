@@ -1,15 +1,15 @@
 // Checks of the virtual IP, and of the constraints that bind it to the primary.
-import { isPromotedRole } from '../../../lib/pacemaker/dialect.ts';
-import { findMasterIp, listConstraintTargetIds, findVip } from '../cib-queries.ts';
-import type { CibFacts } from '../facts.ts';
+import { isPromotedRole, selectPromotedRoleName } from '../../../lib/pacemaker/dialect.ts';
+import type { CibFacts } from '../../facts/cib-facts.ts';
+import { findMasterIp, listConstraintTargetIds, findVip } from '../../facts/cib-queries.ts';
 import {
   passCheck,
   passIf,
   failIfProblems,
   createInapplicableVerdict,
-  type Check,
+  type CibCheck,
   type CheckVerdict,
-} from '../check.ts';
+} from './check.ts';
 import type { Values } from '../../../lib/pacemaker/cib/element.ts';
 import { readMigrationThreshold, parseScore } from '../../../lib/pacemaker/cib/values.ts';
 
@@ -21,6 +21,11 @@ function judgeVip(cib: CibFacts, judge: (names: readonly string[]) => CheckVerdi
   return vip === undefined
     ? createInapplicableVerdict('there is no virtual IP in the cluster')
     : judge(listConstraintTargetIds(vip));
+}
+
+function listVipIds(cib: CibFacts): readonly string[] {
+  const vip = findVip(cib);
+  return vip === undefined ? [] : listConstraintTargetIds(vip);
 }
 
 function listPostgresResourceIds({ view }: CibFacts): readonly string[] {
@@ -72,9 +77,9 @@ function judgeColocation(cib: CibFacts, names: readonly string[]): CheckVerdict 
 }
 
 /** Matches the IDs of constraints that `pcs resource move`, `pcs resource ban` or an interrupted `cfha` command has left behind. */
-const temporaryConstraintPattern = /^(cli-(ban|prefer|standby)-|cfha-)/;
+export const temporaryConstraintPattern = /^(cli-(ban|prefer|standby)-|cfha-)/;
 
-export const constraintChecks: readonly Check[] = [
+export const constraintChecks: readonly CibCheck[] = [
   {
     code: 'VIP_RESOURCE',
     severity: 'critical',
@@ -91,6 +96,7 @@ export const constraintChecks: readonly Check[] = [
       );
     },
     remedy: 'pcs resource create pgvip ocf:heartbeat:IPaddr2 ip=… cidr_netmask=…',
+    repair: ({ view }) => `pcs resource create pgvip ocf:heartbeat:IPaddr2 ip=${view.parameters['master_ip'] ?? ''}`,
   },
   {
     code: 'VIP_MONITORED',
@@ -130,6 +136,11 @@ export const constraintChecks: readonly Check[] = [
     judge: ({ cib }) => judgeVip(cib, (names) => judgeColocation(cib, names)),
     remedy:
       'pcs constraint colocation add pgvip with Promoted CLONE INFINITY (with pcs 0.10: with Master), and remove the wrong colocation, if there is one',
+    repair: (cib) =>
+      [
+        ...findColocations(cib, listVipIds(cib)).map(({ id = '' }) => `pcs constraint delete ${id}`),
+        `pcs constraint colocation add ${listVipIds(cib).at(-1) ?? ''} with ${selectPromotedRoleName(cib.view.featureSet)} ${cib.view.clone}`,
+      ].join('; '),
   },
   {
     code: 'VIP_AFTER_PROMOTE',

@@ -1,6 +1,6 @@
-// Runs the programs of the watcher's tasks that place the readers and the primary.
-import { OperationalError, type Argv, type Exec } from '../lib/host/processes/exec.ts';
-import { writeAttributeArgv, type AttributeWrite } from '../lib/pacemaker/attributes.ts';
+// Runs the short programs with which a command or the watcher changes the cluster.
+import { OperationalError, type Argv, type Exec } from '../../lib/host/processes/exec.ts';
+import { writeAttributeArgv, type AttributeWrite } from '../../lib/pacemaker/attributes.ts';
 
 /** Returns the output. Throws `OperationalError` if the program fails. */
 export async function runProgram(argv: Argv, exec: Exec): Promise<string> {

@@ -2,7 +2,7 @@
 import { isSameAddress } from '../../lib/host/network/address.ts';
 import { findClusterOption } from '../../lib/pacemaker/cib/values.ts';
 import { parameters, type ParameterName } from '../../meta/parameters.ts';
-import type { CibFacts, Primitive, PrimitiveOperation } from './facts.ts';
+import type { CibFacts, Primitive, PrimitiveOperation } from './cib-facts.ts';
 
 /** Returns the cluster property `fencing-NAME`, which was `stonith-NAME` before Pacemaker 3.0.2. */
 export function readFencingProperty({ properties }: CibFacts, name: string): string | undefined {

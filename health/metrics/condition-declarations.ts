@@ -1,0 +1,20 @@
+// Declares the metrics about the conditions of health. Pure.
+import { selectRegion } from '../../lib/pacemaker/status-record.ts';
+import { createServerReader, type MetricDeclaration } from './samples.ts';
+
+export const conditionMetrics = {
+  cfha_condition: {
+    type: 'gauge',
+    help: '1 if this condition of cfha status holds, and 0 if it is broken; no series while that is unknown',
+    label: 'condition',
+    read: ({ record }) =>
+      (selectRegion(record)?.conditions ?? [])
+        .filter(({ state }) => state !== 'unknown')
+        .map(({ name, state }) => ({ value: Number(state === 'holds'), labels: { condition: name } })),
+  },
+  cfha_transaction_id_age: {
+    type: 'gauge',
+    help: 'Age of the oldest transaction ID that is not frozen; all writes stop shortly before 2147483648',
+    read: createServerReader(({ transactionAge }) => transactionAge),
+  },
+} as const satisfies Record<string, MetricDeclaration>;

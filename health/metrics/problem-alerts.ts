@@ -1,0 +1,73 @@
+// The delay, the severity and the drill of the alert for each problem of `cfha status`. Pure.
+import type { ProblemCode } from '../../meta/status-problems.ts';
+
+/**
+ * For each problem of `cfha status`: how many seconds the problem must last before its alert fires, and how to cause it in a test. The
+ * delay is longest for problems that also occur during planned work. For a problem that an automatic failover resolves, the delay is longer
+ * than a failover takes.
+ */
+export const problemAlertSettings: Readonly<Record<ProblemCode, readonly [seconds: number, drill: string]>> = {
+  CHANGE_UNDER_WAY: [300, 'set a fence delay of ten minutes, then cut the power of the primary'],
+  QUORUM_LOST: [15, 'stop two of three nodes'],
+  PROMOTED_BY_HAND: [15, 'cfha pause, then pg_ctl promote on the standby'],
+  MAINTENANCE: [3600, 'cfha pause'],
+  PRIMARY_MISSING: [60, 'disable the PostgreSQL clone resource with pcs resource disable'],
+  PRIMARIES_SEVERAL: [15, 'turn off fencing, then cut the network between the nodes'],
+  PRIMARY_FAILED: [60, 'ban the standby, then kill the postmaster of the primary'],
+  PRIMARY_NOT_READY: [60, 'stop the postmaster with SIGSTOP during its promotion'],
+  PRIMARY_READ_ONLY: [15, 'alter system set default_transaction_read_only = on, then reload'],
+  COMMITS_WAIT: [30, 'with rep_mode=sync, stop the WAL receiver of the standby with SIGSTOP'],
+  COMMIT_FAILS: [30, 'stop cfha-watcher on all nodes, then freeze the data disk of the primary with fsfreeze'],
+  CONNECTIONS_FULL: [60, 'open as many sessions as max_connections allows'],
+  WRITE_UNTESTED: [300, 'reject the replication user for the database postgres in pg_hba.conf'],
+  STORAGE_STALLED: [15, 'freeze the data disk of the standby with fsfreeze'],
+  VIP_ELSEWHERE: [30, 'add the virtual IP on the standby by hand'],
+  SERVER_SILENT: [30, 'stop the postmaster with SIGSTOP'],
+  NODE_OFFLINE: [60, 'cut the power of a node, and leave it off'],
+  NODE_IN_STANDBY: [3600, 'cfha standby NODE'],
+  NODE_REJOINING: [3600, 'cfha rejoin NODE --clone with a large database'],
+  FORMER_PRIMARY_LOCKED: [60, 'write to a former primary outside the cluster, then start its node'],
+  SERVER_FAILED: [60, 'make the data directory of the standby unreadable, and restart its server'],
+  SERVER_STOPPED: [60, 'ban the PostgreSQL clone resource from a node with pcs resource ban'],
+  AGENT_LOCKED_OUT: [60, 'reject local connections in pg_hba.conf, and reload'],
+  NETWORK_LOSSY: [300, 'drop a third of the packets that arrive at the standby'],
+  REPLAY_SLOW: [300, 'stop the startup process of the standby with SIGSTOP'],
+  STANDBY_HINDERED: [60, 'select pg_wal_replay_pause() on the standby'],
+  STANDBY_DISCONNECTED: [60, 'block port 5432 between the servers'],
+  DATA_DAMAGED: [15, 'change a byte in a file of a table on the standby, then run cfha scan there'],
+  FENCING_OFF: [15, 'pcs property set stonith-enabled=false'],
+  FENCE_DEVICE_MISSING: [15, 'delete each fence device with pcs stonith delete'],
+  FENCE_DEVICE_FAILED: [15, 'block the address of the fence device'],
+  FENCE_DEVICE_UNUSABLE: [15, 'pcs stonith disable DEVICE'],
+  FENCE_PROOF_FAILED: [15, 'write a wrong machine name into pcmk_host_map'],
+  FENCING_FAILED: [15, 'block the address of the fence device, then cut the power of a node'],
+  CERTIFICATE_EXPIRES: [15, 'install a certificate that is valid for 29 days'],
+  SLOTS_UNLIMITED: [15, 'alter system set max_slot_wal_keep_size = -1, then reload'],
+  SLOTS_UNUSED: [3600, 'create a logical slot on the standby and do not read it'],
+  CLONE_IMPOSSIBLE: [15, 'mount a file system at the data directory, and add clone to the agent’s parameter rejoin'],
+  DISK_FULL: [15, 'fill /tmp on the standby'],
+  DISK_READ_ONLY: [15, 'mount /tmp read-only on the standby'],
+  SOFTWARE_MISSING: [60, 'create an extension, and remove its library on the standby'],
+  COLLATIONS_DIFFER: [60, 'upgrade the operating system of the standby alone'],
+  SETTINGS_UNFIT: [60, 'remove the line of the application from pg_hba.conf on the standby'],
+  PROMOTION_BLOCKED: [60, 'ban the virtual IP from the standby with pcs resource ban'],
+  CONFIGURATION_UNSAFE: [300, 'delete the colocation of the virtual IP'],
+  QUORUM_FRAGILE: [60, 'systemctl stop corosync-qnetd on the quorum host'],
+  VIP_DUPLICATED: [15, 'cfha pause, then add the virtual IP on the standby with ip address add'],
+  DATABASE_UNUSABLE: [15, 'rename the file pg_filenode.map of a test database'],
+  APPLICATION_LOCKED_OUT: [15, 'alter role … nologin, for the owner of the database'],
+  REPLICATION_REFUSED: [60, 'alter role … nologin, for the replication role'],
+  NOT_MEASURED: [300, 'systemctl stop cfha-watcher on the standby'],
+  CONSTRAINTS_LEFT: [3600, 'ban the PostgreSQL clone resource from a node with pcs resource ban'],
+};
+
+export const criticalCodes: readonly ProblemCode[] = [
+  'PROMOTED_BY_HAND',
+  'PRIMARY_MISSING',
+  'PRIMARIES_SEVERAL',
+  'COMMITS_WAIT',
+  'COMMIT_FAILS',
+  'VIP_DUPLICATED',
+  'APPLICATION_LOCKED_OUT',
+  'STORAGE_STALLED',
+];

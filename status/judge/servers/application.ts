@@ -1,0 +1,144 @@
+// Whether the application can open its databases and log in, as the primary has measured it. Pure.
+import { getOwn } from '../../../lib/own-property.ts';
+import { quoteIdentifier } from '../../../lib/postgres/sql/quoting.ts';
+import { readEntries } from '../../facts/topic.ts';
+import {
+  applicationTopic,
+  type ApplicationState,
+  type BarredLogin,
+  type Barrier,
+} from '../../facts/topics/application.ts';
+import { serverTopic } from '../../facts/topics/server.ts';
+import { act, type Problem, type Warning } from '../finding.ts';
+import { doubtWriting } from './commit.ts';
+import {
+  findPrimaryMember,
+  judgeTopic,
+  listStandbyMembers,
+  readValue,
+  type Measured,
+  type Servers,
+} from './members.ts';
+import { listLoginFailures } from './reach.ts';
+
+/** Returns undefined without a primary, or without its measurement. */
+export function readApplication(servers: Servers): Measured<ApplicationState> | undefined {
+  const primary = findPrimaryMember(servers);
+  const value = readValue(servers, primary, applicationTopic);
+  return primary && value && { ...value, node: primary.name };
+}
+
+export function findUnopenableDatabases(servers: Servers): readonly Problem[] {
+  const { node = '', unopenable = [] } = readApplication(servers) ?? {};
+  return unopenable.map(({ database, error }) => {
+    const intact = listStandbyMembers(servers).find(
+      (standby) =>
+        readValue(servers, standby, serverTopic)?.unopenable?.every((one) => one.database !== database) === true,
+    );
+    const todo =
+      intact === undefined
+        ? `repair what that error names on ${node}; if a file is lost for good, restore the database from a backup`
+        : `cfha switchover --to ${intact.name}, whose copy opens`;
+    return {
+      code: 'DATABASE_UNUSABLE',
+      node,
+      answer: 'no',
+      says: `no client can open the database ${database} on ${node}: ${error}`,
+      todo: act(todo),
+    };
+  });
+}
+
+/** `role` and `database` are quoted for SQL. */
+type Names = Readonly<Record<'role' | 'database', string>>;
+
+const barriers: Readonly<Record<Barrier, readonly [cause: string, remedy: (names: Names) => string]>> = {
+  'no login': ['the role has NOLOGIN', ({ role }) => `alter role ${role} login`],
+  'no replication': ['the role has NOREPLICATION', ({ role }) => `alter role ${role} replication`],
+  'no rule': [
+    'no line of pg_hba.conf admits its hosts',
+    ({ role }) => `admit ${role} in pg_hba.conf, then select pg_reload_conf()`,
+  ],
+  'no password': ['the role has no password', ({ role }) => `set its password again, with \\password ${role} in psql`],
+  expired: ['its password has expired (VALID UNTIL)', ({ role }) => `alter role ${role} valid until 'infinity'`],
+  'role limit': ['the role has reached its connection limit', ({ role }) => `alter role ${role} connection limit -1`],
+  'database closed': [
+    'the database allows no connections',
+    ({ database }) => `alter database ${database} allow_connections true`,
+  ],
+  'no privilege': [
+    'the role lacks CONNECT',
+    ({ role, database }) => `grant connect on database ${database} to ${role}`,
+  ],
+  'database limit': [
+    'the database has reached its connection limit',
+    ({ database }) => `alter database ${database} connection limit -1`,
+  ],
+  'read-only': [
+    'the role has default_transaction_read_only',
+    ({ role, database }) => `alter role ${role} in database ${database} set default_transaction_read_only = off`,
+  ],
+};
+
+function describeBarrier({ role, database, barrier }: Omit<BarredLogin, 'needed'>): { cause: string; action: string } {
+  const [cause, remedy] = barriers[barrier];
+  return { cause, action: remedy({ role: quoteIdentifier(role), database: quoteIdentifier(database) }) };
+}
+
+export function findBarredLogins(servers: Servers): readonly Problem[] {
+  const { node = '', barred = [] } = readApplication(servers) ?? {};
+  return barred
+    .filter(({ needed }) => needed !== 'no')
+    .map((login) => {
+      const { cause, action } = describeBarrier(login);
+      const says = `a new session of ${login.role} cannot write in ${login.database} on ${node}: ${cause}`;
+      return login.needed === 'yes'
+        ? { code: 'APPLICATION_LOCKED_OUT', node, answer: 'no', says, todo: act(action, node) }
+        : doubtWriting(`${says}; other roles can`, act(`if that role is still needed: ${action}`, node));
+    });
+}
+
+/** Describes the barred logins that no client has used lately. */
+export function listIdleBarredLogins(servers: Servers): readonly string[] {
+  return (readApplication(servers)?.barred ?? []).map(
+    (one) => `as ${one.role} in ${one.database} (${describeBarrier(one).cause})`,
+  );
+}
+
+/** A standby that streams stays connected, but no node could follow a new primary. */
+export function findRefusedReplication(servers: Servers): readonly Problem[] {
+  const { node, replication } = readApplication(servers) ?? {};
+  const problem = { code: 'REPLICATION_REFUSED', answer: 'unsure' } as const;
+  if (replication === undefined)
+    return listLoginFailures(servers).map(({ standby, primary, message }) => ({
+      ...problem,
+      node: standby,
+      says: `a new replication login of ${standby} at ${primary} fails: ${message}`,
+      todo: act(`repair the replication login on ${primary}. With a region file: cfha bootstrap REGION.yaml`),
+    }));
+  const { cause, action } = describeBarrier({ ...replication, database: '' });
+  return [
+    {
+      ...problem,
+      says: `no standby can log in for replication as ${replication.role}: ${cause}`,
+      todo: act(action, node),
+    },
+  ];
+}
+
+export function findExpiringPasswords(servers: Servers): readonly Warning[] {
+  const { node, expiring = [] } = readApplication(servers) ?? {};
+  return expiring.map(({ role, atMs }) => ({
+    code: 'PASSWORD_EXPIRES',
+    says: `the password of ${role} is valid until ${new Date(atMs).toISOString().slice(0, 16)}Z (VALID UNTIL)`,
+    todo: act(describeBarrier({ role, database: '', barrier: 'expired' }).action, node),
+  }));
+}
+
+/** A watcher that has tried and failed is a problem. One that has not measured yet, or is older, only leaves its conditions unknown. */
+export function doubtUnmeasuredApplication(servers: Servers): readonly Problem[] {
+  const node = findPrimaryMember(servers);
+  const hasFailed =
+    node !== undefined && getOwn(readEntries(servers.measurements, node), applicationTopic.name)?.failure !== undefined;
+  return hasFailed ? judgeTopic(servers.measurements, { node, topic: applicationTopic }, () => []) : [];
+}

@@ -1,0 +1,32 @@
+// The settings with which the primary acknowledges a commit that a failure can still lose. Pure.
+import { quoteIdentifier } from '../../../lib/postgres/sql/quoting.ts';
+import type { LaxSetting } from '../../facts/topics/application.ts';
+import { act, type Warning } from '../finding.ts';
+import { readApplication } from './application.ts';
+import type { Servers } from './members.ts';
+
+type Facts = Servers & { readonly isSynchronous: boolean };
+
+export function describeLaxSetting({ name, value, of, role, database }: LaxSetting): string {
+  const who = of === 'server' ? 'the server' : role === null ? 'all roles' : `the role ${role}`;
+  return `${name} is ${value} for ${who}${database === null ? '' : ` in ${database}`}`;
+}
+
+function formatRepair({ name, of, role, database }: LaxSetting): string {
+  if (of === 'server') return `alter system set ${name} = on; select pg_reload_conf()`;
+  const place = database === null ? '' : ` in database ${quoteIdentifier(database)}`;
+  return `alter role ${role === null ? 'all' : quoteIdentifier(role)}${place} reset ${name}`;
+}
+
+/** Asynchronous replication promises no single commit, so there only a server that does not wait for its own disk counts. */
+export function findLaxSettings(facts: Facts): readonly Warning[] {
+  const { node, lax = [] } = readApplication(facts) ?? {};
+  return lax
+    .filter(({ of, value }) => facts.isSynchronous || (of === 'server' && value !== 'local'))
+    .map((one) => ({
+      code: 'COMMITS_UNPROTECTED',
+      node,
+      says: `on ${node ?? ''}, ${describeLaxSetting(one)}, so a failure can lose acknowledged commits`,
+      todo: act(formatRepair(one), node),
+    }));
+}

@@ -1,0 +1,219 @@
+// Breaks each condition of writing, loss and failover in recorded facts. No presenter may stay green.
+import { expect, it } from '@jest/globals';
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { formatMetrics } from '../../../health/metrics/text.ts';
+import { formatPage } from '../../../health/page/page.ts';
+import { parseVotes } from '../../../lib/pacemaker/corosync/votes.ts';
+import { findReasonToCancelSwitchover } from '../../../operate/switchover/scheduled-run.ts';
+import { parseCibFacts } from '../../../status/facts/cib-facts.ts';
+import type { StatusFacts } from '../../../status/facts/facts.ts';
+import { services } from '../../../status/present/check/services.ts';
+import { buildRegionRecord } from '../../../status/present/region-record.ts';
+import { buildRegionState } from '../../../status/report/region-state.ts';
+import { judgeRegion } from '../../../status/report/region-status.ts';
+import { diagnoseRegion } from '../../../support/diagnose/diagnosis.ts';
+import { judgeStaticChecks, staticChecks } from '../../../verify/static/checks.ts';
+import { findingWith, primaryState } from '../health/states.ts';
+import { inCib } from '../verify/broken-cibs.ts';
+import { aNode, facts as verifyFacts, recorded } from '../verify/pretend-nodes.ts';
+
+const readVotes = (name: string) =>
+  parseVotes(readFileSync(join(import.meta.dirname, `../../recordings/corosync-quorumtool/${name}.txt`), 'utf8'));
+
+const healthyTopics: Readonly<Record<string, unknown>> = {
+  disks: [],
+  lossy_links: [],
+  cib_saved: true,
+  placement: { defects: [] },
+  replay: { replay: 'in time' },
+  reach: { port: 5432, silent: {} },
+  login: { primary: 'db1' },
+  fence: { unit: 'cfha-watcher', devices: { fencing: { on: ['db1', 'db2'] } } },
+  server: { defects: [], sorting: {}, rules: [[1, 'a']], own: [], unloaded: false, pending: [], unopenable: [] },
+  application: { unopenable: [], barred: [], expiring: [], lax: [], wraparound: null, sequences: [] },
+};
+
+type Topics = Readonly<Record<string, object>>;
+type Fault = {
+  cib?: readonly [string | RegExp, string] | undefined;
+  db1?: Topics;
+  db2?: Topics;
+  facts?: Partial<StatusFacts>;
+};
+
+function measure(changes: Topics = {}) {
+  const change = (value: unknown, more?: object) =>
+    Array.isArray(more) || more === undefined ? (more ?? value) : { ...(value as object), ...more };
+  return Object.fromEntries(
+    Object.entries(healthyTopics).map(([name, value]) => [name, { value: change(value, changes[name]), within: 9 }]),
+  );
+}
+
+const works = { state: 'works', seconds: 0, limitSeconds: 30, primaryWalSeconds: 0, detail: '' } as const;
+const outcome = { loss: 'server', successor: 'db2', primary: 'db2', strandedAddresses: [] } as const;
+
+function record({ cib: [from, to] = ['', ''], db1, db2, facts }: Fault) {
+  const xml = recorded.replace(from, to);
+  const cib = parseCibFacts(xml, 'postgresql');
+  const all: StatusFacts = {
+    cib,
+    node: 'db1',
+    local: primaryState,
+    certificateExpiry: null,
+    commit: { outcome: 'committed', readOnly: [] },
+    corosync: {
+      name: 'dc1',
+      nodes: [],
+      twoNode: false,
+      waitForAll: false,
+      device: { host: 'db3', algorithm: 'ffsplit' },
+    },
+    votes: readVotes('device-votes'),
+    forecast: { outcomes: [outcome] },
+    storage: { db1: works, db2: works },
+    measurements: { db1: measure(db1), db2: measure(db2) },
+    fencing: [],
+    silent: {},
+    now: new Date(1000),
+    ...facts,
+  };
+  return { xml, state: buildRegionState(cib.view, all), report: judgeRegion(cib.view, all) };
+}
+
+function listGreenPresenters(fault: Fault): readonly string[] {
+  const { xml, state, report } = record(fault);
+  const { status } = state;
+  const checked = findingWith(primaryState, { record: { at: 0, region: buildRegionRecord(state) } });
+  const nodes = verifyFacts({ nodes: ['db1', 'db2'].map((name) => aNode(name, { status })) }, xml);
+  const verdicts = judgeStaticChecks(nodes).filter(({ code }) => code.startsWith('STATUS_'));
+  const green = {
+    status: status.code === 0 || status.todo === 'nothing',
+    check: [services.writable, services.failover, services.warnings].every((one) => one.measure(state).state === 'ok'),
+    verify: verdicts.every(({ verdict }) => verdict === 'held'),
+    diagnose: diagnoseRegion(nodes, undefined, new Date(1000)).first === undefined,
+    metrics: !/^cfha_(condition\S* 0|problem\S* [1-9])$/m.test(formatMetrics(checked)),
+    page: formatPage(checked, { host: 'db1', timeOfDayMs: 0, monotonicMs: 0 }).includes('class="banner good"'),
+    // What is merely unknown cancels no switchover.
+    schedule:
+      findReasonToCancelSwitchover(report) === undefined && status.conditions.every((one) => one.state !== 'unknown'),
+  };
+  return Object.entries(green).flatMap(([name, isGreen]) => (isGreen ? name : []));
+}
+
+const addAttribute = (beside: string, name: string, value: string): Fault => ({
+  cib: [`value="${beside}"/>`, `$&<nvpair id="added" name="${name}" value="${value}"/>`],
+});
+const full = { disks: [{ mount: '/', paths: ['/'], holdsData: true, state: 'full', of: 'space', freePercent: 0 }] };
+const stalled = { ...works, state: 'stalled', seconds: 20 } as const;
+const address = { owner: 'db1', ip: '10.77.0.100' };
+const unopenable = [{ database: 'shop', error: 'could not open file' }];
+const unfinished: Fault = { cib: ['value="PRI"', 'value="HS:alone"'] };
+const fencing = { action: 'reboot', target: 'db2', endedMs: 0, client: '', origin: '' };
+const pause =
+  '<cluster_property_set id="cfha-pause"><rule id="r"><date_expression id="d" end="2100-01-01"/></rule><nvpair id="s" name="cfha-pause-since" value="1970-01-01"/><nvpair id="m" name="maintenance-mode" value="true"/></cluster_property_set>';
+
+const faults: Readonly<Record<string, Fault>> = {
+  primary_storage_works: { facts: { storage: { db1: stalled, db2: works } } },
+  address_unique: { db2: { reach: { address: { ...address, copy: { cidr: '10.77.0.100/24', device: 'eth0' } } } } },
+  primary_answers: { facts: { local: { ...primaryState, mayWrite: false } } },
+  primary_ready: unfinished,
+  commits_acknowledged: { facts: { local: { ...primaryState, waiting: { count: 1, seconds: 9 } } } },
+  address_on_primary: { cib: inCib['VIP_PLACE'] },
+  certificate_valid: {
+    cib: ['connect_timeout', 'sslmode=verify-full $&'],
+    db1: { server: { certificateExpiryMs: 1 } },
+  },
+  test_commit_succeeds: { facts: { commit: { outcome: 'full' } } },
+  databases_open: { db1: { application: { unopenable } } },
+  application_admitted: {
+    db1: { application: { barred: [{ role: 'a', database: 'b', barrier: 'expired', needed: 'yes' }] } },
+  },
+  address_reachable: { db2: { reach: { address: { ...address, error: 'ETIMEDOUT' } } } },
+  tables_can_grow: { db1: full },
+  clients_have_rules: { db1: { server: { rules: [] } } },
+  primary_reachable: { db2: { reach: { silent: { db1: 'ETIMEDOUT' } } } },
+  commits_protected: {
+    cib: ['STREAMING|ASYNC', 'STREAMING|SYNC'],
+    db1: {
+      application: { lax: [{ name: 'synchronous_commit', value: 'off', of: 'server', role: null, database: null }] },
+    },
+  },
+  lost_nodes_fenced: {
+    facts: {
+      fencing: [
+        { ...fencing, status: 'failed' },
+        { ...fencing, status: 'pending' },
+      ],
+    },
+  },
+  roles_settled: unfinished,
+  quorum_present: { cib: inCib['QUORUM_NOW'], facts: { votes: readVotes('device-silent') } },
+  no_manual_promotion: { cib: ['</crm_config>', `${pause}$&`], facts: { servers: { db2: { role: 'primary' } } } },
+  region_managed: { cib: ['</crm_config>', `${pause}$&`] },
+  storage_works: { facts: { storage: { db1: works, db2: stalled } } },
+  nodes_managed: addAttribute('HS:async', 'maintenance', 'true'),
+  disks_usable: { db2: full },
+  network_lossless: { db2: { lossy_links: ['node1.link0'] } },
+  agents_log_in: addAttribute('HS:async', 'postgresql-obstacle', 'FULL: no room'),
+  one_primary: { cib: [/<lrm_resource id="postgresql".*?<\/lrm_resource>/s, ''] },
+  replication_admitted: { db2: { login: { failure: { at: 'authentication', message: 'wrong password' } } } },
+  standbys_fit: { db2: { server: { unopenable } } },
+  resources_placeable: {
+    db2: { placement: { defects: [{ code: 'PROMOTION_BLOCKED', says: 'a ban', todo: 'lift it' }] } },
+  },
+  nodes_in_service: { cib: inCib['STANDBYS_STREAM'] },
+  quorum_survives: { facts: { votes: readVotes('device-silent') } },
+  successor_exists: { cib: ['value="async"', 'value="sync"'] },
+  standbys_reachable: { db1: { reach: { silent: { db2: 'ETIMEDOUT' } } } },
+  servers_answer: { facts: { silent: { db2: 'no answer' } } },
+  replay_in_time: { db2: { replay: { replay: 'stalled', bytes: 1e9 } } },
+  no_damage_found: addAttribute('STREAMING|ASYNC', 'cfha-scan', '1 0 failed: a damaged page'),
+  nodes_fenceable: { cib: inCib['FENCING_ENABLED'] },
+  standbys_can_return: { facts: { copyObstacle: 'a mount point' } },
+  no_constraints_left: {
+    cib: ['</constraints>', '<rsc_location id="cli-prefer-a" rsc="pgvip" node="db1" score="1"/>$&'],
+  },
+  scheduler_fails_over: { facts: { forecast: { outcomes: [{ ...outcome, strandedAddresses: ['10.77.0.100'] }] } } },
+  application_measured: {
+    facts: { measurements: { db1: { ...measure(), application: { failure: 'EIO' } }, db2: measure() } },
+  },
+};
+
+const healthy = record({}).state.status.conditions;
+
+it('has every condition hold, and every presenter green, in a healthy region', () => {
+  expect(healthy.filter(({ state }) => state !== 'holds')).toEqual([]);
+  expect(listGreenPresenters({})).toHaveLength(7);
+});
+
+it.each(healthy.filter(({ effect }) => effect !== 'upkeep'))('has no green presenter without $name', ({ name }) => {
+  const fault = faults[name] ?? { cib: inCib[name.toUpperCase()] };
+  expect(record(fault).state.status.conditions.find((one) => one.name === name)?.findings).not.toEqual([]);
+  expect(listGreenPresenters(fault)).toEqual([]);
+});
+
+it.each(staticChecks.filter(({ severity, asks }) => severity === 'critical' && asks !== 'nodes'))(
+  'is not green while the critical check $code fails',
+  ({ code }) => expect(listGreenPresenters({ cib: inCib[code] })).toEqual([]),
+);
+
+it.each([
+  ['databases_open', 'cfha switchover --to db2, whose copy opens'],
+  ['standbys_fit', 'cfha rejoin db2 --clone'],
+  ['address_unique', 'ip address del 10.77.0.100/24 dev eth0, on db2'],
+  ['quorum_survives', 'systemctl start corosync-qnetd, on db3'],
+  ['quorum_present', 'systemctl start corosync-qnetd, on db3'],
+  ['vip_colocation', 'pcs constraint colocation add pgvip with Promoted postgresql-clone'],
+])('advises without %s: %s', (name, advice) => {
+  expect(record(faults[name] ?? { cib: inCib[name.toUpperCase()] }).report.todo).toContain(advice);
+});
+
+it('promises no commit that does not wait for the standby', () => {
+  const { loss, loss_bytes: bytes } = record(faults['commits_protected'] ?? {}).state.status;
+  expect([loss, bytes]).toEqual([expect.stringMatching(/^the last commits.*synchronous_commit is off/), null]);
+});
+
+it('ignores what a node has found at the address before it moved', () => {
+  expect(record({ db1: { reach: { address: { ...address, owner: 'db2', error: 'ETIMEDOUT' } } } }).report.code).toBe(0);
+});

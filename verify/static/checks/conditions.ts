@@ -1,0 +1,66 @@
+// Presents the conditions of `cfha status` as checks, so that `cfha verify` knows every fault that the status knows.
+import type { Effect } from '../../../status/judge/condition.ts';
+import { createUnknownVerdict, failIfProblems, type CheckVerdict } from '../../../status/judge/configuration/check.ts';
+import { removeRepeatedFindings } from '../../../status/judge/finding.ts';
+import type { ReportedProblem } from '../../../status/report/status-object.ts';
+import { readCause } from '../../../status/report/wording.ts';
+import type { RegionCheck, VerifyFacts } from '../facts.ts';
+
+type Selection = (finding: ReportedProblem) => boolean;
+
+function judgeReports({ nodes }: VerifyFacts, effect: readonly Effect[], counts: Selection): CheckVerdict {
+  const conditions = nodes
+    .flatMap(({ status }) => status?.conditions ?? [])
+    .filter((one) => effect.some((name) => name === one.effect));
+  if (conditions.length === 0) return createUnknownVerdict('no node reports the conditions of cfha status');
+  const findings = removeRepeatedFindings(conditions.flatMap((one) => one.findings.filter(counts)));
+  const isOpen = ({ answer }: ReportedProblem): boolean => answer === 'unknown' || answer === 'not yet';
+  const [first] = findings;
+  if (first !== undefined && findings.every(isOpen)) return createUnknownVerdict(describeFinding(first));
+  const listNames = (state: string) => new Set(conditions.filter((one) => one.state === state).map(({ name }) => name));
+  return failIfProblems(
+    findings.filter((one) => !isOpen(one)).map(describeFinding),
+    `${listNames('holds').size} conditions hold, and ${listNames('unknown').size} are unknown`,
+  );
+}
+
+function describeFinding(finding: ReportedProblem): string {
+  return `${readCause(finding)} [${finding.code}]${finding.todo === '' ? '' : `. To do: ${finding.todo}`}`;
+}
+
+const common = {
+  asks: 'nodes',
+  source: 'docs/concepts/readiness.md',
+  remedy: 'follow the line "To do" of cfha status',
+} as const;
+
+export const conditionChecks: readonly RegionCheck[] = [
+  {
+    code: 'STATUS_WRITABLE',
+    severity: 'critical',
+    says: 'cfha status finds that the application can write',
+    judge: (facts) => judgeReports(facts, ['writing'], () => true),
+    ...common,
+  },
+  {
+    code: 'STATUS_FAILOVER',
+    severity: 'critical',
+    says: 'cfha status finds nothing with which a failover would fail',
+    judge: (facts) => judgeReports(facts, ['failover'], ({ answer }) => answer !== 'unsure'),
+    ...common,
+  },
+  {
+    code: 'STATUS_RISKS',
+    severity: 'warning',
+    says: 'cfha status finds nothing that may harm a failover, or lose commits',
+    judge: (facts) => judgeReports(facts, ['failover', 'loss'], ({ answer }) => (answer ?? 'unsure') === 'unsure'),
+    ...common,
+  },
+  {
+    code: 'STATUS_WARNINGS',
+    severity: 'advice',
+    says: 'cfha status has no other warning',
+    judge: (facts) => judgeReports(facts, ['upkeep'], ({ code }) => code !== 'NODE_REPORTS'),
+    ...common,
+  },
+];

@@ -1,0 +1,105 @@
+// Finds why PostgreSQL would refuse a new session of a role, in the order of its own tests. Whatever is uncertain admits. Pure.
+import { isInNetwork } from '../../../lib/host/network/address.ts';
+import type { ApplicationState, Barrier } from '../../../status/facts/topics/application.ts';
+import type { AccessRule } from '../server/catalog.ts';
+import { isRemote } from '../server/settings.ts';
+import type { ApplicationCatalog, LoginFacts, RoleFacts } from './catalog.ts';
+
+type Client = { readonly role: string; readonly database: string; readonly addresses: readonly string[] };
+
+/** Null if the rules in force are unknown. */
+type Rules = readonly AccessRule[] | null;
+
+/** Groups, patterns, host names and the kind of encryption are not evaluated. */
+type Match = boolean | 'maybe';
+
+function matchName(names: readonly string[] | null, name: string): Match {
+  if (names?.includes(name) === true || (name !== 'replication' && names?.includes('all') === true)) return true;
+  return names?.some((one) => /^([+/]|same(user|role|group)$)/.test(one)) === true ? 'maybe' : false;
+}
+
+/** Without an address, the client may be on any host. */
+function matchOrigin({ type, address, netmask }: AccessRule, from: string | undefined): Match {
+  if (address === null || from === 'local') return type === from;
+  if (from === undefined) return 'maybe';
+  return netmask === null ? address === 'all' || 'maybe' : isInNetwork(from, `${address}/${netmask}`);
+}
+
+/** Returns the methods of the rules that may admit the client. The first rule that certainly matches ends the search. */
+function listMethods(
+  rules: readonly AccessRule[],
+  { role, database }: Client,
+  from: string | undefined,
+): readonly (string | null)[] {
+  const candidates = rules
+    .map((rule) => ({
+      rule,
+      matches: [matchName(rule.database, database), matchName(rule.user_name, role), matchOrigin(rule, from)],
+    }))
+    .filter(({ matches }) => !matches.includes(false));
+  const last = candidates.findIndex(
+    ({ rule, matches }) => !matches.includes('maybe') && ['host', 'local'].includes(rule.type ?? ''),
+  );
+  return candidates
+    .slice(0, last < 0 ? undefined : last + 1)
+    .map(({ rule }) => rule.auth_method)
+    .filter((method) => method !== 'reject');
+}
+
+/** A server keeps its former rules if the file has an error. Undefined if the rules are unknown. */
+function listAllMethods(rules: Rules, client: Client): readonly (string | null)[] | undefined {
+  if (rules === null || rules.some(({ type }) => type === null)) return undefined;
+  if (client.addresses.length > 0) return client.addresses.flatMap((from) => listMethods(rules, client, from));
+  const remote = listMethods(rules.filter(isRemote), client, undefined);
+  // Without a rule for other hosts, the client may come through a local pooler.
+  return remote.length > 0 ? remote : listMethods(rules, client, undefined);
+}
+
+/** VALID UNTIL concerns only passwords, not certificates, Kerberos or LDAP. */
+export function needsPassword(rules: Rules, client: Client): boolean {
+  const methods = listAllMethods(rules, client);
+  return (
+    methods === undefined ||
+    (methods.length > 0 && methods.every((one) => ['scram-sha-256', 'md5', 'password'].includes(one ?? '')))
+  );
+}
+
+function findRoleBarrier(client: Client & RoleFacts, rules: Rules, nowMs: number): Barrier | undefined {
+  const methods = listAllMethods(rules, client);
+  return selectFirst({
+    'no rule': client.addresses.length > 0 && methods?.length === 0,
+    ...(needsPassword(rules, client) && {
+      'no password': !client.hasPassword && methods !== undefined,
+      expired: client.hasPassword && (client.expiryMs ?? Infinity) < nowMs,
+    }),
+    'no login': !client.canLogin,
+  });
+}
+
+export function findLoginBarrier(login: LoginFacts, rules: Rules, nowMs: number): Barrier | undefined {
+  return (
+    findRoleBarrier(login, rules, nowMs) ??
+    selectFirst({
+      'role limit': login.isRoleFull,
+      'database closed': !login.isOpen,
+      'no privilege': !login.mayConnect,
+      'database limit': login.isDatabaseFull,
+      'read-only': login.isReadOnly,
+    })
+  );
+}
+
+export const asStandby = (role: RoleFacts): Client & RoleFacts => ({ ...role, database: 'replication', addresses: [] });
+
+export function findReplicationBarrier(
+  { replication: role, rules }: ApplicationCatalog,
+  nowMs: number,
+): ApplicationState['replication'] {
+  if (role === null) return undefined;
+  const barrier = role.mayReplicate ? findRoleBarrier(asStandby(role), rules, nowMs) : 'no replication';
+  return barrier && { role: role.role, barrier };
+}
+
+function selectFirst(tests: Partial<Record<Barrier, boolean>>): Barrier | undefined {
+  return Object.entries(tests).find(([, holds]) => holds)?.[0] as Barrier | undefined;
+}

@@ -1,0 +1,108 @@
+// Measures on the primary whether the application could log in and write. Each database is really opened. The logins are judged by the
+// catalogs, because the nodes have none of the application's passwords.
+import * as z from 'zod';
+import { monotonicMs, timeOfDayMs } from '../../../lib/host/clock.ts';
+import { findNode } from '../../../lib/pacemaker/cib/region-view.ts';
+import type { ConnectionTarget } from '../../../lib/postgres/client/session.ts';
+import { quoteLiteral } from '../../../lib/postgres/sql/quoting.ts';
+import { keepLocalTarget, queryLocalTarget } from '../../../status/collect/server/service-access.ts';
+import { readAgentParameters } from '../../../status/facts/agent-parameters.ts';
+import { applicationTopic, sequenceSchema, type ApplicationState } from '../../../status/facts/topics/application.ts';
+import { isSettled, type MeasureContext, type Measurer } from '../../measurer.ts';
+import { createDatabaseReader } from '../server/databases.ts';
+import { asStandby, findReplicationBarrier, needsPassword } from './barriers.ts';
+import { readApplicationCatalog, type ApplicationCatalog, type OwnRoles } from './catalog.ts';
+import { isInUse, listBarredLogins, trackLogins, type TrackedLogin, type Usage } from './usage.ts';
+
+/** Reading a sequence locks it, so their number is limited. Those with 64 bits never end. */
+const sequencesSql = `select current_database() as database, name, floor(100.0 * last / top)::int as percent from (
+  select name, top, pg_sequence_last_value(seqrelid) as last from (
+   select seqrelid, seqrelid::regclass::text as name,
+    least(seqmax, case atttypid when 'int2'::regtype then 32767 when 'int4'::regtype then 2147483647 end) as top
+   from pg_sequence join pg_class c on c.oid = seqrelid
+    left join pg_depend on (classid, objid) = ('pg_class'::regclass, seqrelid) and deptype in ('a', 'i') and refobjsubid > 0
+    left join pg_attribute on (attrelid, attnum) = (refobjid, refobjsubid)
+   where not seqcycle and seqincrement > 0 and relpersistence <> 't'
+    and seqrelid not in (select relation from pg_locks where mode !~ '^(AccessShare|Row)' and relation is not null)) bounded
+  where top in (32767, 2147483647) order by seqrelid limit 1000) used
+ where last >= 0.9 * top order by percent desc, name limit 3`;
+
+const sequencesIntervalMs = 60_000;
+const expiryNoticeMs = 14 * 86_400_000;
+const maxEntries = 10;
+
+/** Returns a function that measures, and that remembers the logins in use. */
+export function createApplicationMeter(): (target: ConnectionTarget, own: OwnRoles) => Promise<ApplicationState> {
+  const openDatabases = createDatabaseReader('select limit 0', z.array(z.never()));
+  const readSequences = createDatabaseReader(sequencesSql, z.array(sequenceSchema));
+  let usage: Usage = new Map();
+  const sequences = { rows: [] as ApplicationState['sequences'], dueMs: 0 };
+  return async (target, own) => {
+    const known = [...usage].flatMap(([key, one]) => (isInUse(one) ? key : []));
+    const catalog = await readApplicationCatalog(target, own, known);
+    const nowMs = timeOfDayMs();
+    const logins = trackLogins(usage, catalog, { nowMs, monotonicMs: monotonicMs() });
+    usage = new Map(logins.map((one) => [one.key, one]));
+    const { unopenable } = await openDatabases(target, catalog.databases);
+    if (monotonicMs() >= sequences.dueMs) {
+      sequences.dueMs = monotonicMs() + sequencesIntervalMs;
+      sequences.rows = (await readSequences(target, catalog.databases)).rows.slice(0, maxEntries);
+    }
+    return {
+      unopenable: [...unopenable],
+      barred: listBarredLogins(await leaveOutReaders(logins, target)).slice(0, maxEntries),
+      replication: findReplicationBarrier(catalog, nowMs),
+      expiring: listExpiringPasswords(catalog, nowMs),
+      lax: catalog.lax,
+      wraparound: catalog.wraparound,
+      sequences: sequences.rows,
+    };
+  };
+}
+
+/** A role that may change no table, such as that of a monitoring tool, says nothing about writing. That matters only beside a barrier. */
+async function leaveOutReaders(
+  logins: readonly TrackedLogin[],
+  target: ConnectionTarget,
+): Promise<readonly TrackedLogin[]> {
+  const barred = logins.filter((one) => one.barrier !== undefined && one.isOpen && isInUse(one));
+  let rest = logins;
+  for (const database of new Set(barred.map((one) => one.database))) {
+    const roles = logins
+      .filter((one) => one.database === database && !one.isPresumed)
+      .map(({ role }) => quoteLiteral(role));
+    const [answer] = await queryLocalTarget({ ...target, database, otherDatabase: undefined }, [
+      `select role from unnest(array[${roles.join()}]::name[]) role where not exists (select from pg_class
+        where oid >= 16384 and relkind in ('r', 'p', 'v') and has_table_privilege(role, oid, 'insert, update, delete'))`,
+    ]);
+    // Without an answer, every role counts as a writer.
+    const readers = answer !== undefined && 'rows' in answer ? answer.rows.map((row) => row['role']) : [];
+    rest = rest.filter((one) => one.database !== database || !readers.includes(one.role));
+  }
+  return rest;
+}
+
+/** Other roles may have short-lived passwords by design. */
+function listExpiringPasswords(
+  { logins, replication, rules }: ApplicationCatalog,
+  nowMs: number,
+): ApplicationState['expiring'] {
+  const clients = [
+    ...(replication === null ? [] : [asStandby(replication)]),
+    ...logins.filter(({ isOwner, canLogin }) => isOwner && canLogin),
+  ];
+  const expiring = clients
+    .filter((client) => needsPassword(rules, client))
+    .flatMap(({ role, expiryMs: atMs }) => (atMs !== null && atMs - nowMs < expiryNoticeMs ? { role, atMs } : []));
+  return [...new Map(expiring.map((one) => [one.role, one])).values()].slice(0, maxEntries);
+}
+
+export function createApplicationMeasurer(): Measurer<ApplicationState> {
+  const measureApplication = createApplicationMeter();
+  const withTarget = keepLocalTarget();
+  const measure = async (context: MeasureContext): Promise<ApplicationState | undefined> => {
+    if (!isSettled(context) || findNode(context.view, context.node)?.role !== 'Promoted') return undefined;
+    return withTarget(context, (target) => measureApplication(target, readAgentParameters(context.view)));
+  };
+  return { topic: applicationTopic, intervalMs: 6500, limitMs: 10_000, measure };
+}
