@@ -53,7 +53,11 @@ export function selectNextStep(command: RegionCommand, view: View, progress: Com
 }
 
 /** A planned shutdown of the primary. `successor`: the standby that must first replay its backlog. */
-export type Preparation = { readonly successor?: NodeView | undefined };
+export type Preparation = {
+  readonly successor?: NodeView | undefined;
+  /** The standbys that may become the primary. One of them must be fit. */
+  readonly candidates?: readonly NodeView[];
+};
 
 /** A command that changes a region. `plan` describes or refuses the change. `next` is called repeatedly, until it returns an `end` step. */
 export type RegionCommand = {

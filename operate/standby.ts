@@ -53,6 +53,8 @@ export function putIntoStandby(name: string): RegionCommand {
   return {
     plan: (view) => planStandby(view, findNode(view, name), name),
     next: (view, progress) => nextStandbyStep(view, progress, name),
+    preparation: (view) =>
+      findNode(view, name) === findPrimaryNode(view) ? { candidates: listStreamingSuccessors(view) } : undefined,
     movesPrimary: (view) => findNode(view, name) === findPrimaryNode(view),
   };
 }

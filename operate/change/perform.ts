@@ -2,6 +2,7 @@
 import { changedPlanMessage, performChange, type ChangeOptions, type Proposal } from '../../lib/command/change.ts';
 import { printPlan } from '../../lib/command/plan.ts';
 import { readRegion } from '../../status/collect/cib-query.ts';
+import { readMeasuredRegion } from '../../status/read.ts';
 import { performSteps, pollIntervalMs, type StepContext } from './step-loop.ts';
 import { createStepPrinter } from './step-printer.ts';
 import { isDeepStrictEqual } from 'node:util';
@@ -9,13 +10,14 @@ import { monotonicMs, timeOfDayMs } from '../../lib/host/clock.ts';
 import type { Exec } from '../../lib/host/processes/exec.ts';
 import type { Terminal } from '../../lib/host/terminal.ts';
 import { createSpawnExec } from '../../lib/host/processes/spawn.ts';
-import type { RegionCommand } from '../region-command.ts';
+import type { CommandPlan, RegionCommand } from '../region-command.ts';
 import type { View } from '../../lib/pacemaker/cib/region-view.ts';
 import { readPoolers, type Poolers } from '../../lib/postgres/client/pooler.ts';
 import { isPromotionPlan } from '../history/signs.ts';
 import { checkpointBeforePause, createPoolerPauseToggle } from '../switchover/pooler-pause.ts';
 import { findUnloggedLoss, warnAboutUnloggedTables } from '../switchover/unlogged-query.ts';
 import { prepareShutdown } from './preparation.ts';
+import { refuseUnfitCandidates } from './successor-test.ts';
 
 export type RegionCommandOptions = ChangeOptions & {
   readonly resource: string | undefined;
@@ -64,7 +66,7 @@ export function performRegionCommand(
     unlogged ??= await findUnloggedLoss(created, read, exec);
     const command = warnAboutUnloggedTables(created, unlogged);
     const view = await read();
-    const plan = command.plan(view);
+    const plan = options.plan ? await planByLastMeasurement(command, view, exec) : command.plan(view);
     if (!('plan' in plan)) return plan;
     const printer = createStepPrinter(json, terminal);
     return {
@@ -74,6 +76,13 @@ export function performRegionCommand(
     };
   };
   return performChange({ plan: propose, stopping }, options, terminal);
+}
+
+/** For `--plan`, which may not even ask the nodes to measure again. */
+async function planByLastMeasurement(command: RegionCommand, view: View, exec: Exec): Promise<CommandPlan> {
+  const plan = command.plan(view);
+  const candidates = 'plan' in plan ? command.preparation?.(view)?.candidates : undefined;
+  return (candidates && refuseUnfitCandidates(await readMeasuredRegion(view, exec), candidates)) ?? plan;
 }
 
 /** Reads the region again after a preparation. Returns undefined if the command's plan differs from the one for `before`. */

@@ -14,24 +14,21 @@ import { readTopic } from '../../status/facts/topic.ts';
 import { formatRemedy } from '../../status/report/wording.ts';
 import { buildRefusal, type CommandPlan, type Preparation } from '../region-command.ts';
 import { backlogTopic, describeBacklog, type Backlog } from '../../status/judge/nodes/backlog.ts';
-
-type PreparationWorld = {
-  readonly exec: Exec;
-  readonly stopping: () => boolean;
-  readonly report: (line: string) => void;
-};
+import { testCandidates, type PreparationWorld } from './successor-test.ts';
 
 /** How long the preparation waits for work that does not advance. */
 const maxIdleMs = 30_000;
 const reportMs = 5000;
 
-/** Returns a refusal if the successor does not catch up. */
+/** Returns a refusal if the successor does not catch up, or could not serve the application. */
 export async function prepareShutdown(
-  { successor }: Preparation,
+  { successor, candidates }: Preparation,
   view: View,
   world: PreparationWorld,
 ): Promise<CommandPlan | undefined> {
-  const refusal = successor && (await awaitReplay(successor, world));
+  const refusal =
+    (successor && (await awaitReplay(successor, world))) ??
+    (candidates && (await testCandidates(candidates, view, world)));
   if (refusal === undefined) await writeCheckpoint(view, world);
   return refusal;
 }

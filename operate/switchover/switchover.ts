@@ -68,7 +68,10 @@ export function createSwitchoverCommand(
           );
     },
     movesPrimary: () => true,
-    preparation: (view) => blockers && { successor: findSwitchoverTarget(view, to) },
+    preparation: (view) => {
+      const successor = findSwitchoverTarget(view, to);
+      return blockers && successor && { successor, candidates: [successor] };
+    },
     next: (view, progress) =>
       nextSwitchoverStep(view, progress, { to, until: new Date(until.getTime() + (progress.preparedMs ?? 0)) }),
     // The poolers stay paused until another primary has the virtual IP, or until a cancelled switchover leaves the old primary reachable.

@@ -184,6 +184,29 @@ async function fillDataDisks(stage: Stage): Promise<void> {
   await untilGreen(stage);
 }
 
+async function refuseUnfitTarget(stage: Stage): Promise<void> {
+  const [primary, standby] = await findRoles(stage);
+  const library = `${stage.paths.programs}/../lib/hstore.so`;
+  await shell(stage, standby, `chmod 000 ${library}`);
+  await stage.must(primary, psqlArgv('create extension hstore'));
+  for (const words of [
+    ['switchover', '--yes'],
+    ['switchover', '--plan'],
+    ['standby', primary, '--yes'],
+  ]) {
+    const { code, stdout, stderr } = await stage.on(primary, ['cfha', ...words]);
+    expect(
+      code === 2 && (stdout + stderr).includes('library hstore'),
+      `${words.join(' ')}: ${code}\n${stdout}${stderr}`,
+    );
+  }
+  const { code, stdout } = await stage.on(primary, ['cfha', 'verify', '--static']);
+  expect(code === 1 && stdout.includes('library hstore'), stdout);
+  await shell(stage, standby, `chmod 644 ${library}`);
+  stage.say(await stage.must(primary, ['cfha', 'switchover', '--yes']));
+  await untilGreen(stage);
+}
+
 export const readinessCases: readonly RegionCase[] = [
   { name: 'readiness: the standby has no inodes in /tmp', level: 'full', ends: 'as it began', play: fillSystemDisk },
   {
@@ -199,6 +222,11 @@ export const readinessCases: readonly RegionCase[] = [
     play: refuseApplication,
   },
   { name: 'readiness: Pacemaker has stopped saving the CIB', level: 'full', ends: 'as it began', play: failCibWrite },
+  {
+    name: 'readiness: no planned change moves to a standby that has just become unfit',
+    level: 'full',
+    play: refuseUnfitTarget,
+  },
   { name: 'readiness: the standby lacks software', level: 'full', play: lackSoftware },
   {
     name: 'readiness: the primary refuses the standby’s password',
