@@ -1,10 +1,11 @@
 // Everything that the watcher changes at intervals. What it does at an event, such as a crash, has a loop of its own in command.ts.
 import type { Actor } from '../actor.ts';
 import type { WatcherContext } from '../region.ts';
+import { fitnessMarker } from './fitness-mark.ts';
 import { createReadersTask } from './placement/readers-task.ts';
 import { createReturnTask } from './placement/return-task.ts';
 
 /** `readRegion` must refuse a region whose agent is not cfpgsql. */
 export function createActors(readRegion: WatcherContext['readRegion']): readonly Actor[] {
-  return [createReadersTask(readRegion), createReturnTask()];
+  return [createReadersTask(readRegion), createReturnTask(), fitnessMarker];
 }

@@ -11,14 +11,16 @@ import { listNodeNames } from './nodes.ts';
 import { listReplicationRoleRepairs } from './data/databases.ts';
 import { findReaderProblems } from '../reader-health.ts';
 
-/**
- * Returns the names of three node attributes that the resource agent writes: RESOURCE-status, RESOURCE-data-status, and RESOURCE-obstacle
- * (why a standby cannot be promoted).
- */
+/** Returns the names of the resource's node attributes that show its health. */
 function buildAttributeNames({ cluster: { resources } }: RegionSpec) {
-  const { status, dataStatus, obstacle } = attributes;
+  const { status, dataStatus, obstacle, unfit } = attributes;
   const { postgresql } = resources;
-  return { status: status.name(postgresql), data: dataStatus.name(postgresql), obstacle: obstacle.name(postgresql) };
+  return {
+    status: status.name(postgresql),
+    data: dataStatus.name(postgresql),
+    obstacle: obstacle.name(postgresql),
+    unfit: unfit.name(postgresql),
+  };
 }
 
 /** Returns the name of the node whose resource agent reports that it runs the primary; undefined if there is none. */
@@ -142,11 +144,20 @@ function findStandbyProblems({ spec }: RegionContext, facts: Facts, names: reado
   const compare = (name: string, wanted: ExpectedAttributes) =>
     findStandbyAttributeProblems(spec, facts, { name, wanted });
   if (mode === 'async') return names.flatMap((name) => compare(name, expectedAttributes.async));
-  if (synchronous_standbys !== undefined) return names.flatMap((name) => compare(name, expectedAttributes.quorum));
+  // The primary leaves an unfit standby out of its quorum while enough others confirm.
+  const isLeftOut = (name: string): boolean =>
+    isMarkedUnfit(spec, facts, name) && compare(name, expectedAttributes.async).length === 0;
+  if (synchronous_standbys !== undefined)
+    return names.filter((name) => !isLeftOut(name)).flatMap((name) => compare(name, expectedAttributes.quorum));
   const synchronous = names.find((name) => compare(name, expectedAttributes.sync).length === 0) ?? names[0];
   return names.flatMap((name) =>
     compare(name, name === synchronous ? expectedAttributes.sync : expectedAttributes.async),
   );
+}
+
+function isMarkedUnfit(spec: RegionSpec, facts: Facts, name: string): boolean {
+  const node = findValueForNode(findClusterFacts(facts)?.status.nodes, name);
+  return getOwn(node?.attributes.reboot, buildAttributeNames(spec).unfit) !== undefined;
 }
 
 function findStandbyAttributeProblems(
