@@ -1,5 +1,6 @@
 // An application that needs an extension and a collation. The application shares no code with cfha.
 import { createInterface } from 'node:readline';
+import { locateCa } from '../region/kinds/tls.ts';
 import { sqlOn } from '../region/several.ts';
 import type { Stage } from '../region/stage.ts';
 import { killProcessGroup } from '../testbed/processes.ts';
@@ -32,8 +33,14 @@ export async function installApplication(stage: Stage, primary: string): Promise
 }
 
 /** `say` gets a line whenever the result changes. */
-export function startApplication({ testbed, region, say }: Stage): Application {
-  const argv = [process.execPath, `${import.meta.dirname}/application-client.ts`, region.passwords.cloudforms.file];
+export function startApplication(stage: Stage): Application {
+  const { testbed, region, say } = stage;
+  const argv = [
+    process.execPath,
+    `${import.meta.dirname}/application-client.ts`,
+    region.passwords.cloudforms.file,
+    locateCa(stage),
+  ];
   const child = testbed.start('admin', argv, { stdio: ['ignore', 'pipe', 'inherit'], detached: true });
   expect(child.stdout !== null, 'the application has no output');
   const attempts: Attempt[] = [];

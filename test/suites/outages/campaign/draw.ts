@@ -1,5 +1,6 @@
 // The outages of a seed, and their names.
 import type { Fault, Place } from '../../../harness/outages/fault.ts';
+import { application } from '../../../harness/outages/faults/application.ts';
 import { fencing } from '../../../harness/outages/faults/fencing.ts';
 import { logins } from '../../../harness/outages/faults/logins.ts';
 import { network } from '../../../harness/outages/faults/network.ts';
@@ -29,6 +30,7 @@ export const placedFaults: readonly PlacedFault[] = Object.entries({
   logins,
   resources,
   software,
+  application,
 }).flatMap(([kind, faults]) => faults.flatMap((fault) => fault.places.map((place) => ({ ...fault, kind, place }))));
 
 const outagesPerRegion = 15;

@@ -1,4 +1,4 @@
-// The region of the campaign: on data disks, with the application installed.
+// The region of the campaign: on data disks, with TLS, and with the application installed.
 import { installApplication } from '../../../harness/outages/application.ts';
 import { restoreVcenter } from '../../../harness/outages/faults/fencing.ts';
 import { begin, openStage, withRegionFile, type Stage } from '../../../harness/region/stage.ts';
@@ -12,7 +12,8 @@ import type { RegionKind } from './draw.ts';
 /** Ten nodes share this machine, so Corosync gets more time than by default. */
 export async function openRegion(name: string, { mode, nodes }: RegionKind): Promise<Stage> {
   const stage = await openStage(name, say, { mode, nodes });
-  return withRegionFile(stage, 'campaign.yaml', stage.region.text.replace('failover: normal', '$&, token: 8000'));
+  const text = stage.region.text.replace('failover: normal', '$&, token: 8000');
+  return withRegionFile(stage, 'campaign.yaml', text.replace('\npostgres:\n', '\ntls: { issue: internal }$&'));
 }
 
 /** Makes the region healthy. The region is loaded again unless the last outage has left it clean. */
