@@ -10,6 +10,7 @@ import { root } from '../../../../harness/checkout.ts';
 const program = `
 import { execFile } from 'node:child_process';
 import { startupSnapshot } from 'node:v8';
+import { runToCompletion } from './lib/host/processes/snapshot-start.ts';
 const pause = (ms) => new Promise((resolve) => setTimeout(resolve, ms));
 const programs = {
   waits: async () => {
