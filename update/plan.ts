@@ -7,7 +7,7 @@ import { OperationalError } from '../lib/host/processes/exec.ts';
 import { findNode, getAttribute, type View } from '../lib/pacemaker/cib/region-view.ts';
 import type { ServerSettings } from '../lib/postgres/second-server/settings.ts';
 import { readAgentParameters } from '../status/facts/agent-parameters.ts';
-import { findDamagedNodes } from '../status/judge/cluster/job-findings.ts';
+import { findDamagedNodes } from '../status/judge/nodes/job-findings.ts';
 import { expectOnlineAndUnpaused } from './cluster-steps.ts';
 import { expectMovableConfiguration, findOuterConfig } from './configuration.ts';
 import { describeLogicalReplicationLosses } from './feeds/positions.ts';

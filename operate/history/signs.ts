@@ -120,7 +120,7 @@ const eventParsers: readonly (readonly [RegExp, EventParser])[] = [
     /^INFO: \[(WAL_PRESERVED)\] (.*)$/,
     ([code = '', text = ''], { atMs, node }) => ({ kind: 'message', node, code, text, atMs }),
   ],
-  [/^cfha watcher: \[COMMITS_PROTECTED\]/, (_, { atMs }) => ({ kind: 'commits protected', atMs })],
+  [/^cfha watcher: commits are protected:/, (_, { atMs }) => ({ kind: 'commits protected', atMs })],
   [
     /^cfha watcher: \[COMMITS_UNPROTECTED\] (.*)$/,
     ([because = ''], { atMs }) => ({ kind: 'commits unprotected', because, atMs }),
@@ -175,7 +175,8 @@ export const loggedEventPatterns = [
   'Token has not been received',
   'A processor failed',
   'confirmed by ',
-  '\\[(COMMITS_(UN)?PROTECTED|WAL_PRESERVED)\\]',
+  '\\[(COMMITS_UNPROTECTED|WAL_PRESERVED)\\]',
+  'commits are protected:',
 ];
 
 /**

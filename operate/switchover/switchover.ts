@@ -28,7 +28,7 @@ import {
   type View,
 } from '../../lib/pacemaker/cib/region-view.ts';
 import { quorumRemedy } from '../../meta/status-problems.ts';
-import { findDamagedNodes } from '../../status/judge/cluster/job-findings.ts';
+import { findDamagedNodes } from '../../status/judge/nodes/job-findings.ts';
 import { isRecordedEligible } from '../../status/judge/cluster/promotion-loss.ts';
 import { createBanArgv, deleteConstraintArgv } from '../../lib/pacemaker/cib/temporary-ban.ts';
 import { nodeChangeAdvice, parseNodeChangeId } from '../../lib/pacemaker/node-change.ts';

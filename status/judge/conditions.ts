@@ -19,10 +19,10 @@ import {
 } from './cluster/cluster-problems.ts';
 import { findLossyNetworks, findPlacementProblems, findUnsavedCibs } from './cluster/daemons.ts';
 import { findFailingForecasts } from './cluster/forecast.ts';
-import { findBackupWarnings, findDamagedNodes, findFailedScans } from './cluster/job-findings.ts';
+import { findBackupWarnings, findDamagedNodes, findFailedScans } from './nodes/job-findings.ts';
 import { findReadersWarnings, findReturnWarnings } from './cluster/placement.ts';
 import { findFragileQuorum, findLostQuorum } from './cluster/quorum.ts';
-import { isIntendedLag } from './cluster/reader-findings.ts';
+import { isIntendedLag } from './nodes/reader-findings.ts';
 import { findStorageProblems } from './cluster/storage.ts';
 import {
   doubtLocalCommit,

@@ -2,7 +2,7 @@
 import { isSameNode } from '../../lib/pacemaker/node-name.ts';
 import { findPlacementProblems } from './cluster/daemons.ts';
 import { findStrandedAddresses } from './cluster/forecast.ts';
-import { findDamagedNodes } from './cluster/job-findings.ts';
+import { findDamagedNodes } from './nodes/job-findings.ts';
 import type { Problem } from './finding.ts';
 import type { Region } from './region.ts';
 import { findDiskProblems } from './servers/disks.ts';

@@ -1,7 +1,7 @@
 // Judges every condition of a region, and draws the answers of a status from the verdicts. Pure.
 import { isReader } from '../../lib/pacemaker/node-roles.ts';
 import { unknownWriteCode } from '../../meta/status-problems.ts';
-import { concernsOnlyReader, explainAbsentReader, findReaderWarnings } from './cluster/reader-findings.ts';
+import { concernsOnlyReader, explainAbsentReader, findReaderWarnings } from './nodes/reader-findings.ts';
 import { judgeCondition, type Condition, type Verdict } from './condition.ts';
 import { failoverConditions, lossConditions, upkeepConditions, writingConditions } from './conditions.ts';
 import { isUnknown, removeRepeatedFindings, type Problem, type Warning } from './finding.ts';

@@ -3,7 +3,7 @@ import type { View } from '../../lib/pacemaker/cib/region-view.ts';
 import type { StatusFacts } from '../facts/facts.ts';
 import { describePreference, describeReaders } from '../judge/cluster/placement.ts';
 import { isConfirmation } from '../../lib/pacemaker/fencing/history.ts';
-import { describeBackups, listBackupResults } from '../judge/cluster/job-findings.ts';
+import { describeBackups, listBackupResults } from '../judge/nodes/job-findings.ts';
 import type { Verdict } from '../judge/condition.ts';
 import type { Region } from '../judge/region.ts';
 import type { ReportedNode, StatusObject } from './status-object.ts';

@@ -14,7 +14,7 @@ import { isSynchronousStatus } from '../../../meta/attributes.ts';
 import type { ProblemCode } from '../../../meta/status-problems.ts';
 import { parseExitReason } from '../../facts/exit-reason.ts';
 import { awaitsFencing } from '../fencing/failed-fencing.ts';
-import { act, type Answer, type Problem, type Remedy } from '../finding.ts';
+import { act, actIfLasting, type Answer, type Problem, type Remedy } from '../finding.ts';
 import { describeRecovery } from '../nodes/recovery.ts';
 import type { Region } from '../region.ts';
 import { describeReadOnly, doubtWriting, findCommitProblem, maxCommitWaitSeconds } from '../servers/commit.ts';
@@ -115,7 +115,8 @@ export function doubtLocalCommit(region: Region): readonly Problem[] {
 /** Returns the remedy of an outage for which no other problem has one. */
 export function findLastResort(region: Region, { code }: Problem): Remedy | undefined {
   const { vip } = region.view;
-  if (code === 'VIP_ELSEWHERE') return vip && act(`pcs resource enable ${vip.id}; pcs resource cleanup ${vip.id}`);
+  if (code === 'VIP_ELSEWHERE')
+    return vip && actIfLasting(`pcs resource enable ${vip.id}; pcs resource cleanup ${vip.id}`);
   if (code !== 'COMMITS_WAIT') return undefined;
   return isPrimaryCutOff(region) ? adviseOnNetwork(region) : adviseOnSilentStandby(region);
 }

@@ -21,7 +21,8 @@ jest.unstable_mockModule('../../../lib/host/network/port-probe.ts', () => ({
   probePort: () => Promise.resolve('silent'),
 }));
 // The status opens connections of its own, which no Exec sees.
-jest.unstable_mockModule('../../../status/read.ts', () => ({ readRegionStatus: jest.fn() }));
+const read = await import('../../../status/read.ts');
+jest.unstable_mockModule('../../../status/read.ts', () => ({ ...read, readRegionStatus: jest.fn() }));
 jest.unstable_mockModule('../../../operate/switchover/scheduled-run.ts', () => ({
   findReasonToCancelSwitchover: jest.fn(),
 }));
@@ -32,7 +33,8 @@ const { regionChange } = await import('../../../cli/options/shared.ts');
 
 type Changes = Partial<regionView.View>;
 
-const readers = /^(cibadmin --query$|crm_node --name$|getent |ping |corosync-cfgtool -[sn]$)/;
+const readers =
+  /^(cibadmin --query$|crm_node --name$|attrd_updater \S+ --query --all$|getent |ping |corosync-cfgtool -[sn]$)/;
 const stopped = (more: Partial<regionView.NodeView> = {}): Changes => ({
   nodes: [primary('db1'), standby('db2', { role: undefined, ...more })],
 });

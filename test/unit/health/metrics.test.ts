@@ -35,7 +35,7 @@ describe('/metrics', () => {
     const labels = [primaryState, standbyState].flatMap((state) =>
       seriesIn(formatMetrics(findingWith(state, { record }))).flatMap((line) => [...line.matchAll(/(\w+)="/g)].map(([, name]) => name)),
     );
-    expect([...new Set(labels)].toSorted()).toEqual(['code', 'device', 'member', 'node', 'slot', 'version']);
+    expect([...new Set(labels)].toSorted()).toEqual(['code', 'condition', 'device', 'member', 'node', 'slot', 'version']);
   });
 
   it('escapes the names that a server reports', () => {

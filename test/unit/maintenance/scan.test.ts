@@ -2,7 +2,7 @@ import { expect, it } from '@jest/globals';
 import type { Job } from '../../../lib/jobs/job.ts';
 import { scanAndReport } from '../../../maintenance/scan/command.ts';
 import { buildJobAttributeName, formatJobResult } from '../../../meta/job-results.ts';
-import { findDamagedNodes, findFailedScans } from '../../../status/judge/cluster/job-findings.ts';
+import { findDamagedNodes, findFailedScans } from '../../../status/judge/nodes/job-findings.ts';
 import { formatRemedy } from '../../../status/report/wording.ts';
 import { aNodeView, aView, primary } from '../operate/pretend-view.ts';
 

@@ -22,7 +22,7 @@ export function createProtectionMeasurer(): Measurer<boolean> {
       .map(describeLaxSetting)
       .join('; ');
     const note =
-      lax === '' ? '[COMMITS_PROTECTED] no setting lets a commit skip the standby' : `[COMMITS_UNPROTECTED] ${lax}`;
+      lax === '' ? 'commits are protected: no setting lets a commit skip the standby' : `[COMMITS_UNPROTECTED] ${lax}`;
     if (note !== noted) log(note);
     noted = note;
     return lax === '';

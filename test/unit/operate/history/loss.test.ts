@@ -12,7 +12,7 @@ const off = (at: number): Line => [
   'db2',
   'cfha watcher: [COMMITS_UNPROTECTED] synchronous_commit is off for the server',
 ];
-const on = (at: number): Line => [at, 'db2', 'cfha watcher: [COMMITS_PROTECTED] synchronous_commit is on'];
+const on = (at: number): Line => [at, 'db2', 'cfha watcher: commits are protected: synchronous_commit is on'];
 const promoting = (loss: string): Line => [999, 'db2', ofAgent({ code: 'PROMOTING', position: '1', loss })];
 const sync = promoting('with every commit that was acknowledged');
 const unlocked: Line = [1100, 'db1', ofAgent({ code: 'UNLOCKED', evidence: sameHistoryPrefix })];

@@ -1,9 +1,5 @@
 import { expect, it } from '@jest/globals';
-import {
-  describeBackups,
-  findBackupWarnings,
-  listBackupResults,
-} from '../../../../status/judge/cluster/job-findings.ts';
+import { describeBackups, findBackupWarnings, listBackupResults } from '../../../../status/judge/nodes/job-findings.ts';
 import { aNodeView, aView } from '../../operate/pretend-view.ts';
 
 const now = new Date(1_764_050_000_000);

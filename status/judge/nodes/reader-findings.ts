@@ -4,7 +4,7 @@ import { isDelayInForce, getReplayDelaySeconds, isReader } from '../../../lib/pa
 import { isReplayOnTime } from '../../../lib/pacemaker/standbys.ts';
 import type { ProblemCode } from '../../../meta/status-problems.ts';
 import { act, downgradeToWarning, type Problem, type Warning } from '../finding.ts';
-import { needsOfflineNode } from './candidates.ts';
+import { needsOfflineNode } from '../cluster/candidates.ts';
 import { awaitsFencing } from '../fencing/failed-fencing.ts';
 
 /** What matters only for a promotion. */

@@ -9,7 +9,7 @@ import {
   readJobResult,
 } from '../../../meta/job-results.ts';
 import { act, type Problem, type Remedy, type Warning } from '../finding.ts';
-import { formatLocalTime } from './pause-text.ts';
+import { formatLocalTime } from '../cluster/pause-text.ts';
 
 /** Returns a problem for each node on which the last `cfha scan` has found damaged data. */
 export function findDamagedNodes(view: View): readonly Problem[] {
