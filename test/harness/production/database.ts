@@ -40,6 +40,9 @@ password_encryption = 'scram-sha-256'
 include_dir = 'conf.d'
 `;
 
+/** With the attributes that initdb gives, which the role keeps in a region. */
+const secondSuperuserSql = 'CREATE ROLE postgres SUPERUSER CREATEDB CREATEROLE REPLICATION BYPASSRLS LOGIN';
+
 /** Runs a script of psql as the superuser, and returns its output. The script starts in `database`. */
 export async function runScript(server: Instance, script: string, database = 'shop'): Promise<string> {
   const args = ['-XAtq', '-v', 'ON_ERROR_STOP=1', '-h', server.folder, '-U', 'postgres', '-d', database, '-f', '-'];
@@ -75,16 +78,7 @@ async function buildOriginal({ rig, major }: Stage, combination: Combination, na
   await startServer(server, quietSettings);
   try {
     if (combination.superuser !== 'postgres')
-      await must(rig, [
-        'createuser',
-        '-h',
-        folder,
-        '-U',
-        combination.superuser,
-        '--superuser',
-        '--replication',
-        'postgres',
-      ]);
+      await must(rig, ['psql', '-X', '-h', folder, '-U', combination.superuser, '-c', secondSuperuserSql, 'postgres']);
     const scripts = [base, ...combination.features.map(defineFeature)].map(({ create }) => create?.(site));
     await runScript(server, joinScripts(scripts), 'postgres');
   } finally {
