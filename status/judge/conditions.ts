@@ -110,9 +110,9 @@ export const failoverConditions: readonly Condition<Region, Problem>[] = [
   { name: 'nodes_fenceable', find: (region) => findFencingProblems(region.view, region), topic: deviceTestsTopic },
   { name: 'standbys_can_return', find: findProblemsOfServers, topic: serverTopic },
   { name: 'no_constraints_left', find: findLeftConstraints },
+  { name: 'scheduler_fails_over', find: findFailingForecasts, needs: ['forecast'] },
   ...configurationConditions,
   { name: 'timeline_records', find: findContradictingRecords, needs: ['primary'] },
-  { name: 'scheduler_fails_over', find: findFailingForecasts, needs: ['forecast'] },
   { name: 'application_measured', find: doubtUnmeasuredApplication, ...ofApplication },
 ];
 

@@ -1,12 +1,14 @@
 // Whether Pacemaker's scheduler would replace the primary, and move the addresses along. Pure.
 import { getNodeName } from '../../../lib/pacemaker/cib/region-view.ts';
 import { isServed, type Outcome } from '../../facts/forecast.ts';
-import { act, actIfLasting, type Problem } from '../finding.ts';
+import { configurationConditions } from '../configuration/conditions.ts';
+import { act, actIfLasting, type Problem, type Remedy } from '../finding.ts';
 import type { Region } from '../region.ts';
 
 const lossNames = { node: 'the loss of', server: 'a crash of PostgreSQL on' } as const;
 
-export function findFailingForecasts({ forecast, primary }: Region): readonly Problem[] {
+export function findFailingForecasts(region: Region): readonly Problem[] {
+  const { forecast, primary } = region;
   if (forecast === undefined) return [];
   if ('failure' in forecast) {
     const says = `Pacemaker's scheduler could not be asked: ${forecast.failure}`;
@@ -20,8 +22,17 @@ export function findFailingForecasts({ forecast, primary }: Region): readonly Pr
       node: one.successor,
       answer: 'no',
       says: `after ${lossNames[one.loss]} ${getNodeName(primary)}, Pacemaker would ${describeOutcome(one)} (crm_simulate)`,
-      todo: act(`remove the constraint, rule or option that holds ${one.successor} back; pcs config shows them all`),
+      todo: findRemedy(region, one),
     }));
+}
+
+/** The scheduler names no cause. A failed check of the configuration is the likely one. */
+function findRemedy(region: Region, { successor }: Outcome): Remedy {
+  const [violation] = configurationConditions.flatMap(({ find }) => find(region));
+  return (
+    violation?.todo ??
+    act(`remove the constraint, rule or option that holds ${successor} back; pcs config shows them all`)
+  );
 }
 
 function describeOutcome({ successor, primary, strandedAddresses }: Outcome): string {

@@ -123,7 +123,7 @@ async function compare(release: Release, seed: number): Promise<void> {
 async function judgeKnownShapes(release: Release): Promise<void> {
   const loose = recorded.replace(/<rsc_colocation [^>]*>/, '');
   assert.equal(await endsServed(release, loose, events[1] ?? ''), false);
-  assert.match(String(await askStatus(release, loose)), /no: after a crash .* promote db2 without 10.77.0.100/);
+  assert.match(String(await askStatus(release, loose)), /^no: after a crash .* promote db2 without 10.77.0.100/);
   const rule =
     '<rule id="r" score="-INFINITY"><expression id="e" attribute="postgresql-status" operation="ne" value="PRI"/></rule>';
   const sound = [
