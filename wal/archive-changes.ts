@@ -13,7 +13,7 @@ import { readArchiveMark, readSystemIdentifier, writeArchiveMark, type ArchiveMa
 import type { ServerWalState } from './required-wal.ts';
 import { readStandbyNotes, removeNoteFile, writeNoteFile } from './archive-contents/standby-notes.ts';
 import { getErrorCode } from '../lib/host/system-error.ts';
-import { ExpectedError } from './outcome.ts';
+import { ExpectedError, MissingMarkError } from './outcome.ts';
 import {
   formatWalPosition,
   lowestWalPosition,
@@ -149,7 +149,7 @@ function findExistingMark(directory: string): ArchiveMark | undefined {
   try {
     return readArchiveMark(nodeFileSystem, directory);
   } catch (error) {
-    if (error instanceof ExpectedError && error.message.includes('is no archive')) return undefined;
+    if (error instanceof MissingMarkError) return undefined;
     throw error;
   }
 }

@@ -14,3 +14,6 @@ export function formatError(error: unknown): string {
   if (error instanceof ExpectedError) return error.message;
   return describeSystemError(error) ?? `internal error: ${(error as Error).message.replaceAll('\n', ' ')}`;
 }
+
+/** The directory exists, and is no archive. */
+export class MissingMarkError extends ExpectedError {}

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { parseJson } from '../../lib/json.ts';
 import { readFirstBytes, readSmallText, replaceTextFile, type FileSystem } from '../disk.ts';
 import { getErrorCode } from '../../lib/host/system-error.ts';
-import { ExpectedError } from '../outcome.ts';
+import { ExpectedError, MissingMarkError } from '../outcome.ts';
 
 export type ArchiveMark = {
   /** PostgreSQL's system identifier. */
@@ -27,7 +27,7 @@ function readMarkText(disk: FileSystem, directory: string): string {
     if (getErrorCode(error) !== 'ENOENT') throw error;
     if (!disk.existsSync(directory))
       throw new ExpectedError(`the archive ${directory} does not exist (is it mounted?)`);
-    throw new ExpectedError(
+    throw new MissingMarkError(
       `${directory} is no archive, it has no ${markFileName}: is it mounted? to create a new archive, run cfha wal init once`,
     );
   }
