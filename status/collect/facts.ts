@@ -60,8 +60,8 @@ export async function collectStatusFacts(
     ...fencings,
     cib,
     votes,
-    // The scheduler comes last, so that it takes no processor time from the probes with their short limits.
-    forecast: await askScheduler(document, cib, createSimulator(exec)),
+    // The scheduler takes no processor time from the probes with their short limits, nor from a failover that begins.
+    forecast: Object.keys(silent).length > 0 ? undefined : await askScheduler(document, cib, createSimulator(exec)),
     silent: { ...own.silent, ...silent },
     measurements,
     steps: combineStepTimes(view, measurements),
