@@ -105,7 +105,7 @@ async function reachGoal<F>(goal: Goal<F>, facts: F, sideEffects: SideEffects<F>
     const result = await sideEffects.act(command);
     if (result !== undefined) return buildCommandFailedOutcome(goal, command, result.failed);
   }
-  const seen = await pollUntilReached(goal, sideEffects);
+  const seen = await pollUntilReached(goal, facts, sideEffects);
   return 'ended' in seen ? seen : { facts: seen.facts, executed: commands.length };
 }
 
@@ -115,6 +115,7 @@ async function reachGoal<F>(goal: Goal<F>, facts: F, sideEffects: SideEffects<F>
  */
 async function pollUntilReached<F>(
   goal: Goal<F>,
+  before: F,
   sideEffects: SideEffects<F>,
 ): Promise<{ facts: F } | UnfinishedOutcome> {
   const isOverdue = startTimeLimit(goal, sideEffects);
@@ -122,10 +123,16 @@ async function pollUntilReached<F>(
     if (sideEffects.shouldStop()) return { ended: 'interrupted', before: `"${goal.title}"` };
     const seen = await sideEffects.collectFacts();
     if ('facts' in seen && goal.lacks(seen.facts).length === 0) return seen;
-    if (isOverdue(seen)) return { ended: 'failed', report: await buildNotReachedMessage(goal, seen, sideEffects) };
+    const failures = listFailures(goal, seen, before);
+    if (failures.length > 0 || isOverdue(seen))
+      return { ended: 'failed', report: await buildNotReachedMessage(goal, { seen, failures }, sideEffects) };
     const reasons = 'lost' in seen ? [formatMessage(seen.lost).says] : describeLacks(goal, seen.facts);
     await sideEffects.wait(2, mergeNodeLines(reasons).join('; '));
   }
+}
+
+function listFailures<F>(goal: Goal<F>, seen: FactsOrLostNode<F>, before: F): readonly string[] {
+  return 'facts' in seen ? (goal.failures?.(seen.facts, before) ?? []) : [];
 }
 
 /** Returns a function that tells whether the goal's time is over. */
@@ -149,10 +156,15 @@ function buildCommandFailedOutcome(
 
 async function buildNotReachedMessage<F>(
   goal: Goal<F>,
-  seen: FactsOrLostNode<F>,
+  { seen, failures }: { readonly seen: FactsOrLostNode<F>; readonly failures: readonly string[] },
   sideEffects: SideEffects<F>,
 ): Promise<Message> {
   if ('lost' in seen) return seen.lost;
   const evidence = goal.withinSeconds === undefined ? '' : await sideEffects.clusterStatus();
-  return { code: 'NOT_REACHED', goal: goal.id, lacks: goal.lacks(seen.facts).join('; '), evidence };
+  return {
+    code: 'NOT_REACHED',
+    goal: goal.id,
+    lacks: (failures.length > 0 ? failures : goal.lacks(seen.facts)).join('; '),
+    evidence,
+  };
 }

@@ -46,6 +46,8 @@ export type Goal<F = Facts> = {
   readonly withinSeconds?: number;
   /** Returns the attribute `recovery` of each node. `withinSeconds` counts again whenever a recovery advances. */
   readonly recoveries?: (facts: F) => readonly (string | undefined)[];
+  /** Returns the failures that end the wait at once. `before`: the facts before the goal's commands. */
+  readonly failures?: (facts: F, before: F) => readonly string[];
 };
 
 /** Returns what the nodes lack, in the goal's plainest words; an empty list if the goal is reached. */

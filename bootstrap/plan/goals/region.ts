@@ -10,6 +10,7 @@ import type { Goal } from '../goal.ts';
 import { listNodeNames } from './nodes.ts';
 import { listReplicationRoleRepairs } from './data/databases.ts';
 import { findReaderProblems } from '../reader-health.ts';
+import { listFailedStarts } from '../failed-starts.ts';
 
 /** Returns the names of the resource's node attributes that show its health. */
 function buildAttributeNames({ cluster: { resources } }: RegionSpec) {
@@ -37,6 +38,7 @@ export function buildRegionHealthyGoal(context: RegionContext): Goal {
     id: 'region/healthy',
     title: `the region is healthy: a primary, every other node streams from it, the database answers at ${getClientAddress(context.spec)}`,
     withinSeconds: 180,
+    failures: (facts, before) => listFailedStarts(context.spec.cluster.resources.postgresql, facts, before),
     recoveries: (facts) => {
       const name = attributes.recovery.name(context.spec.cluster.resources.postgresql);
       return Object.values(findClusterFacts(facts)?.status.nodes ?? {}).map((node) =>

@@ -7,6 +7,7 @@ import { reachGoals } from '../../../../bootstrap/apply/goal-loop.ts';
 import { listSecrets } from '../../../../bootstrap/secrets.ts';
 import { endsTheSame } from '../killed-anywhere.ts';
 import { aContext, aSpec, PretendHosts, three } from '../pretend-hosts.ts';
+import { aNode } from '../../agent/pretend-region.ts';
 
 const run = (context: RegionContext, hosts: PretendHosts) => reachGoals(listGoals(context), hosts.facts, hosts);
 
@@ -29,6 +30,33 @@ describe('a region', () => {
     });
     const lacks = buildRegionHealthyGoal(context).lacks({ hosts: Object.fromEntries(hosts) });
     expect(lacks[0]).toBe('db1: the agent has failed: [SOCKETDIR_REQUIRED] socketdir must be set');
+  });
+
+  function withFailure(code: string, count: string, at: string): Facts {
+    const operation = `${context.spec.cluster.resources.postgresql}#start_0`;
+    const reboot = { [`fail-count-${operation}`]: count, [`last-failure-${operation}`]: at };
+    const nodes = { db1: aNode('db1', {}, { attributes: { reboot, forever: {} } }) };
+    const exitReasons = [{ node: 'db1', reason: `[${code}] the cause` }];
+    const hosts = Object.entries(whole.facts.hosts).map(([name, { cluster, ...host }]) => {
+      return [
+        name,
+        { ...host, cluster: cluster && { ...cluster, status: { ...cluster.status, nodes }, exitReasons } },
+      ] as const;
+    });
+    return { hosts: Object.fromEntries(hosts) };
+  }
+
+  it.each([
+    [0, 'a new failed start', ['SERVER_DIED', 'INFINITY', '200']],
+    [180, 'an earlier one', ['SERVER_DIED', 'INFINITY', '100']],
+    [180, 'one that may heal', ['LOCKED', 'INFINITY', '200']],
+    [180, 'a failed monitor', ['CANNOT_FOLLOW', '1', '200']],
+  ] as const)('is awaited for %d s after %s', async (seconds, _, [code, count, at]) => {
+    const hosts = new PretendHosts(context);
+    hosts.collectFacts = () => Promise.resolve({ facts: withFailure(code, count, at) });
+    const end = await reachGoals([buildRegionHealthyGoal(context)], withFailure(code, count, '100'), hosts);
+    expect(end).toMatchObject({ ended: 'failed', report: { lacks: expect.stringContaining('the cause') } });
+    expect(hosts.seconds()).toBe(seconds);
   });
 
   it('needs no command when it is made again', async () => {
