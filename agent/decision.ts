@@ -53,10 +53,11 @@ const minRemainingMs = 500;
  */
 export function waitOrFail(
   because: (snapshot: Snapshot, call: AgentCall) => Reason,
+  options: { readonly rereadsCib?: true } = {},
 ): (snapshot: Snapshot, call: AgentCall) => Decision {
   return function wait(snapshot, call) {
     return snapshot.remainingMs > minRemainingMs + pollMs
-      ? lookAgainAfter({ do: 'wait', ms: pollMs })
+      ? lookAgainAfter({ do: 'wait', ms: pollMs, ...options })
       : exit('generic', because(snapshot, call));
   };
 }

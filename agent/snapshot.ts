@@ -154,6 +154,8 @@ export type Snapshot = {
   readonly job?: RejoinJob | undefined;
   /** True if this action can start a background job: systemd runs on this node, and the action is not itself that job. */
   readonly background?: boolean;
+  /** True if this start is the background job, for which Pacemaker does not wait. */
+  readonly isJob?: boolean;
   /** The free and total space of the file system of pg_wal. Undefined: not queried. */
   readonly walDisk?: { readonly freeBytes: number; readonly bytes: number } | undefined;
   /** The rounds of an election: the texts of the files xlog_note.0, .1, … up to the first number that is missing. */

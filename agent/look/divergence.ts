@@ -60,6 +60,17 @@ export async function gatherDivergenceEvidence(context: PrimaryConnectionContext
   }
 }
 
+/** The only evidence for partly rewound data, which cannot be compared; undefined if a server answers at the primary's address. */
+export async function findSilentPrimary(context: PrimaryConnectionContext): Promise<DivergenceEvidence | undefined> {
+  try {
+    const other = await withPrimaryClient(context, (primary) => queryPrimaryHistory(context, primary));
+    return 'silent' in other ? { verdict: 'no primary', because: other.silent } : undefined;
+  } catch (error) {
+    if (error instanceof OperationalError) return { verdict: 'unknown', because: error.message };
+    throw error;
+  }
+}
+
 /**
  * Returns true if this node and the primary have the same system identifier. This comparison still works if the local WAL is damaged or
  * missing.

@@ -15,7 +15,7 @@ import { UnreadableSettings } from '../../lib/postgres/settings/config-files.ts'
 import { parseLsn, type Lsn } from '../../lib/postgres/wal/lsn.ts';
 import { listUnarchivedWal } from '../../lib/postgres/wal/unarchived.ts';
 import { readControlData } from './control-file.ts';
-import { gatherDivergenceEvidence } from './divergence.ts';
+import { findSilentPrimary, gatherDivergenceEvidence } from './divergence.ts';
 import { readFailedBackup } from '../records/failed-base-backup.ts';
 import { readRejoinJobState } from '../records/rejoin-job.ts';
 import { timeLeftMs, type ActionContext } from '../context.ts';
@@ -50,6 +50,7 @@ export async function readRejoinFacts(context: ActionContext, alive: boolean): P
   return {
     job,
     background: context.job !== true && hasSystemd(),
+    isJob: context.job === true,
     failedCopy: readFailedBackup(call.resource),
     rewinding: readStartedRewind(call),
     // The files are read as the path's owner, because a data directory on a newly mounted volume may still belong to root.
@@ -81,9 +82,7 @@ export async function addRejoinFacts(context: ActionContext, seen: Snapshot): Pr
  */
 export async function addStartFacts(context: ActionContext, seen: Snapshot): Promise<Snapshot> {
   if (context.action !== 'start' || seen.postmaster !== undefined || seen.job?.state === 'runs') return seen;
-  const evidence = needsDivergenceEvidence(context.action, seen, context.call)
-    ? await gatherDivergenceEvidence(limitComparison(context, seen))
-    : undefined;
+  const evidence = await gatherStartEvidence(context, seen);
   const snapshot = {
     ...seen,
     ...(evidence === undefined ? {} : { evidence }),
@@ -91,6 +90,12 @@ export async function addStartFacts(context: ActionContext, seen: Snapshot): Pro
     ...((await hasUnarchivedWal(seen, evidence, context)) ? { unarchivedWal: true as const } : {}),
   };
   return addBaseBackupFacts(snapshot, context);
+}
+
+async function gatherStartEvidence(context: ActionContext, seen: Snapshot): Promise<Snapshot['evidence']> {
+  if (needsDivergenceEvidence(context.action, seen, context.call))
+    return gatherDivergenceEvidence(limitComparison(context, seen));
+  return seen.rewinding === undefined ? undefined : findSilentPrimary(context);
 }
 
 /**

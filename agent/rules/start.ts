@@ -22,6 +22,7 @@ import { resetLogicalWait } from './sync/logical-wait.ts';
 import { dropLeftoverSlots } from './sync/slots.ts';
 import { formatRepModeConf } from './sync/sync-names.ts';
 import { readOwnDelaySeconds, recordReplayDelay } from './settings/replay-delay.ts';
+import { delaysPrimaryRecovery, watchPrimaryStep } from './rejoin/lost-primary.ts';
 
 /**
  * Returns the steps that write the files with which the server starts as a standby. `isolated`: the standby follows no primary. The order
@@ -140,7 +141,7 @@ export function finishStandbyStart(snapshot: Snapshot, call: AgentCall): Decisio
   const names = answer?.synchronousStandbyNames ?? '';
   if (names !== '') return exit('configured', { code: 'SYNC_NAMES_SET', names });
   const alone = setOwnAttribute(snapshot, call, { key: 'status', value: 'HS:alone' });
-  if (isWaitingForStream(snapshot)) return lookAgainAfter(...alone, { do: 'wait', ms: 500 });
+  if (isWaitingForStream(snapshot, call)) return lookAgainAfter(...alone, watchPrimaryStep);
   return exitAfter('success', [
     ...(answer === undefined ? [] : dropLeftoverSlots(answer, { snapshot, call }).steps),
     ...removeReplacedData(snapshot),
@@ -167,7 +168,8 @@ function hasReplacedData({ copy, background }: Snapshot): boolean {
  * Returns true while the start must wait for the cloned standby to stream. The old data are removed only when the standby streams. Returns
  * false shortly before the deadline.
  */
-function isWaitingForStream(snapshot: Snapshot): boolean {
+function isWaitingForStream(snapshot: Snapshot, call: AgentCall): boolean {
+  if (delaysPrimaryRecovery({ snapshot, call })) return false;
   return hasReplacedData(snapshot) && getServerStatus(snapshot)?.walReceiver !== true && snapshot.remainingMs > 1000;
 }
 

@@ -30,6 +30,7 @@ import {
   recordRecovery,
 } from './progress.ts';
 import { hasReadyStandby } from './ready-standby.ts';
+import { delaysPrimaryRecovery, hasWorkingPrimary } from '../rejoin/lost-primary.ts';
 
 /** Returns the decision of an action. `decideByTable` decides unless a recovery runs or has just ended. */
 export function followRecovery(action: string, context: RuleArguments, decideByTable: () => Decision): Decision {
@@ -91,10 +92,14 @@ function removeObstacle({ purpose }: Awaited, { snapshot, call }: RuleArguments)
     : restartWithoutArchive('start', snapshot, call);
 }
 
-/** A start or promotion uses its whole time. A monitor ends once it has seen an advance, because it blocks other actions on this node. */
+/**
+ * A start or promotion uses its whole time, unless a lost primary waits for that start. A monitor ends once it has seen an advance, because
+ * it blocks other actions on this node.
+ */
 function mayLeaveToNextAction({ action }: Awaited, context: RuleArguments): boolean {
   if (!isAdvancing(context.snapshot, context.call)) return false;
-  return isTimeUp(context) || (action === 'monitor' && isLongRecovery(context));
+  const isBlocking = action === 'monitor' || (action === 'start' && delaysPrimaryRecovery(context));
+  return isTimeUp(context) || (isBlocking && isLongRecovery(context));
 }
 
 function isLongRecovery(context: RuleArguments): boolean {
@@ -115,12 +120,16 @@ function leaveToNextAction({ action, purpose }: Awaited, context: RuleArguments)
   return exitAfter(code, [...record, ...score], { code: 'RECOVERING', purpose });
 }
 
+/** The primary, or the standby that could take over, may be lost during a wait. */
+function dependsOnPeer(awaited: Awaited, context: RuleArguments): boolean {
+  return (awaited.action === 'start' && hasWorkingPrimary(context.snapshot)) || prefersFailover(awaited, context);
+}
+
 function keepWaiting(awaited: Awaited, context: RuleArguments): Decision {
   const { purpose } = awaited;
   const { snapshot } = context;
   const record = isLongRecovery(context) ? recordRecovery(purpose, context) : [];
-  // The standby that could take over may be lost during this wait.
-  if (isLongRecovery(context) && prefersFailover(awaited, context))
+  if (isLongRecovery(context) && dependsOnPeer(awaited, context))
     return lookAgainAfter(...record, { do: 'wait', ms: 1000, rereadsCib: true });
   // After a second, a failed write is repeated with another value. The loop would end the action for the same step.
   const wait: Step = { do: 'wait', ms: record.length > 0 ? 1000 : 200 };

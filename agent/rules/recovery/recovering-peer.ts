@@ -7,6 +7,7 @@ import { hasRogueData } from '../election/timeline-record.ts';
 import { isEligibleDataStatus } from '../sync/standby-record.ts';
 import { isNodeRecovering, isTimeUp } from './progress.ts';
 import { listElectionPeers } from '../readers.ts';
+import { hasWorkingPrimary } from '../rejoin/lost-primary.ts';
 
 /**
  * Returns a recovering node that may have commits which this node lacks, so that an election must wait. The last primary and a
@@ -28,6 +29,11 @@ export function findRecoveringRival(context: RuleArguments): string | undefined 
 export function mustAwaitPrimary(context: RuleArguments): boolean {
   const { snapshot } = context;
   const primary = findPromotedNode(snapshot);
-  if (primary === undefined || !isNodeRecovering(primary, context) || isTimeUp(context)) return false;
+  if (primary === undefined || !hasWorkingPrimary(snapshot)) return false;
+  return isNodeRecovering(primary, context) && !isTimeUp(context) && needsPrimary(context);
+}
+
+function needsPrimary(context: RuleArguments): boolean {
+  const { snapshot } = context;
   return snapshot.lock || hasRogueData(context) || (snapshot.rewinding ?? snapshot.missing) !== undefined;
 }

@@ -2,7 +2,7 @@
 // if the parameter rejoin or an administrator allows that repair. The start then rewinds or clones the data (rejoin.ts).
 import { isReplicated, type AgentCall } from '../../invocation.ts';
 import type { Reason } from '../../reasons.ts';
-import { getServerStatus, hasPromotedNode, type Snapshot } from '../../snapshot.ts';
+import { getServerStatus, type Snapshot } from '../../snapshot.ts';
 import { readAttribute } from '../attributes.ts';
 import { describeEvidence } from './divergence.ts';
 import {
@@ -13,6 +13,7 @@ import {
   chooseRejoinMethod,
 } from './rejoin.ts';
 import { holdsReplayBack } from '../settings/replay-delay.ts';
+import { hasWorkingPrimary } from './lost-primary.ts';
 
 /**
  * Returns true if this node must compare its data with the primary's: this standby does not stream, and a rejoin is allowed.
@@ -50,7 +51,7 @@ function awaitsPromotionNotification(snapshot: Snapshot, call: AgentCall): boole
 function isRecordedAsNotStreaming(snapshot: Snapshot, call: AgentCall): boolean {
   const own = (key: 'dataStatus' | 'status') => readAttribute(snapshot, call, { node: call.node, key });
   const answer = getServerStatus(snapshot);
-  if (answer?.inRecovery !== true || !hasPromotedNode(snapshot)) return false;
+  if (answer?.inRecovery !== true || !hasWorkingPrimary(snapshot)) return false;
   if (own('dataStatus')?.startsWith('STARTUP|') === true) return true;
   return !answer.walReceiver && own('dataStatus') === 'DISCONNECT' && own('status') === 'HS:alone';
 }

@@ -1,13 +1,14 @@
 // Decides how a former primary starts, that is, a node with the file PGSQL.lock. The decision depends on a comparison of its data with the
 // primary's. docs/decisions/0007. rejoin.ts has already handled diverged data and data with another system identifier.
 import type { AgentCall } from '../../invocation.ts';
-import { exitAfter, lookAgainAfter, waitOrFail, type Decision } from '../../decision.ts';
+import { exit, exitAfter, lookAgainAfter, waitOrFail, type Decision, type RuleArguments } from '../../decision.ts';
 import type { Reason } from '../../reasons.ts';
-import { hasPromotedNode, type Snapshot } from '../../snapshot.ts';
+import { type Snapshot } from '../../snapshot.ts';
 import type { Step } from '../../steps.ts';
 import { setOwnAttribute } from '../attributes.ts';
 import { hasRogueData, recordStartedPromotionTimeline } from '../election/timeline-record.ts';
 import { describeEvidence, formatEvidenceAttribute, type DivergenceEvidence } from './divergence.ts';
+import { awaitPrimaryAnswer, delaysPrimaryRecovery } from './lost-primary.ts';
 
 const removeLockStep: Step = { do: 'remove file', file: 'PGSQL.lock' };
 
@@ -25,36 +26,43 @@ export function startFormerPrimary(
     because: { code: 'UNLOCKED', evidence: describeEvidence(evidence) },
   };
   const record = setOwnAttribute(snapshot, call, { key: 'evidence', value: formatEvidenceAttribute(evidence) });
+  const uncompared = isolateRogue([...before, ...start], { snapshot, call }) ?? unlocked;
+  const locked = buildLockedStartReason(evidence, call);
   switch (evidence.verdict) {
     case 'same history':
       return unlocked;
     case 'no primary':
-      if (hasRogueData({ snapshot, call }) && !hasPromotedNode(snapshot))
-        return {
-          ...lookAgainAfter(...before, ...isolateStart(start)),
-          because: { code: 'ISOLATED' },
-        };
-      // No primary answers at master_ip. If a node is promoted, the virtual IP may move there soon, so the start waits. If no node is
-      // promoted, this node starts and takes part in the election. That is safe, because a later promotion of another node prevents this
-      // node's promotion. That node then has a higher timeline, or has set this node's `data-status` to DISCONNECT (timeline-record.ts,
-      // eligibility.ts).
-      return hasPromotedNode(snapshot)
-        ? waitOrFail(() => buildLockedStartReason(evidence, call))(snapshot, call)
-        : unlocked;
+      // No primary answers at master_ip. If there is none to wait for, this node starts and takes part in the election. That is safe,
+      // because a later promotion of another node prevents this node's promotion. That node then has a higher timeline, or has set this
+      // node's `data-status` to DISCONNECT (timeline-record.ts, eligibility.ts).
+      return awaitPrimaryAnswer(locked, { snapshot, call }) ?? uncompared;
     default:
-      // `passing`: the comparison has failed for a transient reason, so the start waits and compares again.
-      return evidence.verdict === 'unknown' && evidence.passing === true
-        ? waitOrFail(() => buildLockedStartReason(evidence, call))(snapshot, call)
-        : exitAfter('generic', [...before, ...record], buildLockedStartReason(evidence, call));
+      return isPassing(evidence)
+        ? compareAgain(locked, { snapshot, call })
+        : exitAfter('generic', [...before, ...record], locked);
   }
 }
 
+const isPassing = (evidence: DivergenceEvidence): boolean =>
+  evidence.verdict === 'unknown' && evidence.passing === true;
+
+/** The rule after a transient failure of the comparison. The primary may be outside this cluster. */
+function compareAgain(because: Reason, context: RuleArguments): Decision {
+  const retry = waitOrFail(() => because, { rereadsCib: true });
+  return (
+    awaitPrimaryAnswer(because, context) ??
+    (delaysPrimaryRecovery(context) ? exit('generic', because) : retry(context.snapshot, context.call))
+  );
+}
+
 /**
- * Changes the step `start server` so that the standby follows no primary. A standby that streamed from a later primary without a comparison
+ * Starts a rogue so that it follows no primary; undefined for other nodes. A standby that streamed from a later primary without a comparison
  * could mix two histories, because two different timelines can have the same number.
  */
-function isolateStart(start: readonly Step[]): readonly Step[] {
-  return start.map((step) => (step.do === 'start server' ? { ...step, isolated: true } : step));
+function isolateRogue(steps: readonly Step[], context: RuleArguments): Decision | undefined {
+  if (!hasRogueData(context)) return undefined;
+  const isolated = steps.map((step): Step => (step.do === 'start server' ? { ...step, isolated: true } : step));
+  return { ...lookAgainAfter(...isolated), because: { code: 'ISOLATED' } };
 }
 
 function buildLockedStartReason(evidence: DivergenceEvidence, call: AgentCall): Reason {

@@ -5,8 +5,8 @@ import { exit, exitAfter, lookAgainAfter, type Decision, type Rule } from '../..
 import type { Snapshot } from '../../snapshot.ts';
 import type { Step } from '../../steps.ts';
 import { banThisNode } from '../promotion-score.ts';
+import { delaysPrimaryRecovery, watchPrimaryStep } from './lost-primary.ts';
 
-const pollMs = 300;
 /**
  * How long a start waits for the background job. Most rewinds finish in this time. A longer wait would delay Pacemaker's actions on other
  * nodes.
@@ -55,8 +55,8 @@ function calculateActionStartMs({ nowMs, remainingMs }: Snapshot, call: AgentCal
  */
 function awaitRejoinJob(snapshot: Snapshot, call: AgentCall): Decision {
   const waitMs = Math.min(maxJobWaitMs, call.timeoutMs / 3);
-  return snapshot.nowMs - calculateActionStartMs(snapshot, call) < waitMs
-    ? lookAgainAfter({ do: 'wait', ms: pollMs })
+  return snapshot.nowMs - calculateActionStartMs(snapshot, call) < waitMs && !delaysPrimaryRecovery({ snapshot, call })
+    ? lookAgainAfter(watchPrimaryStep)
     : exitAfter('success', banThisNode({ snapshot, call }), { code: 'REJOINING' });
 }
 

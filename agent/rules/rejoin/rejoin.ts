@@ -2,7 +2,7 @@
 import type { RejoinMethod } from '../../../meta/parameter-types.ts';
 import { findBaseBackupObstacle } from '../../../lib/postgres/data/disk-space.ts';
 import type { AgentCall } from '../../invocation.ts';
-import { exit, exitAfter, lookAgainAfter, waitOrFail, type RuleArguments, type Decision } from '../../decision.ts';
+import { exit, exitAfter, lookAgainAfter, type RuleArguments, type Decision } from '../../decision.ts';
 import type { Reason } from '../../reasons.ts';
 import { findPromotedNode, hasPromotedNode, type Snapshot } from '../../snapshot.ts';
 import type { Step } from '../../steps.ts';
@@ -16,6 +16,7 @@ import {
   formatEvidenceAttribute,
   type DivergenceEvidence,
 } from './divergence.ts';
+import { awaitPrimaryAnswer } from './lost-primary.ts';
 
 type DivergedEvidence = Extract<DivergenceEvidence, { verdict: 'diverged' }>;
 
@@ -230,7 +231,7 @@ function resumeRewind(folder: string, { snapshot, call }: RuleArguments): Decisi
   const { rewound, noRewind } = snapshot.preservedWal ?? {};
   if (rewound === true) return lookAgainAfter({ do: 'remove file', file: 'rejoin' });
   if (methods.includes('rewind') && (noRewind === undefined || !methods.includes('clone')))
-    return { ...lookAgainAfter({ do: 'rewind', folder }), otherwise: buildRewindFailure(noRewind) };
+    return rewindIfPrimaryAnswers(folder, { snapshot, call });
   if (methods.includes('clone'))
     return cloneNode(
       [],
@@ -241,6 +242,14 @@ function resumeRewind(folder: string, { snapshot, call }: RuleArguments): Decisi
       },
     );
   return exit('generic', { code: 'REWIND_UNFINISHED', folder });
+}
+
+function rewindIfPrimaryAnswers(folder: string, context: RuleArguments): Decision {
+  const { evidence, preservedWal } = context.snapshot;
+  if (evidence?.verdict !== 'no primary')
+    return { ...lookAgainAfter({ do: 'rewind', folder }), otherwise: buildRewindFailure(preservedWal?.noRewind) };
+  const { because } = buildRewindFailure(describeEvidence(evidence));
+  return awaitPrimaryAnswer(because, context) ?? exit('generic', because);
 }
 
 /**
@@ -287,8 +296,7 @@ function cloneNode(preserveSteps: readonly Step[], why: string, { snapshot, call
   if (again !== undefined) return again;
   const source = getBaseBackupFacts(snapshot);
   const because: Reason = { code: 'CLONE_REFUSED', why, because: findBackupSourceObstacle(source) ?? '' };
-  if ('unknown' in source)
-    return hasPromotedNode(snapshot) ? waitOrFail(() => because)(snapshot, call) : exit('generic', because);
+  if ('unknown' in source) return awaitPrimaryAnswer(because, { snapshot, call }) ?? exit('generic', because);
   if (findBackupSourceObstacle(source) !== undefined) return exit('generic', because);
   return {
     // The last step deletes the administrator's request, because it was for this base backup only.

@@ -8,6 +8,7 @@ import {
   listOperations,
   findInstanceRole,
   findPendingOperation,
+  hasFailed,
   isMonitored,
   type InstanceRole,
 } from './operations.ts';
@@ -37,6 +38,8 @@ export type ClusterNode = {
   readonly isStarting?: true;
   /** True from the instance's promotion until its first monitor. */
   readonly isJustPromoted?: true;
+  /** True from a failure of the instance until its next successful operation, such as the stop. */
+  readonly isFailing?: true;
   /** Set if the node is never promoted and never synchronous. */
   readonly reader?: Reader | undefined;
 };
@@ -125,8 +128,12 @@ function readClusterNode(node: Element, state: Element | undefined, resource: st
   };
 }
 
-function readInstanceProgress(state: Element, resource: string): Pick<ClusterNode, 'isStarting' | 'isJustPromoted'> {
+function readInstanceProgress(
+  state: Element,
+  resource: string,
+): Pick<ClusterNode, 'isStarting' | 'isJustPromoted' | 'isFailing'> {
   if (findPendingOperation(state, resource) === 'start') return { isStarting: true };
+  if (hasFailed(state, resource, ['0', '7', '8'])) return { isFailing: true };
   const operations = listOperations(state, resource);
   return findInstanceRole(operations) === 'Promoted' && !isMonitored(operations) ? { isJustPromoted: true } : {};
 }

@@ -50,7 +50,12 @@ export function parseLastCommonCheckpoint({ code, stdout, stderr }: Result): {
  * looks for error messages of libpq and of the operating system, in the C locale.
  */
 export function isTransientFailure({ stderr, failure }: Result): boolean {
-  return failure !== undefined || /could not connect|connection to server|server closed|No space left/i.test(stderr);
+  return (
+    failure !== undefined ||
+    /could not connect|connection to server|server closed|terminating connection|SSL SYSCALL|SSL connection has been closed|No space left/i.test(
+      stderr,
+    )
+  );
 }
 
 /** Returns the segment of the local pg_wal that a failed pg_rewind has missed; undefined after any other result. */

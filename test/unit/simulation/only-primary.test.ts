@@ -14,3 +14,12 @@ it.each(['sync', 'async'] as const)(
     expect(after?.seconds).toBeLessThan(130);
   },
 );
+
+it.each(['sync', 'async'] as const)('%s: the start of the former primary does not delay that restart', (mode) => {
+  const first: Fault = { at: 60_000, kind: 'postmaster killed', node: 'the primary' };
+  const start = play({ mode, nodes: 2, faults: [first] })('has start done').find(({ seconds }) => seconds > 60);
+  const seconds = start?.seconds ?? NaN;
+  const faults = [first, { ...first, at: Math.round(seconds * 1000) - 100 }];
+  const next = play({ mode, nodes: 2, faults })(serves).find((event) => event.seconds > seconds);
+  expect(next?.seconds).toBeLessThan(seconds + 20);
+});

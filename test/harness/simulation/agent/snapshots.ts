@@ -65,7 +65,13 @@ export function sessionOf(world: World, node: Node): StatusQueryResult | undefin
 }
 
 export function clusterOf(world: World, node: Node): Cluster {
-  return { nodes: node.copy.nodes, quorate: isQuorate(world, node), fencing: true };
+  const nodes = { ...node.copy.nodes };
+  for (const other of world.nodes) {
+    const known = nodes[other.name];
+    if (other.lrm.failed && known?.online === true && connected(world, node, other))
+      nodes[other.name] = { ...known, isFailing: true };
+  }
+  return { nodes, quorate: isQuorate(world, node), fencing: true };
 }
 
 /** Without the cluster and the session, which take their own time. */

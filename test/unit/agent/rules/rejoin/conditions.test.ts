@@ -187,7 +187,7 @@ describe('a rejoin in the background', () => {
       const remainingMs = timeout - Math.min(3000, timeout / 10) - ms;
       return rule({ ...snapshot, job: { state: 'runs' }, remainingMs }, waiting);
     };
-    const pause = lookAgainAfter({ do: 'wait', ms: 300 });
+    const pause = lookAgainAfter({ do: 'wait', ms: 500, rereadsCib: true });
     expect([at(9999), at(10_000).because]).toEqual([pause, { code: 'REJOINING' }]);
     expect([at(5999, 18_000), at(6000, 18_000).then]).toEqual([pause, 'success']);
     expect(rule(snapshot, call).then).toBe('generic');

@@ -18,6 +18,12 @@ const cib = (states: string) => `<cib have-quorum="1"><configuration><nodes>
 const read = (stdout: string) => parseCluster({ code: 0, stdout, stderr: '' }, 'pg');
 
 describe('the CIB', () => {
+  it('shows a reported failure of a primary until its stop', () => {
+    const after = (last: string) => read(cib(state('DB1', operations(operation(9, 'monitor', 8) + last)))).nodes['db1'];
+    expect(after(operation(10, 'asyncmon', 1))).toMatchObject({ role: 'Promoted', isFailing: true });
+    expect(after(operation(10, 'asyncmon', 1) + operation(11, 'stop', 0))?.isFailing).toBeUndefined();
+  });
+
   it('tells nodes, attributes of both lifetimes and roles', () => {
     const history = operations(operation(9, 'promote', 0) + operation(7, 'start', 0) + operation(3, 'monitor', 7));
     const cluster = read(cib(state('DB1', history) + state('db2', transient)));
