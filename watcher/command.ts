@@ -72,7 +72,7 @@ export async function runWatcher(
     // Measurements also serve a region that has returned to the pgsql agent. The actors check the agent before they move anything.
     publishMeasurements(
       { ...context, readRegion: followRegion, readOverheardCib },
-      { measurers: [...createMeasurers(), workMeasurer], actors: createActors(context.readRegion) },
+      { measurers: [...createMeasurers(), workMeasurer], actors: createActors(context.readRegion, reportOnly) },
       watcherDirectory,
     ),
   ]);

@@ -1,11 +1,19 @@
 // Everything that the watcher changes at intervals. What it does at an event, such as a crash, has a loop of its own in command.ts.
 import type { Actor } from '../actor.ts';
 import type { WatcherContext } from '../region.ts';
+import { createCopyTask } from './address/copy-task.ts';
+import { createCutTask } from './address/cut-task.ts';
 import { fitnessMarker } from './fitness-mark.ts';
 import { createReadersTask } from './placement/readers-task.ts';
 import { createReturnTask } from './placement/return-task.ts';
 
 /** `readRegion` must refuse a region whose agent is not cfpgsql. */
-export function createActors(readRegion: WatcherContext['readRegion']): readonly Actor[] {
-  return [createReadersTask(readRegion), createReturnTask(), fitnessMarker];
+export function createActors(readRegion: WatcherContext['readRegion'], reportOnly: boolean): readonly Actor[] {
+  return [
+    createReadersTask(readRegion),
+    createReturnTask(),
+    fitnessMarker,
+    createCopyTask(readRegion),
+    createCutTask(readRegion, !reportOnly),
+  ];
 }

@@ -10,6 +10,7 @@ import { longRecoveryCases } from './cases/long-recovery.ts';
 import { plannedChangeCases } from './cases/planned-changes.ts';
 import { realCauseCases } from './cases/real-causes.ts';
 import { stallCases } from './cases/stalls.ts';
+import { virtualIpCases } from './cases/virtual-ip.ts';
 import { watchdogCases } from './cases/watchdog.ts';
 import { fenceDeviceCases } from './cases/fencing/devices.ts';
 import { lostHostCases } from './cases/fencing/lost-host.ts';
@@ -26,6 +27,7 @@ const knownCases: readonly RegionCase[] = [
   ...hungStorageCases,
   ...readinessCases,
   ...stallCases,
+  ...virtualIpCases,
   ...watchdogCases,
 ];
 
