@@ -20,7 +20,11 @@ type VipSearchInput = {
  * agent ocf:heartbeat:pgsql calls the clients' address vip-master and the standbys' address vip-rep.
  */
 export function findClientVip({ resources, constraints, database, masterIp }: VipSearchInput): VirtualIp | undefined {
-  const all = listVirtualIps(resources, []);
+  const listed = listVirtualIps(resources, []);
+  // An address of `vip.more` has the id of the main one, with a number.
+  const isFurther = ({ id }: VirtualIp): boolean =>
+    /-\d+$/.test(id) && listed.some((main) => main.id === id.replace(/-\d+$/, ''));
+  const all = listed.filter((one) => !isFurther(one));
   const withPrimary = new Set(
     children(constraints, 'rsc_colocation').flatMap((one) => listColocatedWithPrimary(one.attributes, database)),
   );

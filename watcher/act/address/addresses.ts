@@ -36,10 +36,9 @@ export function listRegionAddresses({ cib, view }: Region): readonly RegionAddre
   });
 }
 
-/** Returns the resource of `vip.address`. `view.vip` may be one of `vip.more`, whose id is that resource's id with a number. */
+/** Returns the resource of `vip.address`. */
 export function findMainAddress(region: Region): RegionAddress | undefined {
-  const [all, named] = [listRegionAddresses(region), region.view.vip?.id ?? ''];
-  return all.find(({ id }) => id === named.replace(/-\d+$/, '')) ?? all.find(({ id }) => id === named);
+  return listRegionAddresses(region).find(({ id }) => id === region.view.vip?.id);
 }
 
 export function isAddressRunning({ cib }: Region, { id }: RegionAddress): boolean {
