@@ -20,7 +20,7 @@ export const watcherDeclaration = declareCommand({
       'ID of the PostgreSQL resource; with this option the watcher also answers Pacemaker’s monitors of a healthy server',
     ),
     'report-only': declareSwitch(
-      'Kill no frozen server, and skip no fencing delay. The other tasks still act, and so does a given --storage-limit',
+      'Kill no server that is frozen or cut off from its clients, and skip no fencing delay. The other tasks still act, and so does a given --storage-limit',
     ),
     'power-on': declareSwitch('Switch a machine on after its fencing, for fence devices with pcmk_reboot_action=off'),
     'storage-limit': {

@@ -12,7 +12,11 @@ import {
   type Servers,
 } from './members.ts';
 
-export const findUnreachableStandbys = compareWithPrimary(reachTopic, ({ node, port, silent }, primary) => {
+export function findUnreachableStandbys(servers: Servers): readonly Problem[] {
+  return [...findClosedPorts(servers), ...findCutOffStandbys(servers)];
+}
+
+const findClosedPorts = compareWithPrimary(reachTopic, ({ node, port, silent }, primary) => {
   const error = getOwn(primary.silent, node);
   // If the primary does not answer at its node's address either, the cluster's network is not meant for PostgreSQL.
   if (error === undefined || getOwn(silent, primary.node) !== undefined) return [];
@@ -75,6 +79,23 @@ export function doubtAddress(servers: Servers): readonly Problem[] {
   return [
     doubtWriting(`no other node reaches ${first.owner} at ${first.ip} (${first.error})`, adviseOnNetwork(servers)),
   ];
+}
+
+/** If one node reaches the virtual IP, the fault is on the side of those that do not. */
+function findCutOffStandbys(servers: Servers): readonly Problem[] {
+  const reports = listAddressReports(servers);
+  if (reports.every(({ error }) => error !== undefined)) return [];
+  return reports.flatMap(({ node, ip, error }): Problem | [] => {
+    if (error === undefined) return [];
+    const todo = act(`check the network and the firewall between ${node} and the clients`);
+    return {
+      code: 'PROMOTION_BLOCKED',
+      node,
+      answer: 'no',
+      says: `${node} does not reach ${ip} (${error}), unlike another node`,
+      todo,
+    };
+  });
 }
 
 type LoginFailure = NonNullable<ReplicationLogin['failure']> & Readonly<Record<'standby' | 'primary', string>>;
