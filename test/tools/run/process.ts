@@ -63,7 +63,8 @@ export async function mustRunNode(...args: readonly string[]): Promise<readonly 
 function exitCode(child: ChildProcess): Promise<number> {
   return new Promise((resolve) => {
     child.once('error', () => resolve(127));
-    child.once('exit', () => setTimeout(() => destroyStreams(child), 2000).unref());
+    // In a starved process the timer is due before the last output is read, so one more poll comes first.
+    child.once('exit', () => setTimeout(() => setImmediate(destroyStreams, child), 2000).unref());
     child.once('close', (code, signal) => resolve(code ?? (signal === null ? 1 : 128)));
   });
 }
