@@ -54,6 +54,10 @@ async function ensureAdmin(layout: Layout): Promise<void> {
       adminNs,
     ]);
   }
+  // A port that has left the bridge must be silent. By default it answers ARP for the bridge's address, and asks for routers.
+  const silence =
+    'cd /proc/sys/net; echo 1 >ipv4/conf/all/arp_ignore; [ ! -d ipv6 ] || echo 0 >ipv6/conf/default/router_solicitations';
+  await must('ip', ['netns', 'exec', switchNs, 'sh', '-ec', silence]);
   await must('ip', ['-n', switchNs, 'link', 'set', 'admin', 'master', 'br0', 'up']);
   await addAddresses(adminNs, 'eth0', adminAddress);
   await must('ip', ['-n', adminNs, 'link', 'set', 'eth0', 'up']);

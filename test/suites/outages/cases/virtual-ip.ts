@@ -142,6 +142,8 @@ const inTurn =
       const [primary = ''] = (await untilHealthy(stage, 180)).promoted;
       await sleep(6000); // the watchers read the CIB again
       await play({ stage, primary, standby: stage.otherThan(primary) }).finally(() => showWatchers(stage));
+      // The fence device is in the clients' network, so its monitor may have failed meanwhile.
+      await shell(stage, stage.otherThan(primary), 'sleep 10; pcs stonith cleanup fencing');
     }
     await untilHealthy(stage, 180);
   };
@@ -163,7 +165,7 @@ export const virtualIpCases: readonly RegionCase[] = [
     ...common,
     name: 'virtual IP: an asynchronous primary is replaced, and fenced if its handover is stuck',
     mode: 'async',
-    play: inTurn([loseCarrier, takeDeviceDown(true)]),
+    play: inTurn([cutIdlePrimary, takeDeviceDown(true)]),
   },
   {
     ...common,
