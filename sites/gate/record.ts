@@ -13,6 +13,11 @@ export function isGateOpen(text: string | undefined, nowMs: number): boolean {
   return nowMs < parseOpenUntilMs(text);
 }
 
+/** Whether the gate is open, and closes by itself. */
+export function isGateLeased(text: string | undefined, nowMs: number): boolean {
+  return isGateOpen(text, nowMs) && Number.isFinite(parseOpenUntilMs(text));
+}
+
 export function parseOpenUntilMs(text: string | undefined): number {
   const record = parseJson(text) as Partial<Record<keyof GateRecord, unknown>> | null | undefined;
   if (record?.open !== true) return 0;

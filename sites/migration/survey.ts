@@ -13,7 +13,7 @@ import {
 } from '../config/import-sysconfig.ts';
 import { configFile } from '../config/site-name.ts';
 import { getOtherSiteSpec, type Site } from '../config/site.ts';
-import { gateRecordFile, isGateOpen } from '../gate/record.ts';
+import { gateRecordFile, isGateLeased } from '../gate/record.ts';
 import { hasEnoughWitnessAnswers } from '../lease/majority.ts';
 import { jobsByScriptName } from '../paths.ts';
 import type { Facts } from '../rules/facts.ts';
@@ -75,8 +75,7 @@ function isControlledByWatch({ server, gate, reports, state, needsConfirmation }
   if (needsConfirmation === true) return true;
   if (reports === undefined) return server !== 'primary' || gate === 'open';
   if (server !== 'primary') return state.followed > 0 && state.followed === reports.other?.epoch;
-  const record = readText(gateRecordFile);
-  return isGateOpen(record, monotonicMs()) && !isGateOpen(record, Infinity);
+  return isGateLeased(readText(gateRecordFile), monotonicMs());
 }
 
 /** Whether PostgreSQL's service is enabled at boot on the first site, or disabled on the second. cfha needs the opposite. */

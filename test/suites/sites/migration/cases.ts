@@ -63,18 +63,22 @@ async function expectRefusals(pair: Pair): Promise<void> {
   await writeStartConf(pair, 'manual');
 }
 
-/** A script that has started before the migration could still promote the second site, so cfha must not start before that script ends. */
-async function migrateWhileScriptRuns(pair: Pair): Promise<void> {
+/** Keeps a script running until the unit test-hold stops. A migration waits for that script in its first step. */
+async function holdScript(pair: Pair): Promise<void> {
   await pair.sh('db2', `systemd-run -q --collect --unit test-hold flock ${scriptLock} sleep 600`);
   const isHeld = () =>
     holds(pair, 'db2', `pgrep -f '^flock ${scriptLock} true' && sleep 1 && pgrep -f '^flock ${scriptLock} true'`);
   await waitUntil('a script waits', isHeld, 30);
+}
+
+const untilScriptsSetAside = (pair: Pair) =>
+  waitUntil('the scripts are set aside', () => holds(pair, 'db2', '! test -e /usr/libexec/pgsql-replication.sh'), 60);
+
+/** A script that has started before the migration could still promote the second site, so cfha must not start before that script ends. */
+async function migrateWhileScriptRuns(pair: Pair): Promise<void> {
+  await holdScript(pair);
   const hold = async (): Promise<void> => {
-    await waitUntil(
-      'the scripts are set aside',
-      () => holds(pair, 'db2', '! test -e /usr/libexec/pgsql-replication.sh'),
-      60,
-    );
+    await untilScriptsSetAside(pair);
     await staysWhile(
       'cfha waits',
       () => holds(pair, 'db1', '! nft list table inet cfha_global'),
@@ -91,9 +95,12 @@ async function migrateWithInterruption(pair: Pair): Promise<void> {
   // Without a majority of the witnesses, the step of the first site cannot end.
   const setVoters = (verb: string) =>
     Promise.all(['db4', 'db5'].map((node) => pair.sh(node, `systemctl ${verb} cfha-global-keeper`)));
+  await holdScript(pair);
   await pair.sh('db2', 'systemd-run -q --collect --unit test-migrate cfha sites migrate --yes');
-  await waitUntil('the first site has a gate', () => holds(pair, 'db1', 'nft list table inet cfha_global'), 60);
+  await untilScriptsSetAside(pair);
   await setVoters('stop');
+  await pair.sh('db2', 'systemctl stop test-hold');
+  await waitUntil('the first site has a gate', () => holds(pair, 'db1', 'nft list table inet cfha_global'), 60);
   await pair.sh('db2', 'systemctl kill -s KILL test-migrate');
   await isRefused(pair, {
     node: 'db2',
