@@ -4,7 +4,7 @@ declare const CFHA_COMMIT: string | undefined;
 declare const CFHA_COMMITTED: string | undefined;
 
 export const programVersion = typeof CFHA_VERSION === 'undefined' ? '0.0.0-source' : CFHA_VERSION;
-const programCommit = typeof CFHA_COMMIT === 'undefined' ? 'source' : CFHA_COMMIT;
+export const programCommit = typeof CFHA_COMMIT === 'undefined' ? 'source' : CFHA_COMMIT;
 const programCommitted = typeof CFHA_COMMITTED === 'undefined' ? '' : CFHA_COMMITTED;
 
 /**

@@ -1,15 +1,15 @@
 // Starts and removes the guard's systemd unit. The unit is in /run, and the watch and the jobs write it. So a pair that an earlier
 // release has installed gets a guard too.
 import { monotonicMs } from '../../lib/host/clock.ts';
-import { deleteFile, exists, readText } from '../../lib/host/files/disk.ts';
+import { deleteFile, readText } from '../../lib/host/files/disk.ts';
 import { buildBlockingRule, changeRuleArgv } from '../../lib/host/network/routing-rules.ts';
 import type { Exec } from '../../lib/host/processes/exec.ts';
 import { findOwnExecutable } from '../../lib/host/processes/own-executable.ts';
 import { formatUnit } from '../../lib/host/system-files/unit-text.ts';
 import { buildSiteManagerSandbox } from '../../lib/host/unit-sandbox.ts';
-import { programVersion } from '../../meta/program-version.ts';
+import { programCommit, programVersion } from '../../meta/program-version.ts';
 import type { Site } from '../config/site.ts';
-import { runProgram } from '../site/programs.ts';
+import { runProgram, stopUnitIfKnown } from '../site/programs.ts';
 import { writePublicFile } from '../site/public-file.ts';
 import { buildBarrierRules, listAddressFamilies, removeBarrier } from './barrier.ts';
 
@@ -30,7 +30,7 @@ function formatGuardUnit(site: Omit<Site, 'log'>): string {
   const families = site.spec.witnesses === undefined ? [] : listAddressFamilies();
   const raisings = families.map((family) => changeRuleArgv(family, 'add', buildBlockingRule(rules)));
   return formatUnit({
-    comment: `Written by cfha ${programVersion}. The barrier on port ${rules.port} exempts ${rules.always.join(', ')}.`,
+    comment: `Written by cfha ${programVersion} (commit ${programCommit}). The barrier on port ${rules.port} exempts ${rules.always.join(', ')}.`,
     Unit: [
       { Description: 'The pair of sites: keeps clients from a site without a lease', StartLimitIntervalSec: 0 },
       '# In a shutdown, the guard outlives PostgreSQL.',
@@ -49,7 +49,7 @@ function formatGuardUnit(site: Omit<Site, 'log'>): string {
   });
 }
 
-/** Starts the guard, unless one works with this version and these addresses. Does not wait for its first round. */
+/** Starts the guard, unless one works with this build and these addresses. Does not wait for its first round. */
 export async function ensureGuard(site: Omit<Site, 'log'>): Promise<void> {
   const text = formatGuardUnit(site);
   if (readText(unitFile) !== text) {
@@ -59,8 +59,11 @@ export async function ensureGuard(site: Omit<Site, 'log'>): Promise<void> {
   } else if (!isGuardWorking()) await runProgram(site, ['systemctl', 'start', '--no-block', unitName], 20);
 }
 
-export async function removeGuardAndBarrier(exec: Exec): Promise<void> {
-  if (exists(unitFile)) await runProgram({ exec }, ['systemctl', 'stop', unitName], 60);
+/** systemd must forget the unit's `ExecStopPost` before the stop, or it would raise the barrier against the clients of a healthy primary. */
+export async function removeGuardAndBarrier(exec: Exec, remove = deleteFile): Promise<void> {
+  remove(unitFile);
+  await runProgram({ exec }, ['systemctl', 'daemon-reload'], 60);
+  await stopUnitIfKnown(exec, unitName);
+  remove(roundFile);
   await removeBarrier(exec);
-  deleteFile(unitFile);
 }

@@ -14,6 +14,13 @@ export function expectProgramOutput(argv: Argv, { code, stdout, stderr, failure 
   throw new OperationalError(`${argv.join(' ')}: ${failure ?? (message === '' ? `exit code ${code}` : message)}`);
 }
 
+/** Stops a unit, if systemd knows it. systemctl exits with 5 for an unknown unit. */
+export async function stopUnitIfKnown(exec: Exec, unit: string): Promise<void> {
+  const argv: Argv = ['systemctl', 'stop', unit];
+  const result = await exec({ argv, timeoutMs: 60_000 });
+  if (result.code !== 5) expectProgramOutput(argv, result);
+}
+
 /** Waits at most `seconds` until `holds` returns true. Returns false after a timeout. */
 export async function waitUntil(holds: () => Promise<boolean>, seconds: number): Promise<boolean> {
   for (const end = monotonicMs() + seconds * 1000; monotonicMs() < end;) {

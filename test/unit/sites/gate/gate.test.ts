@@ -3,6 +3,8 @@ import { listWantedRules, parseBarrierRules } from '../../../../lib/host/network
 import type { Exec } from '../../../../lib/host/processes/exec.ts';
 import { pairSchema } from '../../../../sites/config/schema.ts';
 import { openTable } from '../../../../sites/gate/gate.ts';
+import { removeGuardAndBarrier } from '../../../../sites/gate/guard-unit.ts';
+import { isGateLeased } from '../../../../sites/gate/record.ts';
 import { aGlobalFile } from '../pretend-sites.ts';
 
 type Call = Readonly<{ ms?: number; code?: number }>;
@@ -35,6 +37,28 @@ describe('the table of a site with a lease', () => {
   it('reports why nft fails', async () => {
     await expect(open({ code: 1 }, { code: 1 })).rejects.toThrow('No buffer space');
   });
+});
+
+it.each([
+  [null, false],
+  [2000, true],
+  [1000, false],
+])('at 1000 ms, a gate that is open until %s has a lease: %s', (untilMs, isLeased) => {
+  expect(isGateLeased(JSON.stringify({ open: true, untilMs }), 1000)).toBe(isLeased);
+});
+
+it.each([0, 5])('a removal stops the guard only when that raises no barrier; the stop exits with %i', async (code) => {
+  const done: string[] = [];
+  const exec: Exec = ({ argv }) => {
+    done.push(argv.join(' '));
+    return Promise.resolve({ code: argv[1] === 'stop' ? code : 0, stdout: '', stderr: '' });
+  };
+  await removeGuardAndBarrier(exec, (path) => void done.push(`remove ${path}`));
+  expect(done.slice(0, 3)).toEqual([
+    'remove /run/systemd/system/cfha-global-guard.service',
+    'systemctl daemon-reload',
+    'systemctl stop cfha-global-guard.service',
+  ]);
 });
 
 it.each([' ', ''])('the barrier is found among other routing rules, with "%s" after a range of users', (space) => {
