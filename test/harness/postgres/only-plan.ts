@@ -15,7 +15,7 @@ const reads = [
   /^open\w*\(.*(O_RDONLY(?!.*O_(CREAT|TRUNC))|"\/dev\/(null|tty)")/,
   /^kill\(\d+, 0\)/,
   /^execve\("[^"]*\/(cfha|cat|getent|ping|pg_controldata)"/,
-  /^execve\(.*\["(cibadmin", "--query|crm_node", "--name|corosync-cfgtool", "-[sn])"/,
+  /^execve\(.*\["(cibadmin", "--query|crm_node", "--name|corosync-cfgtool", "-[sn]|corosync-quorumtool", "-s)"/,
   /^execve\(.*\["(attrd_updater", "[^"]*", "--query|stonith_admin", "--history=\*", "--verbose)"/,
   // The status asks a peer through psql, with a scratch directory, and probes the storage by setting an access time.
   /^execve\(.*psql", .*"-c", "IDENTIFY_SYSTEM"\]/,
