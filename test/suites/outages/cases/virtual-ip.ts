@@ -95,27 +95,25 @@ async function cutIdlePrimary(scene: Scene): Promise<void> {
   await scene.stage.testbed.net('heal', scene.primary);
 }
 
-/** The address fails at once, as if its monitor had been due. */
-const takeDeviceDown =
-  (isFenced: boolean): Play =>
-  async (scene) => {
-    const { stage, primary } = scene;
-    await expectNoLoss(stage, 'a device that is down', async () => {
-      await shell(
-        stage,
-        primary,
-        `ip link set eth0 down; sleep 2; crm_resource --fail --resource=pgvip --node=${primary}`,
-      );
-      await untilReplaced(scene);
-    });
-    if (!isFenced)
-      await shell(
-        stage,
-        primary,
-        `ip link set eth0 up; ip address replace ${ipv6Of(addressOf(primary))}/64 dev eth0 nodad`,
-      );
-    else await waitForPower(stage).then(() => laySecondCable(stage));
-  };
+/** The address fails at once, as if its monitor had been due. If Pacemaker's demotion comes before the watcher, the node is fenced. */
+async function takeDeviceDown(scene: Scene): Promise<void> {
+  const { stage, primary } = scene;
+  await expectNoLoss(stage, 'a device that is down', async () => {
+    await shell(
+      stage,
+      primary,
+      `ip link set eth0 down; sleep 2; crm_resource --fail --resource=pgvip --node=${primary}`,
+    );
+    await untilReplaced(scene);
+    await waitForPower(stage);
+    await shell(
+      stage,
+      primary,
+      `ip link set eth0 up; ip address replace ${ipv6Of(addressOf(primary))}/64 dev eth0 nodad`,
+    );
+    if ((await stage.on(primary, ['ip', 'link', 'show', 'eth1'])).code !== 0) await laySecondCable(stage);
+  });
+}
 
 function disturbOthers({ stage, primary, standby }: Scene): Promise<void> {
   return whileUndisturbed(stage, 'a flap, a cut of both, and a cut of the standby', async () => {
@@ -163,13 +161,13 @@ export const virtualIpCases: readonly RegionCase[] = [
   },
   {
     ...common,
-    name: 'virtual IP: an asynchronous primary is replaced, and fenced if its handover is stuck',
+    name: 'virtual IP: an asynchronous primary without packets or without its device is replaced',
     mode: 'async',
-    play: inTurn([cutIdlePrimary, takeDeviceDown(true)]),
+    play: inTurn([cutIdlePrimary, takeDeviceDown]),
   },
   {
     ...common,
     name: 'virtual IP: with a network for replication, only a lasting cut of the primary alone moves it',
-    play: inTurn([disturbOthers, cutIdlePrimary, takeDeviceDown(false)], separateReplication),
+    play: inTurn([disturbOthers, cutIdlePrimary, takeDeviceDown], separateReplication),
   },
 ];
