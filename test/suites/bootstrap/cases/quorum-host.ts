@@ -1,4 +1,4 @@
-// The quorum device moves to another host, and that host is installed anew, while a client writes.
+// The quorum device moves to another host, and that host is installed again, while a client writes.
 import { offered } from '../../../harness/region/kinds/bare-servers.ts';
 import {
   prepareQuorumHost,
@@ -33,7 +33,7 @@ async function play(bare: Stage): Promise<void> {
   const machines = splitOffThirdMachine(withRegionFile(bare, 'three.yaml', text));
   await expectBootstrap(withQuorumDevice(machines).pair, 0);
   const { pair } = withQuorumDevice({ ...machines, third: 'db4' });
-  await whileUndisturbed(pair, 'the quorum host changes, and is installed anew', async () => {
+  await whileUndisturbed(pair, 'the quorum host changes, and is installed again', async () => {
     await expectBootstrap(pair, 0);
     await expectVotes(pair, 'db4');
     await shell(pair, 'db4', uninstall);
@@ -47,7 +47,7 @@ async function play(bare: Stage): Promise<void> {
 }
 
 export const changedQuorumHost: RegionCase = {
-  name: 'another quorum host votes, also after it was installed anew',
+  name: 'another quorum host votes, also after it was installed again',
   from: 'bare',
   level: 'full',
   nodes: 4,

@@ -34,7 +34,7 @@ it.each([
   expect(findObstacle(found, { user: 'postgres' })?.outcome).toBe(outcome);
 });
 
-it('sends nobody to the primary, which cannot see why another node’s commit is untested', () => {
+it('sends no user to the primary, which cannot see why another node’s commit is untested', () => {
   const untested = { outcome: 'untested', because: 'x' } as const;
   expect(formatRemedy(findCommitProblem(untested, 'db1')?.todo)).toBe(
     'if this stays: repair what prevents the test commit on db1',
