@@ -45,6 +45,7 @@ import {
   findBarredLogins,
   findExpiringPasswords,
   findRefusedReplication,
+  findReplicatedBarriers,
   findUnopenableDatabases,
 } from './servers/application.ts';
 import { findUnverifiablePrimary } from './servers/certificate.ts';
@@ -93,6 +94,7 @@ export const failoverConditions: readonly Condition<Region, Problem>[] = [
   { name: 'agents_log_in', find: findLockouts },
   { name: 'one_primary', find: findWrongPrimaryCount },
   { name: 'replication_admitted', find: findRefusedReplication, topic: loginTopic, of: 'standby' },
+  { name: 'standbys_admit_application', find: findReplicatedBarriers, ...ofApplication },
   { name: 'standbys_fit', find: findUnfitStandbys, topic: serverTopic, needs: ['primary'] },
   { name: 'resources_placeable', find: findPlacementProblems, topic: placementTopic, needs: ['primary'] },
   { name: 'nodes_in_service', find: findProblemsOfNodes },

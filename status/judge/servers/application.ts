@@ -1,6 +1,7 @@
 // Whether the application can open its databases and log in, as the primary has measured it. Pure.
 import { getOwn } from '../../../lib/own-property.ts';
 import { quoteIdentifier } from '../../../lib/postgres/sql/quoting.ts';
+import type { StatusFacts } from '../../facts/facts.ts';
 import { readEntries } from '../../facts/topic.ts';
 import {
   applicationTopic,
@@ -96,6 +97,30 @@ export function findBarredLogins(servers: Servers): readonly Problem[] {
         ? { code: 'APPLICATION_LOCKED_OUT', node, answer: 'no', says, todo: act(action, node) }
         : doubtWriting(`${says}; other roles can`, act(`if that role is still needed: ${action}`, node));
     });
+}
+
+/** Every standby has the catalogs of the primary. Only pg_hba.conf is a node's own. */
+export function findReplicatedBarriers(servers: Servers & Pick<StatusFacts, 'commit'>): readonly Problem[] {
+  return [...findReplicatedLogins(servers), ...findReadOnlyDatabases(servers)];
+}
+
+function findReadOnlyDatabases({ commit }: Pick<StatusFacts, 'commit'>): readonly Problem[] {
+  if (commit?.outcome !== 'read-only' || commit.databases.length === 0) return [];
+  const says = `${commit.databases.join(', ')} would be read-only on every standby too`;
+  return [{ code: 'PRIMARY_READ_ONLY', answer: 'no', says, todo: undefined }];
+}
+
+function findReplicatedLogins(servers: Servers): readonly Problem[] {
+  const { node, barred = [] } = readApplication(servers) ?? {};
+  return barred
+    .filter(({ needed, barrier }) => needed === 'yes' && barrier !== 'no rule')
+    .map((login) => ({
+      code: 'APPLICATION_LOCKED_OUT',
+      node,
+      answer: 'no',
+      says: `every standby would refuse the writes of ${login.role} in ${login.database} too`,
+      todo: act(describeBarrier(login).action, node),
+    }));
 }
 
 /** Describes the barred logins that no client has used lately. */

@@ -108,6 +108,9 @@ const full = { disks: [{ mount: '/', paths: ['/'], holdsData: true, state: 'full
 const stalled = { ...works, state: 'stalled', seconds: 20 } as const;
 const address = { owner: 'db1', ip: '10.77.0.100' };
 const unopenable = [{ database: 'shop', error: 'could not open file' }];
+const expired: Fault = {
+  db1: { application: { barred: [{ role: 'a', database: 'b', barrier: 'expired', needed: 'yes' }] } },
+};
 const unfinished: Fault = { cib: ['value="PRI"', 'value="HS:alone"'] };
 const fencing = { action: 'reboot', target: 'db2', endedMs: 0, client: '', origin: '' };
 const pause =
@@ -126,9 +129,8 @@ const faults: Readonly<Record<string, Fault>> = {
   },
   test_commit_succeeds: { facts: { commit: { outcome: 'full' } } },
   databases_open: { db1: { application: { unopenable } } },
-  application_admitted: {
-    db1: { application: { barred: [{ role: 'a', database: 'b', barrier: 'expired', needed: 'yes' }] } },
-  },
+  application_admitted: expired,
+  standbys_admit_application: expired,
   address_reachable: { db2: { reach: { address: { ...address, error: 'ETIMEDOUT' } } } },
   tables_can_grow: { db1: full },
   clients_have_rules: { db1: { server: { rules: [] } } },
@@ -216,4 +218,11 @@ it('promises no commit that does not wait for the standby', () => {
 
 it('ignores what a node has found at the address before it moved', () => {
   expect(record({ db1: { reach: { address: { ...address, owner: 'db2', error: 'ETIMEDOUT' } } } }).report.code).toBe(0);
+});
+
+it.each([
+  [['shop'], /^no: shop would be read-only/],
+  [[], /^yes/],
+])('judges the failover of a read-only primary, with the databases %j', (databases, answer) => {
+  expect(record({ facts: { commit: { outcome: 'read-only', databases } } }).report.failover[0]).toMatch(answer);
 });

@@ -96,7 +96,7 @@ function listCommands(context: DeviceContext, facts: Facts): Command[] {
   if (mustAddAgain(context, facts)) return isNeededBySbd(context, facts) ? [] : listAddAgainCommands(context, corosync);
   const nodes = listNodesWithoutVote(context, facts);
   const renew = (on: string): Command[] => [
-    // A host that was installed anew has forgotten pcs's token too.
+    // A host that was installed again has forgotten pcs's token too.
     authenticateCommand(context, on),
     {
       on,
