@@ -26,7 +26,8 @@ export function stopPeersOfGivenUpTimelines(answer: ServerStatus, context: RuleA
   const marks = listPeers(call)
     .filter((peer) => knowsOtherHistory || !runs(peer))
     .flatMap((node) => setAttribute(snapshot, call, { node, key: 'givenUp', value: 'yes', must: true }));
-  if (marks.length > 0) return lookAgainAfter(...marks);
+  // A peer may have started just before its mark. Only a CIB that has the mark surely has that start too.
+  if (marks.length > 0) return lookAgainAfter(...marks, { do: 'wait', ms: 100, rereadsCib: true });
   const peer = listPeers(call).find((other) => runs(other) && hasGivenUpMark(other, context));
   if (peer === undefined) return undefined;
   return snapshot.remainingMs > promotionReserveMs

@@ -80,6 +80,13 @@ function repeats(): Promise<readonly string[]> {
 
 const cases: readonly Omit<Case<undefined>, 'level'>[] = [
   { name: 'a seed tells the same story again', play: repeats },
+  {
+    name: 'a node that starts just before its timeline is given up does not stream',
+    play: () => {
+      const { violation } = simulate(scheduleOf(272_650_070, givenUp.wanted), { variant: 'ours' });
+      return Promise.resolve(violation === undefined ? [] : [violation.text]);
+    },
+  },
   { name: 'going alone without proof loses commits', play: () => loses('pgsql-alone', { mode: 'sync' }) },
   {
     name: 'a record before the standby has caught up loses commits',

@@ -23,7 +23,7 @@ describe('a promotion with a consent to any loss', () => {
     const cluster = clusterOf(aNode('db1', { acceptLoss: 'all' }, running), ...peers);
     return summarise(decide('promote', { ...aSnapshotOfEachState.standby, cluster, ...changes }, call));
   }
-  const markBoth = ['set givenUp of db2 to yes', 'set givenUp of db3 to yes', 'look again'];
+  const markBoth = ['set givenUp of db2 to yes', 'set givenUp of db3 to yes', 'wait 100 ms', 'look again'];
   const marked = aNode('db2', { timeline, givenUp: 'yes' }, stopped);
 
   it('first marks the node that began a later timeline, and a running standby that may have followed it', () =>
@@ -35,7 +35,7 @@ describe('a promotion with a consent to any loss', () => {
   });
 
   it('marks only the stopped nodes if no later promotion is recorded', () =>
-    expect(promote([aNode('db2', {}, stopped), aNode('db3', {}, running)])).toEqual([markBoth[0], 'look again']));
+    expect(promote([aNode('db2', {}, stopped), aNode('db3', {}, running)])).toEqual(markBoth.toSpliced(1, 1)));
 
   it('waits for a marked server, and fails with all records in place if that server does not stop', () => {
     const peers = [marked, aNode('db3', { givenUp: 'yes' }, running)];
