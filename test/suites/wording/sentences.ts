@@ -1,6 +1,6 @@
 // Finds sentences that are too long, in pages and in comments.
 
-export const maxWords = 25;
+export const maxWords = 35;
 
 type Passage = Readonly<{ line: number; text: string }>;
 

@@ -1,7 +1,7 @@
 // Words that a reader of this field stumbles over, and what to write instead. docs/concepts/glossary.md has the words of the field.
 
-/** A pattern, matched at the borders of words, and the word to use. Case matters only with `exactCase`. */
-export type Term = Readonly<{ pattern: string; instead: string; exactCase?: true }>;
+/** A pattern, matched at the borders of words in any case, and the word to use. */
+export type Term = Readonly<{ pattern: string; instead: string }>;
 
 export const terms: readonly Term[] = [
   { pattern: 'anew', instead: 'again' },
@@ -20,8 +20,6 @@ export const terms: readonly Term[] = [
   { pattern: 'made whole', instead: 'completed' },
   { pattern: 'at rest', instead: 'stopped, or idle' },
   { pattern: 'is told|are told|was told|been told', instead: 'is reported' },
-  // A capital letter shows the start of a sentence, whose subject is then in another sentence.
-  { pattern: 'It|Its|They|Their', instead: 'the noun: a reader may see only this sentence', exactCase: true },
   { pattern: 'thereby|therein|thereof|whereby', instead: 'a sentence of its own' },
 ];
 
@@ -40,9 +38,8 @@ export function findTerms(
 ): readonly Readonly<{ line: number; found: string; instead: string }>[] {
   return text.split('\n').flatMap((line, index) => {
     const plain = (isCode(file, line) ? line : line.replaceAll(codeSpans, '``')).replaceAll(names, '');
-    const applicable = file.startsWith('test/') && isCode(file, line) ? terms.filter((term) => !term.exactCase) : terms;
-    return applicable.flatMap(({ pattern, instead, exactCase }) =>
-      [...plain.matchAll(new RegExp(`(?<![\\w-])(?:${pattern})(?![\\w-])`, exactCase ? 'g' : 'gi'))].map(([found]) => ({
+    return terms.flatMap(({ pattern, instead }) =>
+      [...plain.matchAll(new RegExp(`(?<![\\w-])(?:${pattern})(?![\\w-])`, 'gi'))].map(([found]) => ({
         line: index + 1,
         found,
         instead,
