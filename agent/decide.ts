@@ -1,6 +1,7 @@
 // Decides what the agent does for one action, from a snapshot of the server and the cluster. Pure.
 import { isReplicated, type AgentCall } from './invocation.ts';
 import type { Decision } from './decision.ts';
+import { addAddressSteps } from './rules/addresses.ts';
 import { restoreIncludesBefore, restoresIncludes } from './rules/settings/lost-includes.ts';
 import { classifyServer, type Snapshot } from './snapshot.ts';
 import { replicatedTable, singleServerTable, type TableAction } from './table.ts';
@@ -17,8 +18,9 @@ export function decide(action: Action, snapshot: Snapshot, call: AgentCall): Dec
   if (stop !== undefined) return stop;
   const table = isReplicated(call) ? replicatedTable : singleServerTable;
   const cell: Decision | ((s: Snapshot, c: AgentCall) => Decision) = table[classifyServer(snapshot)][action];
-  const decision = followRecovery(action, { snapshot, call }, () =>
+  const followed = followRecovery(action, { snapshot, call }, () =>
     typeof cell === 'function' ? cell(snapshot, call) : cell,
   );
+  const decision = addAddressSteps(action, followed, snapshot);
   return restoresIncludes(action, call) ? restoreIncludesBefore(decision, { snapshot, call }) : decision;
 }

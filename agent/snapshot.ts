@@ -104,6 +104,14 @@ export type RecoveryProgress = {
 /** What this action has last told pg_ctl to do, and whether pg_ctl has seen the result. */
 export type ServerOrder = { readonly to: 'start' | 'promote'; readonly isDone: boolean };
 
+/** What this node has of the virtual IPs that follow the primary. */
+export type AddressFacts = {
+  /** The addresses on this node's devices; undefined without the CIB. */
+  readonly held: readonly string[] | undefined;
+  /** True if the agent has closed PostgreSQL's port at such addresses. */
+  readonly isClosed: boolean;
+};
+
 /** All facts that a rule gets about the server, its files and the cluster. */
 export type Snapshot = {
   /** The running postmaster of the data directory; undefined if there is none. */
@@ -170,6 +178,8 @@ export type Snapshot = {
   readonly logicalWait?: readonly string[] | undefined;
   /** The agent's files that exist, but have no include line in the configuration file. Only a recurring monitor reads this. */
   readonly lostIncludes?: readonly IncludedFile[];
+  /** Undefined: no rule needs them. */
+  readonly addresses?: AddressFacts | undefined;
   /** The state of the cluster from the CIB. Undefined: not queried, or unreadable; `clusterFailure` then has the error. */
   readonly cluster: Cluster | undefined;
   readonly clusterFailure?: string | undefined;

@@ -120,6 +120,9 @@ export type Step =
   | { readonly do: 'start rejoin' }
   /** Stops the systemd unit that `start rejoin` has started. */
   | { readonly do: 'end rejoin' }
+  /** Refuses new connections to PostgreSQL's port at these addresses, until `open addresses`. A failure does not fail the action. */
+  | { readonly do: 'close addresses'; readonly addresses: readonly string[] }
+  | { readonly do: 'open addresses' }
   /** Adds a location constraint that keeps the resource off this node until an administrator removes it. */
   | { readonly do: 'ban this node' }
   /** `rereadsCib`: the next snapshot reads the CIB again, because the action waits for attributes of other nodes. */

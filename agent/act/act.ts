@@ -4,6 +4,7 @@ import { writeAttributeArgv } from '../../lib/pacemaker/attributes.ts';
 import type { Argv, Result } from '../../lib/host/processes/exec.ts';
 import { getOwn } from '../../lib/own-property.ts';
 import { changeNodeAttribute } from '../../lib/pacemaker/cib/state.ts';
+import { executeClosureStep } from '../address/closure.ts';
 import { executeFileStep, prepareDirectories, restoreIncludeLines } from './files.ts';
 import { archiveFirstSegment, findStartFailure, promoteServer, startServer } from './pg-ctl.ts';
 import { executeRejoinJobStep } from './rejoin-job.ts';
@@ -66,6 +67,9 @@ export async function executeStep(step: Step, context: ActionContext, cache: Act
     case 'end rejoin':
     case 'end consent':
       return executeRejoinJobStep(step, context);
+    case 'close addresses':
+    case 'open addresses':
+      return executeClosureStep(step, context);
     case 'ban this node':
       return convertExitToOutcome(step, await context.exec({ argv: banArgv(context), timeoutMs: timeLeftMs(context) }));
     case 'wait':

@@ -6,7 +6,8 @@ import { OperationalError, type Result } from '../../lib/host/processes/exec.ts'
 import { execAs } from '../../lib/host/identity.ts';
 import type { Process } from '../../lib/host/processes/processes.ts';
 import { asServiceUser } from '../../lib/host/files/as-owner.ts';
-import { queryCibArgv, parseCluster, type Cluster } from '../../lib/pacemaker/cib/state.ts';
+import { parseCibadminOutput, type Cib } from '../../lib/pacemaker/cib/sections.ts';
+import { buildCluster, queryCibArgv, type Cluster } from '../../lib/pacemaker/cib/state.ts';
 import { lacksWalSenders } from '../../lib/postgres/server/children.ts';
 import { controlDataArgv, findShutdownCheckpoint, wasShutDownCleanly } from '../../lib/postgres/data/controldata.ts';
 import { isKeptOut, type SessionFailure } from '../../lib/postgres/client/failure.ts';
@@ -19,6 +20,7 @@ import {
 import { query, type QueryResult, type ConnectionTarget } from '../../lib/postgres/client/session.ts';
 import { findNewestWalTimeline } from '../../lib/postgres/wal/wal-files.ts';
 import { parameters as declared } from '../../meta/parameters.ts';
+import { addAddressFacts } from '../address/facts.ts';
 import { selectQueries } from './required-queries.ts';
 import { findOwnPostmaster, readServerFiles, type ServerFiles } from './files.ts';
 import { calculateControlDataTimeoutMs } from './control-file.ts';
@@ -41,6 +43,8 @@ import { checkForLostSocket } from '../../lib/postgres/client/lost-socket.ts';
  */
 export type ActionCache = RecoveryMemory & {
   cluster: Cluster | undefined;
+  /** The CIB as it was last read. */
+  cib?: Cib;
   clusterFailure: string | undefined;
   isClusterRead: boolean;
   /** The time when the last step ended, in ms of the monotonic clock. Before the first step: the time when the action started. */
@@ -72,7 +76,7 @@ export async function takeSnapshot(context: ActionContext, cache: ActionCache): 
   });
   const found = await addConfiguredSettings(context, await addOnDemandFacts(context, snapshot));
   if (needsFreshMembership(context.action, { snapshot: found, call: context.call })) cache.isClusterRead = false;
-  return found;
+  return addAddressFacts(found, cache.cib, context);
 }
 
 /** Looks for WAL senders among the processes of a server that has refused the agent. */
@@ -243,7 +247,8 @@ async function refreshCachedCib(
   const result = first ? await readPrefetchedOrCurrentCib(context) : await queryCib(context);
   await serverQueryStarted;
   try {
-    cache.cluster = mergeWithCachedCib(cache.cluster, parseCluster(result, context.call.resource), context);
+    cache.cib = parseCibadminOutput(result);
+    cache.cluster = mergeWithCachedCib(cache.cluster, buildCluster(cache.cib, context.call.resource), context);
     cache.clusterFailure = undefined;
   } catch (error) {
     if (!(error instanceof OperationalError)) throw error;

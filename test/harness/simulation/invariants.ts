@@ -18,6 +18,8 @@ export const rules = {
   noSuccessor: 'a primary gives up its recovery although no standby runs',
   lockout: 'a monitor fails because it cannot log in',
   reader: 'a reader is promoted or synchronous',
+  readOnly: 'a standby starts at the primary’s open address',
+  closed: 'a promotion leaves its address closed',
   endless: 'the schedule does not end',
   stuck: 'the faults have stopped, and it does not recover',
 } as const;

@@ -160,6 +160,8 @@ export type Node = {
   inbox: Write[];
   lrm: Lrm;
   vip: boolean;
+  /** The agent has closed PostgreSQL's port at the virtual IP. */
+  isClosed?: boolean;
   server: Server;
   files: Files;
   /** The node is in Pacemaker's standby mode until then. */

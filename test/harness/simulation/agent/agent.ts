@@ -18,6 +18,7 @@ import { powerOff } from '../cluster/power.ts';
 import { rules } from '../invariants.ts';
 import { findRecovery } from '../postgres/recovery.ts';
 import { broken, onNode, span, tell, type Node, type World } from '../world.ts';
+import { changeAddress, checkOpen } from './addresses.ts';
 import { countLostReceivers } from './lost-receivers.ts';
 import { shown } from './rules.ts';
 import { askMembers, clusterOf, localOf, sessionOf, withOwnWal } from './snapshots.ts';
@@ -105,6 +106,8 @@ function end(running: Running, outcome: Outcome): void {
   running.over = true;
   checkNotAborted(running, outcome.code);
   if (outcome.code === 'RECOVERY_TOO_LONG') checkSuccessor(running);
+  if (running.action === 'promote' && outcome.exit === 'success' && outcome.code === undefined)
+    checkOpen(running.world, running.node);
   if (running.node.power) running.done(outcome);
 }
 
@@ -115,10 +118,11 @@ function advance(running: Running, reply: LoopReply): void {
     const next = running.course.next(given);
     if (next.done === true) return end(running, outcomeOf(running, next.value));
     const turn = next.value;
+    given = undefined;
+    if (turn.turn === 'act' && changeAddress(running.world, running.node, turn.step)) continue;
     if (turn.turn !== 'report' && isKilled(running)) return end(running, { exit: 'generic', code: 'KILLED' });
     if (turn.turn !== 'report') return take(running, turn);
     running.world.counts.lostReceivers += countLostReceivers(turn, running.call);
-    given = undefined;
   }
 }
 

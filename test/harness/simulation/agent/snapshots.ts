@@ -15,6 +15,7 @@ import { syncState } from '../postgres/names.ts';
 import { connected } from '../postgres/replication.ts';
 import { describeSlots } from '../postgres/subscriber.ts';
 import { nodeAt, type Node, type Server, type World } from '../world.ts';
+import { describeAddresses } from './addresses.ts';
 
 /** Where record number `position` begins: never at the beginning of a page. */
 export function lsnAt(position: number): bigint {
@@ -86,6 +87,7 @@ export function localOf(world: World, node: Node, remainingMs: number): Local {
     ...inspectWalSenders(node),
     cleanShutdown: up ? undefined : cleanShutdown,
     shutdownAt: !up && cleanShutdown ? lsnAt(server.wal.length - 1) : undefined,
+    addresses: describeAddresses(node),
     lock: files.lock,
     rogueLock: files.rogueLock,
     ranAsStandby: files.ranAsStandby,

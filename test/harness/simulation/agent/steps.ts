@@ -13,6 +13,7 @@ import { acceptLoss, checkAttributeWrite } from '../invariants.ts';
 import { findRecovery, recover } from '../postgres/recovery.ts';
 import { promote, reload, start, stop } from '../postgres/server.ts';
 import { onNode, span, type Node, type World } from '../world.ts';
+import { checkStandbyStart } from './addresses.ts';
 import type { Variant } from './rules.ts';
 
 export type Carried = {
@@ -79,6 +80,7 @@ function awaitPromotion({ world, node, ordered, done }: Carried): void {
 function startServer(step: NamedStep<'start server'>, { world, node, ordered, done }: Carried): void {
   const report = (ready: boolean) => done(ready ? undefined : { code: 'SERVER_DIED', message: 'it ended', log: '' });
   const isDone = step.unattended !== true && node.nextRecoveryMs === undefined;
+  checkStandbyStart(world, node);
   ordered({ to: 'start', isDone });
   start(world, node, isDone ? report : () => undefined);
   if (step.isolated === true) node.server.isolated = true;

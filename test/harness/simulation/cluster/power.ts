@@ -8,7 +8,7 @@ import { aLrm, later, onNode, span, tell, type Node, type World } from '../world
 export function powerOff(world: World, node: Node): void {
   if (!node.power) return;
   tell(world, node.name, 'loses its power');
-  node.power = false;
+  node.power = node.isClosed = false;
   node.boot++;
   node.frozen = false;
   node.held = [];
