@@ -15,7 +15,6 @@ import { parameterTypes } from '../meta/parameter-types.ts';
 import { formatMessagesPage } from './pages/messages.ts';
 import { formatDashboard, formatMetricsPage, formatPrometheusRules } from './pages/metrics.ts';
 import { formatChecksPage, formatFaultsPage, formatVerifyPage } from './pages/faults.ts';
-import { forwardingPages } from './pages/forwards.ts';
 import { formatRegionFilePage } from './pages/region-file.ts';
 import { formatTable } from './markdown-table.ts';
 import { formatSituationsPage } from './site-situations.ts';
@@ -134,7 +133,6 @@ export const generatedPages = {
   'monitoring/cfha.rules.yaml': formatPrometheusRules,
   'monitoring/cfha-dashboard.json': formatDashboard,
   'reference/site-situations.md': formatSituationsPage,
-  ...forwardingPages,
 } as const;
 
 if (import.meta.main) {

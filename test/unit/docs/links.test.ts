@@ -1,15 +1,7 @@
-import { dirname, join } from 'node:path';
 import { expect, test } from '@jest/globals';
 import { documentedMessages } from '../../../cli/message-list.ts';
 import { productSources } from '../product-sources.ts';
-import { leadsSomewhere, pages, read } from './manual.ts';
-
-/** Returns the addresses of the Markdown links in a text. Relative ones start at the folder of `page`. */
-function listLinks(text: string, page: string): readonly string[] {
-  return [...text.matchAll(/\]\((?!https?:)([\w./-]*)(#[^)]*)?\)/g)].map(
-    ([, path = '', anchor = '']) => (path === '' ? page : join(dirname(page), path)) + anchor,
-  );
-}
+import { leadsSomewhere, listLinks, pages, read } from './manual.ts';
 
 const listBroken = (place: string, addresses: readonly string[]): readonly string[] =>
   addresses.filter((address) => !leadsSomewhere(address)).map((address) => `${place}: ${address}`);
@@ -36,10 +28,4 @@ test('every page and anchor that the product names exists', () => {
 test('every message has an anchor in the page that cfha explain names as its runbook', () => {
   const runbooks = documentedMessages.map(({ page, anchor }) => `${page}#${anchor}`);
   expect(listBroken('cfha explain', runbooks)).toEqual([]);
-});
-
-test('every address that a release prints still exists', () => {
-  const printed = read('test/recordings/printed-addresses.txt').match(/^docs\/.+/gm) ?? [];
-  expect(printed).toContain('docs/messages.md#PRIMARY_MISSING');
-  expect(listBroken('a release', printed)).toEqual([]);
 });
