@@ -142,7 +142,7 @@ export const statusProblems = {
   ],
   SLOTS_UNUSED: [
     'logical slots of a former primary retain WAL on a standby',
-    'Drop them if no client reads them: `select pg_drop_replication_slot(NAME)`.',
+    "Drop them if no client reads them: `select pg_drop_replication_slot('NAME')`.",
   ],
   CLONE_IMPOSSIBLE: [
     'the node cannot be cloned, although the parameter `rejoin` allows it',

@@ -4,6 +4,7 @@ import { remedies } from '../../agent/remedies.ts';
 import { messageTexts, type MessageText } from '../../bootstrap/messages/messages.ts';
 import { feedFindings } from '../../feed/rules/finding-codes.ts';
 import { healthReasons } from '../../health/reasons.ts';
+import { getOwn } from '../../lib/own-property.ts';
 import { maintenanceAdvice } from '../../maintenance/rules/advice-codes.ts';
 import { siteProblems } from '../../meta/site-problems.ts';
 import { statusProblems } from '../../meta/status-problems.ts';
@@ -11,6 +12,7 @@ import { statusWarnings } from '../../meta/status/warnings.ts';
 import { fillPlaceholders, type DocumentedMessage } from '../../operate/messages/documented-message.ts';
 import { pairChecks } from '../../verify/sites/checks.ts';
 import { staticChecks } from '../../verify/static/checks.ts';
+import { pairCheckFaults, regionCheckFaults, type FaultsByCode } from './check-faults.ts';
 
 type Meaning = Pick<DocumentedMessage, 'code' | 'text' | 'remedy'>;
 type Catalogue = Pick<DocumentedMessage, 'program' | 'page'> & { readonly meanings: readonly Meaning[] };
@@ -19,8 +21,11 @@ function listProblems(problems: Readonly<Record<string, readonly [text: string, 
   return Object.entries(problems).map(([code, [text, remedy]]) => ({ code, text, remedy }));
 }
 
-function listChecks(checks: readonly Readonly<{ code: string; says: string; remedy: string }>[]): readonly Meaning[] {
-  return checks.map(({ code, says, remedy }) => ({ code, text: `this condition does not hold: ${says}`, remedy }));
+function listChecks(
+  checks: readonly Readonly<{ code: string; says: string; remedy: string }>[],
+  faults: FaultsByCode,
+): readonly Meaning[] {
+  return checks.map(({ code, says, remedy }) => ({ code, text: getOwn(faults, code) ?? `expected: ${says}`, remedy }));
 }
 
 function listAgentMessages(): readonly Meaning[] {
@@ -47,8 +52,16 @@ export const catalogues = {
   },
   'sites-status': { program: 'cfha sites status', page: messagesPage, meanings: listProblems(siteProblems) },
   bootstrap: { program: 'cfha bootstrap', page: messagesPage, meanings: listBootstrapMessages() },
-  verify: { program: 'cfha verify', page: 'docs/reference/checks.md', meanings: listChecks(staticChecks) },
-  'sites-verify': { program: 'cfha sites verify', page: messagesPage, meanings: listChecks(pairChecks) },
+  verify: {
+    program: 'cfha verify',
+    page: 'docs/reference/checks.md',
+    meanings: listChecks(staticChecks, regionCheckFaults),
+  },
+  'sites-verify': {
+    program: 'cfha sites verify',
+    page: messagesPage,
+    meanings: listChecks(pairChecks, pairCheckFaults),
+  },
   health: { program: 'the health endpoint', page: messagesPage, meanings: listProblems(healthReasons) },
   feed: { program: 'cfha feed init', page: messagesPage, meanings: listProblems(feedFindings) },
   maintenance: { program: 'cfha maintenance', page: messagesPage, meanings: listProblems(maintenanceAdvice) },

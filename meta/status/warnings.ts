@@ -17,11 +17,11 @@ export const statusWarnings = {
   ],
   SEQUENCE_ENDS: [
     'a sequence has used 90 % of the values of `integer` or `smallint`',
-    'Change the sequence and its column to `bigint`.',
+    'Run `alter table TABLE alter COLUMN type bigint`, which locks and rewrites the table, and `alter sequence NAME as bigint`.',
   ],
   PASSWORD_EXPIRES: [
     'the password of the replication role or of a database’s owner expires within 14 days',
-    'Run `alter role NAME valid until` with a later time, on the primary.',
+    "Run `alter role NAME valid until 'infinity'` on the primary, or name a later date.",
   ],
   BACKUP_OLD: [
     'there is no backup yet, the last one has failed, or the newest one is older than 36 hours',
@@ -53,7 +53,7 @@ export const statusWarnings = {
   ],
   SLOT_LOST: [
     'WAL that the client of a replication slot needs has been removed',
-    'For logical replication into the global database, run `cfha feed repair`. Drop a slot without a client: `select pg_drop_replication_slot(NAME)`.',
+    "For logical replication into the global database, run `cfha feed repair`. Drop a slot without a client: `select pg_drop_replication_slot('NAME')`.",
   ],
   SLOT_NEARLY_LOST: [
     'a replication slot is close to `max_slot_wal_keep_size`',

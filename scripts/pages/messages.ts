@@ -102,7 +102,7 @@ const sections: Readonly<Record<Owner, Section>> = {
   ),
   'sites-verify': createSection(
     'Checks of cfha sites verify',
-    'A failover of a [pair of sites](sites/sites.md) needs these conditions.',
+    'Each of these faults endangers a failover of a [pair of sites](sites/sites.md).',
   ),
   health: createSection(
     'Reasons of the health endpoint',
@@ -131,6 +131,7 @@ export function formatMessagesPage(): string {
 # Messages
 
 \`cfha explain CODE\` prints every meaning of a code. "See also" names other codes for the same fault.
+In a remedy, replace each word in capitals, such as NODE, by your own name or value.
 The meaning of these codes depends on the program that reports them:
 
 ${formatSharedCodes()}

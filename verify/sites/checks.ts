@@ -173,8 +173,7 @@ export const pairChecks: readonly PairCheck[] = [
     severity: 'critical',
     says: 'the first site’s PostgreSQL does not start at boot: cfha sites check-start decides whether it is safe to start',
     source: 'CloudForms reference architecture, Appendix E',
-    remedy:
-      'run systemctl disable for the service; on Debian also: echo manual > /etc/postgresql/VERSION/CLUSTER/start.conf',
+    remedy: 'run systemctl disable SERVICE; on Debian also: echo manual > /etc/postgresql/VERSION/CLUSTER/start.conf',
     judge: createBothSitesJudge(({ answers }) =>
       passIf(!(answers['boot'] ?? '').startsWith('enabled'), `the service is ${answers['boot'] ?? ''}`),
     ),
@@ -184,7 +183,7 @@ export const pairChecks: readonly PairCheck[] = [
     severity: 'critical',
     says: 'the password file exists, and only the service user can read it',
     source: 'libpq, The Password File',
-    remedy: 'run chmod 600 on the password file, and chown it to the service user',
+    remedy: 'chmod 600 FILE; chown USER FILE, with database.passfile and postgres.user of global.yaml',
     judge: createBothSitesJudge((a, b) =>
       judgeEachSite(
         [a, b],
@@ -270,7 +269,7 @@ export const pairChecks: readonly PairCheck[] = [
     severity: 'advice',
     says: `the sites’ clocks differ by less than ${String(maxClockSkewSeconds)} s`,
     source: 'logs of sites with different clocks cannot be compared',
-    remedy: 'run chrony or systemd-timesyncd',
+    remedy: 'run timedatectl set-ntp true on both sites, which needs chrony or systemd-timesyncd',
     judge: createBothSitesJudge((a, b) =>
       passIf(
         Math.abs(a.clockSeconds - b.clockSeconds) < maxClockSkewSeconds,

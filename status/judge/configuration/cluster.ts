@@ -35,7 +35,7 @@ export const distinctMachinesCheck: CibCheck = {
       }),
       'each node has its own machine',
     ),
-  remedy: 'pcs stonith update DEVICE pcmk_host_map="NODE:MACHINE;…"',
+  remedy: 'pcs stonith update DEVICE pcmk_host_map="NODE:MACHINE;NODE:MACHINE"',
 };
 
 /** Returns a message for each pair of PostgreSQL resources that have the same value of the parameter `name`. */

@@ -95,7 +95,7 @@ export const constraintChecks: readonly CibCheck[] = [
         vip === undefined ? `no IPaddr2 resource has ip=${address}` : `${vip.id} has ${address}`,
       );
     },
-    remedy: 'pcs resource create pgvip ocf:heartbeat:IPaddr2 ip=… cidr_netmask=…',
+    remedy: 'pcs resource create pgvip ocf:heartbeat:IPaddr2 ip=ADDRESS cidr_netmask=PREFIX',
     repair: ({ view }) => `pcs resource create pgvip ocf:heartbeat:IPaddr2 ip=${view.parameters['master_ip'] ?? ''}`,
   },
   {

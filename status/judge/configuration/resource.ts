@@ -127,7 +127,7 @@ export const resourceChecks: readonly CibCheck[] = [
         ...cib.postgres.operations.map((op) => `${op.name} ${readOperationTimeout(cib, op)}`),
       ),
     remedy:
-      'set agent.timeouts in the region file, then run cfha bootstrap; without a region file: pcs resource update RESOURCE op NAME interval=… timeout=60s',
+      'set agent.timeouts in the region file, then run cfha bootstrap; without a region file: pcs resource update RESOURCE op NAME interval=SECONDS timeout=60s',
   },
   {
     code: 'OPERATION_MONITORS',

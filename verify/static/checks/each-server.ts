@@ -37,3 +37,13 @@ export function judgeEachNode<Node extends NodeFacts>(
 export function readSetting(server: ServerFacts, name: string): string {
   return getOwn(server.settings, name) ?? '';
 }
+
+const describeChange = (assignment: string): string =>
+  `correct the region file if it has this setting; otherwise, in psql on every node: alter system set ${assignment};`;
+
+/** Returns the remedy for a setting that a reload applies. */
+export const describeReload = (assignment: string): string => `${describeChange(assignment)} select pg_reload_conf();`;
+
+/** Returns the remedy for a setting that needs a restart. */
+export const describeRestart = (assignment: string): string =>
+  `${describeChange(assignment)} then cfha restart NODE, the standbys first`;

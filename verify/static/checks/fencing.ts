@@ -68,7 +68,7 @@ export const fencingChecks: readonly RegionCheck[] = [
         ...(cib.view.watchdogFencing === true ? ['every node fences itself by its watchdog (diskless sbd)'] : []),
       ),
     remedy:
-      'pcs stonith create …, pcs stonith enable DEVICE, pcs constraint delete ID, or add the node to pcmk_host_map',
+      'pcs stonith create DEVICE AGENT OPTION=VALUE, pcs stonith enable DEVICE, pcs constraint delete ID, or add the node to pcmk_host_map',
   },
   distinctMachinesCheck,
   {

@@ -75,7 +75,8 @@ export const nodeChecks: readonly RegionCheck[] = [
         'version',
         listValuesByNode(nodes, ({ versions }) => versions[what] ?? ''),
       ),
-    remedy: 'update the node with the older version; versions should differ only during an update',
+    remedy:
+      'update the node with the older version, or all nodes in turn: cfha update REGION.yaml --command COMMAND; versions should differ only during an update',
   })),
   {
     code: 'UNITS',
@@ -167,7 +168,7 @@ export const nodeChecks: readonly RegionCheck[] = [
         : failIfProblems([`${address} is on: ${owners.join(', ') || 'no node'}`]);
     },
     remedy:
-      'run ip address delete on each node that has the address and is not the primary; then pcs resource cleanup pgvip',
+      'run ip address delete ADDRESS/PREFIX dev DEVICE on each node that has the address and is not the primary; then pcs resource cleanup pgvip',
   },
   {
     code: 'VIP_DEVICE',

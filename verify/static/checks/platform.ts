@@ -54,7 +54,7 @@ export const platformChecks: readonly RegionCheck[] = [
       );
     },
     remedy:
-      'on the primary, in each listed database: REINDEX DATABASE, then ALTER DATABASE … REFRESH COLLATION VERSION (for a collation: ALTER COLLATION … REFRESH VERSION)',
+      'on the primary, in each listed database: reindex database NAME; alter database NAME refresh collation version; for a collation: alter collation NAME refresh version',
   },
   {
     code: 'TABLESPACES',

@@ -11,7 +11,14 @@ import {
 } from '../../../status/judge/configuration/check.ts';
 import { parseDurationSeconds } from '../../../lib/pacemaker/cib/values.ts';
 import { isOwnAgent } from '../../../meta/agent-names.ts';
-import { standbyCitation, listNodesWithServer, judgeEachServer, readSetting } from './each-server.ts';
+import {
+  describeReload,
+  describeRestart,
+  judgeEachServer,
+  listNodesWithServer,
+  readSetting,
+  standbyCitation,
+} from './each-server.ts';
 import { walRetentionChecks } from './wal-retention.ts';
 import { isReplayOnTime } from '../../../lib/pacemaker/standbys.ts';
 import { findNode } from '../../../lib/pacemaker/cib/region-view.ts';
@@ -55,37 +62,37 @@ export const settingChecks: readonly RegionCheck[] = [
   createSettingCheck('WAL_LEVEL', ['wal_level', (value) => value === 'replica' || value === 'logical'], {
     severity: 'critical',
     says: 'wal_level is replica or logical, as a standby requires',
-    remedy: 'wal_level = replica',
+    remedy: describeRestart('wal_level = replica'),
   }),
   createSettingCheck('HOT_STANDBY', ['hot_standby', (value) => value === 'on'], {
     severity: 'critical',
     says: 'a standby answers the agent’s queries (hot_standby)',
-    remedy: 'hot_standby = on',
+    remedy: 'set hot_standby = on in the configuration files of every node; then cfha restart NODE',
   }),
   createSettingCheck('FSYNC', ['fsync', (value) => value === 'on'], {
     severity: 'critical',
     says: 'PostgreSQL writes a commit to the disk before it acknowledges it',
-    remedy: 'fsync = on',
+    remedy: describeReload('fsync = on'),
   }),
   createSettingCheck('FULL_PAGE_WRITES', ['full_page_writes', (value) => value === 'on'], {
     severity: 'critical',
     says: 'recovery repairs pages that a power failure left half written',
-    remedy: 'full_page_writes = on',
+    remedy: describeReload('full_page_writes = on'),
   }),
   createSettingCheck('WAL_SENDERS', ['max_wal_senders', (value, nodes) => Number(value) >= nodes + 1], {
     severity: 'critical',
     says: 'there are enough WAL senders for each other node and a base backup',
-    remedy: 'max_wal_senders = 10',
+    remedy: describeRestart('max_wal_senders = 10'),
   }),
   createSettingCheck('READ_ONLY', ['default_transaction_read_only', (value) => value !== 'on'], {
     severity: 'critical',
     says: 'transactions can write unless a client declares them read-only',
-    remedy: 'default_transaction_read_only = off',
+    remedy: describeReload('default_transaction_read_only = off'),
   }),
   createSettingCheck('SYNCHRONOUS_COMMIT', ['synchronous_commit', (value) => value !== 'off' && value !== 'local'], {
     severity: 'critical',
     says: 'a commit waits for the disk, and in synchronous mode for the standby',
-    remedy: 'synchronous_commit = on',
+    remedy: describeReload('synchronous_commit = on'),
   }),
   {
     code: 'APPLY_DELAY',
@@ -120,7 +127,7 @@ export const settingChecks: readonly RegionCheck[] = [
             : 'neither checksums nor wal_log_hints are on',
         'checksums or wal_log_hints are on',
       ),
-    remedy: 'wal_log_hints = on, then restart',
+    remedy: describeRestart('wal_log_hints = on'),
   },
   ...walRetentionChecks,
   {
@@ -204,7 +211,8 @@ export const settingChecks: readonly RegionCheck[] = [
         `the start timeout is ${String(start)} s`,
       );
     },
-    remedy: 'only the pgsql agent needs this: pcs resource update RESOURCE op start timeout=…; or lower max_wal_size',
+    remedy:
+      'only the pgsql agent needs this: pcs resource update RESOURCE op start timeout=SECONDS; or lower max_wal_size',
   },
   {
     code: 'SAME_DATA',

@@ -1,12 +1,29 @@
 // Checks of the region’s current state. The region must be healthy before a drill.
 import { isTrue, parseRole } from '../../../lib/pacemaker/cib/values.ts';
+import { attributes } from '../../../meta/attributes.ts';
 import { passCheck, passIf, failIfProblems } from '../../../status/judge/configuration/check.ts';
 import { findStalePromotions } from '../../../status/judge/cluster/timeline-records.ts';
-import { findPrimaryNode, getAttribute } from '../../../lib/pacemaker/cib/region-view.ts';
+import { findPrimaryNode, getAttribute, type View } from '../../../lib/pacemaker/cib/region-view.ts';
 import { isFollowing } from '../../../lib/pacemaker/standbys.ts';
 import type { RegionCheck } from '../facts.ts';
 
 const statusCitation = 'SUSE’s cluster checker Trento; cfha status';
+
+const consentKeys = ['acceptLoss', 'rejoinConsent'] as const;
+
+type Consent = Readonly<{ node: string; key: (typeof consentKeys)[number]; value: string }>;
+
+function listConsents(view: View): readonly Consent[] {
+  return view.nodes.flatMap((node) =>
+    consentKeys.flatMap((key) => {
+      const value = getAttribute(view, node, key);
+      return value === undefined ? [] : [{ node: node.name, key, value }];
+    }),
+  );
+}
+
+const formatDeletion = (node: string, attribute: string): string =>
+  `crm_attribute --node=${node} --name=${attribute} --lifetime=reboot --delete`;
 
 export const statusChecks: readonly RegionCheck[] = [
   {
@@ -161,15 +178,13 @@ export const statusChecks: readonly RegionCheck[] = [
     source: 'docs/operate/day-two.md',
     judge: ({ cib: { view } }) =>
       failIfProblems(
-        view.nodes.flatMap((node) =>
-          (['acceptLoss', 'rejoinConsent'] as const).flatMap((key) =>
-            getAttribute(view, node, key) === undefined
-              ? []
-              : [`${node.name}: ${key} is ${getAttribute(view, node, key) ?? ''}`],
-          ),
-        ),
+        listConsents(view).map(({ node, key, value }) => `${node}: ${key} is ${value}`),
         'no such permission is recorded',
       ),
-    remedy: 'crm_attribute --node=NODE --name=… --lifetime=reboot --delete',
+    remedy: consentKeys.map((key) => formatDeletion('NODE', attributes[key].name('RESOURCE'))).join('; '),
+    repair: ({ view }) =>
+      listConsents(view)
+        .map(({ node, key }) => formatDeletion(node, attributes[key].name(view.resource)))
+        .join('; '),
   },
 ];

@@ -1,7 +1,7 @@
 // Checks of the replication slots and settings that retain WAL for the standbys.
 import { createUnknownVerdict, createInapplicableVerdict } from '../../../status/judge/configuration/check.ts';
 import type { RegionCheck } from '../facts.ts';
-import { listNodesWithServer, judgeEachServer, readSetting } from './each-server.ts';
+import { describeReload, judgeEachServer, listNodesWithServer, readSetting } from './each-server.ts';
 
 export const walRetentionChecks: readonly RegionCheck[] = [
   {
@@ -22,7 +22,7 @@ export const walRetentionChecks: readonly RegionCheck[] = [
         'max_slot_wal_keep_size is set',
       );
     },
-    remedy: "max_slot_wal_keep_size = '4GB'",
+    remedy: describeReload("max_slot_wal_keep_size = '4GB'"),
   },
   {
     code: 'SLOTS_ACTIVE',
@@ -44,7 +44,7 @@ export const walRetentionChecks: readonly RegionCheck[] = [
         'every slot is active',
       ),
     remedy:
-      'if the slot belongs to a node (replication_slot_name_NODE), start that node again. Run pg_drop_replication_slot only for a slot that no node and no other receiver will use again',
+      "if the slot belongs to a node (replication_slot_name_NODE), start that node again. Run select pg_drop_replication_slot('NAME') only for a slot that no node and no other receiver will use again",
   },
   {
     code: 'SLOTS_OF_STANDBYS',
@@ -67,7 +67,7 @@ export const walRetentionChecks: readonly RegionCheck[] = [
       );
     },
     remedy:
-      'run pg_drop_replication_slot on that node if no receiver will use the slot again; logical_slots=drop drops such slots at each demotion',
+      "run select pg_drop_replication_slot('NAME') on that node if no receiver will use the slot again; logical_slots=drop drops such slots at each demotion",
   },
   {
     code: 'WAL_KEPT',

@@ -49,16 +49,16 @@ const otherAdvice = [
 ];
 
 const placeholders: readonly (readonly [string | RegExp, string])[] = [
-  ['create …', 'create board fence_ipmilan ip=127.0.0.1'],
+  ['create DEVICE AGENT OPTION=VALUE', 'create board fence_ipmilan ip=127.0.0.1'],
   ['create pgvip', 'create other'],
-  ['ip=…', 'ip=127.0.0.9'],
+  ['ip=ADDRESS', 'ip=127.0.0.9'],
   ['NAME=VALUE', 'pgport=5433'],
   ['NAME', 'monitor'],
   ['DEVICE', 'fencing'],
   ['RESOURCE', 'postgresql'],
   ['CLONE', 'postgresql-clone'],
   [' ID', ' ban'],
-  [/…|SECONDS|NUMBER_OF_NODES/g, '1'],
+  [/PREFIX|SECONDS|NUMBER_OF_NODES/g, '1'],
 ];
 
 async function followAdvice(release: Release): Promise<void> {

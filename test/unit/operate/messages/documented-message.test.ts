@@ -1,6 +1,9 @@
 import { describe, expect, it } from '@jest/globals';
+import { pairCheckFaults, regionCheckFaults } from '../../../../cli/codes/check-faults.ts';
 import { documentedMessages } from '../../../../cli/message-list.ts';
 import { explainCode, formatPlainText } from '../../../../operate/messages/documented-message.ts';
+import { pairChecks } from '../../../../verify/sites/checks.ts';
+import { staticChecks } from '../../../../verify/static/checks.ts';
 
 function explain(word: string, json = false): { code: number | undefined; out: string; err: string } {
   const printed = { out: '', err: '' };
@@ -30,7 +33,16 @@ See also:    FORMER_PRIMARY_LOCKED (cfha status), LOCK (cfha verify)
 
   it('prints the messages of bootstrap and of the checks, too', () => {
     expect(explain('UNREACHABLE').out).toContain('ssh failed: <because>');
-    expect(explain('NEEDRESTART').out).toMatch(/a message of cfha verify\n\nText: +this condition does not hold: /);
+    expect(explain('NEEDRESTART').out).toMatch(/a message of cfha verify\n\nText: +needrestart may restart /);
+  });
+
+  it('has a sentence for the fault of each check: cli/codes/check-faults.ts', () => {
+    expect(Object.keys(regionCheckFaults).toSorted()).toEqual(staticChecks.map(({ code }) => code).toSorted());
+    expect(Object.keys(pairCheckFaults).toSorted()).toEqual(pairChecks.map(({ code }) => code).toSorted());
+  });
+
+  it('leaves no part of a command out of a remedy', () => {
+    expect(documentedMessages.filter(({ remedy }) => /[ =;]…/.test(remedy))).toEqual([]);
   });
 
   it.each([

@@ -224,6 +224,13 @@ describe('the static checks', () => {
     expect(broken(facts({}, nothingRuns))).toContain('VIP_PLACE');
   });
 
+  it('name the node and the attribute in the command that removes an unused consent', () => {
+    const cib = recorded.replace('name="master-postgresql" value="100"', 'name="postgresql-accept-loss" value="all"');
+    expect(judgeStaticChecks(facts({}, cib)).find(({ code }) => code === 'WORDS_LEFT_OVER')?.remedy).toBe(
+      'crm_attribute --node=db2 --name=postgresql-accept-loss --lifetime=reboot --delete',
+    );
+  });
+
   it('are printed with evidence, remedy and source if they fail', () => {
     const text = formatChecks(judgeStaticChecks(facts({}, recorded.replace('with-rsc-role="Promoted"', ''))), false);
     expect(text).toContain('FAIL VIP_COLOCATION (critical)');
