@@ -10,8 +10,7 @@ const usageRemedy = 'Call the agent with one action. `cfpgsql methods` lists the
 const nodeListRemedy = 'Set node_list to the names that `crm_node -l` prints.';
 const missingFileRemedy =
   'On that node, provide the user, file or directory in the message (install, mount or `chown`), then `cfha cleanup`.';
-const missingPrimaryRemedy =
-  'See [No primary, and each node is out](troubleshoot/operations.md#no-primary-and-each-node-is-out).';
+const missingPrimaryRemedy = 'See [No primary](troubleshoot/operations.md#no-primary-and-each-node-is-out).';
 const formerPrimaryRemedy =
   'See [A former primary does not start](troubleshoot/operations.md#a-former-primary-does-not-start).';
 const foreignHistoryRemedy =
