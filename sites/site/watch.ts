@@ -4,6 +4,8 @@ import { monotonicMs } from '../../lib/host/clock.ts';
 import { OperationalError } from '../../lib/host/processes/exec.ts';
 import { takeFileLock } from '../../lib/host/files/file-lock.ts';
 import { notifyWatchdog } from '../../lib/host/processes/systemd.ts';
+import { createCounterKeeper, type OwnPrimary } from '../../lib/postgres/counters/keeper.ts';
+import { buildLocalConnectionTarget, readLivePidFile } from './local-server.ts';
 import { takeSteps } from './steps.ts';
 import { resetClientConnections } from '../gate/clients.ts';
 import { updateRetentionSlot } from '../wal-retention/slot.ts';
@@ -68,18 +70,30 @@ export async function watchSite(site: Site, stopping: () => boolean, checkLog: L
   const beat = (): void => void (monotonicMs() - last.activeMs < maxSilenceMs && notifyWatchdog(site.exec));
   beat();
   const beating = setInterval(beat, watchdogIntervalMs);
+  const keepCounters = createCounterKeeper();
+  const onFacts = (facts: Facts): void => keepCounters(findOwnPrimary(site, facts));
   try {
-    await runWatchLoop({ ...site, log }, last, { stopping, checks: createLookLog(checkLog) });
+    await runWatchLoop({ ...site, log }, last, { stopping, checks: createLookLog(checkLog), onFacts });
   } finally {
+    keepCounters(undefined);
     clearInterval(beating);
   }
   return 0;
 }
 
+/** In a region, the watcher restores the counters. */
+function findOwnPrimary(site: Site, { server, gate, region }: Facts): OwnPrimary | undefined {
+  if (server !== 'primary' || gate !== 'open' || region !== undefined) return undefined;
+  return {
+    findTarget: () => Promise.resolve(buildLocalConnectionTarget(site, readLivePidFile(site))),
+    log: (line) => site.log(['INFO', line]),
+  };
+}
+
 async function runWatchLoop(
   site: Site,
   last: { activeMs: number },
-  { stopping, checks }: { stopping: () => boolean; checks: LookLog },
+  { stopping, checks, onFacts }: { stopping: () => boolean; checks: LookLog; onFacts: (facts: Facts) => void },
 ): Promise<void> {
   let wasOpen = false;
   let countedMs = -Infinity;
@@ -91,8 +105,11 @@ async function runWatchLoop(
     const woken = readWakeRequestedMs();
     const counted = isFailureCountDue(failover, { beganMs, countedMs });
     const looked = await lookAndLogErrors(site, counted, checks);
-    if (looked !== undefined) wasOpen = await handleGateChange(looked.facts, { site, wasOpen });
-    if (counted && looked !== undefined) countedMs = beganMs;
+    if (looked !== undefined) {
+      wasOpen = await handleGateChange(looked.facts, { site, wasOpen });
+      onFacts(looked.facts);
+      if (counted) countedMs = beganMs;
+    }
     retainWal();
     const next = calculateNextLookMs(failover, looked, { beganMs, countedMs, hasWitnesses: witnesses !== undefined });
     // A pause of at least 50 ms lets Node.js handle timers and signals.

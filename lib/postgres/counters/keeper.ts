@@ -1,0 +1,73 @@
+// Decides when a service restores the counters of its primary: once after each promotion or crash, and again while tables are left.
+import { setTimeout as sleep } from 'node:timers/promises';
+import { findProcess, isAlive, type Process } from '../../host/processes/processes.ts';
+import { describeSessionFailure } from '../client/failure.ts';
+import type { ConnectionTarget } from '../client/session.ts';
+import { restoreCounters, type Restoration } from './restoration.ts';
+
+export type OwnPrimary = {
+  /** Returns the superuser's login; undefined while the server accepts no sessions. */
+  readonly findTarget: () => Promise<ConnectionTarget | undefined>;
+  readonly log: (line: string) => void;
+};
+
+/** `delayMs` leaves the disks to the returning clients and to a rewind. `retryMs` doubles with each pass, up to `maxRetryMs`. */
+const usualTimes = { delayMs: 15_000, retryMs: 30_000 };
+const maxRetryMs = 3_600_000;
+
+/** The time for which one run of the server is the primary. */
+type Tenure = { readonly stop: AbortController; checkpointer?: Process | undefined };
+
+/**
+ * Returns a function that the service calls in each round: with undefined unless its server is a working primary, and when it stops. The
+ * work runs in the background. After that, a call only looks whether a process lives.
+ */
+export function createCounterKeeper(times = usualTimes): (primary: OwnPrimary | undefined) => void {
+  let tenure: Tenure | undefined;
+  return (primary) => {
+    if (tenure !== undefined && (primary === undefined || hasRestarted(tenure))) {
+      tenure.stop.abort();
+      tenure = undefined;
+    }
+    if (primary === undefined || tenure !== undefined) return;
+    tenure = { stop: new AbortController() };
+    void restoreUntilDone(tenure, primary, times);
+  };
+}
+
+/** The postmaster survives the crash of a backend, but the checkpointer does not. */
+const hasRestarted = ({ checkpointer }: Tenure): boolean => checkpointer !== undefined && !isAlive(checkpointer);
+
+async function restoreUntilDone(
+  tenure: Tenure,
+  { findTarget, log }: OwnPrimary,
+  { delayMs, retryMs }: typeof usualTimes,
+): Promise<void> {
+  const { signal } = tenure.stop;
+  const pass = async (): Promise<boolean> => {
+    const target = await findTarget();
+    if (target === undefined) return false;
+    const result = await restoreCounters(target, signal);
+    describeRestoration(result).forEach((line) => log(line));
+    tenure.checkpointer = findProcess(result.checkpointer);
+    return !result.isUnfinished && tenure.checkpointer !== undefined;
+  };
+  for (let n = 0; ; n++) {
+    try {
+      await sleep(n === 0 ? delayMs : Math.min(retryMs * 2 ** (n - 1), maxRetryMs), undefined, { signal });
+      if (await pass()) return;
+    } catch (error) {
+      if (signal.aborted) return;
+      log(`autovacuum's counters are not restored yet: ${describeSessionFailure(error).message}`);
+    }
+  }
+}
+
+function describeRestoration({ restored, isUnfinished, failures }: Restoration): readonly string[] {
+  const counts = `tables done: ${restored}, failures: ${failures.length}`;
+  if (restored + failures.length === 0 && !isUnfinished) return [];
+  return [
+    ...[...new Set(failures)].slice(0, 10).map((failure) => `autovacuum's counters are not restored for ${failure}`),
+    `restored autovacuum's counters (${counts})${isUnfinished ? '; what was busy follows later' : ''}`,
+  ];
+}
