@@ -23,6 +23,7 @@ export type WatcherOptions = {
   readonly resource: string | undefined;
   readonly reportOnly: boolean;
   readonly powerOn: boolean;
+  readonly warmStandby?: boolean | undefined;
   /** The seconds without progress after which this standby fences the primary; 0: never. */
   readonly storageLimit: number;
 };
@@ -36,7 +37,7 @@ const powerOnRetryMs = 30_000;
 
 /** Runs until a signal ends the process. Exit code 0: ended by a signal; 1: not root. */
 export async function runWatcher(
-  { resource, reportOnly, powerOn, storageLimit }: WatcherOptions,
+  { resource, reportOnly, powerOn, storageLimit, warmStandby }: WatcherOptions,
   { out, err }: Output,
 ): Promise<0 | 1> {
   if (getOwnIdentity().uid !== 0) {
@@ -72,7 +73,10 @@ export async function runWatcher(
     // Measurements also serve a region that has returned to the pgsql agent. The actors check the agent before they move anything.
     publishMeasurements(
       { ...context, readRegion: followRegion, readOverheardCib },
-      { measurers: [...createMeasurers(), workMeasurer], actors: createActors(context.readRegion, reportOnly) },
+      {
+        measurers: [...createMeasurers(), workMeasurer],
+        actors: createActors(context.readRegion, reportOnly, warmStandby),
+      },
       watcherDirectory,
     ),
   ]);

@@ -126,12 +126,15 @@ export function listJobFiles(spec: RegionSpec, layout: NodeLayout, executableHas
 
 /** Returns the systemd unit of `cfha watcher`, the service that shortens failovers; none with `cluster.watcher: false`. */
 export function listWatcherFiles(
-  { cluster: { watcher, failover, resources, storage_timeout: storageLimit }, fencing }: RegionSpec,
+  {
+    cluster: { watcher, failover, resources, storage_timeout: storageLimit, warm_standby: warmStandby },
+    fencing,
+  }: RegionSpec,
   executableHash: string,
 ) {
   const powerOn = fencing.power_on === 'watcher';
   const text = formatWatcherService(
-    { failover, resource: resources.postgresql, powerOn, storageLimit },
+    { failover, resource: resources.postgresql, powerOn, storageLimit, warmStandby },
     executableHash,
   );
   return watcher

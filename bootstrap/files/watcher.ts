@@ -10,6 +10,7 @@ import { formatUnit, startAtBoot } from '../../lib/host/system-files/unit-text.t
 type WatcherSettings = Pick<RegionSpec['cluster'], 'failover'> & {
   readonly resource: string;
   readonly powerOn?: boolean;
+  readonly warmStandby?: boolean | undefined;
   readonly storageLimit?: number | undefined;
 };
 
@@ -18,7 +19,7 @@ type WatcherSettings = Pick<RegionSpec['cluster'], 'failover'> & {
  * which makes bootstrap restart the watcher.
  */
 export function formatWatcherService(
-  { failover, resource, powerOn = false, storageLimit = defaultStorageLimitSeconds }: WatcherSettings,
+  { failover, resource, powerOn = false, warmStandby, storageLimit = defaultStorageLimitSeconds }: WatcherSettings,
   executableHash: string,
 ): string {
   const options = [
@@ -29,6 +30,7 @@ export function formatWatcherService(
       : [`--storage-limit=${storageLimit}`]),
     ...(failover === 'safe' ? ['--report-only'] : []),
     ...(powerOn ? ['--power-on'] : []),
+    ...(warmStandby === true ? ['--warm-standby'] : []),
   ];
   return formatUnit({
     comment: `cfha ${executableHash}`,

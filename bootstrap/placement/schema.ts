@@ -1,4 +1,4 @@
-// Declares the region-file keys `vip.readers` and `cluster.preferred_primary`.
+// Declares the region-file keys `vip.readers`, `cluster.preferred_primary` and `cluster.warm_standby`.
 import type * as z from 'zod';
 import { address, nodeName } from '../../lib/config-file/network-values.ts';
 import { duration } from '../../lib/config-file/unit-values.ts';
@@ -10,6 +10,7 @@ import {
   mappingOrShortForm,
   oneOf,
   text,
+  trueOrFalse,
   valueList,
 } from '../../lib/config-file/values.ts';
 import { defaultHealthySeconds } from '../../lib/pacemaker/placement/preference.ts';
@@ -68,4 +69,10 @@ export const preferredPrimaryKey = key(
   mappingOrShortForm(preferenceSchema, [nameAlone], 'the name of a node, or a mapping').optional(),
   'the node to which cfha [returns the primary](build/placement.md#a-preferred-primary) by a switchover',
   'the primary stays where it is',
+);
+
+export const warmStandbyKey = key(
+  trueOrFalse.optional(),
+  'the watcher keeps the pages of the primary’s buffers [in each standby’s memory](operate/new-primary.md#a-warm-standby), so that a new primary is fast at once',
+  'false',
 );

@@ -43,6 +43,7 @@ export function findConsistencyProblems(file: unknown): Problem[] {
     ...findAddressProblems(top, nodes),
     ...findFencingProblems(toMapping(top['fencing']), nodes),
     ...findPowerOnProblems(toMapping(top['fencing']), toMapping(top['cluster'])),
+    ...findWarmStandbyProblems(toMapping(top['cluster'])),
     ...findSbdProblems(top),
     ...findWatchdogProblems(top),
     ...findResourceIdProblems(top),
@@ -220,4 +221,10 @@ function findSourceProblems(source: unknown): Problem[] {
   return [
     { path: 'postgres.source', given, expected: 'one of in_place, tar, clone, dump, dump_file, upgrade and backup' },
   ];
+}
+
+function findWarmStandbyProblems(cluster: UntypedMapping): Problem[] {
+  return cluster['warm_standby'] === true && cluster['watcher'] === false
+    ? [{ path: 'cluster.warm_standby', given: 'true', expected: 'false, because cluster.watcher is false' }]
+    : [];
 }

@@ -2,7 +2,7 @@
 // declarations.
 import type * as z from 'zod';
 import { declareSshKeys } from '../../lib/config-file/ssh-values.ts';
-import { preferredPrimaryKey, readersVipKey } from '../placement/schema.ts';
+import { preferredPrimaryKey, readersVipKey, warmStandbyKey } from '../placement/schema.ts';
 import { duration } from '../../lib/config-file/unit-values.ts';
 import {
   defaultFailureTimeoutSeconds,
@@ -157,6 +157,7 @@ export const regionFileSchema = mapping({
         `seconds without progress of the primary’s storage, after which the watcher of a standby [fences the primary](concepts/storage.md); at least ${minStorageLimitSeconds}; 0: never`,
         String(defaultStorageLimitSeconds),
       ),
+      warm_standby: warmStandbyKey,
       preferred_primary: preferredPrimaryKey,
       stickiness: key(
         integer(0, 1_000_000).default(100),

@@ -23,6 +23,10 @@ export const watcherDeclaration = declareCommand({
       'Kill no server that is frozen or cut off from its clients, and skip no fencing delay. The other tasks still act, and so does a given --storage-limit',
     ),
     'power-on': declareSwitch('Switch a machine on after its fencing, for fence devices with pcmk_reboot_action=off'),
+    'warm-standby': {
+      type: 'boolean',
+      describe: 'Keep the pages of the primary’s buffers in the memory of each standby',
+    },
     'storage-limit': {
       ...declareDuration('storage-limit', 'seconds'),
       describe: 'Fence a primary whose storage makes no progress for this many seconds; 0: never',
@@ -62,6 +66,6 @@ export const watcherDeclaration = declareCommand({
       return runStorageGuard({ resource, limitSeconds: storageLimit }, output);
     }
     const { runWatcher } = await import('../../watcher/command.ts');
-    return runWatcher({ resource, reportOnly, powerOn, storageLimit }, output);
+    return runWatcher({ resource, reportOnly, powerOn, storageLimit, warmStandby: options.warmStandby }, output);
   },
 });

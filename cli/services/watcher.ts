@@ -5,7 +5,14 @@ import { runMeasurements } from '../../watcher/service.ts';
 import { runWatcher } from '../../watcher/command.ts';
 import { flag, parseWholeNumber, readServiceOptions, text, type StartService } from './call.ts';
 
-const options = { resource: text, 'storage-limit': text, 'report-only': flag, 'power-on': flag, 'measure-only': flag };
+const options = {
+  resource: text,
+  'storage-limit': text,
+  'report-only': flag,
+  'power-on': flag,
+  'warm-standby': flag,
+  'measure-only': flag,
+};
 
 export const startService: StartService = (args) => {
   const given = readServiceOptions(args, options);
@@ -15,5 +22,5 @@ export const startService: StartService = (args) => {
   if (!isValidStorageLimit(storageLimit)) return undefined;
   return given['measure-only'] === true
     ? runMeasurements(resource, standardOutput)
-    : runWatcher({ resource, reportOnly, powerOn, storageLimit }, standardOutput);
+    : runWatcher({ resource, reportOnly, powerOn, storageLimit, warmStandby: given['warm-standby'] }, standardOutput);
 };

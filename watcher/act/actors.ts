@@ -6,13 +6,21 @@ import { createCutTask } from './address/cut-task.ts';
 import { fitnessMarker } from './fitness-mark.ts';
 import { createReadersTask } from './placement/readers-task.ts';
 import { createReturnTask } from './placement/return-task.ts';
+import { createCountersTask } from './takeover/counters-task.ts';
+import { createWarmingTask } from './takeover/warming-task.ts';
 
 /** `readRegion` must refuse a region whose agent is not cfpgsql. */
-export function createActors(readRegion: WatcherContext['readRegion'], reportOnly: boolean): readonly Actor[] {
+export function createActors(
+  readRegion: WatcherContext['readRegion'],
+  reportOnly: boolean,
+  warmStandby = false,
+): readonly Actor[] {
   return [
     createReadersTask(readRegion),
     createReturnTask(),
     fitnessMarker,
+    createCountersTask(readRegion),
+    ...(warmStandby ? [createWarmingTask()] : []),
     createCopyTask(readRegion),
     createCutTask(readRegion, !reportOnly),
   ];

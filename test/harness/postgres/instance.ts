@@ -143,3 +143,8 @@ export const startWith = ({ rig, data, folder }: Instance, config: string): Prom
     `-c config_file=${config}`,
     'start',
   ]);
+
+/** A login for the product's own sessions. */
+export function loginAt({ folder, rig }: Instance, user = 'postgres', database = 'postgres') {
+  return { host: folder, port, user, database, as: rig.owner, timeoutMs: 60_000 };
+}

@@ -13,6 +13,7 @@ import { openTestbed } from '../../harness/testbed/testbed.ts';
 import { claimAllCores } from '../../harness/testbed/host/claims.ts';
 import { benchArchive } from './archive/archive.ts';
 import { benchBootstrap } from './bootstrap.ts';
+import { benchCache } from './cache.ts';
 import { benchFailover } from './failover/comparison.ts';
 import { chooseWorks, subjects, type Choice, type Subject } from './failover/rows.ts';
 import { benchIdle } from './idle.ts';
@@ -23,7 +24,7 @@ import { benchTable } from './table.ts';
 
 const usage = `scripts/bench NAME [--json] [--rounds 20] [--minutes N] [--name bench] [--running] [--keep] [--case TEXT]... [--subject NAME]... [--sizes 1,5,20] [--diverged 1]
 
-  all          floor and scale, then archive, monitor and idle
+  all          floor and scale, then archive, cache, monitor and idle
   floor        failovers, cluster start and idle load of cfha, an agent that returns at once, Patroni and pgsql (10 rounds)
   scale        crash, power loss and switchover of cfha under pgbench, beside the same without load (10 rounds)
   bootstrap    from bare servers to a healthy region: seconds, goal by goal (as many rounds as --rounds, 1 if not given)
@@ -34,6 +35,7 @@ const usage = `scripts/bench NAME [--json] [--rounds 20] [--minutes N] [--name b
   archive      a backlog of half the smallest size beside cp (5 rounds), then backup and restore beside pgBackRest (on this machine;
                --case backlog or backup; --sizes 1,10 needs three times the largest as free space in /var/tmp)
   table        time and memory of cfha backup restore-table, beside pg_dump | psql (on this machine; --case rows, bytea or text)
+  cache        a read-heavy load on a promoted standby until it has 90 % of its former rate: cold and warm (on this machine)
   suites       the soaks, sizes and limits of time of the test suites, one suite at a time (its only option: --only SUITE)
 
   --json       one object: {"bench": …, "figures": [{"name", "unit", "ours", "upstream", "ratio", "n", "goal"?, "limit"?, "met"?,
@@ -64,13 +66,14 @@ const benches: Readonly<Record<string, Bench>> = {
   serve: onStage(benchServe),
   archive: ({ rounds, sizes, case: texts }) =>
     benchArchive({ rounds: Number(rounds || '5'), gigabytes: readSizes(sizes || '1,10'), texts, say }),
+  cache: () => benchCache(say),
   table: ({ case: texts }) => benchTable(texts, say),
   rejoin: ({ sizes, diverged }) =>
     benchRejoin({ gigabytes: readSizes(sizes || '1,5,20'), megabytes: Number(diverged), say }),
 };
 
 /** Those that need no testbed run in a process namespace of their own. */
-const here = new Set(['rejoin', 'archive', 'table']);
+const here = new Set(['rejoin', 'archive', 'table', 'cache']);
 
 const say = (line: string): void => void process.stderr.write(`${line}\n`);
 
@@ -166,7 +169,7 @@ function benchChoice(bench: string, choice: Choice, options: Options): Promise<R
 }
 
 /** The benches of `all` beside the failovers. Each has its own meaning of --rounds, so it runs with its default. */
-const furtherBenches = ['archive', 'monitor', 'idle'];
+const furtherBenches = ['archive', 'cache', 'monitor', 'idle'];
 
 /** Runs a bench as a program of its own, which enters its process namespace. */
 async function runApart(name: string, { sizes }: Options): Promise<Report> {
