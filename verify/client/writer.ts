@@ -3,6 +3,7 @@
 import { randomBytes } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { monotonicMs, timeOfDayMs } from '../../lib/host/clock.ts';
+import type { Row } from '../../lib/postgres/client/session.ts';
 import { classifyWriteError, type Write, type WriteHistory } from '../measure/writes.ts';
 import { openDrillSession, type Session, type DatabaseTarget } from './session.ts';
 
@@ -29,7 +30,7 @@ export type Writer = {
 export type WriteTargets = DatabaseTarget | readonly DatabaseTarget[];
 
 /** Returns a session that reconnects after an error. With several addresses, each reconnection tries the next address. */
-function createReconnectingSession(targets: WriteTargets) {
+export function createReconnectingSession(targets: WriteTargets) {
   const all = [targets].flat();
   let at = 0;
   let session: Session | undefined;
@@ -73,18 +74,22 @@ export async function createDrillSchema(targets: WriteTargets): Promise<string |
 
 /** Drops the schema `cfha_verify`. Returns false if no server accepted the query within a minute. */
 export async function dropDrillSchema(targets: WriteTargets): Promise<boolean> {
+  return (await queryPatiently(targets, dropSchemaSql)) !== undefined;
+}
+
+/** Repeats SQL until a server accepts it, and returns the rows; undefined after a minute. */
+export async function queryPatiently(targets: WriteTargets, sql: string): Promise<readonly Row[] | undefined> {
   const own = createReconnectingSession(targets);
   for (const end = performance.now() + readBackLimitMs; performance.now() < end; await sleep(reconnectPauseMs)) {
     try {
-      await (await own.connected()).query(dropSchemaSql);
-      return true;
+      return await (await own.connected()).query(sql);
     } catch {
       // The loop tries again: the server may still be starting.
     } finally {
       own.drop();
     }
   }
-  return false;
+  return undefined;
 }
 
 /** Starts a client that inserts a numbered row every 20 ms, and reconnects after errors. */

@@ -1,7 +1,9 @@
 // The state of a running drill, and the functions that poll the system under test.
 import { setTimeout as sleep } from 'node:timers/promises';
+import type { TransferClients } from '../client/transfers.ts';
 import type { Writer } from '../client/writer.ts';
 import { timeOfDayMs } from '../../lib/host/clock.ts';
+import type { TransferSummary } from '../measure/transfers.ts';
 import type { DrillBaseline, Drill, DrillObservation, HostStates } from './drill.ts';
 import type { PerformedStep } from './result.ts';
 import type { DrillContext, SystemUnderTest } from './system.ts';
@@ -26,6 +28,8 @@ export type DrillRun<Baseline extends DrillBaseline, State> = {
   /** True if an administrator has interrupted the drill. cfha then still undoes the failures that the drill has caused. */
   interrupted: boolean;
   stopLoad: (() => Promise<void>) | undefined;
+  transferClients?: TransferClients | undefined;
+  transfers?: TransferSummary | undefined;
 };
 
 /** Returns the current state of every host, and the progress of the client's writes. */

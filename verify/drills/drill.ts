@@ -65,6 +65,8 @@ export type DrillStep<State> =
   | { readonly do: 'undo'; readonly says: string }
   /** Waits until the region or pair is healthy again. Drills use this step between two failures. */
   | { readonly do: 'healthy' }
+  /** `transfer` waits for more transfers between accounts, and first starts their clients. `audit` stops them, and reads their tables. */
+  | { readonly do: 'transfer' | 'audit'; readonly says: string }
   | { readonly do: 'load'; readonly turn: 'on' | 'off' };
 
 /** Undoes one failure. A repair must succeed when it runs twice, and when there was no failure. */

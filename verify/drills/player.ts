@@ -1,6 +1,7 @@
 // Runs one drill, a deliberate failure, while a test client writes: causes the failure, undoes it, and waits until the region or pair is
 // healthy. Before the failure, the scripts that undo it are stored on the hosts.
 import { setTimeout as sleep } from 'node:timers/promises';
+import { startDefaultClients } from '../client/default-clients.ts';
 import { startWriteProber } from '../client/prober.ts';
 import { startWriter } from '../client/writer.ts';
 import { monotonicMs, timeOfDayMs } from '../../lib/host/clock.ts';
@@ -32,6 +33,7 @@ export async function runDrill<S extends DrillBaseline, State>(
   const offsets = await readClockOffsets(context.hosts);
   const stopProber = startWriteProber(context.ownTargets, system.hasPacketFilters);
   const writer = startWriter(context.writeTargets);
+  const stopDefaultClients = startDefaultClients(context.writeTargets);
   const first = await system.observe();
   const run: DrillRun<S, State> = {
     drill,
@@ -47,14 +49,16 @@ export async function runDrill<S extends DrillBaseline, State>(
   };
   await performDrillSteps(run);
   await run.stopLoad?.();
+  await run.transferClients?.stop();
   // In a pair of sites, `recoverSystem` moves the primary back to the first site, which also makes clients wait. To measure the failover
   // alone, the time and the new primary are recorded before that.
   const failedOver = failback && { untilMs: timeOfDayMs(), primary: system.primaryIn(await system.observe()) };
   const { healthyMs, lacks, states } = await recoverSystem(run);
   const written = await writer.stop();
   const answers = await stopProber();
+  const defaultClients = await stopDefaultClients();
   const lines = await readJournals(context.hosts, beganMs, { offsets, services: journal.services });
-  const { steps, breaksMs, interrupted } = run;
+  const { steps, breaksMs, interrupted, transfers } = run;
   return {
     beganMs,
     steps,
@@ -65,6 +69,8 @@ export async function runDrill<S extends DrillBaseline, State>(
     primaryAfter: failedOver ? failedOver.primary : system.primaryIn(states),
     rebooted: system.rebooted(states, first),
     ...measureDrill(written, { lines, breaksMs, journal, untilMs: failedOver?.untilMs }),
+    defaultClients,
+    transfers,
     overlap: findWriteOverlap(answers),
     spans: listWritableSpans(answers),
     lines: selectPhaseLines(lines, journal.signs),

@@ -1,5 +1,7 @@
 // Judges a drill: compares what was measured with the expected outcome.
+import { describeClientWaits, type ClientWait } from '../measure/client-waits.ts';
 import type { LogLine, FailoverPhase } from '../measure/phases.ts';
+import { describeTransfers, findTransferProblems, type TransferSummary } from '../measure/transfers.ts';
 import type { WriteOverlap, WritableSpan } from '../measure/writable-spans.ts';
 import type { WriteSummary } from '../measure/writes.ts';
 import type { DrillBaseline, Drill } from './drill.ts';
@@ -19,6 +21,9 @@ export type DrillMeasurements = {
   /** The hosts that have rebooted during the drill. */
   readonly rebooted: readonly string[];
   readonly measure: WriteSummary;
+  /** A client that hangs fails no drill, because a firewall or another agent may be the cause. */
+  readonly defaultClients?: readonly ClientWait[];
+  readonly transfers?: TransferSummary | undefined;
   /** The number of acknowledged writes in each second of the drill, for the chart in the HTML report. */
   readonly perSecond: readonly number[];
   /** Two servers that accepted writes at the same time; undefined if that never happened. */
@@ -62,6 +67,7 @@ export function judgeDrill<S extends DrillBaseline>(
     ...played.steps.flatMap(({ says, failed }) => (failed === undefined ? [] : [`${says}: ${failed}`])),
     ...(played.interrupted ? ['interrupted'] : []),
     ...findDataProblems(drill, played, conditions),
+    ...(played.transfers ? findTransferProblems(played.transfers, mayLoseCommits(drill, conditions)) : []),
     ...findRecoveryProblems(drill, played, conditions.baseline),
   ];
   return {
@@ -139,10 +145,12 @@ function findRecoveryProblems<S extends DrillBaseline>(
 }
 
 function listDrillNotes(
-  { measure: { lost = 0, uncertain, uncertainKept } }: DrillMeasurements,
+  { measure: { lost = 0, uncertain, uncertainKept }, defaultClients, transfers }: DrillMeasurements,
   mayLose: boolean,
 ): readonly string[] {
   return [
+    ...(defaultClients ? [`clients with default settings: ${describeClientWaits(defaultClients)}`] : []),
+    ...(transfers ? [describeTransfers(transfers, mayLose)] : []),
     ...listTextIf(
       lost > 0 && mayLose,
       `${String(lost)} acknowledged writes are lost, as asynchronous replication allows`,

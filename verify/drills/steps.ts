@@ -1,5 +1,6 @@
 // Performs one step of a drill. Throws `StepFailed` with the reason.
 import { runScript } from '../../lib/host/hosts.ts';
+import { startTransfers } from '../client/transfers.ts';
 import { startLoadClients } from '../client/writer.ts';
 import { monotonicMs, timeOfDayMs } from '../../lib/host/clock.ts';
 import { maskSecrets } from '../../lib/host/log.ts';
@@ -42,10 +43,29 @@ export async function performDrillStep<S extends DrillBaseline, State>(
       );
       run.before = await system.observe();
       return;
+    case 'transfer':
+      return waitForTransfers(run);
+    case 'audit':
+      return auditTransfers(run);
     case 'load':
       if (step.turn === 'on') run.stopLoad = startLoadClients(writeTargets, loadClientCount);
       else await run.stopLoad?.();
   }
+}
+
+const transfersPerStep = 300;
+
+async function waitForTransfers<S extends DrillBaseline, State>(run: DrillRun<S, State>): Promise<void> {
+  const clients = (run.transferClients ??= await startTransfers(run.system.context.writeTargets));
+  if (clients === undefined) throw new StepFailed('the accounts could not be created');
+  const wanted = clients.acknowledged() + transfersPerStep;
+  await waitForCondition({ seconds: 120, until: () => clients.acknowledged() >= wanted }, run);
+}
+
+async function auditTransfers<S extends DrillBaseline, State>(run: DrillRun<S, State>): Promise<void> {
+  await run.transferClients?.stop();
+  run.transfers = await run.transferClients?.audit();
+  if (run.transfers === undefined) throw new StepFailed('the tables could not be read');
 }
 
 async function runStepScript<S extends DrillBaseline, State>(

@@ -9,7 +9,7 @@ import { formatVerdictCounts } from './static-text.ts';
 import { hideSecretsInSetting } from '../../lib/host/log.ts';
 import { formatElement as e, escapeMarkup } from '../../lib/markup.ts';
 import { getOwn } from '../../lib/own-property.ts';
-import { formatPhases, judgeVerification } from './text.ts';
+import { formatPhases, judgeVerification, warnOfHangingClients } from './text.ts';
 import { drawLegend, drawTimeline } from './timeline.ts';
 import { regionDrills } from '../region/drills/order.ts';
 import { describeCoverage, listUntestedDrills, type KnownDrill } from './coverage.ts';
@@ -119,7 +119,8 @@ function formatCheckTable(checks: readonly JudgedCheck[]): string {
   return formatTable(rows, ['code', 'severity', 'verdict', 'condition', 'evidence']);
 }
 
-function formatProblems({ checks, drills, changed, refused }: VerificationResult): string {
+function formatProblems(findings: VerificationResult): string {
+  const { checks, drills, changed, refused } = findings;
   const broken = checks
     .filter(({ verdict }) => verdict === 'broken')
     .map(({ code, evidence, remedy }) => `${code}: ${evidence.join('; ')}. Remedy: ${remedy}`);
@@ -129,6 +130,7 @@ function formatProblems({ checks, drills, changed, refused }: VerificationResult
   const all = [
     ...broken,
     ...bad,
+    ...warnOfHangingClients(findings),
     ...(refused === undefined ? [] : [`no drill was run: ${refused}`]),
     ...(changed ?? []).map((line) => `changed: ${line}`),
   ];

@@ -58,10 +58,18 @@ function listFailures({ subject, checks, drills, refused, changed }: Verificatio
   ];
 }
 
+export function warnOfHangingClients({ drills }: VerificationResult): readonly string[] {
+  const names = drills
+    .filter(({ played }) => played?.defaultClients?.some(({ returned }) => !returned))
+    .map(({ name }) => name);
+  return names.length === 0 ? [] : [`warning: clients with default settings hung in these drills: ${names.join(', ')}`];
+}
+
 export function formatVerificationResult(outcome: VerificationResult): string {
   const { subject, checks, changed, beganMs, endedMs } = outcome;
   return [
     ...(checks.some(isFailedCheck) ? [formatChecks(checks, false)] : []),
+    ...warnOfHangingClients(outcome),
     ...(changed ?? []).map((line) => `changed: ${line}`),
     ...(changed?.length === 0
       ? [

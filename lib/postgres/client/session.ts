@@ -51,6 +51,10 @@ export type ConnectionTarget = {
   readonly maxBytes?: number | undefined;
   /** Called after a login, successful or not, in which the server has sent anything. */
   readonly onAnswer?: () => void;
+  /** Called for each notification on a channel of LISTEN. */
+  readonly onNotification?: () => void;
+  /** Closes the connection, also during the login. */
+  readonly signal?: AbortSignal;
   /** Set for a session that takes replication commands instead of SQL. The data of such a command are discarded. */
   readonly replication?: { readonly onWarning: (message: string) => void };
 };
@@ -169,6 +173,8 @@ async function connectClient(
     ...(target.replication && { replication: 'true' }),
   });
   client.on('notice', ({ message = '' }) => target.replication?.onWarning(message));
+  client.on('notification', () => target.onNotification?.());
+  closeOnAbort(target, socket);
   client.connection.once('sslconnect', () => socket.guardDecrypted(client.connection.stream));
   const session = buildSession(client, socket);
   client.on('error', () => broken(session));
@@ -182,6 +188,14 @@ async function connectClient(
     reportAnswer(target, socket);
   }
   return session;
+}
+
+function closeOnAbort({ signal }: ConnectionTarget, socket: GuardedSocket): void {
+  if (signal === undefined) return;
+  signal.throwIfAborted();
+  const close = (): void => void socket.destroy();
+  signal.addEventListener('abort', close);
+  socket.once('close', () => signal.removeEventListener('abort', close));
 }
 
 function reportAnswer({ onAnswer }: ConnectionTarget, socket: GuardedSocket): void {

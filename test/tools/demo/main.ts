@@ -1,10 +1,13 @@
 // scripts/demo: two bare servers become a region, the primary loses its power, the database continues.
+import { text } from 'node:stream/consumers';
 import { parseArgs } from 'node:util';
+import { describeClientWaits, type ClientWait } from '../../../verify/measure/client-waits.ts';
 import { primaryOf, unhealthy } from '../../harness/region/seen.ts';
 import { ensureExecutable, openStage, type Stage } from '../../harness/region/stage.ts';
 import { survive, untilFollows, type Survived } from '../../harness/region/survived.ts';
 import { openTestbed } from '../../harness/testbed/testbed.ts';
 import { expect, untilFits } from '../../harness/waiting.ts';
+import { defaultClientsProgram } from './default-clients.ts';
 
 const usage = `scripts/demo [--name demo]      shows a region from bare servers to a survived failure, and leaves it running
 scripts/demo --down             removes everything
@@ -51,13 +54,30 @@ function expectPromised(stage: Stage, { before, after, client, fenced, seen }: S
   );
 }
 
-async function tell(stage: Stage, { before, after, client, fenced }: Survived): Promise<void> {
+/** Returns the result of the work, and the waits of clients with default settings meanwhile. */
+async function withDefaultClients<T>(
+  { testbed, region }: Stage,
+  work: () => Promise<T>,
+): Promise<[T, readonly ClientWait[]]> {
+  const argv = [process.execPath, defaultClientsProgram, region.passwords.cloudforms.file];
+  const { stdin, stdout } = testbed.start('admin', argv, { stdio: ['pipe', 'pipe', 'inherit'] });
+  expect(stdin !== null && stdout !== null, 'the clients have no pipes');
+  const [result, waits] = await Promise.all([work().finally(() => stdin.end()), text(stdout)]);
+  return [result, JSON.parse(waits) as ClientWait[]];
+}
+
+async function tell(
+  stage: Stage,
+  { before, after, client, fenced }: Survived,
+  waits: readonly ClientWait[],
+): Promise<void> {
   const history = (await stage.must(after, ['stonith_admin', '--history', before])).split('\n')[0] ?? '';
   const actions = fenced.map(
     ({ at, from, operation, vm, result }) => `   ${at}  ${from}  ${operation} ${vm}: ${result}`,
   );
   say(`   primary now          ${after} (was ${before})`);
   say(`   without a write      ${client.longestGap.toFixed(1)} s`);
+  say(`   default clients      ${describeClientWaits(waits)}`);
   say(`   rows acknowledged    ${client.acknowledged}`);
   say(`   of these lost        ${client.missing}`);
   say(`   fencing              ${history}`);
@@ -83,13 +103,16 @@ async function demo(): Promise<void> {
   const lacks = seen ? unhealthy(seen) : ['no node answers'];
   expect(lacks.length === 0, `the region is not as promised: ${lacks.join('; ')}`);
 
-  title('A client inserts a row every 20 ms, and the primary’s plug is pulled');
+  title(
+    'A client inserts a row every 20 ms, six without timeouts query, wait and listen, and the primary’s plug is pulled',
+  );
   const silently = { ...stage, say: () => undefined }; // the demo prints the details itself
-  const survived = await survive(silently, async (primary) => {
+  const pullPlug = async (primary: string): Promise<void> => {
     say(indented(`pulling the plug of ${primary} …`));
     await stage.testbed.power('off', primary);
-  });
-  await tell(stage, survived);
+  };
+  const [survived, waits] = await withDefaultClients(stage, () => survive(silently, pullPlug));
+  await tell(stage, survived, waits);
   expectPromised(stage, survived);
 
   title(`${survived.before} after fencing`);

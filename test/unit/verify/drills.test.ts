@@ -34,7 +34,7 @@ describe('the drills of a region', () => {
 
   it('test fencing before all drills that rely on it', () => {
     const names = regionDrills.map(({ name }) => name);
-    expect(new Set(names).size).toBe(19);
+    expect(new Set(names).size).toBe(20);
     for (const later of ['crash', 'freeze', 'power', 'partition', 'panic', 'disk'])
       expect(names.indexOf(later)).toBeGreaterThan(names.indexOf('fence'));
   });

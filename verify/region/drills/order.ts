@@ -6,6 +6,7 @@ import { hostLossDrill } from './host.ts';
 import { nodeFailureDrills } from './machines.ts';
 import { networkDiskAndLoadDrills } from './network.ts';
 import { plannedDrills } from './planned.ts';
+import { transfersDrill } from './transfers.ts';
 
 const drillOrder = [
   'replication',
@@ -26,6 +27,7 @@ const drillOrder = [
   'restart',
   'disk',
   'load',
+  'transfers',
   'panic',
 ] as const;
 
@@ -40,6 +42,7 @@ export const regionDrills: readonly RegionDrill[] = [
   ...nodeFailureDrills,
   ...networkDiskAndLoadDrills,
   hostLossDrill,
+  transfersDrill,
 ].sort((one, other) => findDrillPosition(one) - findDrillPosition(other));
 
 /**
