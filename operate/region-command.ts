@@ -65,7 +65,9 @@ export type RegionCommand = {
   readonly next: (view: View, progress: CommandProgress) => CommandStep;
   /** Returns true if the command replaces a running primary. The plan then also names the unlogged tables that are emptied. */
   readonly movesPrimary?: (view: View) => boolean;
-  /** Returns undefined if there is nothing to prepare before the first step. */
+  /** Returns true if the command shuts the primary down now. The plan then names the long transactions. */
+  readonly stopsPrimary?: (view: View) => boolean;
+  /** Returns undefined if there is nothing to prepare for that shutdown. */
   readonly preparation?: (view: View) => Preparation | undefined;
   /** The node whose standby may replay WAL for a long time before it streams. */
   readonly awaitsStandby?: string;

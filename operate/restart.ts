@@ -39,9 +39,11 @@ const statusAdvice = 'see cfha status for the remedy';
  * Returns the command `cfha restart` for the node `name`. `id`: a number that identifies this restart request, such as the current time.
  */
 export function restartPostgres(name: string, id: number): RegionCommand {
+  const stopsPrimary = (view: View): boolean => findNode(view, name) === findPrimaryNode(view);
   return {
     plan: (view) => planRestart(view, findNode(view, name), name),
-    preparation: (view) => (findNode(view, name) === findPrimaryNode(view) ? {} : undefined),
+    stopsPrimary,
+    preparation: (view) => (stopsPrimary(view) ? {} : undefined),
     next: (view, progress) => nextRestartStep(view, progress, { name, id: String(id) }),
   };
 }

@@ -50,12 +50,13 @@ function findSuccessor(view: View, without: string): NodeView | undefined {
  * standby is promoted.
  */
 export function putIntoStandby(name: string): RegionCommand {
+  const hasPrimary = (view: View): boolean => findNode(view, name) === findPrimaryNode(view);
   return {
     plan: (view) => planStandby(view, findNode(view, name), name),
     next: (view, progress) => nextStandbyStep(view, progress, name),
-    preparation: (view) =>
-      findNode(view, name) === findPrimaryNode(view) ? { candidates: listStreamingSuccessors(view) } : undefined,
-    movesPrimary: (view) => findNode(view, name) === findPrimaryNode(view),
+    preparation: (view) => (hasPrimary(view) ? { candidates: listStreamingSuccessors(view) } : undefined),
+    movesPrimary: hasPrimary,
+    stopsPrimary: hasPrimary,
   };
 }
 

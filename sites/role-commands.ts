@@ -1,5 +1,6 @@
 // The commands that change the role of a site: `cfha sites rejoin`, `failover`, `confirm-off` and `switchover`.
 // This file also has the internal commands that the other site calls over ssh.
+import type { TransactionOptions } from '../lib/postgres/transactions/long.ts';
 import { parseBackupDescription, receiveBackup, prepareBackupFolder } from './commands/failback-folder.ts';
 import { OperationalError } from '../lib/host/processes/exec.ts';
 import { getStandardInput } from '../lib/host/files/open-file.ts';
@@ -9,11 +10,12 @@ import { rejoinSite, planSiteRejoin } from './commands/rejoin.ts';
 import { waitForSiteLock } from './commands/job.ts';
 import type { Site } from './config/site.ts';
 import {
+  awaitOtherSiteTransactions,
   handOverPrimary,
-  rejoinOtherSite,
-  switchOverToSite,
-  resumeAsPrimary,
   planSwitchover,
+  rejoinOtherSite,
+  resumeAsPrimary,
+  switchOverToSite,
 } from './commands/switchover.ts';
 import {
   runAtSite,
@@ -82,14 +84,18 @@ export function failoverCommand(options: SiteChangeOptions & FailoverRequest, te
   return changeRole({ plan: (site) => planFailover(site, options), work }, options, terminal);
 }
 
-export function switchoverCommand(options: SiteChangeOptions, terminal: SiteTerminal): Promise<number> {
+export function switchoverCommand(
+  options: SiteChangeOptions & TransactionOptions,
+  terminal: SiteTerminal,
+): Promise<number> {
   const notice = 'The switchover continues: an interruption now would leave no site as the primary.';
   // This site releases its lock before the other site rejoins. The rejoin may need a base backup, and meanwhile `cfha sites watch` needs
   // the lock here to keep the port open to clients.
   const work: SiteWork = async (site) =>
+    (await awaitOtherSiteTransactions(site, options)) ||
     (await terminal.runUninterrupted(notice, () => wrapWithSiteLock('switchover', switchOverToSite)(site))) ||
     rejoinOtherSite(site);
-  return changeRole({ plan: planSwitchover, work }, options, terminal);
+  return changeRole({ plan: (site) => planSwitchover(site, options), work }, options, terminal);
 }
 
 /**

@@ -10,12 +10,15 @@ import { cleanLine } from '../lib/host/foreign-text.ts';
 import { isOwnAddress } from '../lib/host/network/own-addresses.ts';
 import { OperationalError } from '../lib/host/processes/exec.ts';
 import type { Output } from '../lib/host/terminal.ts';
+import type { TransactionNotes, TransactionOptions } from '../lib/postgres/transactions/long.ts';
 import { createDryRunStep } from './major.ts';
 import { planProcedure, type ProcedurePlan, type ProcedureRequest } from './plan.ts';
 import { listRemainingSteps, runRemainingSteps } from './procedure.ts';
 import { listNodes, type ConnectedRegion } from './region.ts';
+import { mindTransactions } from './transactions.ts';
 
 type ProcedureOptions = ProcedureRequest &
+  TransactionOptions &
   ChangeOptions & { readonly file: string; readonly dryRun?: boolean | undefined };
 
 /**
@@ -35,7 +38,9 @@ export async function procedureCommand(options: ProcedureOptions, terminal: Chan
     if (!('release' in lock))
       throw new OperationalError('a node does not answer over ssh, or another bootstrap, update or restore is running');
     const plan = await planProcedure(region, options, startMs);
-    return options.dryRun === true ? proposeDryRun(region, plan, fail) : proposeSteps(region, plan, fail);
+    return options.dryRun === true
+      ? proposeDryRun(region, plan, fail)
+      : proposeSteps(region, await mindTransactions(region, plan, options), fail);
   };
   const plan = () => propose().catch((error: unknown) => refuse(error, fail));
   try {
@@ -103,8 +108,8 @@ function proposeDryRun(region: ConnectedRegion, { procedure }: ProcedurePlan, fa
   };
 }
 
-function proposeSteps(region: ConnectedRegion, planned: ProcedurePlan, fail: Report): Proposal {
-  const { procedure, steps, losses, next } = planned;
+function proposeSteps(region: ConnectedRegion, planned: ProcedurePlan & TransactionNotes, fail: Report): Proposal {
+  const { procedure, steps, losses, next, warnings = [], transactions } = planned;
   const plan = listRemainingSteps(procedure, steps).map(({ says }) => says);
   const subject = `${procedure.kind} of ${region.spec.region}`;
   const lines = [`The ${subject} has these remaining steps:`, ...plan.map((says) => `- ${says}`), ...losses];
@@ -112,7 +117,10 @@ function proposeSteps(region: ConnectedRegion, planned: ProcedurePlan, fail: Rep
     plan,
     summary: `${subject}: ${plan[0] ?? 'no steps remain'}`,
     identity: [procedure, plan, identifyLosses(losses)],
-    print: (report) => lines.forEach(createLinePrinter('plan', report)),
+    print: (report) => {
+      lines.forEach(createLinePrinter('plan', report));
+      for (const says of warnings) report('plan', { says, transactions }, says);
+    },
     run: async (report) => {
       try {
         await runRemainingSteps(region, planned);

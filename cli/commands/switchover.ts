@@ -3,7 +3,7 @@ import { timeOfDayMs } from '../../lib/host/clock.ts';
 import { OperationalError } from '../../lib/host/processes/exec.ts';
 import { parseStartTime } from '../../operate/time-input.ts';
 import { declareCommand } from '../declaration.ts';
-import { regionChange } from '../options/shared.ts';
+import { regionChange, transactionOptions } from '../options/shared.ts';
 import { declareText } from '../options/values.ts';
 
 export const switchoverDeclaration = declareCommand({
@@ -13,6 +13,7 @@ export const switchoverDeclaration = declareCommand({
   group: 'roles',
   options: {
     ...regionChange.options,
+    ...transactionOptions,
     to: declareText('Node to promote; required if there are several standbys'),
     force: {
       type: 'boolean',
@@ -42,6 +43,7 @@ export const switchoverDeclaration = declareCommand({
     ['cfha switchover', 'show the plan, and ask for confirmation'],
     ['cfha switchover region.yaml --plan', 'from an administrator’s host: only show the plan'],
     ['cfha switchover --at 02:00', 'tonight, or not at all if no standby streams at that time'],
+    ['cfha switchover --wait-for-transactions 10min', 'let a running batch end first'],
     ['cfha switchover --to db2 --yes', 'promote db2 without confirmation'],
   ],
   check: ({ plan, scheduled, toPreferred }) => {
@@ -64,7 +66,7 @@ export const switchoverDeclaration = declareCommand({
     }
     if (scheduled !== undefined) {
       const { runScheduledSwitchover } = await import('../../operate/switchover/scheduled-run.ts');
-      return runScheduledSwitchover(options.resource, scheduled, terminal());
+      return runScheduledSwitchover(options, scheduled, terminal());
     }
     if (at !== undefined || cancel === true) {
       const { scheduleSwitchoverCommand } = await import('../../operate/switchover/schedule-command.ts');

@@ -1,5 +1,5 @@
 // The arguments, options and exit codes that several commands share.
-import { declareSwitch, declareText } from './values.ts';
+import { declareDuration, declareSwitch, declareText, refuseValue } from './values.ts';
 
 export const regionFilePositional = {
   type: 'string',
@@ -50,6 +50,24 @@ export const regionChange = {
     1: 'failed, or not finished in time',
     2: 'refused; nothing was changed',
     130: 'interrupted',
+  },
+} as const;
+
+const waitDuration = declareDuration('wait-for-transactions', 'seconds');
+
+/** The option of the commands that shut the primary down. */
+export const transactionOptions = {
+  'wait-for-transactions': {
+    ...waitDuration,
+    coerce: (text: string): number => {
+      const seconds = waitDuration.coerce(text);
+      return seconds >= 1 && seconds <= 86_400
+        ? Math.ceil(seconds)
+        : refuseValue('wait-for-transactions', text, 'expected 1s to 24h');
+    },
+    describe:
+      'Wait at most this long for the primary’s open transactions, such as 10min; if one remains, the primary keeps running',
+    defaultDescription: 'they are aborted',
   },
 } as const;
 

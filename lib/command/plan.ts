@@ -1,5 +1,6 @@
 // What a command prints about a change: its plan and its progress, as text or as one JSON object per line.
 import type { Output } from '../host/terminal.ts';
+import type { OpenTransaction } from '../postgres/transactions/open.ts';
 
 export type PlannedSteps = {
   /** What the command will do, a line for each step. */
@@ -8,6 +9,8 @@ export type PlannedSteps = {
   readonly wait?: string;
   /** What is lost, and what else the administrator must know before confirming. */
   readonly warnings?: readonly string[];
+  /** For `--json`: the long transactions that a warning names. */
+  readonly transactions?: readonly OpenTransaction[];
 };
 
 /** Why there is `nothing` to do, or why the command is `refused` and the remedy (`todo`). */
@@ -50,7 +53,7 @@ export function printPlan(plan: Plan, json: boolean, { out, err }: Output): void
 export function selectPlan(plan: Plan): object {
   if ('nothing' in plan) return { nothing: plan.nothing };
   if ('refused' in plan) return { refused: plan.refused, todo: plan.todo };
-  return { plan: plan.plan, wait: plan.wait, warnings: plan.warnings };
+  return { plan: plan.plan, wait: plan.wait, warnings: plan.warnings, transactions: plan.transactions };
 }
 
 function formatPlan(plan: Plan): string {

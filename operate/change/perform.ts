@@ -1,8 +1,15 @@
 // Performs a command that changes a running region: makes its plan, prepares the shutdown of the primary, and pauses the poolers.
 import { changedPlanMessage, performChange, type ChangeOptions, type Proposal } from '../../lib/command/change.ts';
 import { printPlan } from '../../lib/command/plan.ts';
+import {
+  createTransactionWait,
+  noteLongTransactions,
+  type TransactionNotes,
+  type TransactionOptions,
+} from '../../lib/postgres/transactions/long.ts';
 import { readRegion } from '../../status/collect/cib-query.ts';
 import { readMeasuredRegion } from '../../status/read.ts';
+import { createPrimaryQuery } from '../switchover/primary-query.ts';
 import { performSteps, pollIntervalMs, type StepContext } from './step-loop.ts';
 import { createStepPrinter } from './step-printer.ts';
 import { isDeepStrictEqual } from 'node:util';
@@ -19,20 +26,22 @@ import { findUnloggedLoss, warnAboutUnloggedTables } from '../switchover/unlogge
 import { prepareShutdown } from './preparation.ts';
 import { refuseUnfitCandidates } from './successor-test.ts';
 
-export type RegionCommandOptions = ChangeOptions & {
-  readonly resource: string | undefined;
-  /** If false, a switchover does not pause the connection poolers. */
-  readonly pause?: boolean | undefined;
-};
+export type RegionCommandOptions = ChangeOptions &
+  TransactionOptions & {
+    readonly resource: string | undefined;
+    /** If false, a switchover does not pause the connection poolers. */
+    readonly pause?: boolean | undefined;
+  };
 
 /** Creates a command that depends on more than the CIB. Called for each plan, so that the facts are not older than the consent. */
 type CommandFactory = (view: View, exec: Exec) => RegionCommand | Promise<RegionCommand>;
 
-type RunContext = StepContext & {
-  readonly terminal: Terminal;
-  readonly json: boolean;
-  readonly poolers: Poolers | undefined;
-};
+type RunContext = StepContext &
+  TransactionOptions & {
+    readonly terminal: Terminal;
+    readonly json: boolean;
+    readonly poolers: Poolers | undefined;
+  };
 
 /**
  * The lifetime of the location constraint that a switchover or a rejoin creates. The command removes its constraint long before this time,
@@ -54,7 +63,7 @@ export function performRegionCommand(
   options: RegionCommandOptions,
   terminal: Terminal,
 ): Promise<number> {
-  const { resource, json, pause } = options;
+  const { resource, json, pause, waitForTransactions } = options;
   const { stopping } = terminal;
   const exec = createSpawnExec();
   const read = () => readRegion(exec, resource);
@@ -69,13 +78,22 @@ export function performRegionCommand(
     const plan = options.plan ? await planByLastMeasurement(command, view, exec) : command.plan(view);
     if (!('plan' in plan)) return plan;
     const printer = createStepPrinter(json, terminal);
+    const context = { read, exec, stopping, printer, terminal, json, poolers, waitForTransactions };
     return {
       ...plan,
+      ...(await noteTransactions(command, view, context)),
+      identity: plan,
       summary: plan.plan.find(isPromotionPlan),
-      run: () => prepareAndPerformSteps(command, view, { read, exec, stopping, printer, terminal, json, poolers }),
+      run: () => prepareAndPerformSteps(command, view, context),
     };
   };
   return performChange({ plan: propose, stopping }, options, terminal);
+}
+
+async function noteTransactions(command: RegionCommand, view: View, context: RunContext): Promise<TransactionNotes> {
+  return command.stopsPrimary?.(view) === true
+    ? noteLongTransactions(createPrimaryQuery(view, context.exec), context)
+    : {};
 }
 
 /** For `--plan`, which may not even ask the nodes to measure again. */
@@ -97,11 +115,20 @@ async function readIfPlanUnchanged(
   return undefined;
 }
 
+/** A long wait would outdate the preparation, and a transaction may become long during the preparation. So there are two waits. */
+async function prepareStop(command: RegionCommand, view: View, context: RunContext): Promise<CommandPlan | undefined> {
+  const world = { ...context, report: context.printer.progress };
+  const preparation = command.preparation?.(view);
+  const wait = createTransactionWait(createPrimaryQuery(view, context.exec), world);
+  const refusal = await wait();
+  if (refusal !== undefined || preparation === undefined || context.stopping()) return refusal;
+  return (await prepareShutdown(preparation, view, world)) ?? wait();
+}
+
 async function prepareAndPerformSteps(command: RegionCommand, before: View, context: RunContext): Promise<number> {
-  const preparation = command.preparation?.(before);
-  if (preparation === undefined) return performStepsWithPoolerPause(command, before, context);
+  if (command.stopsPrimary?.(before) !== true) return performStepsWithPoolerPause(command, before, context);
   const startedMs = monotonicMs();
-  const refusal = await prepareShutdown(preparation, before, { ...context, report: context.printer.progress });
+  const refusal = await prepareStop(command, before, context);
   if (refusal !== undefined) {
     printPlan(refusal, context.json, context.terminal);
     return 2;

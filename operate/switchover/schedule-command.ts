@@ -33,7 +33,11 @@ export async function scheduleSwitchoverCommand(
   const by = formatCaller(sudoUser, userInfo().username, hostname());
   const wanted = { at: start.atMs, to, by, node: await readLocalName(createSpawnExec()), result: undefined };
   return performRegionCommand(
-    scheduleSwitchover(wanted, getInvokedPath(), await findCurrentSwitchoverObstacle(options.resource)),
+    scheduleSwitchover(
+      { ...wanted, waitForTransactions: options.waitForTransactions },
+      getInvokedPath(),
+      await findCurrentSwitchoverObstacle(options.resource),
+    ),
     options,
     terminal,
   );

@@ -7,6 +7,7 @@ import { getNodeName, findPrimaryNode, type View } from '../../lib/pacemaker/cib
 import { formatUnit, startWithTimers } from '../../lib/host/system-files/unit-text.ts';
 import { unitFilePath } from '../../lib/host/processes/systemd.ts';
 import { installUnitsArgv } from '../../lib/host/system-files/installation.ts';
+import type { TransactionOptions } from '../../lib/postgres/transactions/long.ts';
 import { formatLocalTime } from '../../status/judge/cluster/pause-text.ts';
 import { findSwitchoverTarget } from './switchover.ts';
 import {
@@ -27,11 +28,13 @@ const serviceFile = unitFilePath(`${unitName}.service`);
 /** A switchover must be scheduled at least this far ahead, so that the systemd timer and the CIB record are created in time. */
 const minLeadTimeMs = 5000;
 
+type WantedSwitchover = ScheduledSwitchover & TransactionOptions;
+
 /**
  * Schedules a switchover. `program`: the path of cfha on this node. `obstacle`: why a switchover now would be cancelled; undefined in a
  * healthy region.
  */
-export function scheduleSwitchover(wanted: ScheduledSwitchover, program: string, obstacle?: string): RegionCommand {
+export function scheduleSwitchover(wanted: WantedSwitchover, program: string, obstacle?: string): RegionCommand {
   return {
     plan: (view) => planSchedule(view, wanted, obstacle),
     movesPrimary: () => true,
@@ -39,7 +42,11 @@ export function scheduleSwitchover(wanted: ScheduledSwitchover, program: string,
   };
 }
 
-function planSchedule(view: View, { at, to, node }: ScheduledSwitchover, obstacle: string | undefined): CommandPlan {
+function planSchedule(
+  view: View,
+  { at, to, node, waitForTransactions: limit }: WantedSwitchover,
+  obstacle: string | undefined,
+): CommandPlan {
   const target = findSwitchoverTarget(view, to);
   const standbys = view.nodes.filter((one) => one !== findPrimaryNode(view)).map(({ name }) => name);
   const todo = `name the node to promote with --to: ${standbys.join(', ')}`;
@@ -54,6 +61,9 @@ function planSchedule(view: View, { at, to, node }: ScheduledSwitchover, obstacl
         : [`the switchover that is scheduled for ${formatLocalTime(former.at)} is cancelled`]),
       `${node} begins a switchover at ${formatLocalTime(at)}, to ${target.name}, and must be online at that time`,
       'if the region is not healthy at that time, nothing is changed, and cfha status shows the reason',
+      ...(limit === undefined
+        ? []
+        : [`open transactions then get up to ${limit} s to end; if one remains, nothing is changed`]),
       ...(obstacle === undefined
         ? []
         : [`AT PRESENT IT WOULD BE CANCELLED: ${obstacle}. See cfha status for the remedy`]),
@@ -62,12 +72,12 @@ function planSchedule(view: View, { at, to, node }: ScheduledSwitchover, obstacl
   };
 }
 
-type ScheduleRequest = { readonly wanted: ScheduledSwitchover; readonly program: string };
+type ScheduleRequest = { readonly wanted: WantedSwitchover; readonly program: string };
 
 function nextScheduleStep(
   view: View,
   { before, done, nowMs, stopping }: CommandProgress,
-  { wanted, program }: ScheduleRequest,
+  { wanted: { waitForTransactions, ...wanted }, program }: ScheduleRequest,
 ): CommandStep {
   if (done.includes('record'))
     return endCommand(
@@ -89,7 +99,7 @@ function nextScheduleStep(
         do: 'run',
         mark: 'timer',
         says: `create ${timerName}`,
-        argv: createTimerArgv(view.resource, wanted.at, program),
+        argv: createTimerArgv(view.resource, { ...wanted, waitForTransactions }, program),
       };
 }
 
@@ -151,8 +161,13 @@ export function findDueSchedule(
  * runs the service at its next boot. The service then cancels the switchover if it is more than five minutes late (`maxStartDelayMs` in
  * scheduled-run.ts). See systemd.timer(5).
  */
-function createTimerArgv(resource: string, at: number, program: string): Argv {
-  const argv = [program, 'switchover', '--resource', resource, '--scheduled', String(at)];
+function createTimerArgv(
+  resource: string,
+  { at, waitForTransactions: limit }: WantedSwitchover,
+  program: string,
+): Argv {
+  const waiting = limit === undefined ? [] : [`--wait-for-transactions=${limit}`];
+  const argv = [program, 'switchover', '--resource', resource, '--scheduled', String(at), ...waiting];
   const service = formatUnit({
     Unit: { Description: 'A scheduled switchover of PostgreSQL', After: 'pacemaker.service' },
     Service: { Type: 'oneshot', ExecStart: argv },

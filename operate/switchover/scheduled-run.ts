@@ -9,7 +9,9 @@ import { runReportingErrors, type Terminal } from '../../lib/host/terminal.ts';
 import { readLocalName } from '../../lib/pacemaker/attributes.ts';
 import { recordSwitchoverResultArgv, type ScheduledSwitchover } from '../../lib/pacemaker/cib/schedule.ts';
 import type { View } from '../../lib/pacemaker/cib/region-view.ts';
+import type { TransactionOptions } from '../../lib/postgres/transactions/long.ts';
 import { isUnknown } from '../../status/judge/finding.ts';
+import type { RegionCommandOptions } from '../change/perform.ts';
 import { switchoverCommand } from './command.ts';
 import { readRegion } from '../../status/collect/cib-query.ts';
 import { findDueSchedule, removeTimerArgv } from './schedule.ts';
@@ -23,7 +25,11 @@ const maxStartDelayMs = 300_000;
  * Runs the scheduled switchover, and returns the exit code. `at`: the time of the systemd timer, in ms since 1970. If the switchover was
  * cancelled or moved to another time, nothing is done, and 0 is returned.
  */
-export function runScheduledSwitchover(resource: string | undefined, at: number, terminal: Terminal): Promise<number> {
+export function runScheduledSwitchover(
+  { resource, waitForTransactions }: Pick<RegionCommandOptions, 'resource' | 'waitForTransactions'>,
+  at: number,
+  terminal: Terminal,
+): Promise<number> {
   const exec = createSpawnExec();
   return runReportingErrors(terminal, async () => {
     const view = await waitForRegion(exec, resource, terminal);
@@ -32,7 +38,7 @@ export function runScheduledSwitchover(resource: string | undefined, at: number,
     const { code, result } =
       record === undefined
         ? { code: 0, result: 'this switchover was already cancelled; nothing was done' }
-        : await attemptSwitchover(record, { view, exec, terminal });
+        : await attemptSwitchover(record, { view, exec, terminal, waitForTransactions });
     terminal.out(`${result}\n`);
     await recordResult(await readRegion(exec, resource), exec, { at, node, result: record && result });
     return code;
@@ -74,17 +80,17 @@ export function findReasonToCancelSwitchover({ code, judgement }: RegionStatus):
   return (code === 4 ? notWritable : objections[0])?.says;
 }
 
-type SwitchoverContext = { readonly view: View; readonly exec: Exec; readonly terminal: Terminal };
+type SwitchoverContext = TransactionOptions & { readonly view: View; readonly exec: Exec; readonly terminal: Terminal };
 type SwitchoverResult = { readonly code: number; readonly result: string };
 
 async function attemptSwitchover(
   { at, to, node }: ScheduledSwitchover,
-  { view, exec, terminal }: SwitchoverContext,
+  { view, exec, terminal, waitForTransactions }: SwitchoverContext,
 ): Promise<SwitchoverResult> {
   if (timeOfDayMs() - at > maxStartDelayMs) return describeCancellation(`${node} was off at that time`);
   const obstacle = findReasonToCancelSwitchover(await readRegionStatus(view.resource, exec));
   if (obstacle !== undefined) return describeCancellation(obstacle);
-  const options = { resource: view.resource, to, plan: false, yes: true, json: false };
+  const options = { resource: view.resource, to, waitForTransactions, plan: false, yes: true, json: false };
   const { last, out, err } = captureLastMessage(terminal);
   const code = await switchoverCommand(options, { ...terminal, out, err });
   return code === 2 ? describeCancellation(last()) : { code, result: `${code === 0 ? 'done' : 'failed'}: ${last()}` };

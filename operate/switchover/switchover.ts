@@ -68,6 +68,7 @@ export function createSwitchoverCommand(
           );
     },
     movesPrimary: () => true,
+    stopsPrimary: () => true,
     preparation: (view) => {
       const successor = findSwitchoverTarget(view, to);
       return blockers && successor && { successor, candidates: [successor] };

@@ -4,9 +4,8 @@ import type { ActionContext } from '../../agent/context.ts';
 import { readOwnPidFile } from '../../agent/look/files.ts';
 import { buildAgentConnectionTarget } from '../../agent/look/local-connection.ts';
 import { withPrimaryClient } from '../../agent/look/primary-connection.ts';
-import { OperationalError, type Exec } from '../../lib/host/processes/exec.ts';
+import type { Exec } from '../../lib/host/processes/exec.ts';
 import type { View } from '../../lib/pacemaker/cib/region-view.ts';
-import { query } from '../../lib/postgres/client/session.ts';
 import {
   describeUnloggedLoss,
   surveyUnloggedTables,
@@ -14,6 +13,7 @@ import {
   type UnloggedTable,
 } from '../../lib/postgres/server/unlogged.ts';
 import { quoteLiteral } from '../../lib/postgres/sql/quoting.ts';
+import { askForValue } from '../../lib/postgres/transactions/open.ts';
 import { createMonitorContext } from '../../status/collect/server/local-query.ts';
 import type { RegionCommand } from '../region-command.ts';
 
@@ -48,16 +48,8 @@ export async function findUnloggedLoss(
 }
 
 function createLocalQuery(context: ActionContext): AskDatabase {
-  const target = {
-    ...buildAgentConnectionTarget(context, readOwnPidFile(context)),
-    otherDatabase: undefined,
-    timeoutMs,
-  };
-  return async (database, sql) => {
-    const [answer = { rows: [] }] = await query({ ...target, database }, (rows) => [sql][rows.length]);
-    if ('failure' in answer) throw new OperationalError(answer.failure.message);
-    return String(Object.values(answer.rows[0] ?? {})[0]);
-  };
+  const target = buildAgentConnectionTarget(context, readOwnPidFile(context));
+  return (database, sql) => askForValue({ ...target, database, otherDatabase: undefined }, sql);
 }
 
 /** The replication role has pg_stat_file for rewinds. Without it, or without an answer, the sizes stay unknown and every table is named. */

@@ -7,15 +7,22 @@ import { localExec } from '../../lib/host/processes/local.ts';
 import { sshArgv } from '../../lib/host/processes/ssh.ts';
 import { findShutdownCheckpoint } from '../../lib/postgres/data/controldata.ts';
 import { controlDataArgv } from '../../lib/postgres/data/controldata.ts';
+import {
+  createTransactionWait,
+  noteLongTransactions,
+  type TransactionOptions,
+} from '../../lib/postgres/transactions/long.ts';
+import { askForValue, type AskPrimary } from '../../lib/postgres/transactions/open.ts';
 import { formatLsn, parseLsn, type Lsn } from '../../lib/postgres/wal/lsn.ts';
 import { query } from '../../lib/postgres/client/session.ts';
 import { takeStep, takeSteps } from '../site/steps.ts';
 import {
+  buildHostTarget,
   lookAtLockedSite,
   lookAtOtherHosts,
+  lookAtOwnServer,
   lookAtSite,
   lookAtSiteForCommand,
-  lookAtOwnServer,
 } from '../site/site-facts.ts';
 import { buildLocalConnectionTarget, readLivePidFile } from '../site/local-server.ts';
 import { waitUntil } from '../site/programs.ts';
@@ -81,7 +88,28 @@ async function checkSwitchover(site: Site) {
   return { lag, refused: findSwitchoverObstacle(facts, lag) };
 }
 
-export async function planSwitchover(site: Site): Promise<Plan & { readonly identity?: unknown }> {
+async function createOtherSiteQuery(site: Site): Promise<AskPrimary> {
+  const target = buildHostTarget(site, (await lookAtOtherHosts(site)).host);
+  return (sql) => askForValue(target, sql);
+}
+
+/** Returns the exit code 2 if a transaction remains. The wait must hold no lock of the site, so that a failover stays possible. */
+export async function awaitOtherSiteTransactions(
+  site: Site,
+  { waitForTransactions }: TransactionOptions,
+): Promise<0 | 2> {
+  if (waitForTransactions === undefined) return 0;
+  const report = (line: string): void => site.log(['INFO', line]);
+  const refusal = await createTransactionWait(await createOtherSiteQuery(site), { waitForTransactions, report })();
+  if (refusal === undefined) return 0;
+  site.log(['ERROR', `${refusal.refused}. Nothing was changed. To do: ${refusal.todo}`]);
+  return 2;
+}
+
+export async function planSwitchover(
+  site: Site,
+  options: TransactionOptions,
+): Promise<Plan & { readonly identity?: unknown }> {
   const { lag, refused } = await checkSwitchover(site);
   if (refused !== undefined) return { refused };
   const { data, programs: bindir } = site.spec.postgres;
@@ -91,8 +119,9 @@ export async function planSwitchover(site: Site): Promise<Plan & { readonly iden
     `promote ${here} when it has all WAL; it is ${String(lag)} bytes behind now`,
     `make ${there} a standby of ${here}`,
   ];
-  const warnings = await findUnloggedLossOnHost(site.exec, { data, bindir, user: site.user.name });
-  return { plan, wait: 'a few seconds', warnings, identity: warnings };
+  const losses = await findUnloggedLossOnHost(site.exec, { data, bindir, user: site.user.name });
+  const notes = await noteLongTransactions(await createOtherSiteQuery(site), options);
+  return { ...notes, plan, wait: 'a few seconds', warnings: [...losses, ...(notes.warnings ?? [])], identity: losses };
 }
 
 /** Stops the other site's primary, and promotes this standby. Returns the exit code. 0: done; 1: failed; 2: nothing was changed. */

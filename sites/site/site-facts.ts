@@ -87,16 +87,16 @@ export function findStandbyWalEnd({
  * Connects to PostgreSQL on a host of the pair as `database.user`. Returns that instance's status, or why the check failed. That role may
  * not read the WAL receiver's timeline, so a standby's timeline can be outdated until its next restartpoint.
  */
-export function queryHostServer(
-  site: Site,
-  { address: host, host: name }: SiteHost,
-  onAnswer?: () => void,
-): Promise<StatusAnswer> {
+export function queryHostServer(site: Site, host: SiteHost, onAnswer?: () => void): Promise<StatusAnswer> {
+  return queryServerStatus({ ...buildHostTarget(site, host), ...(onAnswer && { onAnswer }) });
+}
+
+export function buildHostTarget(site: Site, { address: host, host: name }: SiteHost): ConnectionTarget {
   const { database, postgres } = site.spec;
   const passwords = asServiceUser(site.user, () => readText(database.passfile)) ?? '';
   const wanted = { port: String(postgres.port), database: database.name, user: database.user };
   const password = findPassword(passwords, { host, ...wanted }) ?? findPassword(passwords, { host: name, ...wanted });
-  const target = {
+  return {
     host,
     port: postgres.port,
     user: database.user,
@@ -104,11 +104,9 @@ export function queryHostServer(
     password,
     passwords: database.password_auth,
     ...selectHealthCheckTls(site.spec, site.user),
-    ...(onAnswer && { onAnswer }),
     as: { uid: 0, gid: 0 },
     timeoutMs: calculateQueryTimeoutMs(site.spec),
   };
-  return queryServerStatus(target);
 }
 
 async function lookAtHostServer(site: Site, host: SiteHost): Promise<OtherServer> {

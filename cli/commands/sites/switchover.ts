@@ -1,5 +1,6 @@
 // cfha sites switchover
 import { declareCommand } from '../../declaration.ts';
+import { transactionOptions } from '../../options/shared.ts';
 import { siteChangeOptions } from './config-option.ts';
 
 export const switchoverDeclaration = declareCommand({
@@ -8,7 +9,7 @@ export const switchoverDeclaration = declareCommand({
   group: 'roles',
   target: 'site',
   effect: 'changes data',
-  options: { ...siteChangeOptions },
+  options: { ...siteChangeOptions, ...transactionOptions },
   examples: [['cfha sites switchover', 'on the standby, as root']],
   exitCodes: { 0: 'done', 1: 'failed; cfha sites status shows the primary', 2: 'refused; nothing was changed' },
   run: async (options, { terminal }) => {

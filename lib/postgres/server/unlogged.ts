@@ -91,16 +91,16 @@ const psqlScript =
   'PGPORT=$(sed -n 4p "$1/postmaster.pid") PGHOST=$(sed -n 5p "$1/postmaster.pid") PGDATABASE=$3 exec "$2/psql" -XAtqw -c "$4"';
 
 /** Returns the lines of `describeUnloggedLoss` for the server of a host. `exec` runs programs there as root. */
-export async function findUnloggedLossOnHost(
-  exec: Exec,
-  { data, bindir, user }: ServerPlace,
-): Promise<readonly string[]> {
-  const ask: AskDatabase = async (database, sql) => {
+export async function findUnloggedLossOnHost(exec: Exec, place: ServerPlace): Promise<readonly string[]> {
+  return describeUnloggedLoss(await surveyUnloggedTables(createHostQuery(exec, place)));
+}
+
+export function createHostQuery(exec: Exec, { data, bindir, user }: ServerPlace): AskDatabase {
+  return async (database, sql) => {
     const psql = ['env', options, 'sh', '-c', psqlScript, 'unlogged', data, bindir, database, sql];
     const argv = rootScriptArgv('cd /; as_user "$@"', ['unlogged', user, ...psql]);
     const { code, stdout, stderr, failure } = await exec({ argv, timeoutMs: 30_000 });
     if (code !== 0) throw new OperationalError(failure ?? extractErrors(stderr));
     return stdout;
   };
-  return describeUnloggedLoss(await surveyUnloggedTables(ask));
 }
