@@ -182,6 +182,10 @@ export const parts: readonly Part[] = [
     timed: true,
   }),
   suite('testbed', 'the testbed behaves as servers do', { testbed: 'own' }),
+  suite(
+    'takeover',
+    'a change of the primary with real servers: long transactions, counters, the cache, the clients of drills',
+  ),
   suite('maintenance', 'cfha maintenance and cfha scan with real servers: bloat, the governor, kills, changed bytes'),
   suite('manageiq', 'cfha feed with tables and migrations in the shapes of ManageIQ'),
   suite('bring', 'databases of other major versions become those of a region'),

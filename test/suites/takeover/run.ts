@@ -1,0 +1,13 @@
+// What surrounds a change of the primary, with real servers.
+import { makeWorld, stopWorld } from '../../harness/backup/servers.ts';
+import { onServers } from '../../harness/suite/on-servers.ts';
+import { runSuite } from '../../harness/suite/suite.ts';
+import { clientCases } from './clients.ts';
+import { counterCases } from './counters.ts';
+import { transactionCase } from './transactions.ts';
+import { warmingCase } from './warming.ts';
+
+await runSuite({
+  cases: [transactionCase, ...counterCases, warmingCase, ...clientCases],
+  play: onServers({ prefix: '/var/tmp/cft-', jobs: 2, open: makeWorld, close: stopWorld }),
+});
