@@ -75,6 +75,7 @@ export const writingConditions: readonly Condition<Region, Problem>[] = [
   { name: 'tables_can_grow', find: doubtCommitOnDisk, topic: disksTopic, of: 'primary' },
   { name: 'clients_have_rules', find: doubtClientAccess, topic: serverTopic },
   { name: 'primary_reachable', find: doubtLocalCommit, topic: reachTopic, of: 'standby', needs: ['primary'] },
+  { name: 'application_measured', find: doubtUnmeasuredApplication, ...ofApplication },
 ];
 
 export const lossConditions: readonly Condition<Region, Warning>[] = [
@@ -115,7 +116,6 @@ export const failoverConditions: readonly Condition<Region, Problem>[] = [
   { name: 'scheduler_fails_over', find: findFailingForecasts, needs: ['forecast'] },
   ...configurationConditions,
   { name: 'timeline_records', find: findContradictingRecords, needs: ['primary'] },
-  { name: 'application_measured', find: doubtUnmeasuredApplication, ...ofApplication },
 ];
 
 export const upkeepConditions: readonly Condition<Region, Warning>[] = [

@@ -8,7 +8,13 @@ export const answers = ['no', 'reads only', 'not yet', 'unsure', 'unknown'] as c
 export type Answer = (typeof answers)[number];
 
 /** `node`: where to act. `lossy`: the action may give up data, and so is never advised beside a wait. */
-type Action = { readonly action: string; readonly node?: string | undefined; readonly lossy?: true };
+type Action = {
+  readonly action: string;
+  readonly node?: string | undefined;
+  readonly lossy?: true;
+  /** The node that the action makes the primary. */
+  readonly successor?: string;
+};
 
 /** `step`: a noun, such as "the fencing of db1". `limit`: the seconds that it may take. */
 type Step = { readonly step: string; readonly limit: number };

@@ -1,5 +1,6 @@
 // The answers of a status, in words: whether clients can write, what a failure would lose, whether a failover works, what to do.
 import { unknownWriteCode, type ProblemCode } from '../../meta/status-problems.ts';
+import { listPrerequisites } from '../judge/advice/prerequisites.ts';
 import { findLastResort } from '../judge/cluster/writability.ts';
 import { isUnknown, type Problem, type Warning } from '../judge/finding.ts';
 import type { StatusFacts } from '../facts/facts.ts';
@@ -74,7 +75,12 @@ function listByUrgency(region: Region, { notWritable, problems, warnings }: Judg
   if (notWritable === undefined) return [...problems, ...warnings];
   return notWritable.code === unknownWriteCode
     ? [...problems, notWritable, ...warnings]
-    : [notWritable, ...problems, { ...notWritable, todo: findLastResort(region, notWritable) }];
+    : [
+        ...listPrerequisites(notWritable, problems),
+        notWritable,
+        ...problems,
+        { ...notWritable, todo: findLastResort(region, notWritable) },
+      ];
 }
 
 /** The lack of a measurement is often an effect of another finding, so it counts last. */

@@ -10,7 +10,7 @@ import {
   type Barrier,
 } from '../../facts/topics/application.ts';
 import { serverTopic } from '../../facts/topics/server.ts';
-import { act, type Problem, type Warning } from '../finding.ts';
+import { act, type Problem, type Remedy, type Warning } from '../finding.ts';
 import { doubtWriting } from './commit.ts';
 import {
   findPrimaryMember,
@@ -36,16 +36,16 @@ export function findUnopenableDatabases(servers: Servers): readonly Problem[] {
       (standby) =>
         readValue(servers, standby, serverTopic)?.unopenable?.every((one) => one.database !== database) === true,
     );
-    const todo =
+    const todo: Remedy =
       intact === undefined
-        ? `repair what that error names on ${node}; if a file is lost for good, restore the database from a backup`
-        : `cfha switchover --to ${intact.name}, whose copy opens`;
+        ? act(`repair what that error names on ${node}; if a file is lost for good, restore the database from a backup`)
+        : { kind: 'act', action: `cfha switchover --to ${intact.name}, whose copy opens`, successor: intact.name };
     return {
       code: 'DATABASE_UNUSABLE',
       node,
       answer: 'no',
       says: `no client can open the database ${database} on ${node}: ${error}`,
-      todo: act(todo),
+      todo,
     };
   });
 }
@@ -160,10 +160,11 @@ export function findExpiringPasswords(servers: Servers): readonly Warning[] {
   }));
 }
 
-/** A watcher that has tried and failed is a problem. One that has not measured yet, or is older, only leaves its conditions unknown. */
+/** A watcher that has tried and failed may have met what the application meets. One that has not measured yet, or is older, only leaves its conditions unknown. */
 export function doubtUnmeasuredApplication(servers: Servers): readonly Problem[] {
   const node = findPrimaryMember(servers);
   const hasFailed =
     node !== undefined && getOwn(readEntries(servers.measurements, node), applicationTopic.name)?.failure !== undefined;
-  return hasFailed ? judgeTopic(servers.measurements, { node, topic: applicationTopic }, () => []) : [];
+  const unmeasured = hasFailed ? judgeTopic(servers.measurements, { node, topic: applicationTopic }, () => []) : [];
+  return unmeasured.map(({ says, todo }) => doubtWriting(says, todo));
 }

@@ -211,6 +211,18 @@ it.each([
   expect(record(faults[name] ?? { cib: inCib[name.toUpperCase()] }).report.todo).toContain(advice);
 });
 
+it('does not call a primary writable whose databases could not be tried', () => {
+  expect(record(faults['application_measured'] ?? {}).report.write).toMatch(/^unknown.*EIO/);
+});
+
+it.each([
+  [addAttribute('HS:async', 'postgresql-obstacle', 'REPLAY_PAUSED: paused'), 'pg_wal_replay_resume()'],
+  [faults['resources_placeable'], 'lift it'],
+  [faults['nodes_fenceable'], 'cfha switchover'],
+])('advises a switchover only after what would refuse it (%#)', (fault, advice) => {
+  expect(record({ ...fault, ...faults['databases_open'] }).report.todo).toContain(advice);
+});
+
 it('promises no commit that does not wait for the standby', () => {
   const { loss, loss_bytes: bytes } = record(faults['commits_protected'] ?? {}).state.status;
   expect([loss, bytes]).toEqual([expect.stringMatching(/^the last commits.*synchronous_commit is off/), null]);
