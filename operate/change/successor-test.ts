@@ -7,7 +7,7 @@ import { findPrimaryNode, getNodeName, type NodeView, type View } from '../../li
 import { collectStatusFacts } from '../../status/collect/facts.ts';
 import { readMeasurements } from '../../status/collect/measurements.ts';
 import { requestAttribute } from '../../status/facts/request.ts';
-import { readEntries, type Measurements } from '../../status/facts/topic.ts';
+import { readEntries, readTopic, type Measurements } from '../../status/facts/topic.ts';
 import { placementTopic } from '../../status/facts/topics/cluster.ts';
 import { disksTopic } from '../../status/facts/topics/disks.ts';
 import { reachTopic } from '../../status/facts/topics/network.ts';
@@ -56,6 +56,11 @@ export async function testCandidates(
   );
   if (able.length > 0) await measureAgain(able, world);
   const { view: present, facts } = await collectStatusFacts(view.resource, world.exec);
+  for (const node of candidates) {
+    const reading = readTopic(facts.measurements, node, serverTopic);
+    if ('unknown' in reading)
+      world.report(`whether ${node.name} can serve the application is unknown: ${reading.unknown}`);
+  }
   return refuseUnfitCandidates(deriveRegion(present, facts), candidates);
 }
 
