@@ -1,5 +1,6 @@
 // cfha watcher, the unit cfha-watcher.service: measures this node, and acts on the faults that Pacemaker finds late or never. See
 // docs/concepts/watcher.md.
+import { defaultLogPath } from '../lib/pacemaker/failure-log.ts';
 import { createActors } from './act/actors.ts';
 import { workMeasurer } from './measure/work.ts';
 import { getOwnIdentity } from '../lib/host/identity.ts';
@@ -8,11 +9,12 @@ import type { Output } from '../lib/host/terminal.ts';
 import { locateMonitorChannel, watcherDirectory } from '../meta/watcher.ts';
 import { createMeasurers } from './measure/measurers.ts';
 import { publishMeasurements } from './publisher.ts';
+import { createStandingSession } from './standing-session.ts';
 import { superviseStorageGuard } from './storage/guard-process.ts';
 import { createBackupStarter } from './act/backup-start.ts';
 import { createFailureClearer } from './act/clearing.ts';
 import { answerMonitors, createMonitorCheck, leaveSomeMonitorsToAgent } from './monitors.ts';
-import { createCibListener } from './overheard-cib.ts';
+import { createClusterMemory } from './cluster-memory.ts';
 import { watchPeer } from './act/fencing/peer.ts';
 import { watchPostmaster } from './act/postmaster.ts';
 import { watchFencings } from './act/fencing/power-on.ts';
@@ -47,24 +49,25 @@ export async function runWatcher(
   const { exec, log, signal } = createProcessContext(out);
   const context = { exec, log, signal, readRegion: createRegionReader(resource, exec) };
   const repeat = (task: () => Promise<void>, pauseMs = retryMs) => repeatTask(task, () => pauseMs, { log, signal });
-  const { overhear, readSince: readOverheardCib } = createCibListener();
+  const remember = createClusterMemory(defaultLogPath, log);
+  const session = createStandingSession();
   const clearFailure = createFailureClearer(context);
-  const readAnyRegion = createRegionReader(resource, exec, { anyAgent: true });
+  const readAnyRegion = createRegionReader(resource, remember(exec), { anyAgent: true });
   const startBackupIfDue = createBackupStarter(context);
-  const followRegion: typeof readAnyRegion = async (overheard) => {
-    const region = await readAnyRegion(overheard);
+  const followRegion: typeof readAnyRegion = async () => {
+    const region = await readAnyRegion();
     await startBackupIfDue(region);
     return region;
   };
   await Promise.all([
     repeat(() => superviseStorageGuard(context, storageLimit)),
-    repeat(() => watchPostmaster(context, !reportOnly).then(clearFailure)),
+    repeat(() => watchPostmaster(context, !reportOnly, session).then(clearFailure)),
     resource === undefined
       ? undefined
       : repeat(() =>
           answerMonitors(
             locateMonitorChannel(watcherDirectory, resource),
-            leaveSomeMonitorsToAgent(createMonitorCheck(log, overhear)),
+            leaveSomeMonitorsToAgent(createMonitorCheck(log, remember)),
             context,
           ),
         ),
@@ -72,13 +75,14 @@ export async function runWatcher(
     powerOn ? repeat(() => watchFencings(context), powerOnRetryMs) : undefined,
     // Measurements also serve a region that has returned to the pgsql agent. The actors check the agent before they move anything.
     publishMeasurements(
-      { ...context, readRegion: followRegion, readOverheardCib },
+      { ...context, exec: remember(exec), readRegion: followRegion },
       {
-        measurers: [...createMeasurers(), workMeasurer],
+        measurers: [...createMeasurers(session), workMeasurer],
         actors: createActors(context.readRegion, reportOnly, warmStandby),
       },
       watcherDirectory,
     ),
   ]);
+  session.end();
   return 0;
 }

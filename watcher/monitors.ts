@@ -10,7 +10,7 @@ import { getOwnPid, readEnvironment } from '../lib/host/processes/processes.ts';
 import { createSpawnExec } from '../lib/host/processes/spawn.ts';
 import { exitCodes } from '../meta/exit-codes.ts';
 import { watcherReplyTimeoutSeconds, type MonitorChannel } from '../meta/watcher.ts';
-import type { CibListener } from './overheard-cib.ts';
+import type { ClusterMemory } from './cluster-memory.ts';
 import type { WatcherContext } from './region.ts';
 
 /** Returns the result of the monitor for the launcher process with this pid; undefined if the agent must run. */
@@ -57,11 +57,11 @@ export async function answerMonitors(
 /**
  * Returns a function that checks PostgreSQL with the resource parameters in the launcher's environment. A repeated error is logged once.
  */
-export function createMonitorCheck(log: WatcherContext['log'], overhear: CibListener['overhear']): MonitorCheck {
+export function createMonitorCheck(log: WatcherContext['log'], remember: ClusterMemory): MonitorCheck {
   let lastProblem = '';
   return (pid) => {
     const environment = readEnvironment(pid);
-    const exec = overhear(createSpawnExec(() => buildPacemakerEnvironment(environment)));
+    const exec = remember(createSpawnExec(() => buildPacemakerEnvironment(environment)));
     return findHealthyMonitorExit(environment, exec).catch((error: unknown) => {
       if (String(error) !== lastProblem)
         log(`the watcher's check has failed, so the agent runs the monitor: ${String(error)}`);

@@ -7,7 +7,6 @@ import {
   renewMeasurementStamp,
   withdrawMeasurementsArgv,
 } from '../lib/pacemaker/measurement-attribute.ts';
-import type { CibListener } from './overheard-cib.ts';
 import type { WatcherContext } from './region.ts';
 import { encodeEntries } from '../status/collect/measurements.ts';
 import { startActing, type Actor } from './actor.ts';
@@ -25,11 +24,9 @@ const resendMs = 30_000;
 /** Measurements use the last CIB for this time, if Pacemaker gives no newer one. */
 const maxRegionAgeMs = 15_000;
 
-type PublisherContext = WatcherContext & { readonly readOverheardCib?: CibListener['readSince'] };
-
 /** Measures and publishes until the signal is aborted, and then withdraws the results. `directory`: where the stamp is kept. */
 export async function publishMeasurements(
-  context: PublisherContext,
+  context: WatcherContext,
   { measurers, actors = [] }: { readonly measurers: readonly Measurer[]; readonly actors?: readonly Actor[] },
   directory: string,
 ): Promise<void> {
@@ -42,14 +39,10 @@ export async function publishMeasurements(
   let readMs = 0;
   let changedMs = monotonicMs();
   let roles = '';
-  let ageMs = 0;
   const selectMaxAgeMs = (): number => (monotonicMs() - changedMs < unsettledForMs ? unsettledMs : steadyMs);
   const follow = async (): Promise<void> => {
-    const overheard = context.readOverheardCib?.(Math.max(readMs, monotonicMs() - selectMaxAgeMs()));
-    ageMs = 0;
-    region = { ...context, ...(await context.readRegion(overheard?.result)) };
-    readMs = overheard?.atMs ?? monotonicMs();
-    ageMs = monotonicMs() - readMs;
+    region = { ...context, ...(await context.readRegion()) };
+    readMs = monotonicMs();
     if (roles !== describeRoles(region)) changedMs = readMs;
     roles = describeRoles(region);
   };
@@ -63,10 +56,7 @@ export async function publishMeasurements(
     await send(encodeEntries(Object.fromEntries(topics.map(({ name, readEntry }) => [name, readEntry()]))), roles);
     renewMeasurementStamp(directory);
   };
-  await Promise.all([
-    repeatTask(follow, () => Math.max(0, selectMaxAgeMs() - ageMs), context),
-    repeatTask(publish, () => tickMs, context),
-  ]);
+  await Promise.all([repeatTask(follow, selectMaxAgeMs, context), repeatTask(publish, () => tickMs, context)]);
   await context.exec({ argv: withdrawMeasurementsArgv, timeoutMs: 2000 });
 }
 

@@ -1,7 +1,7 @@
 // Reads the CIB for the watcher (cfha-watcher.service), which shortens failovers.
 import { timeOfDayMs } from '../lib/host/clock.ts';
 import { cleanLine } from '../lib/host/foreign-text.ts';
-import { OperationalError, type Exec, type Result } from '../lib/host/processes/exec.ts';
+import { OperationalError, type Exec } from '../lib/host/processes/exec.ts';
 import { createStopSignal } from '../lib/host/processes/signals.ts';
 import { createSpawnExec } from '../lib/host/processes/spawn.ts';
 import type { Output } from '../lib/host/terminal.ts';
@@ -17,8 +17,7 @@ export type WatcherContext = {
   readonly exec: Exec;
   readonly log: (line: string) => void;
   readonly signal: AbortSignal;
-  /** `queried`: the output of an earlier query of the CIB, which replaces a new one. */
-  readonly readRegion: (queried?: Result) => Promise<LocalView & { readonly cib: Cib }>;
+  readonly readRegion: () => Promise<LocalView & { readonly cib: Cib }>;
 };
 
 /** Returns what each process of the watcher starts with. SIGTERM aborts the signal. */
@@ -37,8 +36,8 @@ export function createRegionReader(
   { anyAgent = false } = {},
 ): WatcherContext['readRegion'] {
   let node = '';
-  return async (queried) => {
-    const cib = parseCibadminOutput(queried ?? (await queryCib(exec)));
+  return async () => {
+    const cib = parseCibadminOutput(await queryCib(exec));
     const view = buildRegionView(cib, resource, timeOfDayMs());
     const primitives = descendants(cib.resources, 'primitive').map(readPrimitive);
     if (!anyAgent && !primitives.some(({ id, agent }) => id === view.resource && isOwnAgent(agent)))

@@ -13,11 +13,14 @@ import { notifyWatchdog, unitFilePath } from '../lib/host/processes/systemd.ts';
 import { repeatTask } from '../lib/host/task-loop.ts';
 import type { Output } from '../lib/host/terminal.ts';
 import { buildWatcherSandbox, renewWatcherSandbox } from '../lib/host/unit-sandbox.ts';
+import { defaultLogPath } from '../lib/pacemaker/failure-log.ts';
 import { withdrawalDirective } from '../lib/pacemaker/measurement-attribute.ts';
 import { formatUnit, startAtBoot } from '../lib/host/system-files/unit-text.ts';
 import { installUnits } from '../lib/host/system-files/installation.ts';
 import { measurerDirectory, measurerName, watcherDirectory, watcherName } from '../meta/watcher.ts';
 import { readRegion } from '../status/collect/cib-query.ts';
+import { createClusterMemory } from './cluster-memory.ts';
+import { createStandingSession } from './standing-session.ts';
 import { superviseStorageGuard } from './storage/guard-process.ts';
 import { createRegionReader } from './region.ts';
 import { createMeasurers } from './measure/measurers.ts';
@@ -31,9 +34,10 @@ export async function runMeasurements(resource: string | undefined, { out, err }
     err(`cfha watcher: --measure-only is for ${measurerName}.service; run as root: cfha watcher --install\n`);
     return 1;
   }
-  const exec = createSpawnExec();
   const stopped = new AbortController();
   const log = (line: string): void => out(`cfha watcher: ${cleanLine(line)}\n`);
+  const exec = createClusterMemory(defaultLogPath, log)(createSpawnExec());
+  const session = createStandingSession();
   const context = {
     exec,
     log,
@@ -46,7 +50,7 @@ export async function runMeasurements(resource: string | undefined, { out, err }
   };
   void waitForStopSignal().then(() => stopped.abort());
   await Promise.all([
-    publishMeasurements(context, { measurers: createMeasurers() }, measurerDirectory),
+    publishMeasurements(context, { measurers: createMeasurers(session) }, measurerDirectory),
     repeatTask(
       () => superviseStorageGuard(context, 0),
       () => 3000,
@@ -54,6 +58,7 @@ export async function runMeasurements(resource: string | undefined, { out, err }
     ),
     repeatTask(supervise, () => 5000, context),
   ]);
+  session.end();
   return exists(watcherDirectory) ? 3 : 0;
 }
 

@@ -21,9 +21,12 @@ import { parsePidFile } from '../../lib/postgres/server/pidfile.ts';
 import { probePostmaster } from '../../lib/postgres/client/ssl-probe.ts';
 import { readAgentParameters } from '../../status/facts/agent-parameters.ts';
 import type { WatcherContext } from '../region.ts';
+import type { StandingSession } from '../standing-session.ts';
 import { findReasonNotToReport, findReasonNotToAct } from './rules.ts';
 
 const pollMs = 100;
+/** The pause while an open session would tell of the postmaster's end. */
+const quietPollMs = 1000;
 /**
  * If a signal keeps the postmaster stopped for this time, the watcher tries to connect to the server. Without an answer within
  * `probeTimeoutMs`, the postmaster counts as frozen.
@@ -48,12 +51,19 @@ export type PostmasterEnd = 'crashed' | 'absent';
  * Watches the present postmaster until it exits. Returns at once if no postmaster runs. Throws OperationalError if Pacemaker does not
  * answer.
  */
-export async function watchPostmaster(context: WatcherContext, killsFrozen: boolean): Promise<PostmasterEnd> {
+export async function watchPostmaster(
+  context: WatcherContext,
+  killsFrozen: boolean,
+  session: StandingSession,
+): Promise<PostmasterEnd> {
   const server = await findRunningPostmaster(context);
   if (server === undefined) return 'absent';
   context.log(`watching the postmaster ${server.postmaster.pid}`);
-  for (let lastRunningMs = monotonicMs(); ; await sleep(pollMs, undefined, { signal: context.signal })) {
-    const state = readProcessState(server.postmaster);
+  let state: string | undefined;
+  const pause = (): Promise<void> => session.pause(session.isOpen() && state !== 'T' ? quietPollMs : pollMs);
+  for (let lastRunningMs = monotonicMs(); ; await pause()) {
+    context.signal.throwIfAborted();
+    state = readProcessState(server.postmaster);
     if (state === undefined) return handleExit(server, context);
     // Only the state T means stopped by a signal. A process that waits for a disk has the state D, and a process in a debugger has the
     // state t.

@@ -4,12 +4,15 @@ import { createBacklogMeter } from '../../status/collect/server/backlog.ts';
 import { keepLocalTarget } from '../../status/collect/server/service-access.ts';
 import { backlogTopic, type Backlog } from '../../status/judge/nodes/backlog.ts';
 import type { MeasureContext, Measurer } from '../measurer.ts';
+import { selectQueryRunner, type StandingSession } from '../standing-session.ts';
 
-export function createBacklogMeasurer(): Measurer<Backlog> {
+export function createBacklogMeasurer(session: StandingSession): Measurer<Backlog> {
   const measureBacklog = createBacklogMeter();
   const withTarget = keepLocalTarget();
   const measure = (context: MeasureContext): Promise<Backlog | undefined> =>
-    isSettledStandby(context) ? withTarget(context, measureBacklog) : Promise.resolve(undefined);
+    isSettledStandby(context)
+      ? withTarget(context, (target) => measureBacklog({ ...target, via: selectQueryRunner(session, context) }))
+      : Promise.resolve(undefined);
   return { topic: backlogTopic, intervalMs: 5000, limitMs: 10_000, measure };
 }
 

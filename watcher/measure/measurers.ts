@@ -1,4 +1,5 @@
 // Everything that a node measures about itself for the other nodes.
+import type { StandingSession } from '../standing-session.ts';
 import { createApplicationMeasurer } from './application/measurer.ts';
 import { createProtectionMeasurer } from './application/protection.ts';
 import { createBacklogMeasurer } from './backlog.ts';
@@ -16,20 +17,20 @@ import { createStepsMeasurer } from './steps.ts';
 import type { Measurer } from '../measurer.ts';
 import { createDeviceTester } from './fencing/device-test.ts';
 
-export function createMeasurers(): readonly Measurer[] {
+export function createMeasurers(session: StandingSession): readonly Measurer[] {
   return [
     createDisksMeasurer(),
     createServerMeasurer(),
     createSavedCibMeasurer(),
     createFailureMeasurer(),
     placementMeasurer,
-    createApplicationMeasurer(),
+    createApplicationMeasurer(session),
     createProtectionMeasurer(),
     createReachMeasurer(),
     createLoginMeasurer(),
     createPacketLossMeasurer(),
     createStepsMeasurer(),
-    createBacklogMeasurer(),
+    createBacklogMeasurer(session),
     createDeviceTester(),
     agentErrorMeasurer,
     createFeedServiceMeasurer(),

@@ -14,6 +14,7 @@ import { describeSessionFailure } from '../../lib/postgres/client/failure.ts';
 import { locateMonitorChannel, watcherDirectory } from '../../meta/watcher.ts';
 import { buildPrimaryTarget } from '../../status/collect/commit/primary-target.ts';
 import { readAgentParameters } from '../../status/facts/agent-parameters.ts';
+import { createClusterMemory, holdClusterLog } from '../cluster-memory.ts';
 import { createProcessContext, createRegionReader, type WatcherContext } from '../region.ts';
 import { createFencer, createReportFollower } from './fencing.ts';
 import { measureMissingWal, readOwnFile } from './logins.ts';
@@ -45,7 +46,7 @@ type Guard = WatcherContext & {
   nextTestMs: number;
   sent: { readonly value: string; readonly state: string; readonly atMs: number };
   /** This node's report as Pacemaker had it at the last reading. */
-  seenReport?: string | undefined;
+  seenReport?: StorageReport | undefined;
   primaryWal: { readonly seconds: number; readonly atMs: number; readonly of?: string; readonly flushed?: unknown };
   /** Undefined until a measurement during the present stall has ended. */
   missingBytes: StorageReport['missingBytes'];
@@ -94,6 +95,8 @@ async function guardStorage(
   const { hold } = locateMonitorChannel(watcherDirectory, region.view.resource);
   const holdFor = limitSeconds > 0 ? openExpiryFile(hold) : undefined;
   const storage = watchOwnStorage(openWriteCounter());
+  const recall = createClusterMemory(holdClusterLog(), given.log)(exec);
+  const memory = { exec: recall, readRegion: createRegionReader(resource, recall, { anyAgent: limitSeconds === 0 }) };
   stayServiceUser(user);
   const guard: Guard = {
     ...context,
@@ -110,7 +113,7 @@ async function guardStorage(
   const repeat = (task: () => Promise<void>, pauseMs: number): Promise<void> => repeatTask(task, () => pauseMs, guard);
   // These tasks may hang with the disk, so the end of the guard does not wait for them.
   void repeat(() => testStorage(guard), testPauseMs);
-  void repeatTask(createJudge(guard), () => (isAnyStorageWaiting(guard) ? 2 * tickMs : quietPollMs), guard);
+  void repeatTask(createJudge(guard, memory), () => (isAnyStorageWaiting(guard) ? 2 * tickMs : quietPollMs), guard);
   if (holdFor !== undefined) {
     void repeat(() => measureLoss(guard), testPauseMs);
     void repeat(createWalWatch(guard), testPauseMs);
@@ -155,16 +158,19 @@ function isMonitorHeld(guard: Guard): boolean {
   return shouldHoldMonitor({ view: guard.region.view, reports: listReports(guard) }, guard.region.node);
 }
 
+const isSeen = (value: string, { seenReport }: Guard): boolean =>
+  seenReport !== undefined && value === formatReport(seenReport);
+
 /**
  * Pacemaker logs each change of the report, so a wait that has outlasted the limit is counted on less often. A restart of Pacemaker loses
  * the report, so the report is repeated sooner unless the last reading has shown it.
  */
 async function publishReport(guard: Guard): Promise<void> {
-  const { sent, seenReport } = guard;
+  const { sent } = guard;
   const report = buildOwnReport(guard);
   const [value, ageMs] = [formatReport(report), monotonicMs() - sent.atMs];
   const changePauseMs = report.seconds > guard.limitSeconds + 10 ? 5000 : 0;
-  const repeatPauseMs = value === seenReport ? resendMs : refreshMs;
+  const repeatPauseMs = isSeen(value, guard) ? resendMs : refreshMs;
   if (ageMs < (value === sent.value ? repeatPauseMs : changePauseMs)) return;
   const { code } = await guard.exec({ argv: publishReportArgv(value), timeoutMs: 3000 });
   if (report.state !== sent.state) guard.log(`the storage of this node: ${report.state} ${report.detail}`.trim());
@@ -173,16 +179,17 @@ async function publishReport(guard: Guard): Promise<void> {
     throw new OperationalError('Pacemaker has not accepted the report on the storage');
 }
 
-function createJudge(guard: Guard): () => Promise<void> {
+/** `memory` serves while no storage waits, and never justifies a fencing. */
+function createJudge(guard: Guard, memory: Pick<WatcherContext, 'exec' | 'readRegion'>): () => Promise<void> {
   const [followReport, fence] = [createReportFollower(), createFencer(guard)];
   let dueMs = 0;
   return async () => {
     // The CIB comes first, so that the decision follows the reports at once.
-    const isCibFresh = isAnyStorageWaiting(guard) || monotonicMs() >= dueMs;
-    if (isCibFresh) [guard.region, dueMs] = [await guard.readRegion(), monotonicMs() + refreshMs];
-    const reports = await readStorageReports(guard.exec, 2000);
-    const own = findValueForNode(reports, guard.region.node);
-    guard.seenReport = own && formatReport(own);
+    const isCibFresh = isAnyStorageWaiting(guard);
+    const { exec, readRegion } = isCibFresh ? guard : memory;
+    if (isCibFresh || monotonicMs() >= dueMs) [guard.region, dueMs] = [await readRegion(), monotonicMs() + refreshMs];
+    const reports = await readStorageReports(exec, 2000);
+    guard.seenReport = findValueForNode(reports, guard.region.node);
     if (Object.keys(reports).length === 0) return;
     guard.reports = reports;
     const facts = {

@@ -7,10 +7,10 @@ import { monotonicMs } from '../../../lib/host/clock.ts';
 import { OperationalError } from '../../../lib/host/processes/exec.ts';
 import { findProcess, readProcessState } from '../../../lib/host/processes/processes.ts';
 import { readOptionalLsn, requireRow } from '../../../lib/postgres/client/row.ts';
-import type { ConnectionTarget, Row } from '../../../lib/postgres/client/session.ts';
+import type { Row } from '../../../lib/postgres/client/session.ts';
 import type { HealthState } from '../../../lib/postgres/server/health-state.ts';
 import { walPageBytes } from '../../../lib/postgres/wal/lsn.ts';
-import { queryRows } from './service-access.ts';
+import { queryRows, type LocalTarget } from './service-access.ts';
 import {
   addReplaySample,
   judgeBacklog,
@@ -24,7 +24,7 @@ const replaySql = `select pg_last_wal_receive_lsn()::text as received, pg_last_w
  wait_event = 'RecoveryWalStream' as idle, wait_event like 'RecoveryConflict%' or wait_event_type in ('Lock', 'BufferPin') as blocked
  from (select) one left join pg_stat_get_activity(null) on backend_type = 'startup'`;
 
-async function takeSample(target: ConnectionTarget): Promise<ReplaySample> {
+async function takeSample(target: LocalTarget): Promise<ReplaySample> {
   const row = requireRow((await queryRows(target, [replaySql]))[0]?.[0]);
   const received = readOptionalLsn(row, 'received');
   const replayed = readOptionalLsn(row, 'replayed');
@@ -44,7 +44,7 @@ function findHindrance({ pid, blocked }: Row): ReplaySample['hindrance'] {
 const secondSampleMs = 500;
 
 /** Returns a function that measures the backlog. A new large backlog gets a second sample at once. */
-export function createBacklogMeter(): (target: ConnectionTarget) => Promise<Backlog> {
+export function createBacklogMeter(): (target: LocalTarget) => Promise<Backlog> {
   let samples: readonly ReplaySample[] = [];
   return async (target) => {
     const now = await takeSample(target);

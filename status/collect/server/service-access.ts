@@ -43,7 +43,12 @@ show "$pidfile"; printf '\\0'; show "\${passfile:-$HOME/.pgpass}"; printf '\\0'
 stat -L -c %z "$rules/pg_hba.conf" "$rules/pg_ident.conf" 2>&1; true`;
 
 /** `monitor`: the login as monitor_user, if the agent has one. `stamp` changes with anything that may have repaired a refused login. */
-type LocalTarget = ConnectionTarget & { readonly monitor?: ConnectionTarget | undefined; readonly stamp?: string };
+export type LocalTarget = ConnectionTarget & {
+  readonly monitor?: ConnectionTarget | undefined;
+  readonly stamp?: string;
+  /** Runs the statements instead of a new session. */
+  readonly via?: typeof query | undefined;
+};
 
 /** Returns how to log in as the superuser; undefined unless the server accepts sessions, because it would log the refusal. */
 export async function findLocalTarget(access: Access): Promise<LocalTarget | undefined> {
@@ -76,13 +81,13 @@ const askUnlessRefused = createRefusalMemory(monotonicMs);
 
 /** Runs statements until one fails. If the superuser is refused, monitor_user is tried, whose rights suffice for some measurements. */
 export async function queryLocalTarget(
-  { monitor, stamp, ...target }: LocalTarget,
+  { monitor, stamp, via = query, ...target }: LocalTarget,
   statements: readonly string[],
 ): Promise<readonly QueryResult[]> {
   const { database, otherDatabase } = target;
   const ask = (login: ConnectionTarget) =>
     askUnlessRefused({ key: [login.host, login.user, database, ...statements].join(), stamp }, () =>
-      query({ ...login, database, otherDatabase }, (done) => statements[done.length]),
+      via({ ...login, database, otherDatabase }, (done) => statements[done.length]),
     );
   const answers = await ask(target);
   if (monitor === undefined || !hasRefusal(answers)) return answers;

@@ -17,6 +17,7 @@ import { findLaxSettings } from '../../../status/judge/servers/durability.ts';
 import { findEndingSequences, findNearWraparound } from '../../../status/judge/servers/exhaustion.ts';
 import { wordFinding } from '../../../status/report/wording.ts';
 import { createApplicationMeter } from '../../../watcher/measure/application/measurer.ts';
+import { createStandingSession } from '../../../watcher/standing-session.ts';
 import { asSuperuser, create, must, type Server } from '../../harness/bootstrap/server.ts';
 import type { Case } from '../../harness/suite/case.ts';
 import { untilFits } from '../../harness/waiting.ts';
@@ -37,9 +38,13 @@ const execute = (server: Server, ...statements: readonly string[]) => queryRows(
 
 /** Returns a function that measures as the watcher does, and judges the result. */
 function watch(server: Server) {
+  const session = createStandingSession();
   const measure = createApplicationMeter();
   return async () => {
-    const value = await measure(targetOf(server), { repuser: 'replicator', monitor_user: '' });
+    const value = await measure(
+      { ...targetOf(server), via: session.query },
+      { repuser: 'replicator', monitor_user: '' },
+    );
     const members = [{ name: 'db1', online: true, role: 'primary', isChanging: false, revival: undefined } as const];
     const facts = { members, measurements: { db1: { application: { value } } }, isSynchronous: true, now: new Date() };
     const finders = [
@@ -181,6 +186,20 @@ async function readsAuthority(server: Server): Promise<void> {
   );
 }
 
+async function keepsOneSession(server: Server): Promise<void> {
+  await create(server, clients);
+  const session = createStandingSession();
+  const readPid = (name: string) =>
+    queryRows({ ...targetOf(server), database: name, via: session.query }, ['select pg_backend_pid() as pid']);
+  await readPid('template1');
+  assert.equal(session.isOpen(), false);
+  assert.deepEqual(await readPid('postgres'), await readPid('postgres'));
+  const paused = session.pause(600_000);
+  process.kill(Number.parseInt(readFileSync(join(server.root, 'main/postmaster.pid'), 'utf8')), 'SIGKILL');
+  await paused;
+  assert.equal(session.isOpen(), false);
+}
+
 export const applicationTests: readonly Case<Server>[] = [
   {
     name: 'the application: the status agrees with a real login, and its advice repairs',
@@ -192,6 +211,11 @@ export const applicationTests: readonly Case<Server>[] = [
     name: 'the application: a near wraparound names its slot, and a sequence its end',
     level: 'default',
     play: warnsOfCounters,
+  },
+  {
+    name: 'the application: the standing session stays only in postgres, and ends with the postmaster',
+    level: 'default',
+    play: keepsOneSession,
   },
   { name: 'the application: a certificate lasts no longer than its CA', level: 'default', play: readsAuthority },
 ];

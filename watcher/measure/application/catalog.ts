@@ -1,10 +1,9 @@
 // Asks the primary who may log in where, with which settings, and how many transaction IDs are left. No password leaves the server.
 import * as z from 'zod';
 import { parseJson } from '../../../lib/json.ts';
-import type { ConnectionTarget } from '../../../lib/postgres/client/session.ts';
 import { quoteLiteral } from '../../../lib/postgres/sql/quoting.ts';
 import type { ParameterValues } from '../../../meta/parameters.ts';
-import { queryRows } from '../../../status/collect/server/service-access.ts';
+import { queryRows, type LocalTarget } from '../../../status/collect/server/service-access.ts';
 import { laxSettingSchema, wraparoundSchema } from '../../../status/facts/topics/application.ts';
 import { accessRuleSchema, areRulesUnloadedSql } from '../server/catalog.ts';
 
@@ -113,7 +112,7 @@ export type ApplicationCatalog = z.infer<typeof catalogSchema>;
 export type OwnRoles = Pick<ParameterValues, 'repuser' | 'monitor_user'>;
 
 export async function readApplicationCatalog(
-  target: ConnectionTarget,
+  target: LocalTarget,
   own: OwnRoles,
   known: readonly string[],
 ): Promise<ApplicationCatalog> {

@@ -5,10 +5,11 @@ import { monotonicMs, timeOfDayMs } from '../../../lib/host/clock.ts';
 import { findNode } from '../../../lib/pacemaker/cib/region-view.ts';
 import type { ConnectionTarget } from '../../../lib/postgres/client/session.ts';
 import { quoteLiteral } from '../../../lib/postgres/sql/quoting.ts';
-import { keepLocalTarget, queryLocalTarget } from '../../../status/collect/server/service-access.ts';
+import { keepLocalTarget, queryLocalTarget, type LocalTarget } from '../../../status/collect/server/service-access.ts';
 import { readAgentParameters } from '../../../status/facts/agent-parameters.ts';
 import { applicationTopic, sequenceSchema, type ApplicationState } from '../../../status/facts/topics/application.ts';
 import { isSettled, type MeasureContext, type Measurer } from '../../measurer.ts';
+import { selectQueryRunner, type StandingSession } from '../../standing-session.ts';
 import { createDatabaseReader } from '../server/databases.ts';
 import { asStandby, findReplicationBarrier, needsPassword } from './barriers.ts';
 import { readApplicationCatalog, type ApplicationCatalog, type OwnRoles } from './catalog.ts';
@@ -32,14 +33,14 @@ const expiryNoticeMs = 14 * 86_400_000;
 const maxEntries = 10;
 
 /** Returns a function that measures, and that remembers the logins in use. */
-export function createApplicationMeter(): (target: ConnectionTarget, own: OwnRoles) => Promise<ApplicationState> {
+export function createApplicationMeter(): (target: LocalTarget, own: OwnRoles) => Promise<ApplicationState> {
   const openDatabases = createDatabaseReader('select limit 0', z.array(z.never()));
   const readSequences = createDatabaseReader(sequencesSql, z.array(sequenceSchema));
   let usage: Usage = new Map();
   const sequences = { rows: [] as ApplicationState['sequences'], dueMs: 0 };
-  return async (target, own) => {
+  return async ({ via, ...target }, own) => {
     const known = [...usage].flatMap(([key, one]) => (isInUse(one) ? key : []));
-    const catalog = await readApplicationCatalog(target, own, known);
+    const catalog = await readApplicationCatalog({ ...target, via }, own, known);
     const nowMs = timeOfDayMs();
     const logins = trackLogins(usage, catalog, { nowMs, monotonicMs: monotonicMs() });
     usage = new Map(logins.map((one) => [one.key, one]));
@@ -97,12 +98,14 @@ function listExpiringPasswords(
   return [...new Map(expiring.map((one) => [one.role, one])).values()].slice(0, maxEntries);
 }
 
-export function createApplicationMeasurer(): Measurer<ApplicationState> {
+export function createApplicationMeasurer(session: StandingSession): Measurer<ApplicationState> {
   const measureApplication = createApplicationMeter();
   const withTarget = keepLocalTarget();
   const measure = async (context: MeasureContext): Promise<ApplicationState | undefined> => {
     if (!isSettled(context) || findNode(context.view, context.node)?.role !== 'Promoted') return undefined;
-    return withTarget(context, (target) => measureApplication(target, readAgentParameters(context.view)));
+    return withTarget(context, (target) =>
+      measureApplication({ ...target, via: selectQueryRunner(session, context) }, readAgentParameters(context.view)),
+    );
   };
   return { topic: applicationTopic, intervalMs: 6500, limitMs: 10_000, measure };
 }

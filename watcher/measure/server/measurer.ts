@@ -1,12 +1,13 @@
 // Measures whether the server of this node has the software and the settings to be the primary.
+import { statSync } from 'node:fs';
 import { monotonicMs } from '../../../lib/host/clock.ts';
-import { OperationalError } from '../../../lib/host/processes/exec.ts';
+import { OperationalError, type Exec } from '../../../lib/host/processes/exec.ts';
 import { readRequest } from '../../../status/facts/request.ts';
 import { describeReplication } from '../../../status/judge/region.ts';
 import { wordFinding } from '../../../status/report/wording.ts';
 import { isSettled, type MeasureContext, type Measurer } from '../../measurer.ts';
 import { readAgentParameters } from '../../../status/facts/agent-parameters.ts';
-import { findLocalTarget, runServiceScript } from '../../../status/collect/server/service-access.ts';
+import { keepLocalTarget, runServiceScript, type LocalTarget } from '../../../status/collect/server/service-access.ts';
 import { createNeedsReader, readServerCatalog, type DatabaseNeed, type ServerCatalog } from './catalog.ts';
 import { listDatabaseNeeds, listStartNeeds, needsScript, type Need } from './needs.ts';
 import { digestClientRules, findSettingDefects } from './settings.ts';
@@ -26,13 +27,17 @@ const maxDefects = 30;
 
 export function createServerMeasurer(): Measurer<ServerFitness> {
   let [readNeeds, request] = [createNeedsReader(), ''];
+  const withTarget = keepLocalTarget();
   let last: { readonly value?: ServerFitness; readonly atMs: number } = { atMs: 0 };
   const measure = async (context: MeasureContext): Promise<ServerFitness | undefined> => {
     // A change of roles gets the processor and the server for itself. The end of the change causes a new measurement.
     if (!isSettled(context)) return monotonicMs() - last.atMs < 2 * intervalMs ? last.value : undefined;
     // A planned change of the primary wants every database read again.
     if (request !== readRequest(context.view)) [readNeeds, request] = [createNeedsReader(), readRequest(context.view)];
-    last = { value: await measureFitness(context, readNeeds), atMs: monotonicMs() };
+    last = {
+      value: await withTarget(context, (target) => measureFitness(context, target, readNeeds)),
+      atMs: monotonicMs(),
+    };
     return last.value;
   };
   return { topic: serverTopic, intervalMs, limitMs: 10_000, measure };
@@ -40,11 +45,10 @@ export function createServerMeasurer(): Measurer<ServerFitness> {
 
 async function measureFitness(
   context: MeasureContext,
+  target: LocalTarget,
   readNeeds: ReturnType<typeof createNeedsReader>,
 ): Promise<ServerFitness> {
   const parameters = readAgentParameters(context.view);
-  const target = await findLocalTarget(context);
-  if (target === undefined) throw new OperationalError('its server accepts no sessions');
   const catalog = await readServerCatalog(target, parameters.primary_conninfo_opt);
   const startDefects = await findUnmetNeeds(context, listStartNeeds(catalog, parameters));
   // A database without its locale refuses the session, and that error would hide the cause.
@@ -94,7 +98,17 @@ async function readSortingVersions(
   const icu = Object.fromEntries(listNames('icu').map((version) => ['ICU', version]));
   const locales = [...databases.flatMap((one) => one.locales), ...listNames('locale')];
   if (locales.every((name) => /^(C|POSIX)($|\.)/.test(name))) return icu;
+  return { ...icu, glibc: await readGlibcVersion(exec) };
+}
+
+let glibc: { readonly installedMs: number | undefined; readonly version: string } | undefined;
+
+/** Each update of a library writes the linker's cache again. */
+async function readGlibcVersion(exec: Exec): Promise<string> {
+  const installedMs = statSync('/etc/ld.so.cache', { throwIfNoEntry: false })?.ctimeMs;
+  if (installedMs !== undefined && installedMs === glibc?.installedMs) return glibc.version;
   const { code, stdout } = await exec({ argv: ['getconf', 'GNU_LIBC_VERSION'], timeoutMs: 5000 });
   if (code !== 0) throw new OperationalError('getconf does not report the version of glibc');
-  return { ...icu, glibc: stdout.replace('glibc', '').trim() };
+  glibc = { installedMs, version: stdout.replace('glibc', '').trim() };
+  return glibc.version;
 }
