@@ -137,8 +137,20 @@ export function measureSchedulingDelays(hosts: Hosts, names: HostNames): Promise
 /** Time limit of the port test, in seconds. The test runs on all nodes at once, so every node must start listening within this time. */
 const portTestSeconds = 8;
 
-/** Tests which ports of the other nodes each node reaches, on each Corosync ring. */
-export function testPorts(
+/** Tests which ports of the other nodes each node reaches, on each Corosync ring. A node that starts late looks closed, so a failure is tested again. */
+export async function testPorts(
+  context: RegionContext,
+  hosts: Hosts,
+  nodes: readonly Node[],
+): Promise<PreflightInput['ports']> {
+  const first = await testPortsOnce(context, hosts, nodes);
+  const results = Object.values(first).flatMap((one = []) => ('untried' in one ? [] : one));
+  return results.some(({ state }) => state === 'refused' || state === 'silent')
+    ? testPortsOnce(context, hosts, nodes)
+    : first;
+}
+
+function testPortsOnce(
   { spec }: RegionContext,
   hosts: Hosts,
   nodes: readonly Node[],

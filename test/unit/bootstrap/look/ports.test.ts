@@ -6,8 +6,9 @@ import {
   formatPortTest,
   parsePortResults,
 } from '../../../../bootstrap/look/port-test.ts';
+import { testPorts } from '../../../../bootstrap/look/preflight-scripts.ts';
 import { localExec } from '../../../../lib/host/processes/local.ts';
-import { aFile, aSpec } from '../pretend-hosts.ts';
+import { aContext, aFile, aSpec } from '../pretend-hosts.ts';
 
 /** Returns an unused port of this host. */
 async function freePort(): Promise<number> {
@@ -50,4 +51,16 @@ describe('the ports between two nodes', () => {
       'tcp 5432',
     ]);
   });
+});
+
+it('blames no firewall for a node that has listened too late', async () => {
+  const context = aContext();
+  const { nodes } = context.spec;
+  const states = ['refused', 'refused', 'open', 'open'];
+  const run = (host: string) => {
+    const other = nodes.find(({ name }) => name !== host)?.address ?? '';
+    return Promise.resolve({ code: 0, stdout: `port ${other} tcp 5432 ${states.shift() ?? ''}\nend\n`, stderr: '' });
+  };
+  const results = await testPorts(context, { names: nodes.map(({ name }) => name), run }, nodes);
+  expect(Object.values(results).flat()).toMatchObject([{ state: 'open' }, { state: 'open' }]);
 });
