@@ -106,6 +106,7 @@ async function takeDeviceDown(scene: Scene): Promise<void> {
     );
     await untilReplaced(scene);
     await waitForPower(stage);
+    await stage.testbed.power('on', primary);
     await shell(
       stage,
       primary,
