@@ -1,5 +1,6 @@
 // Executes the steps that make a former primary a standby again, by pg_rewind or a base backup. docs/decisions/0008.
 import { join } from 'node:path';
+import { hasSameBytes } from '../../lib/host/files/bounded-read.ts';
 import { copyFile, makeDirectory, listDirectory, deleteFile, replaceFile } from '../../lib/host/files/disk.ts';
 import { OperationalError } from '../../lib/host/processes/exec.ts';
 import { execAs } from '../../lib/host/identity.ts';
@@ -28,6 +29,7 @@ import {
   describePermanentFailure,
   findRewindStart,
   getRewindTarget,
+  hastenPrimaryCheckpoint,
   runPgRewind,
   type RewindStart,
 } from './rewind/dry-run.ts';
@@ -79,7 +81,7 @@ async function performRejoinStep(
 ): Promise<readonly string[]> {
   switch (step.do) {
     case 'recover server':
-      return [await runCrashRecovery(context)];
+      return recoverDuringCheckpoint(context);
     case 'keep unarchived WAL':
       return [await keepUnarchivedWal(parseLsn(step.end) ?? 0n, context)];
     case 'rewind':
@@ -103,6 +105,12 @@ async function tryRemoveOldData(step: NamedStep<'remove old data'>, context: Act
   } catch (error) {
     return { remark: { code: 'STEP_FAILED', step: describeStep(step), message: (error as Error).message } };
   }
+}
+
+/** Both servers have many pages to write before a rewind, so they do that at the same time. */
+async function recoverDuringCheckpoint(context: ActionContext): Promise<readonly string[]> {
+  const checkpoint = hastenPrimaryCheckpoint(context);
+  return [await runCrashRecovery(context).finally(() => checkpoint), await checkpoint];
 }
 
 /** Brings the data of a crashed server to a clean shutdown, which pg_rewind needs. Does nothing after a clean shutdown. */
@@ -208,7 +216,11 @@ async function rewindData(name: string, context: ActionContext): Promise<string>
   const folder = buildPreservedWalPath(name, context);
   const data = context.call.parameters.pgdata;
   const record = await requirePreservedWalRecord(name, context);
-  const segments = asServiceUser(context.user, () => listDirectory(folder)).filter(isSegmentName);
+  const segments = asServiceUser(context.user, () =>
+    listDirectory(folder).filter(
+      (one) => isSegmentName(one) && !hasSameBytes(join(folder, one), join(data, 'pg_wal', one)),
+    ),
+  );
   copySegments(segments, { from: folder, to: join(data, 'pg_wal'), user: context.user });
   copyControlFile(folder, join(data, 'global'), context);
   const moveTablespaces = await prepareTablespaceMoves(context);

@@ -4,23 +4,27 @@ import { monotonicMs } from '../../../lib/host/clock.ts';
 import { asServiceUser } from '../../../lib/host/files/as-owner.ts';
 import { deleteFile, exists, renameFile, replaceFile } from '../../../lib/host/files/disk.ts';
 import type { Argv, Result } from '../../../lib/host/processes/exec.ts';
+import { formatErrorMessage } from '../../../lib/host/system-error.ts';
 import { expectSuccess, extractErrors } from '../../../lib/postgres/client/libpq/stderr.ts';
 import { rewindScripts, volumeScriptArgv } from '../../../lib/postgres/data/clone-script.ts';
 import { findLackOfRoom } from '../../../lib/postgres/data/disk-space.ts';
 import {
   findSegmentMissingForRewind,
+  hasPlannedRewind,
   isTransientFailure,
+  openAllFilesArgv,
   parseLastCommonCheckpoint,
   rewindDryRunArgv,
   runRewind,
 } from '../../../lib/postgres/data/rewind.ts';
+import { requestCheckpoint } from '../../../lib/postgres/server/promotion-checkpoint.ts';
 import type { Lsn } from '../../../lib/postgres/wal/lsn.ts';
 import { expandRestoreCommand } from '../../../lib/postgres/wal/restore-command.ts';
 import { shiftSegmentName } from '../../../lib/postgres/wal/wal-files.ts';
 import { timeLeftMs, type ActionContext } from '../../context.ts';
 import { readControlData } from '../../look/control-file.ts';
 import { findMissingSegmentAt } from '../../look/divergence.ts';
-import { withPrimaryClient } from '../../look/primary-connection.ts';
+import { killLeftoverPrograms, withPrimaryClient } from '../../look/primary-connection.ts';
 import { buildDataReplacement, querySourceSize, runRejoinProgram } from '../../look/rejoin-facts.ts';
 import { findUnwritableFileError } from '../node-files.ts';
 import { describeProgramExit } from '../outcome.ts';
@@ -53,6 +57,34 @@ export async function findRewindStart(fork: Lsn, context: ActionContext): Promis
 }
 
 /**
+ * A whole dry run fetches as much as the rewind, including all of the primary's pg_wal. That transfer only shows whether the primary can
+ * read its files. If a query has shown that, the dry run is ended before the transfer.
+ */
+async function runDry(context: ActionContext): Promise<Result> {
+  const { code } = await withPrimaryClient(context, (primary) =>
+    primary.run(openAllFilesArgv(context.call.parameters.psql, 'database'), { timeoutMs: timeLeftMs(context) / 2 }),
+  );
+  const seen: { stderr: string; ending?: Promise<void> } = { stderr: '' };
+  const result = await runPgRewind(context, rewindDryRunArgv(getRewindTarget(context), 'database'), (text) => {
+    seen.stderr += text;
+    if (code === 0 && hasPlannedRewind(seen.stderr)) seen.ending ??= killLeftoverPrograms(context);
+  });
+  await seen.ending;
+  return seen.ending === undefined || result.code === 1
+    ? result
+    : { code: 0, stdout: result.stdout, stderr: seen.stderr };
+}
+
+/** Starts the checkpoint that pg_rewind needs on the primary. Returns a note if that has failed: the dry run then tries again. */
+export function hastenPrimaryCheckpoint(context: ActionContext): Promise<string> {
+  const options = { psql: context.call.parameters.psql, left: () => Math.min(10_000, timeLeftMs(context)) };
+  return withPrimaryClient(context, (primary) => requestCheckpoint(primary, options)).then(
+    () => '',
+    (error: unknown) => `no early checkpoint on the primary: ${formatErrorMessage(error)}`,
+  );
+}
+
+/**
  * Repeats the dry run while it misses a segment that the WAL archive has. A checkpoint after the divergence removes such segments.
  * pg_rewind's own option for that cannot read a configuration outside the data directory before PostgreSQL 15. Each round fetches twice as
  * many neighbours, so that a long range needs few dry runs. `unfetched`: why the archive did not help.
@@ -61,7 +93,7 @@ async function runDryWithArchive(
   context: ActionContext,
 ): Promise<{ readonly dry: Result; readonly unfetched?: string }> {
   for (let reach = 0; ; reach = 2 * reach + 1) {
-    const dry = await runPgRewind(context, rewindDryRunArgv(getRewindTarget(context), 'database'));
+    const dry = await runDry(context);
     const missing = findSegmentMissingForRewind(dry);
     if (missing === undefined || context.call.parameters.restore_command.trim() === '') return { dry };
     const { segmentBytes } = await readControlData(context);

@@ -89,6 +89,23 @@ export function readByteRange(file: string, { from, to }: { from: number; to: nu
   );
 }
 
+/** Returns true if two regular files can be read, and have the same content. */
+export function hasSameBytes(one: string, other: string): boolean {
+  const [a, b] = [Buffer.alloc(16 * chunkBytes), Buffer.alloc(16 * chunkBytes)];
+  const compare = (first: number, second: number): boolean => {
+    for (;;) {
+      const [ours, theirs] = [a.subarray(0, readSync(first, a)), b.subarray(0, readSync(second, b))];
+      if (!ours.equals(theirs)) return false;
+      if (ours.length === 0) return true;
+    }
+  };
+  return (
+    readOrUndefined(() =>
+      withRegularFile(one, (first) => withRegularFile(other, (second) => compare(first, second))),
+    ) === true
+  );
+}
+
 /** Returns the size of a regular file in bytes; undefined if the file cannot be opened. */
 export function readFileSize(file: string): number | undefined {
   return readOrUndefined(() => withRegularFile(file, (_, { size }) => size));

@@ -30,6 +30,20 @@ export function rewindDryRunArgv(where: RewindTarget, service: string): Argv {
   return [...rewindArgv(where, service), '--dry-run'];
 }
 
+/** True once pg_rewind has read the WAL and compared the files. A dry run then only fetches the data, and discards them. */
+export const hasPlannedRewind = (stderr: string): boolean => /^pg_rewind: need to copy \d+ MB/m.test(stderr);
+
+const openAllFilesSql = `with recursive files (path, is_directory) as (
+ select '.', true union all
+ select path || '/' || name, (pg_stat_file(path || '/' || name, true)).isdir
+ from files, pg_ls_dir(case when is_directory then path end, true, false) as name)
+select count(pg_read_binary_file(path, 0, 1, true)) from files where not is_directory`;
+
+/** Returns the command that fails unless the primary lets this role read each of its files. */
+export function openAllFilesArgv(psql: string, service: string): Argv {
+  return [psql, '-XAtq', '-d', `service=${service}`, '-c', openAllFilesSql];
+}
+
 /**
  * Returns the last common checkpoint of both servers, from the output of pg_rewind. pg_rewind reads all WAL of the former primary after
  * that checkpoint to find the changed blocks.

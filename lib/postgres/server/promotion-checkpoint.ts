@@ -44,6 +44,25 @@ type CheckpointWaitOptions = {
   readonly pause?: (ms: number) => Promise<void>;
 };
 
+async function isRecorded(
+  primary: Pick<ServiceClient, 'run'>,
+  { psql, left }: CheckpointWaitOptions,
+): Promise<boolean> {
+  return isTimelineInControlFile(
+    await primary.run(queryTimelinesArgv(psql, 'database'), { timeoutMs: Math.min(10_000, left()) }),
+  );
+}
+
+/** Returns true if the primary has had its checkpoint already, and otherwise requests it. Throws `OperationalError`. */
+export async function requestCheckpoint(
+  primary: Pick<ServiceClient, 'run'>,
+  options: CheckpointWaitOptions,
+): Promise<boolean> {
+  if (await isRecorded(primary, options)) return true;
+  await primary.run(checkpointArgv(options.psql, 'database'), { timeoutMs: options.left() });
+  return false;
+}
+
 /**
  * Waits until the primary has run a checkpoint since its promotion, which pg_rewind needs. Throws `OperationalError` at the time limit; a
  * later call may succeed.
@@ -52,13 +71,9 @@ export async function waitForCheckpoint(
   primary: Pick<ServiceClient, 'run'>,
   { psql, left, pause = sleep }: CheckpointWaitOptions,
 ): Promise<void> {
-  const isRecorded = async () =>
-    isTimelineInControlFile(
-      await primary.run(queryTimelinesArgv(psql, 'database'), { timeoutMs: Math.min(10_000, left()) }),
-    );
-  if (await isRecorded()) return;
-  await primary.run(checkpointArgv(psql, 'database'), { timeoutMs: left() }); // if refused, the loop waits for a regular checkpoint
-  while (!(await isRecorded())) {
+  if (await requestCheckpoint(primary, { psql, left })) return;
+  // If the request was refused, the loop waits for a regular checkpoint.
+  while (!(await isRecorded(primary, { psql, left }))) {
     if (left() < 2000) throw new OperationalError('the primary has run no checkpoint since its promotion');
     await pause(1000);
   }
