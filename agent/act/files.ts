@@ -113,7 +113,7 @@ export async function prepareDirectories(
   if (stats !== undefined) return buildFileFailure(step, stats);
   const { logfile, socketdir } = context.call.parameters;
   const unwritable = [
-    ...((await isFileTestFalse(context, ['test', '-w', logfile])) ? [logfile] : []),
+    ...(logfile !== '/dev/null' && (await isFileTestFalse(context, ['test', '-w', logfile])) ? [logfile] : []),
     ...(socketdir !== '' && (await isFileTestFalse(context, ['test', '-w', socketdir, '-a', '-x', socketdir]))
       ? [socketdir]
       : []),

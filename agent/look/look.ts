@@ -56,7 +56,7 @@ export async function takeSnapshot(context: ActionContext, cache: ActionCache): 
   const files = readServerFiles(context);
   const { pidFile, passfile: _, ...facts } = files;
   const postmaster = findOwnPostmaster(context, pidFile);
-  const shutdown = postmaster === undefined ? await readShutdownFacts(context) : undefined;
+  const { control, ...shutdown } = postmaster === undefined ? await readShutdownFacts(context) : {};
   const session = await queryServerAndCluster(context, cache, { files, alive: postmaster !== undefined });
   const seen: Snapshot = {
     postmaster: postmaster && { pid: postmaster.pid, status: pidFile?.status },
@@ -74,7 +74,7 @@ export async function takeSnapshot(context: ActionContext, cache: ActionCache): 
     context,
     memory: cache,
   });
-  const found = await addConfiguredSettings(context, await addOnDemandFacts(context, snapshot));
+  const found = await addConfiguredSettings(context, await addOnDemandFacts(context, snapshot), control);
   if (needsFreshMembership(context.action, { snapshot: found, call: context.call })) cache.isClusterRead = false;
   return addAddressFacts(found, cache.cib, context);
 }
@@ -200,7 +200,7 @@ function selectMonitorSql({
   return needed ? { sql, always: !call.promotable } : undefined;
 }
 
-type ShutdownFacts = Pick<Snapshot, 'cleanShutdown' | 'shutdownAt'>;
+type ShutdownFacts = Pick<Snapshot, 'cleanShutdown' | 'shutdownAt'> & { readonly control?: Result };
 
 /** Reads from pg_control whether the server was shut down cleanly. Only a demotion with demote_to=standby needs this fact. */
 async function readShutdownFacts({
@@ -209,12 +209,12 @@ async function readShutdownFacts({
   user,
   exec,
   deadline,
-}: ActionContext): Promise<ShutdownFacts | undefined> {
-  if (action !== 'demote' || p.demote_to !== 'standby') return undefined;
+}: ActionContext): Promise<ShutdownFacts> {
+  if (action !== 'demote' || p.demote_to !== 'standby') return {};
   const timeoutMs = calculateControlDataTimeoutMs({ deadline });
   const result = await execAs(user, exec)({ argv: controlDataArgv(p.pgctl, p.pgdata), timeoutMs });
   try {
-    return { cleanShutdown: wasShutDownCleanly(result), shutdownAt: findShutdownCheckpoint(result) };
+    return { cleanShutdown: wasShutDownCleanly(result), shutdownAt: findShutdownCheckpoint(result), control: result };
   } catch (error) {
     if (error instanceof OperationalError) return { cleanShutdown: false }; // the demoted server then stays stopped
     throw error;

@@ -3,7 +3,7 @@ import { realpathSync } from 'node:fs';
 import { join } from 'node:path';
 import { readBoundedText } from '../../lib/host/files/bounded-read.ts';
 import { isDirectory, listDirectory } from '../../lib/host/files/disk.ts';
-import { OperationalError } from '../../lib/host/processes/exec.ts';
+import { OperationalError, type Result } from '../../lib/host/processes/exec.ts';
 import { execAs } from '../../lib/host/identity.ts';
 import { readArguments } from '../../lib/host/processes/processes.ts';
 import { asServiceUser } from '../../lib/host/files/as-owner.ts';
@@ -28,9 +28,14 @@ import type { ActionContext } from '../context.ts';
 import type { ConfiguredSettings, Snapshot } from '../snapshot.ts';
 import { calculateControlDataTimeoutMs } from './control-file.ts';
 
-export async function addConfiguredSettings(context: ActionContext, snapshot: Snapshot): Promise<Snapshot> {
+/** `control`: the output of pg_controldata, if this snapshot has it already. */
+export async function addConfiguredSettings(
+  context: ActionContext,
+  snapshot: Snapshot,
+  control?: Result,
+): Promise<Snapshot> {
   if (!needsConfiguredSettings(context.action, snapshot, context.call)) return snapshot;
-  return { ...snapshot, configured: await readEffectiveSettings(context, snapshot.postmaster?.pid) };
+  return { ...snapshot, configured: await readEffectiveSettings(context, snapshot.postmaster?.pid, control) };
 }
 
 /**
@@ -40,11 +45,12 @@ export async function addConfiguredSettings(context: ActionContext, snapshot: Sn
 export async function readEffectiveSettings(
   context: ActionContext,
   pid: number | undefined,
+  control?: Result,
 ): Promise<ConfiguredSettings> {
   try {
     return {
       settings: asServiceUser(context.user, () => readRelevantSettings(context, pid === undefined)),
-      limits: await readPrimaryLimits(context),
+      limits: await readPrimaryLimits(context, control),
       ...(pid === undefined ? {} : { given: Object.keys(readServerCommandLine(pid)) }),
     };
   } catch (error) {
@@ -54,15 +60,15 @@ export async function readEffectiveSettings(
 }
 
 /** Returns the primary's values of limits such as max_connections, as this node's pg_control records them; undefined if unreadable. */
-async function readPrimaryLimits({
-  call: { parameters: p },
-  user,
-  exec,
-  deadline,
-}: ActionContext): Promise<StandbyLimits | undefined> {
+async function readPrimaryLimits(
+  { call: { parameters: p }, user, exec, deadline }: ActionContext,
+  control?: Result,
+): Promise<StandbyLimits | undefined> {
   const timeoutMs = calculateControlDataTimeoutMs({ deadline });
   try {
-    return parsePrimaryLimits(await execAs(user, exec)({ argv: controlDataArgv(p.pgctl, p.pgdata), timeoutMs }));
+    return parsePrimaryLimits(
+      control ?? (await execAs(user, exec)({ argv: controlDataArgv(p.pgctl, p.pgdata), timeoutMs })),
+    );
   } catch (error) {
     if (error instanceof OperationalError) return undefined; // the server checks the limits at its start
     throw error;
