@@ -22,11 +22,12 @@ import { benchRejoin } from './rejoin.ts';
 import { benchServe } from './serve.ts';
 import { benchTable } from './table.ts';
 
-const usage = `scripts/bench NAME [--json] [--rounds 20] [--minutes N] [--name bench] [--running] [--keep] [--case TEXT]... [--subject NAME]... [--sizes 1,5,20] [--diverged 1]
+const usage = `scripts/bench NAME [--json] [--rounds 20] [--repeats 1] [--minutes N] [--name bench] [--running] [--keep] [--case TEXT]... [--subject NAME]... [--sizes 1,5,20] [--diverged 1]
 
   all          floor and scale, then archive, cache, monitor and idle
-  floor        failovers, cluster start and idle load of cfha, an agent that returns at once, Patroni and pgsql (10 rounds)
-  scale        crash, power loss and switchover of cfha under pgbench, beside the same without load (10 rounds)
+  floor        failovers, cluster start and idle load of cfha, an agent that returns at once, Patroni and pgsql (10 rounds);
+               with --sizes also the rows of scale
+  scale        crash, power loss and switchover of cfha under pgbench, beside the same without load; the crash also of Patroni (10 rounds)
   bootstrap    from bare servers to a healthy region: seconds, goal by goal (as many rounds as --rounds, 1 if not given)
   monitor      the steady monitor: wall and CPU time on primary and standby, and processes started
   idle         CPU and memory of each service on an idle primary and standby (for as many minutes as --rounds, 3 if not given)
@@ -41,6 +42,7 @@ const usage = `scripts/bench NAME [--json] [--rounds 20] [--minutes N] [--name b
   --json       one object: {"bench": …, "figures": [{"name", "unit", "ours", "upstream", "ratio", "n", "goal"?, "limit"?, "met"?,
                "peers"?, "ratios"?}], "unmeasured"?: [{"name", "reason"}]}
   --rounds N   calls of each agent (default 20, not fewer for figures to be kept); with 0, floor and scale only prepare their disks
+  --repeats N  floor and scale play each fault N times after one boot; a peer on which no goal of the fault depends plays it once
   --minutes N  floor and scale start no fault after this time
   --case TEXT  only the fault of this name, or those whose names contain the text; in all, also the bench of this name
   --subject NAME  only these of ${subjects.join(', ')}; ours always plays
@@ -57,7 +59,7 @@ type Bench = (options: Options) => Promise<Report>;
 
 const benches: Readonly<Record<string, Bench>> = {
   all: benchAll,
-  floor: (options) => benchChoice('floor', readChoice(options, { hasSmall: true, sizes: '' }), options),
+  floor: (options) => benchChoice('floor', readChoice(options, { hasSmall: true, sizes: options.sizes }), options),
   scale: (options) =>
     benchChoice('scale', readChoice(options, { hasSmall: false, sizes: options.sizes || '1,10' }), options),
   bootstrap: onOwnStage({}, (stage, { rounds }) => benchBootstrap(stage, Number(rounds || '1'))),
@@ -83,6 +85,7 @@ function read() {
     options: {
       json: { type: 'boolean', default: false },
       rounds: { type: 'string', default: '' },
+      repeats: { type: 'string', default: '1' },
       minutes: { type: 'string', default: '' },
       case: { type: 'string', multiple: true, default: [] },
       subject: { type: 'string', multiple: true, default: [] },
@@ -160,7 +163,8 @@ function planChoice(bench: string, choice: Choice, { name, keep, ...options }: O
   if (unknown !== undefined) throw new Error(`--case ${unknown}: no fault of ${bench} has such a name`);
   const rounds = readNumber('rounds', options.rounds || '10');
   const minutes = options.minutes === '' ? Infinity : readNumber('minutes', options.minutes);
-  const extent = { name, keep, rounds, minutes, works: chooseWorks(choice) };
+  const repeats = readNumber('repeats', options.repeats);
+  const extent = { name, keep, rounds, repeats, minutes, works: chooseWorks(choice) };
   return async () => ({ bench, ...(await benchFailover(extent, say)) });
 }
 

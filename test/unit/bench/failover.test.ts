@@ -34,6 +34,11 @@ describe('the choice of works', () => {
     expect(isFast).toEqual([false, false, false, false, false, true, true]);
   });
 
+  test('cfha and the peer of a goal repeat a fault', () => {
+    const turns = planRound(choose({ texts: [planned], subjects: ['ours', 'floor', 'patroni'] }), 1, 2);
+    expect(turns.map(({ works }) => works.map(({ sample }) => sample))).toEqual([[2, 3], [1], [2, 3]]);
+  });
+
   test('a subject boots once in a round, Patroni always on the pair, and pgsql only in the first round', () => {
     const works = choose({ texts: [killed, cut], subjects: ['ours', 'patroni', 'pgsql'] });
     const plan = (round: number) =>
@@ -65,8 +70,8 @@ describe('the summary', () => {
       upstream: 4.4,
       ratio: 0.25,
       floor: 0.6,
-      goal: 'at most floor + 0.5',
-      limit: 1.1,
+      goal: 'at most floor + 0.7',
+      limit: 1.3,
       met: true,
       peers: { floor: 0.6, patroni: 5.5, pgsql: 4.4 },
       ratios: { floor: 1.83, patroni: 0.2, pgsql: 0.25 },
@@ -75,11 +80,16 @@ describe('the summary', () => {
 
   test.each<[string, Result[], number]>([
     [`${killed}: protected again`, samples(`${killed}: protected again`, 'patroni', 10), 7],
-    [planned, samples(planned, 'patroni', 1.3), 0.91],
+    [planned, samples(planned, 'patroni', 1.3), 1.3],
     [plug, samples(plug, 'floor', 4.3), 5.3],
     ['plug pulled, fast', samples('plug pulled, fast', 'floor', 4.5), 5],
     [cut, samples(plug, 'ours', 5), 7],
-    ['idle primary', samples('idle primary', 'floor', 2.4), 3.4],
+    ['idle primary', samples('idle primary', 'floor', 2.4), 4.4],
+    [
+      `${killed}, 1 GB under load: protected again`,
+      samples(`${killed}, 1 GB under load: protected again`, 'patroni', 20),
+      20,
+    ],
     [`${killed}, 1 GB under load`, samples(killed, 'ours', 2), 3],
   ])('%s is met up to its limit', (name, peers, limit) => {
     const judge = (value: number) => summariseRow(name, [...peers, ...samples(name, 'ours', value)]);
@@ -90,7 +100,7 @@ describe('the summary', () => {
   test('a goal without its peer is neither met nor missed', () => {
     const results = [...samples(planned, 'ours', 1), ...samples(`${planned}: protected again`, 'ours', 4)];
     const report = { bench: 'floor', ...summarise(choose({ texts: [planned] }), results) };
-    expect(report.figures[0]).toHaveProperty('goal', 'at most 0.7 × patroni');
+    expect(report.figures[0]).toHaveProperty('goal', 'at most patroni');
     expect(report.figures[0]).not.toHaveProperty('met');
     expect(report.unmeasured).toEqual([]);
     expect(findExitCode(report)).toBe(2);

@@ -6,16 +6,22 @@ import type { Cluster } from './cluster.ts';
 import { stopEtcd } from './etcd.ts';
 import { playWork } from './faults.ts';
 import { bootAgent, openPacemaker } from './pacemaker.ts';
-import { bootPatroni } from './patroni.ts';
+import { bootPatroni, bootPatroniAtScale, stopPatroni } from './patroni.ts';
 import { bootRegion, nameTestbed, stopRegion } from './regions.ts';
-import { planRound, startRow, type Region, type Subject, type Turn, type Work } from './rows.ts';
+import { isPatroni, planRound, startRow, type Region, type Subject, type Turn, type Work } from './rows.ts';
 import { summarise, type Result } from './summary.ts';
 
 /** `minutes`: no work starts after this time. With 0 rounds, each subject only boots once, which prepares its disks. */
-export type Extent = Readonly<{ name: string; works: readonly Work[]; rounds: number; minutes: number; keep: boolean }>;
+export type Extent = Readonly<{
+  name: string;
+  works: readonly Work[];
+  rounds: number;
+  repeats: number;
+  minutes: number;
+  keep: boolean;
+}>;
 
 type Run = Readonly<{
-  round: number;
   say: Say;
   record: (result: Result) => void;
   hasTime: () => boolean;
@@ -34,11 +40,11 @@ export async function benchFailover(extent: Extent, say: Say): Promise<Omit<Repo
   };
   const hasTime = (): boolean => performance.now() < startMs + extent.minutes * 60_000;
   await using stack = new AsyncDisposableStack();
-  for (const region of new Set(planRound(works, 0).map((turn) => turn.region)))
-    stack.defer(() => openTestbed(nameTestbed(name, region)).down({ wipe: !extent.keep }));
+  for (const testbed of new Set(planRound(works, 0).map((turn) => nameTestbed(name, turn))))
+    stack.defer(() => openTestbed(testbed).down({ wipe: !extent.keep }));
   for (let round = 0; round < Math.max(rounds, 1) && hasTime(); round++) {
-    const turns = planRound(works, round).map((turn) => (rounds === 0 ? { ...turn, works: [] } : turn));
-    await playRound(name, turns, { round, say: sayWithTime, record, hasTime });
+    const turns = planRound(works, round, extent.repeats).map((turn) => (rounds === 0 ? { ...turn, works: [] } : turn));
+    await playRound(name, turns, { say: sayWithTime, record, hasTime });
   }
   return summarise(
     rounds === 0 ? [] : works,
@@ -54,15 +60,14 @@ function formatResult(result: Result): string {
 }
 
 async function playRound(name: string, turns: readonly Turn[], run: Run): Promise<void> {
-  const regions = Map.groupBy(turns, ({ region }) => region);
-  for (const [region, own] of regions) {
-    const testbed = nameTestbed(name, region);
+  const testbeds = Map.groupBy(turns, (turn) => nameTestbed(name, turn));
+  for (const [testbed, own] of testbeds) {
     let pair: Promise<Stage> | undefined;
     for (const turn of own.filter(run.hasTime)) {
-      if (region === 'pair') await playOnPair(() => (pair ??= openStage(testbed, run.say)), turn, run);
-      else await playInRegion([testbed, region], turn, run);
+      if (turn.region === 'pair') await playOnPair(() => (pair ??= openStage(testbed, run.say)), turn, run);
+      else await playInRegion([testbed, turn.region], turn, run);
     }
-    if (regions.size > 1 || region !== 'pair') await openTestbed(testbed).down();
+    if (testbeds.size > 1 || testbed !== name) await openTestbed(testbed).down();
   }
 }
 
@@ -78,8 +83,8 @@ function listFailures(subject: Subject, works: readonly Work[], error: unknown):
   return names.map((name) => ({ name, subject, reason: describeError(error) }));
 }
 
-async function bootOnPair(stage: Stage, subject: Subject, { round, record }: Run): Promise<Cluster> {
-  if (subject !== 'ours' && subject !== 'floor' && subject !== 'pgsql') return bootPatroni(stage, subject, round);
+async function bootOnPair(stage: Stage, subject: Subject, { record }: Run): Promise<Cluster> {
+  if (isPatroni(subject)) return bootPatroni(stage, subject);
   await stopEtcd(stage.testbed);
   record({ name: startRow.name, subject, value: await bootAgent(stage, subject) });
   return openPacemaker(stage, subject);
@@ -116,10 +121,12 @@ async function playInRegion(
 ): Promise<void> {
   const left = [...works];
   try {
-    const stage = await bootRegion(testbed, region, run.say);
-    const cluster = openPacemaker(stage, 'ours');
+    const cluster =
+      isPatroni(subject) && typeof region === 'number'
+        ? await bootPatroniAtScale(await openStage(testbed, run.say), subject, region)
+        : openPacemaker(await bootRegion(testbed, region, run.say), 'ours');
     while (left.length > 0 && run.hasTime()) await playUntilBroken(cluster, left, run);
-    await stopRegion(stage);
+    await (isPatroni(subject) ? stopPatroni : stopRegion)(cluster.stage);
   } catch (error) {
     listFailures(subject, left, error).forEach(run.record);
   }

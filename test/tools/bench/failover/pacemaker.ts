@@ -1,11 +1,14 @@
 // The three subjects under Pacemaker: with our agent, with pgsql, and with an agent that returns at once. All else is equal.
 import { listCorosyncTimeouts, listLinkTimers } from '../../../../bootstrap/inventory/corosync-timeouts.ts';
 import { setLinkOptionsArgv } from '../../../../bootstrap/plan/goals/corosync/link-timers.ts';
+import { writeAttributeArgv } from '../../../../lib/pacemaker/attributes.ts';
+import { lastFailureAttribute } from '../../../../lib/pacemaker/last-failure.ts';
 import { totemUpdateArgv } from '../../../../lib/pacemaker/pcs.ts';
 import { parseJournal } from '../../../../verify/measure/phases.ts';
 import { mendShellfuncs } from '../../../harness/migration/by-hand.ts';
 import { readCrmMon, type Seen } from '../../../harness/region/seen.ts';
 import { begin, untilHealthy, type Stage } from '../../../harness/region/stage.ts';
+import { turnOffThrottling } from '../../../harness/region/throttling.ts';
 import { killPostmaster, shell, stopNode } from '../../../harness/region/words.ts';
 import { sleep } from '../../../harness/testbed/processes.ts';
 import { waitUntil } from '../../../harness/waiting.ts';
@@ -67,6 +70,9 @@ export async function forgetFailures(stage: Stage): Promise<void> {
   };
   const { failures } = await waitUntil('all nodes are online', look, 180);
   if (failures.length > 0) await shell(stage, stage.nodes[0], 'crm_resource --cleanup');
+  // The watcher would delay the start after a further failure.
+  for (const node of stage.nodes)
+    await stage.must(node, writeAttributeArgv({ ...lastFailureAttribute, node, value: undefined }));
 }
 
 /** Gives a running cluster the timeouts that bootstrap sets for `failover: fast`. */
@@ -118,6 +124,7 @@ export function openPacemaker(stage: Stage, agent: Agent): Cluster {
     idleMs: agent === 'ours' ? 60_000 : 12_000,
     prepare: async (work) => {
       await forgetFailures(stage);
+      await turnOffThrottling(stage.testbed, first);
       if (agent === 'floor') await prepareFloor(work);
       await waitForPrimary(stage, agent);
       if (work.isFast) await (fastTimeouts ??= useFastTimeouts(stage));

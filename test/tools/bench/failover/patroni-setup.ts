@@ -31,7 +31,7 @@ esac
 `;
 
 /** JSON is YAML. The cluster boots with the short loop, because a start takes several loops. */
-function formatConfiguration({ region }: Stage, node: string): string {
+function formatConfiguration({ region }: Stage, node: string, settings: object): string {
   const password = region.passwords.replicator.secret;
   const rest = `${addressOf(node)}:${restPort}`;
   return JSON.stringify({
@@ -40,7 +40,7 @@ function formatConfiguration({ region }: Stage, node: string): string {
     etcd3: { host: etcdAddress },
     restapi: { listen: rest, connect_address: rest },
     bootstrap: {
-      dcs: { ...timings['patroni-tuned'], postgresql: { use_pg_rewind: true } },
+      dcs: { ...timings['patroni-tuned'], postgresql: { use_pg_rewind: true, parameters: settings } },
       initdb: ['data-checksums'],
     },
     postgresql: {
@@ -64,14 +64,18 @@ const install = `DEBIAN_FRONTEND=noninteractive dpkg --install ${packageFolder}/
 systemctl disable pcsd pcsd-ruby
 install -d -o postgres -g postgres -m 700 ${dirname(data)} ${data}`;
 
-export async function installPatroni(stage: Stage, node: string, packages: readonly string[]): Promise<void> {
+export async function installPatroni(
+  stage: Stage,
+  node: string,
+  { packages, settings }: Readonly<{ packages: readonly string[]; settings: object }>,
+): Promise<void> {
   const { root } = nodeFiles(stage.testbed.layout, node);
   for (const path of packages) cpSync(path, join(root, packageFolder, basename(path)));
   await shell(stage, node, install);
   const write = (path: string, input: string) =>
     stage.must(node, ['sh', '-euc', 'install -D /dev/null "$0"; cat >"$0"', path], { input });
   await write(callbackPath, callback);
-  await write('/etc/patroni/config.yml', formatConfiguration(stage, node));
+  await write('/etc/patroni/config.yml', formatConfiguration(stage, node, settings));
   await write(
     '/etc/systemd/system/patroni.service.d/vip.conf',
     '[Service]\nAmbientCapabilities=CAP_NET_ADMIN CAP_NET_RAW\n',

@@ -1,4 +1,6 @@
 // Patroni as a subject, on the nodes of the plain pair.
+import { existsSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
 import type { Stage } from '../../../harness/region/stage.ts';
 import { killPostmaster, shell, sql } from '../../../harness/region/words.ts';
 import { addressOf } from '../../../harness/testbed/layout.ts';
@@ -6,6 +8,7 @@ import { sleep } from '../../../harness/testbed/processes.ts';
 import { expect, waitUntil } from '../../../harness/waiting.ts';
 import type { Cluster } from './cluster.ts';
 import { startEtcd } from './etcd.ts';
+import { ensureData, settingsAtScale } from './load.ts';
 import { ensurePackages } from './patroni-packages.ts';
 import { createDatabase, installPatroni, restPort, timings } from './patroni-setup.ts';
 import type { Patroni } from './rows.ts';
@@ -48,18 +51,27 @@ function waitForPrimary(stage: Stage): Promise<string> {
   return waitUntil('Patroni has a primary and a streaming standby', find, 180);
 }
 
-/** Saves the disks with Patroni stopped. The disks hold nothing of cfha, so they outlive its builds. */
-async function prepareDisks(stage: Stage): Promise<void> {
+async function install(stage: Stage, settings: object): Promise<void> {
   stage.say('installing Patroni');
   const { forNodes } = await ensurePackages(stage.testbed.layout);
   await stage.testbed.load('bare');
   await startEtcd(stage.testbed);
-  await Promise.all(stage.nodes.map((node) => installPatroni(stage, node, forNodes)));
+  await Promise.all(stage.nodes.map((node) => installPatroni(stage, node, { packages: forNodes, settings })));
   const primary = await waitForPrimary(stage);
   await createDatabase(stage, primary);
   const replayed = 'select bool_and(replay_lsn = pg_current_wal_lsn()) from pg_stat_replication';
   await waitUntil('the standby has the database', async () => (await sql(stage, primary, replayed)).trim() === 't', 60);
+}
+
+export async function stopPatroni(stage: Stage): Promise<void> {
+  const primary = await waitForPrimary(stage);
   for (const node of [stage.otherThan(primary), primary]) await shell(stage, node, 'systemctl stop patroni');
+}
+
+/** Saves the disks with Patroni stopped. The disks hold nothing of cfha, so they outlive its builds. */
+async function prepareDisks(stage: Stage): Promise<void> {
+  await install(stage, {});
+  await stopPatroni(stage);
   await stage.testbed.save(save);
 }
 
@@ -75,10 +87,10 @@ async function useTimings(stage: Stage, subject: Patroni): Promise<void> {
 }
 
 /**
- * Patroni notices a fault in its next loop, so the wait depends on the moment. The first round takes the middle of the loop. The golden
- * ratio spreads any number of further rounds evenly.
+ * Patroni notices a fault in its next loop, so the wait depends on the moment. The first sample takes the middle of the loop. The golden
+ * ratio spreads any number of further samples evenly.
  */
-export const findLoopFraction = (round: number): number => (0.5 + (round * (Math.sqrt(5) - 1)) / 2) % 1;
+export const findLoopFraction = (sample: number): number => (0.5 + (sample * (Math.sqrt(5) - 1)) / 2) % 1;
 
 /** Each loop logs a line, which starts with "no action" while the cluster is idle. */
 async function waitForMoment(
@@ -92,21 +104,41 @@ async function waitForMoment(
   await sleep(loopMs - ((Date.now() - lastMs + (1 - fraction) * loopMs) % loopMs));
 }
 
-export async function bootPatroni(stage: Stage, subject: Patroni, round: number): Promise<Cluster> {
+export async function bootPatroni(stage: Stage, subject: Patroni): Promise<Cluster> {
   const { testbed } = stage;
   if (!testbed.status().saves.includes(save)) await prepareDisks(stage);
   // Nodes that still run would register in the new etcd.
   for (const node of stage.nodes) await testbed.power('off', node);
   await startEtcd(testbed);
   await testbed.load(save);
+  return openPatroni(stage, subject);
+}
+
+/** Boots from the disks that the last run has left, as cfha does at scale (regions.ts). */
+export async function bootPatroniAtScale(stage: Stage, subject: Patroni, gigabytes: number): Promise<Cluster> {
+  const record = join(stage.region.folder, 'patroni-installed');
+  if (existsSync(record)) {
+    await startEtcd(stage.testbed);
+    for (const node of stage.nodes) await shell(stage, node, 'systemctl start patroni');
+  } else await install(stage, settingsAtScale);
+  writeFileSync(record, '');
+  await ensureData(stage, await waitForPrimary(stage), gigabytes);
+  return openPatroni(stage, subject);
+}
+
+async function openPatroni(stage: Stage, subject: Patroni): Promise<Cluster> {
   await useTimings(stage, subject);
+  let sample = 0;
   const loopMs = timings[subject].loop_wait * 1000;
   return {
     stage,
     subject,
     idleMs: 10_000,
-    prepare: () => waitForPrimary(stage),
-    waitForMoment: (primary) => waitForMoment(stage, primary, [loopMs, findLoopFraction(round)]),
+    prepare: (work) => {
+      sample = work.sample ?? 0;
+      return waitForPrimary(stage);
+    },
+    waitForMoment: (primary) => waitForMoment(stage, primary, [loopMs, findLoopFraction(sample)]),
     switchOver: (leader) => order(stage, leader, ['POST /switchover', { leader, candidate: stage.otherThan(leader) }]),
     crash: (primary) => killPostmaster(stage, primary),
     isEligible: (standby) => isEligible(stage, standby),

@@ -11,14 +11,14 @@ import {
   withQuorumDevice,
 } from '../../../harness/region/kinds/quorum-device.ts';
 import { openStage, untilHealthy, withRegionFile, type Say, type Stage } from '../../../harness/region/stage.ts';
-import { turnOffThrottling } from '../../../harness/region/throttling.ts';
 import { expect } from '../../../harness/waiting.ts';
 import { ensureData, settingsAtScale } from './load.ts';
 import { forgetFailures, stopCluster } from './pacemaker.ts';
-import type { Region } from './rows.ts';
+import { isPatroni, type Region, type Turn } from './rows.ts';
 
-export function nameTestbed(name: string, region: Region): string {
-  if (typeof region === 'number') return `${name}-${String(region).replace('.', '-')}gb`;
+export function nameTestbed(name: string, { region, subject }: Turn): string {
+  if (typeof region === 'number')
+    return `${name}-${String(region).replace('.', '-')}gb${isPatroni(subject) ? '-p' : ''}`;
   return { pair: name, 'three nodes': `${name}3`, 'quorum device': `${name}-quorum` }[region];
 }
 
@@ -62,8 +62,6 @@ export async function bootRegion(name: string, region: Exclude<Region, 'pair'>, 
   if (region === 'quorum device') return bootWithQuorumDevice(await openStage(name, say, { nodes: 3 }));
   const stage = await openStage(name, say, { nodes: 3, failover: 'fast' });
   await ensureBootstrapped(stage);
-  // The boot of three nodes leaves a load average at which Pacemaker notifies one standby after the other, and so delays their election.
-  await turnOffThrottling(stage.testbed, stage.nodes[0]);
   return stage;
 }
 

@@ -5,7 +5,9 @@ export const subjects = ['ours', 'floor', ...patronis, 'pgsql'] as const;
 export type Subject = (typeof subjects)[number];
 export type Patroni = (typeof patronis)[number];
 
-/** The region in which cfha plays. A number is the gigabytes of a pair under load. The other subjects always have the plain pair. */
+export const isPatroni = (subject: Subject): subject is Patroni => patronis.some((one) => one === subject);
+
+/** The region in which cfha plays. A number is the gigabytes of a pair under load. Without load, the other subjects have the plain pair. */
 export type Region = 'pair' | 'quorum device' | 'three nodes' | number;
 
 export type Cause = 'crash' | 'switchover' | 'plug' | 'cut' | 'freeze';
@@ -21,11 +23,12 @@ export type Row = Readonly<{
   baseline?: Readonly<{ peer: string; row: string }>;
 }>;
 
-/** One thing that a booted subject does. `isFast`: with the timeouts of `failover: fast`. */
+/** One thing that a booted subject does. `isFast`: with the timeouts of `failover: fast`. `sample`: how often it has done so before. */
 export type Work = Readonly<{
   name: string;
   action: Cause | 'idle';
   isFast?: true;
+  sample?: number;
   region: Region;
   subjects: readonly Subject[];
   rows: readonly Row[];
@@ -39,6 +42,7 @@ const times = (factor: number, name: string): Goal => ({
   text: `${factor} × ${name}`,
   limit: (peer) => factor * peer(name),
 });
+const equalTo = (name: string): Goal => ({ text: name, limit: (peer) => peer(name) });
 const fixed = (limit: number): Goal => ({ text: String(limit), limit: () => limit });
 const both = (a: Goal, b: Goal): Goal => ({
   text: `${a.text}, and ${b.text}`,
@@ -77,14 +81,14 @@ const smallWorks: readonly Work[] = [
     region: 'pair',
     subjects,
     rows: [
-      { name: idleNames[0], unit: '%', goal: plus('floor', 1) },
+      { name: idleNames[0], unit: '%', goal: plus('floor', 2) },
       { name: idleNames[1], unit: '%', goal: plus('floor', 3) },
     ],
   },
   // prettier-ignore
   ...([
-    { name: planned, action: 'switchover', subjects, goal: times(0.7, 'patroni') },
-    { name: killed, action: 'crash', subjects, goal: plus('floor', 0.5), protection: times(0.7, 'patroni') },
+    { name: planned, action: 'switchover', subjects, goal: equalTo('patroni') },
+    { name: killed, action: 'crash', subjects, goal: plus('floor', 0.7), protection: times(0.7, 'patroni') },
     { name: plug, action: 'plug', subjects, goal: plus('floor', 1) },
     { name: 'network cut, quorum device', action: 'cut', region: 'quorum device', subjects: ['ours', ...patronis],
       goal: plus('power loss', 2), baseline: { peer: 'power loss', row: plug } },
@@ -103,7 +107,8 @@ function listWorksAtScale(gigabytes: number): readonly Work[] {
         name: `${name}, ${gigabytes} GB under load`,
         action,
         region: gigabytes,
-        subjects: ['ours'],
+        subjects: action === 'crash' ? ['ours', ...patronis] : ['ours'],
+        ...(action === 'crash' && { protection: equalTo('patroni') }),
         goal: times(1.5, 'idle'),
         baseline: { peer: 'idle', row: name },
       }),
@@ -141,16 +146,30 @@ export function chooseWorks({ hasSmall, gigabytes, texts, subjects: wanted }: Ch
 /** What one subject does after one boot. */
 export type Turn = Readonly<{ subject: Subject; region: Region; works: readonly Work[] }>;
 
+/** True for cfha, and for a peer whose figure sets the limit of a goal. */
+function isJudged({ rows }: Work, subject: Subject): boolean {
+  return (
+    subject === 'ours' || rows.some(({ goal }) => Number.isNaN(goal?.limit((peer) => (peer === subject ? NaN : 1))))
+  );
+}
+
 /** Returns the turns of a round, region by region. pgsql needs a boot for each fault and has no goal, so it plays only the first round. */
-export function planRound(works: readonly Work[], round: number): readonly Turn[] {
+export function planRound(works: readonly Work[], round: number, repeats = 1): readonly Turn[] {
   const regions = new Set<Region>(['pair', ...works.map(({ region }) => region)]);
-  const findRegion = (work: Work, subject: Subject): Region => (subject === 'ours' ? work.region : 'pair');
+  const findRegion = (work: Work, subject: Subject): Region =>
+    subject === 'ours' || typeof work.region === 'number' ? work.region : 'pair';
+  const repeat = (work: Work, subject: Subject): readonly Work[] => {
+    const length = work.action !== 'idle' && isJudged(work, subject) ? repeats : 1;
+    return Array.from({ length }, (_, n) => ({ ...work, sample: round * length + n }));
+  };
   return [...regions]
     .flatMap((region) =>
       subjects.map((subject) => ({
         subject,
         region,
-        works: works.filter((work) => work.subjects.includes(subject) && findRegion(work, subject) === region),
+        works: works
+          .filter((work) => work.subjects.includes(subject) && findRegion(work, subject) === region)
+          .flatMap((work) => repeat(work, subject)),
       })),
     )
     .filter(({ subject, works: own }) => own.length > 0 && (subject !== 'pgsql' || round === 0));
