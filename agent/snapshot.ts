@@ -11,7 +11,7 @@ import type { Reason } from './reasons.ts';
 import type { TimelineHistory } from '../lib/postgres/wal/timeline-history.ts';
 import type { DivergenceEvidence } from './rules/rejoin/divergence.ts';
 import type { Cluster } from '../lib/pacemaker/cib/state.ts';
-import type { IncludedFile } from './steps.ts';
+import type { EarlyAddress, IncludedFile } from './steps.ts';
 
 /** The server's answer to the agent's query, or the error. */
 export type StatusQueryResult =
@@ -110,6 +110,10 @@ export type AddressFacts = {
   readonly held: readonly string[] | undefined;
   /** True if the agent has closed PostgreSQL's port at such addresses. */
   readonly isClosed: boolean;
+  /** At the end of a promotion: the addresses that run nowhere, and that Pacemaker will start here next. */
+  readonly due?: readonly EarlyAddress[];
+  /** The addresses that a promotion has added, and that have not expired yet. */
+  readonly early?: readonly EarlyAddress[];
 };
 
 /** All facts that a rule gets about the server, its files and the cluster. */

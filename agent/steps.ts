@@ -20,6 +20,9 @@ export type IncludedFile = 'recovery.conf' | 'rep_mode.conf' | 'logical_wait.con
 /** A setting for the server's command line. `instead`: the place of the overridden value, such as a file and line. */
 export type SettingOverride = { readonly name: string; readonly value: string; readonly instead: string };
 
+/** A virtual IP that the agent adds for a few seconds, until Pacemaker has started it. */
+export type EarlyAddress = { readonly address: string; readonly device: string };
+
 export type Step =
   /**
    * `must`: the action fails if the attribute cannot be written, because later steps rely on it. Without `must`, a failed write is only
@@ -123,6 +126,9 @@ export type Step =
   /** Refuses new connections to PostgreSQL's port at these addresses, until `open addresses`. A failure does not fail the action. */
   | { readonly do: 'close addresses'; readonly addresses: readonly string[] }
   | { readonly do: 'open addresses' }
+  /** Adds and announces the address. A failure does not fail the action. */
+  | ({ readonly do: 'add early address' } & EarlyAddress)
+  | ({ readonly do: 'remove early address' } & EarlyAddress)
   /** Adds a location constraint that keeps the resource off this node until an administrator removes it. */
   | { readonly do: 'ban this node' }
   /** `rereadsCib`: the next snapshot reads the CIB again, because the action waits for attributes of other nodes. */

@@ -5,6 +5,7 @@ import type { Argv, Result } from '../../lib/host/processes/exec.ts';
 import { getOwn } from '../../lib/own-property.ts';
 import { changeNodeAttribute } from '../../lib/pacemaker/cib/state.ts';
 import { executeClosureStep } from '../address/closure.ts';
+import { executeEarlyAddressStep } from '../address/early.ts';
 import { executeFileStep, prepareDirectories, restoreIncludeLines } from './files.ts';
 import { archiveFirstSegment, findStartFailure, promoteServer, startServer } from './pg-ctl.ts';
 import { executeRejoinJobStep } from './rejoin-job.ts';
@@ -70,6 +71,9 @@ export async function executeStep(step: Step, context: ActionContext, cache: Act
     case 'close addresses':
     case 'open addresses':
       return executeClosureStep(step, context);
+    case 'add early address':
+    case 'remove early address':
+      return executeEarlyAddressStep(step, context);
     case 'ban this node':
       return convertExitToOutcome(step, await context.exec({ argv: banArgv(context), timeoutMs: timeLeftMs(context) }));
     case 'wait':

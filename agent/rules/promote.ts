@@ -6,6 +6,7 @@ import { exit, exitAfter, lookAgainAfter, waitOrFail, type RuleArguments, type D
 import type { Reason } from '../reasons.ts';
 import { getServerStatus, type Snapshot } from '../snapshot.ts';
 import { overlapWrites, type Step } from '../steps.ts';
+import { addEarlyAddresses } from './addresses.ts';
 import { findWhyPeerMayBePromoted, needsPromotionProof, findConcurrentPromotion } from './sync/record-proof.ts';
 import { restartWithoutArchive } from './settings/recovery-archive.ts';
 import { setOwnAttribute, readAttribute } from './attributes.ts';
@@ -198,6 +199,7 @@ export function finishPromotion(snapshot: Snapshot, call: AgentCall): Decision {
     ]),
     ...slots.steps, // these steps depend on the attribute `acceptLoss`, which the next step deletes
     ...setOwnAttribute(snapshot, call, { key: 'acceptLoss', value: undefined }),
+    ...addEarlyAddresses(snapshot),
     ...deleteStandbyObstacle(snapshot, call),
     ...electThisNode({ snapshot, call }),
     ...setOwnAttribute(snapshot, call, { key: 'status', value: 'PRI' }),

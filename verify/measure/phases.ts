@@ -44,6 +44,9 @@ type FailoverEvidence = {
   readonly signs?: PhaseLogPatterns;
 };
 
+/** How long after the first write a phase may be logged. Clients reach a new primary before Pacemaker has its results (docs/decisions/0065). */
+const selectLateMs = (phase: PhaseName): number => (phase === 'promoted' || phase === 'VIP moved' ? 5000 : 500);
+
 /**
  * Returns the phases of a failover in order of time. A phase's time is that of the first matching log line between the failure and
  * `firstWriteMs`.
@@ -55,13 +58,15 @@ export function findFailoverPhases({
   vip,
   signs = clusterLogPatterns,
 }: FailoverEvidence): readonly FailoverPhase[] {
-  const until = (firstWriteMs ?? Infinity) + 500;
-  const within = lines.filter(({ atMs }) => atMs >= brokenMs - 50 && atMs <= until).toSorted((a, b) => a.atMs - b.atMs);
+  const endMs = firstWriteMs ?? Infinity;
+  const within = lines.filter(({ atMs }) => atMs >= brokenMs - 50).toSorted((a, b) => a.atMs - b.atMs);
   const vipPattern = vip === undefined ? '\\S+' : RegExp.escape(vip);
   const found = signs.flatMap(([phase, sign]) => {
     const pattern = phase === 'VIP moved' ? new RegExp(sign.source.replace('VIP', vipPattern)) : sign;
-    const line = within.find(({ text }) => pattern.test(text));
-    return line === undefined ? [] : [{ phase, atMs: line.atMs, evidence: `${line.node}: ${line.text}` }];
+    const line = within.find(({ text, atMs }) => atMs <= endMs + selectLateMs(phase) && pattern.test(text));
+    return line === undefined
+      ? []
+      : [{ phase, atMs: Math.min(line.atMs, endMs), evidence: `${line.node}: ${line.text}` }];
   });
   const write =
     firstWriteMs === undefined ? [] : [{ phase: 'first write' as const, atMs: firstWriteMs, evidence: 'the client' }];

@@ -38,14 +38,19 @@ export function hasDiverged({ truth }: World, { server }: Node): boolean {
   return there !== undefined && there !== truth.wal[truth.begins];
 }
 
-/** A promotion has come to its end: from now on clients may use it. */
+/** A promotion has come to its end. */
 export function checkPromoted(world: World, node: Node): void {
+  admitClients(world, node);
+  world.counts.promotions++;
+}
+
+/** From now on clients may use the new primary. */
+export function admitClients(world: World, node: Node): void {
   const { truth } = world;
   if (node.server.byHand) adopt(world, node);
   truth.wal = node.server.wal;
   truth.begins = node.server.history.at(-1)?.end ?? 0;
   truth.highest = Math.max(truth.highest, node.server.timeline);
-  world.counts.promotions++;
 }
 
 /** What was promoted behind the cluster's back has become its primary: from here on it is judged as any other. */

@@ -160,6 +160,8 @@ export type Node = {
   inbox: Write[];
   lrm: Lrm;
   vip: boolean;
+  /** Set while only the agent has added the virtual IP: when that address expires. */
+  earlyUntil?: number | undefined;
   /** The agent has closed PostgreSQL's port at the virtual IP. */
   isClosed?: boolean;
   server: Server;

@@ -244,6 +244,8 @@ function after(step: Step, s: Snapshot): Snapshot {
     case 'resume replay':
       return answering(s, (answer) => ({ ...answer, pausedWith: undefined }));
     case 'report ended server':
+    case 'add early address':
+    case 'remove early address':
     case 'close addresses':
     case 'open addresses':
     case 'continue promotion':

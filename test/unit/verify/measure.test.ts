@@ -126,6 +126,11 @@ describe('the phases of a failover', () => {
     expect(listPhases(capitals)).toEqual(listPhases(lines));
   });
 
+  it('end with the first write, also if Pacemaker logs its results later', () => {
+    const phases = findFailoverPhases({ ...moment, firstWriteMs: brokenMs + 6000 }).map(({ phase }) => phase);
+    expect(phases).toEqual(['detected', 'promoted', 'VIP moved', 'first write']);
+  });
+
   it('exclude earlier and later events', () => {
     expect(findFailoverPhases({ ...moment, firstWriteMs: brokenMs + 1000 }).map(({ phase }) => phase)).toEqual([
       'first write',

@@ -189,7 +189,7 @@ echo "$wal is not archived after 60 s"`,
           on: s.primary,
           says: `${address} is deleted on ${s.primary}`,
           breaks: true,
-          script: `set -- $(ip -o address show to ${address} | awk '{ print $4, $2 }'); ip address delete "$1" dev "$2"`,
+          script: `ip address flush to ${address}`,
         },
         {
           do: 'poll',

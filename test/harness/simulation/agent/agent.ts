@@ -18,7 +18,7 @@ import { powerOff } from '../cluster/power.ts';
 import { rules } from '../invariants.ts';
 import { findRecovery } from '../postgres/recovery.ts';
 import { broken, onNode, span, tell, type Node, type World } from '../world.ts';
-import { changeAddress, checkOpen } from './addresses.ts';
+import { changeAddress, checkOpen, withDueAddress } from './addresses.ts';
 import { countLostReceivers } from './lost-receivers.ts';
 import { shown } from './rules.ts';
 import { askMembers, clusterOf, localOf, sessionOf, withOwnWal } from './snapshots.ts';
@@ -162,7 +162,7 @@ function look(running: Running): void {
       world.variant,
       node.name,
     );
-    const found = withOwnWal(known, { world, node, call, action });
+    const found = withOwnWal(withDueAddress(known, running), { world, node, call, action });
     if (!needsPeerRecords(action, found, call)) return seen(running, found);
     after(running, span(world, 20, 150), () => seen(running, confirmed(running, found)));
   });

@@ -1,5 +1,6 @@
 // Pacemaker's controller: what is done next in a partition, one kind of operation at a time, with notifications around it.
 import type { Notification } from '../../../../agent/invocation.ts';
+import { runsAddress } from '../agent/addresses.ts';
 import type { Outcome } from '../agent/agent.ts';
 import { clearFailure } from '../agent/watcher.ts';
 import { checkPromoted } from '../invariants.ts';
@@ -112,7 +113,7 @@ function roles(world: World, controller: Node, able: readonly Node[]): Work | un
 /** The address waits for the promotion alone, not for what is started besides. */
 function addressWork(world: World, controller: Node, able: readonly Node[]): Work | undefined {
   const promoted = able.filter((node) => node.lrm.role === 'promoted');
-  const held = membersOf(world, controller).some((node) => node.vip);
+  const held = membersOf(world, controller).some(runsAddress);
   return promoted.length !== 1 || held ? undefined : { do: 'vip', on: promoted };
 }
 
@@ -218,6 +219,7 @@ function startVip(world: World, [node]: readonly Node[], done: () => void): void
     run: () => {
       if (node.lrm.role === 'promoted' && node.stack) {
         node.vip = true;
+        node.earlyUntil = undefined;
         // The cluster has adopted a server that was promoted by hand.
         if (node.server.byHand) checkPromoted(world, node);
         tell(world, node.name, 'has the virtual address');
@@ -250,7 +252,7 @@ function concluded(world: World, node: Node, { operation, outcome }: Concluded):
       break;
     case 'demote':
       take(world, node, 'started');
-      node.vip = false;
+      if (runsAddress(node)) node.vip = false;
       break;
     case 'stop':
       return stopped(world, node, good);
@@ -261,7 +263,7 @@ function concluded(world: World, node: Node, { operation, outcome }: Concluded):
 /** migration-threshold=1 with failure-timeout=60s: not here for a minute after a failure, unless the watcher clears it. */
 function stopped(world: World, node: Node, good: boolean): void {
   const { lrm } = node;
-  node.vip = false;
+  if (runsAddress(node)) node.vip = false;
   if (!good) {
     lrm.stuck = true;
     return;
