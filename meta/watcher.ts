@@ -12,6 +12,9 @@ export const asyncmonFailureExplanation = `the postmaster has died (journalctl -
 /** The RuntimeDirectory of the watcher's unit. Only root may enter the directory. */
 export const watcherDirectory = `/run/${watcherName}`;
 
+/** What the watcher keeps over a reboot. */
+export const watcherStateDirectory = '/var/lib/cfha-watcher';
+
 /** The transient unit in which the watcher returns the primary to the preferred node, and the file with that unit's last message. */
 export const returnUnit = 'cfha-return.service';
 export const returnResultFile = '/run/cfha-return.result';

@@ -26,6 +26,8 @@ export type WatcherOptions = {
   readonly reportOnly: boolean;
   readonly powerOn: boolean;
   readonly warmStandby?: boolean | undefined;
+  /** True if the connections to a virtual IP are neither recorded nor reset. */
+  readonly keepConnections: boolean;
   /** The seconds without progress after which this standby fences the primary; 0: never. */
   readonly storageLimit: number;
 };
@@ -39,7 +41,7 @@ const powerOnRetryMs = 30_000;
 
 /** Runs until a signal ends the process. Exit code 0: ended by a signal; 1: not root. */
 export async function runWatcher(
-  { resource, reportOnly, powerOn, storageLimit, warmStandby }: WatcherOptions,
+  { resource, reportOnly, powerOn, keepConnections, storageLimit, warmStandby }: WatcherOptions,
   { out, err }: Output,
 ): Promise<0 | 1> {
   if (getOwnIdentity().uid !== 0) {
@@ -78,7 +80,7 @@ export async function runWatcher(
       { ...context, exec: remember(exec), readRegion: followRegion },
       {
         measurers: [...createMeasurers(session), workMeasurer],
-        actors: createActors(context.readRegion, reportOnly, warmStandby),
+        actors: createActors(context.readRegion, { reportOnly, keepConnections, warmStandby }),
       },
       watcherDirectory,
     ),

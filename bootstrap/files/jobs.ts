@@ -127,14 +127,21 @@ export function listJobFiles(spec: RegionSpec, layout: NodeLayout, executableHas
 /** Returns the systemd unit of `cfha watcher`, the service that shortens failovers; none with `cluster.watcher: false`. */
 export function listWatcherFiles(
   {
-    cluster: { watcher, failover, resources, storage_timeout: storageLimit, warm_standby: warmStandby },
+    cluster: {
+      watcher,
+      failover,
+      resources,
+      storage_timeout: storageLimit,
+      warm_standby: warmStandby,
+      reset_connections: resets,
+    },
     fencing,
   }: RegionSpec,
   executableHash: string,
 ) {
   const powerOn = fencing.power_on === 'watcher';
   const text = formatWatcherService(
-    { failover, resource: resources.postgresql, powerOn, storageLimit, warmStandby },
+    { failover, resource: resources.postgresql, powerOn, storageLimit, warmStandby, keepConnections: resets === false },
     executableHash,
   );
   return watcher

@@ -11,6 +11,7 @@ type WatcherSettings = Pick<RegionSpec['cluster'], 'failover'> & {
   readonly resource: string;
   readonly powerOn?: boolean;
   readonly warmStandby?: boolean | undefined;
+  readonly keepConnections?: boolean;
   readonly storageLimit?: number | undefined;
 };
 
@@ -19,7 +20,14 @@ type WatcherSettings = Pick<RegionSpec['cluster'], 'failover'> & {
  * which makes bootstrap restart the watcher.
  */
 export function formatWatcherService(
-  { failover, resource, powerOn = false, warmStandby, storageLimit = defaultStorageLimitSeconds }: WatcherSettings,
+  {
+    failover,
+    resource,
+    powerOn,
+    warmStandby,
+    keepConnections,
+    storageLimit = defaultStorageLimitSeconds,
+  }: WatcherSettings,
   executableHash: string,
 ): string {
   const options = [
@@ -29,8 +37,9 @@ export function formatWatcherService(
       ? []
       : [`--storage-limit=${storageLimit}`]),
     ...(failover === 'safe' ? ['--report-only'] : []),
-    ...(powerOn ? ['--power-on'] : []),
+    ...(powerOn === true ? ['--power-on'] : []),
     ...(warmStandby === true ? ['--warm-standby'] : []),
+    ...(keepConnections === true ? ['--keep-connections'] : []),
   ];
   return formatUnit({
     comment: `cfha ${executableHash}`,

@@ -34,7 +34,7 @@ import {
   valueList,
 } from '../../lib/config-file/values.ts';
 import { postgresSchema } from './schema/postgres.ts';
-import { resourcesSchema } from './schema/resources.ts';
+import { resetConnectionsKey, resourcesSchema } from './schema/resources.ts';
 import { routeSchema, storageSchema, type MountKeys } from './schema/storage.ts';
 import { nodeTlsSchema, tlsSchema } from './schema/tls.ts';
 import { monitoringSchema } from './schema/monitoring.ts';
@@ -148,6 +148,7 @@ export const regionFileSchema = mapping({
         'the service [`cfha watcher`](operate/tuning.md#the-watcher) reports a dead postmaster to Pacemaker at once, and lets a failed node rejoin; unless `failover` is safe, it also kills a frozen primary, and skips the fencing delay for a machine that is off',
         'true',
       ),
+      reset_connections: resetConnectionsKey,
       storage_timeout: key(
         duration('seconds', [0, 86_400])
           .refine((seconds) => seconds === 0 || seconds >= minStorageLimitSeconds, {

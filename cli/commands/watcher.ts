@@ -27,6 +27,7 @@ export const watcherDeclaration = declareCommand({
       type: 'boolean',
       describe: 'Keep the pages of the primary’s buffers in the memory of each standby',
     },
+    'keep-connections': declareSwitch('Do not reset the connections that clients had to a virtual IP before it moved'),
     'storage-limit': {
       ...declareDuration('storage-limit', 'seconds'),
       describe: 'Fence a primary whose storage makes no progress for this many seconds; 0: never',
@@ -57,7 +58,7 @@ export const watcherDeclaration = declareCommand({
     3: 'with --measure-only: the watcher has taken over',
   },
   run: async ({ resource, reportOnly, powerOn, storageGuard, install, measureOnly, ...options }, { output }) => {
-    const { storageLimit = selectDefaultStorageLimit(reportOnly) } = options;
+    const { storageLimit = selectDefaultStorageLimit(reportOnly), keepConnections } = options;
     const { installMeasurements, runMeasurements } = await import('../../watcher/service.ts');
     if (install === true) return installMeasurements(resource, options, output);
     if (measureOnly === true) return runMeasurements(resource, output);
@@ -66,6 +67,9 @@ export const watcherDeclaration = declareCommand({
       return runStorageGuard({ resource, limitSeconds: storageLimit }, output);
     }
     const { runWatcher } = await import('../../watcher/command.ts');
-    return runWatcher({ resource, reportOnly, powerOn, storageLimit, warmStandby: options.warmStandby }, output);
+    return runWatcher(
+      { resource, reportOnly, powerOn, keepConnections, storageLimit, warmStandby: options.warmStandby },
+      output,
+    );
   },
 });

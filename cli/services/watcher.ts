@@ -11,6 +11,7 @@ const options = {
   'report-only': flag,
   'power-on': flag,
   'warm-standby': flag,
+  'keep-connections': flag,
   'measure-only': flag,
 };
 
@@ -20,7 +21,11 @@ export const startService: StartService = (args) => {
   const { resource, 'report-only': reportOnly = false, 'power-on': powerOn = false, 'storage-limit': limit } = given;
   const storageLimit = limit === undefined ? selectDefaultStorageLimit(reportOnly) : parseWholeNumber(limit);
   if (!isValidStorageLimit(storageLimit)) return undefined;
+  const keepConnections = given['keep-connections'] === true;
   return given['measure-only'] === true
     ? runMeasurements(resource, standardOutput)
-    : runWatcher({ resource, reportOnly, powerOn, storageLimit, warmStandby: given['warm-standby'] }, standardOutput);
+    : runWatcher(
+        { resource, reportOnly, powerOn, keepConnections, storageLimit, warmStandby: given['warm-standby'] },
+        standardOutput,
+      );
 };

@@ -87,6 +87,10 @@ export const statusWarnings = {
     'Pacemaker has stopped saving the CIB on a node after a failed write, so a power loss would bring old records back',
     'Make `/var/lib/pacemaker/cib` writable. Then run `pkill -PIPE -x pacemaker-based` on that node. The next change is saved.',
   ],
+  CLIENTS_MAY_HANG: [
+    'a node cannot record, exchange or reset the connections to a virtual IP, so a client that waits may not notice a failover',
+    'Open the named UDP port between the nodes, or repair the failure that `journalctl -u cfha-watcher` shows.',
+  ],
   PRIMARY_UNFIT: [
     'the primary runs, but would not start again, admits no standby, or lacks software or a client rule that a standby has',
     'Correct what `cfha status` names.',

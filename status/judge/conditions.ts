@@ -38,6 +38,7 @@ import { configurationConditions } from './configuration/conditions.ts';
 import { findFencingProblems, findFencingWarnings } from './fencing/problems.ts';
 import type { Problem, Warning } from './finding.ts';
 import { backlogTopic, findSlowReplays } from './nodes/backlog.ts';
+import { findResetWarnings } from './nodes/connection-reset.ts';
 import { findLockouts } from './nodes/lockout.ts';
 import type { Region } from './region.ts';
 import {
@@ -137,6 +138,7 @@ export const upkeepConditions: readonly Condition<Region, Warning>[] = [
   { name: 'no_scan_failed', find: ({ view }) => findFailedScans(view) },
   { name: 'readers_address_placed', find: (region) => findReadersWarnings(region.view, region), needs: ['primary'] },
   { name: 'returns_continue', find: ({ view }) => findReturnWarnings(view) },
+  { name: 'no_connection_reset_failed', find: findResetWarnings, needs: ['measurements'] },
   { name: 'no_feed_repair_failed', find: findFeedServiceWarnings, needs: ['measurements'] },
   { name: 'fencing_levels_work', find: (region) => findFencingWarnings(region.view, region), topic: deviceTestsTopic },
 ];

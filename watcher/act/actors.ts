@@ -3,17 +3,19 @@ import type { Actor } from '../actor.ts';
 import type { WatcherContext } from '../region.ts';
 import { createCopyTask } from './address/copy-task.ts';
 import { createCutTask } from './address/cut-task.ts';
+import { createConnectionTask } from './connections/task.ts';
 import { fitnessMarker } from './fitness-mark.ts';
 import { createReadersTask } from './placement/readers-task.ts';
 import { createReturnTask } from './placement/return-task.ts';
 import { createCountersTask } from './takeover/counters-task.ts';
 import { createWarmingTask } from './takeover/warming-task.ts';
 
+type ActorOptions = Readonly<{ reportOnly: boolean; keepConnections: boolean; warmStandby: boolean | undefined }>;
+
 /** `readRegion` must refuse a region whose agent is not cfpgsql. */
 export function createActors(
   readRegion: WatcherContext['readRegion'],
-  reportOnly: boolean,
-  warmStandby = false,
+  { reportOnly, keepConnections, warmStandby = false }: ActorOptions,
 ): readonly Actor[] {
   return [
     createReadersTask(readRegion),
@@ -21,6 +23,7 @@ export function createActors(
     fitnessMarker,
     createCountersTask(readRegion),
     ...(warmStandby ? [createWarmingTask()] : []),
+    ...(keepConnections ? [] : [createConnectionTask()]),
     createCopyTask(readRegion),
     createCutTask(readRegion, !reportOnly),
   ];

@@ -1,5 +1,5 @@
-// Declares the region-file key `cluster.resources`: the ids of the region's resources in Pacemaker.
-import { key, mapping, text } from '../../../lib/config-file/values.ts';
+// Declares the region-file key `cluster.resources`: the ids of the region's resources in Pacemaker. Also `cluster.reset_connections`.
+import { key, mapping, text, trueOrFalse } from '../../../lib/config-file/values.ts';
 
 const resourceId = text(
   'the id of a resource: letters, digits, - and _, at most 60, beginning with a letter',
@@ -16,3 +16,9 @@ export const resourcesSchema = mapping({
     'pgvip-replication',
   ),
 });
+
+export const resetConnectionsKey = key(
+  trueOrFalse.optional(),
+  'the watcher of the node that takes a virtual IP [resets the former connections](concepts/virtual-ip.md#clients-wait-for-a-lost-node), so that no client hangs',
+  'true',
+);

@@ -70,7 +70,7 @@ function parseAddressNumber(address: string): bigint {
   return [...before, ...zeros, ...after].reduce((sum, group) => sum * 65_536n + BigInt(`0x${group}`), 0n);
 }
 
-function formatAddressNumber(value: bigint, family: Family): string {
+export function formatAddressNumber(value: bigint, family: Family): string {
   const [size, separator, base] = family === 'ipv4' ? [8, '.', 10] : [16, ':', 16];
   const parts = Array.from({ length: familyBits[family] / size }, (_, i) =>
     BigInt.asUintN(size, value >> BigInt(i * size)),

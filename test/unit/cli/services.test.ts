@@ -37,7 +37,7 @@ describe('the bundle of a service', () => {
     [ofWatcher({ failover: 'normal' }), watcher],
     [ofWatcher({ failover: 'safe' }), watcher],
     [ofWatcher({ failover: 'safe', storageLimit: 45, powerOn: true }), watcher],
-    [ofWatcher({ failover: 'fast', storageLimit: 0 }), watcher],
+    [ofWatcher({ failover: 'fast', storageLimit: 0, keepConnections: true }), watcher],
     ['watcher --measure-only --resource=pg', watcher],
     ['watcher --storage-guard --resource=pg --storage-limit=30', guard],
     [readCall(buildStatusUnit('/usr/sbin/cfha')), recorder],

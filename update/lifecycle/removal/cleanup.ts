@@ -1,5 +1,6 @@
 // Removes the cluster and cfha from the nodes. Files are removed by name, because an administrator may keep others in the same folders.
 import { compressionRecordFile } from '../../../meta/wal/archive.ts';
+import { watcherStateDirectory } from '../../../meta/watcher.ts';
 import {
   agentAliasPath,
   agentPath,
@@ -43,7 +44,7 @@ export async function removeCluster(region: ReachedRegion): Promise<void> {
   await runOnAll(region, scriptArgv(removeClusterScript));
 }
 
-const removeFilesScript = `rm -rf -- "$@" /etc/cfha/fencing*[.-]password /etc/cfha/feed-service.* /etc/cfha/wal.conf ${compressionRecordFile} /var/lib/cfha/cfpgsql
+const removeFilesScript = `rm -rf -- "$@" /etc/cfha/fencing*[.-]password /etc/cfha/feed-service.* /etc/cfha/wal.conf ${compressionRecordFile} /var/lib/cfha/cfpgsql ${watcherStateDirectory}
 rm -f /var/lib/pcsd/known-hosts /var/lib/pcsd/pcs_users.conf
 usermod --password '!' hacluster
 if id cfha_health >/dev/null 2>&1; then userdel cfha_health; fi`;

@@ -4,6 +4,7 @@ import type { View } from '../../../../lib/pacemaker/cib/region-view.ts';
 import { parseCib } from '../../../../lib/pacemaker/cib/sections.ts';
 import { findOtherHolder, listRegionAddresses, type Region } from '../../../../watcher/act/address/addresses.ts';
 import { createCopyTask } from '../../../../watcher/act/address/copy-task.ts';
+import { belongsHere } from '../../../../watcher/act/connections/cluster.ts';
 import { aView, primary, standby } from '../../operate/pretend-view.ts';
 
 /** Every host has this address. */
@@ -44,6 +45,12 @@ async function listCommands(earlier: Region, present: readonly Region[]): Promis
 }
 
 describe('a second copy of a virtual IP', () => {
+  it('gives no right to reset connections, unlike a start or a promotion', () => {
+    const nodes = [standby('db1'), standby('db2', { pendingOperation: 'promote' })];
+    const states = [{}, { nodes }, { db1: moved.db1 }, { db2: moved.db2 }, moved, { nodes, db1: moved.db1 }];
+    expect(states.map((one) => belongsHere(aRegion(one), address))).toEqual([false, false, false, false, true, true]);
+  });
+
   it('is looked for among the addresses of the region only', () => {
     const readersVip = { id: 'readers', address: '192.0.2.2', maxLagSeconds: 1, on: undefined };
     const region = aRegion({ readersVip, parameters: { master_ip: '2001:db8::1' } });

@@ -1,0 +1,10 @@
+// Writes a file in Node's thread pool, so that a disk that hangs does not stop the process.
+import { mkdir, rename, writeFile } from 'node:fs/promises';
+import { dirname } from 'node:path';
+
+/** Replaces a private file atomically. Only for a path that no other user controls, and for one call at a time. */
+export async function replaceFileInBackground(file: string, text: string): Promise<void> {
+  await mkdir(dirname(file), { recursive: true, mode: 0o700 });
+  await writeFile(`${file}.new`, text, { mode: 0o600, flush: true });
+  await rename(`${file}.new`, file);
+}

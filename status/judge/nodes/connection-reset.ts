@@ -1,0 +1,29 @@
+// Whether the clients that wait would be told of a failover. Pure.
+import { getOwn } from '../../../lib/own-property.ts';
+import { isSameNode } from '../../../lib/pacemaker/node-name.ts';
+import { watcherName } from '../../../meta/watcher.ts';
+import { readEntries } from '../../facts/topic.ts';
+import { connectionResetTopic as topic } from '../../facts/topics/connection-reset.ts';
+import { act, type Warning } from '../finding.ts';
+import { readValue, type Servers } from '../servers/members.ts';
+
+/** A node with an earlier cfha, or with the reset turned off, is silent without a fault. */
+export function findResetWarnings(servers: Servers): readonly Warning[] {
+  const isListening = (name: string): boolean =>
+    servers.members.some((one) => isSameNode(one.name, name) && readValue(servers, one, topic) !== undefined);
+  return servers.members.flatMap((member): Warning | Warning[] => {
+    const node = member.name;
+    const warn = (cause: string, todo: Warning['todo']): Warning => ({
+      code: 'CLIENTS_MAY_HANG',
+      node,
+      says: `clients may hang after a failover: ${cause}`,
+      todo,
+    });
+    const value = readValue(servers, member, topic);
+    const { failure } = value ?? getOwn(readEntries(servers.measurements, member), topic.name) ?? {};
+    if (failure !== undefined) return warn(`on ${node}, ${failure}`, act(`journalctl -u ${watcherName}`, node));
+    if (value === undefined) return [];
+    const todo = act(`open ${value.port}/udp between the nodes`);
+    return value.silent.filter(isListening).map((peer) => warn(`the watcher of ${peer} does not answer ${node}`, todo));
+  });
+}
