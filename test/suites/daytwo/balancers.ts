@@ -5,12 +5,12 @@ import { monitoredCase, untilGreen, type Monitored } from '../../harness/region/
 import { sqlOn } from '../../harness/region/several.ts';
 import { waitForPrimary } from '../../harness/region/until.ts';
 import { bin, shell } from '../../harness/region/words.ts';
+import { drivers, jdbcDriver } from '../../harness/stock-clients/clients.ts';
 import { installPackages } from '../../harness/suite/debian-packages.ts';
 import { offerPackages } from '../../harness/testbed/disks/packages.ts';
 import { addressOf, adminAddress, vipAddress } from '../../harness/testbed/layout.ts';
 import { expect, untilFits } from '../../harness/waiting.ts';
 
-const jdbcDriver = '/usr/share/java/postgresql.jar';
 const sharedAddress = '10.77.0.50';
 const libpqSettings =
   'connect_timeout=2 keepalives_idle=5 keepalives_interval=1 keepalives_count=3 tcp_user_timeout=5000';
@@ -95,10 +95,8 @@ const delaySql = `select round(extract(epoch from min(at) - ready), 2) from writ
 async function measureClients(region: Monitored): Promise<void> {
   installPackages({
     pgbouncer: '/usr/sbin/pgbouncer',
-    'default-jdk-headless': '/usr/bin/javac',
-    'libpostgresql-jdbc-java': jdbcDriver,
-    'ruby-activerecord': '/usr/share/doc/ruby-activerecord',
-    'ruby-pg': '/usr/share/doc/ruby-pg',
+    ...drivers.JDBC.packages,
+    ...drivers.Rails.packages,
   });
   const { primary, standby } = region;
   await sqlOn(

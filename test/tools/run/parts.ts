@@ -181,6 +181,10 @@ export const parts: readonly Part[] = [
     testbed: 'test',
     timed: true,
   }),
+  suite('stock-clients', 'libpq, JDBC, node-postgres and Rails with default settings, through each kind of failover', {
+    testbed: 'own',
+    timed: true,
+  }),
   suite('testbed', 'the testbed behaves as servers do', { testbed: 'own' }),
   suite(
     'takeover',
