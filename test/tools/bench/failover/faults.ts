@@ -10,6 +10,7 @@ import { boot } from '../../../harness/testbed/lifecycle.ts';
 import { sleep } from '../../../harness/testbed/processes.ts';
 import { firmwareSeconds } from '../../../harness/testbed/vcenter/vcenter.ts';
 import { expect } from '../../../harness/waiting.ts';
+import { withWaitingClients } from '../waiting-clients.ts';
 import { startClient, type Client } from './client.ts';
 import type { Cluster } from './cluster.ts';
 import { startLoad } from './load.ts';
@@ -35,7 +36,8 @@ export async function playWork(cluster: Cluster, work: Work): Promise<readonly R
   if (cluster.subject === 'floor') return [await measureInJournals(scene)];
   await using stack = new AsyncDisposableStack();
   if (typeof region === 'number') stack.use(await startLoad(cluster.stage, primary, region));
-  return await measureWithClient(scene, stack.use(await startClient(cluster.stage, primary)));
+  const client = stack.use(await startClient(cluster.stage, primary));
+  return await withWaitingClients(cluster, work, () => measureWithClient(scene, client));
 }
 
 /** Gives the former primary its cable and its power back, unless fencing has done so. Either way it boots after the firmware's time. */

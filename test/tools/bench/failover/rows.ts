@@ -49,6 +49,15 @@ const both = (a: Goal, b: Goal): Goal => ({
   limit: (peer) => Math.min(a.limit(peer), b.limit(peer)),
 });
 
+export const patienceSeconds = 30;
+
+/** The seconds count from the moment at which the new primary's kernel has the address. */
+export const toldRow: Row = {
+  name: `power loss: the last waiting client with default settings gets its error (${patienceSeconds}: still hangs)`,
+  unit: 's',
+  goal: { text: 'the address’s start + 1', limit: () => 1 },
+};
+
 export const nameProtection = (fault: string): string => `${fault}: protected again`;
 
 type Fault = Omit<Work, 'rows' | 'region'> &
@@ -60,6 +69,7 @@ function defineFault({ name, action, isFast, region = 'pair', subjects, protecti
   const rows = [
     { name, unit: 's', ...wait },
     { name: nameProtection(name), unit: 's', ...(protection && { goal: protection }) },
+    ...(name === plug ? [toldRow] : []),
   ];
   return { name, action, region, subjects, rows, ...(isFast && { isFast }) };
 }
@@ -136,7 +146,7 @@ export function chooseWorks({ hasSmall, gigabytes, texts, subjects: wanted }: Ch
   return [...smallWorks, ...atScale]
     .map((work) => {
       if (chosen.includes(work)) return work;
-      const rows = work.rows.map(({ name, unit }) => ({ name, unit }));
+      const rows = work.rows.filter((row) => row !== toldRow).map(({ name, unit }) => ({ name, unit }));
       return { ...work, rows, subjects: baselines.includes(work.name) ? (['ours'] as const) : [] };
     })
     .map((work) => ({ ...work, subjects: work.subjects.filter((subject) => wanted.includes(subject)) }))
