@@ -234,7 +234,7 @@ function keepLongerTimeout(
 /** Only fencing lets a failover follow a failed stop. That is Pacemaker's default, so `on-fail` is written only in place of another value. */
 function fenceAfterFailedStop(operation: ResourceOperation, found: ConfiguredResource): ResourceOperation {
   const isSet = operation.name === 'stop' && findPresentOperation(operation, found)?.['on-fail'] !== undefined;
-  return isSet ? { ...operation, 'on-fail': 'fence' } : operation;
+  return isSet ? { ...operation, 'on-fail': operation['on-fail'] ?? 'fence' } : operation;
 }
 
 /**

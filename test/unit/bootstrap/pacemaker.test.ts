@@ -39,6 +39,13 @@ describe('the configuration wanted', () => {
     expect(hasPostgresResource(spec, found)).toBe(true);
   });
 
+  it('keeps the failed stop of the readers’ address from fencing a node', () => {
+    const withReaders = aSafeSpec({ vip: { address: '10.77.0.100', prefix: 24, readers: { address: '10.77.0.101' } } });
+    const all = { ...buildDesiredConfiguration(withReaders, layout), locations: [] };
+    const built = configureCommands(all).reduce((found, argv) => edit(found, argv.slice(3)), emptyConfiguration);
+    expect(findCibDifferences(all, built)).toEqual([]);
+  });
+
   it('differs from any other, with what is not as it was', () => {
     const found = parseCibConfiguration(
       recorded
