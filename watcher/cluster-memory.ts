@@ -13,7 +13,7 @@ export type ClusterMemory = (exec: Exec) => Exec;
 type Answer = { readonly result: Result; readonly logEnd: string | undefined; readonly atMs: number };
 
 /** An older answer is asked for again, which shows whether the log is complete. */
-const maxAgeMs = 30_000;
+const maxAgeMs = 60_000;
 const minFreeBytes = 1024 ** 2;
 
 /** Returns a text that changes with each line of the log; undefined if the log cannot grow. */

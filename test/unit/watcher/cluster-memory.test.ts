@@ -58,7 +58,7 @@ describe('the memory of the cluster', () => {
     const { cluster, change, ask } = aCluster();
     change('a');
     await ask();
-    Object.assign(cluster, { cib: 'b', nowMs: 30_000 });
+    Object.assign(cluster, { cib: 'b', nowMs: 60_000 });
     expect(await ask()).toBe('b');
     change('c');
     await ask();
