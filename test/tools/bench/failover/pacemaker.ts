@@ -120,8 +120,8 @@ export function openPacemaker(stage: Stage, agent: Agent): Cluster {
   return {
     stage,
     subject: agent,
-    // The watcher leaves one monitor a minute to the agent.
-    idleMs: agent === 'ours' ? 60_000 : 12_000,
+    // The fence device has one monitor a minute, and the watcher leaves one to the agent.
+    idleMs: 60_000,
     prepare: async (work) => {
       await forgetFailures(stage);
       await turnOffThrottling(stage.testbed, first);
