@@ -14,7 +14,7 @@ import { groupsOf } from '../../harness/testbed/host/cgroups.ts';
 /** Every periodic task of a node runs at least once in this time. */
 const windowMs = 60_000;
 /** After a start or a change of roles, the services look more often, and their heaps have not shrunk yet. */
-const settlingMs = 30_000;
+export const settlingMs = 30_000;
 
 const peer = 'Pacemaker and Corosync';
 

@@ -11,6 +11,7 @@ import { sleep } from '../../../harness/testbed/processes.ts';
 import { firmwareSeconds } from '../../../harness/testbed/vcenter/vcenter.ts';
 import { expect } from '../../../harness/waiting.ts';
 import { withWaitingClients } from '../waiting-clients.ts';
+import { settlingMs } from '../idle.ts';
 import { startClient, type Client } from './client.ts';
 import type { Cluster } from './cluster.ts';
 import { startLoad } from './load.ts';
@@ -138,6 +139,7 @@ async function measureIdleLoad({ stage, subject, idleMs }: Cluster, primary: str
       const text = readFileSync(`${groupsOf(stage.testbed.layout, node)[0]}/cpu.stat`, 'utf8');
       return Number(/^usage_usec (\d+)/.exec(text)?.[1]);
     });
+  await sleep(Math.min(idleMs, settlingMs));
   const before = read();
   await sleep(idleMs);
   const after = read();
