@@ -20,9 +20,11 @@ async function until(what: string, question: () => Promise<boolean>, seconds: nu
   expect(await becomesTrue(question, { seconds, everyMs: 1000 }), `not within ${seconds} s: ${what}`);
 }
 
-/** A cable between the two nodes, which a power cycle removes. */
+/** A cable between the two nodes, which a power cycle removes. Its other end stays while the former boot has sockets. */
 async function laySecondCable({ testbed: { layout }, nodes }: Stage): Promise<void> {
   const [first, second] = [layout.netns(nodes[0]), layout.netns(nodes[1])];
+  for (const namespace of [first, second])
+    await must('ip', ['netns', 'exec', namespace, 'sh', '-c', 'ip link delete eth1 || ! ip link show eth1']);
   await must('ip', ['-n', first, 'link', 'add', 'eth1', 'type', 'veth', 'peer', 'name', 'eth1', 'netns', second]);
   for (const [n, namespace] of [first, second].entries()) {
     await must('ip', ['-n', namespace, 'address', 'add', `10.88.0.1${n + 1}/24`, 'dev', 'eth1']);
@@ -116,6 +118,9 @@ async function takeDeviceDown(scene: Scene): Promise<void> {
   });
 }
 
+/** The fence device is in the clients' network, so its monitor may have failed during a cut. */
+const clearFenceDevice = (stage: Stage, node: string) => shell(stage, node, 'sleep 10; pcs stonith cleanup fencing');
+
 function disturbOthers({ stage, primary, standby }: Scene): Promise<void> {
   return whileUndisturbed(stage, 'a flap, a cut of both, and a cut of the standby', async () => {
     await setCarrier(stage, primary, 'down');
@@ -125,6 +130,7 @@ function disturbOthers({ stage, primary, standby }: Scene): Promise<void> {
     for (const node of [standby, primary]) await stage.testbed.net('cut', node);
     await sleep(15_000).finally(() => stage.testbed.net('heal', primary));
     await sleep(15_000).finally(() => stage.testbed.net('heal', standby));
+    await clearFenceDevice(stage, standby);
   });
 }
 
@@ -141,8 +147,7 @@ const inTurn =
       const [primary = ''] = (await untilHealthy(stage, 180)).promoted;
       await sleep(6000); // the watchers read the CIB again
       await play({ stage, primary, standby: stage.otherThan(primary) }).finally(() => showWatchers(stage));
-      // The fence device is in the clients' network, so its monitor may have failed meanwhile.
-      await shell(stage, stage.otherThan(primary), 'sleep 10; pcs stonith cleanup fencing');
+      await clearFenceDevice(stage, stage.otherThan(primary));
     }
     await untilHealthy(stage, 180);
   };
