@@ -9,6 +9,7 @@ import { productFolders } from '../../../../scripts/folders.ts';
 const known: Readonly<Record<string, string>> = {
   'lib/postgres/wal/walsender.ts': 'its service has them (service-file.ts)',
   'lib/postgres/data/base-backup.ts': 'its service has them (service-file.ts)',
+  'lib/postgres/data/rewind.ts': 'its service has them (service-file.ts)',
   'lib/postgres/data/clone-script.ts': 'listBaseBackupCommands() has them',
   'lib/postgres/server/promotion-checkpoint.ts': 'its service has them (service-file.ts)',
   'bootstrap/files/source/clients.ts': 'become_client() has them',
