@@ -70,6 +70,8 @@ export async function forgetFailures(stage: Stage): Promise<void> {
   };
   const { failures } = await waitUntil('all nodes are online', look, 180);
   if (failures.length > 0) await shell(stage, stage.nodes[0], 'crm_resource --cleanup');
+  // The watcher would leave the fencing delay in force for a node that was fenced within a minute.
+  await stage.must(stage.nodes[0], ['stonith_admin', '--history=*', '--cleanup']);
   // The watcher would delay the start after a further failure.
   for (const node of stage.nodes)
     await stage.must(node, writeAttributeArgv({ ...lastFailureAttribute, node, value: undefined }));

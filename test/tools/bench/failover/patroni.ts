@@ -77,7 +77,10 @@ async function prepareDisks(stage: Stage): Promise<void> {
 
 /** Returns when both nodes run with the timings: each writes them to its data directory then. */
 async function useTimings(stage: Stage, subject: Patroni): Promise<void> {
-  await order(stage, await waitForPrimary(stage), ['PATCH /config', timings[subject]]);
+  const primary = await waitForPrimary(stage);
+  // An empty etcd has no configuration to patch until the leader's next loop.
+  const patch = async (): Promise<boolean> => (await ask(stage, primary, ['PATCH /config', timings[subject]])).isOk;
+  await waitUntil(`${primary} accepts the timings`, patch, 60);
   const isApplied = async (node: string): Promise<boolean> => {
     const text = await stage.must(node, ['cat', `${stage.paths.data}/patroni.dynamic.json`]);
     const applied = new Map(Object.entries(JSON.parse(text) as object));
