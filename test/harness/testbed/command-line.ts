@@ -67,6 +67,12 @@ export const commands: Readonly<Record<string, Shape>> = {
     examples: ['scripts/testbed net cut db1'],
     ...words(2),
   },
+  'round-trip': {
+    usage: 'round-trip NODE MILLISECONDS',
+    about: 'Adds to each round trip between a node and any other host, until the testbed is down; 0 ends that.',
+    examples: ['scripts/testbed round-trip db2 200'],
+    ...words(2),
+  },
   save: {
     usage: 'save NAME [--plug]',
     about:

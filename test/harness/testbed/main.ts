@@ -41,6 +41,10 @@ const handlers: Readonly<Record<string, Handler>> = {
     if (turn !== 'cut' && turn !== 'heal') throw badUsage('usage: scripts/testbed net cut|heal NODE');
     return done(testbed.net(turn, node));
   },
+  'round-trip': (testbed, { words: [node = '', milliseconds = ''] }) => {
+    if (!/^\d+$/.test(milliseconds)) throw badUsage('usage: scripts/testbed round-trip NODE MILLISECONDS');
+    return done(testbed.setRoundTrip(node, Number(milliseconds)));
+  },
   save: (testbed, { words: [name = ''], options }) => done(testbed.save(name, { plug: options['plug'] === true })),
   load: (testbed, { words: [name = ''] }) => done(testbed.load(name)),
   forget: (testbed, { words: [name = ''] }) => done(testbed.forget(name)),

@@ -83,7 +83,7 @@ export async function deleteNamespace(name: string): Promise<void> {
   if (existsSync(`/run/netns/${name}`)) await must('ip', ['netns', 'delete', name]);
 }
 
-async function hasLink(namespace: string, link: string): Promise<boolean> {
+export async function hasLink(namespace: string, link: string): Promise<boolean> {
   return (await run({ file: 'ip', args: ['-n', namespace, 'link', 'show', link] })).code === 0;
 }
 
@@ -106,10 +106,14 @@ export async function cut(layout: Layout, node: string): Promise<void> {
     await must('ip', ['-n', layout.netns('switch'), 'link', 'set', node, 'nomaster']);
 }
 
+/** The bridge of a distant node. The supervisors know this name too. */
+export const farBridgeOf = (node: string): string => `far-${node}`;
+
 export async function heal(layout: Layout, node: string): Promise<void> {
   rmSync(nodeFiles(layout, node).cut, { force: true });
-  if (await hasLink(layout.netns('switch'), node))
-    await must('ip', ['-n', layout.netns('switch'), 'link', 'set', node, 'master', 'br0']);
+  const switchNs = layout.netns('switch');
+  const bridge = (await hasLink(switchNs, farBridgeOf(node))) ? farBridgeOf(node) : 'br0';
+  if (await hasLink(switchNs, node)) await must('ip', ['-n', switchNs, 'link', 'set', node, 'master', bridge]);
 }
 
 export function isCut(layout: Layout, node: string): boolean {

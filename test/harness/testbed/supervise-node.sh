@@ -22,7 +22,8 @@ wire() {
 }
 
 plugIn() {
-  [ -e "$CUT" ] || ip -n "$SWITCH" link set "$NODE" master br0
+  [ -e "$CUT" ] || ip -n "$SWITCH" link set "$NODE" master "far-$NODE" 2>/dev/null ||
+    ip -n "$SWITCH" link set "$NODE" master br0
 }
 
 askedForReboot=133 # what systemd-nspawn --keep-unit exits with then

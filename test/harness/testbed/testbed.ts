@@ -2,6 +2,7 @@
 import type { ChildProcess, SpawnOptions } from 'node:child_process';
 import { clientCommand, startClient, type ClientOptions } from './client-process.ts';
 import { definitionOf, mustBeNode, mustBeUp, nodesOf } from './definition.ts';
+import { setRoundTrip } from './distance/round-trip.ts';
 import { layoutOf } from './layout.ts';
 import { boot, down, up, type DownOptions, type UpOptions } from './lifecycle.ts';
 import { whileLocked } from './host/lock.ts';
@@ -62,6 +63,10 @@ export function openTestbed(name = 'default') {
     net: async (turn: 'cut' | 'heal', node: string): Promise<void> => {
       mustBeNode(layout, node);
       await change(() => (turn === 'cut' ? cut : heal)(layout, node));
+    },
+    setRoundTrip: async (node: string, milliseconds: number): Promise<void> => {
+      mustBeNode(layout, node);
+      await change(() => setRoundTrip(layout, node, milliseconds));
     },
     isCut: (node: string) => isCut(layout, node),
     save: (saveName: string, options: { plug?: boolean } = {}) => save(layout, saveName, options),

@@ -137,6 +137,21 @@ const powerAndNetwork: readonly Check[] = [
       return cut && stillCut && (await becomesTrue(reached, { seconds: 60 }));
     },
   ],
+  [
+    'a round trip lasts over a cut and a power cycle, carries bulk data, and ends with 0',
+    async () => {
+      const measure = async () => Number(/= ([\d.]+)\//.exec(await on('db1', 'ping -c3 -i0.3 -w20 10.77.0.12'))?.[1]);
+      await testbed.setRoundTrip('db2', 200);
+      await testbed.net('cut', 'db2');
+      await testbed.net('heal', 'db2');
+      const far = [await measure()];
+      await testbed.power('cycle', 'db2', { offSeconds: 0 });
+      far.push(await measure());
+      const bytes = await on('admin', 'ssh -o BatchMode=yes root@db2 head -c 30000000 /dev/zero | wc -c');
+      await testbed.setRoundTrip('db2', 0);
+      return far.every((ms) => ms >= 200 && ms < 220) && bytes === '30000000' && (await measure()) < 20;
+    },
+  ],
 ];
 
 const fencing: readonly Check[] = [

@@ -16,7 +16,8 @@ keep_connection() {
 ip -n "$SWITCH" link delete "$NODE" 2>/dev/null
 ip -n "$SWITCH" tuntap add "$NODE" mode tap && ip -n "$SWITCH" link set "$NODE" up || exit 1
 sleep "$FIRMWARE"
-[ -e "$CUT" ] || ip -n "$SWITCH" link set "$NODE" master br0
+[ -e "$CUT" ] || ip -n "$SWITCH" link set "$NODE" master "far-$NODE" 2>/dev/null ||
+  ip -n "$SWITCH" link set "$NODE" master br0
 keep_connection &
 
 shared=()
