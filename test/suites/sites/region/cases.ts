@@ -6,7 +6,7 @@ import type { Case } from '../../../harness/suite/case.ts';
 import type { Testbed } from '../../../harness/testbed/testbed.ts';
 import { expect, staysWhile, waitUntil } from '../../../harness/waiting.ts';
 import { play } from '../play.ts';
-import { buildPair, firstNodes, listSecondNodes, locateRegionFile } from './stage.ts';
+import { buildPair, firstNodes, listSecondNodes, locateRegionFile } from '../../../harness/sites/region-site.ts';
 import { warnOfRejoin } from '../../../../sites/rules/loss/rejoin-warning.ts';
 
 /** For a slow machine. The clients' gap has limits of its own. */

@@ -3,13 +3,13 @@
 import { copyFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { parse, stringify } from 'yaml';
-import { writeRegionFile, type RegionFile } from '../../../harness/region/region-file.ts';
-import { turnOffThrottling } from '../../../harness/region/throttling.ts';
-import { built, gtm, pairOn, put, setUpTrafficManager, type Pair } from '../../../harness/sites/pair.ts';
-import { say } from '../../../harness/suite/case.ts';
-import { addressOf, nodeFiles, vipAddress } from '../../../harness/testbed/layout.ts';
-import type { Testbed } from '../../../harness/testbed/testbed.ts';
-import { expect } from '../../../harness/waiting.ts';
+import { writeRegionFile, type RegionFile } from '../region/region-file.ts';
+import { turnOffThrottling } from '../region/throttling.ts';
+import { built, gtm, pairOn, put, setUpTrafficManager, type Pair } from './pair.ts';
+import { say } from '../suite/case.ts';
+import { addressOf, nodeFiles, vipAddress } from '../testbed/layout.ts';
+import type { Testbed } from '../testbed/testbed.ts';
+import { expect } from '../waiting.ts';
 
 export const firstNodes = ['db1', 'db4'] as const;
 const secondVip = '10.77.0.101';
