@@ -70,8 +70,8 @@ module.exports = {
     {
       name: 'a-site-runs-without-bootstrap',
       severity: 'error',
-      from: { path: '^sites/', pathNot: '^sites/bootstrap/' },
-      to: { path: '^(sites/)?bootstrap/' },
+      from: { path: '^sites/', pathNot: '^sites/(bootstrap|remote)/' },
+      to: { path: '^(bootstrap|update|sites/bootstrap|sites/remote)/' },
     },
     {
       name: 'a-backup-runs-on-one-node',

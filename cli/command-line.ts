@@ -5,7 +5,8 @@ import { program } from './command-list.ts';
 import { findSubcommand, type CommandNode } from './command-tree.ts';
 import type { CommandContext } from './context.ts';
 import { builtInOptions, isList, type Parameter } from './parameter.ts';
-import { addDefaultFile, markRegionFile, runOnTarget, type Values } from './target.ts';
+import type { Values } from './parsed-call.ts';
+import { addDefaultFile, markRegionFile, runOnTarget } from './target.ts';
 import { UsageError } from './usage-error.ts';
 
 /** A call for help has only `node`. */

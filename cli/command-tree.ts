@@ -67,6 +67,19 @@ export function listPlaceholders({ command, positionals, options }: CommandNode)
 
 /** Returns paragraphs: what the command does, where it runs, and its other names. */
 export function describeCommand({ summary, command, aliases }: CommandNode): readonly string[] {
-  const place = command === undefined ? [] : [targetTexts[command.target]];
+  const place = command === undefined ? [] : [targetTexts[command.target], ...describePairUse(command)];
   return [`${summary}.`, ...place, ...aliases.map((alias) => `Another name: ${alias}.`)];
+}
+
+function describePairUse({ forPair, options = {} }: Command): readonly string[] {
+  if (forPair === undefined) return [];
+  const refused = listParameters(options).filter(
+    ({ name, hidden }) => hidden !== true && !isTakenByPair(forPair, name),
+  );
+  const exception = refused.length === 0 ? '' : `, without ${refused.map(({ name }) => `--${name}`).join(', ')}`;
+  return [`Also takes the sites file of a pair${exception}.`];
+}
+
+export function isTakenByPair({ takes }: NonNullable<Command['forPair']>, option: string): boolean {
+  return takes === 'all options' || ['file', 'config', 'plan', 'yes', 'json', ...takes].includes(option);
 }

@@ -1,6 +1,7 @@
 // What a command declares. The parser, the help, the manual pages, the completion and docs/reference/commands.md are derived from it.
 import type { ArgumentsCamelCase, InferredOptionTypes, Options } from 'yargs';
 import type { Output } from '../lib/host/terminal.ts';
+import type { DescribedPair } from '../sites/remote/described-pair.ts';
 import type { CommandContext } from './context.ts';
 
 /** The headings of a list of commands, in their order. */
@@ -57,6 +58,19 @@ export type Description = Readonly<{
   note?: string;
 }>;
 
+/** How a command serves a sites file or a global.yaml in the place of a region file. */
+type PairBehaviour<Values> = Readonly<{
+  /** The options that a pair honours, beside --plan, --yes and --json. Any other is refused. */
+  takes: readonly string[] | 'all options';
+  /** Whether a call without a file, on a site of one server, means the pair of that site. */
+  isDefaultOnSite?: boolean;
+  /**
+   * Throws `OperationalError` to refuse. Without this function, a command for `one node` runs unchanged on the site that it `prefers`, and
+   * any other command gets the file in its own `run`.
+   */
+  run?: (values: Values, pair: DescribedPair, context: CommandContext) => Promise<number>;
+}>;
+
 type Behaviour<Values> = Readonly<{
   group: Group;
   target: keyof typeof targetTexts;
@@ -71,6 +85,8 @@ type Behaviour<Values> = Readonly<{
   resolveTimes?: (values: Values) => Readonly<Record<string, string>>;
   /** For the target `one node`: replaces the usual message and exit code if no node gives a result. */
   reportFailure?: (problem: string, output: Output) => number;
+  /** Without this, the command refuses a file that describes a pair of sites. */
+  forPair?: PairBehaviour<Values>;
   /** Loads the implementation with `import()`, runs it, and returns the exit code. */
   run: (values: Values, context: CommandContext) => Promise<number>;
 }>;

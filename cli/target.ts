@@ -2,18 +2,15 @@
 import { getOwn } from '../lib/own-property.ts';
 import { isSameNode } from '../lib/pacemaker/node-name.ts';
 import { regionVariable } from '../lib/region-variable.ts';
+import { configFile } from '../sites/config/site-name.ts';
 import { groupWords } from './arguments.ts';
 import { findSubcommand, type CommandNode } from './command-tree.ts';
 import type { CommandContext } from './context.ts';
-import type { Command } from './declaration.ts';
 import { relayOptions } from './options/shared.ts';
+import { findPairFile, meansOwnPair } from './pair/given-file.ts';
 import { isList } from './parameter.ts';
+import type { ParsedCall, Values } from './parsed-call.ts';
 import { UsageError } from './usage-error.ts';
-
-export type Values = Readonly<Record<string, unknown>>;
-
-/** yargs has validated the values against the declaration from which `declareCommand` derives their type. */
-type ParsedCall = Readonly<{ node: CommandNode; command: Command; args: readonly string[]; values: Values }>;
 
 /** Tells a region file from the name of a node, a check or a resource, and from a quoted name of SQL. */
 const regionFilePattern = /^(?![-"]|.*\.".*"$).*(\/|\.ya?ml$)/is;
@@ -48,7 +45,16 @@ export function addDefaultFile({ command, positionals, options }: CommandNode, v
   return given.length > 0 ? values : { ...values, [parameter.name]: isList(parameter) ? [file] : file };
 }
 
-export async function runOnTarget(call: ParsedCall, context: CommandContext): Promise<number> {
+export async function runOnTarget(given: ParsedCall, context: CommandContext): Promise<number> {
+  const values = (await meansOwnPair(given)) ? addDefaultFile(given.node, given.values, configFile) : given.values;
+  const call = { ...given, values };
+  const file = await findPairFile(call);
+  if (file === undefined) return runForRegion(call, context);
+  const { runForPair } = await import('./pair/dispatch.ts');
+  return runForPair({ ...call, file, nodeArgs: () => buildNodeArgs(call) }, context);
+}
+
+async function runForRegion(call: ParsedCall, context: CommandContext): Promise<number> {
   const { command, values } = call;
   const { file, on, resource } = values as Partial<Record<'file' | 'on' | 'resource', string>>;
   if (command.target !== 'one node') return command.run(values as never, context);
@@ -70,10 +76,11 @@ async function expectThisNode(name: string): Promise<void> {
 }
 
 /** Returns the command line that means on a node what the call means here. */
-function buildNodeArgs({ node, command, args, values }: ParsedCall, resource: string): readonly string[] {
-  const resolved = Object.entries({ resource, ...command.resolveTimes?.(values as never) }).filter(([name]) =>
-    node.options.some((option) => option.name === name),
-  );
+function buildNodeArgs({ node, command, args, values }: ParsedCall, resource?: string): readonly string[] {
+  const resolved = Object.entries({
+    ...(resource === undefined ? {} : { resource }),
+    ...command.resolveTimes?.(values as never),
+  }).filter(([name]) => node.options.some((option) => option.name === name));
   const dropped = [...Object.keys(relayOptions), ...resolved.map(([name]) => name)];
   const kept = groupWords(args, node.options).filter(({ option = '' }) => !dropped.includes(option));
   return [...kept.flatMap(({ words }) => words), ...resolved.map(([name, value]) => `--${name}=${value}`)];

@@ -20,13 +20,13 @@ export function readRegionFileWithoutPasswords(
 
 /** Like `readRegionFileWithoutPasswords`, for a command that only logs in to the nodes: the password files need not exist. */
 export function readRegionSpec(file: string, output: Output): RegionFile['spec'] | undefined {
-  return readOrPrintProblems(file, output, parseRegionSpec)?.spec;
+  return readOrPrintProblems<Pick<RegionFile, 'spec'>>(file, output, parseRegionSpec)?.spec;
 }
 
-function readOrPrintProblems<Read extends Pick<RegionFile, 'spec'>>(
+export function readOrPrintProblems<Read extends { readonly spec: unknown }>(
   file: string,
   output: Output,
-  parse: (text: string) => Read | { problems: Problem[] },
+  parse: (text: string) => Read | { problems: readonly Problem[] },
 ): Read | undefined {
   const text = readSmallFile(resolve(file));
   if ('problem' in text) {

@@ -1,4 +1,5 @@
 // cfha failover
+import { OperationalError } from '../../lib/host/processes/exec.ts';
 import { declareCommand } from '../declaration.ts';
 import { regionChange } from '../options/shared.ts';
 import { declareText } from '../options/values.ts';
@@ -19,6 +20,18 @@ export const failoverDeclaration = declareCommand({
     ['cfha failover --to db2', 'show what may be lost, and ask for confirmation'],
     ['cfha failover --to db2 --accept-loss all --yes', 'promote db2 with the data that it has'],
   ],
+  forPair: {
+    takes: ['to', 'accept-loss'],
+    run: async ({ to: name, acceptLoss, ...options }, pair, { output }) => {
+      if (acceptLoss !== undefined && acceptLoss !== 'all')
+        throw new OperationalError(
+          '--accept-loss: a pair takes only "all", because it cannot count the WAL of a lost site',
+        );
+      const { changeSiteRole } = await import('../pair/roles.ts');
+      const loss = acceptLoss === undefined ? [] : ['--accept-loss'];
+      return changeSiteRole(pair, { ...options, name, words: ['failover', ...loss] }, output);
+    },
+  },
   run: async ({ to, acceptLoss, ...options }, { terminal }) => {
     if (acceptLoss !== undefined && !/^(all|[1-9]\d{0,17})$/.test(acceptLoss)) {
       terminal().err(

@@ -18,6 +18,13 @@ export const rejoinDeclaration = declareCommand({
     ['cfha rejoin db1', 'show the plan and the data that would be lost, and ask for confirmation'],
     ['cfha rejoin db1 --clone --yes', 'clone db1 and wait until it streams'],
   ],
+  forPair: {
+    takes: ['clone'],
+    run: async ({ node: name, clone, ...options }, pair, { output }) => {
+      const { changeSiteRole } = await import('../pair/roles.ts');
+      return changeSiteRole(pair, { ...options, name, words: ['rejoin', ...(clone ? ['--clone'] : [])] }, output);
+    },
+  },
   run: async ({ node, rewind, clone, ...options }, { terminal }) => {
     if (rewind && clone) {
       terminal().err(

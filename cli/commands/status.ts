@@ -1,4 +1,5 @@
 // cfha status
+import type { Connections } from '../../lib/host/connections.ts';
 import type { Output } from '../../lib/host/terminal.ts';
 import type { StatusSource } from '../../status/present/watch/command.ts';
 import { declareCommand } from '../declaration.ts';
@@ -45,6 +46,7 @@ export const statusDeclaration = declareCommand({
     3: 'writable, but a failover would fail or lose data, or there is a warning',
     4: 'not writable',
   },
+  forPair: { takes: [], isDefaultOnSite: true },
   needsRegion: ({ host, fleet, record }) => (host ?? fleet) === undefined && !record,
   run: async ({ name = [], record, ...options }, { terminal, output }) => {
     if (record) return (await import('../../operate/recorder/command.ts')).recordStatusCommand(name[0], output);
@@ -83,15 +85,28 @@ async function showRemoteStatus(
   { json, watch }: StatusOptions,
   output: Output,
 ): Promise<number> {
-  const { createSshRegion } = await import('../../status/present/remote/remote-status.ts');
-  const opened = await Promise.all(files.map((file) => openRegionNodes(file, output)));
+  const opened = await Promise.all(files.map((file) => openRegionOrPair(file, output)));
   const regions = opened.filter((nodes) => nodes !== undefined);
   try {
     if (regions.length < files.length) return 2;
-    return await showRegions(regions.map(createSshRegion), { json, watch }, output);
+    return await showRegions(regions, { json, watch }, output);
   } finally {
     await Promise.all(regions.map(({ close }) => close()));
   }
+}
+
+async function openRegionOrPair(
+  file: string,
+  output: Output,
+): Promise<(RemoteRegion & Pick<Connections, 'close'>) | undefined> {
+  const { findPairFileKind } = await import('../../sites/remote/file-kind.ts');
+  if (findPairFileKind(file) !== undefined) {
+    const pair = (await import('../../sites/remote/described-pair.ts')).readDescribedPair(file, output);
+    return pair && (await import('../../sites/remote/status.ts')).openRemotePair(pair);
+  }
+  const { createSshRegion } = await import('../../status/present/remote/remote-status.ts');
+  const nodes = await openRegionNodes(file, output);
+  return nodes && { ...createSshRegion(nodes), close: nodes.close };
 }
 
 type EndpointOptions = StatusOptions & {

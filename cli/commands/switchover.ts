@@ -52,6 +52,14 @@ export const switchoverDeclaration = declareCommand({
   },
   needsRegion: ({ scheduled }) => scheduled === undefined,
   resolveTimes: ({ at }) => (at === undefined ? {} : { at: resolveStartTime(at) }),
+  forPair: {
+    takes: ['to', 'wait-for-transactions'],
+    run: async ({ to: name, waitForTransactions: seconds, ...options }, pair, { output }) => {
+      const { changeSiteRole } = await import('../pair/roles.ts');
+      const wait = seconds === undefined ? [] : [`--wait-for-transactions=${seconds}s`];
+      return changeSiteRole(pair, { ...options, name, words: ['switchover', ...wait] }, output);
+    },
+  },
   run: async (
     { to, force, at, cancel, scheduled, toPreferred, resumePoolers, ...options },
     { terminal, environment },

@@ -91,7 +91,7 @@ export function connectHosts(
   };
 }
 
-function resolveSshFiles(ssh: SshSettings, folder: string): SshSettings {
+export function resolveSshFiles(ssh: SshSettings, folder: string): SshSettings {
   const path = (file: string | undefined) => (file === undefined ? undefined : resolveConfiguredPath(folder, file));
   return { ...ssh, identity: path(ssh.identity), known_hosts: path(ssh.known_hosts) };
 }

@@ -39,6 +39,9 @@ import { writeReports, type ReportPaths } from '../report-files.ts';
 export type VerifyPairCommandOptions = ReportPaths & {
   readonly config: string | undefined;
   readonly passfile: string | undefined;
+  /** With a sites file: these replace the content of `config`, and the password files. */
+  readonly pair?: PairHost;
+  readonly password?: string | undefined;
   readonly only: readonly string[];
   readonly maxGapSeconds: number | undefined;
 } & Readonly<Record<'static' | 'list' | 'undo' | 'plan' | 'yes' | 'json' | 'all' | 'noLoss', boolean>>;
@@ -55,7 +58,7 @@ export async function verifyPairCommand(options: VerifyPairCommandOptions, termi
   const drills = selectDrills(pairDrills, options.only);
   if ('unknown' in drills)
     return printRefusal(terminal, `there is no drill ${drills.unknown}: run cfha sites verify --list`);
-  const pair = readPairHost(options, terminal, false);
+  const pair = options.pair ?? readPairHost(options, terminal, false);
   if (pair === undefined) return 2;
   if (hasRegion(pair.spec))
     return printRefusal(
@@ -77,7 +80,7 @@ async function runVerification(
 ): Promise<number> {
   if (options.static) return printReport(await checkPair(hosts, spec), { options, spec, terminal });
   await requireFullLogins(hosts);
-  const found = findDatabaseTargets(spec, options.passfile);
+  const found = findDatabaseTargets(spec, options);
   if ('problem' in found) return printRefusal(terminal, found.problem);
   const { targets } = found;
   if (options.undo)
@@ -132,7 +135,7 @@ function readFenceDeviceOrThrow(spec: PairSpec, config = configFile): PairFenceD
  */
 function findDatabaseTargets(
   spec: PairSpec,
-  passfile: string | undefined,
+  { passfile, password: given }: VerifyPairCommandOptions,
 ): { targets: DatabaseTargets } | { problem: string } {
   const { first, second, database, postgres } = spec;
   const files =
@@ -148,7 +151,7 @@ function findDatabaseTargets(
     const key = { port: String(port), database: name, user };
     const find = (text: string) =>
       findPassword(text, { host: address, ...key }) ?? findPassword(text, { host, ...key });
-    const [password] = texts.flatMap((text) => find(text) ?? []);
+    const password = given ?? texts.flatMap((text) => find(text) ?? [])[0];
     if (password === undefined)
       return {
         problem: `no password was found for ${user} on ${host}: add a line ${address}:${String(port)}:${name}:${user}:PASSWORD to ${files.join(' or ')}`,

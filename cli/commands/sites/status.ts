@@ -30,6 +30,11 @@ export const statusDeclaration = declareCommand({
     3: 'writable, but a failover would fail',
     4: 'not writable',
   },
+  forPair: {
+    takes: ['both'],
+    run: async ({ json }, pair, { terminal }) =>
+      (await import('../../../sites/remote/status.ts')).printDescribedPair(pair, json, terminal()),
+  },
   run: async ({ json, both, record, config }, { terminal, output, environment }) => {
     if (record) {
       const { recordStatusCommand } = await import('../../../sites/status/recorder.ts');

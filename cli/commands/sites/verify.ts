@@ -29,10 +29,25 @@ export const verifyDeclaration = declareCommand({
     130: 'interrupted; the drill was undone',
   },
   note: 'All drills: docs/sites/sites-operate.md',
-  run: async ({ only, maxGap: maxGapSeconds, loss, ...options }, { terminal }) => {
+  forPair: {
+    takes: 'all options',
+    run: async (options, pair, { terminal }) =>
+      (await import('../../pair/verify.ts')).verifyDescribedPair(
+        pair,
+        { ...options, ...readDrillChoice(options) },
+        terminal(),
+      ),
+  },
+  run: async (options, { terminal }) => {
     const { verifyPairCommand } = await import('../../../verify/sites/command.ts');
-    const names = only.split(',').filter((name) => name !== '');
-    const wanted = { ...options, only: names, noLoss: !loss, maxGapSeconds };
-    return verifyPairCommand(wanted, terminal());
+    return verifyPairCommand({ ...options, ...readDrillChoice(options) }, terminal());
   },
 });
+
+function readDrillChoice({
+  only,
+  maxGap,
+  loss,
+}: Readonly<{ only: string; maxGap: number | undefined; loss: boolean }>) {
+  return { only: only.split(',').filter((name) => name !== ''), noLoss: !loss, maxGapSeconds: maxGap };
+}

@@ -1,0 +1,19 @@
+// Chooses the host of a pair that runs a command. That host decides by itself whether the command is safe.
+import type { PairStatus } from '../rules/pair-status.ts';
+
+type Own = Pick<PairStatus['here'], 'site' | 'server' | 'gate'>;
+
+export const isServingHost = ({ server, gate }: Own): boolean => server === 'primary' && gate === 'open';
+
+/** `standby` means a host of the site that does not serve, even a stopped one: the standby nodes of a serving region come later. */
+export function chooseSiteHost<Host extends Own>(
+  hosts: readonly Host[],
+  role: 'primary' | 'standby',
+): Host | undefined {
+  const isOfServingSite = ({ site }: Own): boolean => hosts.some((one) => one.site === site && isServingHost(one));
+  const rank = (host: Own): number =>
+    4 * Number(isOfServingSite(host) === (role === 'primary')) +
+    2 * Number(host.server === role) +
+    Number(host.server !== 'stopped');
+  return hosts.toSorted((a, b) => rank(b) - rank(a))[0];
+}

@@ -1,0 +1,33 @@
+// Asks the sites of a described pair for their state.
+import { openConnections, type Connections } from '../../lib/host/connections.ts';
+import type { Hosts } from '../../lib/host/hosts.ts';
+import { getOwnIdentity } from '../../lib/host/identity.ts';
+import { isOwnAddress } from '../../lib/host/network/own-addresses.ts';
+import { isRegion } from '../config/site-hosts.ts';
+import type { SiteReport } from '../status/pair-report.ts';
+import { querySiteStatus } from '../status/site-access.ts';
+import { listPairServers, type DescribedPair } from './described-pair.ts';
+
+/** Commands are sent as they are given, because the key of `site_login` permits only exact calls. */
+export function connectSites(pair: DescribedPair): Connections {
+  const isLocal = (address: string): boolean => isOwnAddress(address) && getOwnIdentity().uid === 0;
+  return openConnections(
+    listPairServers(pair).map(({ host, address }) => [host, isLocal(address) ? 'this host' : { ...pair.ssh, address }]),
+    { aliveSeconds: 2, aliveCount: 5 },
+  );
+}
+
+export function withSites<T>(pair: DescribedPair, work: (sites: Hosts) => Promise<T>): Promise<T> {
+  const sites = connectSites(pair);
+  return work(sites).finally(sites.close);
+}
+
+/** `name`: as for `listPairServers`. */
+export function querySiteReports(pair: DescribedPair, sites: Hosts, name?: string): Promise<readonly SiteReport[]> {
+  return Promise.all(
+    listPairServers(pair, name).map(async ({ host, site }) => ({
+      ...(await querySiteStatus(sites, host)),
+      ...(isRegion(pair[site]) ? { region: pair[site].host } : {}),
+    })),
+  );
+}

@@ -1,0 +1,24 @@
+// The status of a described pair, in the form in which `cfha status` asks a region.
+import type { Connections } from '../../lib/host/connections.ts';
+import type { Output } from '../../lib/host/terminal.ts';
+import type { RemoteAnswer, RemoteRegion } from '../../status/present/remote/remote-status.ts';
+import { combineSiteReports, formatPairReport } from '../status/pair-report.ts';
+import type { DescribedPair } from './described-pair.ts';
+import { connectSites, querySiteReports, withSites } from './site-reports.ts';
+
+export function openRemotePair(pair: DescribedPair): RemoteRegion & Pick<Connections, 'close'> {
+  const sites = connectSites(pair);
+  const query = async (json: boolean): Promise<RemoteAnswer> => {
+    const report = combineSiteReports(await querySiteReports(pair, sites));
+    const node = report.sites.flatMap((site) => ('status' in site ? site.host : [])).join();
+    return { code: report.code, node, stdout: json ? JSON.stringify(report) : formatPairReport(report) };
+  };
+  return { name: pair.name, query, close: sites.close };
+}
+
+/** `cfha sites status` with a sites file. */
+export async function printDescribedPair(pair: DescribedPair, json: boolean, { out }: Output): Promise<number> {
+  const report = combineSiteReports(await withSites(pair, (sites) => querySiteReports(pair, sites)));
+  out(json ? `${JSON.stringify(report)}\n` : formatPairReport(report));
+  return report.code;
+}
