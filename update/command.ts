@@ -5,19 +5,19 @@ import { timeOfDayMs } from '../lib/host/clock.ts';
 import { dirname, resolve } from 'node:path';
 import { lockNodes } from '../bootstrap/hosts/nodes-lock.ts';
 import { readRegionFileWithoutPasswords } from '../bootstrap/region-file/file-without-passwords.ts';
-import { connectHosts } from '../lib/host/connections.ts';
+import { connectHosts, type Connections } from '../lib/host/connections.ts';
 import { cleanLine } from '../lib/host/foreign-text.ts';
 import { isOwnAddress } from '../lib/host/network/own-addresses.ts';
 import { OperationalError } from '../lib/host/processes/exec.ts';
 import type { Output } from '../lib/host/terminal.ts';
 import type { TransactionNotes, TransactionOptions } from '../lib/postgres/transactions/long.ts';
 import { createDryRunStep } from './major.ts';
-import { planProcedure, type ProcedurePlan, type ProcedureRequest } from './plan.ts';
-import { listRemainingSteps, runRemainingSteps } from './procedure.ts';
-import { listNodes, type ConnectedRegion } from './region.ts';
-import { mindTransactions } from './transactions.ts';
+import { planProcedure, type ProcedureRequest } from './plan.ts';
+import { listRemainingSteps, runRemainingSteps, type ProcedurePlan } from './procedure.ts';
+import { listNodes, type ConnectedRegion, type ProcedureHosts } from './region.ts';
+import { findRegionPrimary, mindTransactions } from './transactions.ts';
 
-type ProcedureOptions = ProcedureRequest &
+export type ProcedureOptions = ProcedureRequest &
   TransactionOptions &
   ChangeOptions & { readonly file: string; readonly dryRun?: boolean | undefined };
 
@@ -26,21 +26,46 @@ type ProcedureOptions = ProcedureRequest &
  * changed.
  */
 export async function procedureCommand(options: ProcedureOptions, terminal: ChangeTerminal): Promise<number> {
-  const spec = readValidRegionFile(options, terminal);
-  if (spec === undefined) return 2;
+  const spec = readRegionFileWithoutPasswords(options.file, terminal)?.spec;
+  if (spec === undefined || refusesOwnReboot(spec.nodes, options, terminal)) return 2;
+  const propose: ProposeProcedure = async (connected, { startMs, fail }) => {
+    const region = { ...connected, spec };
+    const plan = await planProcedure(region, options, startMs);
+    if (options.dryRun === true) return proposeDryRun(region, plan, fail);
+    const findPrimary = () => findRegionPrimary(region);
+    return proposeSteps(region, await mindTransactions({ ...region, findPrimary }, plan, options), fail);
+  };
+  return performProcedure(
+    { spec, hosts: connectHosts(spec, dirname(resolve(options.file))), propose },
+    options,
+    terminal,
+  );
+}
+
+/** Throws `OperationalError` for a refusal. */
+export type ProposeProcedure = (
+  hosts: ProcedureHosts,
+  call: Readonly<{ startMs: number; fail: Report }>,
+) => Promise<Proposal>;
+
+type ProcedureTarget = Readonly<{ spec: ProcedureHosts['spec']; hosts: Connections; propose: ProposeProcedure }>;
+
+/** Holds the lock of the nodes from the plan to the last step, and then closes the connections. */
+export async function performProcedure(
+  target: ProcedureTarget,
+  options: ProcedureOptions,
+  terminal: ChangeTerminal,
+): Promise<number> {
   const report = createLinePrinter('progress', createReporter(options.json, terminal));
   const fail = createFailureReporter(options.json, terminal);
-  const region = { spec, report, hosts: connectHosts(spec, dirname(resolve(options.file))) };
+  const region = { spec: target.spec, hosts: target.hosts, report };
   const lock = await lockNodes(region.hosts, 'cfha update or cfha backup restore-region', listNodes(region));
   // The names of the former data contain this time, so the plan after the question must use the same.
   const startMs = timeOfDayMs();
   const propose = async (): Promise<Proposal> => {
     if (!('release' in lock))
       throw new OperationalError('a node does not answer over ssh, or another bootstrap, update or restore is running');
-    const plan = await planProcedure(region, options, startMs);
-    return options.dryRun === true
-      ? proposeDryRun(region, plan, fail)
-      : proposeSteps(region, await mindTransactions(region, plan, options), fail);
+    return target.propose(region, { startMs, fail });
   };
   const plan = () => propose().catch((error: unknown) => refuse(error, fail));
   try {
@@ -51,18 +76,18 @@ export async function procedureCommand(options: ProcedureOptions, terminal: Chan
   }
 }
 
-/** Returns the parsed region file. Prints an error and returns undefined if the file is invalid, or if --reboot would reboot this host. */
-function readValidRegionFile(
-  { file, reboot }: ProcedureOptions,
+/** Prints an error and returns true if --reboot would reboot this host. */
+export function refusesOwnReboot(
+  nodes: readonly Readonly<{ name: string; address: string }>[],
+  { reboot }: ProcedureOptions,
   terminal: Output,
-): ConnectedRegion['spec'] | undefined {
-  const spec = readRegionFileWithoutPasswords(file, terminal)?.spec;
-  const own = reboot === true ? spec?.nodes.find(({ address }) => isOwnAddress(address)) : undefined;
-  if (own === undefined) return spec;
+): boolean {
+  const own = reboot === true ? nodes.find(({ address }) => isOwnAddress(address)) : undefined;
+  if (own === undefined) return false;
   terminal.err(
     `cfha: this host is the node ${own.name}, so --reboot would end the update halfway. Run the command on another host\n`,
   );
-  return undefined;
+  return true;
 }
 
 function createLinePrinter(event: 'plan' | 'progress', report: Report): (says: string) => void {
@@ -108,7 +133,11 @@ function proposeDryRun(region: ConnectedRegion, { procedure }: ProcedurePlan, fa
   };
 }
 
-function proposeSteps(region: ConnectedRegion, planned: ProcedurePlan & TransactionNotes, fail: Report): Proposal {
+export function proposeSteps(
+  region: ProcedureHosts,
+  planned: ProcedurePlan & TransactionNotes,
+  fail: Report,
+): Proposal {
   const { procedure, steps, losses, next, warnings = [], transactions } = planned;
   const plan = listRemainingSteps(procedure, steps).map(({ says }) => says);
   const subject = `${procedure.kind} of ${region.spec.region}`;
@@ -125,7 +154,7 @@ function proposeSteps(region: ConnectedRegion, planned: ProcedurePlan & Transact
       try {
         await runRemainingSteps(region, planned);
       } catch (error) {
-        const says = `${describeFailure(error)}\nRepair the cause and run the same command again, or add --back. The region may be stopped meanwhile: see cfha status.`;
+        const says = `${describeFailure(error)}\nRepair the cause and run the same command again, or add --back. PostgreSQL may be stopped meanwhile: see cfha status.`;
         fail('end', { code: 1, says }, says);
         return 1;
       }

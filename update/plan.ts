@@ -13,7 +13,7 @@ import { expectMovableConfiguration, findOuterConfig } from './configuration.ts'
 import { describeLogicalReplicationLosses } from './feeds/positions.ts';
 import { describeUpgradeRollback, listMajorUpgradeSteps } from './major.ts';
 import { expectNoNodeChange, expectRollbackNodes, expectSameNodes } from './membership.ts';
-import { listRemainingSteps, readProcedure, type Procedure, type Step } from './procedure.ts';
+import { describeStart, readProcedure, refuseIf, type Procedure, type ProcedurePlan, type Step } from './procedure.ts';
 import { listNodes, readView, runAsPostgres, type Installation, type ConnectedRegion } from './region.ts';
 import {
   runDirectoryScripts,
@@ -24,9 +24,9 @@ import {
   listRollbackSteps,
   type OwnRollback,
 } from './replacement.ts';
+import { describeUnloggedTables, planAbandonment, planRollingSteps } from './rolling-plan.ts';
 import { expectStreaming, listRollingSteps, type RollingOptions } from './rolling.ts';
 import { runUpgradeScript } from './upgrade-data.ts';
-import { findUnloggedLossOnHost } from '../lib/postgres/server/unlogged.ts';
 import { expectRepositoryUpgradable } from './repository.ts';
 import { isReader } from '../lib/pacemaker/node-roles.ts';
 
@@ -50,19 +50,6 @@ export type ProcedureRequest = RollingOptions & {
   readonly back?: boolean | undefined;
   readonly accept?: boolean | undefined;
 };
-
-export type ProcedurePlan = {
-  readonly procedure: Procedure;
-  readonly steps: readonly Step[];
-  /** The data losses that the administrator accepts by confirming the plan. */
-  readonly losses: readonly string[];
-  /** What the administrator does afterwards; undefined if the procedure ends with these steps. */
-  readonly next?: string;
-};
-
-function refuseIf(holds: boolean, because: string): void {
-  if (holds) throw new OperationalError(because);
-}
 
 /** The command that has started a restore also continues it, although its "10 minutes ago" now means a later time. */
 function hasSameTarget({ target, typedTarget, awaitsAccept }: Procedure, { restore }: ProcedureRequest): boolean {
@@ -128,10 +115,7 @@ async function planNewProcedure(
     primary,
     from,
     promotions: joinTimelineAttributes(view),
-    settings: [],
-    finished: [],
-    awaitsAccept: false,
-    stamp: new Date(startMs).toISOString().replaceAll(/[-:]|\.\d+/g, ''),
+    ...describeStart(startMs),
   };
   const procedure: Procedure =
     restore === undefined
@@ -220,23 +204,7 @@ async function planRollingUpdate(
 ): Promise<ProcedurePlan> {
   refuseIf(request.settings !== undefined, '--set is for a major upgrade. Raise postgres.version in the region file');
   const steps = listRollingSteps(region, procedure, request);
-  // An option that is added halfway would run its step on a node that is back in the cluster. That node may be the primary by now.
-  const passed = steps.slice(0, steps.findLastIndex(({ id }) => procedure.finished.includes(id)) + 1);
-  const [missed] = listRemainingSteps(procedure, passed);
-  refuseIf(
-    missed !== undefined,
-    `it is too late to ${missed?.says ?? ''}. Continue with the options that started the update, then start another update`,
-  );
-  const isPrimaryUnchanged = !procedure.finished.includes(`switchover:${procedure.successor}`);
-  return { procedure, steps, losses: isPrimaryUnchanged ? await describeUnloggedTables(region, procedure) : [] };
-}
-
-async function describeUnloggedTables(
-  { hosts }: ConnectedRegion,
-  { primary, from }: Procedure,
-): Promise<readonly string[]> {
-  const lines = await findUnloggedLossOnHost((command) => hosts.run(primary, command), { ...from, user: 'postgres' });
-  return lines.map((line) => `Warning: ${line}.`);
+  return planRollingSteps(region, { procedure, steps, user: 'postgres' });
 }
 
 const replaceSettings = (procedure: Procedure, { settings }: ProcedureRequest): Procedure =>
@@ -278,14 +246,7 @@ async function planRollback(
   { restore }: ProcedureRequest,
 ): Promise<ProcedurePlan> {
   const procedure = { ...recorded, rolledBack: recorded.rolledBack ?? [] };
-  if (procedure.kind === 'rolling update')
-    return {
-      procedure,
-      steps: [],
-      losses: [
-        'The update is abandoned, and the nodes stay as they are. Afterwards run cfha status and follow its advice.',
-      ],
-    };
+  if (procedure.kind === 'rolling update') return planAbandonment(procedure);
   refuseIf(
     procedure.finished.includes('accept'),
     'the removal of the former data has started. Continue it with --accept',

@@ -9,7 +9,7 @@ import {
 } from '../bootstrap/procedure/record.ts';
 import type { StepId } from '../bootstrap/procedure/step-ids.ts';
 import { OperationalError } from '../lib/host/processes/exec.ts';
-import { listNodes, runOn, scriptArgv, type ConnectedRegion } from './region.ts';
+import { listNodes, runOn, scriptArgv, type ProcedureHosts } from './region.ts';
 
 export type { Procedure };
 
@@ -18,11 +18,17 @@ export type Step = { readonly id: StepId; readonly says: string; readonly run: (
 
 export const createStep = (id: StepId, says: string, run: Step['run']): Step => ({ id, says, run });
 
+/** Returns the part of a new record that all procedures share. */
+export function describeStart(startMs: number): Pick<Procedure, 'settings' | 'finished' | 'awaitsAccept' | 'stamp'> {
+  const stamp = new Date(startMs).toISOString().replaceAll(/[-:]|\.\d+/g, '');
+  return { settings: [], finished: [], awaitsAccept: false, stamp };
+}
+
 /**
  * Returns the node that has the record, and the record's text. Without a record, returns the first node of the region file and an empty
  * text. All nodes are read, because the region file may list them in another order than at the start.
  */
-async function findRecord(region: ConnectedRegion): Promise<{ node: string; text: string }> {
+async function findRecord(region: ProcedureHosts): Promise<{ node: string; text: string }> {
   for (const node of listNodes(region)) {
     const text = await runOn(region, node, scriptArgv(procedureFileScripts.read, procedureFile));
     if (text !== '') return { node, text };
@@ -34,7 +40,7 @@ async function findRecord(region: ConnectedRegion): Promise<{ node: string; text
  * Returns the recorded procedure; undefined if there is none. An upgrade or a restore stays recorded after its last step, until an
  * administrator ends it with --accept or --back.
  */
-export async function readProcedure(region: ConnectedRegion): Promise<Procedure | undefined> {
+export async function readProcedure(region: ProcedureHosts): Promise<Procedure | undefined> {
   const { node, text } = await findRecord(region);
   const procedure = parseProcedure(text);
   if (text !== '' && procedure === undefined)
@@ -57,7 +63,7 @@ const addFinishedStep = (procedure: Procedure, { id }: Step): Procedure =>
  * and waits for --accept. Without it, the procedure has ended, and the record is removed.
  */
 export async function runRemainingSteps(
-  region: ConnectedRegion,
+  region: ProcedureHosts,
   { procedure, steps, next }: { procedure: Procedure; steps: readonly Step[]; next?: string },
 ): Promise<void> {
   const { node } = await findRecord(region);
@@ -73,4 +79,17 @@ export async function runRemainingSteps(
     await record(state);
   }
   if (next === undefined) await runOn(region, node, scriptArgv(procedureFileScripts.remove, procedureFile));
+}
+
+export type ProcedurePlan = {
+  readonly procedure: Procedure;
+  readonly steps: readonly Step[];
+  /** The data losses that the administrator accepts by confirming the plan. */
+  readonly losses: readonly string[];
+  /** What the administrator does afterwards; undefined if the procedure ends with these steps. */
+  readonly next?: string;
+};
+
+export function refuseIf(holds: boolean, because: string): void {
+  if (holds) throw new OperationalError(because);
 }

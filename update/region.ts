@@ -13,19 +13,21 @@ import { controlDataArgv, parseControlData, type ControlData } from '../lib/post
 import { layoutArgv, parseLayout } from '../lib/postgres/data/layout-script.ts';
 import type { Layout } from '../lib/postgres/data/layout.ts';
 
-/** A region file, the connections to its nodes, and the function that prints progress. */
-export type ConnectedRegion = {
-  readonly spec: RegionSpec;
+/** The database servers of a region or a pair, the connections to them, and the function that prints progress. */
+export type ProcedureHosts = {
+  readonly spec: Readonly<{ region: string; nodes: readonly Readonly<{ name: string }>[] }>;
   readonly hosts: Hosts;
   readonly report: (line: string) => void;
   /** Set for a command that must clean up after Ctrl-C. `waitUntil` then throws. */
   readonly stopping?: () => boolean;
 };
 
-export const listNodes = ({ spec }: ConnectedRegion): readonly string[] => spec.nodes.map(({ name }) => name);
+export type ConnectedRegion = Omit<ProcedureHosts, 'spec'> & { readonly spec: RegionSpec };
+
+export const listNodes = ({ spec }: ProcedureHosts): readonly string[] => spec.nodes.map(({ name }) => name);
 
 /** Runs a command as root, and returns its output. Throws `OperationalError` with the last lines of the output if the command fails. */
-export async function runOn({ hosts }: ConnectedRegion, node: string, argv: Argv): Promise<string> {
+export async function runOn({ hosts }: ProcedureHosts, node: string, argv: Argv): Promise<string> {
   const result = await hosts.run(node, { argv, timeoutMs: maxProgramHours * 3_600_000 });
   if (result.code !== 0)
     throw new OperationalError(
@@ -39,8 +41,8 @@ export function runAsPostgres(region: ConnectedRegion, node: string, argv: Argv)
   return runOn(region, node, asPostgresArgv(argv));
 }
 
-const asPostgresArgv = (argv: Argv): Argv =>
-  rootScriptArgv('cd /; as_user postgres "$@"', ['update', 'env', 'LC_ALL=C', ...argv]);
+export const asPostgresArgv = (argv: Argv, user = 'postgres'): Argv =>
+  rootScriptArgv('cd /; as_user "$@"', ['update', user, 'env', 'LC_ALL=C', ...argv]);
 
 /** Returns the command that runs a shell script with `words` as $1, $2, … The script stops at its first error. */
 export const scriptArgv = (script: string, ...words: readonly string[]): Argv => [
@@ -123,7 +125,10 @@ done | sed -nE 's,.*/([0-9A-F]{24})$,\\1,p' | sort | tail -n 1`;
 
 /** Returns a text for `waitUntil` that changes while the server on a node replays WAL. Returns false otherwise, also without an answer. */
 export async function describeReplay({ hosts }: ConnectedRegion, node: string, data: string): Promise<string | false> {
-  const { stdout } = await hosts.run(node, { argv: asPostgresArgv(scriptArgv(replayScript, data)), timeoutMs: 30_000 });
+  const { stdout } = await hosts.run(node, {
+    argv: asPostgresArgv(scriptArgv(replayScript, data)),
+    timeoutMs: 30_000,
+  });
   return stdout.trim() !== '' && `${node} replays the WAL segment ${stdout.trim()}`;
 }
 

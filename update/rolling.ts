@@ -12,6 +12,7 @@ import {
   scriptArgv,
   waitUntil,
   type ConnectedRegion,
+  type ProcedureHosts,
 } from './region.ts';
 import { isFollowing } from '../lib/pacemaker/standbys.ts';
 
@@ -64,7 +65,7 @@ const runCfha = (region: ConnectedRegion, node: string, words: readonly string[]
 function listNodeSteps(
   region: ConnectedRegion,
   { from }: Procedure,
-  { node, command, reboot }: RollingOptions & { node: string },
+  { node, ...options }: RollingOptions & { node: string },
 ): readonly Step[] {
   return [
     createStep(`standby:${node}`, `stop PostgreSQL on ${node}`, async () => {
@@ -75,15 +76,7 @@ function listNodeSteps(
     createStep(`stop-cluster:${node}`, `stop the cluster on ${node}`, () =>
       runOn(region, node, ['pcs', 'cluster', 'stop']),
     ),
-    ...(command === undefined
-      ? []
-      : [
-          createStep(`command:${node}`, `run the command on ${node}`, () =>
-            // shellcheck disable=all -- the administrator's command
-            runOn(region, node, ['sh', '-ec', command]),
-          ),
-        ]),
-    ...(reboot === true ? [createStep(`reboot:${node}`, `reboot ${node}`, () => rebootNode(region, node))] : []),
+    ...listHostUpdateSteps(region, { ...options, node }),
     createStep(`unstandby:${node}`, `start ${node}, and wait until it streams`, async () => {
       await runOn(region, node, ['pcs', 'cluster', 'start', '--wait=300']);
       await runCfha(region, node, ['unstandby', node]);
@@ -94,10 +87,28 @@ function listNodeSteps(
   ];
 }
 
+/** Returns the steps of --command and --reboot, for a host that is out of service. */
+export function listHostUpdateSteps(
+  region: ProcedureHosts,
+  { node, command, reboot }: RollingOptions & { node: string },
+): readonly Step[] {
+  return [
+    ...(command === undefined
+      ? []
+      : [
+          createStep(`command:${node}`, `run the command on ${node}`, () =>
+            // shellcheck disable=all -- the administrator's command
+            runOn(region, node, ['sh', '-ec', command]),
+          ),
+        ]),
+    ...(reboot === true ? [createStep(`reboot:${node}`, `reboot ${node}`, () => rebootNode(region, node))] : []),
+  ];
+}
+
 /** A reboot empties /run, so the node has rebooted when this file is gone. */
 const rebootMarkerFile = '/run/cfha-before-reboot';
 
-async function rebootNode(region: ConnectedRegion, node: string): Promise<void> {
+async function rebootNode(region: ProcedureHosts, node: string): Promise<void> {
   await runOn(
     region,
     node,

@@ -11,21 +11,25 @@ import {
 } from '../lib/postgres/transactions/long.ts';
 import type { AskPrimary } from '../lib/postgres/transactions/open.ts';
 import { readAgentParameters } from '../status/facts/agent-parameters.ts';
-import type { ProcedurePlan } from './plan.ts';
-import { listNodes, readView, type ConnectedRegion } from './region.ts';
-import { listRemainingSteps, type Step } from './procedure.ts';
+import { listNodes, readView, type ConnectedRegion, type Installation, type ProcedureHosts } from './region.ts';
+import { listRemainingSteps, type ProcedurePlan, type Step } from './procedure.ts';
+
+type Primary = Installation & Readonly<{ node: string; user: string }>;
+type UpdatedHosts = ProcedureHosts & Readonly<{ findPrimary: () => Promise<Primary | undefined> }>;
+
+export async function findRegionPrimary(region: ConnectedRegion): Promise<Primary | undefined> {
+  const view = await readView(region);
+  const node = listNodes(region).find((name) => isPrimary(view, findNode(view, name)));
+  if (node === undefined) return undefined;
+  const { pgdata: data, psql } = readAgentParameters(view);
+  return { node, data, bindir: dirname(psql), user: 'postgres' };
+}
 
 /** Returns undefined unless the step would stop a primary now. */
-async function findStoppedPrimary(region: ConnectedRegion, { id }: Step): Promise<AskPrimary | undefined> {
-  const view = await readView(region);
-  const primary = listNodes(region).find((name) => isPrimary(view, findNode(view, name)));
-  if (primary === undefined || id === `switchover:${primary}`) return undefined;
-  const { pgdata: data, psql } = readAgentParameters(view);
-  const ask = createHostQuery((command) => region.hosts.run(primary, command), {
-    data,
-    bindir: dirname(psql),
-    user: 'postgres',
-  });
+async function findStoppedPrimary({ hosts, findPrimary }: UpdatedHosts, { id }: Step): Promise<AskPrimary | undefined> {
+  const primary = await findPrimary();
+  if (primary === undefined || id === `switchover:${primary.node}`) return undefined;
+  const ask = createHostQuery((command) => hosts.run(primary.node, command), primary);
   return (sql) => ask('postgres', sql);
 }
 
@@ -33,7 +37,7 @@ const stopsPrimary = ({ id }: Step): boolean => id === 'stop-region' || id.start
 
 /** Returns the plan with warnings, and with a wait at the start of each step that stops the primary. */
 export async function mindTransactions(
-  region: ConnectedRegion,
+  region: UpdatedHosts,
   plan: ProcedurePlan,
   options: TransactionOptions,
 ): Promise<ProcedurePlan & TransactionNotes> {
@@ -52,7 +56,7 @@ export async function mindTransactions(
   return { ...plan, steps, ...(ask && (await noteLongTransactions(ask, options))) };
 }
 
-async function waitBefore(step: Step, region: ConnectedRegion, options: TransactionOptions): Promise<void> {
+async function waitBefore(step: Step, region: UpdatedHosts, options: TransactionOptions): Promise<void> {
   const ask = await findStoppedPrimary(region, step);
   const refusal =
     ask && (await createTransactionWait(ask, { ...options, report: (line) => region.report(`  ${line}`) })());

@@ -40,23 +40,26 @@ export async function checkInstalledExecutables(
   return (await Promise.all(names.map(check))).flat();
 }
 
-// Copies the new executable from standard input to the temporary file $1. That copy then validates the configuration of the Pacemaker
-// resource $2. The copy is next to the installed executable, because a file system such as /tmp may be mounted with noexec.
+// Copies the new executable from standard input to the temporary file $1. That copy then runs with the other
+// arguments. The copy is next to the installed executable, because a file system such as /tmp may be mounted with noexec.
 const tryExecutableScript = `trap 'rm -f "$1"' EXIT
 rm -f "$1"
 umask 077
 cat >"$1"
 chmod 0700 "$1"
-timeout 120 "$1" explain "$2" --validate </dev/null >/dev/null`;
+timeout 120 "$@" </dev/null >/dev/null`;
 
 /**
- * Returns UPGRADE_TRIAL_FAILED for each node on which a temporary copy of this cfha does not start, or rejects the PostgreSQL resource's
- * configuration. cfha is also the resource agent. After the installation, such a failure would therefore make Pacemaker stop PostgreSQL, or
+ * Returns UPGRADE_TRIAL_FAILED for each node on which a temporary copy of this cfha does not start, or fails with `args`, which test
+ * the configuration. cfha is also the resource agent. After the installation, such a failure would therefore make Pacemaker stop PostgreSQL, or
  * fence the node.
  */
-export async function tryNewExecutable(context: RegionContext, hosts: Hosts, facts: Facts): Promise<Message[]> {
-  const resource = context.spec.cluster.resources.postgresql;
-  const argv: Argv = ['sh', '-euc', tryExecutableScript, 'trial', `${executablePath}.trial`, resource];
+export async function tryNewExecutable(
+  context: RegionContext,
+  hosts: Hosts,
+  { facts, args }: { readonly facts: Facts; readonly args: readonly string[] },
+): Promise<Message[]> {
+  const argv: Argv = ['sh', '-euc', tryExecutableScript, 'trial', `${executablePath}.trial`, ...args];
   const check = async (host: string): Promise<Message[]> => {
     const { code, stderr, failure } = await hosts.run(host, { argv, inputFile: context.executable.path });
     const because = findLastLine(stderr) ?? failure ?? `exit code ${String(code)}`;

@@ -12,7 +12,8 @@ import { parseFeedSpec } from '../../../feed/file/feed-file.ts';
 import { hashText } from '../../../lib/host/files/transfer.ts';
 import type { FeedServiceState } from '../../../meta/feed/service.ts';
 import { createLastingJudge } from '../../../status/facts/topics/feed-service.ts';
-import { upgradeNodes } from '../../../update/cfha-upgrade/rolling.ts';
+import { describeRegionRollout } from '../../../update/cfha-upgrade/rolling.ts';
+import { upgradeHosts } from '../../../update/cfha-upgrade/rollout.ts';
 import { aContext, aSpec, PretendHosts } from '../bootstrap/pretend-hosts.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'cfha-feed-'));
@@ -59,7 +60,7 @@ describe('the key feed', () => {
       ...context,
       executable: { path: '/later', bytes: 6, sha256: hashText('/later') },
     });
-    expect(await upgradeNodes(later, hosts.facts, hosts)).toMatchObject({ ended: 'done' });
+    expect(await upgradeHosts(describeRegionRollout(later, hosts), hosts.facts)).toMatchObject({ ended: 'done' });
     expect(hosts.story.filter((line) => /(stop|start) cfha-feed/.test(line))).toHaveLength(4);
   });
 

@@ -5,9 +5,10 @@ import type { Facts, HostFacts } from '../../../../bootstrap/look/facts.ts';
 import { listGoals } from '../../../../bootstrap/plan/plan.ts';
 import { listExecutableFindings } from '../../../../bootstrap/preflight/findings/executable.ts';
 import { listUpgradeGoals, listUpgradeObstacles } from '../../../../update/cfha-upgrade/goals.ts';
-import { upgradeNodes } from '../../../../update/cfha-upgrade/rolling.ts';
 import { hashText } from '../../../../lib/host/files/transfer.ts';
 import { formatVersionLine, parseVersionLine } from '../../../../meta/program-version.ts';
+import { describeRegionRollout } from '../../../../update/cfha-upgrade/rolling.ts';
+import { upgradeHosts } from '../../../../update/cfha-upgrade/rollout.ts';
 import { aContext, aSpec, PretendHosts, three } from '../../bootstrap/pretend-hosts.ts';
 
 const former = aContext(aSpec(three));
@@ -42,18 +43,21 @@ function withFailure(facts: Facts): Facts {
 describe('an upgrade', () => {
   it('changes the standbys first, and only the executable and the services', async () => {
     const hosts = await buildRegion();
-    expect(await upgradeNodes(later, hosts.facts, hosts)).toMatchObject({ ended: 'done' });
+    expect(await upgradeHosts(describeRegionRollout(later, hosts), hosts.facts)).toMatchObject({ ended: 'done' });
     expect(listChangedNodes(hosts)).toEqual(['db2', 'db3', 'db1']);
     expect(
       hosts.story.filter((line) => !/\/usr\/sbin\/cfha|resource\.d|cfha-watcher|test the new files/.test(line)),
     ).toEqual([]);
-    expect(await upgradeNodes(later, hosts.facts, hosts)).toMatchObject({ ended: 'done', executed: 0 });
+    expect(await upgradeHosts(describeRegionRollout(later, hosts), hosts.facts)).toMatchObject({
+      ended: 'done',
+      executed: 0,
+    });
   });
 
   it('stops at a failure that appears some seconds after the first node', async () => {
     const hosts = await buildRegion();
     hosts.collectFacts = () => Promise.resolve({ facts: hosts.seconds() < 8 ? hosts.facts : withFailure(hosts.facts) });
-    expect(await upgradeNodes(later, hosts.facts, hosts)).toMatchObject({
+    expect(await upgradeHosts(describeRegionRollout(later, hosts), hosts.facts)).toMatchObject({
       report: { code: 'UPGRADE_STOPPED', host: 'db2' },
     });
     expect(listChangedNodes(hosts)).toEqual(['db2']);
@@ -61,13 +65,15 @@ describe('an upgrade', () => {
 
   it('continues after an interruption before any command', async () => {
     const whole = await buildRegion();
-    await upgradeNodes(later, whole.facts, whole);
+    await upgradeHosts(describeRegionRollout(later, whole), whole.facts);
     for (let commands = 0; commands < whole.story.length; commands++) {
       const hosts = await buildRegion();
       hosts.stopAfter = commands;
-      expect(await upgradeNodes(later, hosts.facts, hosts)).toMatchObject({ ended: 'interrupted' });
+      expect(await upgradeHosts(describeRegionRollout(later, hosts), hosts.facts)).toMatchObject({
+        ended: 'interrupted',
+      });
       hosts.stopAfter = Infinity;
-      await upgradeNodes(later, hosts.facts, hosts);
+      await upgradeHosts(describeRegionRollout(later, hosts), hosts.facts);
       expect(hosts.facts).toEqual(whole.facts);
     }
   });
