@@ -4,7 +4,8 @@ import { join } from 'node:path';
 import { readByteRange } from '../../lib/host/files/bounded-read.ts';
 import { monotonicMs } from '../../lib/host/clock.ts';
 import { replaceFile } from '../../lib/host/files/disk.ts';
-import { OperationalError, type Result } from '../../lib/host/processes/exec.ts';
+import type { User } from '../../lib/host/identity.ts';
+import { OperationalError, type Exec, type Result } from '../../lib/host/processes/exec.ts';
 import { asServiceUser } from '../../lib/host/files/as-owner.ts';
 import type { ControlData } from '../../lib/postgres/data/controldata.ts';
 import { buildSegmentName, findTimelineAt } from '../../lib/postgres/wal/timeline-history.ts';
@@ -28,26 +29,51 @@ import { readLocalWal } from '../../lib/postgres/wal/local-wal.ts';
 /** Thrown if the transfer of WAL from the primary has failed. The primary runs, and another attempt may succeed. */
 class WalNotReceived extends OperationalError {}
 
-const calculateRemainingMs = ({ deadline }: PrimaryConnectionContext): number =>
-  Math.max(500, deadline - monotonicMs());
+/** A stopped server, and the way to its primary. A site of a pair has these too. */
+export type ComparedServers = Readonly<{
+  pgctl: string;
+  data: string;
+  user: User;
+  exec: Exec;
+  restartsOnPromote: boolean;
+  leftMs: () => number;
+  readControl: () => Promise<ControlData>;
+  withPrimary: <T>(ask: (primary: ServiceClient) => Promise<T>) => Promise<T>;
+  queryHistory: (primary: ServiceClient) => Promise<PrimaryHistoryAnswer>;
+}>;
+
+export function describeComparedServers(context: PrimaryConnectionContext): ComparedServers {
+  const { pgctl, pgdata: data, restart_on_promote: restartsOnPromote } = context.call.parameters;
+  return {
+    pgctl,
+    data,
+    restartsOnPromote,
+    user: context.user,
+    exec: context.exec,
+    leftMs: () => Math.max(500, context.deadline - monotonicMs()),
+    readControl: () => readControlData(context),
+    withPrimary: (ask) => withPrimaryClient(context, ask),
+    queryHistory: (primary) => queryPrimaryHistory(context, primary),
+  };
+}
 
 /**
  * Compares this node's timelines and WAL with the primary's, and returns the result. The verdict is `unknown` if the local files or the
  * primary's answers cannot be read.
  */
-export async function gatherDivergenceEvidence(context: PrimaryConnectionContext): Promise<DivergenceEvidence> {
+export async function gatherDivergenceEvidence(servers: ComparedServers): Promise<DivergenceEvidence> {
   try {
-    const { lineage, written, control } = await readLocalHistory(context);
-    return await withPrimaryClient(context, async (primary) => {
-      const other = await queryPrimaryHistory(context, primary);
+    const { lineage, written, control } = await readLocalHistory(servers);
+    return await servers.withPrimary(async (primary) => {
+      const other = await servers.queryHistory(primary);
       const histories = { local: lineage, other };
       const range = findRangeToCompare(histories, { written, segmentBytes: control.segmentBytes });
-      const comparison = range === undefined ? skippedComparison : await compareWal(context, primary, range);
-      const evidence = judgeDivergence(histories, comparison.bytes, context.call.parameters.restart_on_promote);
+      const comparison = range === undefined ? skippedComparison : await compareWal(servers, primary, range);
+      const evidence = judgeDivergence(histories, comparison.bytes, servers.restartsOnPromote);
       if (evidence.verdict === 'same history')
         return {
           ...evidence,
-          walGone: comparison.gone ?? (await findMissingNextSegment(context, primary, { other, written, control })),
+          walGone: comparison.gone ?? (await findMissingNextSegment(servers, primary, { other, written, control })),
         };
       return evidence.verdict === 'diverged'
         ? { ...evidence, rewindable: evidence.rewindable && control.rewindable, crashed: control.state !== 'shut down' }
@@ -56,14 +82,14 @@ export async function gatherDivergenceEvidence(context: PrimaryConnectionContext
   } catch (error) {
     if (!(error instanceof OperationalError)) throw error;
     if (error instanceof WalNotReceived) return { verdict: 'unknown', because: error.message, passing: true };
-    return { verdict: 'unknown', because: error.message, sameSystem: await hasSameSystemIdentifier(context) };
+    return { verdict: 'unknown', because: error.message, sameSystem: await hasSameSystemIdentifier(servers) };
   }
 }
 
 /** The only evidence for partly rewound data, which cannot be compared; undefined if a server answers at the primary's address. */
-export async function findSilentPrimary(context: PrimaryConnectionContext): Promise<DivergenceEvidence | undefined> {
+export async function findSilentPrimary(servers: ComparedServers): Promise<DivergenceEvidence | undefined> {
   try {
-    const other = await withPrimaryClient(context, (primary) => queryPrimaryHistory(context, primary));
+    const other = await servers.withPrimary(servers.queryHistory);
     return 'silent' in other ? { verdict: 'no primary', because: other.silent } : undefined;
   } catch (error) {
     if (error instanceof OperationalError) return { verdict: 'unknown', because: error.message };
@@ -75,10 +101,10 @@ export async function findSilentPrimary(context: PrimaryConnectionContext): Prom
  * Returns true if this node and the primary have the same system identifier. This comparison still works if the local WAL is damaged or
  * missing.
  */
-async function hasSameSystemIdentifier(context: PrimaryConnectionContext): Promise<boolean> {
+async function hasSameSystemIdentifier(servers: ComparedServers): Promise<boolean> {
   try {
-    const control = await readControlData(context);
-    const other = await withPrimaryClient(context, (primary) => queryPrimaryHistory(context, primary));
+    const control = await servers.readControl();
+    const other = await servers.withPrimary(servers.queryHistory);
     return 'answers' in other && !other.inRecovery && other.answers.systemId === control.systemId;
   } catch (error) {
     if (error instanceof OperationalError) return false;
@@ -87,14 +113,9 @@ async function hasSameSystemIdentifier(context: PrimaryConnectionContext): Promi
 }
 
 /** Returns the timeline history and the end of WAL of this node, whose server is stopped. */
-export async function readLocalHistory(context: PrimaryConnectionContext) {
-  const { pgctl, pgdata: data } = context.call.parameters;
-  const { user, exec } = context;
-  const control = await readControlData(context);
-  const { lineage, written } = await readLocalWal(
-    { pgctl, data, user, exec, leftMs: () => calculateRemainingMs(context) },
-    control,
-  );
+export async function readLocalHistory(servers: ComparedServers) {
+  const control = await servers.readControl();
+  const { lineage, written } = await readLocalWal(servers, control);
   return { lineage: removeEmptyTimelines(lineage), written, control };
 }
 
@@ -107,14 +128,14 @@ const skippedComparison: WalComparison = { bytes: 'not there' };
  * the whole range.
  */
 async function compareWal(
-  context: PrimaryConnectionContext,
+  servers: ComparedServers,
   primary: ServiceClient,
   { file, begin, from, to }: WalRange,
 ): Promise<WalComparison> {
-  const own = join(context.call.parameters.pgdata, 'pg_wal', file);
-  const received = await receiveSegment(context, primary, { file, begin, to });
+  const own = join(servers.data, 'pg_wal', file);
+  const received = await receiveSegment(servers, primary, { file, begin, to });
   const range = { from: Number(from - begin), to: Number(to - begin) };
-  const { theirs, ours, hasMore } = asServiceUser(context.user, () => ({
+  const { theirs, ours, hasMore } = asServiceUser(servers.user, () => ({
     theirs:
       readByteRange(join(primary.folder, file), range) ?? readByteRange(join(primary.folder, `${file}.partial`), range),
     ours: readByteRange(own, range),
@@ -145,23 +166,23 @@ export function compareReceivedBytes(
 
 /** Fetches one segment of the primary's WAL with pg_receivewal, up to the LSN `to`. The primary's WAL must reach that LSN. */
 async function receiveSegment(
-  context: PrimaryConnectionContext,
+  servers: ComparedServers,
   primary: ServiceClient,
   { file, begin, to }: Pick<WalRange, 'file' | 'begin' | 'to'>,
 ): Promise<Result> {
   const part = join(primary.folder, `${file}.partial`);
-  asServiceUser(context.user, () => replaceFile(part, '', { ...context.user, mode: 0o600 }));
-  const argv = receiveWalArgv(context.call.parameters.pgctl, 'replication', { into: primary.folder, to });
+  asServiceUser(servers.user, () => replaceFile(part, '', { ...servers.user, mode: 0o600 }));
+  const argv = receiveWalArgv(servers.pgctl, 'replication', { into: primary.folder, to });
   // The time limit is long enough for a transfer at 1 MB/s. A segment can be as large as 1 GB.
   const receiveMs = 10_000 + Number(to - begin) / 1000;
-  return primary.run(argv, { timeoutMs: Math.min(receiveMs, calculateRemainingMs(context) / 2) });
+  return primary.run(argv, { timeoutMs: Math.min(receiveMs, servers.leftMs() / 2) });
 }
 
 type NextSegmentFacts = { readonly other: PrimaryHistoryAnswer; readonly written: Lsn; readonly control: ControlData };
 
 /** Returns an error message if this node's WAL ends at a segment boundary and the primary has removed the next segment. */
 async function findMissingNextSegment(
-  context: PrimaryConnectionContext,
+  servers: ComparedServers,
   primary: ServiceClient,
   { other, written, control }: NextSegmentFacts,
 ): Promise<string | undefined> {
@@ -169,7 +190,7 @@ async function findMissingNextSegment(
   if (!('answers' in other) || other.answers.end <= written || written % BigInt(segmentBytes) !== 0n) return undefined;
   const timeline = findTimelineAt(other.answers, written);
   const file = buildSegmentName(timeline, written, segmentBytes);
-  const { stderr } = await receiveSegment(context, primary, { file, begin: written, to: written + 1n });
+  const { stderr } = await receiveSegment(servers, primary, { file, begin: written, to: written + 1n });
   return describeMissingSegment(stderr);
 }
 
@@ -177,13 +198,13 @@ async function findMissingNextSegment(
  * Returns an error message if the primary has removed the WAL at the LSN `at`, from which a rewound server would replay. Returns undefined
  * if the primary has that WAL or does not answer.
  */
-export async function findMissingSegmentAt(context: PrimaryConnectionContext, at: Lsn): Promise<string | undefined> {
-  const { segmentBytes } = await readControlData(context);
-  return withPrimaryClient(context, async (primary) => {
-    const other = await queryPrimaryHistory(context, primary);
+export async function findMissingSegmentAt(servers: ComparedServers, at: Lsn): Promise<string | undefined> {
+  const { segmentBytes } = await servers.readControl();
+  return servers.withPrimary(async (primary) => {
+    const other = await servers.queryHistory(primary);
     if (!('answers' in other)) return undefined;
     const file = buildSegmentName(findTimelineAt(other.answers, at + 1n), at, segmentBytes);
     const begin = at - (at % BigInt(segmentBytes));
-    return describeMissingSegment((await receiveSegment(context, primary, { file, begin, to: at + 1n })).stderr);
+    return describeMissingSegment((await receiveSegment(servers, primary, { file, begin, to: at + 1n })).stderr);
   });
 }

@@ -15,7 +15,7 @@ import { UnreadableSettings } from '../../lib/postgres/settings/config-files.ts'
 import { parseLsn, type Lsn } from '../../lib/postgres/wal/lsn.ts';
 import { listUnarchivedWal } from '../../lib/postgres/wal/unarchived.ts';
 import { readControlData } from './control-file.ts';
-import { findSilentPrimary, gatherDivergenceEvidence } from './divergence.ts';
+import { describeComparedServers, findSilentPrimary, gatherDivergenceEvidence } from './divergence.ts';
 import { readFailedBackup } from '../records/failed-base-backup.ts';
 import { readRejoinJobState } from '../records/rejoin-job.ts';
 import { timeLeftMs, type ActionContext } from '../context.ts';
@@ -73,7 +73,10 @@ function readDataFacts(pgdata: string, alive: boolean): Pick<Snapshot, 'copy' | 
  */
 export async function addRejoinFacts(context: ActionContext, seen: Snapshot): Promise<Snapshot> {
   return needsStandbyDivergenceCheck(context.action, seen, context.call)
-    ? addBaseBackupFacts({ ...seen, evidence: await gatherDivergenceEvidence(context) }, context)
+    ? addBaseBackupFacts(
+        { ...seen, evidence: await gatherDivergenceEvidence(describeComparedServers(context)) },
+        context,
+      )
     : addStartFacts(context, seen);
 }
 
@@ -94,8 +97,8 @@ export async function addStartFacts(context: ActionContext, seen: Snapshot): Pro
 
 async function gatherStartEvidence(context: ActionContext, seen: Snapshot): Promise<Snapshot['evidence']> {
   if (needsDivergenceEvidence(context.action, seen, context.call))
-    return gatherDivergenceEvidence(limitComparison(context, seen));
-  return seen.rewinding === undefined ? undefined : findSilentPrimary(context);
+    return gatherDivergenceEvidence(describeComparedServers(limitComparison(context, seen)));
+  return seen.rewinding === undefined ? undefined : findSilentPrimary(describeComparedServers(context));
 }
 
 /**

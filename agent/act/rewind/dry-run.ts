@@ -23,7 +23,7 @@ import { expandRestoreCommand } from '../../../lib/postgres/wal/restore-command.
 import { shiftSegmentName } from '../../../lib/postgres/wal/wal-files.ts';
 import { timeLeftMs, type ActionContext } from '../../context.ts';
 import { readControlData } from '../../look/control-file.ts';
-import { findMissingSegmentAt } from '../../look/divergence.ts';
+import { describeComparedServers, findMissingSegmentAt } from '../../look/divergence.ts';
 import { killLeftoverPrograms, withPrimaryClient } from '../../look/primary-connection.ts';
 import { buildDataReplacement, querySourceSize, runRejoinProgram } from '../../look/rejoin-facts.ts';
 import { findUnwritableFileError } from '../node-files.ts';
@@ -144,7 +144,9 @@ async function fetchSegment(name: string, segmentBytes: number, context: ActionC
  * because the WAL archive may have that WAL.
  */
 async function findWalMissingForRewind(fork: Lsn, context: ActionContext): Promise<string | undefined> {
-  return context.call.parameters.restore_command === '' ? findMissingSegmentAt(context, fork) : undefined;
+  return context.call.parameters.restore_command === ''
+    ? findMissingSegmentAt(describeComparedServers(context), fork)
+    : undefined;
 }
 
 /** Returns why this node cannot hold the primary's tablespaces, or what the primary has gained; undefined if it can. */

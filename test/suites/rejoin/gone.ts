@@ -1,7 +1,7 @@
 // Whether the primary still has the WAL that a standby would ask for first: our word against what the standby then does.
 import { chownSync, mkdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
-import { gatherDivergenceEvidence } from '../../../agent/look/divergence.ts';
+import { describeComparedServers, gatherDivergenceEvidence } from '../../../agent/look/divergence.ts';
 import type { Rig } from '../../harness/agent/side.ts';
 import {
   copied,
@@ -61,7 +61,7 @@ async function problemsOf(rig: Rig, root: string, one: Situation): Promise<strin
       await sql(primary, 'select pg_switch_wal()');
     }
     await sql(primary, 'checkpoint');
-    const evidence = await gatherDivergenceEvidence(whereOf(standby, primary));
+    const evidence = await gatherDivergenceEvidence(describeComparedServers(whereOf(standby, primary)));
     const says = evidence.verdict === 'same history' ? evidence.walGone !== undefined : undefined;
     return says === one.removed ? [] : [JSON.stringify(evidence)];
   } finally {

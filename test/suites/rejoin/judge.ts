@@ -2,7 +2,7 @@
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { readAgentCall, readParameters } from '../../../agent/invocation.ts';
-import { gatherDivergenceEvidence, readLocalHistory } from '../../../agent/look/divergence.ts';
+import { describeComparedServers, gatherDivergenceEvidence, readLocalHistory } from '../../../agent/look/divergence.ts';
 import type { PrimaryConnectionContext } from '../../../agent/look/primary-connection.ts';
 import type { DivergenceEvidence } from '../../../agent/rules/rejoin/divergence.ts';
 import { monotonicMs } from '../../../lib/host/clock.ts';
@@ -73,8 +73,8 @@ export async function judge(local: Instance, primary: Instance): Promise<Judged>
   // pg_rewind 15 goes by the control file, which has the new timeline after the checkpoint.
   await sql(primary, 'checkpoint');
   const where = whereOf(local, primary);
-  const evidence = await gatherDivergenceEvidence(where);
-  const found = await readLocalHistory(where).catch(() => undefined);
+  const evidence = await gatherDivergenceEvidence(describeComparedServers(where));
+  const found = await readLocalHistory(describeComparedServers(where)).catch(() => undefined);
   const others = await askOthers(local, primary);
   const [row] = await sql<{ t: number }>(primary, 'select timeline_id as t from pg_control_checkpoint()');
   const problems: string[] = [];
