@@ -2,8 +2,9 @@
 // watcher itself reads the data disk, and may hang with it.
 import { cleanLine } from '../../lib/host/foreign-text.ts';
 import type { Argv, Exec } from '../../lib/host/processes/exec.ts';
+import { storageStates } from '../../lib/host/storage/storage-condition.ts';
 import { publishPrivatelyArgv, readPrivateAttribute } from '../../lib/pacemaker/private-attributes.ts';
-import { storageStates, type StorageReport, type StorageReports } from '../judge/cluster/storage-rules.ts';
+import type { StorageReport, StorageReports } from '../judge/cluster/storage-rules.ts';
 
 const name = 'cfha-storage';
 

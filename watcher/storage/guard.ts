@@ -18,7 +18,7 @@ import { createClusterMemory, holdClusterLog } from '../cluster-memory.ts';
 import { createProcessContext, createRegionReader, type WatcherContext } from '../region.ts';
 import { createFencer, createReportFollower } from './fencing.ts';
 import { measureMissingWal, readOwnFile } from './logins.ts';
-import { watchOwnStorage, type OwnStorage } from './own-storage.ts';
+import { watchOwnStorage, type OwnStorage } from '../../lib/host/storage/own-storage.ts';
 import { followPrimaryWal } from './primary-wal.ts';
 import { findPrimaryStall } from '../../status/judge/cluster/storage.ts';
 import { formatReport, publishReportArgv, readStorageReports } from '../../status/collect/storage-reports.ts';

@@ -2,11 +2,11 @@
 // session reads two positions from the primary's memory. Silence proves nothing here: only a primary that answers can count as stalled.
 import { setTimeout as sleep } from 'node:timers/promises';
 import { monotonicMs } from '../../lib/host/clock.ts';
+import { noticeSeconds } from '../../lib/host/storage/storage-condition.ts';
 import { describeSessionFailure } from '../../lib/postgres/client/failure.ts';
 import { openSession, type ConnectionTarget, type Session } from '../../lib/postgres/client/session.ts';
 import { testWriteSql } from '../../lib/postgres/server/health-state.ts';
 import type { WatcherContext } from '../region.ts';
-import { noticeSeconds } from '../../status/judge/cluster/storage-rules.ts';
 
 const pollMs = 2000;
 

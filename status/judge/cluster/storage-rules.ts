@@ -1,4 +1,5 @@
 // Decides when a node whose storage hangs is fenced, and when a hang must not fail a monitor. docs/concepts/storage.md. Pure.
+import { noticeSeconds, type StorageCondition } from '../../../lib/host/storage/storage-condition.ts';
 import { getOwn } from '../../../lib/own-property.ts';
 import {
   findNode,
@@ -14,20 +15,6 @@ import { lagLimits } from '../../../lib/postgres/lag-limits.ts';
 import { isSynchronousStatus, preventsPromotion } from '../../../meta/attributes.ts';
 import { isReader } from '../../../lib/pacemaker/node-roles.ts';
 
-/**
- * `slow`: the test write waits, but other writes complete. `stalled`: no write completes. `failed`: the test write has returned an error.
- * `idle`: no server runs, so nothing is tested.
- */
-export const storageStates = ['works', 'slow', 'stalled', 'failed', 'idle'] as const;
-
-export type StorageCondition = {
-  readonly state: (typeof storageStates)[number];
-  /** How long the storage has been slow or stalled; otherwise 0. */
-  readonly seconds: number;
-  /** The directory that waits, with the error if there is one. */
-  readonly detail: string;
-};
-
 export type StorageReport = StorageCondition & {
   /** After which time this node fences a stalled primary; 0 if it never does. */
   readonly limitSeconds: number;
@@ -40,9 +27,6 @@ export type StorageReport = StorageCondition & {
 export type StorageReports = Readonly<Record<string, StorageReport>>;
 
 export type StorageFacts = { readonly view: View; readonly reports: StorageReports };
-
-/** A write that waits for this time is reported. */
-export const noticeSeconds = 4;
 
 /** After a stall of this length, the monitor no longer waits for the agent. */
 const holdSeconds = 10;

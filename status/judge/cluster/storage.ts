@@ -1,4 +1,5 @@
 // What `cfha status` says about storage that hangs. Pure.
+import type { StorageCondition } from '../../../lib/host/storage/storage-condition.ts';
 import {
   findPrimaryNode,
   isPrimary,
@@ -11,13 +12,7 @@ import { adviseWait } from '../advice/wait.ts';
 import type { StatusFacts } from '../../facts/facts.ts';
 import { act, actIfLasting, type Problem, type Remedy } from '../finding.ts';
 import { adviseRepair } from '../servers/storage.ts';
-import {
-  findReasonNotToReplace,
-  findReport,
-  listSuccessors,
-  type StorageCondition,
-  type StorageFacts,
-} from './storage-rules.ts';
+import { findReasonNotToReplace, findReport, listSuccessors, type StorageFacts } from './storage-rules.ts';
 
 /** What a fencing may take beyond the limit. */
 const fencingSeconds = 30;

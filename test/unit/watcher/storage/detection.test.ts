@@ -2,7 +2,7 @@ import { afterEach, beforeEach, describe, expect, it } from '@jest/globals';
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { findNfsWrittenBytes, formatDeviceNumbers } from '../../../../lib/host/storage/write-counter.ts';
-import { watchOwnStorage } from '../../../../watcher/storage/own-storage.ts';
+import { watchOwnStorage } from '../../../../lib/host/storage/own-storage.ts';
 import { createStallTimer, doesCommitWait } from '../../../../watcher/storage/primary-wal.ts';
 
 describe('the test of a node’s storage', () => {

@@ -1,10 +1,10 @@
 // Tests the storage of this node's server again and again: the data directory, pg_wal and each tablespace.
 import { access, readdir } from 'node:fs/promises';
-import { monotonicMs } from '../../lib/host/clock.ts';
-import { flushDirectory } from '../../lib/host/storage/directory-flush.ts';
-import type { WriteCounter } from '../../lib/host/storage/write-counter.ts';
-import { ignoreMissing } from '../../lib/host/system-error.ts';
-import { noticeSeconds, type StorageCondition } from '../../status/judge/cluster/storage-rules.ts';
+import { monotonicMs } from '../clock.ts';
+import { flushDirectory } from './directory-flush.ts';
+import { noticeSeconds, type StorageCondition } from './storage-condition.ts';
+import type { WriteCounter } from './write-counter.ts';
+import { ignoreMissing } from '../system-error.ts';
 
 export type OwnStorage = {
   /** Tests each directory once. Returns only when the storage has answered, so a hang costs one thread. */
