@@ -9,6 +9,7 @@ import {
   aPromotedNode,
   aStandby,
   aStandbyNode,
+  hungStorage,
   refusing,
   silent,
 } from '../test/unit/sites/pretend-sites.ts';
@@ -58,6 +59,16 @@ const scenariosWithWitnesses: readonly Scenario[] = [
     createEvent('the server answers', { server: 'primary' }),
   ],
   [{ ...aStandby, loss: { ...aStandby.loss, ms: 600_000 } }, otherLostEvent, otherBackEvent],
+  [
+    aStandby,
+    createEvent('the other primary stays without a lease', { staysOtherShut: true, reports: expiredLeaseReports }),
+  ],
+  [aPrimary, createEvent('the storage hangs', { storage: hungStorage })],
+  [aStandby, createEvent('no answer, and the storage hangs', { ...otherLostEvent.changes, storage: hungStorage })],
+  [
+    { ...aStandby, isPaused: true },
+    { ...otherLostEvent, label: 'no answer, during a pause' },
+  ],
   [aStandby, createEvent('both servers are standbys', { other: aPrimary.other })],
 ];
 const scenariosWithoutWitnesses: readonly Scenario[] = [

@@ -13,6 +13,8 @@ export const voterFile = `${stateFolder}/global-keeper.json`;
  * base backup must replace them.
  */
 export const rewindMarkFile = `${stateFolder}/global-rewinding`;
+/** This file exists from the start of a rejoin until the server streams, or is the primary. */
+export const rejoinMarkFile = `${stateFolder}/global-rejoining`;
 /** The lock file of a site. A program takes this lock before changing the site, so that only one program changes the site at a time. */
 export const lockFile = '/run/cfha-global/lock';
 /**
@@ -24,6 +26,9 @@ export const wakeFile = '/run/cfha-global/wake';
 export const evidenceFile = '/run/cfha-global/evidence.json';
 /** What the last promotion on this host may have lost. */
 export const promotionFile = `${stateFolder}/global-promotion.json`;
+/** While this file exists, this site neither takes over nor starts, rejoins or gives up its server. */
+export const pauseFile = `${stateFolder}/global-pause.json`;
+
 export const logFolder = '/var/log';
 
 /**

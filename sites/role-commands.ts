@@ -4,6 +4,7 @@ import type { TransactionOptions } from '../lib/postgres/transactions/long.ts';
 import { parseBackupDescription, receiveBackup, prepareBackupFolder } from './commands/failback-folder.ts';
 import { OperationalError } from '../lib/host/processes/exec.ts';
 import { getStandardInput } from '../lib/host/files/open-file.ts';
+import { isAutomaticRejoinRunning, rejoinUnitName } from './repair/repairs.ts';
 import { wakeWatch } from './site/saved-state.ts';
 import { failOverToSite, planFailover, type FailoverRequest } from './commands/failover.ts';
 import { rejoinSite, planSiteRejoin } from './commands/rejoin.ts';
@@ -33,13 +34,14 @@ const logName = 'cfha-global';
 /** Changes a site and returns an exit code: 0 done or nothing to do, 1 failed, 2 refused. */
 type SiteWork = (site: Site) => Promise<number>;
 
-/**
- * Wraps `work` so that it runs with the site's lock. `cfha sites watch` needs the same lock to renew the lease, this site's time-limited
- * right to accept clients. So if the lease expires during `work`, PostgreSQL's port closes to clients.
- */
-function wrapWithSiteLock(name: string, work: SiteWork): SiteWork {
+/** Wraps `work` so that it runs with the site's lock. The watch neither takes over nor repairs meanwhile. */
+export function wrapWithSiteLock(name: string, work: SiteWork): SiteWork {
   return async (site) => {
-    const lock = await waitForSiteLock(`cfha sites ${name}`);
+    let lock = await waitForSiteLock(`cfha sites ${name}`);
+    while ('holder' in lock && name === 'rejoin' && (await isAutomaticRejoinRunning(site))) {
+      site.log(['INFO', `Waiting for the automatic rejoin: journalctl -u ${rejoinUnitName}`]);
+      lock = await waitForSiteLock(`cfha sites ${name}`);
+    }
     if ('holder' in lock) {
       site.log([
         'ERROR',
@@ -54,7 +56,7 @@ function wrapWithSiteLock(name: string, work: SiteWork): SiteWork {
 /** `work` checks the refusals of `plan` again, with the site's lock. */
 type RoleChange = Readonly<{ plan: (site: Site) => Promise<Plan & { readonly identity?: unknown }>; work: SiteWork }>;
 
-/** The plan and the question take no lock, because a primary cannot renew its lease while a command holds the lock. */
+/** The plan and the question take no lock, so that a takeover stays possible. */
 function changeRole({ plan, work }: RoleChange, options: SiteChangeOptions, terminal: SiteTerminal): Promise<number> {
   const propose = async (site: Site): Promise<Proposal> => {
     const planned = await plan(site);
@@ -71,7 +73,7 @@ export function rejoinCommand(
   options: SiteChangeOptions & { clone: boolean },
   terminal: SiteTerminal,
 ): Promise<number> {
-  const work = wrapWithSiteLock('rejoin', (site) => rejoinSite(site, options.clone));
+  const work = wrapWithSiteLock('rejoin', (site) => rejoinSite(site, options));
   return changeRole({ plan: (site) => planSiteRejoin(site, options.clone), work }, options, terminal);
 }
 
@@ -89,8 +91,7 @@ export function switchoverCommand(
   terminal: SiteTerminal,
 ): Promise<number> {
   const notice = 'The switchover continues: an interruption now would leave no site as the primary.';
-  // This site releases its lock before the other site rejoins. The rejoin may need a base backup, and meanwhile `cfha sites watch` needs
-  // the lock here to keep the port open to clients.
+  // This site releases its lock before the other site rejoins. That rejoin may need a base backup.
   const work: SiteWork = async (site) =>
     (await awaitOtherSiteTransactions(site, options)) ||
     (await terminal.runUninterrupted(notice, () => wrapWithSiteLock('switchover', switchOverToSite)(site))) ||

@@ -1,6 +1,7 @@
 // The systemd services on the hosts of a pair. `cfha sites watch` monitors both sites and fails over. The voter votes on which site may
 // accept clients. A third service creates the gate, and the guard keeps the barrier.
 import { runReportingErrors } from '../lib/host/terminal.ts';
+import { rejoinSiteIfDue } from './commands/rejoin.ts';
 import { restoreGate } from './gate/gate.ts';
 import { readVoterRecord, serveVoterWhenAddressExists, type VoterOptions } from './lease/voter-service.ts';
 import { openFirewallPort } from './gate/host-firewall.ts';
@@ -8,11 +9,13 @@ import { listNodeAddresses } from './config/site-hosts.ts';
 import { findOwnVoterAddress, type Site } from './config/site.ts';
 import { createFileLog } from './log.ts';
 import { findScriptName, voterFile } from './paths.ts';
+import { superviseStorageTest, testSiteStorage } from './repair/storage.ts';
+import { wrapWithSiteLock } from './role-commands.ts';
 import { watchSite } from './site/watch.ts';
 import { runAtSite, readPairHost, printRefusal, type ConfigOption, type CommandTerminal } from './site-command.ts';
 import { guardSite } from './gate/guard.ts';
 
-/** Runs the command of one systemd unit of the pair. `name`: `watch`, `guard` or `keeper` (the voter). Any other name creates the gate. */
+/** Runs one service of the pair. `name`: the word of its command; `keeper` is the voter. */
 export async function serviceCommand(name: string, options: ConfigOption, terminal: CommandTerminal): Promise<number> {
   return name === 'keeper'
     ? runReportingErrors(terminal, () => serveOwnVoter(options, terminal))
@@ -20,7 +23,12 @@ export async function serviceCommand(name: string, options: ConfigOption, termin
 }
 
 async function runSiteService(name: string, site: Site, terminal: CommandTerminal): Promise<number> {
-  if (name === 'watch') return watchSite(site, terminal.stopping, createFileLog(findScriptName('check-promote')));
+  if (name === 'watch') {
+    superviseStorageTest(site);
+    return watchSite(site, terminal.stopping, createFileLog(findScriptName('check-promote')));
+  }
+  if (name === 'storage') return testSiteStorage(site, terminal.stopping);
+  if (name === 'auto-rejoin') return wrapWithSiteLock(name, rejoinSiteIfDue)(site);
   if (name === 'guard') return guardSite(site, terminal.stopping);
   await prepareGate(site);
   return 0;

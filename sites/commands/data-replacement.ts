@@ -6,6 +6,7 @@ import { exists } from '../../lib/host/files/disk.ts';
 import { asServiceUser } from '../../lib/host/files/as-owner.ts';
 import { buildDataPaths } from '../../lib/postgres/data/data-directory.ts';
 import { prepareArchiveOfStandby } from '../archive/commands.ts';
+import { planEpochAcquisition } from '../rules/steps/shared.ts';
 import { waitUntil } from '../site/programs.ts';
 import { waitForRecovery } from '../site/recovery.ts';
 import { takeStep, takeSteps } from '../site/steps.ts';
@@ -17,7 +18,7 @@ import { lookAtLockedSite, lookAtOtherServer, lookAtOwnServer } from '../site/si
 import type { Facts } from '../rules/facts.ts';
 import { findSituation } from '../rules/classification.ts';
 import { isStreamingFrom } from '../rules/streaming.ts';
-import { planEpochAcquisition, decideSiteSteps } from '../rules/situations.ts';
+import { decideSiteSteps } from '../rules/situations.ts';
 import { calculateNextEpoch } from '../lease/majority.ts';
 import type { Site } from '../config/site.ts';
 import { noLoss } from '../rules/loss/bound.ts';
@@ -60,7 +61,7 @@ export async function confirmStreamingAndRemoveOldData(site: Site): Promise<0 | 
   const kept = asServiceUser(site.user, () => exists(old)) ? `; the old data are in ${old}` : '';
   site.log([
     'ERROR',
-    `The database does not stream from the other site: ${cause}${kept}. If the primary has removed the WAL that this site needs, run cfha sites rejoin --clone`,
+    `The database does not stream from the other site: ${cause}${kept}. If these data cannot follow the primary, run cfha sites rejoin --clone`,
   ]);
   return 1;
 }
@@ -103,10 +104,8 @@ export async function runPrimaryInitialize(site: Site, facts: Facts, backup: Fai
   await unpackBackup(site, backup);
   // PostgreSQL stops before the voters make this site the primary. Otherwise `cfha sites watch` could open the port, and clients would
   // reach the old data.
-  if (facts.server !== 'stopped') {
-    site.log(['INFO', 'Stopping database']);
-    await takeStep({ do: 'stop server' }, site);
-  }
+  if (facts.server !== 'stopped') site.log(['INFO', 'Stopping database']);
+  await takeStep({ do: 'stop server' }, site);
   if (!(await acquireNextEpoch(site, facts))) {
     site.log([
       'ERROR',

@@ -7,6 +7,9 @@ import { isOwnAddress } from '../../lib/host/network/own-addresses.ts';
 import { createLogFile } from '../../lib/host/files/open-file.ts';
 import { installUnits, testFiles } from '../../lib/host/system-files/installation.ts';
 import { findOwnArchiveProblem } from '../archive/commands.ts';
+import { isGuardWorking, restartGuard } from '../gate/guard-unit.ts';
+import { isOwnGateOpen } from '../gate/own-gate.ts';
+import { permitExtensions } from '../gate/permit.ts';
 import { writeInitialVoterRecord } from '../lease/voter-service.ts';
 import { parseWitnessAddress } from '../lease/voter-keys.ts';
 import { openFirewallPort } from '../gate/host-firewall.ts';
@@ -15,6 +18,8 @@ import { setSelinuxType } from '../../lib/postgres/selinux.ts';
 import { voterFile, logFolder, findScriptName, jobsByScriptName, stateFolder } from '../paths.ts';
 import { readPassfilePrivacy } from '../config/passfile.ts';
 import { findOldScriptProblems, findUnfinishedMigration } from '../migration/reference-files.ts';
+import { waitUntil } from '../site/programs.ts';
+import { readState } from '../site/saved-state.ts';
 import { removeHostFiles } from './removal.ts';
 import { calculateLeaseMs } from '../lease/majority.ts';
 import {
@@ -30,7 +35,6 @@ import type { RegionSite } from '../region/cluster.ts';
 import { isRegion } from '../config/site-hosts.ts';
 import { findServiceUser, type PairHost } from '../config/site.ts';
 import { readCaCertificate } from '../config/tls.ts';
-import { ensureGuard } from '../gate/guard-unit.ts';
 
 export type InstallOptions = PairHost & {
   readonly cfha: string;
@@ -135,14 +139,24 @@ async function writeHostFiles(options: InstallOptions, wanted: HostFileOptions):
     linkJobScripts(cfha);
     await prepareArchiving(options);
   }
-  await installHostFiles(files, exec);
-  await startGuard(options);
+  await withNewGuard(options, () => installHostFiles(files, exec));
   return changed;
 }
 
-async function startGuard({ site, ...options }: InstallOptions): Promise<void> {
-  if (site !== undefined)
-    await ensureGuard({ ...options, site, user: await findServiceUser(options.spec, options.exec) });
+/** A host that accepts clients gets its new guard first, which extends the lease while the watch restarts. */
+async function withNewGuard(
+  { site: name, ...options }: InstallOptions,
+  restartServices: () => Promise<void>,
+): Promise<void> {
+  if (name === undefined) return restartServices();
+  const site = { ...options, site: name, user: await findServiceUser(options.spec, options.exec) };
+  if (!isOwnGateOpen()) return restartServices().then(() => restartGuard(site));
+  await restartGuard(site);
+  if (!(await waitUntil(() => Promise.resolve(isGuardWorking()), 20)))
+    options.out('The guard does not work, so clients may be disconnected now: see journalctl -u cfha-global-guard\n');
+  // The watch of an earlier release gives no permit.
+  permitExtensions(readState().epoch);
+  await restartServices();
 }
 
 function describePairWithoutWitnesses({ failover }: InstallOptions['spec']): string {

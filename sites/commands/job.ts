@@ -1,7 +1,6 @@
 // Runs a job: takes the site's lock, decides, takes the steps, and returns the exit code. A job is a subcommand that replaces one of Red
 // Hat's `pgsql-*` failover scripts, such as `cfha sites check-start`.
-import { monotonicMs } from '../../lib/host/clock.ts';
-import { takeFileLock, type LockResult } from '../../lib/host/files/file-lock.ts';
+import { waitForFileLock, type LockResult } from '../../lib/host/files/file-lock.ts';
 import { takeSteps } from '../site/steps.ts';
 import { createJobLog, type LogSink } from '../log.ts';
 import { lookAtLockedSite, lookAtSite } from '../site/site-facts.ts';
@@ -29,6 +28,8 @@ import { getBackupPath, readBackupDescription } from './failback-folder.ts';
 /** How long a job waits for the site's lock, in ms. */
 const lockWaitMs = 15_000;
 
+export const waitForSiteLock = (command: string): Promise<LockResult> => waitForFileLock(lockFile, command, lockWaitMs);
+
 type JobOptions = ChangeOptions & { readonly job: Exclude<Job, 'archive-wal'> };
 
 /** A job asks no question, so the plan is made once, with the lock. A job has a log of its own, and writes no journal line. */
@@ -54,18 +55,6 @@ export async function runJob(found: PairHost, options: JobOptions, { out, err }:
     `${findScriptName(job)}: ${lock.holder} is running on this site, exiting; run this job again when that program has finished`,
   ]);
   return 1;
-}
-
-/**
- * Takes the site's lock for a command, and waits up to `ms` milliseconds for the lock. After a timeout, returns the name of the program
- * that holds the lock.
- */
-export async function waitForSiteLock(command: string, ms = lockWaitMs): Promise<LockResult> {
-  for (const end = monotonicMs() + ms; ;) {
-    const lock = await takeFileLock(lockFile, command);
-    if (!('holder' in lock) || monotonicMs() > end) return lock;
-    await new Promise((resolve) => setTimeout(resolve, 100));
-  }
 }
 
 /** `transfer` moves the data after the steps, unless the decision has none. */

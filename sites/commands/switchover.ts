@@ -15,6 +15,7 @@ import {
 import { askForValue, type AskPrimary } from '../../lib/postgres/transactions/open.ts';
 import { formatLsn, parseLsn, type Lsn } from '../../lib/postgres/wal/lsn.ts';
 import { query } from '../../lib/postgres/client/session.ts';
+import { planEpochAcquisition } from '../rules/steps/shared.ts';
 import { takeStep, takeSteps } from '../site/steps.ts';
 import {
   buildHostTarget,
@@ -28,8 +29,7 @@ import { buildLocalConnectionTarget, readLivePidFile } from '../site/local-serve
 import { waitUntil } from '../site/programs.ts';
 import { calculateLagBytes } from '../rules/pair-status.ts';
 import { findGateOpeningObstacle, findSwitchoverObstacle } from '../rules/role-change.ts';
-import type { Facts, PossibleLoss, Step } from '../rules/facts.ts';
-import { planEpochAcquisition } from '../rules/situations.ts';
+import { planClientCutOff, type Facts, type PossibleLoss, type Step } from '../rules/facts.ts';
 import { calculateNextEpoch } from '../lease/majority.ts';
 import { siteCallArgv, type SiteCall } from '../login/calls.ts';
 import { promoteOwnNode, readRegionLastCheckpoint, withoutTakeover } from '../region/switchover.ts';
@@ -287,7 +287,7 @@ export async function handOverPrimary(site: Site, out: (text: string) => void): 
   if (target !== undefined)
     await query({ ...target, timeoutMs: 300_000 }, (rows) => (rows.length === 0 ? 'checkpoint' : undefined));
   out(`${gateClosingLine}\n`);
-  await takeSteps([{ do: 'close gate' }, { do: 'end sessions' }, { do: 'stop server' }], site);
+  await takeSteps([...planClientCutOff('a switchover to the other site'), { do: 'stop server' }], site);
   const { programs, data } = site.spec.postgres;
   const control = await execAs(
     site.user,

@@ -50,6 +50,8 @@ export function findKeyConflicts({
 }
 
 function findFailoverConflicts({ failover, witnesses }: Pick<PairSpec, 'failover' | 'witnesses'>): readonly Problem[] {
+  if (failover.rejoin === true && witnesses === undefined)
+    return [{ path: 'failover.rejoin', given: 'true', expected: 'false in a pair without witnesses' }];
   return failover.automatic === false && witnesses !== undefined
     ? [{ path: 'failover.automatic', given: 'false', expected: 'true in a pair with witnesses' }]
     : [];

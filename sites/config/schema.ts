@@ -103,6 +103,18 @@ const failoverSection = mapping({
     'megabytes of WAL that a standby may be known to lack when it takes over',
     '16',
   ),
+  rejoin: key(
+    trueOrFalse.optional(),
+    'true, in a pair with witnesses: a site becomes a standby again by itself, and either site takes over',
+    'false',
+  ),
+  storage_timeout: key(
+    duration('seconds', [0, 86_400])
+      .refine((seconds) => seconds === 0 || seconds >= 15, { error: '0, or at least 15 seconds' })
+      .optional(),
+    'seconds without progress of its storage, after which a primary gives way to its standby; 0: never',
+    '30',
+  ),
   automatic: key(
     trueOrFalse.optional(),
     'false, in a pair without witnesses: a site takes over only after `cfha sites confirm-off`',

@@ -16,6 +16,7 @@ import { calculateLeaseMs } from '../lease/majority.ts';
 import { expectProgramOutput, runProgram } from '../site/programs.ts';
 import { buildGateRules, resetClientConnections } from './clients.ts';
 import { readOpenUntilMs } from './deadline.ts';
+import { explainEndOfLease } from './permit.ts';
 
 const ipTimeoutSeconds = 5;
 
@@ -62,7 +63,7 @@ export async function raiseBarrier(site: Site): Promise<void> {
   if (isNew) await resetClientConnections(site, Math.floor(calculateLeaseMs(site.spec.failover) / 12));
   await setBarrier(site, true);
   if (isNew && readOpenUntilMs() > 0)
-    site.log(['WARNING', 'The lease has ended: the barrier is raised, and the sessions of clients are ended']);
+    site.log(['WARNING', `The gate is closed: the lease has ended, because ${explainEndOfLease()}`]);
 }
 
 /** Only the guard may call this. Any other process could be held up before the call, until after the end of its lease. */

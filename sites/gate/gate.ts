@@ -1,6 +1,7 @@
 // Opens, closes and restores the gate, which is the nftables table that admits clients to PostgreSQL's port. The gate's record has the
 // state that is wanted; the table and the barrier each enforce it.
 import { monotonicMs } from '../../lib/host/clock.ts';
+import { takeFileLock, waitForFileLock } from '../../lib/host/files/file-lock.ts';
 import { OperationalError, type Exec } from '../../lib/host/processes/exec.ts';
 import {
   buildGateRuleset,
@@ -11,10 +12,12 @@ import {
   type GateState,
 } from '../../lib/host/network/nftables.ts';
 import type { Site } from '../config/site.ts';
+import { calculateLeaseMs } from '../lease/majority.ts';
 import { waitUntil } from '../site/programs.ts';
 import { isBarrierRaised, raiseBarrier } from './barrier.ts';
 import { buildGateRules } from './clients.ts';
 import { ensureGuard } from './guard-unit.ts';
+import { explainEndOfLease } from './permit.ts';
 import { gateRecordFile } from './record.ts';
 import { exists } from '../../lib/host/files/disk.ts';
 import { readOpenUntilMs, recordOpenUntil } from './deadline.ts';
@@ -36,12 +39,12 @@ async function replaceTable(site: TableSite, opening = ''): Promise<void> {
 }
 
 /**
- * Lets the table admit clients until `untilMs`, and creates it if it was flushed. The kernel's timeout starts only when nft runs, so a slow
+ * Lets the table admit clients until a deadline, and creates it if it was flushed. The kernel's timeout starts only when nft runs, so a slow
  * call is repeated with a timeout that allows for the delay. Returns false, with a closed table, if no time is left.
  */
-export async function openTable(site: TableSite, untilMs: number, now = monotonicMs): Promise<boolean> {
+export async function openTable(site: TableSite, readUntilMs: () => number, now = monotonicMs): Promise<boolean> {
   for (let delayMs = 0; ;) {
-    const beganMs = now();
+    const [beganMs, untilMs] = [now(), readUntilMs()];
     const forMs = untilMs - beganMs - delayMs;
     if (forMs < shortestOpeningMs) break;
     const input = buildOpenGateInput(site.spec.postgres.port, untilMs === Infinity ? undefined : forMs);
@@ -49,7 +52,7 @@ export async function openTable(site: TableSite, untilMs: number, now = monotoni
     if (code !== 0) await replaceTable(site, input);
     const tookMs = now() - beganMs;
     if (tookMs <= delayMs + forMs / 6) return true;
-    delayMs = Math.min(tookMs, (untilMs - now()) / 2);
+    delayMs = Math.min(tookMs, (readUntilMs() - now()) / 2);
     if (delayMs < 0) break;
   }
   await replaceTable(site);
@@ -71,22 +74,53 @@ async function logBarrierFailure(site: Site, change: Promise<unknown>): Promise<
  * time limit is set when this site first renews its lease. The caller must ensure that nothing can promote the other site until then.
  */
 export async function createOpenGate(site: Site): Promise<void> {
-  await openTable(site, Infinity);
+  await openTable(site, () => Infinity);
   recordOpenUntil(Infinity);
 }
 
-export async function closeGate(site: Site): Promise<void> {
-  recordOpenUntil(0);
+/** Keeps an extension by the guard from undoing a closing. */
+const extensionLockFile = '/run/cfha-global/extension.lock';
+
+/** Changes the gate's record after any extension that is under way, but waits only for `waitMs`. */
+export async function recordWithoutExtension(untilMs: number, waitMs: number): Promise<void> {
+  const lock = await waitForFileLock(extensionLockFile, 'a change of the gate', waitMs);
+  try {
+    recordOpenUntil(untilMs);
+  } finally {
+    if ('release' in lock) lock.release();
+  }
+}
+
+export async function closeGate(site: Site, because: string): Promise<void> {
+  const wasOpen = monotonicMs() < readOpenUntilMs();
+  // An extension that is held up for a whole lease has expired by then.
+  await recordWithoutExtension(0, calculateLeaseMs(site.spec.failover));
   await replaceTable(site).finally(() => logBarrierFailure(site, raiseBarrier(site)));
+  if (wasOpen) site.log(['WARNING', `The gate is closed: ${because}`]);
+}
+
+/** Keeps a gate that is still open so until `untilMs`. Needs no lock of the site. */
+export async function extendOpenGate(site: Site, untilMs: number): Promise<void> {
+  const lock = await takeFileLock(extensionLockFile, 'cfha sites guard');
+  if ('holder' in lock) return;
+  try {
+    const presentMs = readOpenUntilMs();
+    if (presentMs <= monotonicMs() || presentMs >= untilMs) return;
+    recordOpenUntil(untilMs);
+    await openTable(site, readOpenUntilMs);
+  } finally {
+    lock.release();
+  }
 }
 
 /** Opens PostgreSQL's port to clients until `untilMs` (monotonic clock, ms). Returns false if that time has come before the port is open. */
 export async function openGate(site: Site, untilMs = Infinity): Promise<boolean> {
-  const wasOpen = monotonicMs() < readOpenUntilMs();
-  // The guard must learn of a renewal at once, even if nft is slow.
-  if (wasOpen) recordOpenUntil(untilMs);
-  const isOpen = await openTable(site, untilMs);
-  recordOpenUntil(isOpen ? untilMs : 0);
+  const presentMs = readOpenUntilMs();
+  const wasOpen = monotonicMs() < presentMs;
+  // The guard must learn of a renewal at once, even if nft is slow. The guard may also have had a later one.
+  if (wasOpen && (presentMs < untilMs || presentMs === Infinity)) recordOpenUntil(untilMs);
+  const isOpen = await openTable(site, wasOpen ? readOpenUntilMs : () => untilMs);
+  if (!wasOpen || !isOpen) recordOpenUntil(isOpen ? untilMs : 0);
   if (!isOpen) site.log(['WARNING', 'The lease has ended before nft could apply it: the gate is closed']);
   else if (!wasOpen) await logBarrierFailure(site, waitForLifting(site, untilMs));
   return isOpen;
@@ -102,11 +136,10 @@ async function waitForLifting(site: Site, untilMs: number): Promise<void> {
 /** Makes the table and the barrier agree with the gate's record, as after a reboot or a reload of the firewall. Returns the gate's state. */
 export async function restoreGate(site: Site): Promise<GateState> {
   const found = await readGateState(site.exec, site.spec.postgres.port);
-  const untilMs = readOpenUntilMs();
-  if (monotonicMs() < untilMs) {
+  if (monotonicMs() < readOpenUntilMs()) {
     if (found === 'open') return found;
     site.log(['WARNING', `The gate (packet filter) is ${found}, although this site may accept clients: opening it`]);
-    return (await openTable(site, untilMs)) ? 'open' : 'closed';
+    return (await openTable(site, readOpenUntilMs)) ? 'open' : 'closed';
   }
   await restoreClosedGate(site, found);
   return 'closed';
@@ -117,7 +150,9 @@ async function restoreClosedGate(site: Site, found: GateState): Promise<void> {
   const isRecorded = exists(gateRecordFile);
   if (found === 'absent' && isRecorded)
     site.log(['WARNING', 'The gate (packet filter) is missing: creating it, closed']);
-  await (found === 'closed' && isRecorded ? logBarrierFailure(site, raiseBarrier(site)) : closeGate(site));
+  await (found === 'closed' && isRecorded
+    ? logBarrierFailure(site, raiseBarrier(site))
+    : closeGate(site, explainEndOfLease()));
 }
 
 /** Restores the gate, and starts its guard. The caller must hold the site's lock. */

@@ -1,7 +1,7 @@
 // Starts and removes the guard's systemd unit. The unit is in /run, and the watch and the jobs write it. So a pair that an earlier
 // release has installed gets a guard too.
 import { monotonicMs } from '../../lib/host/clock.ts';
-import { deleteFile, readText } from '../../lib/host/files/disk.ts';
+import { deleteFile, exists, readText } from '../../lib/host/files/disk.ts';
 import { buildBlockingRule, changeRuleArgv } from '../../lib/host/network/routing-rules.ts';
 import type { Exec } from '../../lib/host/processes/exec.ts';
 import { findOwnExecutable } from '../../lib/host/processes/own-executable.ts';
@@ -9,6 +9,7 @@ import { formatUnit } from '../../lib/host/system-files/unit-text.ts';
 import { buildSiteManagerSandbox } from '../../lib/host/unit-sandbox.ts';
 import { programCommit, programVersion } from '../../meta/program-version.ts';
 import type { Site } from '../config/site.ts';
+import { calculateLeaseMs } from '../lease/majority.ts';
 import { runProgram, stopUnitIfKnown } from '../site/programs.ts';
 import { writePublicFile } from '../site/public-file.ts';
 import { buildBarrierRules, listAddressFamilies, removeBarrier } from './barrier.ts';
@@ -18,6 +19,12 @@ const unitFile = `/run/systemd/system/${unitName}`;
 /** Has the time of the guard's last successful round (monotonic clock, ms). */
 const roundFile = '/run/cfha-global/guard';
 
+/** Exists from before a planned restart until the former guard has ended. The table and the watch enforce the lease meanwhile. */
+const restartFile = '/run/cfha-global/guard-restart';
+const unlessRestarting = ['-/bin/sh', '-c', 'test -e "$0" || exec "$@"', restartFile] as const;
+
+export const forgetGuardRestart = (): void => deleteFile(restartFile);
+
 /** The guard compares the routing rules with the gate's record this often, and whenever the gate opens or closes. */
 export const guardRoundMs = 2000;
 
@@ -25,12 +32,17 @@ export const recordGuardRound = (): void => writePublicFile(roundFile, `${monoto
 
 export const isGuardWorking = (): boolean => monotonicMs() - Number(readText(roundFile)) < 5 * guardRoundMs;
 
+const describeLease = ({ witnesses, failover }: Site['spec']): string =>
+  witnesses === undefined
+    ? 'No lease.'
+    : `A lease of ${calculateLeaseMs(failover)} ms from ${witnesses.hosts.join(', ')}.`;
+
 function formatGuardUnit(site: Omit<Site, 'log'>): string {
   const rules = buildBarrierRules(site);
   const families = site.spec.witnesses === undefined ? [] : listAddressFamilies();
   const raisings = families.map((family) => changeRuleArgv(family, 'add', buildBlockingRule(rules)));
   return formatUnit({
-    comment: `Written by cfha ${programVersion} (commit ${programCommit}). The barrier on port ${rules.port} exempts ${rules.always.join(', ')}.`,
+    comment: `Written by cfha ${programVersion} (commit ${programCommit}). The barrier on port ${rules.port} exempts ${rules.always.join(', ')}. ${describeLease(site.spec)}`,
     Unit: [
       { Description: 'The pair of sites: keeps clients from a site without a lease', StartLimitIntervalSec: 0 },
       '# In a shutdown, the guard outlives PostgreSQL.',
@@ -39,8 +51,8 @@ function formatGuardUnit(site: Omit<Site, 'log'>): string {
     Service: [
       { ExecStart: [findOwnExecutable() ?? 'cfha', 'sites', 'guard'], Restart: 'always', RestartSec: '200ms' },
       '# Without a guard, nothing would raise the barrier at the end of a lease.',
-      ...raisings.map((argv) => ({ ExecStopPost: ['-/usr/bin/env', ...argv] })),
-      { ExecStopPost: ['/bin/rm', '-f', roundFile] },
+      ...raisings.map((argv) => ({ ExecStopPost: [...unlessRestarting, ...argv] })),
+      { ExecStopPost: ['/bin/rm', '-f', roundFile, restartFile] },
       { WatchdogSec: 20, NotifyAccess: 'all', TimeoutStopSec: 5, Nice: -15, OOMScoreAdjust: -1000 },
       buildSiteManagerSandbox(),
       '# Lets systemd-notify speak for the guard. Before version 246, systemd can miss the message of a process that has ended.',
@@ -49,14 +61,23 @@ function formatGuardUnit(site: Omit<Site, 'log'>): string {
   });
 }
 
-/** Starts the guard, unless one works with this build and these addresses. Does not wait for its first round. */
+/** Once this process has seen its own unit, any other text comes from a later installation, which is about to restart this process. */
+let hasSeenOwnUnit = false;
+
+/** Starts the guard, unless one works with this build and this file. Does not wait for its first round. */
 export async function ensureGuard(site: Omit<Site, 'log'>): Promise<void> {
-  const text = formatGuardUnit(site);
-  if (readText(unitFile) !== text) {
-    writePublicFile(unitFile, text);
-    await runProgram(site, ['systemctl', 'daemon-reload'], 60);
-    await runProgram(site, ['systemctl', 'restart', '--no-block', unitName], 20);
-  } else if (!isGuardWorking()) await runProgram(site, ['systemctl', 'start', '--no-block', unitName], 20);
+  const isCurrent = hasSeenOwnUnit ? exists(unitFile) : readText(unitFile) === formatGuardUnit(site);
+  if (!isCurrent) await restartGuard(site, ['--no-block']);
+  else if (!isGuardWorking()) await runProgram(site, ['systemctl', 'start', '--no-block', unitName], 20);
+  hasSeenOwnUnit = true;
+}
+
+/** Replaces the guard without raising the barrier. */
+export async function restartGuard(site: Omit<Site, 'log'>, options: readonly string[] = []): Promise<void> {
+  writePublicFile(unitFile, formatGuardUnit(site));
+  await runProgram(site, ['systemctl', 'daemon-reload'], 60);
+  writePublicFile(restartFile, '');
+  await runProgram(site, ['systemctl', 'restart', ...options, unitName], 20);
 }
 
 /** systemd must forget the unit's `ExecStopPost` before the stop, or it would raise the barrier against the clients of a healthy primary. */

@@ -1,12 +1,13 @@
-// `cfha sites guard`: the service that keeps the barrier raised unless the gate's record shows a running lease. The guard takes no lock, and
-// asks neither PostgreSQL nor another host. So nothing that holds up the watch holds up the guard.
+// `cfha sites guard`: the service that keeps the barrier raised unless the gate's record shows a running lease. The guard waits for no
+// lock, no server and no other host. So nothing that holds up the watch holds up the guard.
 import { setTimeout as sleep } from 'node:timers/promises';
 import { monotonicMs } from '../../lib/host/clock.ts';
 import { OperationalError } from '../../lib/host/processes/exec.ts';
 import { notifyWatchdog } from '../../lib/host/processes/systemd.ts';
 import type { Site } from '../config/site.ts';
 import { liftBarrier, raiseBarrier } from './barrier.ts';
-import { recordGuardRound, guardRoundMs } from './guard-unit.ts';
+import { createLeaseExtender } from './extension.ts';
+import { forgetGuardRestart, guardRoundMs, recordGuardRound } from './guard-unit.ts';
 import { readOpenUntilMs } from './deadline.ts';
 import { terminateClientBackends } from './clients.ts';
 
@@ -17,6 +18,8 @@ const isOpen = (): boolean => monotonicMs() < readOpenUntilMs();
 export async function guardSite(site: Site, stopping: () => boolean): Promise<0> {
   let lastProblem: string | undefined;
   let mayHaveClients = true;
+  const extending = setInterval(createLeaseExtender(site), pollMs).unref();
+  forgetGuardRestart();
   while (!stopping()) {
     const wasOpen = isOpen();
     const problem: string | undefined = await enforceRecord(site, wasOpen, mayHaveClients);
@@ -26,6 +29,7 @@ export async function guardSite(site: Site, stopping: () => boolean): Promise<0>
     void notifyWatchdog(site.exec);
     await sleepWhile(() => isOpen() === wasOpen && !stopping(), problem === undefined ? guardRoundMs : 10 * pollMs);
   }
+  clearInterval(extending);
   return 0;
 }
 

@@ -22,7 +22,7 @@ import {
   type Votes,
 } from './majority.ts';
 
-type LeaseOperation = Pick<LeaseRequest, 'operation' | 'epoch'> & { readonly attempt?: string };
+type LeaseOperation = Pick<LeaseRequest, 'operation' | 'epoch'> & Partial<Pick<LeaseRequest, 'attempt' | 'site'>>;
 type VoterAnswers = {
   readonly own: VoterAnswer | undefined;
   readonly other: VoterAnswer | undefined;
@@ -146,9 +146,9 @@ export async function acquireLease(site: Site, epoch: number): Promise<boolean> 
 
 export type PortProbeCount = { readonly reached: number; readonly tried: number };
 
-/** Returns how many witnesses can connect to this site's PostgreSQL port; undefined if no witness answers. */
-export async function probeFromWitnesses(site: Site): Promise<PortProbeCount | undefined> {
-  const answers = await askVoters(site, { operation: 'probe', epoch: 0 });
+/** Returns how many witnesses can connect to the PostgreSQL port of a site; undefined if no witness answers. */
+export async function probeFromWitnesses(site: Site, probed = site.site): Promise<PortProbeCount | undefined> {
+  const answers = await askVoters(site, { operation: 'probe', epoch: 0, site: probed });
   const tried = answers?.witnesses.filter((answer) => answer !== undefined) ?? [];
   return tried.length === 0
     ? undefined

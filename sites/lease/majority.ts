@@ -179,27 +179,28 @@ export function calculateLeaseMs({ interval, failures }: { interval: number; fai
 }
 
 /**
- * Returns how long a site waits for a voter's answer, in ms. The timeout is much shorter than the lease, so that waiting for an unreachable
- * voter does not make the lease expire.
+ * Returns how long a site waits for a voter's answer, in ms. A request takes three round trips: the connection, the nonce and the vote.
  */
 export function calculateRequestTimeoutMs(leaseMs: number): number {
-  return Math.min(1000, leaseMs / 6);
+  return Math.min(1500, leaseMs / 3);
 }
+
+/** Returns for how long a voter accepts the request that follows its nonce, in ms. Voters of all releases agree on this time. */
+export const calculateNonceLifetimeMs = (leaseMs: number): number => Math.min(1000, leaseMs / 6);
 
 /**
  * Whether a request arrives so late that the voter must refuse it. `sinceMs`: time since the voter sent its nonce. A delayed `release`
  * request could otherwise end a lease that the site has renewed meanwhile.
  */
 export function isStaleRequest(sinceMs: number, leaseMs: number): boolean {
-  return sinceMs > calculateRequestTimeoutMs(leaseMs);
+  return sinceMs > calculateNonceLifetimeMs(leaseMs);
 }
 
 /**
- * Returns the maximum time from when a site starts a request until a voter accepts it, in ms. The factor 2.4 covers the site's own timeout,
- * the equally long delay that `isStaleRequest` tolerates, and a margin of 20 %.
+ * Returns the maximum time from when a site starts a request until a voter accepts it, in ms. The time has a margin of 20 %.
  */
 export function calculateRequestLifetimeMs(leaseMs: number): number {
-  return calculateRequestTimeoutMs(leaseMs) * 2.4;
+  return (calculateRequestTimeoutMs(leaseMs) + calculateNonceLifetimeMs(leaseMs)) * 1.2;
 }
 
 /**

@@ -1,8 +1,9 @@
 // Classifies a site's facts as one named state, a `Situation`. situations.ts decides the steps for each situation.
 import type { SiteName } from '../config/site-name.ts';
-import { answersAsStandby, refusesCheck, type Facts } from './facts.ts';
+import { answersAsStandby, passesCheck, refusesCheck, takesOverByItself, type Facts } from './facts.ts';
 import type { VoterReports } from '../lease/voter.ts';
 import { findRegionSituation, type RegionSituation } from './region.ts';
+import { isStorageStalled, mustGiveWay } from './serving/own-storage.ts';
 import { isSupersededByOtherSite, isOtherPrimaryPromotedLater } from './step-down.ts';
 import { findAgreedEpoch, isEpochGranted, calculateEpochWaitMs } from '../lease/majority.ts';
 import { addRestOfLease, exceedsLossLimit } from './loss/bound.ts';
@@ -12,6 +13,7 @@ export type Situation =
   | 'no gate'
   | 'stopped'
   | 'hung server'
+  | 'hung storage'
   | 'later timeline there'
   | 'later epoch there'
   | 'first epoch'
@@ -21,6 +23,8 @@ export type Situation =
   | 'promotion interrupted'
   | 'standby'
   | 'two standbys'
+  | 'paused'
+  | 'standby with hung storage'
   | 'refused check'
   | 'unknown role there'
   | 'loss above the limit'
@@ -42,9 +46,9 @@ function findServerSituation(facts: Facts): Situation {
     case 'starting':
       return 'stopped';
     case 'hung':
-      return 'hung server';
+      return mustGiveWay(facts) ? 'hung storage' : 'hung server';
     case 'primary':
-      return findPrimarySituation(facts);
+      return mustGiveWay(facts) ? 'hung storage' : findPrimarySituation(facts);
     case 'standby':
       return isWaitingForConfirmation(facts) ? 'waiting for confirmation' : findStandbySituation(facts);
   }
@@ -93,16 +97,21 @@ function isNewPair({ site, state }: Facts, { own, other, witnesses }: VoterRepor
 function findStandbySituation(facts: Facts): Situation {
   const { other, reports } = facts;
   if (reports !== undefined && isRequestedEpochGranted(facts, reports)) return 'promotion interrupted';
-  if (other.answers) return other.inRecovery ? 'two standbys' : 'standby';
+  if (passesCheck(facts)) return answersAsStandby(other) ? 'two standbys' : 'standby';
   // With witnesses, the end of its lease proves that a site has stopped committing.
   return reports === undefined && refusesCheck(other) ? 'refused check' : findSituationAfterFailedCheck(facts);
 }
 
 function findSituationAfterFailedCheck(facts: Facts): Situation {
-  const { site, state, limit, reports } = facts;
-  // Only the second site is promoted automatically after failed checks, as with Red Hat's `pgsql-*` scripts, which cfha replaces. Only an
-  // administrator promotes the first site.
-  if (site === 'first' || state.failures + 1 < limit) return 'failed check';
+  if (facts.isPaused === true) return 'paused';
+  if (isStorageStalled(facts)) return 'standby with hung storage';
+  return takesOverByItself(facts) && hasFailedOftenEnough(facts) ? findSituationOfTakeover(facts) : 'failed check';
+}
+
+const hasFailedOftenEnough = ({ state, limit }: Facts): boolean => state.failures + 1 >= limit;
+
+function findSituationOfTakeover(facts: Facts): Situation {
+  const { reports } = facts;
   if (reports === undefined) return exceedsLossLimit(facts) ? 'loss above the limit' : 'limit without witnesses';
   return findSituationAtFailureLimit(facts, reports);
 }

@@ -1,6 +1,7 @@
 // The types for the facts that a site collects, and for the steps that a site can take. Facts and steps are plain data.
+import type { StorageCondition } from '../../lib/host/storage/storage-condition.ts';
 import type { SiteRole } from '../../lib/pacemaker/cib/site-role.ts';
-import type { SiteName } from '../config/site-name.ts';
+import { findOtherSite, type SiteName } from '../config/site-name.ts';
 import type { VoterReports } from '../lease/voter.ts';
 
 /** The state of PostgreSQL on a site. `hung`: the postmaster runs, but does not answer. */
@@ -84,6 +85,8 @@ export type RegionFacts = {
   readonly disabledClone?: string | undefined;
   /** Whether Pacemaker is in maintenance mode, and so would promote no node. */
   readonly isPaused?: boolean;
+  /** Whether this node is the first in the list `nodes` of global.yaml. */
+  readonly isFirstNode?: boolean;
   /** Another node of this region, on which `cfha sites switchover` runs. */
   readonly switchingNode?: string | undefined;
 };
@@ -120,6 +123,22 @@ export type Facts = {
    * `cfha sites confirm-off`.
    */
   readonly needsConfirmation?: boolean;
+  /** `failover.rejoin`: a site becomes a standby again by itself, and either site takes over. */
+  readonly rejoins?: boolean;
+  /** Whether an administrator has paused this site. */
+  readonly isPaused?: boolean;
+  /** Whether the stopped server has crashed or failed to start. False if anybody has stopped it. */
+  readonly hasCrashed?: boolean;
+  readonly isRewindInterrupted?: boolean;
+  readonly isRejoinUnfinished?: boolean;
+  /** Undefined if nothing tests the storage, as in a region. `limitSeconds`: `failover.storage_timeout`. */
+  readonly storage?: (StorageCondition & { readonly limitSeconds: number }) | undefined;
+  /** Whether the other site's primary has no lease, and nothing suggests that it admits clients all the same. */
+  readonly isOtherShut?: boolean;
+  /** Whether that has lasted for longer than a primary needs to get its lease. */
+  readonly staysOtherShut?: boolean;
+  /** The end of this standby's WAL. */
+  readonly walEnd?: bigint | undefined;
   /** Undefined if this site is a single server. */
   readonly region?: RegionFacts;
   /** Whether the other site is a region (a Pacemaker cluster), and not a single server. */
@@ -129,7 +148,7 @@ export type Facts = {
 
 export type Step =
   | { readonly do: 'make gate' }
-  | { readonly do: 'close gate' }
+  | { readonly do: 'close gate'; readonly because: string }
   /** Opens PostgreSQL's port to clients without a time limit. Only a pair without witnesses has this step. */
   | { readonly do: 'open gate' }
   | { readonly do: 'end sessions' }
@@ -146,6 +165,8 @@ export type Step =
   | { readonly do: 'wait'; readonly ms: number }
   | { readonly do: 'start server' }
   | { readonly do: 'stop server' }
+  /** Ends a single server without a write to its storage. */
+  | { readonly do: 'kill server' }
   | { readonly do: 'start at boot'; readonly enabled: boolean };
 
 export type LogLevel = 'DEBUG' | 'INFO' | 'WARNING' | 'ERROR';
@@ -160,4 +181,24 @@ export function createDecision(line: LogLine, ...steps: readonly Step[]): Decisi
 
 export function createRefusal(...log: readonly LogLine[]): Decision {
   return { exit: 1, steps: [], log };
+}
+
+export function planClientCutOff(because: string): readonly Step[] {
+  return [{ do: 'close gate', because }, { do: 'end sessions' }];
+}
+
+/** Whether this site's standby is promoted without an administrator. As with Red Hat's scripts, only the second site is by default. */
+export function takesOverByItself({
+  site,
+  rejoins,
+  needsConfirmation,
+}: Pick<Facts, 'site' | 'rejoins' | 'needsConfirmation'>): boolean {
+  return needsConfirmation !== true && (site === 'second' || rejoins === true);
+}
+
+/** Whether the other site passes this standby's check. A primary that stays shut to its clients does not. */
+export const passesCheck = ({ other, staysOtherShut }: Facts): boolean => other.answers && staysOtherShut !== true;
+
+export function getOtherHostName({ hosts, site }: Facts): string {
+  return hosts[findOtherSite(site)];
 }

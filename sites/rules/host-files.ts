@@ -82,7 +82,7 @@ const formatServiceUnit = ({ what, command, sandbox, after = '', more = [] }: Se
   });
 
 export const watchUnitName = 'cfha-global-watch.service';
-const voterUnitName = 'cfha-global-keeper.service';
+export const voterUnitName = 'cfha-global-keeper.service';
 
 /** Returns the unit of the voter, the service that votes on which site may accept clients. The voter's command is named `keeper`. */
 const buildVoterUnit = ({ cfha }: HostFileOptions): HostFile =>

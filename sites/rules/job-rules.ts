@@ -1,10 +1,11 @@
 // Decides what each job does. A job replaces one of Red Hat's `pgsql-*` scripts, and has that script's exit codes and log lines. Unlike the
 // scripts, the jobs also apply cfha's rules against two sites that accept clients at the same time.
-import { findOtherSite } from '../config/site-name.ts';
 import {
   answersAsPrimary,
   createDecision,
   createRefusal,
+  getOtherHostName,
+  planClientCutOff,
   refusesCheck,
   type Decision,
   type Facts,
@@ -14,7 +15,6 @@ import { decideSiteSteps } from './situations.ts';
 import { isEpochSuperseded } from '../lease/majority.ts';
 
 const getOwnHostName = ({ hosts, site }: Facts): string => hosts[site];
-const getOtherHostName = ({ hosts, site }: Facts): string => hosts[findOtherSite(site)];
 
 /**
  * Refuses a job if the password file is missing or readable by other users. libpq ignores a password file that other users can read, so
@@ -91,7 +91,10 @@ export function decideCheckAccess(facts: Facts, port: number): Decision {
   if (!decision.steps.some((step) => step.do === 'open gate' || step.do === 'renew lease')) return decision;
   return {
     ...decision,
-    log: [...decision.log.filter(([level]) => level !== 'INFO'), ['INFO', `Opening port ${port}`]],
+    log: [
+      ...decision.log.filter(([level]) => level === 'WARNING' || level === 'ERROR'),
+      ['INFO', `Opening port ${port}`],
+    ],
   };
 }
 
@@ -144,6 +147,8 @@ export function decideStandbyInitialize(facts: Facts, passfile: string): Decisio
   });
 }
 
+const failbackReason = 'a failback sends the data to the first site';
+
 /** Decides `standby-release`, the first part of a failback: whether the second site stops and sends its data to the first site. */
 export function decideStandbyRelease(facts: Facts): Decision {
   if (facts.site !== 'second')
@@ -153,13 +158,13 @@ export function decideStandbyRelease(facts: Facts): Decision {
     return createRefusal(['ERROR', `${getOtherHostName(facts)} is the primary: there is nothing to release`]);
   // An earlier, interrupted run of this job may have stopped PostgreSQL already.
   if (facts.server === 'stopped' && startsAs === 'primary')
-    return createDecision(['INFO', 'Blocking incoming connections'], { do: 'close gate' });
+    return createDecision(['INFO', 'Blocking incoming connections'], { do: 'close gate', because: failbackReason });
   if (facts.server !== 'primary')
     return createRefusal([
       'ERROR',
       `The local database is not running as primary (${facts.server}): there is nothing to release`,
     ]);
-  return createDecision(['INFO', 'Blocking incoming connections'], { do: 'close gate' }, { do: 'end sessions' });
+  return createDecision(['INFO', 'Blocking incoming connections'], ...planClientCutOff(failbackReason));
 }
 
 /** Decides `primary-initialize`, the second part of a failback: whether the first site replaces its data with the received backup. */

@@ -2,6 +2,7 @@
 // `failover.failures`.
 import type { Facts, Step } from './facts.ts';
 import { calculateLeaseMs } from '../lease/majority.ts';
+import { isStorageStalled } from './serving/own-storage.ts';
 
 export type LookResult = { readonly facts: Facts; readonly steps: readonly Step[] };
 
@@ -32,7 +33,7 @@ export function calculateNextLookMs(
   looks: LookTimes & { /** Whether the pair has witnesses. */ hasWitnesses: boolean },
 ): number {
   const interval = failover.interval * 1000;
-  if (looks.hasWitnesses && mayHoldLease(last))
+  if (looks.hasWitnesses ? mayHoldLease(last) : isServerInTrouble(last))
     return looks.beganMs + Math.min(interval, calculateLeaseMs(failover) / 6);
   const dueMs = (last === undefined ? looks.beganMs : looks.countedMs) + interval;
   return last !== undefined && needsEvidenceSoon(last.facts)
@@ -51,8 +52,16 @@ function mayHoldLease(last: LookResult | undefined): boolean {
   return isPromotable || steps.some((step) => step.do === 'renew lease' || step.do === 'promote');
 }
 
+function isServerInTrouble(last: LookResult | undefined): boolean {
+  return (
+    last !== undefined &&
+    (last.facts.server === 'hung' || last.facts.hasCrashed === true || isStorageStalled(last.facts))
+  );
+}
+
 /** Frequent looks prove sooner that a standby is current, and that a lost site has had no lease: see loss/bound.ts. */
-function needsEvidenceSoon({ startsAs, other, loss, reports, state, limit }: Facts): boolean {
+function needsEvidenceSoon({ startsAs, other, loss, reports, state, limit, isOtherShut }: Facts): boolean {
+  if (isOtherShut === true) return true;
   if (other.answers) return startsAs === 'standby' && loss.ms === undefined;
   return reports !== undefined && state.failures + 1 >= limit;
 }

@@ -3,7 +3,14 @@
 import { findOtherSite } from '../config/site-name.ts';
 import { hasEnoughWitnessAnswers, isEpochSuperseded, isLeaseRunning, isRenewalBlocked } from '../lease/majority.ts';
 import { isWaitingForConfirmation, isWaitingForOtherRole } from './classification.ts';
-import { answersAsPrimary, answersAsStandby, refusesCheck, type Facts } from './facts.ts';
+import {
+  answersAsPrimary,
+  answersAsStandby,
+  getOtherHostName,
+  refusesCheck,
+  takesOverByItself,
+  type Facts,
+} from './facts.ts';
 import { standstillSeconds, type RecoveryReport } from './recovery-wait.ts';
 import { canFollowOtherSite, type ActionHint } from './region.ts';
 import { hasStreamedFromLastPrimary } from './role-change.ts';
@@ -81,9 +88,9 @@ function selectActionWithoutPrimary(facts: Facts): string {
     return `bring ${there} back: this site has no record of streaming from ${there}, and is not promoted. If ${there} is lost, run cfha sites failover --accept-loss, ${describeCost(there)}`;
   if (needsAcceptedLoss(facts) && !holdsOtherSiteLease(facts))
     return `bring ${there} back: ${describeExcessiveLoss(facts)}. If ${there} is lost, run cfha sites failover --accept-loss, ${describeCost(there)}`;
-  return site === 'second'
+  return takesOverByItself(facts)
     ? selectActionBeforePromotion(facts)
-    : `bring ${there} back; if it is lost, run cfha sites failover here, ${describeCost(there)}: the first site is never promoted automatically`;
+    : `bring ${there} back; if it is lost, run cfha sites failover here, ${describeCost(there)}: without failover.rejoin, the first site is never promoted automatically`;
 }
 
 /** Advises waiting only while the failed checks are still being counted. */
@@ -105,8 +112,6 @@ function listRecoveryHints(recovery: RecoveryReport | undefined): readonly Actio
     [true, `find out why the recovery here has not advanced in the last second: ${recovery.says}`],
   ];
 }
-
-const getOtherHostName = ({ hosts, site }: Facts): string => hosts[findOtherSite(site)];
 
 /**
  * Returns the command that starts PostgreSQL on a site. The first site starts through `cfha sites check-start`, the second through systemd.

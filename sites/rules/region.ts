@@ -14,6 +14,7 @@ import {
   answersAsPrimary,
   answersAsStandby,
   createDecision,
+  passesCheck,
   refusesCheck,
   type Decision,
   type Facts,
@@ -90,8 +91,8 @@ function findStandbySituation(facts: Facts, region: RegionFacts, reports: VoterR
  * would end the other site's right to accept clients, but Pacemaker would promote no node here. During a switchover, the other site was
  * stopped on purpose.
  */
-function isTakeoverSuspended({ other }: Facts, { isPaused, switchingNode }: RegionFacts): boolean {
-  return !other.answers && (isPaused === true || switchingNode !== undefined);
+function isTakeoverSuspended(facts: Facts, { isPaused, switchingNode }: RegionFacts): boolean {
+  return !passesCheck(facts) && (isPaused === true || switchingNode !== undefined);
 }
 
 function findTakeoverSituation(facts: Facts, reports: VoterReports): RegionSituation | undefined {

@@ -1,7 +1,7 @@
 // Decides whether a site is allowed to rejoin, switch over or fail over. Returns the reason for a refusal.
 import { lagLimits } from '../../lib/postgres/lag-limits.ts';
 import { findOtherSite } from '../config/site-name.ts';
-import { answersAsPrimary, refusesCheck, type Facts } from './facts.ts';
+import { answersAsPrimary, answersAsStandby, passesCheck, refusesCheck, type Facts } from './facts.ts';
 import { holdsLastEpoch, isRogue } from './step-down.ts';
 import { isSiteEligible } from './classification.ts';
 import { canFollowOtherSite, isStandbyWithinRegion, needsNewEpoch } from './region.ts';
@@ -9,15 +9,9 @@ import { findAgreedEpoch, calculateEpochWaitMs, isHolderByMajority } from '../le
 import { describeExcessiveLoss, needsAcceptedLoss } from './loss/bound.ts';
 import { warnOfRejoin } from './loss/rejoin-warning.ts';
 
-/** How a site becomes a standby again. `nothing`: the site already streams from the other site. */
+/** `nothing`: the site streams already. `rewind`: the data are kept if a start or a rewind is enough. */
 export type RejoinMethod = 'nothing' | 'rewind' | 'clone';
-export type RejoinPlan = { readonly refused: string } | { readonly way: RejoinMethod; readonly stopFirst: boolean };
-
-type RejoinOptions = {
-  readonly clone: boolean;
-  /** Whether an earlier rewind was interrupted. Only a base backup can then repair the data. */
-  readonly interrupted: boolean;
-};
+export type RejoinPlan = { readonly refused: string } | { readonly way: RejoinMethod };
 
 type Obstacle = readonly [applies: boolean, reason: string];
 
@@ -25,13 +19,12 @@ function findFirstObstacle(obstacles: readonly Obstacle[]): string | undefined {
   return obstacles.find(([applies]) => applies)?.[1];
 }
 
-export function planRejoin(facts: Facts, { clone, interrupted }: RejoinOptions): RejoinPlan {
-  const { server, startsAs } = facts;
+export function planRejoin(facts: Facts, { clone }: { readonly clone: boolean }): RejoinPlan {
+  const { isRewindInterrupted, startsAs } = facts;
   const refused = findFirstObstacle(listRejoinObstacles(facts));
   if (refused !== undefined) return { refused };
-  if (isStreamingServer(facts) && !clone) return { way: 'nothing', stopFirst: false };
-  const way = clone || interrupted || startsAs === 'nothing' ? 'clone' : 'rewind';
-  return { way, stopFirst: server !== 'stopped' };
+  if (isStreamingServer(facts) && !clone) return { way: 'nothing' };
+  return { way: clone || isRewindInterrupted === true || startsAs === 'nothing' ? 'clone' : 'rewind' };
 }
 
 /** Whether this site is a single server that streams from the other site. False for a region, whose other nodes might not stream. */
@@ -160,7 +153,7 @@ function findRoleOrWalObstacle(facts: Facts, { received = 0n, acceptLoss }: Fail
       server !== 'standby' && server !== 'primary',
       `the database of ${here} does not run as a standby (${server}): start it first`,
     ],
-    [answersAsPrimary(other), `${there} is the primary, and answers: run cfha sites switchover`],
+    [answersAsPrimary(other) && passesCheck(facts), `${there} is the primary, and answers: run cfha sites switchover`],
     [
       facts.reports === undefined && refusesCheck(other),
       `the database of ${there} fails the check, but runs and may be committing: stop it, then run this command again`,
@@ -257,7 +250,7 @@ function calculateOtherLeaseMs({ reports, site }: Facts): number {
 function findTemporaryObstacle(facts: Facts, { acceptLoss }: FailoverOptions): string | undefined {
   const { hosts, site, reports } = facts;
   const [here, there] = [hosts[site], hosts[findOtherSite(site)]];
-  const remedy = facts.other.answers
+  const remedy = answersAsStandby(facts.other)
     ? `Both sites are standbys: compare both databases. --accept-loss promotes ${here} anyway`
     : `Start ${there} again; if ${there} is lost permanently, use --accept-loss, which gives up the commits that only ${there} has`;
   return findFirstObstacle([
@@ -279,11 +272,11 @@ function isOtherTimelineLater({ other, timeline }: Facts): boolean {
 }
 
 /**
- * Returns whether the other site has WAL that this site lacks. `surely`: the other site has a higher LSN on the same timeline. `perhaps`:
+ * Returns whether the other standby has WAL that this site lacks. `surely`: the other site has a higher LSN on the same timeline. `perhaps`:
  * the other site has a higher LSN on another timeline. Otherwise undefined.
  */
 function detectMissingWal({ other, timeline }: Facts, received: bigint): 'surely' | 'perhaps' | undefined {
-  if (!other.answers || (other.position ?? 0n) <= received) return undefined;
+  if (!answersAsStandby(other) || (other.position ?? 0n) <= received) return undefined;
   return other.timeline === timeline ? 'surely' : 'perhaps';
 }
 

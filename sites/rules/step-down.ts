@@ -1,11 +1,16 @@
 // Decides when a primary stops because the other site was promoted. In a pair with witnesses, the decision depends on which site the
 // witnesses name for the last epoch. The other site's PostgreSQL must also answer as a primary, but that answer alone stops nothing.
-import { findOtherSite } from '../config/site-name.ts';
-import { answersAsPrimary, createDecision, type Decision, type Facts, type Step } from './facts.ts';
+import {
+  answersAsPrimary,
+  createDecision,
+  getOtherHostName,
+  planClientCutOff,
+  type Decision,
+  type Facts,
+  type Step,
+} from './facts.ts';
 import { findAgreedEpoch, isEpochSuperseded } from '../lease/majority.ts';
 import { rejoinWarning } from './loss/rejoin-warning.ts';
-
-const getOtherHostName = ({ hosts, site }: Facts): string => hosts[findOtherSite(site)];
 
 /** Whether the other site answers as a primary with the same system identifier as this site. */
 function isOtherPrimary({ other, systemId }: Facts): boolean {
@@ -53,7 +58,7 @@ export function holdsUnusedEpoch(facts: Facts): boolean {
   return facts.server === 'standby' && holdsLastEpoch(facts) && isOtherPrimary(facts);
 }
 
-const stopPrimarySteps: readonly Step[] = [{ do: 'close gate' }, { do: 'end sessions' }, { do: 'stop server' }];
+const stopPrimarySteps: readonly Step[] = [...planClientCutOff('the other site is the primary'), { do: 'stop server' }];
 
 /**
  * Returns the steps that stop this primary in a pair without witnesses. PostgreSQL's start at boot is not disabled, because the only

@@ -4,16 +4,8 @@ import { isServerProcess } from '../../lib/host/processes/processes.ts';
 import { asServiceUser } from '../../lib/host/files/as-owner.ts';
 import { parsePidFile, type PidFile } from '../../lib/postgres/server/pidfile.ts';
 import type { ConnectionTarget } from '../../lib/postgres/client/session.ts';
-import { calculateLeaseMs } from '../lease/majority.ts';
 import type { Site } from '../config/site.ts';
-
-/**
- * Returns how long a site waits for an answer of PostgreSQL, in ms. The timeout is shorter than the lease, the primary's time-limited right
- * to accept clients. So the primary can still renew its lease after a query has timed out.
- */
-export function calculateQueryTimeoutMs({ failover }: Pick<Site['spec'], 'failover'>): number {
-  return Math.min(5000, Math.max(800, failover.interval * 800), calculateLeaseMs(failover) * 0.4);
-}
+import { calculateQueryTimeoutMs } from '../lease/timing.ts';
 
 /** Returns the content of postmaster.pid; undefined if no postmaster runs on this data directory. */
 export function readLivePidFile({ spec, user }: Pick<Site, 'spec' | 'user'>): PidFile | undefined {

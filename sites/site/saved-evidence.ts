@@ -26,6 +26,7 @@ const fileSchema = z.object({
     primaryEnd: lsnSchema.optional(),
     wasClosed: z.boolean(),
     silentMs: z.number().optional(),
+    shutMs: z.number().optional(),
   }),
 });
 

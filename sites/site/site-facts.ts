@@ -1,5 +1,6 @@
 // Collects the facts for a site's decisions: the state of PostgreSQL on both sites, and whether the gate (a packet filter) admits clients.
 // The facts also include the voters' reports on which site may be the primary.
+import { probePort } from '../../lib/host/network/port-probe.ts';
 import { OperationalError } from '../../lib/host/processes/exec.ts';
 import { exists, isMissing, readText } from '../../lib/host/files/disk.ts';
 import { asServiceUser } from '../../lib/host/files/as-owner.ts';
@@ -7,22 +8,26 @@ import { findPassword } from '../../lib/postgres/client/passfile.ts';
 import { serverStatusSql, readServerStatus, type ServerStatus } from '../../lib/postgres/server/queries.ts';
 import { query, type QueryResult, type ConnectionTarget } from '../../lib/postgres/client/session.ts';
 import { readPassfilePrivacy } from '../config/passfile.ts';
+import { findOtherSite } from '../config/site-name.ts';
 import { maintainGate, readGateState } from '../gate/gate.ts';
-import { buildLocalConnectionTarget, calculateQueryTimeoutMs, readLivePidFile } from './local-server.ts';
-import { fetchVoterReports, waitForEnoughAnswers } from '../lease/lease.ts';
+import { calculateLoginTimeoutMs, calculateQueryTimeoutMs } from '../lease/timing.ts';
+import { lookAtOwnCondition } from '../repair/own-condition.ts';
+import { hasOtherPrimaryNoLease } from '../rules/serving/other-site.ts';
+import { buildLocalConnectionTarget, readLivePidFile } from './local-server.ts';
+import { fetchVoterReports, probeFromWitnesses, waitForEnoughAnswers } from '../lease/lease.ts';
 import type { Facts, GateStatus, OtherServer, ReceiverMessage, ServerState } from '../rules/facts.ts';
 import { selectRepresentativeAnswer } from '../rules/region.ts';
 import { addSignOfStream, findFlushedLsn, isStreamingFrom, type ReceiverState } from '../rules/streaming.ts';
 import { lookAtRegion } from '../region/cluster.ts';
-import { calculateLeaseMs, removeImplausibleReports } from '../lease/majority.ts';
-import { isRegion, listHostNames, listSiteHosts, type SiteHost } from '../config/site-hosts.ts';
+import { calculateLeaseMs, calculateRequestTimeoutMs, removeImplausibleReports } from '../lease/majority.ts';
+import { isRegion, listHostAddresses, listHostNames, listSiteHosts, type SiteHost } from '../config/site-hosts.ts';
 import { findOwnHost, getOtherSiteSpec, type Site } from '../config/site.ts';
 import { readState } from './saved-state.ts';
 import { selectHealthCheckTls } from '../config/tls.ts';
 import { checkForLostSocket } from '../../lib/postgres/client/lost-socket.ts';
 import { isKeptOut, type SessionFailure } from '../../lib/postgres/client/failure.ts';
 import { cronFile } from '../rules/host-files.ts';
-import { calculateLossLimit, calculatePossibleLoss, updateEvidence, type Observation } from '../rules/loss/bound.ts';
+import { calculateLossLimit, concludeFromEvidence, updateEvidence, type Observation } from '../rules/loss/bound.ts';
 import { readReceiverMessage, receiverMessageSql } from './receiver.ts';
 import { calculateElapsedMs, readEvidence, readMoment, saveEvidence, type SavedEvidence } from './saved-evidence.ts';
 
@@ -106,6 +111,8 @@ export function buildHostTarget(site: Site, { address: host, host: name }: SiteH
     ...selectHealthCheckTls(site.spec, site.user),
     as: { uid: 0, gid: 0 },
     timeoutMs: calculateQueryTimeoutMs(site.spec),
+    firstByteMs: calculateQueryTimeoutMs(site.spec),
+    connectMs: calculateLoginTimeoutMs(site.spec),
   };
 }
 
@@ -144,7 +151,10 @@ async function lookAtOwnRegion(site: Site, gate: Promise<GateStatus>): Promise<P
   const own = findOwnHost(site);
   const unread = { node: own.host, role: undefined, isPromoted: false };
   const region = (await gate) === 'open' ? unread : await lookAtRegion(site, calculateQueryTimeoutMs(site.spec) * 2);
-  return { region, limit: site.spec.failover.failures + nodes.indexOf(own) };
+  return {
+    region: { ...region, isFirstNode: own === nodes[0] },
+    limit: site.spec.failover.failures + nodes.indexOf(own),
+  };
 }
 
 /** Collects all facts for one decision of this site. Changes nothing. */
@@ -172,7 +182,11 @@ async function lookWithEvidence(site: Site, readGate: GateReader): Promise<Saved
   const times = { elapsedMs: calculateElapsedMs(saved.at, at), lookMs: calculateElapsedMs(began, at) };
   const evidence = updateEvidence(saved.evidence, { ...seen, ...times, leaseMs: calculateLeaseMs(failover) });
   const lossLimit = calculateLossLimit({ ...failover, interval: readCheckInterval(site), failures: seen.facts.limit });
-  return { at, evidence, facts: { ...seen.facts, loss: calculatePossibleLoss(evidence), lossLimit } };
+  return {
+    at,
+    evidence,
+    facts: { ...seen.facts, ...concludeFromEvidence(evidence, calculateLeaseMs(failover)), lossLimit },
+  };
 }
 
 /** A standby is asked again if it seems to lag: the primary may have answered later, with WAL that has arrived by now. */
@@ -215,9 +229,24 @@ async function observeSite(
     needsConfirmation: spec.failover.automatic === false,
     passfile: readPassfilePrivacy(spec.database.passfile, site.user),
     isOtherRegion: isRegion(getOtherSiteSpec(site)),
+    walEnd: ownEnd,
+    ...(await lookAtOwnCondition(site, local.server)),
     ...ofRegion,
   };
-  return { facts, ownEnd, message };
+  const isOtherShut = hasOtherPrimaryNoLease(facts) && !(await mayOtherSiteLackGate(site));
+  return { facts: { ...facts, isOtherShut }, ownEnd, message };
+}
+
+/** After `cfha sites remove`, or with a file without witnesses, a primary serves without a lease. Its host then runs no voter. */
+async function mayOtherSiteLackGate(site: Site): Promise<boolean> {
+  const { witnesses, failover } = site.spec;
+  if (witnesses === undefined) return true;
+  const timeoutMs = calculateRequestTimeoutMs(calculateLeaseMs(failover));
+  const voters = listHostAddresses(getOtherSiteSpec(site)).map((host) =>
+    probePort({ host, port: witnesses.port }, timeoutMs),
+  );
+  const [outside, ...answers] = await Promise.all([probeFromWitnesses(site, findOtherSite(site.site)), ...voters]);
+  return outside?.reached !== 0 || answers.includes('refused');
 }
 
 /**

@@ -3,11 +3,14 @@
 import { monotonicMs } from '../../lib/host/clock.ts';
 import { asUserArgv } from '../../lib/host/identity.ts';
 import { OperationalError, type Argv } from '../../lib/host/processes/exec.ts';
+import { listServerProcesses, sendSignal } from '../../lib/host/processes/processes.ts';
 import { grantTicketArgv } from '../../lib/pacemaker/cib/site-role.ts';
 import { switchFirstSegment } from '../../lib/postgres/server/archiver.ts';
 import { query } from '../../lib/postgres/client/session.ts';
 import { closeGate, openGate } from '../gate/gate.ts';
+import { permitExtensions } from '../gate/permit.ts';
 import { renewLease, acquireLease, releaseLease } from '../lease/lease.ts';
+import { hasServerUnitFailed } from '../repair/own-condition.ts';
 import { buildLocalConnectionTarget, readLivePidFile } from './local-server.ts';
 import type { LogLine, Step } from '../rules/facts.ts';
 import type { Site } from '../config/site.ts';
@@ -27,8 +30,13 @@ const serverTimeoutSeconds = 600;
 export async function takeStep(step: Step, site: Site): Promise<boolean> {
   switch (step.do) {
     case 'make gate':
+      await closeGate(site, 'it is created anew');
+      return true;
     case 'close gate':
-      await closeGate(site);
+      await closeGate(site, step.because);
+      return true;
+    case 'kill server':
+      killServer(site);
       return true;
     case 'open gate':
       return openGate(site);
@@ -66,7 +74,7 @@ async function takeServerStep(step: DatabaseStep, site: Site): Promise<void> {
   const systemctl = (...words: string[]) => runProgram(site, ['systemctl', ...words, unit], serverTimeoutSeconds);
   if (step.do === 'promote') await promoteServer(site);
   else if (step.do === 'start server') await startServer(site, unit);
-  else if (step.do === 'stop server') await systemctl('stop');
+  else if (step.do === 'stop server') await stopServer(site, unit);
   else if (step.do === 'start at boot') await systemctl(step.enabled ? 'enable' : 'disable', '--quiet');
 }
 
@@ -84,6 +92,7 @@ async function takeRegionStep(step: DatabaseStep, site: Site): Promise<void> {
 /** Renews this site's time-limited right to accept clients, and opens PostgreSQL's port for that time. Returns whether both succeeded. */
 async function renewLeaseAndOpenGate(epoch: number, site: Site): Promise<boolean> {
   const untilMs = await renewLease(site, epoch);
+  permitExtensions(epoch);
   if (untilMs !== undefined) return openGate(site, untilMs);
   const because: LogLine = [
     'WARNING',
@@ -99,6 +108,16 @@ async function acquireEpoch(epoch: number, site: Site): Promise<boolean> {
   if (!isAcquired)
     site.log(['WARNING', `Epoch ${epoch} (a turn as the primary) was not granted to this site: trying again`]);
   return isAcquired;
+}
+
+/** The watch restarts only a server whose unit has failed. */
+async function stopServer(site: Site, unit: string): Promise<void> {
+  await runProgram(site, ['systemctl', 'stop', unit], serverTimeoutSeconds);
+  if (await hasServerUnitFailed(site)) await runProgram(site, ['systemctl', 'reset-failed', unit], 20);
+}
+
+function killServer({ spec, user }: Site): void {
+  for (const one of listServerProcesses({ ...spec.postgres, uid: user.uid })) sendSignal(one, 'SIGKILL');
 }
 
 const startWaitSeconds = 10;

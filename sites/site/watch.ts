@@ -5,12 +5,15 @@ import { OperationalError } from '../../lib/host/processes/exec.ts';
 import { takeFileLock } from '../../lib/host/files/file-lock.ts';
 import { notifyWatchdog } from '../../lib/host/processes/systemd.ts';
 import { createCounterKeeper, type OwnPrimary } from '../../lib/postgres/counters/keeper.ts';
+import { readOpenUntilMs } from '../gate/deadline.ts';
+import { permitExtensions, withdrawPermit } from '../gate/permit.ts';
+import { createRepairer } from '../repair/repairs.ts';
 import { buildLocalConnectionTarget, readLivePidFile } from './local-server.ts';
 import { takeSteps } from './steps.ts';
 import { resetClientConnections } from '../gate/clients.ts';
 import { updateRetentionSlot } from '../wal-retention/slot.ts';
 import { probeFromWitnesses } from '../lease/lease.ts';
-import { lookAtLockedSite } from './site-facts.ts';
+import { lookAtLockedSite, lookAtOwnServer } from './site-facts.ts';
 import { createLookLog, type LogSink, type LookLog } from '../log.ts';
 import { lockFile } from '../paths.ts';
 import { listPromotionCheckLines } from '../rules/job-rules.ts';
@@ -18,29 +21,48 @@ import type { Facts, LogLine } from '../rules/facts.ts';
 import { isFailureCountDue, calculateNextLookMs, type LookResult } from '../rules/look-schedule.ts';
 import { decideSiteSteps } from '../rules/situations.ts';
 import type { Site } from '../config/site.ts';
-import { readStateChangedMs, readWakeRequestedMs } from './saved-state.ts';
+import { readState, readStateChangedMs, readWakeRequestedMs } from './saved-state.ts';
 import { formatErrorMessage } from '../../lib/host/system-error.ts';
+
+/** `checks`: the log of the job `check-promote`. */
+type Watch = { readonly checks: LookLog; readonly repair: (facts: Facts) => Promise<void> };
 
 /**
  * Collects the facts once, decides, and takes the steps. `counted`: whether a failed check of the other site counts toward
- * `failover.failures`. `checks`: the log of the job `check-promote`. Returns undefined if another program holds the site's lock.
+ * `failover.failures`. Returns undefined if another program holds the site's lock.
  */
-async function lookAndActOnce(site: Site, counted: boolean, checks: LookLog): Promise<LookResult | undefined> {
+async function lookAndActOnce(
+  site: Site,
+  counted: boolean,
+  { checks, repair }: Watch,
+): Promise<LookResult | undefined> {
   const lock = await takeFileLock(site.lock ?? lockFile, 'cfha sites watch');
   if ('holder' in lock) {
     site.log(['INFO', `Skipping this check: ${lock.holder} is running on this site`]);
+    await keepPermit(site);
     return undefined;
   }
   try {
     const facts = await lookAtLockedSite(site);
     const { steps, log } = decideSiteSteps(facts, counted);
+    if (facts.gate === 'open' && !steps.some((step) => step.do === 'renew lease'))
+      withdrawPermit(`the local database is in the state ${facts.server}`);
     log.forEach(site.log);
     checks.write(listPromotionCheckLines(facts, site.spec.database.passfile, log));
     await takeSteps(steps, { ...site, log: (line) => logToSiteAndJobLogs(line, site, checks) });
+    await repair(facts);
     return { facts, steps };
   } finally {
     lock.release();
   }
+}
+
+/** Lets the guard extend the lease while another program holds the site's lock. That program closes the gate when it needs to. */
+async function keepPermit(site: Site): Promise<void> {
+  if (readOpenUntilMs() <= monotonicMs()) return;
+  const { server } = await lookAtOwnServer(site);
+  if (server === 'primary') permitExtensions(readState().epoch);
+  else withdrawPermit(`the local database is in the state ${server}`);
 }
 
 /**
@@ -97,6 +119,7 @@ async function runWatchLoop(
 ): Promise<void> {
   let wasOpen = false;
   let countedMs = -Infinity;
+  const repair = createRepairer(site);
   const retainWal = createRetentionUpdater(site);
   const { failover, witnesses } = site.spec;
   while (!stopping()) {
@@ -104,7 +127,7 @@ async function runWatchLoop(
     last.activeMs = beganMs;
     const woken = readWakeRequestedMs();
     const counted = isFailureCountDue(failover, { beganMs, countedMs });
-    const looked = await lookAndLogErrors(site, counted, checks);
+    const looked = await lookAndLogErrors(site, counted, { checks, repair });
     if (looked !== undefined) {
       wasOpen = await handleGateChange(looked.facts, { site, wasOpen });
       onFacts(looked.facts);
@@ -172,10 +195,11 @@ function createRetentionUpdater(site: Site): () => void {
 }
 
 /** Runs `lookAndActOnce`, and logs an `OperationalError` instead of throwing it. The next iteration tries again. */
-async function lookAndLogErrors(site: Site, counted: boolean, checks: LookLog): Promise<LookResult | undefined> {
+async function lookAndLogErrors(site: Site, counted: boolean, watch: Watch): Promise<LookResult | undefined> {
+  const { checks } = watch;
   checks.beginLook();
   try {
-    return await lookAndActOnce(site, counted, checks);
+    return await lookAndActOnce(site, counted, watch);
   } catch (error) {
     if (!(error instanceof OperationalError)) throw error;
     logToSiteAndJobLogs(['ERROR', error.message], site, checks);

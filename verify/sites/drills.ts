@@ -79,10 +79,10 @@ export const pairDrills: readonly PairDrill[] = [
   },
   {
     name: 'crash',
-    says: 'the primary’s postmaster is killed, and the standby is promoted',
+    says: 'the primary’s postmaster is killed: the server restarts, or the standby is promoted',
     breaks: 'kill -9 to all of the primary’s PostgreSQL processes',
-    clients: 'for the same time as in the drill "stop"',
-    undone: 'the first site rejoins, and a switchover makes it the primary again',
+    clients: 'at most for the same time as in the drill "stop"',
+    undone: 'after a promotion, the first site rejoins, and a switchover makes it the primary again',
     source: 'other failover managers test a killed postmaster too',
     refuse: refuseWithoutAutomaticFailover,
     steps: (s) => [
@@ -93,10 +93,15 @@ export const pairDrills: readonly PairDrill[] = [
         breaks: true,
         script: `pkill -KILL -u ${quoted(s.user)} postgres`,
       },
-      buildPromotionWaitStep(s),
+      {
+        do: 'wait',
+        says: 'a site accepts writes again',
+        seconds: s.failoverSeconds + 60,
+        until: ({ states }) => Object.values(states).some(acceptsWrites),
+      },
     ],
     undo: listNoUndoScripts,
-    expected: { ...roleChangeOutcome, loss: 'async' },
+    expected: { ...roleChangeOutcome, primary: 'either', loss: 'async' },
   },
   {
     name: 'freeze',

@@ -27,6 +27,8 @@ export const serviceDeclarations: readonly Command[] = [
     'guard',
     'Run the service that keeps clients from a site without a lease, even if its firewall is flushed',
   ),
+  declareService('storage', 'Run the part of the watch that tests the storage of this site'),
+  declareService('auto-rejoin', 'Run the rejoin that the watch starts with failover.rejoin'),
   {
     ...declareService(
       'keeper',

@@ -4,8 +4,10 @@
 import { spawn } from 'node:child_process';
 import { closeSync, constants, fchmodSync, fstatSync, ftruncateSync, openSync, statSync, writeSync } from 'node:fs';
 import { dirname } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
 import * as z from 'zod';
 import { parseJson } from '../../json.ts';
+import { monotonicMs } from '../clock.ts';
 import { readBoundedText } from './bounded-read.ts';
 import { makeDirectory } from './disk.ts';
 import { programPath, OperationalError } from '../processes/exec.ts';
@@ -38,6 +40,14 @@ export async function takeFileLock(file: string, command: string): Promise<LockR
     if (!taken) return { holder: readLockHolder(file) };
   }
   throw new OperationalError(`another program removes ${file} repeatedly: find it and stop it`);
+}
+
+/** Like `takeFileLock`, but waits up to `ms` for another holder. */
+export async function waitForFileLock(file: string, command: string, ms: number): Promise<LockResult> {
+  for (const endMs = monotonicMs() + ms; ; await sleep(50)) {
+    const lock = await takeFileLock(file, command);
+    if ('release' in lock || monotonicMs() > endMs) return lock;
+  }
 }
 
 /**

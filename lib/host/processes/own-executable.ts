@@ -51,3 +51,14 @@ export async function runOwnCommand(args: readonly string[], signal: AbortSignal
   })) as unknown[];
   if (code !== 0) throw new OperationalError(`cfha ${args.join(' ')} has ended with ${String(code ?? killedBy)}`);
 }
+
+/** Runs another command of this program, and starts it again when it ends. This process may exit at any time: the command must notice that. */
+export function keepOwnCommandRunning(args: readonly string[], log: (problem: string) => void): void {
+  spawn('/proc/self/exe', addOwnScript(args), { argv0: process.argv0, stdio: 'inherit' })
+    .on('error', ({ message }) => log(`cfha ${args.join(' ')}: ${message}`))
+    .on('close', (code, killedBy) => {
+      log(`cfha ${args.join(' ')} has ended with ${String(code ?? killedBy)}`);
+      setTimeout(() => keepOwnCommandRunning(args, log), 10_000).unref();
+    })
+    .unref();
+}

@@ -37,6 +37,8 @@ export type ConnectionTarget = {
   /** The time limit of each query, and of connecting unless `connectMs` is set. */
   readonly timeoutMs: number;
   readonly connectMs?: number;
+  /** The time limit for the server's first byte. A login takes many more round trips than that. */
+  readonly firstByteMs?: number;
   /** True for sessions with long queries: if the server loses its power, TCP keepalives end the query after 15 seconds. */
   readonly keepsAlive?: boolean;
   /**
@@ -175,6 +177,7 @@ async function connectClient(
   client.on('notice', ({ message = '' }) => target.replication?.onWarning(message));
   client.on('notification', () => target.onNotification?.());
   closeOnAbort(target, socket);
+  closeIfSilent(target, socket);
   client.connection.once('sslconnect', () => socket.guardDecrypted(client.connection.stream));
   const session = buildSession(client, socket);
   client.on('error', () => broken(session));
@@ -196,6 +199,12 @@ function closeOnAbort({ signal }: ConnectionTarget, socket: GuardedSocket): void
   const close = (): void => void socket.destroy();
   signal.addEventListener('abort', close);
   socket.once('close', () => signal.removeEventListener('abort', close));
+}
+
+function closeIfSilent({ firstByteMs }: ConnectionTarget, socket: GuardedSocket): void {
+  if (firstByteMs === undefined) return;
+  // The message is that of pg's own time limit.
+  setTimeout(() => socket.bytesRead > 0 || socket.destroy(new Error('timeout expired')), firstByteMs).unref();
 }
 
 function reportAnswer({ onAnswer }: ConnectionTarget, socket: GuardedSocket): void {

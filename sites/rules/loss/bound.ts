@@ -4,8 +4,18 @@ import { lagLimits } from '../../../lib/postgres/lag-limits.ts';
 import { formatSize, megabyte } from '../../../lib/units/size.ts';
 import type { PairSpec } from '../../config/schema.ts';
 import { calculateEpochWaitMs, calculateLeaseMs } from '../../lease/majority.ts';
-import { answersAsPrimary, type Facts, type LossLimit, type PossibleLoss, type ReceiverMessage } from '../facts.ts';
+import {
+  answersAsPrimary,
+  passesCheck,
+  takesOverByItself,
+  type Facts,
+  type LossLimit,
+  type PossibleLoss,
+  type ReceiverMessage,
+} from '../facts.ts';
 import { canFollowOtherSite } from '../region.ts';
+import { calculateShutLimitMs } from '../serving/other-site.ts';
+import { isStorageStalled } from '../serving/own-storage.ts';
 
 /** `ageMs`: for how long the other site may have committed since the sample. */
 type Sample = { readonly position: bigint; readonly ageMs: number };
@@ -21,6 +31,8 @@ export type Evidence = {
   readonly wasClosed: boolean;
   /** The time since the first of the looks in a row that got no sign of life. */
   readonly silentMs?: number | undefined;
+  /** For how long the other site's primary has been shut to its clients, while this standby was ready to replace it. */
+  readonly shutMs?: number | undefined;
 };
 
 export const noEvidence: Evidence = { samples: [], wasClosed: false };
@@ -51,6 +63,7 @@ export function updateEvidence(before: Evidence, seen: Observation): Evidence {
     primaryEnd: sample?.position ?? before.primaryEnd,
     wasClosed: isOtherSiteClosed(facts),
     silentMs: measureSilence(before, seen),
+    shutMs: measureShutTime(before, seen),
   };
 }
 
@@ -92,6 +105,24 @@ function measureSilence({ silentMs }: Evidence, { facts: { other }, elapsedMs }:
   return silentMs === undefined ? 0 : silentMs + elapsedMs;
 }
 
+/** A standby that still catches up loses less by waiting. */
+function measureShutTime(before: Evidence, seen: Observation): number | undefined {
+  if (seen.facts.isOtherShut !== true || isStorageStalled(seen.facts)) return undefined;
+  const isUnbroken = seen.elapsedMs <= calculateShutLimitMs(seen.leaseMs) / 2 && !isCatchingUp(before, seen.ownEnd);
+  return before.shutMs !== undefined && isUnbroken ? before.shutMs + seen.elapsedMs : 0;
+}
+
+const isCatchingUp = ({ ownEnd = 0n, primaryEnd = 0n }: Evidence, end = 0n): boolean =>
+  end > ownEnd && end < primaryEnd;
+
+/** Returns the facts that rest on several looks. */
+export function concludeFromEvidence(evidence: Evidence, leaseMs: number): Pick<Facts, 'loss' | 'staysOtherShut'> {
+  return {
+    loss: calculatePossibleLoss(evidence),
+    staysOtherShut: (evidence.shutMs ?? 0) >= calculateShutLimitMs(leaseMs),
+  };
+}
+
 export function calculatePossibleLoss({ samples, ownEnd = 0n, primaryEnd = 0n, silentMs = 0 }: Evidence): PossibleLoss {
   const reached = samples.findLast(({ position }) => position <= ownEnd);
   return { ms: reached?.ageMs, bytes: Math.max(0, Number(primaryEnd - ownEnd)), silentMs };
@@ -118,9 +149,9 @@ export function exceedsLossLimit({ loss, lossLimit }: Pick<Facts, 'loss' | 'loss
  * always waits for an administrator, that wait does not count. Only the administrator can know since when the other site is off.
  */
 export function needsAcceptedLoss(facts: Facts): boolean {
-  const { server, other, reports, site, loss, lossLimit } = facts;
-  if (server !== 'standby' || (other.answers && facts.isOtherRegion !== true)) return false;
-  const alwaysWaits = reports === undefined && (site === 'first' || facts.needsConfirmation === true);
+  const { server, reports, loss, lossLimit } = facts;
+  if (server !== 'standby' || (passesCheck(facts) && facts.isOtherRegion !== true)) return false;
+  const alwaysWaits = reports === undefined && !takesOverByItself(facts);
   return exceedsLossLimit({ loss, lossLimit: { ...lossLimit, ms: lossLimit.ms + (alwaysWaits ? loss.silentMs : 0) } });
 }
 

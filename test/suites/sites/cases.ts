@@ -33,7 +33,7 @@ export type Case = Readonly<{
   /** The actions of the administrator. */
   manualSteps: string;
   play: (pair: Pair) => Promise<void>;
-  /** Changes the pair before the client starts, and back after its end. A restart of the watch may close the gate. */
+  /** Changes the pair before the client starts, and back after its end. */
   setting?: Readonly<Record<'apply' | 'undo', (pair: Pair) => Promise<void>>>;
 }>;
 

@@ -73,10 +73,11 @@ function behind(firewall: 'iptables' | 'firewalld'): Case {
       await waitUntil('all witnesses reach it', async () => (await reached(pair)) === 3, 30);
       await pair.sh('db1', reload[firewall]);
       expect((await reached(pair)) === 3, 'after a reload of the rules not all witnesses reach the port');
-      await pair.sh('db1', 'systemctl stop cfha-global-watch');
-      await waitUntil('the gate is closed for all when its lease is not renewed', async () => (await reached(pair)) === 0, 30);
+      for (const node of sites) await pair.sh(node, 'systemctl stop cfha-global-watch');
+      await waitUntil('the gate is closed for all when its lease is not renewed', async () => (await reached(pair)) === 0, 90);
       await pair.sh('db1', 'systemctl start cfha-global-watch');
       await waitUntil('and open again', async () => (await reached(pair)) === 3, 30);
+      await pair.sh('db2', 'systemctl start cfha-global-watch');
       await restoreConfig(pair, 'db1');
       await pair.sh('db1', lenient[firewall]);
     },

@@ -1,4 +1,4 @@
-// The pair of sites on a testbed. Test names begin with walk, compare, cases, faults, safeguards, archive, verify, migration, large
+// The pair of sites on a testbed. Test names begin with walk, compare, cases, faults, safeguards, serving, archive, verify, migration, large
 // (5 GB), anywhere, upgrade, bootstrap or region. The compare tests run the reference's rules and ours side by side. Only compare, migration
 // and upgrade run on a hand-made pair.
 import { buildEarlierReleaseOnce } from '../../harness/packages/upgrade.ts';
@@ -25,6 +25,7 @@ import { comparedText, play, suffer, tableText, wrongIn, type Compared, type Row
 import { comparedFaults, settle, type Fault } from './reference/comparison.ts';
 import { beginAnew, removeReference, setUpReference } from './reference/scripts.ts';
 import { regionCases } from './region/cases.ts';
+import { servingCases } from './serving/cases.ts';
 import { upgradeOfPair } from './upgrade.ts';
 import { verifications } from './verified.ts';
 import { walk } from './walk/steps.ts';
@@ -48,6 +49,7 @@ const entries: readonly SiteEntry[] = [
   ...entriesOf('cases', [referenceLogs, ...witnessCases]),
   ...entriesOf('faults', faults),
   ...entriesOf('safeguards', safeguardCases),
+  ...entriesOf('serving', servingCases),
   ...entriesOf('archive', archiveCases),
   ...entriesOf('verify', verifications),
   ...entriesOf('migration', migrations),

@@ -1,57 +1,16 @@
 // No second primary after a reload of the firewall, and no takeover beyond the loss limit or from a primary that still commits.
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { data, gtm, passwords, statusOf, untilServing, untilStandby, type Pair } from '../../harness/sites/pair.ts';
+import { data, gtm, statusOf, untilServing, untilStandby, type Pair } from '../../harness/sites/pair.ts';
 import { cfha, cutLine, failBack, isRefused, mendLine, serverStopped, stopServer } from '../../harness/sites/tell.ts';
 import { addressOf } from '../../harness/testbed/layout.ts';
 import { expect, untilFits } from '../../harness/waiting.ts';
-import { editConfig, restoreConfig } from './bootstrap/built-pair.ts';
 import { ask } from './bootstrap/stage.ts';
 import type { SavedEvidence } from '../../../sites/site/saved-evidence.ts';
 import type { Case } from './cases.ts';
 import { evidenceFile } from '../../../sites/paths.ts';
 
-const log = '/var/log/cfha-global.log';
-const client = `psql -XAtq 'postgresql://cloudforms:${passwords.cloudforms}@${addressOf('db1')}/vmdb_production?connect_timeout=3'`;
-
-async function untilSucceeds(pair: Pair, node: string, script: string): Promise<void> {
-  await untilFits(
-    `${node}: ${script}`,
-    () => pair.on(node, ['sh', '-c', script]),
-    ({ code }) => code === 0,
-  );
-}
-
-/** Opens a session on the first site. Returns a function that tells whether the session can still commit. */
-async function openSession(pair: Pair): Promise<() => Promise<boolean>> {
-  const folder = (await pair.sh(gtm, 'mktemp -d')).trim();
-  const input = `select 'open';\n\\! until test -e ${folder}/go; do sleep 0.2; done\nselect 'committed', txid_current();\n`;
-  await pair.sh(
-    gtm,
-    `cat >${folder}/sql; (${client}'&tcp_user_timeout=10000' -f ${folder}/sql || true; echo ended) >${folder}/out 2>&1 &`,
-    { input },
-  );
-  await untilSucceeds(pair, gtm, `grep open ${folder}/out`);
-  return async () => {
-    await untilSucceeds(pair, gtm, `touch ${folder}/go; grep ended ${folder}/out`);
-    return (await pair.sh(gtm, `cat ${folder}/out`)).includes('committed|');
-  };
-}
-
-/** Changes global.yaml of both sites for one case. */
-function withConfig(sections: Parameters<typeof editConfig>[2]): NonNullable<Case['setting']> {
-  const install = async (pair: Pair, change: (node: 'db1' | 'db2') => Promise<unknown>): Promise<void> => {
-    for (const node of ['db1', 'db2'] as const) {
-      await change(node);
-      await cfha(pair, node, 'install');
-    }
-    await untilSucceeds(pair, 'db2', 'cfha sites status --both');
-  };
-  return {
-    apply: (pair) => install(pair, (node) => editConfig(pair, node, sections)),
-    undo: (pair) => install(pair, (node) => restoreConfig(pair, node)),
-  };
-}
+import { client, log, openSession, untilSucceeds, withConfig } from './serving/words.ts';
 
 const healthyFlush: Case = {
   name: 'flushes on a healthy primary end no session',

@@ -65,3 +65,5 @@ export function allSay(says: (Omit<VoterReport, 'renewed'> & { renewed?: boolean
   const view = says && { renewed: true, ...says };
   return { own: view, other: view, witnesses: [view, view, view], lying: 1 };
 }
+
+export const hungStorage = { state: 'stalled', seconds: 30, limitSeconds: 30, detail: '/srv/pg/main' } as const;

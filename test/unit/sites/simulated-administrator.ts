@@ -3,9 +3,9 @@ import { findOtherSite, siteNames, type SiteName } from '../../../sites/config/s
 import type { Facts } from '../../../sites/rules/facts.ts';
 import { decideCheckStart } from '../../../sites/rules/job-rules.ts';
 import { summarizePairStatus, type PairStatus } from '../../../sites/rules/pair-status.ts';
-import { findFailoverObstacle, findSwitchoverObstacle, planRejoin } from '../../../sites/rules/role-change.ts';
+import { findFailoverObstacle, findSwitchoverObstacle } from '../../../sites/rules/role-change.ts';
+import { ServedWorld } from './simulated-services.ts';
 import type { Site } from './simulated-terms.ts';
-import { World } from './simulated-world.ts';
 
 type Process<T = void> = Generator<number, T, void>;
 type Command = 'start' | 'rejoin' | 'switchover' | 'failover';
@@ -30,7 +30,7 @@ export function permitsFailover(facts: Facts): boolean {
   return refuse(refuse(false)?.includes('compare both databases') === true) === undefined;
 }
 
-export class AdvisedWorld extends World {
+export class AdvisedWorld extends ServedWorld {
   /** Both sites must be on, and stay on. */
   protected *followAdvice(): Process {
     for (;;) {
@@ -73,18 +73,6 @@ export class AdvisedWorld extends World {
     if (starts && site.server === 'stopped') site.server = site.asStandby ? 'standby' : 'primary';
   }
 
-  private rejoin(site: Site, facts: Facts): void {
-    if (!('refused' in planRejoin(facts, { clone: false, interrupted: false }))) this.follow(site);
-  }
-
-  protected follow(site: Site): void {
-    this.tally.rejoins += 1;
-    site.openUntil = 0;
-    site.server = 'standby';
-    site.asStandby = true;
-    site.timeline = this.sites[findOtherSite(site.name)].timeline;
-  }
-
   private *switchOver(from: Site, to: Site): Process {
     this.tally.switchovers += 1;
     yield* this.lock(from);
@@ -97,7 +85,11 @@ export class AdvisedWorld extends World {
   /** The primary's part of a switchover. The caller has taken the lock, which this part releases. */
   protected *stopPrimary(site: Site): Process {
     yield* this.actAll(
-      [{ do: 'close gate' }, { do: 'stop server' }, { do: 'release lease', epoch: site.state.epoch }],
+      [
+        { do: 'close gate', because: 'a change of roles' },
+        { do: 'stop server' },
+        { do: 'release lease', epoch: site.state.epoch },
+      ],
       site,
     );
     site.busy = false;

@@ -53,6 +53,8 @@ class History extends AdvisedWorld {
       () => this.lead(until),
       () => this.replay(until),
       () => this.split(until),
+      () => this.during(Math.min(end, until + 10_000), this.voteless, pick(this.random, siteNames)),
+      () => this.killServer(this.sites[pick(this.random, siteNames)]),
     ];
     pick(this.random, kinds)();
   }

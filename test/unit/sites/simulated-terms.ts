@@ -1,7 +1,6 @@
 // What a simulated pair is made of: its rules, its nodes, its times.
 import type { Facts, SiteState, ServerState } from '../../../sites/rules/facts.ts';
 import { buildRestartedVoter, type LyingWitnessLimit, type VoterReports } from '../../../sites/lease/voter.ts';
-import { planEpochAcquisition } from '../../../sites/rules/situations.ts';
 import {
   calculateRequestTimeoutMs,
   removeImplausibleReports,
@@ -13,12 +12,13 @@ import {
   calculateHolderLeaseMs,
 } from '../../../sites/lease/majority.ts';
 import { siteNames, type SiteName } from '../../../sites/config/site-name.ts';
+import { planEpochAcquisition } from '../../../sites/rules/steps/shared.ts';
 import { seals } from './simulated-seals.ts';
 
 const always = (): boolean => true;
 
 /** The rules that carry the promise; a variant breaks one of them. */
-export const rules = { isAcquisitionGranted, isRenewalGranted, holderLeaseMs: calculateHolderLeaseMs, started: buildRestartedVoter, begins: planEpochAcquisition, isStaleRequest, explained: removeImplausibleReports, nextEpoch: calculateNextEpoch, ...seals, lying: 1 as LyingWitnessLimit, givesWayToSql: false }; // prettier-ignore
+export const rules = { isAcquisitionGranted, isRenewalGranted, holderLeaseMs: calculateHolderLeaseMs, started: buildRestartedVoter, begins: planEpochAcquisition, isStaleRequest, explained: removeImplausibleReports, nextEpoch: calculateNextEpoch, ...seals, lying: 1 as LyingWitnessLimit, givesWayToSql: false, extends: true }; // prettier-ignore
 export type Rules = typeof rules;
 
 const highest = ({ reports, state }: Pick<Facts, 'reports' | 'state'>): number => {

@@ -34,6 +34,7 @@ export class World {
   protected readonly deaf = new Set<Node>();
   protected readonly sites: Record<SiteName, Site>;
   protected loss = 0.02;
+  protected lateness = 0.02;
   /** Nothing is renewed up any more, nothing comes late. */
   protected calm = false;
   protected readonly lies: Lies;
@@ -118,7 +119,8 @@ export class World {
 
   protected stepsOf(facts: Facts, counted: boolean): readonly Step[] {
     const overtaken = facts.server === 'primary' && isOtherPrimaryPromotedLater({ ...facts, reports: undefined });
-    if (this.used.givesWayToSql && overtaken) return [{ do: 'close gate' }, { do: 'stop server' }];
+    if (this.used.givesWayToSql && overtaken)
+      return [{ do: 'close gate', because: 'a change of roles' }, { do: 'stop server' }];
     return decideSiteSteps(facts, counted).steps;
   }
 
@@ -194,7 +196,7 @@ export class World {
     const { boot } = site;
     for (const voter of voterNames) this.send(site, voter, { request, tell: (answer) => { if (site.boot === boot) answers.set(voter, answer); } }); // prettier-ignore
     const end = this.now + this.truly(site.name, askMs);
-    while (this.now < end && answers.size < voterNames.length) yield Math.min(10, Math.max(1, end - this.now));
+    while (this.now < end && answers.size < voterNames.length) yield Math.min(50, Math.max(1, end - this.now));
     const taken = new Map(answers); // what comes later is not heard
     return { own: taken.get(site.name), other: taken.get(findOtherSite(site.name)), witnesses: witnessNames.map((name) => taken.get(name)) }; // prettier-ignore
   }
@@ -208,7 +210,7 @@ export class World {
     if (to !== meant && !this.used.opensElsewhere(request, meant, to)) return;
     const lost = () => !this.linked(site.name, to) || (to !== site.name && chance(this.random, this.loss));
     const late = (): number =>
-      chance(this.random, 0.02) ? between(this.random, 100, 4000) : between(this.random, 0, 30);
+      chance(this.random, this.lateness) ? between(this.random, 100, 4000) : between(this.random, 0, 30);
     // A connection is made first, and the voter gives out a number; then the request comes.
     const [connected, underWay] = [late(), late()];
     const again = this.lies.again(request, meant);
@@ -285,12 +287,17 @@ export class World {
       yield this.truly(site.name, calculateRequestLifetimeMs(leaseMs) - askMs);
   }
 
-  protected *hold(epoch: number, site: Site): Generator<number, boolean, void> {
+  /** Returns the end of the lease by the site's clock; 0 if the voters refuse. */
+  protected *renew(epoch: number, site: Site): Generator<number, number, void> {
     const asked = this.clock(site.name);
     const { own, other, witnesses } = yield* this.askVoters(site, { operation: 'renew', epoch, attempt: '' });
     const yes = (answer: VoterAnswer | undefined): boolean => answer?.granted === true;
-    if (!this.used.isRenewalGranted({ own: yes(own), other: yes(other), witnesses: witnesses.map(yes) })) return false;
-    const forMs = asked + this.used.holderLeaseMs(leaseMs) - this.clock(site.name);
+    if (!this.used.isRenewalGranted({ own: yes(own), other: yes(other), witnesses: witnesses.map(yes) })) return 0;
+    return asked + this.used.holderLeaseMs(leaseMs);
+  }
+
+  protected *hold(epoch: number, site: Site): Generator<number, boolean, void> {
+    const forMs = (yield* this.renew(epoch, site)) - this.clock(site.name);
     if (forMs < 50) return false;
     // The kernel opens the gate a little later. A longer delay is noticed, and the gate closed.
     yield this.truly(site.name, chance(this.random, 0.1) ? forMs / 6 : 5);
@@ -299,7 +306,7 @@ export class World {
   }
 
   protected open(site: Site, forMs: number): void {
-    site.openUntil = this.now + this.truly(site.name, forMs);
+    site.openUntil = Math.max(site.openUntil, this.now + this.truly(site.name, forMs));
     this.tally.openings += 1;
     const other = this.sites[findOtherSite(site.name)];
     if (other.openUntil > this.now && other.on)

@@ -4,6 +4,7 @@ import { isMajority } from '../../../sites/lease/majority.ts';
 import { play } from './simulated-pair.ts';
 import { rules, variants, type Rules } from './simulated-terms.ts';
 import { playCommits } from './simulated-commits.ts';
+import { playUnattended } from './simulated-unattended.ts';
 
 const histories = 60;
 const seconds = 120;
@@ -109,6 +110,16 @@ describe('a pair whose clients commit', () => {
   ] as const)('fails without the %s', (safeguard, violation) => {
     expect(seeds.some((seed) => playCommits(seed, safeguard).violation?.includes(violation) === true)).toBe(true);
   });
+});
+
+describe('a pair without an administrator', () => {
+  const list = (without?: 'rejoin' | 'extensions') =>
+    Array.from({ length: 20 }, (_, seed) => playUnattended(seed + 1, without).violation ?? []).flat();
+
+  it('serves during each fault, and has a standby after it', () => expect(list()).toEqual([]));
+  it('needs failover.rejoin', () => expect(list('rejoin')).toContain('no standby after no votes'));
+  it('needs the guard’s extensions', () =>
+    expect(list('extensions')).toContain('a healthy primary has dropped its clients'));
 });
 
 it('one seed is one history', () => {

@@ -5,6 +5,7 @@ import { configFile } from '../../../../sites/config/site-name.ts';
 import { archive, mirror } from '../../../harness/sites/mirror.ts';
 import { gtm, nodeCount, put, setUpTrafficManager, sites, trust, witnesses } from '../../../harness/sites/pair.ts';
 import type { Pair, SiteNode } from '../../../harness/sites/pair.ts';
+import { dataDiskOf } from '../../../harness/testbed/disks/data-disk.ts';
 import { addressOf } from '../../../harness/testbed/layout.ts';
 import type { Testbed } from '../../../harness/testbed/testbed.ts';
 import { bootBareHosts, expectRun, writeSitesFile } from './stage.ts';
@@ -28,6 +29,7 @@ export const looksEvery = async (pair: Pair, interval: number): Promise<boolean>
 /** Returns the pair, with its endpoints and its traffic manager. */
 export async function buildPair(testbed: Testbed): Promise<Pair> {
   const pair = await bootBareHosts(testbed, { nodes: nodeCount, interval: 1 });
+  await dataDiskOf(testbed, 'db1').create(20_000);
   for (const node of sites) await pair.sh(node, `install -d -o postgres -g postgres -m 700 ${mirror}`);
   await lookEvery(pair, pair.options.interval);
   for (const node of sites) await pair.sh(node, 'cfha serve --install');

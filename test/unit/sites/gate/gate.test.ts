@@ -20,7 +20,11 @@ async function open(...calls: readonly Call[]): Promise<readonly unknown[]> {
     done.push(`${text.includes('delete table') ? 'new, ' : ''}${/timeout (\d+ms)/.exec(text)?.[1] ?? 'closed'}`);
     return Promise.resolve({ code, stdout: '', stderr: 'No buffer space available' });
   };
-  const isOpen = await openTable({ exec, spec: pairSchema.parse(aGlobalFile), site: 'first' }, 3000, () => nowMs);
+  const isOpen = await openTable(
+    { exec, spec: pairSchema.parse(aGlobalFile), site: 'first' },
+    () => 3000,
+    () => nowMs,
+  );
   return [isOpen, ...done];
 }
 

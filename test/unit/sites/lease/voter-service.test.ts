@@ -5,6 +5,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from '@jest/globals';
+import { calculateNonceLifetimeMs } from '../../../../sites/lease/majority.ts';
 import { askVoter } from '../../../../sites/lease/voter-client.ts';
 import { deriveVoterKey } from '../../../../sites/lease/voter-keys.ts';
 import { writeInitialVoterRecord, readVoterRecord, serveVoter } from '../../../../sites/lease/voter-service.ts';
@@ -15,7 +16,6 @@ import {
   type Voter,
   type LeaseRequest,
 } from '../../../../sites/lease/voter.ts';
-import { calculateRequestTimeoutMs } from '../../../../sites/lease/majority.ts';
 import { parseGreeting, signLine, toWireRequest } from '../../../../sites/lease/protocol.ts';
 import { OperationalError } from '../../../../lib/host/processes/exec.ts';
 
@@ -150,7 +150,7 @@ describe('the service', () => {
         return String(answer[0]);
       };
       expect(await say('renew', 0)).toContain('granted');
-      expect(await say('release', calculateRequestTimeoutMs(leaseMs) + 50)).not.toContain('granted');
+      expect(await say('release', calculateNonceLifetimeMs(leaseMs) + 50)).not.toContain('granted');
       expect((await askVoter(to, request('read', 'first', 0), 2000))?.waitMs).toBeGreaterThan(1000);
       expect(await say('release', 0)).toContain('granted');
       expect((await askVoter(to, request('read', 'first', 0), 2000))?.waitMs).toBe(0);

@@ -178,11 +178,11 @@ describe('the times of a lease', () => {
     expect([lease(1, 1), lease(1, 4), lease(2, 4), lease(60, 2)]).toEqual([3000, 4000, 8000, 30_000]);
   });
 
-  it('leave a holder three quarters, and a request a sixth, at most a second', () => {
+  it('leave a holder three quarters, and a request a third, of which its nonce gets half', () => {
     expect([calculateHolderLeaseMs(4000), calculateRequestTimeoutMs(3000), calculateRequestTimeoutMs(30_000)]).toEqual([
-      3000, 500, 1000,
+      3000, 1000, 1500,
     ]);
-    expect(calculateRequestLifetimeMs(3000)).toBe(1200);
+    expect(calculateRequestLifetimeMs(3000)).toBe(1800);
     expect([isStaleRequest(500, 3000), isStaleRequest(501, 3000)]).toEqual([false, true]);
   });
 });

@@ -69,7 +69,7 @@ describe('a failover within a region', () => {
   it('makes a site ineligible until it follows the new primary', () => {
     const behind = { ...follower, other: { ...aServer, inRecovery: false, timeline: 2 } };
     expect(decideSiteSteps(behind).steps).toEqual([{ do: 'save state', state: { followed: 0 } }]);
-    expect(planRejoin({ ...behind, streams: true }, { clone: false, interrupted: false })).toMatchObject({
+    expect(planRejoin({ ...behind, streams: true }, { clone: false })).toMatchObject({
       way: 'rewind',
     });
     expect(calculateLagBytes(behind, { here: 100n, sent: undefined })).toBeUndefined();
@@ -156,7 +156,7 @@ describe('the commands on a standby within the primary site', () => {
     expect(findSwitchoverObstacle(node, 0n)).toContain('use cfha switchover');
     expect(findFailoverObstacle(node, { received: 100n, acceptLoss: true })).toContain('use cfha switchover');
     const rogueThere = { ...node, other: aStandby.other };
-    expect(planRejoin(rogueThere, { clone: true, interrupted: false })).toEqual({ refused: expect.stringContaining('keeps its data') }); // prettier-ignore
+    expect(planRejoin(rogueThere, { clone: true })).toEqual({ refused: expect.stringContaining('keeps its data') }); // prettier-ignore
   });
 
   it('report a healthy pair while another node renews the lease', () => {

@@ -5,7 +5,7 @@ import { buildRestartedVoter } from '../../../../sites/lease/voter.ts';
 import type { Facts } from '../../../../sites/rules/facts.ts';
 import { summarizePairStatus } from '../../../../sites/rules/pair-status.ts';
 import { findSwitchoverObstacle, planRejoin } from '../../../../sites/rules/role-change.ts';
-import { planEpochAcquisition } from '../../../../sites/rules/situations.ts';
+import { planEpochAcquisition } from '../../../../sites/rules/steps/shared.ts';
 import { between, chance, pick } from '../../../harness/random.ts';
 import { permitsFailover } from '../simulated-administrator.ts';
 import { RegionWorld, rules, type Cluster, type Host, type Machine, type Process, type Rules } from './simulated-hosts.ts'; // prettier-ignore
@@ -188,9 +188,9 @@ class RegionHistory extends RegionWorld {
 
   private *rejoin(host: Host, facts: Facts): Process {
     const nodes = this.hosts[host.site];
-    if ('refused' in planRejoin(facts, { clone: false, interrupted: false }) || nodes.some(({ on }) => !on)) return;
+    if ('refused' in planRejoin(facts, { clone: false }) || nodes.some(({ on }) => !on)) return;
     this.tally.rejoins += 1;
-    yield* this.takeSteps([{ do: 'close gate' }, { do: 'stop server' }], host);
+    yield* this.takeSteps([{ do: 'close gate', because: 'a change of roles' }, { do: 'stop server' }], host);
     Object.assign(this.clusters[host.site] ?? {}, { following: true });
     for (const node of nodes) Object.assign(node, { asStandby: true, timeline: facts.other.answers ? facts.other.timeline : 0 }); // prettier-ignore
     yield* this.start(host);
@@ -219,7 +219,7 @@ class RegionHistory extends RegionWorld {
 
   private *handOver(host: Host, { server, state }: Facts, run: { hasStopped: boolean }): Process {
     if (server !== 'primary') return;
-    yield* this.takeSteps([{ do: 'close gate' }, { do: 'stop server' }, { do: 'release lease', epoch: state.epoch }], host); // prettier-ignore
+    yield* this.takeSteps([{ do: 'close gate', because: 'a change of roles' }, { do: 'stop server' }, { do: 'release lease', epoch: state.epoch }], host); // prettier-ignore
     run.hasStopped = true;
   }
 

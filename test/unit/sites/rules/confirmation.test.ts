@@ -103,7 +103,7 @@ function listNextHosts(world: World, site: SiteName, needsConfirmation: boolean)
     ? world.isLinked && confirm(facts, signs) === 'accepted'
     : confirm(facts) === 'accepted';
   const takesOver = isConfirmed || findFailoverObstacle(facts, consent) === undefined;
-  const rejoins = 'way' in planRejoin(facts, { clone: false, interrupted: false });
+  const rejoins = 'way' in planRejoin(facts, { clone: false });
   return [
     { ...host, isOn: false, runs: false, isOpen: false },
     { ...host, runs: !host.runs },

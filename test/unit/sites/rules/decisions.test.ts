@@ -31,7 +31,10 @@ type StateParts = readonly [epoch: number, requested?: number, followed?: number
 const state = (...[epoch, requested = epoch, followed = 0, failures = 0]: StateParts) => ({ epoch, requested, followed, failures }); // prettier-ignore
 const down: Facts = { ...aStandby, other: silent, streams: false, state: state(0, 0, 1, 1), reports: free };
 const save = (changes: Partial<Facts['state']>): Step => ({ do: 'save state', state: changes });
-const closing: readonly Step[] = [{ do: 'close gate' }, { do: 'end sessions' }];
+const closing: readonly Step[] = [
+  { do: 'close gate', because: expect.any(String) as unknown as string },
+  { do: 'end sessions' },
+];
 const isDown: LogLine = ['INFO', 'db1 is down: connect ETIMEDOUT'];
 const promotion = (epoch: number, ms = 2000): readonly Step[] => [
   { do: 'promote', loss: { ...aStandby.loss, ms } },
@@ -150,7 +153,7 @@ describe('a later primary there', () => {
 
 describe('the jobs', () => {
   const start: Step = { do: 'start server' };
-  const block: Step = { do: 'close gate' };
+  const block: Step = { do: 'close gate', because: expect.any(String) as unknown as string };
   const stopped: Facts = { ...aPrimary, server: 'stopped', gate: 'closed' };
   const second: Facts = { ...aPrimary, site: 'second', other: silent };
   const fresh: Facts = { ...aStandby, server: 'stopped', startsAs: 'nothing' };
@@ -224,12 +227,12 @@ describe('the files of a host', () => {
 
 describe('a change of roles', () => {
   const away: Facts = { ...aPrimary, server: 'stopped', gate: 'closed', other: promoted };
-  const wish = { clone: false, interrupted: false };
+  const wish = { clone: false };
 
   it('does not replace the data of the holder of the last epoch, but lets it follow as a standby or without data', () => {
     expect(planRejoin(away, wish)).toHaveProperty('refused');
-    expect(planRejoin({ ...away, server: 'standby', startsAs: 'standby' }, wish)).toEqual({ way: 'rewind', stopFirst: true });
-    expect(planRejoin({ ...away, startsAs: 'nothing' }, wish)).toEqual({ way: 'clone', stopFirst: false });
+    expect(planRejoin({ ...away, server: 'standby', startsAs: 'standby' }, wish)).toEqual({ way: 'rewind' });
+    expect(planRejoin({ ...away, startsAs: 'nothing' }, wish)).toEqual({ way: 'clone' });
   });
 
   it('hands over with up to 16 MB to send', () => {

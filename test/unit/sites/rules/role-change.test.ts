@@ -2,7 +2,7 @@ import { describe, expect, it } from '@jest/globals';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { parseRewindDryRun, listNonRecycledSegments } from '../../../../sites/commands/rejoin.ts';
+import { listNonRecycledSegments, parseRewindDryRun } from '../../../../sites/repair/rewind.ts';
 import type { Facts } from '../../../../sites/rules/facts.ts';
 import { findFailoverObstacle, findSwitchoverObstacle, planRejoin } from '../../../../sites/rules/role-change.ts';
 import { segment } from '../../wal/archive-of.ts';
@@ -17,27 +17,22 @@ const away: Facts = {
   other: primaryThere,
   reports: allSay({ epoch: 2, holder: 'second', waitMs: 900 }),
 };
-const wish = { clone: false, interrupted: false };
+const wish = { clone: false };
 
 describe('rejoin', () => {
   it.each<[string, Partial<Facts>, Partial<typeof wish>, object]>([
-    ['a former primary', {}, {}, { way: 'rewind', stopFirst: false }],
-    ['one that runs, closed', { server: 'primary' }, {}, { way: 'rewind', stopFirst: true }],
-    ['after a rewind that has not ended', {}, { interrupted: true }, { way: 'clone', stopFirst: false }],
-    ['without data', { startsAs: 'nothing' }, {}, { way: 'clone', stopFirst: false }],
-    [
-      'as an administrator wants it',
-      { server: 'standby', streams: true },
-      { clone: true },
-      { way: 'clone', stopFirst: true },
-    ],
+    ['a former primary', {}, {}, { way: 'rewind' }],
+    ['one that runs, closed', { server: 'primary' }, {}, { way: 'rewind' }],
+    ['after a rewind that has not ended', { isRewindInterrupted: true }, {}, { way: 'clone' }],
+    ['without data', { startsAs: 'nothing' }, {}, { way: 'clone' }],
+    ['as an administrator wants it', { server: 'standby', streams: true }, { clone: true }, { way: 'clone' }],
     [
       'one whose WAL receiver idles on a former timeline',
       { server: 'standby', streams: true, timeline: 0 },
       {},
-      { way: 'rewind', stopFirst: true },
+      { way: 'rewind' },
     ],
-    ['one that streams', { server: 'standby', streams: true }, {}, { way: 'nothing', stopFirst: false }],
+    ['one that streams', { server: 'standby', streams: true }, {}, { way: 'nothing' }],
     [
       'no primary to follow',
       { other: silent },

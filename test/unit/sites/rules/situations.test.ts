@@ -1,13 +1,22 @@
 import { describe, expect, it } from '@jest/globals';
 import fc from 'fast-check';
+import { calculateQueryTimeoutMs } from '../../../../sites/lease/timing.ts';
 import type { Facts } from '../../../../sites/rules/facts.ts';
-import { calculateQueryTimeoutMs } from '../../../../sites/site/local-server.ts';
 import { isFailureCountDue, calculateNextLookMs } from '../../../../sites/rules/look-schedule.ts';
 import { findSituation, type Situation } from '../../../../sites/rules/classification.ts';
 import { decideSiteSteps, rulesBySituation } from '../../../../sites/rules/situations.ts';
 import { calculateLeaseMs, calculateHolderLeaseMs } from '../../../../sites/lease/majority.ts';
 import type { VoterReports } from '../../../../sites/lease/voter.ts';
-import { allSay, aPrimary, aPromotedNode, aStandby, aStandbyNode, refusing, silent } from '../pretend-sites.ts';
+import {
+  aPrimary,
+  aPromotedNode,
+  aStandby,
+  aStandbyNode,
+  allSay,
+  hungStorage,
+  refusing,
+  silent,
+} from '../pretend-sites.ts';
 
 const free = { epoch: 1, holder: 'first', renewed: true, waitMs: 0 } as const;
 const taken = { epoch: 2, holder: 'second', renewed: false, waitMs: 0 } as const;
@@ -24,6 +33,9 @@ const examples: Readonly<Record<Situation, readonly [Facts, readonly string[]]>>
   'unknown role there': [{ ...aPrimary, reports: undefined, gate: 'closed', other: refusing }, []],
   'loss above the limit': [{ ...down, loss: { ...down.loss, ms: undefined } }, ['save state']],
   'hung server': [{ ...aPrimary, server: 'hung' }, []],
+  'hung storage': [{ ...aPrimary, storage: hungStorage }, ['close gate']],
+  'standby with hung storage': [{ ...down, storage: hungStorage }, ['save state']],
+  paused: [{ ...down, isPaused: true }, ['save state']],
   'later timeline there': [
     { ...aPrimary, reports: undefined, other: promoted },
     ['close gate', 'end sessions', 'stop server'],

@@ -180,7 +180,7 @@ describe('to do', () => {
     ['the port of the primary is closed to clients: journalctl -u cfha-global-watch shows why', { ...aPrimary, gate: 'closed' }, { outside: { reached: 0, tried: 3 } }],
     ['wait for the promotion here, or bring db1 back: 0 of 2 checks have failed. If that count stands still, see /var/log/pgsql-standby-check-promote.log', away, {}],
     ['bring db1 back: this site has no record of streaming from db1, and is not promoted. If db1 is lost, run cfha sites failover --accept-loss, which gives up the commits that only db1 has', { ...away, state: { ...away.state, followed: 0 } }, {}],
-    ['bring db2 back; if it is lost, run cfha sites failover here, which gives up the commits that only db2 has: the first site is never promoted automatically', { ...away, site: 'first', reports: undefined }, {}],
+    ['bring db2 back; if it is lost, run cfha sites failover here, which gives up the commits that only db2 has: without failover.rejoin, the first site is never promoted automatically', { ...away, site: 'first', reports: undefined }, {}],
     ['neither site is the primary: run cfha sites failover on the site with the newer WAL (db2 or db1)', { ...aStandby, other: aPrimary.other }, {}],
     ['find out why the standby does not stream: check its log', aStandby, { lag: undefined }],
     ['nothing', aStandby, {}],

@@ -34,10 +34,10 @@ describe('a standby that was promoted by hand', () => {
     expect(todo({ ...rogue, other: silent })).toContain('if db1 is lost, run cfha sites failover here');
   });
   it('does not replace the data of the holder', () => {
-    const wish = { clone: false, interrupted: false };
+    const wish = { clone: false };
     for (const server of ['primary', 'stopped'] as const)
       expect(planRejoin({ ...holder, server, gate: 'closed' }, wish)).toMatchObject({ refused: expect.stringContaining('cfha sites rejoin there') }); // prettier-ignore
-    expect(planRejoin({ ...rogue, server: 'stopped' }, wish)).toEqual({ way: 'rewind', stopFirst: false });
+    expect(planRejoin({ ...rogue, server: 'stopped' }, wish)).toEqual({ way: 'rewind' });
   });
   it('becomes the primary by an administrator, where the holder is lost', () => {
     const alone: Facts = { ...rogue, other: silent, reports: allSay({ epoch: 1, holder: 'first', waitMs: 0 }) };

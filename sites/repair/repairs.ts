@@ -1,0 +1,53 @@
+// Carries out the watch's repairs of this site's server, and records the last one for the status.
+import { monotonicMs } from '../../lib/host/clock.ts';
+import { deleteFile, readText } from '../../lib/host/files/disk.ts';
+import { findOwnExecutable } from '../../lib/host/processes/own-executable.ts';
+import { isUnitActive, isUnitActiveArgv } from '../../lib/host/processes/systemd.ts';
+import { parseJson } from '../../lib/json.ts';
+import type { Site } from '../config/site.ts';
+import { rejoinMarkFile } from '../paths.ts';
+import type { Facts } from '../rules/facts.ts';
+import { isServerHealed, paceRepair, type RepairAttempt, type RepairPace } from '../rules/serving/repair.ts';
+import { runProgram } from '../site/programs.ts';
+import { writePublicFile } from '../site/public-file.ts';
+import { wakeWatch } from '../site/saved-state.ts';
+import { takeStep } from '../site/steps.ts';
+
+import * as z from 'zod';
+
+export const rejoinUnitName = 'cfha-global-rejoin.service';
+const attemptFile = '/run/cfha-global/repair.json';
+const attemptSchema = z.object({ repair: z.enum(['restart', 'rejoin']), count: z.number(), atMs: z.number() });
+
+/** Returns the watch's last attempt; undefined once the server has healed. */
+export const readRepairAttempt = (): RepairAttempt | undefined =>
+  attemptSchema.safeParse(parseJson(readText(attemptFile))).data;
+
+/** Returns the function that follows each look of the watch, with the site's lock. */
+export function createRepairer(site: Site): (facts: Facts) => Promise<void> {
+  let pace: RepairPace = { last: readRepairAttempt() };
+  return async (facts) => {
+    if (facts.isRejoinUnfinished === true && isServerHealed(facts)) deleteFile(rejoinMarkFile);
+    const { due, ...next } = paceRepair(pace, facts, monotonicMs());
+    if (next.last !== pace.last) writePublicFile(attemptFile, `${JSON.stringify(next.last ?? null)}\n`);
+    pace = next;
+    if (due === 'restart') await restartServer(site, facts);
+    else if (due === 'rejoin') await startRejoin(site);
+  };
+}
+
+async function restartServer(site: Site, { startsAs }: Facts): Promise<void> {
+  site.log(['WARNING', `The local database has crashed: starting it again as a ${startsAs}`]);
+  await takeStep({ do: 'start server' }, site);
+  wakeWatch();
+}
+
+/** A rejoin may take hours, and needs rights that the watch lacks. So it has a unit of its own. */
+async function startRejoin(site: Site): Promise<void> {
+  site.log(['WARNING', `This site does not follow the primary: starting ${rejoinUnitName}`]);
+  const command = [findOwnExecutable() ?? 'cfha', 'sites', 'auto-rejoin'];
+  await runProgram(site, ['systemd-run', `--unit=${rejoinUnitName}`, '--collect', '--quiet', '--', ...command], 20);
+}
+
+export const isAutomaticRejoinRunning = async ({ exec }: Site): Promise<boolean> =>
+  isUnitActive(await exec({ argv: isUnitActiveArgv(rejoinUnitName), timeoutMs: 20_000 }));
