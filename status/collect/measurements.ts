@@ -1,22 +1,10 @@
 // Writes and reads the value of the node attribute that holds a node's measurements.
-import * as z from 'zod';
 import { cleanLine } from '../../lib/host/foreign-text.ts';
 import type { Exec } from '../../lib/host/processes/exec.ts';
 import { parseJson } from '../../lib/json.ts';
 import { measurementAttribute } from '../../lib/pacemaker/measurement-attribute.ts';
 import { readPrivateAttribute } from '../../lib/pacemaker/private-attributes.ts';
-import { recordOf } from '../../lib/record-schema.ts';
-import type { Measurements } from '../facts/topic.ts';
-
-const entriesSchema = recordOf(
-  z.object({
-    value: z.unknown().optional(),
-    failure: z.string().optional(),
-    role: z.string().optional(),
-    request: z.string().optional(),
-    within: z.number().optional(),
-  }),
-);
+import { entriesSchema, type Measurements } from '../facts/topic.ts';
 
 /**
  * Returns JSON that stays readable in Pacemaker's log, but has no character that some version of attrd_updater would escape. In the result,

@@ -1,7 +1,8 @@
 // What the nodes have measured about themselves, by topic. A topic without a fresh measurement is unknown. Pure.
-import type * as z from 'zod';
+import * as z from 'zod';
 import { getOwn } from '../../lib/own-property.ts';
 import { findValueForNode } from '../../lib/pacemaker/node-name.ts';
+import { recordOf } from '../../lib/record-schema.ts';
 
 export type Topic<T> = {
   /** The key in the published value. Other versions of cfha read it, so a topic with an incompatible schema needs a new name. */
@@ -53,3 +54,13 @@ function parseEntry<T>({ value, failure, role }: Entry, node: MeasuredNode, topi
   const parsed = topic.schema.safeParse(value);
   return parsed.success ? { value: parsed.data } : { unknown: ' in a form that this version of cfha reads' };
 }
+
+export const entriesSchema = recordOf(
+  z.object({
+    value: z.unknown().optional(),
+    failure: z.string().optional(),
+    role: z.string().optional(),
+    request: z.string().optional(),
+    within: z.number().optional(),
+  }),
+);

@@ -1,7 +1,7 @@
 // One condition of health, and its verdict. Pure.
 import { getOwn } from '../../lib/own-property.ts';
 import { readEntries, type Topic } from '../facts/topic.ts';
-import { isUnknown, type Problem, type Warning } from './finding.ts';
+import { isUnknown, type AnyFinding, type Problem, type Warning } from './finding.ts';
 import { readValue, type Member, type Servers } from './servers/members.ts';
 
 /** What a broken condition harms. `upkeep`: nothing yet. */
@@ -27,7 +27,7 @@ export type Verdict<Found = Problem | Warning> = {
   readonly findings: readonly Found[];
 };
 
-export function judgeCondition<Facts extends Servers, Found extends Problem | Warning>(
+export function judgeCondition<Facts extends Servers, Found extends AnyFinding>(
   { name, find, needs = [], topic, of }: Condition<Facts, Found>,
   effect: Effect,
   facts: Facts,

@@ -1,10 +1,8 @@
 // Every condition of a healthy region. In each list the worst comes first, and a cause before its effects, because the first remedy
 // becomes the advice. Pure.
-import { applicationTopic } from '../facts/topics/application.ts';
 import { placementTopic, savedCibTopic } from '../facts/topics/cluster.ts';
-import { disksTopic } from '../facts/topics/disks.ts';
 import { deviceTestsTopic } from '../facts/topics/fencing.ts';
-import { loginTopic, lossyLinksTopic, reachTopic } from '../facts/topics/network.ts';
+import { lossyLinksTopic, reachTopic } from '../facts/topics/network.ts';
 import { serverTopic } from '../facts/topics/server.ts';
 import { findMissingCandidate, findUnmanagedNodes } from './cluster/candidates.ts';
 import {
@@ -41,25 +39,11 @@ import { backlogTopic, findSlowReplays } from './nodes/backlog.ts';
 import { findResetWarnings } from './nodes/connection-reset.ts';
 import { findLockouts } from './nodes/lockout.ts';
 import type { Region } from './region.ts';
-import {
-  doubtUnmeasuredApplication,
-  findBarredLogins,
-  findExpiringPasswords,
-  findRefusedReplication,
-  findReplicatedBarriers,
-  findUnopenableDatabases,
-} from './servers/application.ts';
-import { findUnverifiablePrimary } from './servers/certificate.ts';
-import { doubtClientAccess, findRulesMissingOnPrimary } from './servers/client-rules.ts';
-import { doubtCommitOnDisk, findDiskProblems, findDiskWarnings } from './servers/disks.ts';
-import { findLaxSettings } from './servers/durability.ts';
-import { findEndingSequences, findNearWraparound } from './servers/exhaustion.ts';
+import { serverConditions } from './server-conditions.ts';
 import { findFeedServiceWarnings } from './servers/feed-service.ts';
-import { findPendingRestarts, findUnfitPrimary, findUnfitStandbys } from './servers/fitness.ts';
+import { findUnfitStandbys } from './servers/fitness.ts';
 import { findCertificateWarnings, findProblemsOfServers } from './servers/own-server.ts';
 import { doubtAddress, findAddressCopies, findUnreachableStandbys } from './servers/reach.ts';
-
-const ofApplication = { topic: applicationTopic, of: 'primary' } as const;
 
 export const writingConditions: readonly Condition<Region, Problem>[] = [
   { name: 'primary_storage_works', find: findStalledPrimary, needs: ['primary', 'storage'] },
@@ -68,20 +52,18 @@ export const writingConditions: readonly Condition<Region, Problem>[] = [
   { name: 'primary_ready', find: findUnreadyPrimary },
   { name: 'commits_acknowledged', find: findWaitingCommits, needs: ['primary'] },
   { name: 'address_on_primary', find: findMisplacedAddress, needs: ['primary'] },
-  { name: 'certificate_valid', find: findUnverifiablePrimary, topic: serverTopic, of: 'primary' },
+  serverConditions.certificateValid,
   { name: 'test_commit_succeeds', find: findFailedCommit, needs: ['primary', 'commit'] },
-  { name: 'databases_open', find: findUnopenableDatabases, ...ofApplication },
-  { name: 'application_admitted', find: findBarredLogins, ...ofApplication },
+  serverConditions.databasesOpen,
+  serverConditions.applicationAdmitted,
   { name: 'address_reachable', find: doubtAddress, topic: reachTopic, of: 'standby', needs: ['primary'] },
-  { name: 'tables_can_grow', find: doubtCommitOnDisk, topic: disksTopic, of: 'primary' },
-  { name: 'clients_have_rules', find: doubtClientAccess, topic: serverTopic },
+  serverConditions.tablesCanGrow,
+  serverConditions.clientsHaveRules,
   { name: 'primary_reachable', find: doubtLocalCommit, topic: reachTopic, of: 'standby', needs: ['primary'] },
-  { name: 'application_measured', find: doubtUnmeasuredApplication, ...ofApplication },
+  serverConditions.applicationMeasured,
 ];
 
-export const lossConditions: readonly Condition<Region, Warning>[] = [
-  { name: 'commits_protected', find: findLaxSettings, ...ofApplication },
-];
+export const lossConditions: readonly Condition<Region, Warning>[] = [serverConditions.commitsProtected];
 
 export const failoverConditions: readonly Condition<Region, Problem>[] = [
   { name: 'lost_nodes_fenced', find: ({ blockingFencings }) => blockingFencings, needs: ['fencing'] },
@@ -91,12 +73,12 @@ export const failoverConditions: readonly Condition<Region, Problem>[] = [
   { name: 'region_managed', find: findMaintenance },
   { name: 'storage_works', find: (region) => findStorageProblems(region.view, region), needs: ['storage'] },
   { name: 'nodes_managed', find: findUnmanagedNodes },
-  { name: 'disks_usable', find: findDiskProblems, topic: disksTopic },
+  serverConditions.disksUsable,
   { name: 'network_lossless', find: findLossyNetworks, topic: lossyLinksTopic },
   { name: 'agents_log_in', find: findLockouts },
   { name: 'one_primary', find: findWrongPrimaryCount },
-  { name: 'replication_admitted', find: findRefusedReplication, topic: loginTopic, of: 'standby' },
-  { name: 'standbys_admit_application', find: findReplicatedBarriers, ...ofApplication },
+  serverConditions.replicationAdmitted,
+  serverConditions.standbysAdmitApplication,
   { name: 'standbys_fit', find: findUnfitStandbys, topic: serverTopic, needs: ['primary'] },
   { name: 'resources_placeable', find: findPlacementProblems, topic: placementTopic, needs: ['primary'] },
   { name: 'nodes_in_service', find: findProblemsOfNodes },
@@ -120,10 +102,10 @@ export const failoverConditions: readonly Condition<Region, Problem>[] = [
 ];
 
 export const upkeepConditions: readonly Condition<Region, Warning>[] = [
-  { name: 'transaction_ids_last', find: findNearWraparound, ...ofApplication },
-  { name: 'sequences_last', find: findEndingSequences, ...ofApplication },
-  { name: 'passwords_last', find: findExpiringPasswords, ...ofApplication },
-  { name: 'disks_have_room', find: findDiskWarnings, topic: disksTopic },
+  serverConditions.transactionIdsLast,
+  serverConditions.sequencesLast,
+  serverConditions.passwordsLast,
+  serverConditions.disksHaveRoom,
   { name: 'cib_saved', find: findUnsavedCibs, topic: savedCibTopic },
   {
     name: 'server_in_order',
@@ -131,9 +113,9 @@ export const upkeepConditions: readonly Condition<Region, Warning>[] = [
     needs: ['local'],
   },
   { name: 'certificate_lasts', find: findCertificateWarnings, needs: ['certificateExpiry'] },
-  { name: 'primary_fit', find: findUnfitPrimary, topic: serverTopic, of: 'primary' },
-  { name: 'settings_applied', find: findPendingRestarts, topic: serverTopic },
-  { name: 'primary_has_all_rules', find: findRulesMissingOnPrimary, topic: serverTopic },
+  serverConditions.primaryFit,
+  serverConditions.settingsApplied,
+  serverConditions.primaryHasAllRules,
   { name: 'no_backup_overdue', find: ({ view, now }) => findBackupWarnings(view, now) },
   { name: 'no_scan_failed', find: ({ view }) => findFailedScans(view) },
   { name: 'readers_address_placed', find: (region) => findReadersWarnings(region.view, region), needs: ['primary'] },

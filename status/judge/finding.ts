@@ -34,6 +34,9 @@ export type Problem = Finding & { readonly code: ProblemCode; readonly answer: A
 /** What needs an administrator, although clients can write and a failover works. */
 export type Warning = Finding & { readonly code: WarningCode; readonly answer?: undefined };
 
+/** A problem or a warning, also with a code that only a pair of sites has. */
+export type AnyFinding = Finding & { readonly code: string; readonly answer?: Answer | undefined };
+
 export const act = (action: string, node?: string): Remedy => ({ kind: 'act', action, node });
 
 /** For a state that usually ends by itself. */

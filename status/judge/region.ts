@@ -43,7 +43,7 @@ export function deriveRegion(recorded: View, facts: StatusFacts): Region {
 
 export function describeReplication({
   parameters,
-}: View): Pick<Region, 'usesSlots' | 'verifiesCertificates' | 'isSynchronous'> {
+}: Pick<View, 'parameters'>): Pick<Region, 'usesSlots' | 'verifiesCertificates' | 'isSynchronous'> {
   return {
     usesSlots: (parameters['replication_slot_name'] ?? '') !== '',
     verifiesCertificates:

@@ -11,7 +11,7 @@ import { judgeConditions, type Judgement } from '../judge/judgement.ts';
 import { maxReplaySeconds } from '../judge/nodes/backlog.ts';
 import { listReadyStandbys } from '../judge/cluster/candidates.ts';
 import { deriveRegion, type Region } from '../judge/region.ts';
-import { listIdleBarredLogins } from '../judge/servers/application.ts';
+import { describeWritablePlace } from '../judge/servers/application.ts';
 import { selectAdvice } from './advice.ts';
 import { getNodeName, type View } from '../../lib/pacemaker/cib/region-view.ts';
 import { judgePossibleLoss, type PossibleLoss } from '../judge/loss.ts';
@@ -95,14 +95,9 @@ function adviseOnFindings(findings: readonly (Problem | Warning)[]): string {
 }
 
 function describeWriting(region: Region): string {
-  const { view, primary, commit } = region;
+  const { view, primary } = region;
   const place = view.vip === undefined ? getNodeName(primary) : `${view.vip.address} (${getNodeName(primary)})`;
-  const readOnly = commit?.outcome === 'committed' ? commit.readOnly.join(', ') : '';
-  const exceptions = [
-    ...(readOnly === '' ? [] : [`in ${readOnly} (default_transaction_read_only)`]),
-    ...listIdleBarredLogins(region),
-  ];
-  return `yes, at ${place}${exceptions.length === 0 ? '' : `, except ${exceptions.join(', ')}`}`;
+  return describeWritablePlace(region, place);
 }
 
 function describeFailover(region: Region, problems: RegionStatus['problems'], ready: string): readonly string[] {

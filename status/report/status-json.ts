@@ -4,15 +4,14 @@ import type { StatusFacts } from '../facts/facts.ts';
 import { describePreference, describeReaders } from '../judge/cluster/placement.ts';
 import { isConfirmation } from '../../lib/pacemaker/fencing/history.ts';
 import { describeBackups, listBackupResults } from '../judge/nodes/job-findings.ts';
-import type { Verdict } from '../judge/condition.ts';
 import type { Region } from '../judge/region.ts';
+import { buildCondition, replaceUndefined } from './condition-json.ts';
 import type { ReportedNode, StatusObject } from './status-object.ts';
 import { doesDeviceAnswer } from '../judge/fencing/problems.ts';
 import { describeScheduledSwitchover } from '../judge/cluster/pause-text.ts';
 import type { RegionStatus, StatusExitCode } from './region-status.ts';
 import { listRejoins } from '../facts/rejoin-progress.ts';
 import { buildNodeState } from './nodes.ts';
-import { wordFinding } from './wording.ts';
 
 /** The keys are documented in docs/reference/status-json.md. The compiler demands each key that a reader of `StatusObject` uses. */
 export function buildStatusJson(facts: Region, status: RegionStatus) {
@@ -58,10 +57,6 @@ export function buildStatusJson(facts: Region, status: RegionStatus) {
 const countWarningsIn = ({ code, warnings }: RegionStatus): StatusExitCode =>
   code === 0 && warnings.length > 0 ? 3 : code;
 
-function buildCondition({ name, effect, state, maxAgeSeconds, findings }: Verdict) {
-  return { name, effect, state, max_age_seconds: maxAgeSeconds, findings: findings.map(wordFinding) };
-}
-
 function buildFencing(view: View, facts: StatusFacts) {
   const last = facts.fencing?.at(-1);
   return {
@@ -80,10 +75,4 @@ function buildFencing(view: View, facts: StatusFacts) {
 
 function formatTime(ms: number | undefined): string | undefined {
   return ms === undefined ? undefined : new Date(ms).toISOString();
-}
-
-type WithNulls<T> = T extends undefined ? null : { -readonly [K in keyof T]: WithNulls<T[K]> };
-
-function replaceUndefined<T>(data: T): WithNulls<T> {
-  return JSON.parse(JSON.stringify(data, (_, value: unknown) => value ?? null)) as WithNulls<T>;
 }

@@ -1,5 +1,5 @@
 // Puts findings and remedies into words, after all decisions. Pure.
-import { answers, type Answer, type Problem, type Remedy, type Warning } from '../judge/finding.ts';
+import { answers, type Answer, type AnyFinding, type Remedy } from '../judge/finding.ts';
 
 export function formatRemedy(remedy: Remedy | undefined): string {
   if (remedy === undefined) return '';
@@ -15,7 +15,7 @@ function formatWait({ step, seconds, limit, besides }: Extract<Remedy, { kind: '
 }
 
 /** A finding as it leaves the node. `says` begins with the answer, as in "no: db2 is in standby". `todo` is the text of `remedy`. */
-export type Worded<T extends Problem | Warning> = {
+export type Worded<T extends AnyFinding> = {
   readonly code: T['code'];
   readonly node: string | undefined;
   readonly answer: T['answer'];
@@ -24,7 +24,7 @@ export type Worded<T extends Problem | Warning> = {
   readonly remedy: Remedy | undefined;
 };
 
-export function wordFinding<T extends Problem | Warning>({ code, node, answer, says, todo }: T): Worded<T> {
+export function wordFinding<T extends AnyFinding>({ code, node, answer, says, todo }: T): Worded<T> {
   return {
     code,
     node,

@@ -12,11 +12,12 @@ import { readAgentParameters } from '../../facts/agent-parameters.ts';
 import { findNode, getAttribute, type View } from '../../../lib/pacemaker/cib/region-view.ts';
 import { createRefusalMemory, hasRefusal, isRefusal } from './refusals.ts';
 
+export type ScriptAccess = { readonly view: Pick<View, 'parameters'>; readonly exec: Exec };
 type Access = { readonly view: View; readonly exec: Exec; readonly node: string };
 
 const limitMs = 10_000;
 
-async function requireServiceUser({ view, exec }: Access): Promise<User> {
+async function requireServiceUser({ view, exec }: ScriptAccess): Promise<User> {
   const { pgdba } = readAgentParameters(view);
   const user = await findUser(pgdba, exec);
   if (user === undefined) throw new OperationalError(`the user ${pgdba} does not exist`);
@@ -24,7 +25,11 @@ async function requireServiceUser({ view, exec }: Access): Promise<User> {
 }
 
 /** Runs a shell script as the service user, with `lines` as its input, and returns its output. Unlike runuser, setpriv logs no session. */
-export async function runServiceScript(access: Access, script: string, lines: readonly string[]): Promise<string> {
+export async function runServiceScript(
+  access: ScriptAccess,
+  script: string,
+  lines: readonly string[],
+): Promise<string> {
   const { uid, gid, home } = await requireServiceUser(access);
   const { code, stdout, stderr, failure } = await access.exec({
     argv: ['setpriv', `--reuid=${uid}`, `--regid=${gid}`, '--init-groups', 'sh', '-c', script],
@@ -50,6 +55,12 @@ export type LocalTarget = ConnectionTarget & {
   readonly via?: typeof query | undefined;
 };
 
+export const measuringSettings = {
+  default_transaction_read_only: undefined,
+  log_statement: 'none',
+  log_min_duration_statement: '-1',
+};
+
 /** Returns how to log in as the superuser; undefined unless the server accepts sessions, because it would log the refusal. */
 export async function findLocalTarget(access: Access): Promise<LocalTarget | undefined> {
   const ofAgent = readAgentParameters(access.view);
@@ -63,18 +74,13 @@ export async function findLocalTarget(access: Access): Promise<LocalTarget | und
   const call = { ...readAgentCall({}, parameters, limitMs), node: access.node };
   const user = await requireServiceUser(access);
   const context = { action: 'monitor', call, user, exec: access.exec, deadline: monotonicMs() + limitMs } as const;
-  const settings = {
-    default_transaction_read_only: undefined,
-    log_statement: 'none',
-    log_min_duration_statement: '-1',
-  };
   const monitor =
     ofAgent.monitor_user === ''
       ? undefined
       : buildAgentConnectionTarget({ ...context, call: { ...call, parameters: ofAgent } }, pidFile, passfile);
   const obstacle = getAttribute(access.view, findNode(access.view, access.node), 'obstacle');
   const stamp = [pidText, passfile, changeTimes, ofAgent.monitor_password, obstacle].join();
-  return { ...buildAgentConnectionTarget(context, pidFile, passfile), settings, monitor, stamp };
+  return { ...buildAgentConnectionTarget(context, pidFile, passfile), settings: measuringSettings, monitor, stamp };
 }
 
 const askUnlessRefused = createRefusalMemory(monotonicMs);

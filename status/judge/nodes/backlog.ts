@@ -8,6 +8,7 @@ import type { Measurements, Topic } from '../../facts/topic.ts';
 import { adviseWait } from '../advice/wait.ts';
 import { act, type Problem } from '../finding.ts';
 import { judgeTopic } from '../servers/members.ts';
+import { regionRemedies } from '../servers/remedies.ts';
 
 /** The longest replay with which a failover counts as working. */
 export const maxReplaySeconds = 30;
@@ -83,7 +84,11 @@ export function findSlowReplays(view: View, { measurements, backlogs }: BacklogF
     });
 }
 
-export function describeBacklog(node: string, backlog: Backlog | undefined): readonly Problem[] {
+export function describeBacklog(
+  node: string,
+  backlog: Backlog | undefined,
+  { restart } = regionRemedies,
+): readonly Problem[] {
   if (backlog === undefined || backlog.replay === 'in time') return [];
   const has = `${node} has a backlog of ${formatSize(backlog.bytes)} of WAL to replay`;
   const takes =
@@ -92,11 +97,7 @@ export function describeBacklog(node: string, backlog: Backlog | undefined): rea
       : has;
   const relieve = `reduce the writes on the primary, or give ${node} faster storage`;
   const texts = {
-    stopped: [
-      'no',
-      `a signal has stopped the startup process of ${node}, which replays the WAL`,
-      act(`cfha restart ${node}`),
-    ],
+    stopped: ['no', `a signal has stopped the startup process of ${node}, which replays the WAL`, restart(node)],
     stalled: [
       'no',
       `${has}, and its replay does not advance`,

@@ -21,6 +21,7 @@ import {
   type Servers,
 } from './members.ts';
 import { listLoginFailures } from './reach.ts';
+import { getRemedies } from './remedies.ts';
 
 /** Returns undefined without a primary, or without its measurement. */
 export function readApplication(servers: Servers): Measured<ApplicationState> | undefined {
@@ -39,7 +40,7 @@ export function findUnopenableDatabases(servers: Servers): readonly Problem[] {
     const todo: Remedy =
       intact === undefined
         ? act(`repair what that error names on ${node}; if a file is lost for good, restore the database from a backup`)
-        : { kind: 'act', action: `cfha switchover --to ${intact.name}, whose copy opens`, successor: intact.name };
+        : getRemedies(servers).switchToIntactCopy(intact.name);
     return {
       code: 'DATABASE_UNUSABLE',
       node,
@@ -124,7 +125,7 @@ function findReplicatedLogins(servers: Servers): readonly Problem[] {
 }
 
 /** Describes the barred logins that no client has used lately. */
-export function listIdleBarredLogins(servers: Servers): readonly string[] {
+function listIdleBarredLogins(servers: Servers): readonly string[] {
   return (readApplication(servers)?.barred ?? []).map(
     (one) => `as ${one.role} in ${one.database} (${describeBarrier(one).cause})`,
   );
@@ -139,7 +140,7 @@ export function findRefusedReplication(servers: Servers): readonly Problem[] {
       ...problem,
       node: standby,
       says: `a new replication login of ${standby} at ${primary} fails: ${message}`,
-      todo: act(`repair the replication login on ${primary}. With a region file: cfha bootstrap REGION.yaml`),
+      todo: getRemedies(servers).repairReplicationLogin(primary),
     }));
   const { cause, action } = describeBarrier({ ...replication, database: '' });
   return [
@@ -167,4 +168,14 @@ export function doubtUnmeasuredApplication(servers: Servers): readonly Problem[]
     node !== undefined && getOwn(readEntries(servers.measurements, node), applicationTopic.name)?.failure !== undefined;
   const unmeasured = hasFailed ? judgeTopic(servers.measurements, { node, topic: applicationTopic }, () => []) : [];
   return unmeasured.map(({ says, todo }) => doubtWriting(says, todo));
+}
+
+/** Returns the answer to `Writable` if nothing keeps the application from writing. */
+export function describeWritablePlace(servers: Servers & Pick<StatusFacts, 'commit'>, place: string): string {
+  const readOnly = servers.commit?.outcome === 'committed' ? servers.commit.readOnly.join(', ') : '';
+  const exceptions = [
+    ...(readOnly === '' ? [] : [`in ${readOnly} (default_transaction_read_only)`]),
+    ...listIdleBarredLogins(servers),
+  ];
+  return `yes, at ${place}${exceptions.length === 0 ? '' : `, except ${exceptions.join(', ')}`}`;
 }

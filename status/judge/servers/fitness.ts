@@ -11,6 +11,7 @@ import {
   type Comparison,
   type Servers,
 } from './members.ts';
+import { getRemedies } from './remedies.ts';
 
 export const compareDefects: Comparison<{ readonly defects: readonly Defect[] }> = ({ node, defects }, primary) =>
   defects
@@ -18,14 +19,13 @@ export const compareDefects: Comparison<{ readonly defects: readonly Defect[] }>
     .map(({ code, says, todo }) => ({ code, node, answer: 'no', says: `on ${node}, ${says}`, todo: act(todo, node) }));
 
 /** A clone repairs only what the primary has intact. */
-const compareDatabases: Comparison<ServerFitness> = ({ node, unopenable = [] }, primary) =>
+const compareDatabases: Comparison<ServerFitness> = ({ node, unopenable = [] }, primary, { clone }) =>
   unopenable.map(({ database, error }) => ({
     code: 'DATABASE_UNUSABLE',
     node,
     answer: 'no',
     says: `no client can open the database ${database} on ${node}: ${error}`,
-    todo:
-      primary.unopenable?.length === 0 ? act(`cfha rejoin ${node} --clone`) : act('repair what that error names', node),
+    todo: primary.unopenable?.length === 0 ? clone(node) : act('repair what that error names', node),
   }));
 
 const compareSorting: Comparison<ServerFitness> = ({ node, sorting }, primary) =>
@@ -50,8 +50,8 @@ const compareRules: Comparison<ServerFitness> = ({ node, rules, unloaded }, prim
   return unloaded ? [{ code: 'NOT_MEASURED', node, answer: 'unknown', says, todo: reload }] : [];
 };
 
-export const findUnfitStandbys = compareWithPrimary(serverTopic, (standby, primary) =>
-  [compareDefects, compareDatabases, compareSorting, compareRules].flatMap((compare) => compare(standby, primary)),
+export const findUnfitStandbys = compareWithPrimary(serverTopic, (...both) =>
+  [compareDefects, compareDatabases, compareSorting, compareRules].flatMap((compare) => compare(...both)),
 );
 
 /** Returns the defects with which the primary would not return after a stop. */
@@ -77,6 +77,6 @@ export function findPendingRestarts(servers: Servers): readonly Warning[] {
     if (member === undefined || pending.length === 0) return [];
     const node = member.name;
     const says = `on ${node}, changed settings need a restart: ${pending.join(', ')}`;
-    return { code: 'RESTART_PENDING', node, says, todo: act(`cfha restart ${node}`) };
+    return { code: 'RESTART_PENDING', node, says, todo: getRemedies(servers).restart(node) };
   });
 }

@@ -1,6 +1,7 @@
 // The servers that replicate one database, and what they have measured. Nothing here depends on who manages them. Pure.
 import { readEntries, readTopic, type MeasuredNode, type Measurements, type Topic } from '../../facts/topic.ts';
 import { act, actIfLasting, type Problem } from '../finding.ts';
+import { getRemedies, type ManagerRemedies } from './remedies.ts';
 
 export type Member = {
   readonly name: string;
@@ -18,6 +19,8 @@ export type Servers = {
   readonly members: readonly Member[];
   readonly measurements?: Measurements | undefined;
   readonly now: Date;
+  /** By default those of a region. */
+  readonly remedies?: ManagerRemedies;
 };
 
 export type Measured<T> = T & { readonly node: string };
@@ -52,7 +55,11 @@ export function judgeTopic<T>(
   return [{ code: 'NOT_MEASURED', node: node.name, answer: 'unknown', says: reading.unknown, todo }];
 }
 
-export type Comparison<T> = (standby: Measured<T>, primary: Measured<T>) => readonly Problem[];
+export type Comparison<T> = (
+  standby: Measured<T>,
+  primary: Measured<T>,
+  remedies: ManagerRemedies,
+) => readonly Problem[];
 
 /** Returns a function that finds the problems of each running standby. Both the standby and the primary must have measured the topic. */
 export function compareWithPrimary<T>(
@@ -65,7 +72,7 @@ export function compareWithPrimary<T>(
     const judge = (node: Member, find: (value: Measured<T>) => readonly Problem[]) =>
       judgeTopic(servers.measurements, { node, topic }, (value) => find({ ...value, node: node.name }));
     return listStandbyMembers(servers).flatMap((node) =>
-      judge(node, (own) => judge(primary, (other) => compare(own, other))),
+      judge(node, (own) => judge(primary, (other) => compare(own, other, getRemedies(servers)))),
     );
   };
 }

@@ -3,6 +3,7 @@ import type { StatusFacts } from '../../facts/facts.ts';
 import { serverTopic } from '../../facts/topics/server.ts';
 import { act, actWithLoss, downgradeToWarning, type Problem, type Warning } from '../finding.ts';
 import { readValue, type Servers } from './members.ts';
+import { regionRemedies } from './remedies.ts';
 
 export type OwnServerFacts = Pick<StatusFacts, 'local' | 'certificateExpiry' | 'copyObstacle' | 'now'> & {
   /** True if each standby gets a replication slot. */
@@ -74,13 +75,12 @@ function findUnusedSlots({ local }: OwnServerFacts): readonly Problem[] {
 
 const certificateWarningMs = 30 * 86_400_000;
 
-export const certificateRemedy = act(
-  'renew it: cfha certificates REGION.yaml --renew, then cfha bootstrap REGION.yaml',
-);
-
-function findCertificateExpiry({ certificateExpiry: expiry, now }: OwnServerFacts): readonly Problem[] {
+export function findCertificateExpiry(
+  { certificateExpiry: expiry, now }: Pick<OwnServerFacts, 'certificateExpiry' | 'now'>,
+  node = 'this node',
+): readonly Problem[] {
   if (expiry == null || expiry.getTime() - now.getTime() > certificateWarningMs) return [];
   const date = expiry.toISOString().slice(0, 10);
-  const says = `the TLS certificate of this node's server, with its CA, is valid until ${date}; after that, standbys and clients cannot verify it`;
-  return [{ code: 'CERTIFICATE_EXPIRES', answer: 'unsure', says, todo: certificateRemedy }];
+  const says = `the TLS certificate of ${node}'s server, with its CA, is valid until ${date}; after that, standbys and clients cannot verify it`;
+  return [{ code: 'CERTIFICATE_EXPIRES', answer: 'unsure', says, todo: regionRemedies.renewCertificate }];
 }

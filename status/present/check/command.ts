@@ -4,6 +4,7 @@ import { findClosestWord } from '../../../lib/host/did-you-mean.ts';
 import { OperationalError } from '../../../lib/host/processes/exec.ts';
 import { createSpawnExec } from '../../../lib/host/processes/spawn.ts';
 import type { Output } from '../../../lib/host/terminal.ts';
+import type { CheckedState } from './checked-state.ts';
 import { checkExitCodes, findWorstState, formatAllResults, formatCheckResult, judgeMeasurement } from './result.ts';
 import { services, type Service, type ServiceName } from './services.ts';
 import { parseThreshold, type Limits } from './threshold.ts';
@@ -35,7 +36,11 @@ export function listServicesCommand({ out }: Pick<Output, 'out'>): 0 {
  * Returns an exit code as the Monitoring Plugins guidelines define it. 0: ok; 1: warning; 2: critical; 3: unknown, also for an invalid
  * call.
  */
-export async function checkCommand(options: CheckOptions, { out }: Pick<Output, 'out'>): Promise<CheckExitCode> {
+export async function checkCommand(
+  options: CheckOptions,
+  { out }: Pick<Output, 'out'>,
+  read = (): Promise<CheckedState> => readRegionState(options.resource, createSpawnExec(), 'this node'),
+): Promise<CheckExitCode> {
   const problem = findOptionProblem(options);
   const unknown = (because: string): 3 => {
     out(`${(options.name ?? 'cfha').toUpperCase()} UNKNOWN - ${because}\n`);
@@ -43,7 +48,7 @@ export async function checkCommand(options: CheckOptions, { out }: Pick<Output, 
   };
   if (problem !== undefined) return unknown(problem);
   try {
-    const region = await readRegionState(options.resource, createSpawnExec(), 'this node');
+    const region = await read();
     const names = Object.keys(services).filter(
       (name): name is ServiceName => options.name === undefined || name === options.name,
     );

@@ -5,9 +5,10 @@ import { formatSize, megabyte } from '../../../lib/units/size.ts';
 import { unknownWriteCode } from '../../../meta/status-problems.ts';
 import { isUnknown } from '../../judge/finding.ts';
 import { readCause } from '../../report/wording.ts';
+import type { CheckedState } from './checked-state.ts';
 import type { Figure } from './threshold.ts';
 import { isArchiveFailing } from '../../judge/servers/warnings.ts';
-import { countFailures, type RegionState } from '../../report/region-state.ts';
+import { countFailures } from '../../report/region-state.ts';
 import { isSynchronous } from '../node-table.ts';
 
 /** The result of a measurement. `state` is the verdict before the thresholds are applied. The thresholds can only make the state worse. */
@@ -26,7 +27,7 @@ export type Service = {
   readonly critical?: string;
   /** The user who can run this check. Members of `haclient` can read the state of the cluster, but only root can query PostgreSQL. */
   readonly rights: 'root' | 'root, or a member of the group haclient';
-  readonly measure: (region: RegionState) => Measurement;
+  readonly measure: (region: CheckedState) => Measurement;
 };
 
 const clusterReaders = 'root, or a member of the group haclient';
@@ -156,7 +157,7 @@ function createMeasurement(state: Measurement['state'], says: string, ...figures
 
 const noServerMeasurement = createMeasurement('unknown', 'no PostgreSQL server answers on this node');
 
-function measureLag({ status: { primary, nodes }, own }: RegionState): Measurement {
+function measureLag({ status: { primary, nodes }, own }: CheckedState): Measurement {
   if (primary === null) return createMeasurement('critical', 'there is no primary');
   const standbys = nodes.filter(({ name }) => name !== primary);
   const lags = standbys.flatMap(({ name, lag_bytes: bytes, lag_seconds: seconds }) =>
@@ -187,8 +188,8 @@ function measureLag({ status: { primary, nodes }, own }: RegionState): Measureme
  * its LSN. A failed query does not prove that the standby has stopped streaming.
  */
 function judgeMissingLags(
-  standbys: RegionState['status']['nodes'],
-  { server }: RegionState['own'],
+  standbys: CheckedState['status']['nodes'],
+  { server }: CheckedState['own'],
 ): Pick<Measurement, 'state' | 'says'> {
   const missing = standbys.filter((node) => !node.in_standby && !node.replay_on_time && node.lag_bytes === null);
   const names = missing.map(({ name }) => name).join(', ');
@@ -198,7 +199,7 @@ function judgeMissingLags(
     : { state: 'unknown', says: `lag unknown for ${names}; ` };
 }
 
-function measureSynchronousStandbys({ status, parameters }: RegionState): Measurement {
+function measureSynchronousStandbys({ status, parameters }: CheckedState): Measurement {
   if (parameters.rep_mode !== 'sync') return createMeasurement('ok', 'replication is asynchronous, as configured');
   const names = status.nodes.filter(isSynchronous).map(({ name }) => name);
   const count = createFigure('synchronous', names.length);
@@ -216,11 +217,12 @@ function measureSynchronousStandbys({ status, parameters }: RegionState): Measur
     : createMeasurement('ok', `synchronous: ${names.join(', ')}`, count);
 }
 
-function listFindings({ conditions }: RegionState['status'], ...names: readonly string[]) {
+function listFindings({ conditions }: CheckedState['status'], ...names: readonly string[]) {
   return conditions.filter(({ name }) => names.includes(name)).flatMap(({ findings }) => findings);
 }
 
-function measureFencing({ status }: RegionState): Measurement {
+function measureFencing({ status }: CheckedState): Measurement {
+  if (status.fencing === undefined) return createMeasurement('ok', 'a pair of sites uses no fence device');
   const findings = listFindings(status, 'lost_nodes_fenced', 'nodes_fenceable', 'fencing_levels_work');
   const worst = findings.find(({ answer }) => answer === 'no');
   const devices = createFigure('devices', status.fencing.devices.filter(({ answers }) => answers).length);
@@ -230,7 +232,7 @@ function measureFencing({ status }: RegionState): Measurement {
   return createMeasurement(doubt.code === 'NOT_MEASURED' ? 'unknown' : 'warning', doubt.says, devices);
 }
 
-function measureArchive({ own: { server } }: RegionState): Measurement {
+function measureArchive({ own: { server } }: CheckedState): Measurement {
   if (server === undefined) return noServerMeasurement;
   const { isOn, waitingFiles } = server.archive;
   if (!isOn) return createMeasurement('ok', 'this server does not archive WAL');
@@ -245,7 +247,7 @@ function measureArchive({ own: { server } }: RegionState): Measurement {
     : createMeasurement('ok', `${waitingFiles} WAL files wait for the archive`, waiting);
 }
 
-function measureDisks({ status }: RegionState): Measurement {
+function measureDisks({ status }: CheckedState): Measurement {
   const [problems, warnings] = [listFindings(status, 'disks_usable'), listFindings(status, 'disks_have_room')];
   const found = { critical: problems.filter((one) => !isUnknown(one)), warning: warnings, unknown: problems };
   const state = (['critical', 'warning', 'unknown'] as const).find((one) => found[one].length > 0);

@@ -33,6 +33,7 @@ export const nodeStatusSchema = z.object({
     warnings: z.array(problemSchema),
   }),
   region: statusSchema.nullable(),
+  site: z.object({ status: statusSchema.optional() }).nullish().catch(null),
   cluster_problem: z.string().nullable(),
 });
 
@@ -46,7 +47,7 @@ export function combineStatus(answers: readonly NodeStatus[], silent: readonly F
   const writers = answers.filter(({ server }) => server.writable);
   const primaries = answers.filter(({ server }) => server.role === 'primary');
   const records = [...writers, ...primaries, ...answers].flatMap(({ region }) => region ?? []);
-  const base = records[0] ?? buildStatusWithoutCluster(answers, writers[0]);
+  const base = records[0] ?? addSiteVerdicts(buildStatusWithoutCluster(answers, writers[0]), answers);
   const outage = base.code !== 4 && writers.length === 0 ? detectOutage(base, answers, silent) : {};
   const readers = answers.filter((one) => isFromReader(one, base));
   const problems = removeRepeatedProblems([
@@ -217,5 +218,23 @@ function buildStatusWithoutCluster(answers: readonly NodeStatus[], writer: NodeS
       data_status: null,
       failures: 0,
     })),
+  };
+}
+
+/** Adds what the recorders of a pair have found. A finding without a remedy only says what one site cannot see. */
+function addSiteVerdicts(base: StatusObject, answers: readonly NodeStatus[]): StatusObject {
+  const problems = [
+    ...answers.flatMap(({ site }) => site?.status?.problems ?? []).filter(({ todo }) => todo !== ''),
+    ...base.problems,
+  ];
+  const own = answers.find(({ node }) => node === base.primary)?.site?.status;
+  if (own === undefined || own.writable) return { ...base, problems };
+  return {
+    ...base,
+    problems,
+    writable: false,
+    not_writable: own.not_writable,
+    conditions: own.conditions,
+    todo: own.todo,
   };
 }

@@ -16,7 +16,7 @@ import {
 import { findLaxSettings } from '../../../status/judge/servers/durability.ts';
 import { findEndingSequences, findNearWraparound } from '../../../status/judge/servers/exhaustion.ts';
 import { wordFinding } from '../../../status/report/wording.ts';
-import { createApplicationMeter } from '../../../watcher/measure/application/measurer.ts';
+import { createApplicationMeter } from '../../../status/collect/application/meter.ts';
 import { createStandingSession } from '../../../watcher/standing-session.ts';
 import { asSuperuser, create, must, type Server } from '../../harness/bootstrap/server.ts';
 import type { Case } from '../../harness/suite/case.ts';

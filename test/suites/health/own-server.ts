@@ -9,7 +9,7 @@ import { port, sql, start, stop, type Instance } from '../../harness/postgres/in
 import type { Case } from '../../harness/suite/case.ts';
 import { waitUntil } from '../../harness/waiting.ts';
 import { aView } from '../../unit/operate/pretend-view.ts';
-import { readServerCatalog } from '../../../watcher/measure/server/catalog.ts';
+import { readServerCatalog } from '../../../status/collect/fitness/catalog.ts';
 
 function untilState({ data, folder }: Instance, fits: (state: HealthState) => boolean, role = '') {
   const view = aView({ parameters: { pgdata: data, socketdir: folder, monitor_user: role } });

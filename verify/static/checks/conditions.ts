@@ -1,17 +1,20 @@
 // Presents the conditions of `cfha status` as checks, so that `cfha verify` knows every fault that the status knows.
 import type { Effect } from '../../../status/judge/condition.ts';
-import { createUnknownVerdict, failIfProblems, type CheckVerdict } from '../../../status/judge/configuration/check.ts';
+import {
+  createUnknownVerdict,
+  failIfProblems,
+  type Check,
+  type CheckVerdict,
+} from '../../../status/judge/configuration/check.ts';
 import { removeRepeatedFindings } from '../../../status/judge/finding.ts';
-import type { ReportedProblem } from '../../../status/report/status-object.ts';
+import type { ReportedCondition, ReportedProblem } from '../../../status/report/status-object.ts';
 import { readCause } from '../../../status/report/wording.ts';
 import type { RegionCheck, VerifyFacts } from '../facts.ts';
 
 type Selection = (finding: ReportedProblem) => boolean;
 
-function judgeReports({ nodes }: VerifyFacts, effect: readonly Effect[], counts: Selection): CheckVerdict {
-  const conditions = nodes
-    .flatMap(({ status }) => status?.conditions ?? [])
-    .filter((one) => effect.some((name) => name === one.effect));
+function judgeReports(all: readonly ReportedCondition[], effect: readonly Effect[], counts: Selection): CheckVerdict {
+  const conditions = all.filter((one) => effect.some((name) => name === one.effect));
   if (conditions.length === 0) return createUnknownVerdict('no node reports the conditions of cfha status');
   const findings = removeRepeatedFindings(conditions.flatMap((one) => one.findings.filter(counts)));
   const isOpen = ({ answer }: ReportedProblem): boolean => answer === 'unknown' || answer === 'not yet';
@@ -34,7 +37,7 @@ const common = {
   remedy: 'follow the line "To do" of cfha status',
 } as const;
 
-export const conditionChecks: readonly RegionCheck[] = [
+const checks: readonly Check<readonly ReportedCondition[]>[] = [
   {
     code: 'STATUS_WRITABLE',
     severity: 'critical',
@@ -64,3 +67,13 @@ export const conditionChecks: readonly RegionCheck[] = [
     ...common,
   },
 ];
+
+export function buildConditionChecks<Facts>(
+  read: (facts: Facts) => readonly ReportedCondition[],
+): readonly Check<Facts>[] {
+  return checks.map((check) => ({ ...check, judge: (facts) => check.judge(read(facts)) }));
+}
+
+export const conditionChecks: readonly RegionCheck[] = buildConditionChecks(({ nodes }: VerifyFacts) =>
+  nodes.flatMap(({ status }) => status?.conditions ?? []),
+);

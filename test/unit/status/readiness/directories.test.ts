@@ -1,6 +1,6 @@
 import { execFileSync } from 'node:child_process';
 import { expect, it } from '@jest/globals';
-import { directoriesScript, measureRoom, roomScript } from '../../../../watcher/measure/disks.ts';
+import { directoriesScript, measureRoom, roomScript } from '../../../../status/collect/disks.ts';
 
 it('lists a directory that it cannot enter, so that its disk is still measured', () => {
   const output = execFileSync('sh', ['-c', directoriesScript], { input: '/no such/data\n/\n', encoding: 'utf8' });

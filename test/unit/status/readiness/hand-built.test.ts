@@ -3,8 +3,8 @@ import { buildRegionView } from '../../../../lib/pacemaker/cib/region-view.ts';
 import { parseCib } from '../../../../lib/pacemaker/cib/sections.ts';
 import { findClusterObstacles } from '../../../../watcher/measure/placement.ts';
 import { createRefusalMemory } from '../../../../status/collect/server/refusals.ts';
-import { resolveListening } from '../../../../watcher/measure/server/hosts.ts';
-import { digestClientRules, findSettingDefects } from '../../../../watcher/measure/server/settings.ts';
+import { resolveListening } from '../../../../status/collect/fitness/hosts.ts';
+import { digestClientRules, findSettingDefects } from '../../../../status/collect/fitness/settings.ts';
 import { recorded } from '../../verify/pretend-nodes.ts';
 import { aView } from '../../operate/pretend-view.ts';
 

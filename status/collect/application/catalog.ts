@@ -3,9 +3,9 @@ import * as z from 'zod';
 import { parseJson } from '../../../lib/json.ts';
 import { quoteLiteral } from '../../../lib/postgres/sql/quoting.ts';
 import type { ParameterValues } from '../../../meta/parameters.ts';
-import { queryRows, type LocalTarget } from '../../../status/collect/server/service-access.ts';
-import { laxSettingSchema, wraparoundSchema } from '../../../status/facts/topics/application.ts';
-import { accessRuleSchema, areRulesUnloadedSql } from '../server/catalog.ts';
+import { queryRows, type LocalTarget } from '../server/service-access.ts';
+import { laxSettingSchema, wraparoundSchema } from '../../facts/topics/application.ts';
+import { accessRuleSchema, areRulesUnloadedSql } from '../fitness/catalog.ts';
 
 /** The session's own value may come from its role or database. The server's is then the last one in its files. */
 const laxSettingsSql = `select name, value, of, role, database from (

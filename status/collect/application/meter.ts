@@ -2,15 +2,11 @@
 // catalogs, because the nodes have none of the application's passwords.
 import * as z from 'zod';
 import { monotonicMs, timeOfDayMs } from '../../../lib/host/clock.ts';
-import { findNode } from '../../../lib/pacemaker/cib/region-view.ts';
 import type { ConnectionTarget } from '../../../lib/postgres/client/session.ts';
 import { quoteLiteral } from '../../../lib/postgres/sql/quoting.ts';
-import { keepLocalTarget, queryLocalTarget, type LocalTarget } from '../../../status/collect/server/service-access.ts';
-import { readAgentParameters } from '../../../status/facts/agent-parameters.ts';
-import { applicationTopic, sequenceSchema, type ApplicationState } from '../../../status/facts/topics/application.ts';
-import { isSettled, type MeasureContext, type Measurer } from '../../measurer.ts';
-import { selectQueryRunner, type StandingSession } from '../../standing-session.ts';
-import { createDatabaseReader } from '../server/databases.ts';
+import { queryLocalTarget, type LocalTarget } from '../server/service-access.ts';
+import { sequenceSchema, type ApplicationState } from '../../facts/topics/application.ts';
+import { createDatabaseReader } from '../fitness/databases.ts';
 import { asStandby, findReplicationBarrier, needsPassword } from './barriers.ts';
 import { readApplicationCatalog, type ApplicationCatalog, type OwnRoles } from './catalog.ts';
 import { isInUse, listBarredLogins, trackLogins, type TrackedLogin, type Usage } from './usage.ts';
@@ -96,16 +92,4 @@ function listExpiringPasswords(
     .filter((client) => needsPassword(rules, client))
     .flatMap(({ role, expiryMs: atMs }) => (atMs !== null && atMs - nowMs < expiryNoticeMs ? { role, atMs } : []));
   return [...new Map(expiring.map((one) => [one.role, one])).values()].slice(0, maxEntries);
-}
-
-export function createApplicationMeasurer(session: StandingSession): Measurer<ApplicationState> {
-  const measureApplication = createApplicationMeter();
-  const withTarget = keepLocalTarget();
-  const measure = async (context: MeasureContext): Promise<ApplicationState | undefined> => {
-    if (!isSettled(context) || findNode(context.view, context.node)?.role !== 'Promoted') return undefined;
-    return withTarget(context, (target) =>
-      measureApplication({ ...target, via: selectQueryRunner(session, context) }, readAgentParameters(context.view)),
-    );
-  };
-  return { topic: applicationTopic, intervalMs: 6500, limitMs: 10_000, measure };
 }

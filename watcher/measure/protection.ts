@@ -1,12 +1,12 @@
 // Notes in the journal whether the primary's commits wait for a standby. After the loss of that node, `cfha history` needs the other
 // nodes' notes.
 import * as z from 'zod';
-import { findPrimaryNode } from '../../../lib/pacemaker/cib/region-view.ts';
-import { readMeasurements } from '../../../status/collect/measurements.ts';
-import { readTopic, type Topic } from '../../../status/facts/topic.ts';
-import { applicationTopic } from '../../../status/facts/topics/application.ts';
-import { describeLaxSetting } from '../../../status/judge/servers/durability.ts';
-import type { MeasureContext, Measurer } from '../../measurer.ts';
+import { findPrimaryNode } from '../../lib/pacemaker/cib/region-view.ts';
+import { readMeasurements } from '../../status/collect/measurements.ts';
+import { readTopic, type Topic } from '../../status/facts/topic.ts';
+import { applicationTopic } from '../../status/facts/topics/application.ts';
+import { describeLaxSetting } from '../../status/judge/servers/durability.ts';
+import type { MeasureContext, Measurer } from '../measurer.ts';
 
 const topic: Topic<boolean> = { name: 'protected', subject: 'the settings of the primary', schema: z.boolean() };
 

@@ -5,8 +5,8 @@ import type { ConnectionTarget, Row } from '../../../lib/postgres/client/session
 import { parseJson } from '../../../lib/json.ts';
 import { getOwn } from '../../../lib/own-property.ts';
 import { recordOf } from '../../../lib/record-schema.ts';
-import { formatCertificateSql } from '../../../status/collect/server/certificate.ts';
-import { queryRows } from '../../../status/collect/server/service-access.ts';
+import { formatCertificateSql } from '../server/certificate.ts';
+import { queryRows } from '../server/service-access.ts';
 import { healthStateSql } from '../../../lib/postgres/server/health-state.ts';
 import { createDatabaseReader, type DatabaseReader } from './databases.ts';
 

@@ -1,5 +1,5 @@
 // Learns which logins the application uses. No setting names them, and a role that is barred on purpose is no outage. Pure.
-import type { BarredLogin, Barrier } from '../../../status/facts/topics/application.ts';
+import type { BarredLogin, Barrier } from '../../facts/topics/application.ts';
 import { findLoginBarrier } from './barriers.ts';
 import type { ApplicationCatalog, LoginFacts } from './catalog.ts';
 

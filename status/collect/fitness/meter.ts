@@ -1,50 +1,26 @@
 // Measures whether the server of this node has the software and the settings to be the primary.
 import { statSync } from 'node:fs';
-import { monotonicMs } from '../../../lib/host/clock.ts';
 import { OperationalError, type Exec } from '../../../lib/host/processes/exec.ts';
-import { readRequest } from '../../../status/facts/request.ts';
-import { describeReplication } from '../../../status/judge/region.ts';
-import { wordFinding } from '../../../status/report/wording.ts';
-import { isSettled, type MeasureContext, type Measurer } from '../../measurer.ts';
-import { readAgentParameters } from '../../../status/facts/agent-parameters.ts';
-import { keepLocalTarget, runServiceScript, type LocalTarget } from '../../../status/collect/server/service-access.ts';
+import { describeReplication } from '../../judge/region.ts';
+import { wordFinding } from '../../report/wording.ts';
+import { readAgentParameters } from '../../facts/agent-parameters.ts';
+import { runServiceScript, type LocalTarget } from '../server/service-access.ts';
 import { createNeedsReader, readServerCatalog, type DatabaseNeed, type ServerCatalog } from './catalog.ts';
 import { listDatabaseNeeds, listStartNeeds, needsScript, type Need } from './needs.ts';
-import { digestClientRules, findSettingDefects } from './settings.ts';
-import {
-  ownProblemsSchema,
-  serverTopic,
-  type Defect,
-  type ServerFitness,
-} from '../../../status/facts/topics/server.ts';
-import { findOwnServerProblems } from '../../../status/judge/servers/own-server.ts';
-import { listNodeHosts, resolveListening } from './hosts.ts';
+import { digestClientRules, findSettingDefects, type ServerSetup } from './settings.ts';
+import { ownProblemsSchema, type Defect, type ServerFitness } from '../../facts/topics/server.ts';
+import { findOwnServerProblems } from '../../judge/servers/own-server.ts';
+import { resolveListening } from './hosts.ts';
 import { readHealthState } from '../../../lib/postgres/server/health-state.ts';
-import { readCertificateExpiry } from '../../../status/collect/server/certificate.ts';
+import { readCertificateExpiry } from '../server/certificate.ts';
 
-const intervalMs = 20_000;
 const maxDefects = 30;
 
-export function createServerMeasurer(): Measurer<ServerFitness> {
-  let [readNeeds, request] = [createNeedsReader(), ''];
-  const withTarget = keepLocalTarget();
-  let last: { readonly value?: ServerFitness; readonly atMs: number } = { atMs: 0 };
-  const measure = async (context: MeasureContext): Promise<ServerFitness | undefined> => {
-    // A change of roles gets the processor and the server for itself. The end of the change causes a new measurement.
-    if (!isSettled(context)) return monotonicMs() - last.atMs < 2 * intervalMs ? last.value : undefined;
-    // A planned change of the primary wants every database read again.
-    if (request !== readRequest(context.view)) [readNeeds, request] = [createNeedsReader(), readRequest(context.view)];
-    last = {
-      value: await withTarget(context, (target) => measureFitness(context, target, readNeeds)),
-      atMs: monotonicMs(),
-    };
-    return last.value;
-  };
-  return { topic: serverTopic, intervalMs, limitMs: 10_000, measure };
-}
+/** `hosts`: the names and addresses of all servers of this database. */
+type FitnessContext = Readonly<{ view: ServerSetup; exec: Exec; node: string; hosts: readonly string[] }>;
 
-async function measureFitness(
-  context: MeasureContext,
+export async function measureFitness(
+  context: FitnessContext,
   target: LocalTarget,
   readNeeds: ReturnType<typeof createNeedsReader>,
 ): Promise<ServerFitness> {
@@ -65,7 +41,7 @@ async function measureFitness(
     certificateExpiryMs: certificateExpiry?.getTime(),
     defects: [...startDefects, ...settingDefects, ...databaseDefects].slice(0, maxDefects),
     sorting: await readSortingVersions(context, catalog, needs),
-    rules: digestClientRules(catalog, parameters.repuser, await listNodeHosts()),
+    rules: digestClientRules(catalog, parameters.repuser, context.hosts),
     own: ownProblemsSchema.parse(
       findOwnServerProblems({
         ...describeReplication(context.view),
@@ -79,7 +55,7 @@ async function measureFitness(
   };
 }
 
-async function findUnmetNeeds(context: MeasureContext, all: readonly Need[]): Promise<readonly Defect[]> {
+async function findUnmetNeeds(context: FitnessContext, all: readonly Need[]): Promise<readonly Defect[]> {
   const needs = [...new Map(all.map((need) => [need.candidates.join(), need])).values()];
   if (needs.length === 0) return [];
   const lines = needs.flatMap(({ test, candidates }, n) => candidates.map((one) => `${n} ${test} ${one}`));
@@ -89,7 +65,7 @@ async function findUnmetNeeds(context: MeasureContext, all: readonly Need[]): Pr
 }
 
 async function readSortingVersions(
-  { exec }: MeasureContext,
+  { exec }: FitnessContext,
   { databases }: ServerCatalog,
   needs: readonly DatabaseNeed[],
 ): Promise<ServerFitness['sorting']> {

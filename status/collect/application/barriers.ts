@@ -1,8 +1,8 @@
 // Finds why PostgreSQL would refuse a new session of a role, in the order of its own tests. Whatever is uncertain admits. Pure.
 import { isInNetwork } from '../../../lib/host/network/address.ts';
-import type { ApplicationState, Barrier } from '../../../status/facts/topics/application.ts';
-import type { AccessRule } from '../server/catalog.ts';
-import { isRemote } from '../server/settings.ts';
+import type { ApplicationState, Barrier } from '../../facts/topics/application.ts';
+import type { AccessRule } from '../fitness/catalog.ts';
+import { isRemote } from '../fitness/settings.ts';
 import type { ApplicationCatalog, LoginFacts, RoleFacts } from './catalog.ts';
 
 type Client = { readonly role: string; readonly database: string; readonly addresses: readonly string[] };

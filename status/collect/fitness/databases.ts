@@ -4,8 +4,8 @@ import { cleanLine } from '../../../lib/host/foreign-text.ts';
 import type { SessionFailure } from '../../../lib/postgres/client/failure.ts';
 import type { ConnectionTarget } from '../../../lib/postgres/client/session.ts';
 import { quoteLiteral } from '../../../lib/postgres/sql/quoting.ts';
-import { queryLocalTarget, queryRows, requireRows } from '../../../status/collect/server/service-access.ts';
-import type { UnopenableDatabase } from '../../../status/facts/topics/application.ts';
+import { queryLocalTarget, queryRows, requireRows } from '../server/service-access.ts';
+import type { UnopenableDatabase } from '../../facts/topics/application.ts';
 
 type Reading<T> = { readonly rows: readonly T[]; readonly unopenable: readonly UnopenableDatabase[] };
 

@@ -3,7 +3,7 @@ import { basename, dirname, resolve } from 'node:path';
 import { quoted } from '../../../lib/host/processes/shell.ts';
 import type { ParameterValues } from '../../../meta/parameters.ts';
 import { readNextValue, type DatabaseNeed, type ServerCatalog } from './catalog.ts';
-import type { Defect } from '../../../status/facts/topics/server.ts';
+import type { Defect } from '../../facts/topics/server.ts';
 import { isTrueSetting } from '../../../lib/postgres/settings/config-text.ts';
 
 /** A need is met if one of its `candidates` passes the test. `defect`: what is reported otherwise. */

@@ -2,13 +2,14 @@
 import { X509Certificate, createHash } from 'node:crypto';
 import { findWildcard, isAddress, isInNetwork, isLoopback, isSameAddress } from '../../../lib/host/network/address.ts';
 import type { View } from '../../../lib/pacemaker/cib/region-view.ts';
-import { readCertificateExpiry } from '../../../status/collect/server/certificate.ts';
-import { readAgentParameters } from '../../../status/facts/agent-parameters.ts';
+import { readCertificateExpiry } from '../server/certificate.ts';
+import { readAgentParameters } from '../../facts/agent-parameters.ts';
 import { readNextValue, type ServerCatalog } from './catalog.ts';
 import type { Listening } from './hosts.ts';
-import type { Defect, ServerFitness } from '../../../status/facts/topics/server.ts';
+import type { Defect, ServerFitness } from '../../facts/topics/server.ts';
 import { isTrueSetting } from '../../../lib/postgres/settings/config-text.ts';
 
+export type ServerSetup = Pick<View, 'parameters' | 'vip'>;
 type Rule = ServerCatalog['rules'][number];
 
 const unfit = (says: string, todo: string, relative = false): Defect => ({
@@ -21,7 +22,7 @@ const reload = 'then select pg_reload_conf()';
 
 export function findSettingDefects(
   catalog: ServerCatalog,
-  { view, node }: { readonly view: View; readonly node: string },
+  { view, node }: { readonly view: ServerSetup; readonly node: string },
   listening: Listening,
 ): readonly Defect[] {
   const hasNoTls = !isTrueSetting(catalog.settings['ssl']) || !isTrueSetting(readNextValue(catalog, 'ssl'));
@@ -63,7 +64,7 @@ function findLaxDurability(catalog: ServerCatalog): readonly Defect[] {
 }
 
 /** Clients with verify-full expect the virtual IP in the certificate of whichever node serves them. */
-function findNamelessCertificate({ replication: row = {} }: ServerCatalog, { vip }: View): readonly Defect[] {
+function findNamelessCertificate({ replication: row = {} }: ServerCatalog, { vip }: ServerSetup): readonly Defect[] {
   if (vip === undefined || readCertificateExpiry(row) == null) return [];
   const certificate = new X509Certificate(String(row['certificate']));
   if ((certificate.checkIP(vip.address) ?? certificate.checkHost(vip.address)) !== undefined) return [];
@@ -72,7 +73,7 @@ function findNamelessCertificate({ replication: row = {} }: ServerCatalog, { vip
   ];
 }
 
-function findDeafness(listening: Listening, view: View, node: string): readonly Defect[] {
+function findDeafness(listening: Listening, view: ServerSetup, node: string): readonly Defect[] {
   // A server that restarts at its promotion may listen at any name of the virtual IP.
   if (view.vip === undefined || readAgentParameters(view).restart_on_promote) return [];
   const { address } = view.vip;

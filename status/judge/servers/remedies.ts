@@ -1,0 +1,24 @@
+// The remedies that depend on who manages the servers. Pure.
+import { act, type Remedy } from '../finding.ts';
+
+export type ManagerRemedies = Readonly<
+  Record<'restart' | 'clone' | 'switchToIntactCopy' | 'repairReplicationLogin', (node: string) => Remedy> &
+    Record<'renewCertificate' | 'installCertificate', Remedy>
+>;
+
+export const regionRemedies: ManagerRemedies = {
+  restart: (node) => act(`cfha restart ${node}`),
+  clone: (node) => act(`cfha rejoin ${node} --clone`),
+  switchToIntactCopy: (node) => ({
+    kind: 'act',
+    action: `cfha switchover --to ${node}, whose copy opens`,
+    successor: node,
+  }),
+  repairReplicationLogin: (node) =>
+    act(`repair the replication login on ${node}. With a region file: cfha bootstrap REGION.yaml`),
+  renewCertificate: act('renew it: cfha certificates REGION.yaml --renew, then cfha bootstrap REGION.yaml'),
+  installCertificate: act('cfha bootstrap REGION.yaml'),
+};
+
+export const getRemedies = ({ remedies = regionRemedies }: { readonly remedies?: ManagerRemedies }): ManagerRemedies =>
+  remedies;
