@@ -7,6 +7,7 @@ import { readText, replaceFile } from '../../lib/host/files/disk.ts';
 import { canConnect } from '../../lib/host/network/port-probe.ts';
 import { OperationalError } from '../../lib/host/processes/exec.ts';
 import { limitConnections } from './connections.ts';
+import { createRecordTest } from './record-test.ts';
 import { deriveVoterKey, parseWitnessAddress } from './voter-keys.ts';
 import {
   decideLeaseRequest,
@@ -46,6 +47,7 @@ export type VoterOptions = {
 type VoterServiceState = VoterOptions & {
   readonly key: Buffer;
   voter: Voter;
+  readonly testRecord: ReturnType<typeof createRecordTest>;
   /** When a rejected request was last logged, by the sender's address (monotonic clock, ms). */
   readonly rejectedAtMs: Map<string, number>;
 };
@@ -90,7 +92,13 @@ export function serveVoter(options: VoterOptions, record: VoterRecord): Promise<
       ),
     );
   const voter = buildRestartedVoter(record, monotonicMs());
-  const service: VoterServiceState = { ...options, key, voter, rejectedAtMs: new Map() };
+  const service: VoterServiceState = {
+    ...options,
+    key,
+    voter,
+    testRecord: createRecordTest(options.file, options.log),
+    rejectedAtMs: new Map(),
+  };
   const server = createServer();
   const pair = [ports.first.host, ports.second.host, ...nodes];
   limitConnections(server, { pair }, (socket, busy) => handleConnection(socket, service, busy));
@@ -151,9 +159,10 @@ async function answerRequestLine(
   const answer = decideAndRecordRequest(request, service);
   const probe =
     request.operation === 'probe' ? { granted: await canConnect(service.ports[request.site], probeTimeoutMs) } : {};
+  const test = request.operation === 'read' ? { granted: await service.testRecord(request.attempt) } : {};
   const nonce = `${verified.nonce} ${challenge.nonce}`;
   const hmacInputs = { key, voter, direction: 'answer', site: request.site, nonce } as const;
-  return signLine(hmacInputs, toWireAnswer({ ...answer, ...probe }));
+  return signLine(hmacInputs, toWireAnswer({ ...answer, ...probe, ...test }));
 }
 
 /** Grants or refuses a request. Writes a changed record to the disk before returning the answer. */
