@@ -20,9 +20,9 @@ import { buildServeUnit, buildStatusUnit, serveUnitFile, statusUnitFile } from '
 import { listTlsOptions, readTlsIdentity, type TlsFiles } from './tls-files.ts';
 
 /** `isSite`: true if this host is one side of a pair of sites (`cfha sites`), which gets the unit cfha-site-status.service. */
-type InstallOptions = ServeOptions & { readonly isSite: boolean };
+type InstallOptions = ServeOptions & { readonly isSite: boolean; readonly isSingleServer?: boolean };
 
-/** A host counts as a cluster node if Pacemaker's cibadmin is installed. */
+/** A host counts as a cluster node if Pacemaker's cibadmin is installed, unless it is a site of one server. */
 const cibadminFile = '/usr/sbin/cibadmin';
 
 const newUserOptions = ['--system', '--user-group', '--no-create-home', '--home-dir=/', '--shell=/usr/sbin/nologin'];
@@ -82,7 +82,9 @@ function buildUnitFiles(executable: string, options: InstallOptions): readonly S
   ].flat();
   return [
     { path: serveUnitFile, text: buildServeUnit({ user, argv }) },
-    ...(isExecutableFile(cibadminFile) ? [{ path: statusUnitFile, text: buildStatusUnit(executable) }] : []),
+    ...(options.isSingleServer !== true && isExecutableFile(cibadminFile)
+      ? [{ path: statusUnitFile, text: buildStatusUnit(executable) }]
+      : []),
     ...(options.isSite ? [{ path: siteStatusUnitFile, text: buildSiteStatusUnit(executable) }] : []),
   ];
 }

@@ -17,6 +17,7 @@ import { limits } from '../lib/limits.ts';
 import { createConnectionBudget, type ConnectionLimits } from './connection-budget.ts';
 import { buildHealthAnswer, type HealthCheckResult } from './answer.ts';
 import { formatMetrics, metricsContentType } from './metrics/text.ts';
+import { listRecordedEvents } from './page/events.ts';
 import { buildBadRequestAnswer, parseHealthRequest, type HealthAnswer, type HealthRequest } from './paths.ts';
 import { allowedMethods, refuseRequest } from './http/invalid-request.ts';
 import { limitPipelining } from './http/pipelining.ts';
@@ -139,7 +140,7 @@ const maxCachedAnswers = 32;
 
 function formatAnswer(healthRequest: HealthRequest, checkResult: HealthCheckResult, socket: Socket): TextAnswer {
   const own = { host: hostname(), port: socket.localPort ?? 0, encrypted: socket instanceof TLSSocket };
-  const { timelines = [], events = [] } = checkResult.record ?? {};
+  const { timelines = [] } = checkResult.record ?? {};
   switch (healthRequest.asks) {
     case 'metrics':
       return formatTextAnswer(200, formatMetrics(checkResult), metricsContentType);
@@ -150,7 +151,7 @@ function formatAnswer(healthRequest: HealthRequest, checkResult: HealthCheckResu
     case 'history':
       return formatJsonAnswer({ status: 200, body: timelines });
     case 'events':
-      return formatJsonAnswer({ status: 200, body: events });
+      return formatJsonAnswer({ status: 200, body: listRecordedEvents(checkResult) ?? [] });
     default:
       return formatJsonAnswer(buildHealthAnswer(healthRequest, checkResult, own));
   }

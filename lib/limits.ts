@@ -142,7 +142,7 @@ export const limits = {
   // Answers of other hosts and programs
   httpAnswer: { of: 'an answer of a health endpoint or a webhook', max: megabyte, unit: 'bytes' },
   endpointList: { of: 'a list in the answer of a health endpoint', max: 1000, unit: 'entries' },
-  siteStatus: { of: 'the status of the other site', max: 64 * kilobyte, unit: 'bytes', beyond: 'counts as no answer' },
+  siteStatus: { of: 'the status of the other site', max: 256 * kilobyte, unit: 'bytes', beyond: 'counts as no answer' },
   sourceAnswer: {
     of: 'an answer of `postgres.source` in the preflight',
     max: megabyte,

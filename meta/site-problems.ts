@@ -27,8 +27,24 @@ export const siteProblems = {
     'a witness does not answer a site, so the pair tolerates fewer failures',
     'Run `systemctl status cfha-global-keeper` on that witness. Check that the site reaches `witnesses.port` there.',
   ],
+  VOTER_CANNOT_RECORD: [
+    'the voting service of a site or a witness answers, but cannot write to its disk, so it would not vote for a takeover',
+    'Free space in `/var/lib/cfha` on that host, or repair its file system. `journalctl -u cfha-global-keeper` there names the error.',
+  ],
+  GATE_UNUSABLE: [
+    'a site could not admit its clients after a takeover, because nft or the service cfha-global-guard does not work there',
+    'Run `cfha sites status` on that site, which names the cause. `cfha sites install` restores the service.',
+  ],
+  SITE_PAUSED: [
+    'a site is paused, so it neither takes over nor repairs its server',
+    'When the work is done, run `cfha resume` with the sites file.',
+  ],
+  LOSS_ABOVE_LIMIT: [
+    'the standby site would not take over, because it may lack more commits than `failover.max_loss` or `failover.max_loss_mb` allows',
+    'Repair the link between the sites, or reduce the writes. See [the limit](sites/sites-loss.md).',
+  ],
   FAILBACK_PENDING: [
-    'the second site is the primary, and the first site is never promoted automatically',
+    'the second site is the primary, and without `failover.rejoin` the first site is never promoted automatically',
     'Run `cfha sites rejoin`, then `cfha sites switchover`, on the first site. A rejoin discards the commits that only that site has: [keep them](sites/sites-loss.md) first.',
   ],
   SITE_ARCHIVE: [
@@ -45,7 +61,7 @@ export type SiteProblemCode = keyof typeof siteProblems;
 
 /** A problem that a site has found, with its exact remedy. `node`: the host name of that site. */
 export type SiteProblem = {
-  readonly code: SiteProblemCode;
+  readonly code: string;
   readonly node: string;
   readonly says: string;
   readonly todo: string;

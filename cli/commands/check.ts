@@ -29,6 +29,7 @@ export const checkDeclaration = declareCommand({
     ['cfha check', 'all checks, with the worst result as exit code'],
   ],
   exitCodes: { 0: 'ok', 1: 'warning', 2: 'critical', 3: 'unknown, missing privileges, or invalid call' },
+  forPair: { takes: ['warning', 'critical', 'on'] },
   needsRegion: ({ list }) => !list,
   reportFailure: (problem, { out }) => {
     out(`CFHA UNKNOWN - ${problem}\n`);
@@ -36,6 +37,9 @@ export const checkDeclaration = declareCommand({
   },
   run: async ({ name, warning, critical, list, resource }, { output }) => {
     const { checkCommand, listServicesCommand } = await import('../../status/present/check/command.ts');
-    return list ? listServicesCommand(output) : await checkCommand({ name, warning, critical, resource }, output);
+    if (list) return listServicesCommand(output);
+    const { isSingleServerSite } = await import('../../sites/status/own-site.ts');
+    const readSite = async () => (await import('../../sites/status/command.ts')).readCheckedSite(output);
+    return checkCommand({ name, warning, critical, resource }, output, isSingleServerSite() ? readSite : undefined);
   },
 });

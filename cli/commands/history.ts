@@ -39,16 +39,29 @@ export const historyDeclaration = declareCommand({
     ['cfha history --last', 'on a node, as root'],
   ],
   exitCodes: { 0: 'printed', 1: 'no node could be read', 2: 'invalid call or region file' },
+  forPair: {
+    takes: ['last', 'since'],
+    run: async (options, pair, { output }) => {
+      const { withSites } = await import('../../sites/remote/site-reports.ts');
+      const { historyCommand } = await import('../../operate/history/command.ts');
+      return withSites(pair, (sites) =>
+        historyCommand({ ...options, sinceMs: selectStartMs(options.since), isPair: true }, sites, output),
+      );
+    },
+  },
   run: async (options, { output }) => {
     const saved = await printFromReportArchive('history', options, output);
     if (saved !== undefined) return saved;
-    const sinceMs = options.since ?? timeOfDayMs() - defaultDays * unitMs.days;
+    const sinceMs = selectStartMs(options.since);
     const nodes = await openRegionNodes(options.file, output);
     if (nodes === undefined) return 2;
     const { historyCommand } = await import('../../operate/history/command.ts');
-    return historyCommand({ ...options, sinceMs }, nodes, output).finally(nodes.close);
+    const isPair = options.file === undefined && (await import('../../sites/status/own-site.ts')).isSingleServerSite();
+    return historyCommand({ ...options, sinceMs, isPair }, nodes, output).finally(nodes.close);
   },
 });
+
+const selectStartMs = (since: number | undefined): number => since ?? timeOfDayMs() - defaultDays * unitMs.days;
 
 function parseSinceOption(text: string): number {
   const time = parseSince(text, timeOfDayMs());

@@ -87,8 +87,10 @@ export const serveDeclaration = declareCommand({
     if (install || uninstall) {
       const { performChange } = await import('../../lib/command/change.ts');
       const { proposeInstallation, proposeRemoval } = await import('../../health/installation.ts');
-      const { isSiteHost } = await import('../../sites/status/recorder.ts');
-      const plan = install ? () => proposeInstallation({ ...options, isSite: isSiteHost() }, output) : proposeRemoval;
+      const { isSiteHost, isSingleServerSite } = await import('../../sites/status/own-site.ts');
+      const plan = install
+        ? () => proposeInstallation({ ...options, isSite: isSiteHost(), isSingleServer: isSingleServerSite() }, output)
+        : proposeRemoval;
       return performChange({ plan, consent: 'implied' }, options, output);
     }
     const { isOwnGateOpen } = await import('../../sites/gate/own-gate.ts');

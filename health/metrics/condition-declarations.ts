@@ -1,5 +1,6 @@
 // Declares the metrics about the conditions of health. Pure.
 import { selectRegion } from '../../lib/pacemaker/status-record.ts';
+import { selectSite } from '../../lib/pair/site-record.ts';
 import { createServerReader, type MetricDeclaration } from './samples.ts';
 
 export const conditionMetrics = {
@@ -7,8 +8,8 @@ export const conditionMetrics = {
     type: 'gauge',
     help: '1 if this condition of cfha status holds, and 0 if it is broken; no series while that is unknown',
     label: 'condition',
-    read: ({ record }) =>
-      (selectRegion(record)?.conditions ?? [])
+    read: ({ record, siteRecord }) =>
+      (selectRegion(record)?.conditions ?? selectSite(siteRecord)?.status?.conditions ?? [])
         .filter(({ state }) => state !== 'unknown')
         .map(({ name, state }) => ({ value: Number(state === 'holds'), labels: { condition: name } })),
   },

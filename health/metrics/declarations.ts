@@ -1,5 +1,6 @@
 // Declares the name, type, meaning and value of every metric of /metrics. The page docs/reference/metrics.md and the dashboard are generated from
 // this table. Label values stay the same across a failover, so no time series is interrupted. Pure.
+import { selectSite } from '../../lib/pair/site-record.ts';
 import { statusProblems } from '../../meta/status-problems.ts';
 import { programVersion } from '../../meta/program-version.ts';
 import { selectRegion } from '../../lib/pacemaker/status-record.ts';
@@ -195,8 +196,8 @@ export const metrics = {
     type: 'gauge',
     help: 'Number of problems with this code that cfha status reports',
     label: 'code',
-    read: ({ record }) => {
-      const region = selectRegion(record);
+    read: ({ record, siteRecord }) => {
+      const region = selectRegion(record) ?? selectSite(siteRecord);
       if (region === undefined) return [];
       return problemCodes.map((code) => ({
         value: region.problems.filter((each) => each.code === code).length,

@@ -5,6 +5,7 @@ import { selectRegion } from '../../lib/pacemaker/status-record.ts';
 import type { HealthCheckResult } from '../answer.ts';
 import { drawAnswers, drawVerdict } from './answers.ts';
 import { drawBackups } from './backups.ts';
+import { listRecordedEvents } from './events.ts';
 import { drawHistory } from './history.ts';
 import { element as e, type Content } from './html.ts';
 import { drawNodes } from './nodes.ts';
@@ -79,12 +80,13 @@ function measureRecordAge({ record, siteRecord }: HealthCheckResult, { monotonic
   return Math.max(0, ...ages);
 }
 
-function drawSections(summary: Summary, { record }: HealthCheckResult, nowMs: number): Content {
+function drawSections(summary: Summary, check: HealthCheckResult, nowMs: number): Content {
+  const [region, events] = [selectRegion(check.record), listRecordedEvents(check)];
   return [
     e('div', { 'aria-live': 'polite' }, drawVerdict(summary)),
     drawAnswers(summary),
     drawNodes(summary),
-    summary.status && drawBackups(summary.status, selectRegion(record)?.backups ?? [], nowMs),
-    record?.events && drawHistory(record.events, summary.node, nowMs),
+    region && summary.status && drawBackups(summary.status, region.backups ?? [], nowMs),
+    events && drawHistory(events, summary.node, nowMs),
   ];
 }

@@ -28,7 +28,16 @@ export function summarize(check: HealthCheckResult, host: string): Summary {
   }
   const site = own.cluster_problem === null ? selectSite(check.siteRecord) : undefined;
   const verdict = site === undefined ? explainMissingStatus(own) : judgeSite(site, own);
-  return { ...verdict, node: own.node, status: undefined, nodes: combineStatus([own], []).nodes };
+  const status = site && selectSiteStatus(own);
+  if (status !== undefined)
+    return { ...verdict, answers: listAnswers(status), node: own.node, status, nodes: status.nodes };
+  return { ...verdict, node: own.node, status, nodes: combineStatus([own], []).nodes };
+}
+
+/** Returns undefined if the local server has failed since a record that knows of no problem. */
+function selectSiteStatus({ site, server }: NodeStatus): StatusObject | undefined {
+  const hasFailed = server.failure !== null || (server.role === 'primary' && !server.writable);
+  return hasFailed && site?.status?.code === 0 ? undefined : site?.status;
 }
 
 function readOwnStatus(check: HealthCheckResult, host: string): NodeStatus {

@@ -3,6 +3,7 @@
 // voters, and the endpoint is unprivileged, so a root service writes this file (docs/decisions/0025).
 import type { SiteProblem } from '../../meta/site-problems.ts';
 import { readTimedRecord, type RecordProblem } from '../host/files/timed-record.ts';
+import type { SiteEvent } from './site-history.ts';
 
 export const siteStatusUnitName = 'cfha-site-status.service';
 
@@ -23,6 +24,9 @@ export type SiteSummary = {
   /** The next step for an administrator; null if no action is needed. */
   readonly todo: string | null;
   readonly problems: readonly SiteProblem[];
+  readonly events?: readonly SiteEvent[];
+  /** The status with the keys of a region's; missing if the recorder is of cfha 1.1.0 or before. */
+  readonly status?: { readonly conditions: readonly { readonly name: string; readonly state: string }[] };
   /**
    * The last epoch in which this site was the primary. The epoch is a number that rises each time the right to accept clients (the lease)
    * goes to the other site.

@@ -6,11 +6,13 @@ import { OperationalError } from '../../lib/host/processes/exec.ts';
 import type { Output } from '../../lib/host/terminal.ts';
 import { buildRegionView } from '../../lib/pacemaker/cib/region-view.ts';
 import { parseCib } from '../../lib/pacemaker/cib/sections.ts';
+import { parseSiteEvents, siteHistoryFile } from '../../lib/pair/site-history.ts';
 import { findHistoryEntries } from './entries.ts';
 import type { HistoryEntry } from './entry.ts';
 import { buildHistoryScript, parseNodeRecords, type NodeRecords } from './node-script.ts';
 import { formatHistory, formatHistoryJson } from './report.ts';
 import { parseLoggedEvents, type RegionResources } from './signs.ts';
+import { buildSiteEntries } from './site-entries.ts';
 
 export type HistoryOptions = {
   readonly resource: string | undefined;
@@ -18,6 +20,8 @@ export type HistoryOptions = {
   /** True if only the last event is printed. */
   readonly last: boolean;
   readonly json: boolean;
+  /** True if the hosts are those of a pair of sites. */
+  readonly isPair?: boolean;
 };
 
 /** The time limits for a short command on a node, and for the script that reads the node's logs. */
@@ -30,7 +34,7 @@ const logReadTimeoutMs = 60_000;
  */
 export async function historyCommand(options: HistoryOptions, hosts: Hosts, { out, err }: Output): Promise<0 | 1> {
   try {
-    const { missing, entries } = await readRegionHistory(options, hosts);
+    const { missing, entries } = await (options.isPair === true ? readPairHistory : readRegionHistory)(options, hosts);
     for (const { node, problem } of missing) err(`cfha: the logs of ${node} cannot be read: ${problem}\n`);
     if (missing.length === hosts.names.length) return 1;
     const selected = options.last ? entries.slice(-1) : entries;
@@ -62,6 +66,24 @@ export async function readRegionHistory(
   if (found.length === 0) return { entries: [], missing, cib: undefined };
   const entries = buildEntriesFromLogs(found, options).filter(({ atMs }) => atMs >= options.sinceMs);
   return { entries, missing, cib: findCibText(found) };
+}
+
+async function readPairHistory(
+  { sinceMs }: HistoryOptions,
+  { names, run }: Hosts,
+): Promise<Omit<RegionHistory, 'cib'>> {
+  const argv = ['sh', '-c', '[ ! -e "$0" ] || tail -n 1000 "$0"', siteHistoryFile] as const;
+  const answers = await Promise.all(
+    names.map(async (node) => ({ node, ...(await run(node, { argv, timeoutMs: logReadTimeoutMs })) })),
+  );
+  return {
+    missing: answers
+      .filter(({ code }) => code !== 0)
+      .map((one) => ({ node: one.node, problem: describeProgramExit(one) })),
+    entries: buildSiteEntries(answers.flatMap(({ stdout }) => parseSiteEvents(stdout))).filter(
+      ({ atMs }) => atMs >= sinceMs,
+    ),
+  };
 }
 
 type NodeWithLogs = {

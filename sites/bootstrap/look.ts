@@ -20,7 +20,7 @@ import { parseJson } from '../../lib/json.ts';
 import { getOwn } from '../../lib/own-property.ts';
 import { standbySettingNames } from '../commands/standby-files.ts';
 import { configFile } from '../config/site-name.ts';
-import { rewindMarkFile, stateFile, witnessFile } from '../paths.ts';
+import { ownStatusVariable, rewindMarkFile, stateFile, witnessFile } from '../paths.ts';
 import type { PairContext } from './context.ts';
 import { parseStatus } from '../status/status-json.ts';
 import type { MemberFacts, PairFacts } from './facts.ts';
@@ -34,7 +34,7 @@ ${formatUnitQuery('$units')}
 sed -nE 's/^ *"(first|second)": "([0-9.]+)",?$/votes \\2/p' ${witnessFile} 2>/dev/null
 `;
 
-const siteScript = `[ ! -e ${installationRecordPath} ] || echo "status $(timeout 60 "$executable" sites status --json 2>/dev/null </dev/null | base64 -w0)"
+const siteScript = `[ ! -e ${installationRecordPath} ] || echo "status $(${ownStatusVariable}=1 timeout 60 "$executable" sites status --json 2>/dev/null </dev/null | base64 -w0)"
 [ ! -e ${stateFile} ] || echo "state $(head -c 4096 ${stateFile} | base64 -w0)"
 [ ! -e ${rewindMarkFile} ] && as_user "$user" timeout 20 test -e "$data/standby.signal" 2>/dev/null && echo 'signal standby'
 as_user "$user" timeout 20 test -d "$write" -a -w "$write" 2>/dev/null && echo 'write yes'

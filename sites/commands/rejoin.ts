@@ -6,6 +6,7 @@ import { describeSiteServers, rejoinServer, type RejoinRequest } from '../repair
 import { findRepair } from '../rules/serving/repair.ts';
 import { waitUntil } from '../site/programs.ts';
 import { lookAtSiteForCommand } from '../site/site-facts.ts';
+import { recordSiteEvent } from '../status/history.ts';
 import { isStreaming, saveStreamedEpoch } from './data-replacement.ts';
 import { listNonStreamingNodes, rejoinRegion, expectAllNodesPresent } from '../region/rejoin.ts';
 import type { Facts } from '../rules/facts.ts';
@@ -77,10 +78,13 @@ async function measureRejoinLoss(site: Site): Promise<string> {
 export async function rejoinSite(site: Site, request: RejoinRequest): Promise<0 | 1 | 2> {
   const { clone } = request;
   const decision = await decideRejoin(site, clone);
-  if ('way' in decision)
-    return decision.facts.region === undefined
+  if ('way' in decision) {
+    const code = await (decision.facts.region === undefined
       ? rejoinServer(site, { ...request, clone: decision.way === 'clone' })
-      : rejoinAllNodes(site, clone);
+      : rejoinAllNodes(site, clone));
+    if (code === 0) recordSiteEvent(site, { kind: 'rejoin', cause: 'the site did not follow the primary' });
+    return code;
+  }
   site.log(formatNoSteps(decision));
   return 'refused' in decision ? 2 : 0;
 }

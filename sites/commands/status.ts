@@ -1,21 +1,32 @@
 // Collects the facts for `cfha sites status` on one site of the pair.
+import { timeOfDayMs } from '../../lib/host/clock.ts';
+import { OperationalError } from '../../lib/host/processes/exec.ts';
 import { formatLsn } from '../../lib/postgres/wal/lsn.ts';
 import { exists } from '../../lib/host/files/disk.ts';
 import { asServiceUser } from '../../lib/host/files/as-owner.ts';
-import { isUnitActive } from '../../lib/host/processes/systemd.ts';
+import { adviseRepair } from '../../status/judge/servers/storage.ts';
 import { readArchiveRemedies } from '../archive/records.ts';
-import { cronFile, watchUnitName } from '../rules/host-files.ts';
+import { readStorageCondition } from '../repair/storage.ts';
+import { isStorageStalled } from '../rules/serving/own-storage.ts';
+import { commitFromSite, createSiteServerMeter, keepResult } from '../status/collect/server.ts';
+import { readWatchState, readWatchWork, testGateOpening, testVoters } from '../status/collect/services.ts';
+import type { SiteTests } from '../status/judge/evidence.ts';
+import type { SiteReport } from '../status/pair-report.ts';
 import { queryRetainedWal } from '../wal-retention/slot.ts';
-import { findStandbyWalEnd, lookAtSiteForCommand, lookAtOwnServer } from '../site/site-facts.ts';
+import { lookAtSiteForCommand, lookAtOwnServer } from '../site/site-facts.ts';
 import { probeFromWitnesses } from '../lease/lease.ts';
-import { calculateLagBytes, summarizePairStatus, type PairStatus } from '../rules/pair-status.ts';
+import {
+  calculateLagBytes,
+  summarizePairStatus,
+  type JudgedSiteStatus,
+  type PairStatus,
+} from '../rules/pair-status.ts';
 import type { Facts } from '../rules/facts.ts';
 import { measureRecovery } from '../site/recovery.ts';
 import { findFlushedLsn } from '../rules/streaming.ts';
 import { listHostNames } from '../config/site-hosts.ts';
-import { getOtherSiteSpec, type Site } from '../config/site.ts';
-import type { ServerStatus } from '../../lib/postgres/server/queries.ts';
-import { query } from '../../lib/postgres/client/session.ts';
+import { findOwnHost, getOtherSiteSpec, type Site } from '../config/site.ts';
+import { query, type Row } from '../../lib/postgres/client/session.ts';
 import { buildLocalConnectionTarget, readLivePidFile } from '../site/local-server.ts';
 import { isGuardWorking } from '../gate/guard-unit.ts';
 import { isStandbyWithinRegion } from '../rules/region.ts';
@@ -23,30 +34,18 @@ import { readLastPromotion } from '../site/promotion-record.ts';
 
 /** The query for a standby's replay lag: seconds since the last replayed commit, or 0 if all received WAL is replayed. */
 const replayLagSql = `select case when pg_last_wal_receive_lsn() = pg_last_wal_replay_lsn() then 0
- else extract(epoch from now() - pg_last_xact_replay_timestamp()) end::float8 as seconds`;
+ else extract(epoch from now() - pg_last_xact_replay_timestamp()) end::float8 as seconds, pg_is_wal_replay_paused() as paused`;
 
-async function queryReplayLag(site: Site): Promise<number | undefined> {
-  const target = buildLocalConnectionTarget(site, readLivePidFile(site));
-  if (target === undefined) return undefined;
+async function queryReplay(site: Site, { server }: Facts): Promise<{ seconds?: number; isReplayPaused?: boolean }> {
+  const target = server === 'standby' ? buildLocalConnectionTarget(site, readLivePidFile(site)) : undefined;
+  if (target === undefined) return {};
   const [answer] = await query(target, (rows) => (rows.length === 0 ? replayLagSql : undefined));
-  const seconds = answer !== undefined && 'rows' in answer ? answer.rows[0]?.['seconds'] : undefined;
-  return typeof seconds === 'number' ? seconds : undefined;
-}
-
-/** Returns the end of WAL on this site: the last received LSN on a standby, or the last written LSN on a primary. */
-function findOwnWalEnd(says: ServerStatus | undefined): bigint | undefined {
-  return says?.inRecovery === true ? findStandbyWalEnd(says) : says?.written;
+  const { seconds, paused }: Row = answer !== undefined && 'rows' in answer ? { ...answer.rows[0] } : {};
+  return { ...(typeof seconds === 'number' && { seconds }), isReplayPaused: paused === true };
 }
 
 const formatOptionalLsn = (lsn: bigint | undefined): string | undefined =>
   lsn === undefined ? undefined : formatLsn(lsn);
-
-async function readWatchState({ exec }: Site): Promise<PairStatus['watch']> {
-  if (exists(cronFile)) return 'cron';
-  const answer = await exec({ argv: ['systemctl', 'is-active', watchUnitName], timeoutMs: 3000 });
-  // systemd reports a service that fails at each start as `activating` most of the time.
-  return isUnitActive(answer) && answer.stdout.trim() !== 'activating' ? 'runs' : 'stopped';
-}
 
 /** Whether the server starts or is being promoted. pg_ctl creates the file `promote`, and PostgreSQL removes it near the end of its WAL. */
 function isRecoveryAwaited({ server }: Facts, { spec, user }: Site): boolean {
@@ -61,23 +60,93 @@ const readGuardState = (): PairStatus['guard'] => (isGuardWorking() ? 'runs' : '
 const readPromotionOfPrimarySite = (facts: Facts): PairStatus['promotion'] =>
   facts.server === 'primary' || isStandbyWithinRegion(facts) ? readLastPromotion() : undefined;
 
-export async function readPairStatus(site: Site): Promise<PairStatus> {
-  const facts = await lookAtSiteForCommand(site);
-  const { says } = await lookAtOwnServer(site);
-  const here = findOwnWalEnd(says);
-  const sent = findFlushedLsn(says?.senders ?? [], listHostNames(getOtherSiteSpec(site)));
-  const status = summarizePairStatus(facts, {
+/** A standby's look has its position already, and a server that hangs is not asked again. */
+async function readPositions(site: Site, facts: Facts) {
+  const says = facts.server === 'primary' ? (await lookAtOwnServer(site)).says : undefined;
+  const { written: here = facts.walEnd, senders = [] } = { ...says };
+  const sent = findFlushedLsn(senders, listHostNames(getOtherSiteSpec(site)));
+  return {
     here: formatOptionalLsn(here),
     there: facts.other.answers ? formatOptionalLsn(facts.other.position) : undefined,
     lag: calculateLagBytes(facts, { here, sent }),
-    kept: await queryRetainedWal(site).catch(() => undefined),
-    watch: await readWatchState(site),
-    guard: readGuardState(),
-    promotion: readPromotionOfPrimarySite(facts),
-    witnessAddresses: site.spec.witnesses?.hosts,
-    outside: await probeFromWitnesses(site),
-    recovery: isRecoveryAwaited(facts, site) ? await measureRecovery(site) : undefined,
-    seconds: facts.server === 'standby' ? await queryReplayLag(site) : undefined,
+  };
+}
+
+/** A look reads the data directory, and nothing could end this process if that hangs too. So a child process tries first. */
+async function expectReadableStorage(site: Site): Promise<void> {
+  if (readStorageCondition()?.state !== 'stalled') return;
+  const { data } = site.spec.postgres;
+  const { failure } = await site.exec({
+    argv: ['stat', '--', `${data}/postmaster.pid`, `${data}/standby.signal`],
+    timeoutMs: 3000,
   });
-  return { ...status, archive: site.spec.archive === undefined ? [] : readArchiveRemedies() };
+  if (failure !== undefined)
+    throw new OperationalError(`${data} cannot even be read: ${adviseRepair(findOwnHost(site).host)}`);
+}
+
+/** `askOthers`: gives the reports of the other hosts. `commitsRemotely`: whether a standby tests the primary. */
+type Reach = {
+  readonly askOthers?: (site: Site) => Promise<readonly SiteReport[]>;
+  readonly commitsRemotely: boolean;
+};
+
+/** Returns a function that reads the status. Later calls of that function repeat the costly tests only now and then. */
+export function createPairStatusReader({
+  askOthers = () => Promise.resolve([]),
+  commitsRemotely,
+}: Reach): (site: Site) => Promise<JudgedSiteStatus> {
+  const measureServer = createSiteServerMeter();
+  const [testGate, testRecords] = [keepResult(30, testGateOpening), keepResult(30, testVoters)];
+  const readKept = keepResult(60, async (site, { server }) =>
+    server === 'hung' ? undefined : queryRetainedWal(site).catch(() => undefined),
+  );
+  const test = async (site: Site, facts: Facts): Promise<SiteTests> => {
+    const { postgres, database } = site.spec;
+    // The test commit counts the free connections, so it comes before the other sessions.
+    const commit = isStorageStalled(facts) ? undefined : await commitFromSite(site, facts, commitsRemotely);
+    const [measurements, gateFailure, voters] = await Promise.all([
+      measureServer(site, facts),
+      testGate(site, facts),
+      testRecords(site, facts),
+    ]);
+    const setup = {
+      unit: postgres.service,
+      address: findOwnHost(site).address,
+      verifiesCertificates: database.ca !== undefined,
+    };
+    return { ...setup, atMs: timeOfDayMs(), commit, measurements, gateFailure, voters };
+  };
+  const collect = async (site: Site): Promise<Parameters<typeof summarizePairStatus>> => {
+    const facts = await lookAtSiteForCommand(site);
+    const [positions, { seconds, isReplayPaused }] = await Promise.all([
+      readPositions(site, facts),
+      queryReplay(site, facts),
+    ]);
+    const [tests, kept, { watch, isWatchStalled }, outside, recovery] = await Promise.all([
+      test(site, facts),
+      readKept(site, facts),
+      readWatchState(site),
+      probeFromWitnesses(site),
+      isRecoveryAwaited(facts, site) ? measureRecovery(site) : undefined,
+    ]);
+    return [
+      facts,
+      {
+        ...positions,
+        ...{ seconds, kept, watch, outside, recovery },
+        tests: { ...tests, isReplayPaused, isWatchStalled },
+        unit: tests.unit,
+        work: watch === 'runs' ? await readWatchWork(site, facts) : undefined,
+        guard: readGuardState(),
+        promotion: readPromotionOfPrimarySite(facts),
+        witnessAddresses: site.spec.witnesses?.hosts,
+        archive: site.spec.archive === undefined ? [] : readArchiveRemedies(),
+      },
+    ];
+  };
+  return async (site) => {
+    await expectReadableStorage(site);
+    const [[facts, seen], others] = await Promise.all([collect(site), askOthers(site)]);
+    return summarizePairStatus(facts, { ...seen, others });
+  };
 }

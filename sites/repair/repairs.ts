@@ -12,6 +12,7 @@ import { runProgram } from '../site/programs.ts';
 import { writePublicFile } from '../site/public-file.ts';
 import { wakeWatch } from '../site/saved-state.ts';
 import { takeStep } from '../site/steps.ts';
+import { recordSiteEvent } from '../status/history.ts';
 
 import * as z from 'zod';
 
@@ -39,6 +40,7 @@ export function createRepairer(site: Site): (facts: Facts) => Promise<void> {
 async function restartServer(site: Site, { startsAs }: Facts): Promise<void> {
   site.log(['WARNING', `The local database has crashed: starting it again as a ${startsAs}`]);
   await takeStep({ do: 'start server' }, site);
+  if (startsAs === 'primary') recordSiteEvent(site, { kind: 'restart', cause: 'PostgreSQL has crashed' });
   wakeWatch();
 }
 

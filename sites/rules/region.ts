@@ -2,16 +2,9 @@
 // rules decide only whether the region is allowed to have a primary, and in which epoch. An epoch is one site's numbered turn as the
 // primary. Within its epoch, the primary renews a lease: the time-limited right to accept clients. See docs/sites/sites-region.md.
 import { findOtherSite } from '../config/site-name.ts';
-import {
-  findRenewedEpoch,
-  hasEnoughWitnessAnswers,
-  isHolderByMajority,
-  isLeaseRunning,
-  isRenewalBlocked,
-} from '../lease/majority.ts';
+import { findRenewedEpoch, isHolderByMajority, isLeaseRunning, isRenewalBlocked } from '../lease/majority.ts';
 import type { VoterReports } from '../lease/voter.ts';
 import {
-  answersAsPrimary,
   answersAsStandby,
   createDecision,
   passesCheck,
@@ -23,7 +16,6 @@ import {
 } from './facts.ts';
 import { isSupersededByOtherSite } from './step-down.ts';
 import { isOnFormerTimeline } from './streaming.ts';
-import { warnOfRejoin } from './loss/rejoin-warning.ts';
 
 export type RegionSituation =
   | 'not promoted by Pacemaker'
@@ -153,51 +145,6 @@ export function isPeerAcceptingClients(facts: Facts): boolean {
   return isStandbyWithinRegion(facts) && reports !== undefined && isLeaseRunning(reports, site, site);
 }
 
-/** Returns what an administrator should do next about a region; undefined if the advice for single servers applies. */
-export function selectRegionAction(facts: Facts, isServiceStopped: boolean): string | undefined {
-  if (isServiceStopped) return undefined;
-  if (needsNewEpoch(facts))
-    return `cfha sites failover on ${facts.region?.node ?? facts.hosts[facts.site]}: the voters no longer let this primary accept clients, and the other site has no primary`;
-  const hints = [...listOwnRegionHints(facts), ...listOtherRegionHints(facts)];
-  return hints.find(([applies]) => applies)?.[1];
-}
-
-/** One row of a table of advice for an administrator. The first row that applies is the next action in `cfha sites status`. */
-export type ActionHint = readonly [applies: boolean, action: string];
-
-const isOtherSiteVotedPrimary = ({ other, site }: Facts, reports: VoterReports): boolean =>
-  answersAsPrimary(other) && isHolderByMajority(reports, findOtherSite(site));
-
-function listOwnRegionHints(facts: Facts): readonly ActionHint[] {
-  const { region, reports, server, site, hosts } = facts;
-  if (region === undefined || reports === undefined) return [];
-  const { node, role, disabledClone } = region;
-  const isFollowing = role === 'following' && disabledClone === undefined;
-  return [
-    [
-      isOtherSiteVotedPrimary(facts, reports) && !isFollowing && server !== 'primary',
-      warnOfRejoin(`cfha sites rejoin on ${node}`),
-    ],
-    [disabledClone !== undefined, `start the region here, which is disabled: pcs resource enable ${disabledClone}`],
-    [server === 'stopped', `cfha status shows why PostgreSQL does not run on ${node}`],
-    [isPeerAcceptingClients(facts), selectActionForRegionStandby(facts, reports)],
-    [region.isPaused === true && role === 'following', 'cfha resume: a paused region does not take over'],
-    [
-      isStandbyWithinRegion(facts),
-      `no node of ${hosts[site]} renews the lease: run cfha status, and cfha sites status on the primary`,
-    ],
-  ];
-}
-
-function selectActionForRegionStandby({ other }: Facts, reports: VoterReports): string {
-  const isReady = other.answers && reports.own !== undefined && hasEnoughWitnessAnswers(reports);
-  return isReady ? 'nothing' : 'the other site or a voter does not answer: run cfha sites status --both';
-}
-
-/** Whether the voters name the other site as the primary site, and that site has renewed its lease since that vote. */
-const hasOtherSiteRenewedLease = (site: Facts['site'], reports: VoterReports): boolean =>
-  isHolderByMajority(reports, findOtherSite(site)) && findRenewedEpoch(reports, findOtherSite(site)) > 0;
-
 /**
  * Whether an outage ends only if this primary wins a new vote (epoch). Three conditions must hold. The voters refuse to renew this
  * primary's lease. The other site is a region with only standbys. No majority of the witnesses names that region as the primary site, so
@@ -207,24 +154,6 @@ export function needsNewEpoch({ isOtherRegion, server, other, reports, site, sta
   if (isOtherRegion !== true || server !== 'primary' || reports === undefined) return false;
   const isBlocked = isRenewalBlocked(reports, site, state.epoch) && !isHolderByMajority(reports, findOtherSite(site));
   return isBlocked && answersAsStandby(other);
-}
-
-function listOtherRegionHints(facts: Facts): readonly ActionHint[] {
-  const { isOtherRegion, reports, server, other, site, hosts } = facts;
-  if (isOtherRegion !== true || reports === undefined || server !== 'standby') return [];
-  const there = hosts[findOtherSite(site)];
-  return [
-    [
-      isBehindRegionFailover(facts),
-      warnOfRejoin(
-        `cfha sites rejoin on ${hosts[site]}, unless streaming resumes soon: another node of ${there} is the primary now, and this site does not follow that node`,
-      ),
-    ],
-    [
-      answersAsStandby(other) && hasOtherSiteRenewedLease(site, reports),
-      `wait for the failover within ${there}, and run cfha status there. If it has a primary that this host cannot reach, run cfha switchover there; if no promotion is possible, run cfha sites failover here, which gives up the commits that only ${there} has`,
-    ],
-  ];
 }
 
 /**

@@ -7,8 +7,9 @@ import { getOtherSiteSpec, type Site } from '../config/site.ts';
 import { promotionFile } from '../paths.ts';
 import type { PossibleLoss } from '../rules/facts.ts';
 import { describeLoss } from '../rules/loss/bound.ts';
-import type { Promotion } from '../rules/pair-status.ts';
 import { keepCommitsPage } from '../rules/loss/rejoin-warning.ts';
+import { recordPromotionEvent } from '../status/history.ts';
+import type { Promotion } from '../status/judge/site-view.ts';
 import { writePublicFile } from './public-file.ts';
 
 export const promotionSchema: z.ZodType<Promotion> = z.object({
@@ -29,6 +30,7 @@ export function recordPromotion(site: Site, loss: PossibleLoss): void {
       ? ['INFO', 'This promotion loses no commit']
       : ['WARNING', `This promotion may lose ${describeLoss(loss)}. ${advice}`],
   );
+  recordPromotionEvent(site, loss);
   writePublicFile(promotionFile, `${JSON.stringify(promotion)}\n`);
 }
 

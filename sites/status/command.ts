@@ -1,12 +1,19 @@
 // `cfha sites status`: the status that one site sees, or the report of both sites.
 import type { Hosts } from '../../lib/host/hosts.ts';
-import { readPairStatus } from '../commands/status.ts';
+import { readOwnServer } from '../../status/collect/server/own-server.ts';
+import type { CheckedState } from '../../status/present/check/checked-state.ts';
+import { formatStatus } from '../../status/present/status-text.ts';
+import { createPairStatusReader } from '../commands/status.ts';
 import { siteNames } from '../config/site-name.ts';
-import type { PairHost } from '../config/site.ts';
-import { formatPairStatus } from '../rules/pair-status.ts';
+import type { PairHost, Site } from '../config/site.ts';
+import type { JudgedSiteStatus } from '../rules/pair-status.ts';
 import { readPairHost, runAtSite, type CommandTerminal, type ConfigOption } from '../site-command.ts';
-import { combineSiteReports, formatPairReport, type SiteReport } from './pair-report.ts';
-import { querySiteStatus, withBothSites } from './site-access.ts';
+import { toStatusObject } from './answers.ts';
+import { buildSiteContext } from './collect/server.ts';
+import { readInstalledSite } from './own-site.ts';
+import { combineSiteReports, formatPairDetails, toPairStatusObject, type SiteReport } from './pair-report.ts';
+import { askOtherHosts, querySiteStatus, withBothSites } from './site-access.ts';
+import { formatPairStatus } from './site-text.ts';
 
 type StatusOptions = ConfigOption & {
   readonly json: boolean;
@@ -32,17 +39,37 @@ async function printPairReport(pair: PairHost, { json }: StatusOptions, { out }:
   const report = combineSiteReports(
     await withBothSites(pair, (sites) => Promise.all(sites.names.map((host) => query(sites, host)))),
   );
-  out(json ? `${JSON.stringify(report)}\n` : formatPairReport(report));
+  out(
+    json ? `${JSON.stringify(report)}\n` : `${formatPairDetails(report)}\n${formatStatus(toPairStatusObject(report))}`,
+  );
   return report.code;
 }
 
-function printOwnStatus({ config, json }: StatusOptions, terminal: CommandTerminal): Promise<number> {
+function printOwnStatus({ config, json, isOwnStatusOnly }: StatusOptions, terminal: CommandTerminal): Promise<number> {
   return runAtSite({ config }, terminal, {
     log: 'cfha-global-status',
     work: async (site) => {
-      const found = await readPairStatus(site);
-      terminal.out(json ? `${JSON.stringify(found)}\n` : formatPairStatus(found));
+      const found = await (isOwnStatusOnly
+        ? createPairStatusReader({ commitsRemotely: false })(site)
+        : readStatusOnSite(site));
+      terminal.out(
+        json ? `${JSON.stringify(found)}\n` : `${formatPairStatus(found)}\n${formatStatus(toStatusObject(found))}`,
+      );
       return found.code;
     },
   });
+}
+
+/** Adds the reports of the other hosts if this site has a key for them, so that all give the same answers. */
+function readStatusOnSite(site: Site): Promise<JudgedSiteStatus> {
+  return createPairStatusReader({ askOthers: askOtherHosts, commitsRemotely: true })(site);
+}
+
+/** Returns the pair for `cfha check`. */
+export async function readCheckedSite({ err }: Pick<CommandTerminal, 'err'>): Promise<CheckedState> {
+  const site = await readInstalledSite((text) => err(`${text}\n`));
+  const status = toStatusObject(await readStatusOnSite(site));
+  const context = buildSiteContext(site);
+  const { local: server, certificateExpiry } = await readOwnServer(context);
+  return { status, parameters: context.call.parameters, own: { server, certificateExpiry }, now: new Date() };
 }

@@ -1,29 +1,29 @@
 // Combines the statuses of both sites into one report. A site reports only its own gate, its own services, and the voters that it reaches.
 // So only this report is complete. The functions have no side effects.
 import type { SiteProblem } from '../../meta/site-problems.ts';
+import { formatStatus } from '../../status/present/status-text.ts';
 import { formatPairPromises } from '../rules/pair-promises.ts';
-import {
-  formatArchiveFindings,
-  formatLag,
-  formatOwnSite,
-  formatPromotion,
-  type PairStatus,
-} from '../rules/pair-status.ts';
+import type { PairStatus } from '../rules/pair-status.ts';
+import { buildPairAnswers, toStatusObject, type PairAnswers } from './answers.ts';
+import { formatPairAdvice, isInDoubt, judgePair, type PairJudgement } from './judge/judgement.ts';
+import { derivePair, isServing, selectLag } from './judge/pair.ts';
+import type { ReportOf } from './judge/site-view.ts';
+import { mayAcceptClients } from './judge/writing.ts';
 import { listSiteProblems } from './site-problems.ts';
+import { formatArchiveFindings, formatLag, formatOwnSite, formatPromotion } from './site-text.ts';
 
-/** The status that a site has reported, or in `silent` why there is none. A region has one report for each node. */
-export type SiteReport = { readonly host: string; readonly region?: string } & (
-  { readonly status: PairStatus } | { readonly silent: string }
-);
+export type SiteReport = ReportOf<PairStatus>;
 
-export type PairReport = {
+export type PairReport = Omit<PairAnswers, 'code' | 'problems'> & {
   /** 0: healthy. 1: unknown whether clients can write. 3: writable, but a failover would fail. 4: not writable. */
   readonly code: 0 | 1 | 3 | 4;
-  /** Null if a site that may accept clients has not reported. */
+  /** Null if that is unknown, as when a site that may accept clients has not reported. */
   readonly writable: boolean | null;
   /** The sites that report a primary whose port is open to clients. */
   readonly serving: readonly string[];
+  /** The findings of all conditions. `failover_problems` has those that a region calls `problems`. */
   readonly problems: readonly SiteProblem[];
+  readonly failover_problems: PairAnswers['problems'];
   /** What an administrator should do; empty if no action is needed. */
   readonly todo: readonly string[];
   readonly sites: readonly SiteReport[];
@@ -34,37 +34,30 @@ const listStatuses = (sites: readonly SiteReport[]): readonly PairStatus[] =>
 
 export function combineSiteReports(sites: readonly SiteReport[]): PairReport {
   const statuses = listStatuses(sites);
-  const serving = statuses.filter(({ writable }) => writable === 'here').map(({ here }) => here.host);
-  const writable = serving.length > 0 || (sites.some((site) => maySilentSiteBeWritable(site, statuses)) ? null : false);
-  const isHealthy = serving.length === 1 && sites.every((site) => 'status' in site && site.status.code === 0);
-  const twoGates = `${serving.join(' and ')} both accept clients: run cfha sites status again; if that stays so, stop PostgreSQL on one site`;
+  const judgement = judgePair(derivePair(sites));
+  const answers = buildPairAnswers(judgement);
+  const serving = statuses.filter(isServing).map(({ here }) => here.host);
+  const isUnseen = serving.length === 0 && judgement.pair.silent.some((site) => mayAcceptClients(site, statuses));
+  const code = serving.length > 0 ? answers.code : isUnseen ? 1 : 4;
   return {
-    code: selectExitCode(writable, isHealthy),
-    writable,
+    ...answers,
+    code,
+    writable: isUnseen || isInDoubt(judgement) ? null : code !== 4,
     serving,
-    problems: statuses.flatMap(listSiteProblems),
-    todo: [...(serving.length > 1 ? [twoGates] : []), ...sites.flatMap(listActions)],
+    problems: listSiteProblems(judgement),
+    failover_problems: answers.problems,
+    todo: listPairActions(judgement, sites),
     sites,
   };
 }
 
-/**
- * Whether a site that has not reported may accept clients. A failed ssh login proves nothing, and neither does a failed check by the other
- * site. The result is false only if another host reports that this site is a standby, or has no valid lease.
- */
-function maySilentSiteBeWritable(site: SiteReport, statuses: readonly PairStatus[]): boolean {
-  const holder = site.region ?? site.host;
-  // `there.host` names a whole site, never one node of a region. So only the lease can prove that such a node accepts no clients.
-  const provesClosed = ({ there, lease, witnesses }: PairStatus): boolean =>
-    (there.host === site.host && there.server === 'standby') ||
-    (lease !== undefined && lease.holder !== holder && witnesses?.answer === witnesses?.of);
-  return 'silent' in site && !statuses.some(provesClosed);
-}
-
-function selectExitCode(writable: boolean | null, isHealthy: boolean): PairReport['code'] {
-  if (writable === null) return 1;
-  if (!writable) return 4;
-  return isHealthy ? 0 : 3;
+/** Only the report of both sites knows some causes, and that a watch repairs what the other site sees. */
+function listPairActions(judgement: PairJudgement, sites: readonly SiteReport[]): readonly string[] {
+  const { code, urgent } = judgement;
+  const actions = sites.flatMap(listActions);
+  if (code === 0 || urgent === undefined) return actions;
+  const isCovered = urgent.isAboutRoles === true && urgent.todo?.kind !== 'wait' && actions.length > 0;
+  return isCovered ? actions : [formatPairAdvice(judgement)];
 }
 
 function listActions(site: SiteReport): readonly string[] {
@@ -82,18 +75,26 @@ function formatSite(site: SiteReport): string {
   return `${site.host}   ${formatOwnSite(here)}${voters}${holder}`;
 }
 
-export function formatPairReport({ writable, serving, problems, todo, sites }: PairReport): string {
+export function toPairStatusObject({ code, failover_problems: problems, ...report }: PairReport) {
+  return toStatusObject({ ...report, problems, code: code === 1 ? 3 : code });
+}
+
+/** Returns the answers in the layout of a region, and then the details. */
+export function formatPairReport(report: PairReport): string {
+  return `${formatStatus(toPairStatusObject(report))}\n${formatPairDetails(report)}`;
+}
+
+/** Returns the lines that scripts read. */
+export function formatPairDetails({ writable, serving, problems, todo, sites }: PairReport): string {
   const statuses = listStatuses(sites);
   const nowhere = writable === null ? 'unknown' : 'nowhere';
-  // Only the standby reports its lag in seconds.
-  const measured = statuses.find(({ lag }) => lag?.seconds !== undefined) ?? statuses.find(({ lag }) => lag);
   const lines = [
-    `writable   ${serving.length > 0 ? serving.join(' and ') : nowhere}`,
+    `writable   ${writable === true ? serving.join(' and ') : nowhere}`,
     ...sites.map(formatSite),
-    ...(statuses.length > 0 ? [`lag   ${formatLag(measured?.lag)}`] : []),
+    ...(statuses.length > 0 ? [`lag   ${formatLag(selectLag(statuses))}`] : []),
     ...statuses.flatMap(formatPromotion),
     ...formatPairPromises(statuses[0]?.promises),
-    ...problems.map(({ code, says, todo: remedy }) => `problem   [${code}] ${says}. Remedy: ${remedy}`),
+    ...problems.map(({ code, says, todo: remedy }) => `problem   [${code}] ${says}${remedy && `. Remedy: ${remedy}`}`),
     ...(todo.length > 0 ? todo : ['nothing']).map((text) => `to do   ${text}`),
   ];
   return `${lines.join('\n')}\n`;

@@ -1,34 +1,24 @@
 // `cfha sites status --record`, which cfha-site-status.service runs: saves the status of the pair for the health endpoint. This process is
 // separate from `cfha sites watch`, so it cannot delay that service's lease renewals. As a separate process, it can also report that
 // `cfha sites watch` has stopped.
-import { formatFileProblems } from '../../lib/config-file/yaml-file.ts';
 import { monotonicMs } from '../../lib/host/clock.ts';
-import { makeDirectory, replaceFile } from '../../lib/host/files/disk.ts';
-import { cleanLine } from '../../lib/host/foreign-text.ts';
+import { makeDirectory, readText, replaceFile } from '../../lib/host/files/disk.ts';
 import { getOwnIdentity } from '../../lib/host/identity.ts';
-import { OperationalError } from '../../lib/host/processes/exec.ts';
 import { createStopSignal } from '../../lib/host/processes/signals.ts';
-import { createSpawnExec } from '../../lib/host/processes/spawn.ts';
 import { repeatTask } from '../../lib/host/task-loop.ts';
 import type { Output } from '../../lib/host/terminal.ts';
+import { parseSiteEvents, siteHistoryFile } from '../../lib/pair/site-history.ts';
 import { formatSiteRecord, siteRecordDirectory, siteRecordFile } from '../../lib/pair/site-record.ts';
 import type { SiteRecord, SiteSummary } from '../../lib/pair/site-record.ts';
-import { readPairStatus } from '../commands/status.ts';
-import { configFile } from '../config/site-name.ts';
-import { findServiceUser, readHostConfig } from '../config/site.ts';
+import { createPairStatusReader } from '../commands/status.ts';
 import { printRefusal } from '../site-command.ts';
+import { readInstalledSite } from './own-site.ts';
 import { summarizeSite } from './site-problems.ts';
 
 const intervalMs = 5000;
 /** The shortest pause. If PostgreSQL hangs, one check takes longer than the interval. */
 const minPauseMs = 500;
 const rootOwner = { uid: 0, gid: 0 };
-
-/** Whether global.yaml exists, and names this host as one of the two sites. */
-export function isSiteHost(): boolean {
-  const found = readHostConfig(configFile, { readsSecret: false });
-  return 'site' in found && found.site !== undefined;
-}
 
 /** Rewrites the status file every five seconds, until a signal ends the process. Returns the exit code. */
 export async function recordStatusCommand(output: Output): Promise<0 | 2> {
@@ -59,14 +49,13 @@ async function recordStatus(log: (text: string) => void): Promise<void> {
   }
 }
 
+const readPairStatus = createPairStatusReader({ commitsRemotely: false });
+
 /** Reads global.yaml again for each record, so that the recorder needs no restart after a change. */
 async function readSiteSummary(log: (text: string) => void): Promise<SiteSummary> {
-  const found = readHostConfig(configFile, { readsSecret: true });
-  if ('problems' in found) throw new OperationalError(formatFileProblems(configFile, found.problems));
-  const { spec, site } = found;
-  if (site === undefined) throw new OperationalError(`${configFile} does not name this host as a site`);
-  const exec = createSpawnExec();
-  const user = await findServiceUser(spec, exec);
-  const status = await readPairStatus({ ...found, site, exec, user, log: ([, text]) => log(cleanLine(text)) });
-  return summarizeSite(status, spec.witnesses?.hosts ?? []);
+  const site = await readInstalledSite(log);
+  return {
+    ...summarizeSite(await readPairStatus(site), site.spec.witnesses?.hosts ?? []),
+    events: parseSiteEvents(readText(siteHistoryFile)).slice(-50),
+  };
 }

@@ -3,11 +3,12 @@ import { openConnections } from '../../lib/host/connections.ts';
 import { cleanLine } from '../../lib/host/foreign-text.ts';
 import type { Hosts } from '../../lib/host/hosts.ts';
 import { getOwnIdentity } from '../../lib/host/identity.ts';
+import { canConnect } from '../../lib/host/network/port-probe.ts';
 import type { Result } from '../../lib/host/processes/exec.ts';
 import { limits } from '../../lib/limits.ts';
-import { listSiteHosts } from '../config/site-hosts.ts';
+import { listSiteHosts, type SiteHost } from '../config/site-hosts.ts';
 import { siteNames } from '../config/site-name.ts';
-import { findOwnHost, type PairHost } from '../config/site.ts';
+import { findOwnHost, getOtherSiteSpec, listPeerNodes, type PairHost, type Site } from '../config/site.ts';
 import { ownStatusVariable, remoteCommand } from '../paths.ts';
 import type { SiteReport } from './pair-report.ts';
 import { parseStatus } from './status-json.ts';
@@ -50,4 +51,15 @@ export async function querySiteStatus({ run }: Pick<Hosts, 'run'>, host: string)
 function describeMissingStatus({ stderr, failure }: Result): string {
   const lastLine = cleanLine(stderr.trim().split('\n').at(-1) ?? '');
   return failure ?? (lastLine === '' ? 'its answer is not a status' : lastLine);
+}
+
+/** Returns the reports that this site gets with its own key. A lost host is not waited for. */
+export async function askOtherHosts(site: Site): Promise<readonly SiteReport[]> {
+  const { identity, port } = site.spec.ssh;
+  if (identity === undefined) return [];
+  const others = [...listSiteHosts(getOtherSiteSpec(site)), ...listPeerNodes(site)];
+  const ask = async (sites: Hosts, { host, address }: SiteHost) =>
+    (await canConnect({ host: address, port }, 2000)) ? querySiteStatus(sites, host) : [];
+  const reports = await withBothSites(site, (sites) => Promise.all(others.map((one) => ask(sites, one))));
+  return reports.flat().filter((one) => 'status' in one);
 }

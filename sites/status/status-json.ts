@@ -4,6 +4,7 @@ import { cleanLine } from '../../lib/host/foreign-text.ts';
 import { parseJson } from '../../lib/json.ts';
 import type { PairStatus } from '../rules/pair-status.ts';
 import { promotionSchema } from '../site/promotion-record.ts';
+import { evidenceSchema, writablePlaces } from './judge/evidence.ts';
 
 const line = z.string().transform((text) => cleanLine(text));
 const lines = z.array(line).max(100);
@@ -11,6 +12,18 @@ const count = z.int().min(0);
 const bytes = z.string().regex(/^\d{1,20}$/);
 const flag = z.boolean();
 const walPositionFields = { timeline: count.exactOptional(), position: line.exactOptional() };
+
+/** Also cleans the keys, because some are printed. */
+function cleanTexts(value: unknown): unknown {
+  const clean = (one: unknown, depth: number): unknown => {
+    if (typeof one === 'string') return cleanLine(one);
+    if (typeof one !== 'object' || one === null) return one;
+    if (depth > 10) return undefined;
+    if (Array.isArray(one)) return one.map((each) => clean(each, depth + 1));
+    return Object.fromEntries(Object.entries(one).map(([key, each]) => [cleanLine(key), clean(each, depth + 1)]));
+  };
+  return clean(value, 0);
+}
 
 const statusSchema = z.object({
   here: z.object({
@@ -37,7 +50,9 @@ const statusSchema = z.object({
   guard: z.enum(['runs', 'stopped']).exactOptional(),
   promotion: promotionSchema.exactOptional(),
   archive: lines.exactOptional(),
-  writable: z.enum(['here', 'in this region', 'there, if its gate is open', 'nowhere']),
+  writable: z.enum(writablePlaces),
+  // Evidence in the form of a later release counts as none.
+  evidence: z.preprocess(cleanTexts, evidenceSchema).optional().catch(undefined),
   todo: line,
   code: z.literal([0, 3, 4]),
 });

@@ -10,7 +10,13 @@ import {
   createInapplicableVerdict,
 } from '../../status/judge/configuration/check.ts';
 import { acceptsWrites, isStreaming, type PairFacts, type SiteFacts } from './observation.ts';
-import { type AnsweringSite, createBothSitesJudge, createEqualValueJudge, judgeEachSite } from './judges.ts';
+import {
+  createBothSitesJudge,
+  createEqualValueJudge,
+  judgeEachSite,
+  listConditionChecks,
+  type AnsweringSite,
+} from './judges.ts';
 
 export type PairCheck = Omit<Check<PairFacts>, 'asks'>;
 
@@ -280,5 +286,9 @@ export const pairChecks: readonly PairCheck[] = [
 ];
 
 export function judgePairChecks(facts: PairFacts): readonly JudgedCheck[] {
-  return pairChecks.map(({ judge, ...check }) => ({ ...check, asks: 'nodes', ...judge(facts) }));
+  return [...pairChecks, ...listConditionChecks(facts)].map(({ judge, ...check }) => ({
+    ...check,
+    asks: 'nodes',
+    ...judge(facts),
+  }));
 }

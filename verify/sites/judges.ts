@@ -1,7 +1,9 @@
 // Combines the facts of both sites into the verdict of one check. Pure.
 import { getOwn } from '../../lib/own-property.ts';
-import type { CheckVerdict } from '../../status/judge/configuration/check.ts';
+import { combineSiteReports } from '../../sites/status/pair-report.ts';
+import type { Check, CheckVerdict } from '../../status/judge/configuration/check.ts';
 import { passIfEqual, failIfProblems, createUnknownVerdict } from '../../status/judge/configuration/check.ts';
+import { buildConditionChecks } from '../static/checks/conditions.ts';
 import type { PairFacts, SiteAnswer, SiteFacts } from './observation.ts';
 
 export type AnsweringSite = { readonly host: string } & SiteFacts;
@@ -40,3 +42,11 @@ export const judgeEachSite = (
     }),
     held,
   );
+
+/** Returns the conditions of the status as checks; none unless both sites report their evidence. */
+export function listConditionChecks(facts: PairFacts): readonly Check<PairFacts>[] {
+  const sites = listAnsweringSites(facts).filter(({ status }) => status.evidence !== undefined);
+  // The check ROLES judges the direction, and `failover.automatic: false` is no fault.
+  const conditions = combineSiteReports(sites).conditions.filter(({ name }) => name !== 'takeover_automatic');
+  return sites.length < 2 ? [] : buildConditionChecks(() => conditions);
+}

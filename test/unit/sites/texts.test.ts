@@ -1,7 +1,7 @@
 import { describe, expect, it } from '@jest/globals';
 import { parse } from 'yaml';
 import { isGateOpen } from '../../../sites/gate/record.ts';
-import { summarizePairStatus, formatPairStatus, calculateLagBytes } from '../../../sites/rules/pair-status.ts';
+import { summarizePairStatus, calculateLagBytes } from '../../../sites/rules/pair-status.ts';
 import { listPossibleHostFiles, listObsoleteHostFiles, listHostFiles } from '../../../sites/rules/host-files.ts';
 import { pairSchema } from '../../../sites/config/schema.ts';
 import { buildRestoreCommand, replaceStandbySettings } from '../../../sites/commands/standby-files.ts';
@@ -12,6 +12,7 @@ import {
   parseGateState,
 } from '../../../lib/host/network/nftables.ts';
 import type { Facts } from '../../../sites/rules/facts.ts';
+import { formatPairStatus } from '../../../sites/status/site-text.ts';
 import { aGlobalFile, allSay, aPrimary, aStandby, silent } from './pretend-sites.ts';
 
 const spec = pairSchema.parse(aGlobalFile);

@@ -9,7 +9,7 @@ import { addressOf } from '../../../harness/testbed/layout.ts';
 import { killProcessGroup } from '../../../harness/testbed/processes.ts';
 import { expect, untilFits } from '../../../harness/waiting.ts';
 import type { Case } from '../cases.ts';
-import { whileStopped, writeAdminFile } from './status.ts';
+import { whileStopped, whileWithoutLease, writeAdminFile } from './status.ts';
 
 type Evaluate = Awaited<ReturnType<typeof startPrometheus>>;
 
@@ -83,7 +83,7 @@ async function provokeStandbyAlerts(pair: Pair, evaluate: Evaluate): Promise<voi
 
 async function provokePrimaryAlerts(pair: Pair, evaluate: Evaluate): Promise<void> {
   await whileStopped(pair, ['db2', 'cfha-site-status'], () =>
-    whileStopped(pair, ['db1', 'cfha-global-watch'], () =>
+    whileWithoutLease(pair, () =>
       untilResults(evaluate, [
         fires('CfhaNotWritable'),
         fires('CfhaProblemGateClosed', 'db1'),

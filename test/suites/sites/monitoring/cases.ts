@@ -6,6 +6,7 @@ import type { Case } from '../cases.ts';
 import { endpointCases } from './alerts.ts';
 import { drillCases } from './drills.ts';
 import { statusCases } from './status.ts';
+import { verdictCases } from './verdicts.ts';
 
 /** With the suite's interval of one second, the load of these cases can cause a failover on a slow machine. */
 const interval = 10;
@@ -19,7 +20,9 @@ async function preparePair(pair: Pair): Promise<Pair> {
   return slower;
 }
 
-export const monitoringCases: readonly Case[] = [...statusCases, ...endpointCases, ...drillCases].map((one) => ({
-  ...one,
-  play: async (pair) => one.play(await preparePair(pair)),
-}));
+export const monitoringCases: readonly Case[] = [...statusCases, ...verdictCases, ...endpointCases, ...drillCases].map(
+  (one) => ({
+    ...one,
+    play: async (pair) => one.play(await preparePair(pair)),
+  }),
+);

@@ -53,6 +53,13 @@ export async function whileStopped(
   await work().finally(() => pair.sh(node, `systemctl start ${unit}`));
 }
 
+/** The second site's watch stops too, or it would take over. */
+export const whileWithoutLease = (pair: Pair, work: () => Promise<unknown>): Promise<void> =>
+  whileStopped(pair, ['db2', 'cfha-global-watch'], async () => {
+    await whileStopped(pair, ['db1', 'cfha-global-watch'], work);
+    await untilServing(pair, 'db1');
+  });
+
 export const statusCases: readonly Case[] = [
   {
     name: 'status of both sites: health, a stopped watch, stopped voters',
@@ -84,14 +91,21 @@ export const statusCases: readonly Case[] = [
     manualSteps: 'rejoin, switchover',
     play: async (pair) => {
       await whileStopped(pair, ['db1', 'ssh'], async () => {
-        expect((await untilReported(pair, 1, [])).writable === null, 'a failed login is not an outage');
+        expect(
+          (await untilReported(pair, 1, ['NOT_MEASURED on db1'])).writable === null,
+          'a failed login is not an outage',
+        );
       });
-      await whileStopped(pair, ['db1', 'cfha-global-watch'], async () => {
-        await untilReported(pair, 4, ['GATE_CLOSED on db1', 'WATCH_STOPPED on db1']);
-      });
+      await whileWithoutLease(pair, () =>
+        untilReported(pair, 4, ['GATE_CLOSED on db1', 'WATCH_STOPPED on db1', 'WATCH_STOPPED on db2']),
+      );
       await untilServing(pair, 'db1');
       await stopServer(pair, 'db1');
-      const { serving, todo } = await untilReported(pair, 3, ['OTHER_SITE_SILENT on db2', 'FAILBACK_PENDING on db2']);
+      const { serving, todo } = await untilReported(pair, 3, [
+        'OTHER_SITE_SILENT on db2',
+        'FAILBACK_PENDING on db2',
+        'SERVER_STOPPED on db1',
+      ]);
       expect(
         serving.join() === 'db2' && todo.join().includes('on db1: cfha sites rejoin on db1.'),
         `to do: ${todo.join()}`,

@@ -1,10 +1,12 @@
 import { describe, expect, it } from '@jest/globals';
 import { combineSiteAnswers, findRenewedEpoch } from '../../../../sites/lease/majority.ts';
 import { buildRestartedVoter, decideLeaseRequest, emptyVoterRecord, type LeaseRequest } from '../../../../sites/lease/voter.ts'; // prettier-ignore
+import { selectNextAction } from '../../../../sites/rules/advice/next-action.ts';
+import { listRegionHints } from '../../../../sites/rules/advice/region.ts';
 import { findSituation } from '../../../../sites/rules/classification.ts';
 import type { Facts } from '../../../../sites/rules/facts.ts';
 import { calculateLagBytes, summarizePairStatus } from '../../../../sites/rules/pair-status.ts';
-import { selectRegionAction, selectRepresentativeAnswer, continueRegionEpoch } from '../../../../sites/rules/region.ts';
+import { selectRepresentativeAnswer, continueRegionEpoch } from '../../../../sites/rules/region.ts';
 import { findFailoverObstacle, findSwitchoverObstacle, planRejoin } from '../../../../sites/rules/role-change.ts';
 import { decideSiteSteps } from '../../../../sites/rules/situations.ts';
 import { combineSiteReports } from '../../../../sites/status/pair-report.ts';
@@ -177,7 +179,7 @@ describe('a region that does not follow the primary site', () => {
   const waiting = aStandbyNode('second', 'waiting');
   const rejoin = `cfha sites rejoin on db4. ${rejoinWarning}`;
 
-  it('is advised to rejoin', () => expect(selectRegionAction(waiting, false)).toBe(rejoin));
+  it('is advised to rejoin', () => expect(selectNextAction(waiting, { lag: 0n })?.sentence).toBe(rejoin));
 
   it.each<[string, Partial<Facts>]>([
     ['the other site is a standby', { other: aServer }],
@@ -186,7 +188,7 @@ describe('a region that does not follow the primary site', () => {
     ['this node is a primary', { server: 'primary' }],
     ['the region follows already', aStandbyNode('second', 'following')],
   ])('is not advised to rejoin if %s', (_name, change) => {
-    expect(selectRegionAction({ ...waiting, ...change }, false)).not.toBe(rejoin);
+    expect(listRegionHints({ ...waiting, ...change }).find(([applies]) => applies)?.[1]).not.toBe(rejoin);
   });
 });
 

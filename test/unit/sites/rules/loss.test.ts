@@ -11,10 +11,11 @@ import {
   updateEvidence,
   type Observation,
 } from '../../../../sites/rules/loss/bound.ts';
-import { calculateLagBytes, formatPairStatus, summarizePairStatus } from '../../../../sites/rules/pair-status.ts';
+import { calculateLagBytes, summarizePairStatus } from '../../../../sites/rules/pair-status.ts';
 import { findFailoverObstacle } from '../../../../sites/rules/role-change.ts';
 import { decideSiteSteps } from '../../../../sites/rules/situations.ts';
 import { calculateElapsedMs } from '../../../../sites/site/saved-evidence.ts';
+import { formatPairStatus } from '../../../../sites/status/site-text.ts';
 import { parseStatus } from '../../../../sites/status/status-json.ts';
 import { allSay, aPrimary, aStandby, aStandbyNode, refusing, silent } from '../pretend-sites.ts';
 import { calculateNextLookMs } from '../../../../sites/rules/look-schedule.ts';

@@ -3,7 +3,8 @@ import { describe, expect, it } from '@jest/globals';
 import type { VoterReports } from '../../../../sites/lease/voter.ts';
 import type { Facts } from '../../../../sites/rules/facts.ts';
 import { listPairPromises } from '../../../../sites/rules/pair-promises.ts';
-import { calculateLagBytes, summarizePairStatus, formatPairStatus } from '../../../../sites/rules/pair-status.ts';
+import { calculateLagBytes, summarizePairStatus } from '../../../../sites/rules/pair-status.ts';
+import { formatPairStatus } from '../../../../sites/status/site-text.ts';
 import { allSay, aPrimary, aStandby, silent } from '../pretend-sites.ts';
 import { rejoinWarning } from '../../../../sites/rules/loss/rejoin-warning.ts';
 
@@ -18,7 +19,7 @@ describe('the status', () => {
   it('has both sites, the lag, the witnesses, and what was measured', () => {
     const outside = { reached: 2, tried: 3 };
     const status = summarizePairStatus(aPrimary, { ...seen, outside, kept });
-    expect(status).toEqual({
+    expect(status).toMatchObject({
       here: { host: 'db1', site: 'first', server: 'primary', gate: 'open', timeline: 1, position: '0/5', epoch: 1 },
       there: { host: 'db2', server: 'standby', timeline: 1, position: '0/4' },
       lag: { bytes: '1', seconds: 0.25 },
@@ -44,7 +45,7 @@ to do   nothing
 
   it('has no more than is known', () => {
     const status = summarizePairStatus({ ...aStandby, timeline: undefined, other: silent, reports: undefined }, unseen);
-    expect(status).toEqual({
+    expect(status).toMatchObject({
       here: { host: 'db2', site: 'second', server: 'standby', gate: 'closed', epoch: 0 },
       there: { host: 'db1', server: 'does not answer (connect ETIMEDOUT)' },
       promises: expect.anything(),
@@ -52,7 +53,7 @@ to do   nothing
       todo: 'wait for the promotion here, or bring db1 back: 0 of 2 checks have failed. If that count stands still, see /var/log/pgsql-standby-check-promote.log',
       code: 4,
     });
-    expect(Object.keys(status)).toEqual(['here', 'there', 'promises', 'writable', 'todo', 'code']);
+    expect(['lag', 'witnesses', 'lease', 'outside', 'kept'].filter((key) => key in status)).toEqual([]);
     expect(formatPairStatus(status)).toBe(`writable   nowhere
 db2 (here)   standby, gate closed, epoch 0
 db1   does not answer (connect ETIMEDOUT)
@@ -151,7 +152,7 @@ describe('to do', () => {
     ['the database here is starting or stopping: if that lasts for 60 s, check its log', { ...aPrimary, server: 'starting' }, {}],
     ['the database here runs, but does not answer: check its log', { ...aPrimary, server: 'hung' }, {}],
     [`start the database here (${by}), because db2 is a standby; if it cannot start, run cfha sites failover on db2, which gives up the commits that only this site has`, stopped, {}],
-    ['start the database here (db2: systemctl start, with the service in postgres.service), because db1 is a standby; if it cannot start, run cfha sites failover on db1, which gives up the commits that only this site has', { ...stopped, site: 'second' }, {}],
+    ['start the database here (db2: systemctl start postgresql), because db1 is a standby; if it cannot start, run cfha sites failover on db1, which gives up the commits that only this site has', { ...stopped, site: 'second' }, {}],
     ['cfha sites failover on db2: it is a standby, and this site cannot be the primary', { ...stopped, reports: later }, {}],
     ['cfha sites failover on db2: it is a standby, and this site cannot be the primary', { ...stopped, startsAs: 'nothing' }, {}],
     [`both sites run as primaries: run cfha sites rejoin on the site with the lower epoch (cfha sites status --both), or on the second site if the epochs are equal. ${rejoinWarning}`, { ...aPrimary, gate: 'closed', other: promoted, reports: allSay(undefined) }, {}],

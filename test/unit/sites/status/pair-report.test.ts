@@ -2,8 +2,8 @@
 import { describe, expect, it } from '@jest/globals';
 import type { Facts } from '../../../../sites/rules/facts.ts';
 import { summarizePairStatus } from '../../../../sites/rules/pair-status.ts';
-import { combineSiteReports, formatPairReport, type SiteReport } from '../../../../sites/status/pair-report.ts';
-import { listSiteProblems, summarizeSite } from '../../../../sites/status/site-problems.ts';
+import { combineSiteReports, formatPairDetails, type SiteReport } from '../../../../sites/status/pair-report.ts';
+import { summarizeSite } from '../../../../sites/status/site-problems.ts';
 import { allSay, aPrimary, aStandby, silent } from '../pretend-sites.ts';
 
 type Measured = Partial<Parameters<typeof summarizePairStatus>[1]>;
@@ -22,11 +22,11 @@ const promoted: Facts = { ...aPrimary, site: 'second', reports: allSay({ ...lent
 describe('the report of both sites', () => {
   it('has one line for each site', () => {
     const report = combineSiteReports([reportOf({ ...aPrimary, reports: twoOfThree }), reportOf(aStandby, { seconds: 0.5 })]);
-    expect(formatPairReport(report)).toBe(`writable   db1
+    expect(formatPairDetails(report)).toBe(`writable   db1
 db1   primary, timeline 1 at 0/5, gate open, epoch 1; 2 of 3 witnesses answer; lease: db1
 db2   standby, timeline 1 at 0/5, gate closed, epoch 0; 3 of 3 witnesses answer; lease: db1
 lag   8 bytes, 0.5 s
-problem   [WITNESS_SILENT] db1 reaches 2 of 3 witnesses. Remedy: systemctl status cfha-global-keeper, on 10.0.0.2
+problem   [WITNESS_SILENT] db1 reaches 2 of 3 witnesses. Remedy: repair the network from db1 to witnesses.port of 10.0.0.2
 to do   nothing
 `);
   });
@@ -68,7 +68,7 @@ describe('the problems of a site', () => {
     [['WITNESS_SILENT'], { ...aStandby, reports: twoOfThree }, {}],
     [['VOTERS_TOO_FEW', 'WITNESS_SILENT'], { ...aStandby, reports: { ...twoOfThree, lying: 1 } }, {}],
   ])('are %j (%#)', (codes, facts, more) =>
-    expect(listSiteProblems(statusOf(facts, more)).map(({ code }) => code)).toEqual(codes),
+    expect(summarizeSite(statusOf(facts, more), []).problems.map(({ code }) => code)).toEqual(codes),
   );
 
   it('include the findings about the archives, as one problem', () => {

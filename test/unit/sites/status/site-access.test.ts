@@ -9,8 +9,10 @@ const status = summarizePairStatus(aPrimary, { here: '0/5', there: '0/4', lag: 1
 const answering = (result: Partial<Result>, host = 'db1') =>
   querySiteStatus({ run: () => Promise.resolve({ code: 0, stdout: '', stderr: '', ...result }) }, host);
 
-it('a status arrives unchanged, without the keys of a later version', async () => {
-  expect(await answering({ stdout: JSON.stringify({ ...status, later: 1 }) })).toEqual({ host: 'db1', status });
+it('the facts of a status arrive unchanged, without its answers and the keys of a later version', async () => {
+  const { here, there, lag, witnesses, lease, watch, evidence, writable, todo, code } = status;
+  const facts = { here, there, lag, witnesses, lease, watch, evidence, writable, todo, code };
+  expect(await answering({ stdout: JSON.stringify({ ...status, later: 1 }) })).toEqual({ host: 'db1', status: facts });
 });
 
 it('a text cannot forge a line of the report', async () => {

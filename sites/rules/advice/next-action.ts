@@ -1,8 +1,9 @@
 // Selects the line `to do` of `cfha sites status`: the one thing that an administrator should do next. The first hint that applies wins.
 // The hints that only a region needs are in region.ts.
-import { findOtherSite } from '../config/site-name.ts';
-import { hasEnoughWitnessAnswers, isEpochSuperseded, isLeaseRunning, isRenewalBlocked } from '../lease/majority.ts';
-import { isWaitingForConfirmation, isWaitingForOtherRole } from './classification.ts';
+import { act, type Remedy } from '../../../status/judge/finding.ts';
+import { findOtherSite } from '../../config/site-name.ts';
+import { hasEnoughWitnessAnswers, isLeaseRunning, isRenewalBlocked } from '../../lease/majority.ts';
+import { isWaitingForConfirmation, isWaitingForOtherRole } from '../classification.ts';
 import {
   answersAsPrimary,
   answersAsStandby,
@@ -10,20 +11,28 @@ import {
   refusesCheck,
   takesOverByItself,
   type Facts,
-} from './facts.ts';
-import { standstillSeconds, type RecoveryReport } from './recovery-wait.ts';
-import { canFollowOtherSite, type ActionHint } from './region.ts';
-import { hasStreamedFromLastPrimary } from './role-change.ts';
-import { holdsUnusedEpoch, isOtherSiteRogue, isRogue } from './step-down.ts';
-import { selectActionWithoutStream } from './streaming.ts';
-import { describeExcessiveLoss, exceedsLossLimit, needsAcceptedLoss } from './loss/bound.ts';
-import { warnOfRejoin } from './loss/rejoin-warning.ts';
+} from '../facts.ts';
+import { standstillSeconds, type RecoveryReport } from '../recovery-wait.ts';
+import { canFollowOtherSite } from '../region.ts';
+import { hasStreamedFromLastPrimary } from '../role-change.ts';
+import { holdsUnusedEpoch, isOtherSiteRogue, isRogue } from '../step-down.ts';
+import { selectActionWithoutStream } from '../streaming.ts';
+import { describeExcessiveLoss, exceedsLossLimit, needsAcceptedLoss } from '../loss/bound.ts';
+import { warnOfRejoin } from '../loss/rejoin-warning.ts';
+import { hintAtShutPrimary, listRepairHints, waitForStep, waitForTakeover, type WatchWork } from './automatic.ts';
+import { adviseRejoin, adviseWatchStart, describeCost, getOwnHostName, type ActionHint } from './hint.ts';
+import { listRegionHints } from './region.ts';
+import { listStoppedServerHints } from './stopped-server.ts';
 
 /** How many witnesses tried to connect to this site's PostgreSQL port, and how many reached it. */
 export type PortReachability = { readonly reached: number; readonly tried: number };
 
 /** What the hints need in addition to `Facts`: the lag in bytes, the port test, and the state of the failover service. */
-type Symptoms = {
+export type Symptoms = {
+  /** Undefined unless the watch runs. */
+  readonly work?: WatchWork | undefined;
+  /** PostgreSQL's systemd service. */
+  readonly unit?: string | undefined;
   readonly lag: bigint | undefined;
   readonly outside?: PortReachability | undefined;
   readonly recovery?: RecoveryReport | undefined;
@@ -36,9 +45,9 @@ const guardAdvice =
 
 export const isTooFarBehind = (facts: Facts): boolean => canFollowOtherSite(facts) && exceedsLossLimit(facts);
 
-export const isOwnVoterSilent = ({ reports }: Facts): boolean => reports !== undefined && reports.own === undefined;
+const isOwnVoterSilent = ({ reports }: Facts): boolean => reports !== undefined && reports.own === undefined;
 
-export function hasWitnessesForFailover({ reports }: Facts): boolean {
+function hasWitnessesForFailover({ reports }: Facts): boolean {
   return reports === undefined || hasEnoughWitnessAnswers(reports);
 }
 
@@ -60,8 +69,6 @@ function isLeaseBlocked(facts: Facts): boolean {
 function isPortUnreachable({ gate }: Facts, outside: PortReachability | undefined): boolean {
   return gate === 'open' && outside?.reached === 0;
 }
-
-const describeCost = (host: string): string => `which gives up the commits that only ${host} has`;
 
 const holdsOtherSiteLease = ({ reports, site }: Facts): boolean =>
   reports !== undefined && isLeaseRunning(reports, findOtherSite(site), site);
@@ -108,38 +115,13 @@ function selectActionBeforePromotion(facts: Facts): string {
 function listRecoveryHints(recovery: RecoveryReport | undefined): readonly ActionHint[] {
   if (recovery === undefined) return [];
   return [
-    [recovery.advances, `wait: the recovery here advances: ${recovery.says}`],
+    [
+      recovery.advances,
+      `wait: the recovery here advances: ${recovery.says}`,
+      waitForStep(`the recovery (${recovery.says})`, standstillSeconds),
+    ],
     [true, `find out why the recovery here has not advanced in the last second: ${recovery.says}`],
   ];
-}
-
-/**
- * Returns the command that starts PostgreSQL on a site. The first site starts through `cfha sites check-start`, the second through systemd.
- */
-const describeStartCommand = ({ hosts, site }: Pick<Facts, 'hosts' | 'site'>): string =>
-  `${hosts[site]}: ${site === 'first' ? 'cfha sites check-start' : 'systemctl start, with the service in postgres.service'}`;
-
-/**
- * Returns what an administrator should do if this site is stopped and the other site is a standby, as after an interrupted switchover. The
- * advice prefers a start of this site, which loses nothing. Unlike a failover, a start also works if the witnesses disagree about which
- * site was the primary last.
- */
-function selectActionForStoppedSite(facts: Facts): string {
-  const { reports, site, state, startsAs } = facts;
-  const there = getOtherHostName(facts);
-  return startsAs === 'nothing' || (reports !== undefined && isEpochSuperseded(reports, site, state.epoch))
-    ? `cfha sites failover on ${there}: it is a standby, and this site cannot be the primary`
-    : `start the database here (${describeStartCommand(facts)}), because ${there} is a standby; if it cannot start, run cfha sites failover on ${there}, ${describeCost('this site')}`;
-}
-
-/** Returns which database to start if neither site answers. Only witnesses can show which site was the primary last. */
-function selectActionWithoutServers({ hosts, site, reports, state, isOtherRegion }: Facts): string {
-  if (reports === undefined)
-    return `start the database of the site that was the primary last (${describeStartCommand({ hosts, site: 'first' })})`;
-  const last = isEpochSuperseded(reports, site, state.epoch) ? findOtherSite(site) : site;
-  const command =
-    last !== site && isOtherRegion === true ? 'cfha status there' : describeStartCommand({ hosts, site: last });
-  return `start the database on ${hosts[last]}, because the witnesses report no later primary (${command})`;
 }
 
 /**
@@ -148,27 +130,6 @@ function selectActionWithoutServers({ hosts, site, reports, state, isOtherRegion
  */
 const hasTwoPrimariesWithoutLease = ({ server, gate, other, reports }: Facts): boolean =>
   reports !== undefined && server === 'primary' && gate !== 'open' && answersAsPrimary(other);
-
-const listStoppedServerHints = (facts: Facts): readonly ActionHint[] => {
-  const { server, other, hosts, site } = facts;
-  const byJob = describeStartCommand(facts);
-  return [
-    [
-      server === 'starting',
-      `the database here is starting or stopping: if that lasts for ${standstillSeconds} s, check its log`,
-    ],
-    [server === 'hung', 'the database here runs, but does not answer: check its log'],
-    [server === 'stopped' && answersAsStandby(other), selectActionForStoppedSite(facts)],
-    [
-      server === 'stopped' && isOtherSiteRogue(facts),
-      warnOfRejoin(
-        `start the database here, because the witnesses name this site as the primary (${byJob}); then run cfha sites rejoin on ${getOtherHostName(facts)}, which was promoted outside cfha`,
-      ),
-    ],
-    [server === 'stopped' && other.answers, warnOfRejoin(`cfha sites rejoin on ${hosts[site]}`)],
-    [server === 'stopped', selectActionWithoutServers(facts)],
-  ];
-};
 
 /** Returns what an administrator should do while this site blocks clients because `failover.automatic` is false. */
 function describeConfirmationAdvice(facts: Facts): string {
@@ -180,13 +141,27 @@ function describeConfirmationAdvice(facts: Facts): string {
     : `bring ${there} back; or switch ${there} off, then run cfha sites confirm-off ${there} here, ${describeCost(there)}`;
 }
 
-/** Returns what an administrator should do next; `nothing` if the pair is healthy. */
-export function selectNextAction(facts: Facts, { lag, outside, watch, guard, recovery }: Symptoms): string {
-  const { server, other, hosts, site, gate } = facts;
+/** Returns what an administrator should do next about the roles; undefined if nothing. */
+export function selectNextAction(
+  facts: Facts,
+  seen: Symptoms,
+): { sentence: string; remedy: Remedy | undefined } | undefined {
+  const hints = [
+    ...listRepairHints(facts, seen.work, seen.unit),
+    ...(seen.watch === 'stopped' || seen.guard === 'stopped' ? [] : listRegionHints(facts)),
+    ...listRecoveryHints(seen.recovery),
+    ...listStoppedServerHints(facts, seen.unit),
+    ...listPromotionHints(facts),
+    ...listRunningServerHints(facts, seen),
+  ];
+  const [, sentence = 'nothing', remedy] = hints.find(([applies]) => applies) ?? [];
+  return sentence === 'nothing' ? undefined : { sentence, remedy };
+}
+
+function listPromotionHints(facts: Facts): readonly ActionHint[] {
+  const { other, hosts, site } = facts;
   const there = getOtherHostName(facts);
-  const hints: readonly ActionHint[] = [
-    ...listRecoveryHints(recovery),
-    ...listStoppedServerHints(facts),
+  return [
     [
       isRogue(facts) && !other.answers,
       warnOfRejoin(
@@ -198,24 +173,40 @@ export function selectNextAction(facts: Facts, { lag, outside, watch, guard, rec
       warnOfRejoin(
         `cfha sites rejoin on ${hosts[site]}: its database was promoted outside cfha, and the witnesses name ${there} as the primary`,
       ),
+      adviseRejoin(getOwnHostName(facts)),
     ],
     [
       isOtherSiteRogue(facts),
       warnOfRejoin(
         `cfha sites rejoin on ${there}: its database was promoted outside cfha, and the witnesses name ${hosts[site]} as the primary`,
       ),
+      adviseRejoin(there),
     ],
     [
       holdsUnusedEpoch(facts),
       `cfha sites switchover on ${hosts[site]}: it has acquired the last epoch (turn as the primary) without being promoted, so ${there} cannot renew its lease`,
+      act('cfha sites switchover', getOwnHostName(facts)),
     ],
-    [watch === 'stopped', 'the failover service does not run here: systemctl start cfha-global-watch'],
+  ];
+}
+
+function listRunningServerHints(facts: Facts, { lag, outside, watch, guard }: Symptoms): readonly ActionHint[] {
+  const { server, other, hosts, site, gate } = facts;
+  const there = getOtherHostName(facts);
+  return [
+    [
+      watch === 'stopped',
+      'the failover service does not run here: systemctl start cfha-global-watch',
+      adviseWatchStart(getOwnHostName(facts)),
+    ],
     [guard === 'stopped', guardAdvice],
     ...listRefusedCheckHints(facts),
     [isWaitingForConfirmation(facts), describeConfirmationAdvice(facts)],
     [
       server === 'primary' && !other.answers,
-      warnOfRejoin(`find out why ${there} does not answer, then run cfha sites rejoin there`),
+      facts.rejoins === true
+        ? `find out why ${there} does not answer: after a crash or a reboot, it rejoins by itself`
+        : warnOfRejoin(`find out why ${there} does not answer, then run cfha sites rejoin there`),
     ],
     [
       hasTwoPrimariesWithoutLease(facts),
@@ -226,6 +217,7 @@ export function selectNextAction(facts: Facts, { lag, outside, watch, guard, rec
     [
       isLeaseBlocked(facts),
       `cfha sites switchover on ${there}: it has acquired a later epoch (turn as the primary) without being promoted, so this site cannot renew its lease`,
+      act('cfha sites switchover', there),
     ],
     [
       isPortUnreachable(facts, outside),
@@ -237,16 +229,20 @@ export function selectNextAction(facts: Facts, { lag, outside, watch, guard, rec
       server === 'primary' && gate !== 'open',
       'the port of the primary is closed to clients: journalctl -u cfha-global-watch shows why',
     ],
-    [server === 'standby' && !other.answers, selectActionWithoutPrimary(facts)],
+    [server === 'standby' && !other.answers, selectActionWithoutPrimary(facts), waitForTakeover(facts)],
+    hintAtShutPrimary(facts),
     [
       server === 'standby' && answersAsStandby(other),
       `neither site is the primary: run cfha sites failover on the site with the newer WAL (${hosts[site]} or ${there})`,
     ],
-    [lag === undefined, selectActionWithoutStream(facts)],
+    [
+      lag === undefined,
+      selectActionWithoutStream(facts),
+      server === 'standby' ? adviseRejoin(getOwnHostName(facts), 'act if lasting') : undefined,
+    ],
     [
       isTooFarBehind(facts),
       `find out why this standby lags, because it would not take over: ${describeExcessiveLoss(facts)}`,
     ],
   ];
-  return hints.find(([applies]) => applies)?.[1] ?? 'nothing';
 }

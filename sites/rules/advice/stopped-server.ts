@@ -1,0 +1,88 @@
+// The advice for a site whose server does not run.
+import { quoted } from '../../../lib/host/processes/shell.ts';
+import { act, actIfLasting } from '../../../status/judge/finding.ts';
+import { findOtherSite, type SiteName } from '../../config/site-name.ts';
+import { isEpochSuperseded } from '../../lease/majority.ts';
+import { answersAsStandby, getOtherHostName, type Facts } from '../facts.ts';
+import { warnOfRejoin } from '../loss/rejoin-warning.ts';
+import { standstillSeconds } from '../recovery-wait.ts';
+import { isOtherSiteRogue } from '../step-down.ts';
+import { adviseRejoin, describeCost, getOwnHostName, type ActionHint } from './hint.ts';
+
+/** `unit`: PostgreSQL's systemd service, which the first site may start only through its job. */
+const selectStartCommand = (site: SiteName, unit: string): string =>
+  site === 'first' ? 'cfha sites check-start' : `systemctl start ${quoted(unit)}`;
+
+/**
+ * For a stopped site beside a standby, as after an interrupted switchover. A start loses nothing. Unlike a failover, it also works if the
+ * witnesses disagree about which site was the primary last.
+ */
+function hintBesideStandby(facts: Facts, start: string): ActionHint {
+  const { reports, site, state, startsAs, hosts, other } = facts;
+  const there = getOtherHostName(facts);
+  return startsAs === 'nothing' || (reports !== undefined && isEpochSuperseded(reports, site, state.epoch))
+    ? [
+        answersAsStandby(other),
+        `cfha sites failover on ${there}: it is a standby, and this site cannot be the primary`,
+        act('cfha sites failover', there),
+      ]
+    : [
+        answersAsStandby(other),
+        `start the database here (${hosts[site]}: ${start}), because ${there} is a standby; if it cannot start, run cfha sites failover on ${there}, ${describeCost('this site')}`,
+        act(start, hosts[site]),
+      ];
+}
+
+/** If neither site answers, only witnesses can show which site was the primary last. */
+function hintWithoutServers({ hosts, site, reports, state, isOtherRegion }: Facts, unit: string): ActionHint {
+  if (reports === undefined)
+    return [
+      true,
+      `start the database of the site that was the primary last (${hosts.first}: ${selectStartCommand('first', unit)})`,
+    ];
+  const last = isEpochSuperseded(reports, site, state.epoch) ? findOtherSite(site) : site;
+  const sentence = `start the database on ${hosts[last]}, because the witnesses report no later primary`;
+  const start = selectStartCommand(last, unit);
+  return last !== site && isOtherRegion === true
+    ? [true, `${sentence} (cfha status there)`]
+    : [true, `${sentence} (${hosts[last]}: ${start})`, act(start, hosts[last])];
+}
+
+export function listStoppedServerHints(facts: Facts, unit = 'postgresql'): readonly ActionHint[] {
+  const { server, other, hosts, site } = facts;
+  if (server === 'starting')
+    return [
+      [
+        true,
+        `the database here is starting or stopping: if that lasts for ${standstillSeconds} s, check its log`,
+        {
+          kind: 'act if stalled',
+          step: 'the start or stop of PostgreSQL',
+          limit: standstillSeconds,
+          action: `journalctl -u ${quoted(unit)}`,
+          node: getOwnHostName(facts),
+        },
+      ],
+    ];
+  if (server !== 'stopped')
+    return [
+      [
+        server === 'hung',
+        'the database here runs, but does not answer: check its log',
+        facts.region ? undefined : actIfLasting(`systemctl restart ${quoted(unit)}`, hosts[site]),
+      ],
+    ];
+  const start = selectStartCommand(site, unit);
+  return [
+    hintBesideStandby(facts, start),
+    [
+      isOtherSiteRogue(facts),
+      warnOfRejoin(
+        `start the database here, because the witnesses name this site as the primary (${hosts[site]}: ${start}); then run cfha sites rejoin on ${getOtherHostName(facts)}, which was promoted outside cfha`,
+      ),
+      act(start, hosts[site]),
+    ],
+    [other.answers, warnOfRejoin(`cfha sites rejoin on ${hosts[site]}`), adviseRejoin(hosts[site])],
+    hintWithoutServers(facts, unit),
+  ];
+}

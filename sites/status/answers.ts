@@ -1,0 +1,107 @@
+// The answers of a pair's status, under the keys of a region's. Pure.
+import { formatSize } from '../../lib/units/size.ts';
+import { maxReplaySeconds } from '../../status/judge/nodes/backlog.ts';
+import { describeWritablePlace } from '../../status/judge/servers/application.ts';
+import { buildCondition, replaceUndefined } from '../../status/report/condition-json.ts';
+import type { StatusObject } from '../../status/report/status-object.ts';
+import { wordFinding } from '../../status/report/wording.ts';
+import { formatPairAdvice, selectPairRemedy, type PairJudgement } from './judge/judgement.ts';
+import { getSiteHostName, selectLag, type Pair } from './judge/pair.ts';
+import type { SiteView } from './judge/site-view.ts';
+
+export type PairAnswers = Readonly<ReturnType<typeof buildPairAnswers>>;
+
+export function buildPairAnswers(judgement: PairJudgement) {
+  const { pair, code, notWritable, problems, warnings, verdicts } = judgement;
+  const ready = problems.length === 0 ? pair.standbys.map(({ here }) => here.host) : [];
+  return replaceUndefined({
+    code,
+    primary: pair.leader?.name,
+    not_writable: notWritable?.code,
+    write:
+      notWritable === undefined ? describeWritablePlace(pair, `${pair.leader?.name}`) : wordFinding(notWritable).says,
+    write_answer: notWritable?.answer,
+    ...judgeSiteLoss(pair),
+    failover_ready: problems.length === 0,
+    failover: problems.length === 0 ? [describeReadiness(pair, ready)] : problems.map((one) => wordFinding(one).says),
+    ready_standbys: ready,
+    problems: problems.map(wordFinding),
+    warnings: warnings.map(wordFinding),
+    conditions: verdicts.map(buildCondition),
+    nodes: listSiteNodes(pair),
+    advice: formatPairAdvice(judgement),
+    remedy: selectPairRemedy(judgement),
+  });
+}
+
+function describeReadiness({ views }: Pair, ready: readonly string[]): string {
+  const votes = views.some(({ witnesses }) => witnesses)
+    ? 'enough voters can record a takeover'
+    : 'without witnesses, a cut link leaves two primaries';
+  return `yes: ${ready.join(', ')} streams; ${votes}; the replay takes at most ${maxReplaySeconds} s`;
+}
+
+function judgeSiteLoss({ leader, views, primary, standbys }: Pair): { loss: string; loss_bytes: number | undefined } {
+  if (leader === undefined) return { loss: 'unknown: no primary answers', loss_bytes: undefined };
+  const lags = views.flatMap(({ lag }) => (lag?.bytes === undefined ? [] : Number(lag.bytes)));
+  if (lags.length > 0) {
+    const bytes = Math.max(...lags);
+    return {
+      loss: `${formatSize(bytes)} that the other site does not have on disk yet, and the writes during the failure itself`,
+      loss_bytes: bytes,
+    };
+  }
+  const isMeasured = primary !== undefined || standbys.length > 0;
+  return {
+    loss: isMeasured
+      ? 'everything written since the other site last streamed'
+      : 'unknown: this node does not see the stream',
+    loss_bytes: undefined,
+  };
+}
+
+function buildSiteNode(
+  name: string,
+  { server, timeline }: Pick<SiteView['here'], 'timeline'> & { readonly server: string },
+  lag: SiteView['lag'],
+) {
+  const role = ['primary', 'standby'].find((one) => one === server);
+  const own = role === 'standby' ? lag : undefined;
+  return {
+    name,
+    role,
+    timeline,
+    online: true,
+    answers: role !== undefined || server === 'stopped',
+    in_standby: false,
+    status: null,
+    data_status: null,
+    failures: 0,
+    lag_bytes: own && Number(own.bytes),
+    lag_seconds: own?.seconds,
+  };
+}
+
+/** A standby within the primary's region is left to that region's status. */
+function listSiteNodes({ views, silent, primary, standbys }: Pair) {
+  const unseen = views.filter(({ there }) => !views.some((one) => getSiteHostName(one) === there.host));
+  const nodes = [
+    ...views
+      .filter((one) => one === primary || standbys.includes(one))
+      .map(({ here, lag, evidence }) => ({ ...buildSiteNode(here.host, here, lag), address: evidence?.address })),
+    ...unseen.map(({ there }) => buildSiteNode(there.host, there, selectLag(views))),
+    ...silent.map(({ host }) => buildSiteNode(host, { server: 'silent' }, undefined)),
+  ];
+  return nodes.filter(({ name }, n) => nodes.findIndex((one) => one.name === name) === n);
+}
+
+/** Returns the status that the presenters of a region take. */
+export function toStatusObject({ advice, ...answers }: PairAnswers) {
+  return {
+    ...answers,
+    writable: answers.not_writable === null,
+    address: null,
+    change: null,
+    todo: advice,
+  } satisfies StatusObject;
+}

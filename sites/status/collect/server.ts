@@ -1,0 +1,202 @@
+// Measures the server of this site with the meters of a region.
+import { setTimeout as sleep } from 'node:timers/promises';
+import type { ActionContext } from '../../../agent/context.ts';
+import { readAgentCall } from '../../../agent/invocation.ts';
+import { monotonicMs } from '../../../lib/host/clock.ts';
+import { OperationalError } from '../../../lib/host/processes/exec.ts';
+import { formatErrorMessage } from '../../../lib/host/system-error.ts';
+import { formatConninfo } from '../../../lib/postgres/client/conninfo.ts';
+import { createApplicationMeter } from '../../../status/collect/application/meter.ts';
+import { readPrimaryTarget } from '../../../status/collect/commit/on-primary.ts';
+import { testCommit } from '../../../status/collect/commit/test-commit.ts';
+import { listNeededDirectories, measureShortages } from '../../../status/collect/disks.ts';
+import { createNeedsReader } from '../../../status/collect/fitness/catalog.ts';
+import { measureFitness } from '../../../status/collect/fitness/meter.ts';
+import type { ServerSetup } from '../../../status/collect/fitness/settings.ts';
+import { createBacklogMeter } from '../../../status/collect/server/backlog.ts';
+import { readOwnServer } from '../../../status/collect/server/own-server.ts';
+import { describeRefusedLogin, tryReplicationLogin } from '../../../status/collect/server/replication-login.ts';
+import {
+  measuringSettings,
+  type LocalTarget,
+  type ScriptAccess,
+} from '../../../status/collect/server/service-access.ts';
+import { readAgentParameters } from '../../../status/facts/agent-parameters.ts';
+import type { CommitResult } from '../../../status/facts/commit.ts';
+import type { Entry, Measurements, Topic } from '../../../status/facts/topic.ts';
+import { applicationTopic, type ApplicationState } from '../../../status/facts/topics/application.ts';
+import { disksTopic } from '../../../status/facts/topics/disks.ts';
+import { loginTopic, type ReplicationLogin } from '../../../status/facts/topics/network.ts';
+import { serverTopic, type ServerFitness } from '../../../status/facts/topics/server.ts';
+import type { Warning } from '../../../status/judge/finding.ts';
+import { backlogTopic } from '../../../status/judge/nodes/backlog.ts';
+import { hasRegion, listHostAddresses, listHostNames } from '../../config/site-hosts.ts';
+import { siteNames } from '../../config/site-name.ts';
+import { findOwnHost, getOtherSiteSpec, type Site } from '../../config/site.ts';
+import { buildTlsConninfo } from '../../config/tls.ts';
+import { stateFolder } from '../../paths.ts';
+import { answersAsPrimary, refusesCheck, type Facts } from '../../rules/facts.ts';
+import { isStandbyWithinRegion } from '../../rules/region.ts';
+import { hasOtherPrimaryNoLease } from '../../rules/serving/other-site.ts';
+import { isStorageStalled } from '../../rules/serving/own-storage.ts';
+import { buildLocalConnectionTarget, readLivePidFile } from '../../site/local-server.ts';
+import { warningsTopic } from '../judge/evidence.ts';
+
+const limitMs = 10_000;
+
+/** Describes this site in the agent's parameters, which the meters take. */
+function describeSiteSetup(site: Site): ServerSetup {
+  const { postgres, database } = site.spec;
+  const parameters = {
+    pgdata: postgres.data,
+    tmpdir: postgres.data,
+    pgctl: `${postgres.programs}/pg_ctl`,
+    psql: `${postgres.programs}/psql`,
+    pgdba: postgres.user,
+    pgport: String(postgres.port),
+    master_ip: getOtherSiteSpec(site).address,
+    repuser: database.replication_user,
+    passfile: database.passfile,
+    password_auth: database.password_auth,
+    primary_conninfo_opt: formatConninfo(buildTlsConninfo(site.spec)),
+  };
+  return { parameters, vip: undefined };
+}
+
+export function buildSiteContext(site: Site): ActionContext {
+  const call = {
+    ...readAgentCall({}, readAgentParameters(describeSiteSetup(site)), limitMs),
+    node: findOwnHost(site).host,
+  };
+  return { action: 'monitor', call, user: site.user, exec: site.exec, deadline: monotonicMs() + limitMs };
+}
+
+function requireLocalTarget(site: Site): LocalTarget {
+  const target = buildLocalConnectionTarget(site, readLivePidFile(site));
+  if (target === undefined) throw new OperationalError('its server accepts no sessions');
+  return { ...target, settings: measuringSettings, timeoutMs: limitMs / 2 };
+}
+
+/** A primary that is about to be replaced gets no commit, because a record that reaches no standby would make a rewind necessary. */
+export async function commitFromSite(
+  site: Site,
+  facts: Facts,
+  commitsRemotely: boolean,
+): Promise<CommitResult | undefined> {
+  const isFollowing = facts.streams && answersAsPrimary(facts.other) && !hasOtherPrimaryNoLease(facts);
+  try {
+    if (facts.server === 'primary')
+      return facts.gate === 'open' ? await testCommit(requireLocalTarget(site)) : undefined;
+    return isFollowing && commitsRemotely
+      ? await testCommit(await readPrimaryTarget(buildSiteContext(site)))
+      : undefined;
+  } catch (error) {
+    return { outcome: 'untested', because: formatErrorMessage(error) };
+  }
+}
+
+/** A region writes its own pg_hba.conf, which never equals that of the other site. So there it only counts whether clients have a rule. */
+async function measureSiteFitness(site: Site, readNeeds: ReturnType<typeof createNeedsReader>): Promise<ServerFitness> {
+  const hosts = siteNames.flatMap((name) => [...listHostNames(site.spec[name]), ...listHostAddresses(site.spec[name])]);
+  const context = { view: describeSiteSetup(site), exec: site.exec, node: findOwnHost(site).host, hosts };
+  const fitness = await measureFitness(context, requireLocalTarget(site), readNeeds);
+  return {
+    ...fitness,
+    own: [],
+    rules: hasRegion(site.spec) ? fitness.rules.slice(0, 1).map(([line]) => [line, 'any']) : fitness.rules,
+  };
+}
+
+/** cfha's sessions lack some of libpq's ways to log in. So beside a stream, only a refused password or certificate counts. */
+async function testSiteLogin(site: Site, { streams }: Facts): Promise<ReplicationLogin | undefined> {
+  const result = await tryReplicationLogin(buildSiteContext(site), (line) => site.log(['WARNING', line]));
+  if (result === 'unsupported') return undefined;
+  const counts = result !== undefined && (!streams || (result.lockout ?? 'password') === 'password');
+  return { primary: getOtherSiteSpec(site).host, failure: counts ? describeRefusedLogin(result) : undefined };
+}
+
+/** A pair has its own limits for the lag, and no region file. */
+async function readSiteWarnings(site: Site): Promise<readonly Warning[]> {
+  const { warnings } = await readOwnServer(buildSiteContext(site));
+  return warnings.filter(({ code }) => !['SETTINGS_DRIFT', 'STANDBY_LAGGING'].includes(code));
+}
+
+/** One measurement cannot learn which logins are in use, but global.yaml names the application's database. */
+function presumeOwnDatabase(state: ApplicationState, { spec }: Site): ApplicationState {
+  return {
+    ...state,
+    barred: state.barred.map((one) =>
+      one.database === spec.database.name && one.needed === 'no' ? { ...one, needed: 'maybe' } : one,
+    ),
+  };
+}
+
+type Meter<T> = (site: Site, facts: Facts) => Promise<T>;
+
+/** Returns a meter that repeats its result for `seconds`, unless a role changes. No second measurement starts while one hangs. */
+export function keepResult<T>(seconds: number, measure: Meter<T>): Meter<T> {
+  let last: { readonly result: Promise<T>; readonly roles: string } | undefined;
+  let dueMs = 0;
+  return (site, facts) => {
+    const roles = [facts.server, facts.timeline, facts.streams, facts.other.answers].join();
+    if (last !== undefined && (dueMs === Infinity || (roles === last.roles && monotonicMs() < dueMs)))
+      return last.result;
+    dueMs = Infinity;
+    last = { roles, result: Promise.try(measure, site, facts).finally(() => (dueMs = monotonicMs() + seconds * 1000)) };
+    return last.result;
+  };
+}
+
+/** Resolves with `instead` if the work takes too long. */
+function limitWork<T>(work: Promise<T>, instead: T): Promise<T> {
+  return Promise.race([work, sleep(limitMs, instead, { ref: false })]);
+}
+
+function scheduleTopic(
+  { name }: Topic<unknown>,
+  [seconds, applies]: readonly [number, (facts: Facts) => boolean],
+  measure: Meter<unknown>,
+): Meter<readonly [string, Entry]> {
+  const kept = keepResult(seconds, measure);
+  return async (site, facts) => {
+    if (isStorageStalled(facts)) return [name, { failure: 'its storage hangs' }];
+    if (!applies(facts)) return [name, {}];
+    const entry = kept(site, facts).then(
+      (value) => ({ value, within: seconds + limitMs / 1000 }),
+      (error: unknown) => ({ failure: formatErrorMessage(error) }),
+    );
+    return [name, await limitWork<Entry>(entry, { failure: `no result within ${limitMs / 1000} s` })];
+  };
+}
+
+const runs = ({ server }: Facts): boolean => server === 'primary' || server === 'standby';
+const hasPrimaryToFollow = (facts: Facts): boolean =>
+  facts.server === 'standby' &&
+  !isStandbyWithinRegion(facts) &&
+  (answersAsPrimary(facts.other) || refusesCheck(facts.other));
+
+export function createSiteServerMeter(): Meter<Measurements[string]> {
+  const [measureApplication, measureBacklog, readNeeds] = [
+    createApplicationMeter(),
+    createBacklogMeter(),
+    createNeedsReader(),
+  ];
+  const access = (site: Site): ScriptAccess => ({ view: describeSiteSetup(site), exec: site.exec });
+  const listDirectories = keepResult(60, (site) => listNeededDirectories(access(site), ['/run', stateFolder]));
+  const meters = [
+    scheduleTopic(disksTopic, [0, () => true], async (site, facts) =>
+      measureShortages(access(site), await listDirectories(site, facts)),
+    ),
+    scheduleTopic(applicationTopic, [12, ({ server }) => server === 'primary'], async (site) =>
+      presumeOwnDatabase(
+        await measureApplication(requireLocalTarget(site), readAgentParameters(describeSiteSetup(site))),
+        site,
+      ),
+    ),
+    scheduleTopic(serverTopic, [60, runs], (site) => measureSiteFitness(site, readNeeds)),
+    scheduleTopic(warningsTopic, [60, runs], readSiteWarnings),
+    scheduleTopic(backlogTopic, [12, ({ streams }) => streams], (site) => measureBacklog(requireLocalTarget(site))),
+    scheduleTopic(loginTopic, [30, hasPrimaryToFollow], testSiteLogin),
+  ];
+  return async (site, facts) => Object.fromEntries(await Promise.all(meters.map((measure) => measure(site, facts))));
+}

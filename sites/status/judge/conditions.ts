@@ -1,0 +1,118 @@
+// Every condition of a healthy pair. A cause comes before its effects, because the first remedy becomes the advice. Pure.
+import { serverTopic } from '../../../status/facts/topics/server.ts';
+import type { Condition, Effect } from '../../../status/judge/condition.ts';
+import { act } from '../../../status/judge/finding.ts';
+import { backlogTopic } from '../../../status/judge/nodes/backlog.ts';
+import { serverConditions } from '../../../status/judge/server-conditions.ts';
+import { readValue } from '../../../status/judge/servers/members.ts';
+import { warningsTopic } from './evidence.ts';
+import { findIf, findOnHosts } from './finding.ts';
+import type { Pair, PairFinding } from './pair.ts';
+import {
+  findAbsentStandbys,
+  findBrokenStreams,
+  findEndingCertificates,
+  findExcessiveLoss,
+  findMissingReports,
+  findSilentSites,
+  findSlowSiteReplays,
+  findTwoServing,
+  findUnfitSites,
+  findUnrecordedStreams,
+} from './standby.ts';
+import {
+  doubtOlderVoters,
+  findManualTakeover,
+  findPausedSites,
+  findStalledWatches,
+  findStoppedWatches,
+  findTooFewVoters,
+  findUnusableGates,
+  findWeakVoters,
+} from './takeover.ts';
+import {
+  doubtPort,
+  doubtUnseenPrimary,
+  findFailedSiteCommit,
+  findHungPrimary,
+  findMissingPrimary,
+  findShutPrimary,
+  findStorageFault,
+} from './writing.ts';
+
+const shared = serverConditions;
+const ofStandby = { needs: ['ofStandby'] } as const;
+
+const findArchiveFaults = findOnHosts('views', ({ here: { host }, archive = [] }) =>
+  findIf(archive.length > 0, {
+    code: 'SITE_ARCHIVE',
+    says: `the WAL archives of ${host} need repair`,
+    todo: act('cfha sites archive', host),
+  }),
+);
+
+const findMeasuredWarnings = (pair: Pair): readonly PairFinding[] =>
+  pair.members
+    .flatMap((member) => readValue(pair, member, warningsTopic) ?? [])
+    .map((one) => ({ ...one, todo: one.todo }));
+
+export const pairConditions: Readonly<Record<Effect, readonly Condition<Pair, PairFinding>[]>> = {
+  writing: [
+    { name: 'primary_storage_works', find: findHungPrimary, needs: ['ofPrimary'] },
+    { name: 'primary_answers', find: findMissingPrimary },
+    { name: 'gate_open', find: findShutPrimary, needs: ['primary'] },
+    shared.certificateValid,
+    { name: 'test_commit_succeeds', find: findFailedSiteCommit, needs: ['commit'] },
+    shared.databasesOpen,
+    shared.applicationAdmitted,
+    shared.tablesCanGrow,
+    shared.clientsHaveRules,
+    shared.applicationMeasured,
+    { name: 'primary_reachable', find: doubtPort, needs: ['primary'] },
+    { name: 'primary_reports', find: doubtUnseenPrimary, needs: ['primary'] },
+  ],
+  loss: [shared.commitsProtected],
+  failover: [
+    { name: 'one_primary', find: findTwoServing, needs: ['primary', 'ofStandby'] },
+    { name: 'storage_works', find: findOnHosts('views', findStorageFault), ...ofStandby },
+    shared.disksUsable,
+    { name: 'sites_managed', find: findPausedSites, ...ofStandby },
+    { name: 'watches_run', find: findStoppedWatches, ...ofStandby },
+    { name: 'gates_usable', find: findUnusableGates, ...ofStandby },
+    shared.replicationAdmitted,
+    shared.standbysAdmitApplication,
+    { name: 'nodes_in_service', find: findAbsentStandbys, ...ofStandby },
+    { name: 'servers_answer', find: findSilentSites, needs: ['leader'] },
+    { name: 'voters_suffice', find: (pair) => [...findTooFewVoters(pair), ...doubtOlderVoters(pair)], ...ofStandby },
+    { name: 'standby_streams', find: findBrokenStreams, needs: ['leader', 'ofStandby'] },
+    { name: 'watches_check', find: findStalledWatches, ...ofStandby },
+    { name: 'loss_within_limit', find: findExcessiveLoss, ...ofStandby },
+    { name: 'standby_eligible', find: findUnrecordedStreams, ...ofStandby },
+    { name: 'replay_in_time', find: findSlowSiteReplays, topic: backlogTopic, of: 'standby' },
+    { name: 'standbys_fit', find: findUnfitSites, topic: serverTopic, needs: ['ofPrimary', 'ofStandby'] },
+    {
+      name: 'standbys_can_return',
+      find: (pair) => (pair.verifiesCertificates ? findEndingCertificates(pair) : []),
+      topic: serverTopic,
+    },
+    { name: 'takeover_automatic', find: findManualTakeover, needs: ['leader'] },
+    { name: 'sites_report', find: findMissingReports },
+  ],
+  upkeep: [
+    shared.transactionIdsLast,
+    shared.sequencesLast,
+    shared.passwordsLast,
+    shared.disksHaveRoom,
+    { name: 'all_voters_work', find: findWeakVoters, needs: ['leader'] },
+    { name: 'server_in_order', find: findMeasuredWarnings, topic: warningsTopic },
+    {
+      name: 'certificate_lasts',
+      find: (pair) => (pair.verifiesCertificates ? [] : findEndingCertificates(pair)),
+      topic: serverTopic,
+    },
+    shared.primaryFit,
+    shared.settingsApplied,
+    shared.primaryHasAllRules,
+    { name: 'archives_in_order', find: findArchiveFaults, needs: ['leader'] },
+  ],
+};

@@ -1,0 +1,31 @@
+// Builds the findings that only a pair has. Pure.
+import type { SiteProblemCode } from '../../../meta/site-problems.ts';
+import type { ProblemCode } from '../../../meta/status-problems.ts';
+import type { Pair, PairFinding } from './pair.ts';
+import { selectRoleRemedy } from './remedies.ts';
+import type { SiteView } from './site-view.ts';
+
+type Found = Omit<PairFinding, 'code'> & { readonly code: SiteProblemCode | ProblemCode };
+
+/** The answer is "no", unless the finding has another. */
+export const findIf = (applies: boolean | undefined, found: Found): readonly PairFinding[] =>
+  applies === true ? [{ answer: 'no', ...found }] : [];
+
+export const aboutRoles = ({ views }: Pair): Pick<PairFinding, 'todo' | 'isAboutRoles'> => ({
+  todo: selectRoleRemedy(views),
+  isAboutRoles: true,
+});
+
+/** Returns a finder that asks each report. A finding is about the reporting host, unless it names another. */
+export function findOnHosts(
+  among: 'views' | 'standbys',
+  find: (view: SiteView, pair: Pair) => readonly PairFinding[],
+): (pair: Pair) => readonly PairFinding[] {
+  return (pair) => pair[among].flatMap((view) => find(view, pair).map((one) => ({ node: view.here.host, ...one })));
+}
+
+/** Says that only a host's own status shows `what`, and why that is missing. */
+export function describeBlindSpot({ views, silent }: Pair, host: string, what: string): string {
+  if (views.some(({ here }) => here.host === host)) return `the older cfha of ${host} does not report ${what}`;
+  return `only ${host} sees ${what}${silent.length === 0 ? ' (cfha sites status --both asks it)' : ''}`;
+}

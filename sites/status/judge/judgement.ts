@@ -1,0 +1,94 @@
+// Judges every condition of a pair, and selects the exit code and the advice. Pure.
+import { unknownWriteCode } from '../../../meta/status-problems.ts';
+import { judgeCondition, type Effect, type Verdict } from '../../../status/judge/condition.ts';
+import { act, isUnknown, removeRepeatedFindings, type Remedy } from '../../../status/judge/finding.ts';
+import type { StatusExitCode } from '../../../status/report/region-status.ts';
+import { formatRemedy } from '../../../status/report/wording.ts';
+import { warnOfRejoin } from '../../rules/loss/rejoin-warning.ts';
+import { pairConditions } from './conditions.ts';
+import type { Pair, PairFinding } from './pair.ts';
+import type { SiteView } from './site-view.ts';
+
+export type PairJudgement = {
+  readonly pair: Pair;
+  readonly verdicts: readonly Verdict<PairFinding>[];
+  readonly notWritable: PairFinding | undefined;
+  readonly problems: readonly PairFinding[];
+  readonly warnings: readonly PairFinding[];
+  /** A warning does not change the exit code of a pair. */
+  readonly code: StatusExitCode;
+  /** The finding whose remedy comes first. */
+  readonly urgent: PairFinding | undefined;
+};
+
+const counts = ({ isTolerated }: PairFinding): boolean => isTolerated !== true;
+const isOutage = (one: PairFinding): boolean => counts(one) && one.code !== unknownWriteCode;
+const weigh = (one: PairFinding): number => Number(isUnknown(one)) + 2 * Number(!counts(one));
+const sortByWeight = (all: readonly PairFinding[]): readonly PairFinding[] =>
+  all.toSorted((a, b) => weigh(a) - weigh(b));
+
+/** While one of these lasts, no start, rejoin or takeover may succeed. */
+const obstacleCodes = ['STORAGE_STALLED', 'DISK_FULL', 'DISK_READ_ONLY', 'SITE_PAUSED'];
+
+function judgeEffect(effect: Effect, pair: Pair): readonly Verdict<PairFinding>[] {
+  const settle = (one: PairFinding): PairFinding =>
+    ['loss', 'upkeep'].includes(effect) ? { ...one, answer: undefined, isTolerated: true } : one;
+  return pairConditions[effect].map((one) =>
+    judgeCondition({ ...one, find: () => removeRepeatedFindings(one.find(pair)).map(settle) }, effect, pair),
+  );
+}
+
+export function judgePair(pair: Pair): PairJudgement {
+  const verdicts = (['writing', 'failover', 'loss', 'upkeep'] as const).flatMap((effect) => judgeEffect(effect, pair));
+  const list = (...effects: readonly Effect[]) =>
+    removeRepeatedFindings(
+      verdicts.filter(({ effect }) => effects.includes(effect)).flatMap(({ findings }) => findings),
+    );
+  const [obstacles, warnings] = [list('writing'), list('loss', 'upkeep')];
+  const problems = sortByWeight(list('failover'));
+  const outage = obstacles.find(isOutage);
+  const causes = outage?.isAboutRoles === true ? problems.filter((one) => isCauseOfOutage(one, pair)) : [];
+  const all = [...causes, ...obstacles.filter(isOutage), ...sortByWeight([...problems, ...obstacles]), ...warnings];
+  const urgent = all.find((one) => counts(one) && one.todo) ?? all.find((one) => counts(one) || one.todo);
+  const degraded = all.some(counts) ? 3 : 0;
+  return {
+    pair,
+    verdicts,
+    notWritable: outage ?? obstacles[0],
+    problems,
+    warnings,
+    urgent,
+    code: outage ? 4 : degraded,
+  };
+}
+
+function isCauseOfOutage({ code, node }: PairFinding, { standbys }: Pair): boolean {
+  const blocksTakeover =
+    ['VOTERS_TOO_FEW', 'GATE_UNUSABLE'].includes(code) &&
+    standbys.some(({ here }) => here.host === node && here.server === 'standby');
+  return blocksTakeover || obstacleCodes.includes(code);
+}
+
+export function selectPairRemedy({ urgent, pair }: PairJudgement): Remedy | undefined {
+  return urgent && (urgent.todo ?? act('read the PostgreSQL log', urgent.node ?? pair.leader?.name));
+}
+
+export function formatPairAdvice(judgement: PairJudgement): string {
+  const remedy = selectPairRemedy(judgement);
+  if (remedy === undefined) return 'nothing';
+  return 'lossy' in remedy ? warnOfRejoin(formatRemedy(remedy)) : formatRemedy(remedy);
+}
+
+/** Returns the line `to do`, which has no remedy for a mere warning. About the roles it keeps the site's own sentence, which scripts read. */
+export function selectSiteTodo(judgement: PairJudgement, { todo, evidence }: SiteView): string {
+  const { code, urgent } = judgement;
+  const isCovered = urgent?.isAboutRoles === true && todo !== 'nothing' && !isWaitOfOtherHost(urgent, evidence);
+  return code === 0 || isCovered ? todo : formatPairAdvice(judgement);
+}
+
+const isWaitOfOtherHost = ({ todo }: PairFinding, own: SiteView['evidence']): boolean =>
+  todo?.kind === 'wait' && own?.next?.remedy?.kind !== 'wait';
+
+/** Whether a test has left open if clients can write. */
+export const isInDoubt = ({ notWritable }: PairJudgement): boolean =>
+  notWritable !== undefined && counts(notWritable) && !isOutage(notWritable);

@@ -1,0 +1,44 @@
+// The remedies of a pair for the conditions that it shares with a region, and for those about its roles. Pure.
+import { quoted } from '../../../lib/host/processes/shell.ts';
+import { act, type Remedy } from '../../../status/judge/finding.ts';
+import type { ManagerRemedies } from '../../../status/judge/servers/remedies.ts';
+import type { SiteView } from './site-view.ts';
+
+export function buildPairRemedies(views: readonly SiteView[]): ManagerRemedies {
+  const restart = (node: string): Remedy => {
+    const view = views.find(({ here }) => here.host === node);
+    if (view === undefined || view.here.region !== undefined) return act(`cfha restart ${node}`, node);
+    // The other site would take a slow restart of the primary for its loss.
+    if (view.here.server === 'primary') return act('cfha sites switchover', view.there.host);
+    return act(`systemctl restart ${quoted(view.evidence?.unit ?? 'postgresql')}`, node);
+  };
+  const certificate = act('install a valid certificate and its CA on both sites, then select pg_reload_conf()');
+  return {
+    restart,
+    clone: (node) => act('cfha sites rejoin --clone', node),
+    switchToIntactCopy: (node) => ({ kind: 'act', action: 'cfha sites switchover', node, successor: node }),
+    repairReplicationLogin: (node) =>
+      act(
+        `repair the replication login on ${node} (password, VALID UNTIL, pg_hba.conf). With a sites file: cfha sites bootstrap SITES.yaml`,
+      ),
+    renewCertificate: certificate,
+    installCertificate: certificate,
+  };
+}
+
+/** Returns the best of the hosts' advice on the roles: a wait, a command without loss, any command, or else a standby's sentence. */
+export function selectRoleRemedy(views: readonly SiteView[]): Remedy | undefined {
+  const remedies = views.flatMap(({ evidence }) => evidence?.next?.remedy ?? []);
+  const sentences = views
+    .toSorted((a, b) => Number(b.here.server === 'standby') - Number(a.here.server === 'standby'))
+    .flatMap(({ here, evidence, todo }) => {
+      const sentence = evidence === undefined ? todo : (evidence.next?.sentence ?? 'nothing');
+      return sentence === 'nothing' ? [] : act(`on ${here.host}: ${sentence}`);
+    });
+  return (
+    remedies.find(({ kind }) => kind === 'wait') ??
+    remedies.find((one) => !('lossy' in one)) ??
+    remedies[0] ??
+    sentences[0]
+  );
+}

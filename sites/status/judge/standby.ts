@@ -1,0 +1,172 @@
+// Whether the other site has a standby with the data that a takeover needs. Pure.
+import { serverTopic } from '../../../status/facts/topics/server.ts';
+import { act, actIfLasting } from '../../../status/judge/finding.ts';
+import { backlogTopic, describeBacklog } from '../../../status/judge/nodes/backlog.ts';
+import { compareDefects, findUnfitStandbys } from '../../../status/judge/servers/fitness.ts';
+import { findPrimaryMember, listStandbyMembers, readValue } from '../../../status/judge/servers/members.ts';
+import { findCertificateExpiry } from '../../../status/judge/servers/own-server.ts';
+import { getRemedies } from '../../../status/judge/servers/remedies.ts';
+import { aboutRoles, describeBlindSpot, findIf, findOnHosts } from './finding.ts';
+import { isServing, type Pair, type PairFinding } from './pair.ts';
+
+export function findTwoServing({ views }: Pair): readonly PairFinding[] {
+  const names = views.filter(isServing).map(({ here }) => here.host);
+  const says = `${names.join(' and ')} both accept clients`;
+  return findIf(names.length > 1, {
+    code: 'PRIMARIES_SEVERAL',
+    says,
+    todo: act(`${says}: run cfha sites status again; if that stays so, stop PostgreSQL on one site`),
+  });
+}
+
+export const findAbsentStandbys = findOnHosts('views', (view, pair) => {
+  const { host, server, gate } = view.here;
+  const about = aboutRoles(pair);
+  return [
+    ...findIf(server === 'stopped', { ...about, code: 'SERVER_STOPPED', says: `PostgreSQL does not run on ${host}` }),
+    ...findIf(server === 'starting', {
+      ...about,
+      code: 'CHANGE_UNDER_WAY',
+      answer: 'not yet',
+      says: `PostgreSQL starts or stops on ${host}`,
+    }),
+    ...findIf(server === 'hung', {
+      ...about,
+      code: 'SERVER_SILENT',
+      says: `PostgreSQL runs on ${host}, but does not answer`,
+    }),
+    ...findIf(server === 'primary' && gate !== 'open' && view !== pair.primary, {
+      ...about,
+      code: 'GATE_CLOSED',
+      says: `${host} is a primary, but blocks clients`,
+    }),
+  ];
+});
+
+export const findSilentSites = findOnHosts('views', ({ here, there }, pair) =>
+  findIf(there.timeline === undefined, {
+    code: 'OTHER_SITE_SILENT',
+    says: `${here.host} gets no answer from PostgreSQL on ${there.host}`,
+    ...aboutRoles(pair),
+  }),
+);
+
+/** The standbys within the primary's region cannot measure the other site's lag. */
+export const findBrokenStreams = findOnHosts('views', (view, pair) => {
+  const { here, there, lag } = view;
+  const isMeasuring = view === pair.primary || (pair.standbys.includes(view) && here.server === 'standby');
+  const node = view === pair.primary ? there.host : here.host;
+  return findIf(isMeasuring && there.timeline !== undefined && lag === undefined, {
+    code: 'STANDBY_DISCONNECTED',
+    node,
+    says: `${node} does not stream from the other site`,
+    ...aboutRoles(pair),
+  });
+});
+
+/** A standby's own bound is the better one. */
+export const findExcessiveLoss = findOnHosts('views', (view, { primary, ofStandby }) => {
+  const node = view === primary ? view.there.host : view.here.host;
+  const loss = view === primary && ofStandby !== undefined ? undefined : view.evidence?.excessiveLoss;
+  return findIf(loss !== undefined, {
+    code: 'LOSS_ABOVE_LIMIT',
+    node,
+    isAboutRoles: true,
+    says: `${node} would not take over: ${loss}`,
+    todo: actIfLasting(`repair the link to ${node}, or reduce the writes on the primary`),
+  });
+});
+
+export const findUnrecordedStreams = findOnHosts('standbys', ({ here: { host, server }, lag, evidence, witnesses }) =>
+  findIf(
+    server === 'standby' &&
+      lag !== undefined &&
+      evidence?.isEligible === false &&
+      witnesses !== undefined &&
+      witnesses.answer >= witnesses.needed,
+    {
+      code: 'CHANGE_UNDER_WAY',
+      answer: 'not yet',
+      isAboutRoles: true,
+      says: `${host} has not recorded yet that it follows the present primary`,
+      todo: actIfLasting('journalctl -u cfha-global-watch', host),
+    },
+  ),
+);
+
+export const findSlowSiteReplays = findOnHosts('standbys', ({ here: { host }, evidence }, pair) => {
+  if (evidence?.isReplayPaused === true)
+    return findIf(true, {
+      code: 'STANDBY_HINDERED',
+      answer: 'unsure',
+      says: `the replay on ${host} is paused, so a takeover must first replay all WAL since`,
+      todo: act('select pg_wal_replay_resume()', host),
+    });
+  const backlog = readValue(
+    pair,
+    pair.members.find(({ name }) => name === host),
+    backlogTopic,
+  );
+  // One status is too short to tell a halt from a standstill.
+  const lasting = backlog?.replay === 'unmeasured' && {
+    todo: actIfLasting(`check the storage and the PostgreSQL log of ${host}`),
+  };
+  return describeBacklog(host, backlog, pair.remedies).map((one) => ({ ...one, ...lasting }));
+});
+
+export function findUnfitSites(pair: Pair): readonly PairFinding[] {
+  if (findPrimaryMember(pair)?.online === true) return findUnfitStandbys(pair);
+  // Without the primary's measurement, it may have the same defects.
+  return listStandbyMembers(pair).flatMap((member) => {
+    const own = { node: member.name, defects: readValue(pair, member, serverTopic)?.defects ?? [] };
+    return compareDefects(own, own, getRemedies(pair));
+  });
+}
+
+export function findEndingCertificates(pair: Pair): readonly PairFinding[] {
+  return pair.members.flatMap((member) => {
+    const expiryMs = readValue(pair, member, serverTopic)?.certificateExpiryMs;
+    const found =
+      expiryMs === undefined
+        ? []
+        : findCertificateExpiry({ certificateExpiry: new Date(expiryMs), now: pair.now }, member.name);
+    return found.map((one) => ({ ...one, node: member.name, todo: getRemedies(pair).renewCertificate }));
+  });
+}
+
+export function findMissingReports(pair: Pair): readonly PairFinding[] {
+  const unknown = { code: 'NOT_MEASURED', answer: 'unknown', isAboutRoles: true } as const;
+  return [
+    ...pair.silent.map(({ host, silent }) => ({
+      ...unknown,
+      node: host,
+      says: `${host} reports no status (${silent})`,
+      todo: act(`bring ${host} back, or repair the ssh login there`),
+    })),
+    ...pair.views
+      .filter(({ evidence, code }) => evidence === undefined && code !== 0)
+      .map(({ here, todo }) => ({
+        ...unknown,
+        ...aboutRoles(pair),
+        node: here.host,
+        says: `the older cfha of ${here.host} reports a problem: ${todo}`,
+      })),
+    ...describeUnseenSite(pair).map((says) => ({ ...unknown, says, todo: undefined, isTolerated: true })),
+  ];
+}
+
+function describeUnseenSite(pair: Pair): readonly string[] {
+  const {
+    leader,
+    ofPrimary,
+    ofStandby,
+    views: [view],
+    silent,
+  } = pair;
+  if (leader === undefined || view === undefined || silent.length > 0) return [];
+  const standby = view.here.site === leader.site ? view.there.host : view.here.host;
+  if (ofStandby === undefined) return [describeBlindSpot(pair, standby, 'its services, disks and software')];
+  return ofPrimary === undefined
+    ? [describeBlindSpot(pair, leader.name, `the software and the rules that ${standby} must match`)]
+    : [];
+}

@@ -1,0 +1,153 @@
+// Whether the services and the voters would carry out a takeover. Pure.
+import { act, actIfLasting, type Remedy } from '../../../status/judge/finding.ts';
+import { stateFolder } from '../../paths.ts';
+import { adviseWatchStart } from '../../rules/advice/hint.ts';
+import { findIf, findOnHosts } from './finding.ts';
+import { getSiteHostName, type Pair, type PairFinding } from './pair.ts';
+import type { SiteView } from './site-view.ts';
+
+export const findStoppedWatches = findOnHosts('views', ({ here: { host }, watch }) =>
+  findIf(watch === 'stopped', {
+    code: 'WATCH_STOPPED',
+    says: `the failover service of ${host} does not run`,
+    todo: adviseWatchStart(host),
+    isAboutRoles: true,
+  }),
+);
+
+/** The watch also makes no check while a command changes its site. */
+export const findStalledWatches = findOnHosts('views', ({ here: { host }, evidence }) =>
+  findIf(evidence?.isWatchStalled, {
+    code: 'WATCH_STOPPED',
+    says: `the failover service of ${host} completes no check`,
+    todo: actIfLasting('systemctl restart cfha-global-watch', host),
+  }),
+);
+
+export const findUnusableGates = findOnHosts('views', ({ here: { host }, guard, evidence }) => [
+  ...findIf(evidence?.gateFailure !== undefined, {
+    code: 'GATE_UNUSABLE',
+    says: `nft cannot change the packet filter of ${host}: ${evidence?.gateFailure}`,
+    todo: act('install nftables again, or repair what that error names', host),
+  }),
+  ...findIf(guard === 'stopped', {
+    code: 'GATE_UNUSABLE',
+    says: `the service cfha-global-guard does not work on ${host}`,
+    todo: act('cfha sites install', host),
+    isAboutRoles: true,
+  }),
+]);
+
+export const findPausedSites = findOnHosts('views', (view, { standbys }) => {
+  const {
+    here: { host },
+    evidence,
+  } = view;
+  return [
+    ...findIf(evidence?.isPaused, { code: 'SITE_PAUSED', says: `${host} is paused`, todo: act('cfha resume', host) }),
+    ...findIf(standbys.includes(view) && evidence?.isRegionPaused, {
+      code: 'SITE_PAUSED',
+      says: `the region ${getSiteHostName(view)} is paused`,
+      todo: act('cfha resume', host),
+      isAboutRoles: true,
+    }),
+  ];
+});
+
+/** The administrator has chosen the direction, so it does not change the exit code. */
+export function findManualTakeover({ views, leader, standbys }: Pair): readonly PairFinding[] {
+  const [view] = [...standbys, ...views];
+  if (leader === undefined || view === undefined) return [];
+  const { successors = ['second'] } = { ...view.evidence };
+  const standby = view.here.site === leader.site ? view.there.host : view.here.host;
+  return [
+    ...findIf(leader.site === 'second' && !successors.includes('first'), {
+      code: 'FAILBACK_PENDING',
+      node: leader.name,
+      isTolerated: true,
+      says: `the second site is the primary, and ${standby} is never promoted automatically`,
+      todo: act('cfha sites switchover', standby),
+    }),
+    ...findIf(successors.length === 0, {
+      code: 'PROMOTION_BLOCKED',
+      node: standby,
+      isTolerated: true,
+      todo: undefined,
+      says: `with failover.automatic: false, ${standby} takes over only after cfha sites confirm-off`,
+    }),
+  ];
+}
+
+const listFailingVoters = ({ evidence }: SiteView): readonly string[] => evidence?.voters?.failing ?? [];
+const adviseVoterDisk = (host: string): Remedy => act(`free space in ${stateFolder}, or repair its file system`, host);
+
+/** A witness that answers another host runs. */
+function adviseOnWitnesses({ here, witnesses }: SiteView, { views }: Pair): Remedy {
+  const { silent = ['the witnesses'] } = { ...witnesses };
+  const stopped = silent.find((address) => views.every((one) => one.witnesses?.silent?.includes(address) !== false));
+  return stopped === undefined
+    ? act(`repair the network from ${here.host} to witnesses.port of ${silent.join(', ')}`)
+    : act('systemctl restart cfha-global-keeper', stopped);
+}
+
+export const findTooFewVoters = findOnHosts('views', (view, pair) => {
+  const {
+    here: { host },
+    witnesses,
+    lease,
+    evidence,
+  } = view;
+  if (witnesses === undefined) return [];
+  const { answer, needed } = witnesses;
+  const found = { code: 'VOTERS_TOO_FEW', isAboutRoles: true } as const;
+  if (lease?.ownVoter === false)
+    return findIf(true, {
+      ...found,
+      says: `${host} cannot take over: its own voter does not answer`,
+      todo: act('systemctl restart cfha-global-keeper', host),
+    });
+  if (answer < needed)
+    return findIf(true, {
+      ...found,
+      says: `${host} cannot take over: ${needed} witnesses must answer`,
+      todo: adviseOnWitnesses(view, pair),
+    });
+  const failing = listFailingVoters(view);
+  return failing.flatMap((address) =>
+    findIf(address === evidence?.address || answer - failing.length < needed, {
+      code: found.code,
+      says: `a takeover needs the voter on ${address}, which cannot record a vote`,
+      todo: adviseVoterDisk(address),
+    }),
+  );
+});
+
+export const doubtOlderVoters = findOnHosts('standbys', (view) => {
+  const { answer = 0, needed = 0 } = { ...view.witnesses };
+  const untested = view.evidence?.voters?.untested ?? [];
+  return findIf(untested.length > 0 && answer - listFailingVoters(view).length - untested.length < needed, {
+    code: 'NOT_MEASURED',
+    answer: 'unknown',
+    isTolerated: true,
+    says: `the voters on ${untested.join(', ')} answer, but do not tell whether they can record a vote`,
+    todo: actIfLasting(`upgrade cfha on ${untested.join(', ')}`),
+  });
+});
+
+export const findWeakVoters = findOnHosts('views', (view, pair) => {
+  const { answer = 0, of = 0 } = { ...view.witnesses };
+  return [
+    ...findIf(answer < of, {
+      code: 'WITNESS_SILENT',
+      says: `${view.here.host} reaches ${answer} of ${of} witnesses`,
+      todo: adviseOnWitnesses(view, pair),
+    }),
+    ...listFailingVoters(view).flatMap((address) =>
+      findIf(true, {
+        code: 'VOTER_CANNOT_RECORD',
+        says: `the voter on ${address} cannot record a vote`,
+        todo: adviseVoterDisk(address),
+      }),
+    ),
+  ];
+});

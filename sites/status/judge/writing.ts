@@ -1,0 +1,118 @@
+// What keeps the clients of a pair from its primary: the roles, the lease, the gate and the storage. Pure.
+import { act } from '../../../status/judge/finding.ts';
+import { doubtWriting, findCommitProblem } from '../../../status/judge/servers/commit.ts';
+import { findWraparoundRemedy } from '../../../status/judge/servers/exhaustion.ts';
+import { adviseRepair } from '../../../status/judge/servers/storage.ts';
+import { aboutRoles, describeBlindSpot, findIf, findOnHosts } from './finding.ts';
+import { getSiteHostName, holdsOtherLease, isServing, type Pair, type PairFinding } from './pair.ts';
+import type { SiteView } from './site-view.ts';
+
+export function findStorageFault({ here: { host: node }, evidence }: SiteView): readonly PairFinding[] {
+  const { state, seconds = 0, detail = '' } = evidence?.storage ?? {};
+  const found = { code: 'STORAGE_STALLED', node, todo: act(adviseRepair(node)) } as const;
+  return [
+    ...findIf(state === 'stalled', {
+      ...found,
+      says: `the storage of ${node} has completed no write for ${Math.round(seconds)} s (${detail})`,
+    }),
+    ...findIf(state === 'failed', {
+      ...found,
+      answer: 'unsure',
+      says: `a test write on ${node} has failed (${detail})`,
+    }),
+  ];
+}
+
+/** A primary whose storage hangs may not answer at all. */
+export function findHungPrimary(pair: Pair): readonly PairFinding[] {
+  return pair.views
+    .filter((view) => view === pair.primary || (view.here.server === 'hung' && view.there.server === 'standby'))
+    .flatMap(findStorageFault)
+    .filter(({ answer }) => answer === 'no');
+}
+
+/**
+ * Whether a host that has not reported may accept clients. A failed ssh login proves nothing, and neither does a failed check. Only
+ * another host's report does: that this site is a standby, or has no valid lease.
+ */
+export function mayAcceptClients(
+  { host, region = host }: { readonly host: string; readonly region?: string },
+  views: readonly SiteView[],
+): boolean {
+  // `there.host` names a whole site, never one node of a region. So only the lease can prove that such a node accepts no clients.
+  return !views.some(
+    ({ there, lease, witnesses }) =>
+      (there.host === host && there.server === 'standby') ||
+      (lease !== undefined && lease.holder !== region && witnesses?.answer === witnesses?.of),
+  );
+}
+
+export function findMissingPrimary(pair: Pair): readonly PairFinding[] {
+  const { leader, views, silent } = pair;
+  if (leader !== undefined) return [];
+  const unasked = views
+    .map(({ there }) => there)
+    .filter(({ host, timeline }) => timeline === undefined && !views.some((one) => getSiteHostName(one) === host));
+  const unseen = [...silent, ...unasked].find((one) => mayAcceptClients(one, views));
+  const found = { code: 'PRIMARY_MISSING', ...aboutRoles(pair) } as const;
+  if (unseen === undefined)
+    return findIf(true, {
+      ...found,
+      says: `no site has a working primary (${views.map(({ here }) => `${here.host}: ${here.server}`).join(', ')})`,
+    });
+  const holder = views.find(holdsOtherLease);
+  const says = holder
+    ? `${holder.there.host} holds the lease, but ${holder.there.server}`
+    : `${unseen.host} does not answer, but its clients may still reach it`;
+  return [{ ...found, answer: 'unknown', says }];
+}
+
+export function findShutPrimary(pair: Pair): readonly PairFinding[] {
+  const { primary, leader, standbys } = pair;
+  if (leader === undefined) return [];
+  const isShut = primary ? !isServing(primary) : standbys.some(({ evidence }) => evidence?.isOtherShut === true);
+  const cause = pair.views.some(({ lease }) => lease?.holder === null) ? ', because it has no lease' : '';
+  // Without its table, a site still has its barrier, which the status does not read.
+  const doubt = primary?.here.gate === 'absent' && ({ answer: 'unknown' } as const);
+  return findIf(isShut, {
+    code: 'GATE_CLOSED',
+    node: leader.name,
+    says: `${leader.name} is a primary, but blocks clients${cause}`,
+    ...aboutRoles(pair),
+    ...doubt,
+  });
+}
+
+export function findFailedSiteCommit(pair: Pair): readonly PairFinding[] {
+  const { commit, leader } = pair;
+  if (commit === undefined || leader === undefined) return [];
+  const problem = findCommitProblem(
+    commit.outcome === 'refused' ? { ...commit, outcome: 'untested' } : commit,
+    leader.name,
+  );
+  return problem === undefined ? [] : [{ ...problem, todo: problem.todo ?? findWraparoundRemedy(pair) }];
+}
+
+/** A firewall may keep the witnesses from the port on purpose. */
+export const doubtPort = findOnHosts('views', ({ here: { host, gate }, outside }) =>
+  findIf(gate === 'open' && outside?.reached === 0, {
+    code: 'PORT_UNREACHABLE',
+    answer: 'unknown',
+    isTolerated: true,
+    isAboutRoles: true,
+    says: `the packet filter of ${host} admits clients, but no witness reaches the port`,
+    todo: act(`check the other firewalls of ${host}`),
+  }),
+);
+
+export function doubtUnseenPrimary(pair: Pair): readonly PairFinding[] {
+  const { leader, ofPrimary, commit } = pair;
+  if (leader === undefined || ofPrimary !== undefined) return [];
+  const known = `${leader.name} ${commit?.outcome === 'committed' ? 'commits' : 'is the primary'}`;
+  return [
+    {
+      ...doubtWriting(`${known}, but ${describeBlindSpot(pair, leader.name, 'its disks and logins')}`, undefined),
+      isTolerated: true,
+    },
+  ];
+}

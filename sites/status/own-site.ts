@@ -1,0 +1,31 @@
+// Reads this host's site for the commands that have no option for global.yaml.
+import { formatFileProblems } from '../../lib/config-file/yaml-file.ts';
+import { cleanLine } from '../../lib/host/foreign-text.ts';
+import { getOwnIdentity } from '../../lib/host/identity.ts';
+import { OperationalError } from '../../lib/host/processes/exec.ts';
+import { createSpawnExec } from '../../lib/host/processes/spawn.ts';
+import { isRegion } from '../config/site-hosts.ts';
+import { configFile } from '../config/site-name.ts';
+import { findServiceUser, readHostConfig, type Site } from '../config/site.ts';
+
+/** On a node of a region, a command without a file means the region. */
+export function isSingleServerSite(): boolean {
+  const found = readHostConfig(configFile, { readsSecret: false });
+  return 'site' in found && found.site !== undefined && !isRegion(found.spec[found.site]);
+}
+
+export async function readInstalledSite(log: (text: string) => void): Promise<Site> {
+  if (getOwnIdentity().uid !== 0) throw new OperationalError('only root can read the status of a site');
+  const found = readHostConfig(configFile, { readsSecret: true });
+  if ('problems' in found) throw new OperationalError(formatFileProblems(configFile, found.problems));
+  const { spec, site } = found;
+  if (site === undefined) throw new OperationalError(`${configFile} does not name this host as a site`);
+  const exec = createSpawnExec();
+  return { ...found, site, exec, user: await findServiceUser(spec, exec), log: ([, text]) => log(cleanLine(text)) };
+}
+
+/** Whether global.yaml exists, and names this host as one of the two sites. */
+export function isSiteHost(): boolean {
+  const found = readHostConfig(configFile, { readsSecret: false });
+  return 'site' in found && found.site !== undefined;
+}

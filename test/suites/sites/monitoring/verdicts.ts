@@ -1,0 +1,87 @@
+// Faults with which PostgreSQL still answers. Both sites, and the report of both, must name them.
+import { sites, witnesses, type Pair } from '../../../harness/sites/pair.ts';
+import { thereAndBack } from '../../../harness/sites/tell.ts';
+import { dataDiskOf } from '../../../harness/testbed/disks/data-disk.ts';
+import { untilFits } from '../../../harness/waiting.ts';
+import { ask } from '../bootstrap/stage.ts';
+import type { Case } from '../cases.ts';
+import { whileStopped, whileWithoutLease } from './status.ts';
+
+async function untilPrinted(
+  pair: Pair,
+  [node, call]: readonly [string, string],
+  [code, text]: readonly [number, RegExp],
+): Promise<void> {
+  const run = () => pair.on(node, ['sh', '-c', `timeout 30 ${call}`]);
+  await untilFits(
+    `${node}: ${call} exits with ${code}, and prints ${text.source}`,
+    run,
+    (found) => found.code === code && text.test(found.stdout),
+  );
+}
+
+async function untilAllSay(pair: Pair, code: number, text: RegExp): Promise<void> {
+  const calls = [
+    ...sites.map((node) => [node, 'cfha sites status'] as const),
+    ['db2', 'cfha sites status --both'] as const,
+  ];
+  await Promise.all(calls.map((call) => untilPrinted(pair, call, [code, text])));
+}
+
+const untilHealthy = (pair: Pair) => untilAllSay(pair, 0, /Writable: +yes, at db1[^]*Failover works: +yes/);
+
+/** Mounts the folder of the record anew for the voter alone, as an error of its file system would. */
+const remountRecords = (pair: Pair, mode: 'ro' | 'rw') =>
+  Promise.all(
+    witnesses.map((node) =>
+      pair.sh(
+        node,
+        `nsenter -m -t "$(systemctl show -p MainPID --value cfha-global-keeper)" mount -o remount,bind,${mode} /var/lib/cfha`,
+      ),
+    ),
+  );
+
+const common = { level: 'full', lossless: true, manualSteps: '' } as const;
+
+export const verdictCases: readonly Case[] = [
+  {
+    ...common,
+    name: 'the verdict on a primary without a lease, a frozen disk and a full disk',
+    play: async (pair) => {
+      await untilHealthy(pair);
+      await whileWithoutLease(pair, async () => {
+        await untilAllSay(pair, 4, /Writable: +no: .*no lease/);
+        await untilPrinted(pair, ['db2', 'env CFHA_OWN_STATUS=1 cfha sites status'], [4, /GATE_CLOSED/]);
+      });
+      const disk = dataDiskOf(pair.testbed, 'db1');
+      await whileStopped(pair, ['db2', 'cfha-global-watch'], async () => {
+        await disk.freeze();
+        await untilAllSay(pair, 4, /Writable: +no: .*STORAGE_STALLED[^]*To do: +repair the disk/).finally(disk.thaw);
+        await untilPrinted(pair, ['db1', 'cfha check writable'], [0, /OK/]);
+      });
+      await disk.fill(25);
+      await untilAllSay(pair, 3, /Writable: +unknown: .*is full[^]*To do: +free space/)
+        .then(() => untilPrinted(pair, ['db2', 'cfha check disks'], [2, /on db1/]))
+        .finally(disk.removeBallast);
+      await untilHealthy(pair);
+    },
+  },
+  {
+    ...common,
+    name: 'the verdict on witnesses that cannot write, and on a paused replay; the history',
+    manualSteps: 'switchover twice',
+    play: async (pair) => {
+      await remountRecords(pair, 'ro');
+      await untilAllSay(pair, 3, /Failover works: +no: .*cannot record a vote/)
+        .then(() => untilPrinted(pair, ['db2', 'cfha sites verify --static'], [1, /cannot record a vote/]))
+        .finally(() => remountRecords(pair, 'rw'));
+      await ask(pair, 'db2', 'select pg_wal_replay_pause()');
+      await untilAllSay(pair, 3, /To do: +select pg_wal_replay_resume\(\), on db2/).finally(() =>
+        ask(pair, 'db2', 'select pg_wal_replay_resume()'),
+      );
+      await thereAndBack(pair);
+      await untilPrinted(pair, ['db2', 'cfha history'], [0, /switchover: db1 to db2[^]*rejoin: db2/]);
+      await untilHealthy(pair);
+    },
+  },
+];

@@ -1,0 +1,143 @@
+// Each fault of a pair changes the right answer, on both sites and in every presenter.
+import { describe, expect, it } from '@jest/globals';
+import type { Facts } from '../../../../sites/rules/facts.ts';
+import { summarizePairStatus } from '../../../../sites/rules/pair-status.ts';
+import type { SiteTests } from '../../../../sites/status/judge/evidence.ts';
+import { combineSiteReports, formatPairReport } from '../../../../sites/status/pair-report.ts';
+import { summarizeSite } from '../../../../sites/status/site-problems.ts';
+import { parseStatus } from '../../../../sites/status/status-json.ts';
+import { allSay, aPrimary, aStandby, aStandbyNode, silent } from '../pretend-sites.ts';
+
+type Seen = Partial<Parameters<typeof summarizePairStatus>[1]>;
+type Change = Readonly<{ facts?: Partial<Facts>; seen?: Seen; tests?: SiteTests; topics?: object }>;
+
+const application = { unopenable: [], barred: [], expiring: [], lax: [], wraparound: null, sequences: [] };
+const server = { defects: [], sorting: {}, rules: [[1, 'a']], unloaded: false, own: [], pending: [] };
+const healthy = {
+  application,
+  server,
+  disks: [],
+  warnings: [],
+  replay: { replay: 'in time' },
+  login: { primary: 'db1' },
+};
+
+function statusOf(base: Facts, { facts, seen, tests, topics }: Change = {}, others: Seen['others'] = []) {
+  const measurements = Object.fromEntries(
+    Object.entries({ ...healthy, ...topics }).map(([name, value]) => [name, { value, within: 10 }]),
+  );
+  const all: SiteTests = { measurements, commit: { outcome: 'committed', readOnly: [] }, atMs: 1000, ...tests };
+  return summarizePairStatus(
+    { ...base, ...facts },
+    { here: '0/5', there: '0/5', lag: 0n, seconds: 0, ...seen, tests: all, others },
+  );
+}
+
+function send(sent: object) {
+  const status = parseStatus(JSON.stringify(sent));
+  if (status === undefined) throw new Error('no status');
+  return { host: status.here.host, status };
+}
+
+const stalled = { facts: { storage: { state: 'stalled', seconds: 9, detail: '/srv', limitSeconds: 30 } } } as const;
+const full = {
+  topics: { disks: [{ mount: '/srv', paths: ['/srv'], holdsData: true, state: 'full', of: 'space', freePercent: 0 }] },
+};
+const reports = allSay({ epoch: 1, holder: 'first', waitMs: 0 });
+const shut = { facts: { reports, isOtherShut: true } };
+const unstreamed = { seen: { lag: undefined } };
+const crashed = (count: number): Change => ({
+  facts: { server: 'stopped', streams: false, hasCrashed: true },
+  seen: { lag: undefined, work: { isRejoining: false, attempt: { repair: 'restart', count, atMs: 0 } } },
+});
+const ofApplication = (more: object): Change => ({ topics: { application: { ...application, ...more } } });
+
+describe('a pair', () => {
+  it.each<[string, Change, Change, number, string]>([
+    ['STORAGE_STALLED', stalled, {}, 4, 'repair the disk or the file server of db1'],
+    ['GATE_CLOSED', { facts: { reports, gate: 'closed' } }, shut, 4, 'wait: the takeover by db2'],
+    ['GATE_CLOSED', { facts: { reports, gate: 'closed' } }, { ...shut, seen: { watch: 'stopped' } }, 4, 'systemctl start cfha-global-watch, on db2'],
+    ['COMMIT_FAILS', { tests: { commit: { outcome: 'waits', seconds: 9, event: 'WALWrite' } } }, {}, 4, 'repair the disk'],
+    ['APPLICATION_LOCKED_OUT', ofApplication({ barred: [{ role: 'a', database: 'b', barrier: 'no login', needed: 'yes' }] }), {}, 4, ' login, on db1'],
+    ['CERTIFICATE_EXPIRES', { tests: { verifiesCertificates: true }, topics: { server: { ...server, certificateExpiryMs: 1 } } }, {}, 4, 'install a valid certificate'],
+    ['WRITE_UNTESTED', full, {}, 3, 'free space in /srv on db1'],
+    ['DISK_FULL', {}, full, 3, 'free space in /srv on db2'],
+    ['STORAGE_STALLED', {}, stalled, 3, 'file server of db2'],
+    ['STANDBY_DISCONNECTED', unstreamed, unstreamed, 3, 'if this stays: cfha sites rejoin, on db2'],
+    ['REPLICATION_REFUSED', { ...unstreamed, ...ofApplication({ replication: { role: 'r', barrier: 'expired' } }) }, unstreamed, 3, "valid until 'infinity', on db1"],
+    ['SERVER_STOPPED', { facts: { other: silent } }, crashed(1), 3, 'wait: the automatic restart of db2'],
+    ['SERVER_STOPPED', { facts: { other: silent } }, crashed(3), 3, 'journalctl -u postgresql'],
+    ['LOSS_ABOVE_LIMIT', {}, { seen: { lag: 292_403_560n } }, 3, 'repair the link to db2'],
+    ['STANDBY_HINDERED', {}, { tests: { isReplayPaused: true } }, 3, 'select pg_wal_replay_resume(), on db2'],
+    ['REPLAY_SLOW', {}, { topics: { replay: { replay: 'stopped', bytes: 1 } } }, 3, 'systemctl restart postgresql, on db2'],
+    ['SETTINGS_UNFIT', {}, { topics: { server: { ...server, rules: [] } } }, 3, 'the same rules on db1 and db2'],
+    ['WATCH_STOPPED', {}, { tests: { isWatchStalled: true } }, 3, 'systemctl restart cfha-global-watch, on db2'],
+    ['GATE_UNUSABLE', {}, { seen: { guard: 'stopped' } }, 3, 'cfha sites install, on db2'],
+    ['GATE_UNUSABLE', {}, { tests: { gateFailure: 'not permitted' } }, 3, 'nftables'],
+    ['SITE_PAUSED', {}, { facts: { isPaused: true } }, 3, 'cfha resume, on db2'],
+    ['VOTERS_TOO_FEW', {}, { tests: { voters: { failing: ['10.0.0.1'], untested: [] } } }, 3, 'file system, on 10.0.0.1'],
+  ])('reports %s (%#)', (found, ...[first, second, code, advice]) => {
+    const [one, other] = [send(statusOf(aPrimary, first)), send(statusOf(aStandby, second))];
+    const report = combineSiteReports([one, other]);
+    expect(report).toMatchObject({ code, advice: expect.stringContaining(advice) });
+    expect(formatPairReport(report)).toContain(`[${found}]`);
+    expect(formatPairReport(report)).not.toMatch(/to do:? +nothing/i);
+    for (const own of [statusOf(aPrimary, first, [other]), statusOf(aStandby, second, [one])]) {
+      expect(own).toMatchObject({ code, write: report.write, failover: report.failover, advice: report.advice });
+      expect(own.todo).not.toBe('nothing');
+    }
+  }); // prettier-ignore
+
+  it('holds every condition while it is healthy', () => {
+    const report = combineSiteReports([send(statusOf(aPrimary)), send(statusOf(aStandby))]);
+    expect(report.conditions.filter(({ state }) => state !== 'holds')).toEqual([]);
+    expect(report).toMatchObject({
+      code: 0,
+      write: 'yes, at db1',
+      failover_ready: true,
+      advice: 'nothing',
+      problems: [],
+    });
+  });
+
+  it('says unknown for what one site cannot see, and exits with 0', () => {
+    expect(statusOf(aPrimary)).toMatchObject({ code: 0, write_answer: null, problems: [{ answer: 'unknown' }] });
+    expect(statusOf(aStandby)).toMatchObject({ code: 0, write_answer: 'unknown', advice: 'nothing' });
+  });
+
+  it('shows on the standby alone that the primary has no lease', () => {
+    expect(statusOf(aStandby, shut)).toMatchObject({ code: 4, writable: 'nowhere', not_writable: 'GATE_CLOSED' });
+  });
+
+  it('gives the endpoint no "writable" with a frozen or full disk', () => {
+    expect(summarizeSite(statusOf(aPrimary, stalled), [])).toMatchObject({ writable: false, isFailoverReady: false });
+    expect(summarizeSite(statusOf(aPrimary, full), [])).toMatchObject({ writable: null, isFailoverReady: false });
+  });
+
+  it.each([true, false])('fails over to the first site only with failover.rejoin: %s', (rejoins) => {
+    const facts = { rejoins, reports: allSay({ epoch: 1, holder: 'second', waitMs: 900 }) };
+    const both = [
+      statusOf({ ...aPrimary, site: 'second' }, { facts }),
+      statusOf({ ...aStandby, site: 'first' }, { facts }),
+    ];
+    expect(combineSiteReports(both.map(send))).toMatchObject({ code: 0, failover_ready: rejoins });
+  });
+
+  it.each([0, 3])('takes the code %d of an earlier release, and promises nothing', (code) => {
+    const older = send({ ...statusOf(aStandby), evidence: undefined, code });
+    expect(combineSiteReports([send(statusOf(aPrimary)), older])).toMatchObject({
+      code,
+      writable: true,
+      failover_ready: false,
+    });
+  });
+
+  it('does not count on the standby within the primary’s region', () => {
+    const peer = statusOf({ ...aStandbyNode('first', 'leading'), other: aPrimary.other }, unstreamed);
+    expect(peer).toMatchObject({ code: 0, writable: 'in this region' });
+    expect(combineSiteReports([statusOf(aPrimary), peer, statusOf(aStandby)].map(send))).toMatchObject({
+      code: 0,
+      ready_standbys: ['db2'],
+    });
+  });
+});
