@@ -27,7 +27,7 @@ test('every row of a table has as many cells as its head: GitHub hides the other
 
 test('the times in the README are those of performance.md', () => {
   const compared = listRows('README.md').filter(([, own = '']) => /^[\d.]+ s$/.test(own));
-  const measured = listRows('docs/reference/performance.md').map((row) => row.slice(0, 4));
+  const measured = listRows('docs/reference/performance.md').map((row) => row.slice(0, 3));
   expect(compared.length).toBeGreaterThan(0);
   for (const row of compared) expect(measured).toContainEqual(row);
 });
