@@ -10,23 +10,20 @@ import { readPermit } from './permit.ts';
 
 /** Whether a lease runs, and the watch has not renewed it on time. `leftMs`: how long the gate stays open. */
 export function isExtensionDue(leftMs: number, leaseMs: number): boolean {
-  return leftMs > 0 && leftMs < calculateHolderLeaseMs(leaseMs) - leaseMs / 4;
+  return leftMs > 0 && leftMs < calculateHolderLeaseMs(leaseMs) - leaseMs / 5;
 }
 
 /** Requests overlap, so that neither a long round trip nor a lost packet delays the next one. */
 export const calculateExtensionPauseMs = (leaseMs: number): number => leaseMs / 12;
 
-/** Returns the function that the guard calls at each poll. That function waits for nothing. */
-export function createLeaseExtender(site: Site): () => void {
+/** Returns the timer, which keeps no process alive. */
+export function startExtensions(site: Site): NodeJS.Timeout {
   const leaseMs = calculateLeaseMs(site.spec.failover);
-  let nextMs = 0;
-  return () => {
-    if (monotonicMs() < nextMs || !isExtensionDue(readOpenUntilMs() - monotonicMs(), leaseMs)) return;
-    nextMs = monotonicMs() + calculateExtensionPauseMs(leaseMs);
-    extendLease(site).catch((error: unknown) =>
-      site.log(['ERROR', `The guard has not extended the lease: ${formatErrorMessage(error)}`]),
-    );
-  };
+  const logFailure = (error: unknown): void =>
+    site.log(['ERROR', `The guard has not extended the lease: ${formatErrorMessage(error)}`]);
+  return setInterval(() => {
+    if (isExtensionDue(readOpenUntilMs() - monotonicMs(), leaseMs)) extendLease(site).catch(logFailure);
+  }, calculateExtensionPauseMs(leaseMs)).unref();
 }
 
 async function extendLease(site: Site): Promise<void> {

@@ -6,7 +6,7 @@ import { OperationalError } from '../../lib/host/processes/exec.ts';
 import { notifyWatchdog } from '../../lib/host/processes/systemd.ts';
 import type { Site } from '../config/site.ts';
 import { liftBarrier, raiseBarrier } from './barrier.ts';
-import { createLeaseExtender } from './extension.ts';
+import { startExtensions } from './extension.ts';
 import { forgetGuardRestart, guardRoundMs, recordGuardRound } from './guard-unit.ts';
 import { readOpenUntilMs } from './deadline.ts';
 import { terminateClientBackends } from './clients.ts';
@@ -18,7 +18,7 @@ const isOpen = (): boolean => monotonicMs() < readOpenUntilMs();
 export async function guardSite(site: Site, stopping: () => boolean): Promise<0> {
   let lastProblem: string | undefined;
   let mayHaveClients = true;
-  const extending = setInterval(createLeaseExtender(site), pollMs).unref();
+  const extending = startExtensions(site);
   forgetGuardRestart();
   while (!stopping()) {
     const wasOpen = isOpen();

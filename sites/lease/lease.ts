@@ -12,6 +12,8 @@ import { isRegion, listHostAddresses } from '../config/site-hosts.ts';
 import { findOwnHost, getOtherSiteSpec, listPeerNodes, type Site } from '../config/site.ts';
 import {
   combineSiteAnswers,
+  convertAnswersToVotes,
+  type VoterAnswers,
   getDefaultLyingWitnessLimit,
   calculateHolderLeaseMs,
   isAcquisitionGranted,
@@ -23,11 +25,6 @@ import {
 } from './majority.ts';
 
 type LeaseOperation = Pick<LeaseRequest, 'operation' | 'epoch'> & Partial<Pick<LeaseRequest, 'attempt' | 'site'>>;
-type VoterAnswers = {
-  readonly own: VoterAnswer | undefined;
-  readonly other: VoterAnswer | undefined;
-  readonly witnesses: readonly (VoterAnswer | undefined)[];
-};
 
 /** Returns the answers as soon as `enough` returns true for them, or when all have arrived. An answer that has not arrived is undefined. */
 export function waitForEnoughAnswers<T>(
@@ -116,11 +113,6 @@ export async function fetchVoterReports(site: Site): Promise<VoterReports | unde
 
 function selectLyingWitnessLimit({ spec: { witnesses } }: Site): LyingWitnessLimit {
   return witnesses?.lying ?? getDefaultLyingWitnessLimit(witnesses?.hosts.length ?? 0);
-}
-
-function convertAnswersToVotes({ own, other, witnesses }: VoterAnswers): Votes {
-  const isGranted = (answer: VoterAnswer | undefined): boolean => answer?.granted === true;
-  return { own: isGranted(own), other: isGranted(other), witnesses: witnesses.map(isGranted) };
 }
 
 /** Renews the lease. Returns the time until which this site may accept clients (monotonic clock, ms); undefined if the voters refuse. */

@@ -14,6 +14,17 @@ import type { LyingWitnessLimit, VoterAnswer, VoterReport, VoterReports } from '
 /** Whether each voter has granted a request: the site's own voter, the other site's, and those of the witnesses. */
 export type Votes = { readonly own: boolean; readonly other: boolean; readonly witnesses: readonly boolean[] };
 
+export type VoterAnswers = {
+  readonly own: VoterAnswer | undefined;
+  readonly other: VoterAnswer | undefined;
+  readonly witnesses: readonly (VoterAnswer | undefined)[];
+};
+
+export function convertAnswersToVotes({ own, other, witnesses }: VoterAnswers): Votes {
+  const isGranted = (answer: VoterAnswer | undefined): boolean => answer?.granted === true;
+  return { own: isGranted(own), other: isGranted(other), witnesses: witnesses.map(isGranted) };
+}
+
 export function isMajority(votes: number, total: number): boolean {
   return votes > total / 2;
 }

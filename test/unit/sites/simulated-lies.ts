@@ -83,7 +83,13 @@ export class Lies {
 
   private invented({ site, epoch }: LeaseRequest): VoterAnswer {
     const { random } = this;
-    const epochs = [epoch, epoch + 1, epoch + between(random, 1, 999), between(random, 0, 1e12)];
+    const epochs = [
+      epoch,
+      epoch + 1,
+      epoch + between(random, 1, 999),
+      between(random, 1e5, 1e6),
+      between(random, 0, 1e12),
+    ];
     return { granted: chance(random, 0.5), epoch: pick(random, epochs), holder: pick(random, [...siteNames, site]), renewed: chance(random, 0.5), waitMs: between(random, 0, 3_600_000) }; // prettier-ignore
   }
 

@@ -53,6 +53,7 @@ class History extends AdvisedWorld {
       () => this.lead(until),
       () => this.replay(until),
       () => this.split(until),
+      () => this.restartVotersDuringCut(until),
       () => this.during(Math.min(end, until + 10_000), this.voteless, pick(this.random, siteNames)),
       () => this.killServer(this.sites[pick(this.random, siteNames)]),
     ];
@@ -126,6 +127,16 @@ class History extends AdvisedWorld {
       this.cut.add(link);
       this.at(until, () => this.cut.delete(link));
     }
+  }
+
+  /** The voters restart just when the primary loses them, and the standby has counted its failed checks already. */
+  private restartVotersDuringCut(until: number): void {
+    if (until < this.now + 6000) return;
+    this.cut.add('first second');
+    this.at(this.now + between(this.random, 3000, 5000), () => {
+      this.isolate('first', until);
+      for (const name of voterNames) this.restartKeeper(name, this.now + 50);
+    });
   }
 
   private cutOff(until: number): void {

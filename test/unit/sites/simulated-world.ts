@@ -1,7 +1,7 @@
 // Simulates two sites and three witnesses as data. The pair's rules face lost and late messages, drifting clocks, cuts, crashes, pauses,
 // lies, and an administrator who brings sites back. One seed is one history.
 import { findOtherSite, siteNames, type SiteName } from '../../../sites/config/site-name.ts';
-import { calculateRequestLifetimeMs } from '../../../sites/lease/majority.ts';
+import { convertAnswersToVotes, type Votes, calculateRequestLifetimeMs } from '../../../sites/lease/majority.ts';
 import {
   decideLeaseRequest,
   emptyVoterRecord,
@@ -79,7 +79,7 @@ export class World {
   }
 
   protected linked(a: Node, b: Node): boolean {
-    return a === b || !(this.cut.has(`${a} ${b}`) || this.cut.has(`${b} ${a}`));
+    return a === b || this.cut.size === 0 || !(this.cut.has(`${a} ${b}`) || this.cut.has(`${b} ${a}`));
   }
 
   /** A process of a site: a list of waits, in true milliseconds. The process dies with its host. */
@@ -190,15 +190,24 @@ export class World {
     return up && this.linked(site.name, other.name) && !chance(this.random, this.loss);
   }
 
-  protected *askVoters(site: Site, asked: Pick<LeaseRequest, 'operation' | 'epoch' | 'attempt'>) {
+  protected *askVoters(
+    site: Site,
+    asked: Pick<LeaseRequest, 'operation' | 'epoch' | 'attempt'>,
+    isEnough = (_: Votes) => false,
+  ) {
     const request: LeaseRequest = { site: site.name, leaseMs, ...asked };
     const answers = new Map<Node, VoterAnswer>();
     const { boot } = site;
     for (const voter of voterNames) this.send(site, voter, { request, tell: (answer) => { if (site.boot === boot) answers.set(voter, answer); } }); // prettier-ignore
     const end = this.now + this.truly(site.name, askMs);
-    while (this.now < end && answers.size < voterNames.length) yield Math.min(50, Math.max(1, end - this.now));
-    const taken = new Map(answers); // what comes later is not heard
-    return { own: taken.get(site.name), other: taken.get(findOtherSite(site.name)), witnesses: witnessNames.map((name) => taken.get(name)) }; // prettier-ignore
+    const group = () => ({
+      own: answers.get(site.name),
+      other: answers.get(findOtherSite(site.name)),
+      witnesses: witnessNames.map((name) => answers.get(name)),
+    });
+    while (this.now < end && answers.size < voterNames.length && !isEnough(convertAnswersToVotes(group())))
+      yield Math.min(60, Math.max(1, end - this.now));
+    return group();
   }
 
   protected send(
@@ -290,10 +299,8 @@ export class World {
   /** Returns the end of the lease by the site's clock; 0 if the voters refuse. */
   protected *renew(epoch: number, site: Site): Generator<number, number, void> {
     const asked = this.clock(site.name);
-    const { own, other, witnesses } = yield* this.askVoters(site, { operation: 'renew', epoch, attempt: '' });
-    const yes = (answer: VoterAnswer | undefined): boolean => answer?.granted === true;
-    if (!this.used.isRenewalGranted({ own: yes(own), other: yes(other), witnesses: witnesses.map(yes) })) return 0;
-    return asked + this.used.holderLeaseMs(leaseMs);
+    const answers = yield* this.askVoters(site, { operation: 'renew', epoch, attempt: '' }, this.used.isRenewalGranted);
+    return this.used.isRenewalGranted(convertAnswersToVotes(answers)) ? asked + this.used.holderLeaseMs(leaseMs) : 0;
   }
 
   protected *hold(epoch: number, site: Site): Generator<number, boolean, void> {
@@ -316,10 +323,9 @@ export class World {
   protected *take(epoch: number, site: Site): Generator<number, boolean, void> {
     const attempt = `${site.name} ${this.n++}`;
     if (epoch > 1e12) return false; // the form of a message has no such number
-    const { own, witnesses } = yield* this.askVoters(site, { operation: 'acquire', epoch, attempt });
-    const yes = (answer: VoterAnswer | undefined): boolean => answer?.granted === true;
-    if (this.used.isAcquisitionGranted({ own: yes(own), other: false, witnesses: witnesses.map(yes) }, this.used.lying))
-      return true;
+    const isGranted = (votes: Votes): boolean => this.used.isAcquisitionGranted(votes, this.used.lying);
+    const answers = yield* this.askVoters(site, { operation: 'acquire', epoch, attempt }, isGranted);
+    if (isGranted(convertAnswersToVotes(answers))) return true;
     yield* this.askVoters(site, { operation: 'cancel', epoch, attempt });
     return false;
   }

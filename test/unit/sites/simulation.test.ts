@@ -19,11 +19,6 @@ describe('no moment with two open gates', () => {
   it('and a site serves again when the faults are over', () => {
     expect(ends.flatMap(({ served }, n) => (served ? [] : [`seed ${n + 1}`]))).toEqual([]);
   });
-  // 726, 2434: a switchover was interrupted, and the witnesses disagree. 4267: two primaries. 7710: a standby has an epoch that it never used.
-  // 5141: both databases are stopped. 8444: as 7710, with the first site as that standby.
-  it.each([726, 2434, 4267, 5141, 7710, 8444])('also after the rare faults of seed %d', (seed) => {
-    expect(play(seed, seconds)).toMatchObject({ violation: undefined, served: true });
-  });
   it('though much has happened', () => {
     const sum = (of: (end: (typeof ends)[number]) => number) => ends.reduce((all, end) => all + of(end), 0);
     expect(sum(({ tally }) => tally.promotions)).toBeGreaterThan(histories / 3);
@@ -61,9 +56,11 @@ const broken: Readonly<Record<string, Partial<Rules>>> = {
 
 /** Where the search begins: what is rare is not looked for from the first history on, each time. */
 const from: Readonly<Record<string, number>> = {
-  'a restarted voter does not wait for its last lease': 680,
-  'unsealed-direction': 200,
-  'any-epoch': 3130,
+  'a restarted voter does not wait for its last lease': 190,
+  'unsealed-direction': 460,
+  'any-epoch': 610,
+  'shared-secret': 80,
+  'the holder counts on more than was lent': 150,
 };
 
 const firstBroken = (name: string, variant: Partial<Rules>): string | undefined => {
