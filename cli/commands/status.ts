@@ -46,7 +46,7 @@ export const statusDeclaration = declareCommand({
     3: 'writable, but a failover would fail or lose data, or there is a warning',
     4: 'not writable',
   },
-  forPair: { takes: [], isDefaultOnSite: true },
+  forPair: { takes: ['watch'], isDefaultOnSite: true },
   needsRegion: ({ host, fleet, record }) => (host ?? fleet) === undefined && !record,
   run: async ({ name = [], record, ...options }, { terminal, output }) => {
     if (record) return (await import('../../operate/recorder/command.ts')).recordStatusCommand(name[0], output);

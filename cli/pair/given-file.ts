@@ -1,7 +1,6 @@
 // Finds the file of a call that describes a pair of sites. A call without a file loads no parser for that.
 import { existsSync } from 'node:fs';
 import { getOwn } from '../../lib/own-property.ts';
-import { isRegion } from '../../sites/config/site-hosts.ts';
 import { configFile } from '../../sites/config/site-name.ts';
 import type { ParsedCall } from '../parsed-call.ts';
 
@@ -26,7 +25,5 @@ export async function findPairFile(call: ParsedCall): Promise<string | undefined
 /** Whether a call without a file means the pair of this host. On a node of a region, it means the region. */
 export async function meansOwnPair({ command }: ParsedCall): Promise<boolean> {
   if (command.forPair?.isDefaultOnSite !== true || !existsSync(configFile)) return false;
-  const { readHostConfig } = await import('../../sites/config/site.ts');
-  const found = readHostConfig(configFile, { readsSecret: false });
-  return 'spec' in found && found.site !== undefined && !isRegion(found.spec[found.site]);
+  return (await import('../../sites/status/own-site.ts')).isSingleServerSite();
 }

@@ -2,7 +2,7 @@
 import type { Connections } from '../../lib/host/connections.ts';
 import type { Output } from '../../lib/host/terminal.ts';
 import type { RemoteAnswer, RemoteRegion } from '../../status/present/remote/remote-status.ts';
-import { combineSiteReports, formatPairReport } from '../status/pair-report.ts';
+import { combineSiteReports, formatPairReport, toPairStatusObject, type PairReport } from '../status/pair-report.ts';
 import type { DescribedPair } from './described-pair.ts';
 import { connectSites, querySiteReports, withSites } from './site-reports.ts';
 
@@ -11,9 +11,15 @@ export function openRemotePair(pair: DescribedPair): RemoteRegion & Pick<Connect
   const query = async (json: boolean): Promise<RemoteAnswer> => {
     const report = combineSiteReports(await querySiteReports(pair, sites));
     const node = report.sites.flatMap((site) => ('status' in site ? site.host : [])).join();
-    return { code: report.code, node, stdout: json ? JSON.stringify(report) : formatPairReport(report) };
+    return { code: report.code, node, stdout: json ? JSON.stringify(toRegionForm(report)) : formatPairReport(report) };
   };
   return { name: pair.name, query, close: sites.close };
+}
+
+/** A program that reads the status of regions finds the same keys, and the report of each site too. */
+function toRegionForm(report: PairReport): object {
+  const { code, writable, sites } = report;
+  return { ...toPairStatusObject(report), code, writable, sites };
 }
 
 /** `cfha sites status` with a sites file. */
