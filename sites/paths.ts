@@ -26,7 +26,7 @@ export const wakeFile = '/run/cfha-global/wake';
 export const evidenceFile = '/run/cfha-global/evidence.json';
 /** What the last promotion on this host may have lost. */
 export const promotionFile = `${stateFolder}/global-promotion.json`;
-/** While this file exists, this site neither takes over nor starts, rejoins or gives up its server. */
+/** Until the time in this file, this site neither takes over nor starts, rejoins or gives up its server. */
 export const pauseFile = `${stateFolder}/global-pause.json`;
 
 export const logFolder = '/var/log';

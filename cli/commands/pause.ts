@@ -1,5 +1,7 @@
 // cfha pause and cfha resume
 import { hostname, userInfo } from 'node:os';
+import type { Pause } from '../../lib/pacemaker/cib/pause.ts';
+import type { CommandContext } from '../context.ts';
 import { declareCommand } from '../declaration.ts';
 import { regionChange } from '../options/shared.ts';
 import { declareText } from '../options/values.ts';
@@ -21,27 +23,46 @@ export const pauseDeclaration = declareCommand({
     ['cfha pause --for 30m --why "new switch"', 'show the plan, and ask for confirmation'],
     ['cfha resume', 'end the pause before the scheduled time'],
   ],
-  run: async ({ for: length, why, ...options }, { terminal, environment }) => {
-    const { expectedPauseText, findReasonProblem, parsePauseDuration } = await import('../../operate/time-input.ts');
-    const { formatCaller } = await import('../../lib/host/identity.ts');
-    const ms = parsePauseDuration(length);
-    const reasonProblem = findReasonProblem(why);
-    const problems = [
-      ...(ms === undefined ? [`--for: given "${length}"; expected ${expectedPauseText}`] : []),
-      ...(reasonProblem === undefined ? [] : [`--why ${reasonProblem}`]),
-    ];
-    if (ms === undefined || problems.length > 0) {
-      terminal().err(`cfha: ${problems.join('\ncfha: ')}\n`);
-      return 2;
-    }
+  forPair: {
+    takes: ['for', 'why', 'on'],
+    isDefaultOnSite: true,
+    run: async (options, pair, context) => {
+      const pause = await readWantedPause(options, context);
+      if (pause === undefined) return 2;
+      return (await import('../../sites/remote/pause.ts')).pausePair(pair, { ...options, pause }, context.terminal());
+    },
+  },
+  run: async (options, context) => {
+    const pause = await readWantedPause(options, context);
+    if (pause === undefined) return 2;
     const { performRegionCommand } = await import('../../operate/change/perform.ts');
     const { pauseRegion } = await import('../../operate/pause.ts');
-    const { timeOfDayMs } = await import('../../lib/host/clock.ts');
-    const since = timeOfDayMs();
-    const by = formatCaller(environment['SUDO_USER'], userInfo().username, hostname());
-    return performRegionCommand(pauseRegion({ since, until: since + ms, by, why }), options, terminal());
+    return performRegionCommand(pauseRegion(pause), options, context.terminal());
   },
 });
+
+/** Prints the problems of invalid options, and returns undefined then. */
+async function readWantedPause(
+  { for: length, why }: Readonly<Record<'for' | 'why', string>>,
+  { terminal, environment }: CommandContext,
+): Promise<Pause | undefined> {
+  const { expectedPauseText, findReasonProblem, parsePauseDuration } = await import('../../operate/time-input.ts');
+  const { formatCaller } = await import('../../lib/host/identity.ts');
+  const ms = parsePauseDuration(length);
+  const reasonProblem = findReasonProblem(why);
+  const problems = [
+    ...(ms === undefined ? [`--for: given "${length}"; expected ${expectedPauseText}`] : []),
+    ...(reasonProblem === undefined ? [] : [`--why ${reasonProblem}`]),
+  ];
+  if (ms === undefined || problems.length > 0) {
+    terminal().err(`cfha: ${problems.join('\ncfha: ')}\n`);
+    return undefined;
+  }
+  const { timeOfDayMs } = await import('../../lib/host/clock.ts');
+  const since = timeOfDayMs();
+  const by = formatCaller(environment['SUDO_USER'], userInfo().username, hostname());
+  return { since, until: since + ms, by, why };
+}
 
 export const resumeDeclaration = declareCommand({
   ...regionChange,
@@ -49,6 +70,12 @@ export const resumeDeclaration = declareCommand({
   summary: 'End a pause early, after showing what Pacemaker will find and do',
   group: 'upkeep',
   examples: [['cfha resume', 'compare the servers with Pacemaker’s view, show the plan, and ask for confirmation']],
+  forPair: {
+    takes: ['on'],
+    isDefaultOnSite: true,
+    run: async (options, pair, { terminal }) =>
+      (await import('../../sites/remote/pause.ts')).resumePair(pair, options, terminal()),
+  },
   run: async (options, { terminal }) => {
     const { performRegionCommand } = await import('../../operate/change/perform.ts');
     const { resumeRegion } = await import('../../operate/pause.ts');

@@ -9,6 +9,7 @@ const fixedCalls = [
   ['status', '--json'],
   ['hand-over'],
   ['take-back'],
+  ['pause-step'],
   ['rejoin', '--yes'],
   ['migrate-step', '--step', 'survey'],
   ...stepNames.map((step) => ['migrate-step', '--step', step] as const),

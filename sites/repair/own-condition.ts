@@ -2,7 +2,8 @@
 import { exists } from '../../lib/host/files/disk.ts';
 import { isRegion } from '../config/site-hosts.ts';
 import type { Site } from '../config/site.ts';
-import { pauseFile, rejoinMarkFile } from '../paths.ts';
+import { rejoinMarkFile } from '../paths.ts';
+import { readSitePause } from '../pause/record.ts';
 import type { Facts, ServerState } from '../rules/facts.ts';
 import { defaultStorageTimeoutSeconds } from '../rules/serving/own-storage.ts';
 import { isRewindInterrupted } from './rewind-mark.ts';
@@ -14,7 +15,7 @@ export async function lookAtOwnCondition(site: Site, server: ServerState): Promi
   const isStoppedServer = server === 'stopped' && !isRegion(site.spec[site.site]);
   return {
     rejoins: rejoin === true,
-    isPaused: exists(pauseFile),
+    isPaused: readSitePause() !== undefined,
     storage: storage && { ...storage, limitSeconds },
     hasCrashed: isStoppedServer && (await hasServerUnitFailed(site)),
     isRewindInterrupted: isRewindInterrupted(site),

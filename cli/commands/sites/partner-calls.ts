@@ -39,6 +39,12 @@ export const partnerCallDeclarations: readonly Command[] = [
       return receiveBackupCommand({ bytes, about, config }, terminal());
     },
   }),
+  declareCommand({
+    ...partnerCall,
+    word: 'pause-step',
+    summary: 'Begin, end or report the pause of this host, as standard input requests',
+    run: async (_, { terminal }) => (await import('../../../sites/pause/step.ts')).pauseStepCommand(terminal()),
+  }),
   declareSwitchoverStep('hand-over', 'Give up the role of the primary for a switchover'),
   declareSwitchoverStep('take-back', 'Become the primary again after a failed switchover'),
 ];
