@@ -1,4 +1,4 @@
-// cfha init
+// cfha init and cfha sites init
 import type { Options } from 'yargs';
 import { questions, type Question } from '../../bootstrap/region-file/init/questions.ts';
 import { getOwn } from '../../lib/own-property.ts';
@@ -10,6 +10,15 @@ const answerOptions: object = Object.fromEntries(
   Object.values({ ...questions, ...choices }).map((question) => [question.flag, declareAnswerOption(question)]),
 );
 
+const fileOptions = {
+  'ssh-user': declareText('Login on the nodes, if not root; needs sudo'),
+  'ssh-identity': declareText('Private key file for the nodes'),
+  output: {
+    ...declareText('File to write, with the password files beside it; an existing file is never replaced'),
+    alias: 'o',
+  },
+} as const;
+
 export const initDeclaration = declareCommand({
   word: 'init',
   summary: 'Write a region file and its password files from flags, from questions, or from a running cluster',
@@ -18,18 +27,13 @@ export const initDeclaration = declareCommand({
   effect: 'reads',
   options: {
     ...answerOptions,
-    'ssh-user': declareText('Login on the nodes, if not root; needs sudo'),
-    'ssh-identity': declareText('Private key file for the nodes'),
     'from-cluster': declareSwitch('Describe the cluster of this node'),
     preset: {
       choices: ['manageiq'],
       requiresArg: true,
       describe: 'Also write the settings that this application needs',
     },
-    output: {
-      ...declareText('File to write, with the password files beside it; an existing file is never replaced'),
-      alias: 'o',
-    },
+    ...fileOptions,
   },
   examples: [
     ['cfha init -o region.yaml', 'answer questions'],
@@ -42,6 +46,7 @@ export const initDeclaration = declareCommand({
     1: 'the cluster does not answer',
     2: 'an answer is missing or invalid, or the file exists',
   },
+  note: 'For a pair of sites: cfha sites init',
   run: async (options, { terminal }) => {
     const { initCommand } = await import('../../bootstrap/region-file/init/command.ts');
     const { secretInput } = await import('../../lib/host/secret-input.ts');
@@ -54,6 +59,36 @@ export const initDeclaration = declareCommand({
       { answers, choices: readFlags(choices, options), ssh, fromCluster, preset, output },
       { out, err, line, hasInputEnded, askSecret: secretInput.ask },
     );
+  },
+});
+
+const declareRequiredList = (describe: string) => ({ ...commaListOption, demandOption: true, describe }) as const;
+
+export const sitesInitDeclaration = declareCommand({
+  word: 'init',
+  summary: 'Write a sites file for a pair with witnesses, and its password files',
+  group: 'build',
+  target: 'none',
+  effect: 'reads',
+  options: {
+    pair: { ...declareText('Name of the pair'), default: 'global' },
+    sites: declareRequiredList('The first and the second site, each as host name=address'),
+    witnesses: declareRequiredList('Addresses of an odd number of witnesses'),
+    clients: declareRequiredList(questions.clients.asks),
+    database: { ...declareText(questions.database.asks), default: questions.database.usual },
+    owner: { ...declareText(questions.owner.asks), default: questions.owner.usual },
+    ...fileOptions,
+  },
+  examples: [
+    [
+      'cfha sites init --sites db1=10.77.0.11,db2=10.77.0.12 --witnesses 10.77.0.13 --clients 10.77.0.0/24 -o sites.yaml',
+      'then run cfha sites bootstrap',
+    ],
+  ],
+  exitCodes: { 0: 'written', 2: 'an option is missing or invalid, or the file exists' },
+  run: async ({ sshUser: user, sshIdentity: identity, ...options }, { terminal }) => {
+    const { initSitesCommand } = await import('../../sites/remote/init.ts');
+    return initSitesCommand({ ...options, ssh: { user, identity } }, terminal());
   },
 });
 

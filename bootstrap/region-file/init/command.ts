@@ -101,7 +101,7 @@ function writeNewRegion(file: Readonly<Record<string, unknown>>, options: InitOp
 }
 
 /** Returns the key `ssh` with the values that flags have set. Without such a flag, the file leaves the key out. */
-function selectSshKeys({ ssh }: InitOptions): { ssh?: object } {
+export function selectSshKeys({ ssh }: Pick<InitOptions, 'ssh'>): { ssh?: object } {
   const entries = Object.entries(ssh ?? {}).filter(([, value]) => value !== undefined);
   return entries.length === 0 ? {} : { ssh: Object.fromEntries(entries) };
 }
@@ -145,7 +145,7 @@ function writePasswordFiles(passwords: readonly PasswordFile[], folder: string, 
  * Writes the region file to the given path or to standard output. Refuses to overwrite an existing file. The file gets mode 0600, because
  * options of fence devices can be secret.
  */
-function writeRegionFile(text: string, { output }: InitOptions, { out, err }: Output): number {
+export function writeRegionFile(text: string, { output }: Pick<InitOptions, 'output'>, { out, err }: Output): number {
   if (output === undefined) {
     out(text);
     return 0;

@@ -10,6 +10,7 @@ const secrets = [
   { key: 'postgres.replication.password', what: 'password of the replication role', isChosen: true },
   { key: 'postgres.database.password', what: 'password of the database’s owner', isChosen: true },
   { key: 'backup.repository.key', what: 'key of the backups', isChosen: true },
+  { key: 'witnesses.secret', what: 'secret of the witnesses', isChosen: true },
   { key: 'fencing.password', what: 'password of the fence device', isChosen: false },
   { key: 'backup.repository.s3.secret_key', what: 'secret of the S3 access key', isChosen: false },
 ] as const;

@@ -2,6 +2,7 @@
 // name.
 import type { Family } from '../../declaration.ts';
 import { sitesBootstrapDeclaration } from '../bootstrap.ts';
+import { sitesInitDeclaration } from '../init.ts';
 import { archiveDeclaration } from './archive.ts';
 import { configOption } from './config-option.ts';
 import { confirmOffDeclaration, failoverDeclaration } from './failover.ts';
@@ -32,6 +33,7 @@ export const sitesFamily: Family = {
     ['cfha sites rejoin', 'on a site that is up again; to make that site the primary, run cfha sites switchover'],
   ],
   commands: [
+    sitesInitDeclaration,
     sitesBootstrapDeclaration,
     importDeclaration,
     migrateDeclaration,
