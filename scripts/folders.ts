@@ -10,7 +10,7 @@ const features = {
   health: ['operate', 'status'],
   maintenance: [],
   operate: ['agent', 'status'],
-  sites: ['agent', 'backup', 'bootstrap', 'status', 'wal'],
+  sites: ['agent', 'backup', 'bootstrap', 'status', 'update', 'wal'],
   status: ['agent'],
   support: ['bootstrap', 'operate', 'status', 'verify'],
   update: ['bootstrap', 'operate', 'status'],

@@ -41,6 +41,11 @@ export const updateDeclaration = declareCommand({
     ['cfha update region.yaml --dry-run', 'after raising postgres.version'],
   ],
   exitCodes: procedureExitCodes,
+  forPair: {
+    takes: ['command', 'reboot', 'switch-back', 'back', 'wait-for-transactions'],
+    run: async (options, pair, { terminal }) =>
+      (await import('../../sites/remote/update/command.ts')).updatePair(pair, options, terminal()),
+  },
   run: async ({ set: settings, ...options }, { terminal }) =>
     (await import('../../update/command.ts')).procedureCommand({ ...options, settings }, terminal()),
 });

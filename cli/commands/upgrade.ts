@@ -1,4 +1,5 @@
 // cfha upgrade
+import { OperationalError } from '../../lib/host/processes/exec.ts';
 import { declareCommand } from '../declaration.ts';
 import { planOptions, regionFilePositional } from '../options/shared.ts';
 
@@ -21,6 +22,20 @@ export const upgradeDeclaration = declareCommand({
     1: 'stopped at a problem; the remaining nodes keep their version',
     2: 'invalid region file or failed preflight; nothing was changed',
     130: 'interrupted',
+  },
+  forPair: {
+    takes: 'all options',
+    run: async ({ file, plan, json, verbose, accept }, { keys }, { terminal }) => {
+      if (keys === undefined)
+        throw new OperationalError(
+          `${file} is a global.yaml, and cfha upgrade needs a sites file: see docs/operate/upgrade.md#a-pair-of-sites`,
+        );
+      const { bootstrapCommand } = await import('../../bootstrap/command.ts');
+      const { bootstrapPair } = await import('../../sites/bootstrap/run.ts');
+      const { upgradePair } = await import('../../sites/remote/upgrade/run.ts');
+      const options = { file, plan, json, verbose, accept, check: false, restart: false, removeForeign: false };
+      return bootstrapCommand(options, terminal(), (request) => bootstrapPair({ ...request, upgradePair }));
+    },
   },
   run: async ({ file, plan, json, verbose, accept }, { terminal }) => {
     const { bootstrapCommand } = await import('../../bootstrap/command.ts');

@@ -88,7 +88,7 @@ function buildRootFile(path: string, content: string, description: string): Want
   return withSizeAndHash({ path, content, description, mode: '0600', owner: 'root' });
 }
 
-function buildInstallationRecord(files: readonly { readonly sha256: string }[]): WantedFile {
+export function buildInstallationRecord(files: readonly { readonly sha256: string }[]): WantedFile {
   const content = `${hashText(files.map(({ sha256 }) => sha256).join())}\n`;
   return buildRootFile(installationRecordPath, content, 'the record of this installation');
 }

@@ -34,10 +34,18 @@ import { listPairGoals } from './plan.ts';
 import { buildSettingsInForceGoal, settingsInForceGoalId } from './role-goals.ts';
 import { parseSitesFile, type SitesFile } from './sites-file.ts';
 
-type PairRun = BootstrapRunContext & { readonly context: PairContext; readonly sideEffects: SideEffects<PairFacts> };
+export type PairRun = BootstrapRunContext & {
+  readonly context: PairContext;
+  readonly sideEffects: SideEffects<PairFacts>;
+};
+
+/** `upgradePair`: what `cfha upgrade` does after the survey of the hosts, in place of the preflight and the goals. */
+type PairRequest = BootstrapRequest & {
+  readonly upgradePair?: (run: PairRun, surveyed: readonly Message[]) => Promise<ExitCode>;
+};
 
 /** Builds a pair of sites, corrects its differences from the sites file, or continues an interrupted run. Returns the exit code. */
-export async function bootstrapPair(request: BootstrapRequest): Promise<ExitCode> {
+export async function bootstrapPair(request: PairRequest): Promise<ExitCode> {
   const file = parseSitesFile(request.file.text, request.file.folder);
   if ('problems' in file) return reportProblems(request, file.problems);
   const problems = findOptionProblems(request, []);
@@ -64,14 +72,14 @@ async function surveyWitnesses({ arch }: BootstrapRequest, spec: RegionSpec, hos
     .filter(showsUnusableHost);
 }
 
-async function surveyAndBootstrap(request: BootstrapRequest, file: SitesFile, hosts: Connections): Promise<ExitCode> {
+async function surveyAndBootstrap(request: PairRequest, file: SitesFile, hosts: Connections): Promise<ExitCode> {
   const { spec, passwords, certificates, locateKey } = file;
   const ofWitnesses = await surveyWitnesses(request, spec, hosts);
   const accepted = [...request.acceptedCodes, ...spec.accept];
   const join = (ofSites: readonly Message[]) => [...ofSites.filter(appliesToSite), ...ofWitnesses];
   const survey = await surveyAndInstall(
     { request, spec, passwords, hosts },
-    (found) => classifyFindings(join(found), accepted).blocking.length > 0,
+    (found) => request.upgradePair !== undefined || classifyFindings(join(found), accepted).blocking.length > 0,
   );
   if ('ended' in survey) return survey.ended;
   const { surveys, installedPackages } = survey;
@@ -90,7 +98,7 @@ async function surveyAndBootstrap(request: BootstrapRequest, file: SitesFile, ho
 }
 
 async function runWithLog(
-  given: Omit<PairRun, 'sideEffects' | 'log'>,
+  given: Omit<PairRun, 'sideEffects' | 'log'> & { readonly request: PairRequest },
   findings: readonly Message[],
 ): Promise<ExitCode> {
   const { request, context, hosts } = given;
@@ -104,6 +112,7 @@ async function runWithLog(
   };
   const run = { ...given, sideEffects, log };
   try {
+    if (request.upgradePair !== undefined) return await request.upgradePair(run, findings);
     return await runPreflightAndGoals(run, describePairSteps(run), findings);
   } finally {
     await log.close();

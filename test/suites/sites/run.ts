@@ -31,6 +31,7 @@ import { verifications } from './verified.ts';
 import { walk } from './walk/steps.ts';
 import { witnessCases } from './witnesses.ts';
 import { safeguardCases } from './safeguards.ts';
+import { workstationCases } from './workstation/cases.ts';
 
 type SiteEntry = Entry & Readonly<{ test?: Case }>;
 
@@ -58,6 +59,7 @@ const entries: readonly SiteEntry[] = [
   ...entriesOf('upgrade', [upgradeOfPair]),
   ...bootstrapCases,
   ...regionCases,
+  ...workstationCases,
 ];
 
 const rows: Row[] = [];
@@ -141,7 +143,7 @@ await runSuite<SiteEntry>({
   play: async (chosen, options) => {
     const isChosen = ({ name }: Entry): boolean => chosen.some((one) => one.name === name);
     const onBuiltPair = chosen.filter((one) => one.test !== undefined && !needsHandMadePair(one) && !isUpgrade(one));
-    const fromBare = [...bootstrapCases, ...regionCases].filter(isChosen);
+    const fromBare = [...bootstrapCases, ...regionCases, ...workstationCases].filter(isChosen);
     return sum([
       await playOnPair(walkCases.filter(isChosen), options, { make: bootBareHosts, play: playIn }),
       await playOnPair(chosen.filter(needsHandMadePair), options, {

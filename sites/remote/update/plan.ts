@@ -1,0 +1,84 @@
+// Plans the rolling update of a pair. Throws `OperationalError` for a refusal, and changes nothing.
+import type { Procedure } from '../../../bootstrap/procedure/record.ts';
+import { OperationalError } from '../../../lib/host/processes/exec.ts';
+import type { TransactionNotes, TransactionOptions } from '../../../lib/postgres/transactions/long.ts';
+import type { ProcedureRequest } from '../../../update/plan.ts';
+import { describeStart, readProcedure, type ProcedurePlan } from '../../../update/procedure.ts';
+import { asPostgresArgv, listNodes, runOn } from '../../../update/region.ts';
+import { planAbandonment, planRollingSteps } from '../../../update/rolling-plan.ts';
+import { mindTransactions } from '../../../update/transactions.ts';
+import type { PairSpec } from '../../config/schema.ts';
+import { sendPauseRequest } from '../../pause/messages.ts';
+import { listPauseStates } from '../../pause/rules.ts';
+import { findServingSite } from '../protection.ts';
+import { expectProtection, listPairUpdateSteps, queryBothSites, type ConnectedPair } from './steps.ts';
+
+/** `version`: the major version in the sites file. */
+type PairUpdateRequest = ProcedureRequest & TransactionOptions & Readonly<{ version: number | undefined }>;
+
+export async function planPairUpdate(
+  pair: ConnectedPair,
+  request: PairUpdateRequest,
+  startMs: number,
+): Promise<ProcedurePlan & TransactionNotes> {
+  const recorded = await readProcedure(pair);
+  if (request.back === true) {
+    if (recorded === undefined) throw new OperationalError('no update is in progress');
+    return planAbandonment(recorded);
+  }
+  const procedure = recorded ?? (await beginProcedure(pair, request, startMs));
+  const switchBack = decideSwitchBack(pair.config, procedure.primary, request.switchBack);
+  const steps = listPairUpdateSteps(pair, procedure, { ...request, switchBack });
+  const { user } = pair.config.postgres;
+  const findPrimary = async () => {
+    const node = findServingSite(await queryBothSites(pair));
+    return node === undefined ? undefined : { node, ...procedure.from, user };
+  };
+  return mindTransactions({ ...pair, findPrimary }, await planRollingSteps(pair, { procedure, steps, user }), request);
+}
+
+/** An update ends with a standby that takes over by itself, if the pair has such a site. `wanted`: --switch-back. */
+export function decideSwitchBack(
+  { first, failover }: Pick<PairSpec, 'first' | 'failover'>,
+  primary: string,
+  wanted?: boolean,
+): boolean {
+  if (failover.rejoin === true || failover.automatic === false) return wanted === true;
+  const isNeeded = primary === first.host;
+  if (wanted === !isNeeded)
+    throw new OperationalError(
+      `without failover.rejoin, only the second site takes over, so the update must end with ${first.host} as the primary. Leave out the option about switching back`,
+    );
+  return isNeeded;
+}
+
+async function beginProcedure(
+  pair: ConnectedPair,
+  { version }: PairUpdateRequest,
+  startMs: number,
+): Promise<Procedure> {
+  await expectProtection(pair);
+  const pauses = await Promise.all(listNodes(pair).map((host) => sendPauseRequest(pair.hosts, host, { do: 'look' })));
+  if (listPauseStates(pauses).some(({ isPaused }) => isPaused))
+    throw new OperationalError('the pair is paused. End the pause: cfha resume');
+  const primary = findServingSite(await queryBothSites(pair));
+  if (primary === undefined) throw new OperationalError('no site accepts clients. See cfha status');
+  const { data, programs: bindir, user } = pair.config.postgres;
+  const present = Number(await runOn(pair, primary, asPostgresArgv(['head', '-c', '3', `${data}/PG_VERSION`], user)));
+  if (version !== undefined && version !== present)
+    throw new OperationalError(
+      `postgres.version is ${version}, but the pair runs ${present}. A pair has no major upgrade`,
+    );
+  const successor = listNodes(pair).find((node) => node !== primary) ?? '';
+  const from = { data, bindir };
+  return {
+    ...describeStart(startMs),
+    kind: 'rolling update',
+    primary,
+    successor,
+    from,
+    to: from,
+    promotions: '',
+    target: [],
+  };
+}

@@ -1,0 +1,163 @@
+// The commands that take the sites file on the administrator's host.
+import { join } from 'node:path';
+import { pauseFile } from '../../../../sites/paths.ts';
+import { built, gtm, sites, statusOf, untilServing, untilStandby, type Pair } from '../../../harness/sites/pair.ts';
+import { stopServer } from '../../../harness/sites/tell.ts';
+import type { Case } from '../../../harness/suite/case.ts';
+import { addressOf } from '../../../harness/testbed/layout.ts';
+import type { Testbed } from '../../../harness/testbed/testbed.ts';
+import { expect, staysWhile, waitUntil } from '../../../harness/waiting.ts';
+import { ask, bootBareHosts, expectRun, writeSitesFile } from '../bootstrap/stage.ts';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { buildCommit } from './earlier-build.ts';
+
+/** The last commit before a pair could be upgraded by one command. */
+const earlierCommit = '21f862e3';
+
+const keys = {
+  witnesses: { secret: { file: 'witness.secret' }, hosts: [addressOf(gtm)] },
+  site_login: 'create',
+  failover: { failures: 4, interval: 2 },
+};
+
+/** `line`: the arguments for a shell, in the folder of sites.yaml. */
+async function expectCall(pair: Pair, line: string, { code = 0, says = '', cfha = built } = {}): Promise<void> {
+  const argv = ['env', '-C', pair.testbed.layout.dir, 'sh', '-c', `exec "$0" ${line} 2>&1`, cfha];
+  const found = await pair.on('admin', argv, { timeoutMs: 1_200_000 });
+  pair.say(`$ cfha ${line}\n${found.stdout}`);
+  expect(
+    found.code === code && found.stdout.includes(says),
+    `${line}: exit code ${found.code}; expected ${code} and "${says}"`,
+  );
+}
+
+async function untilHealthy(pair: Pair): Promise<void> {
+  const argv = [built, 'status', join(pair.testbed.layout.dir, 'sites.yaml'), '--json'];
+  const isReady = async () =>
+    (JSON.parse((await pair.on('admin', argv)).stdout) as { failover_ready: boolean }).failover_ready;
+  await waitUntil('a takeover would work', isReady, 90);
+}
+
+async function expectWatchedStatus(pair: Pair): Promise<void> {
+  const watch = `stty cols 120 rows 40; TERM=xterm ${built} status ${pair.testbed.layout.dir}/sites.yaml --watch`;
+  const { stdout } = await pair.on('admin', ['sh', '-c', '(sleep 12; echo q) | script -qc "$0" /dev/null', watch]);
+  expect(stdout.includes('db2'), `the screen lacks the standby: ${stdout}`);
+}
+
+/** psql ends with its session, and connects no second time. */
+async function underOneSession(pair: Pair, work: () => Promise<void>): Promise<void> {
+  await ask(pair, 'db1', 'create table beats (at timestamptz default now()); grant all on beats to cloudforms');
+  const stop = join(pair.testbed.layout.dir, 'stop-session');
+  const script = `until [ -e "$1" ]; do echo 'insert into beats default values;'; sleep 0.1; done |
+    PGPASSWORD=$(cat "$2") psql -Xq -v ON_ERROR_STOP=1 -h "$3" -U cloudforms vmdb_production`;
+  const session = pair.on('admin', ['sh', '-c', script, 'session', stop, pair.passwordFile, addressOf('db1')], {
+    timeoutMs: 1_200_000,
+  });
+  await work().finally(() => pair.on('admin', ['touch', stop]));
+  const { code, stderr } = await session;
+  expect(code === 0, `the session has ended: ${stderr}`);
+  const gaps = 'select at - lag(at) over (order by at) as gap from beats';
+  pair.say(
+    `rows and longest gap of the session: ${await ask(pair, 'db1', `select count(*), max(gap) from (${gaps}) g`)}`,
+  );
+}
+
+async function upgradeAndTakeOver(testbed: Testbed): Promise<void> {
+  const cfha = buildCommit(earlierCommit);
+  const pair = await bootBareHosts(testbed);
+  writeSitesFile(pair, keys);
+  await expectCall(pair, 'sites bootstrap sites.yaml', { cfha });
+  await pair.sh('db2', 'cfha serve --install');
+  await expectCall(pair, 'pause sites.yaml --for 1h --why test --yes', { code: 2, says: 'is outdated' });
+  writeSitesFile(pair, { ...keys, failover: { ...keys.failover, rejoin: true } });
+  await underOneSession(pair, () => expectCall(pair, 'upgrade sites.yaml', { says: 'run cfha sites bootstrap' }));
+  for (const node of testbed.nodes())
+    await pair.sh(
+      node,
+      `! { ls -l /proc/[0-9]*/exe; cat /etc/cfha/global.yaml; } 2>/dev/null | grep -e 'cfha (deleted)' -e rejoin`,
+    );
+  writeSitesFile(pair, keys);
+  await expectCall(pair, 'upgrade sites.yaml', { says: 'nothing was executed' });
+  const rows = await ask(pair, 'db1', 'select count(*) from beats');
+  await untilStandby(pair, 'db2');
+  await testbed.power('off', 'db1');
+  await untilServing(pair, 'db2');
+  expect((await ask(pair, 'db2', 'select count(*) from beats')) === rows, 'the second site has all rows');
+  await expectCall(pair, 'status sites.yaml', { code: 3 });
+  await expectCall(pair, 'switchover sites.yaml --yes', { code: 1, says: 'nothing was changed' });
+  await expectCall(pair, 'pause sites.yaml --for 1h --why test --yes', { code: 2, says: 'would not be paused' });
+}
+
+async function pauseAndFailOver(pair: Pair): Promise<void> {
+  await expectCall(pair, 'pause sites.yaml --for 1h --why "new switch" --yes', { says: 'the pair is paused until' });
+  await expectCall(pair, 'status sites.yaml', { code: 3 });
+  await expectCall(pair, 'sites status --config sites.yaml', { code: 3, says: 'SITE_PAUSED' });
+  await expectCall(pair, 'status sites.yaml ./sites.yaml', { code: 3, says: 'primary db1' });
+  await expectCall(pair, 'update sites.yaml --yes', { code: 2, says: 'is paused' });
+  await stopServer(pair, 'db1');
+  await staysWhile(
+    'db2 is a standby',
+    async () => (await statusOf(pair, 'db2'))?.here.server !== 'primary',
+    () => sleep(16_000),
+  );
+  await expectCall(pair, 'resume sites.yaml --yes', { code: 2, says: 'would take over' });
+  await expectCall(pair, 'failover sites.yaml --to db2', { code: 2, says: 'add --yes' });
+  await expectCall(pair, 'failover sites.yaml --to db2 --yes');
+  await expectCall(pair, 'resume sites.yaml --yes --json', { says: 'has ended' });
+  await expectCall(pair, 'rejoin sites.yaml db1 --yes --json', { says: '"event":"end"' });
+  await expectCall(pair, 'switchover sites.yaml --yes --wait-for-transactions 1min', { says: 'db1 is the primary' });
+  await expectCall(pair, 'switchover sites.yaml --to db1 --yes', { says: 'nothing was done' });
+}
+
+async function pauseOnSite(pair: Pair): Promise<void> {
+  await pair.sh('db1', 'cfha pause --for 20s --why test --yes');
+  await pair.sh('db2', `test -e ${pauseFile}`);
+  const hasEnded = async () => (await pair.sh('db2', 'cfha resume --plan')).includes('there is no pause');
+  await waitUntil('the pause ends by itself', hasEnded, 60);
+}
+
+async function updateDespiteFailure(pair: Pair): Promise<void> {
+  const update = 'update sites.yaml --yes --reboot --command "test ! -e /broken; echo once >>/updated"';
+  for (const node of [...sites, gtm]) await pair.sh(node, 'touch /run/not-rebooted');
+  await pair.sh('db2', 'touch /broken');
+  await expectCall(pair, update, { code: 1, says: 'run the same command again' });
+  await ask(pair, 'db1', 'create table kept as select 42 as n');
+  await pair.sh('db2', 'rm /broken');
+  await expectCall(pair, update, { says: 'switch over to db1' });
+  for (const node of [...sites, gtm]) await pair.sh(node, 'test ! -e /run/not-rebooted -a "$(cat /updated)" = once');
+  await untilHealthy(pair);
+}
+
+async function loseFirstSite(pair: Pair): Promise<void> {
+  await pair.testbed.power('off', 'db1');
+  await untilServing(pair, 'db2');
+  expect((await ask(pair, 'db2', 'table kept')) === '42', 'the second site has the commit from its time away');
+}
+
+async function operateFromWorkstation(testbed: Testbed): Promise<void> {
+  const pair = await bootBareHosts(testbed);
+  writeSitesFile(pair, keys);
+  await expectRun(pair, { code: 0, says: 'db1 is the primary' });
+  await untilHealthy(pair);
+  await pauseAndFailOver(pair);
+  await pauseOnSite(pair);
+  await updateDespiteFailure(pair);
+  await expectCall(pair, 'sites verify --config sites.yaml --only switchover --plan');
+  await loseFirstSite(pair);
+  await expectWatchedStatus(pair);
+}
+
+export const workstationCases: readonly Case<Testbed>[] = [
+  {
+    name: 'workstation: one command upgrades an earlier pair under one session, and the pair survives a takeover',
+    level: 'full',
+    labels: ['data-safety'],
+    play: upgradeAndTakeOver,
+  },
+  {
+    name: 'workstation: the sites file serves status, pause, resume, failover, rejoin, switchover and update',
+    level: 'full',
+    labels: ['data-safety'],
+    play: operateFromWorkstation,
+  },
+];

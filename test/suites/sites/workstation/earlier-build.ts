@@ -1,0 +1,22 @@
+// The executable of an earlier commit that is no release.
+import { execFileSync } from 'node:child_process';
+import { existsSync, mkdtempSync, renameSync, rmSync } from 'node:fs';
+import { join } from 'node:path';
+import { root } from '../../../harness/checkout.ts';
+import { cloneRepository } from '../../../harness/packages/packages.ts';
+
+/** Returns the path. A commit does not change, so its executable stays in dist/. */
+export function buildCommit(commit: string): string {
+  const executable = join(root, `dist/cfha-${commit}`);
+  if (existsSync(executable)) return executable;
+  const checkout = mkdtempSync(join(root, 'dist/.earlier-'));
+  try {
+    cloneRepository(checkout);
+    execFileSync('git', ['-C', checkout, 'checkout', '--quiet', commit]);
+    execFileSync(process.execPath, ['scripts/build.ts'], { cwd: checkout });
+    renameSync(join(checkout, 'dist/cfha'), executable);
+    return executable;
+  } finally {
+    rmSync(checkout, { recursive: true });
+  }
+}
