@@ -13,7 +13,7 @@ import { readWatchState, readWatchWork, testGateOpening, testVoters } from '../s
 import type { SiteTests } from '../status/judge/evidence.ts';
 import type { SiteReport } from '../status/pair-report.ts';
 import { queryRetainedWal } from '../wal-retention/slot.ts';
-import { lookAtSiteForCommand, lookAtOwnServer } from '../site/site-facts.ts';
+import { lookAtOwnServer, lookAtSite, lookAtSiteForCommand } from '../site/site-facts.ts';
 import { probeFromWitnesses } from '../lease/lease.ts';
 import {
   calculateLagBytes,
@@ -97,8 +97,8 @@ export function createPairStatusReader({
 }: Reach): (site: Site) => Promise<JudgedSiteStatus> {
   const measureServer = createSiteServerMeter();
   const [testGate, testRecords] = [keepResult(30, testGateOpening), keepResult(30, testVoters)];
-  const readKept = keepResult(60, async (site, { server }) =>
-    server === 'hung' ? undefined : queryRetainedWal(site).catch(() => undefined),
+  const readKept = keepResult(60, async (site, facts) =>
+    facts.server === 'hung' || isStorageStalled(facts) ? undefined : queryRetainedWal(site).catch(() => undefined),
   );
   const test = async (site: Site, facts: Facts): Promise<SiteTests> => {
     const { postgres, database } = site.spec;
@@ -117,7 +117,7 @@ export function createPairStatusReader({
     return { ...setup, atMs: timeOfDayMs(), commit, measurements, gateFailure, voters };
   };
   const collect = async (site: Site): Promise<Parameters<typeof summarizePairStatus>> => {
-    const facts = await lookAtSiteForCommand(site);
+    const facts = await (readStorageCondition()?.state === 'stalled' ? lookAtSite : lookAtSiteForCommand)(site);
     const [positions, { seconds, isReplayPaused }] = await Promise.all([
       readPositions(site, facts),
       queryReplay(site, facts),
@@ -133,10 +133,14 @@ export function createPairStatusReader({
       facts,
       {
         ...positions,
-        ...{ seconds, kept, watch, outside, recovery },
+        seconds,
+        kept,
+        watch,
+        outside,
+        recovery,
         tests: { ...tests, isReplayPaused, isWatchStalled },
         unit: tests.unit,
-        work: watch === 'runs' ? await readWatchWork(site, facts) : undefined,
+        work: watch === 'runs' ? await readWatchWork(site, facts, isWatchStalled) : undefined,
         guard: readGuardState(),
         promotion: readPromotionOfPrimarySite(facts),
         witnessAddresses: site.spec.witnesses?.hosts,

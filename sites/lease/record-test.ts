@@ -1,7 +1,7 @@
 // Tests whether a voter could record a vote. Only a takeover changes the record, so a full disk would otherwise show too late.
-import { open, rm } from 'node:fs/promises';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { monotonicMs } from '../../lib/host/clock.ts';
+import { testWriteBeside } from '../../lib/host/storage/background-file.ts';
 import { formatErrorMessage } from '../../lib/host/system-error.ts';
 import { askVoter, type VoterTarget } from './voter-client.ts';
 import type { LeaseRequest } from './voter.ts';
@@ -10,24 +10,12 @@ import type { LeaseRequest } from './voter.ts';
 const questions = { works: 'can you record', isKnown: 'do you test records' } as const;
 const [validMs, answerMs, patienceMs] = [1000, 200, 2000];
 
-async function writeBesideRecord(file: string): Promise<void> {
-  await (await open(file, 'r+')).close();
-  const handle = await open(`${file}.test`, 'w', 0o600);
-  try {
-    await rm(`${file}.test`);
-    await handle.writeFile(Buffer.alloc(4096, 'test'));
-    await handle.sync();
-  } finally {
-    await handle.close();
-  }
-}
-
 /** Returns the voter's function that answers a question. A disk that hangs holds one thread, and delays no renewal of a lease. */
 export function createRecordTest(file: string, log: (text: string) => void): (question: string) => Promise<boolean> {
   let [result, dueMs, lastProblem] = [Promise.resolve(false), 0, ''];
   const test = async (): Promise<boolean> => {
     dueMs = Infinity;
-    const problem = await writeBesideRecord(file).then(() => '', formatErrorMessage);
+    const problem = await testWriteBeside(file).then(() => '', formatErrorMessage);
     if (problem !== '' && problem !== lastProblem) log(`this voter cannot record a vote: ${problem}`);
     [dueMs, lastProblem] = [monotonicMs() + validMs, problem];
     return problem === '';

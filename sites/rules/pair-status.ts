@@ -60,10 +60,14 @@ export function summarizePairStatus(facts: Facts, seen: Measurements): JudgedSit
   return {
     ...view,
     ...answers,
-    writable: answers.code === 4 ? 'nowhere' : view.writable,
+    writable: answers.code === 4 ? 'nowhere' : selectServingPlace(view),
     todo: selectSiteTodo(judgement, view),
   };
 }
+
+/** The other site may report that it serves, although its server does not answer this site. */
+const selectServingPlace = ({ writable }: SiteView): SiteView['writable'] =>
+  writable === 'nowhere' ? 'there, if its gate is open' : writable;
 
 function gatherEvidence(facts: Facts, seen: Measurements): SiteEvidence {
   const { lag = 0n } = seen;

@@ -28,19 +28,24 @@ export async function withBothSites<T>(
 }
 
 /**
- * The time limit for `cfha sites status` on a site. If PostgreSQL hangs there, up to four queries each time out after 5 s. The rest is a
- * margin for the witnesses and ssh.
+ * The time limit for `cfha sites status` on a site. If PostgreSQL hangs there, up to four queries each time out after 5 s. The measurements
+ * take up to 10 s. The rest is a margin for the witnesses and ssh.
  */
-const statusTimeoutMs = 35_000;
+const statusTimeoutMs = 55_000;
+
+const statusCall = {
+  argv: [...remoteCommand, 'status', '--json'],
+  env: { [ownStatusVariable]: '1' },
+  timeoutMs: statusTimeoutMs,
+  maxOutputChars: limits.siteStatus.max,
+} as const;
 
 /** Returns the status that a site reports, or why there is none. */
 export async function querySiteStatus({ run }: Pick<Hosts, 'run'>, host: string): Promise<SiteReport> {
-  const result = await run(host, {
-    argv: [...remoteCommand, 'status', '--json'],
-    env: { [ownStatusVariable]: '1' },
-    timeoutMs: statusTimeoutMs,
-    maxOutputChars: limits.siteStatus.max,
-  });
+  return readSiteReport(host, await run(host, statusCall));
+}
+
+function readSiteReport(host: string, result: Result): SiteReport {
   const status = parseStatus(result.stdout);
   if (status === undefined) return { host, silent: describeMissingStatus(result) };
   return status.here.host === host
@@ -58,8 +63,11 @@ export async function askOtherHosts(site: Site): Promise<readonly SiteReport[]> 
   const { identity, port } = site.spec.ssh;
   if (identity === undefined) return [];
   const others = [...listSiteHosts(getOtherSiteSpec(site)), ...listPeerNodes(site)];
-  const ask = async (sites: Hosts, { host, address }: SiteHost) =>
-    (await canConnect({ host: address, port }, 2000)) ? querySiteStatus(sites, host) : [];
-  const reports = await withBothSites(site, (sites) => Promise.all(others.map((one) => ask(sites, one))));
-  return reports.flat().filter((one) => 'status' in one);
+  const ask = async ({ run }: Hosts, { host, address }: SiteHost): Promise<SiteReport | []> => {
+    if (!(await canConnect({ host: address, port }, 2000))) return [];
+    const result = await run(host, statusCall);
+    // A refused login is no fault of the pair, but a status that fails is.
+    return result.code === 255 ? [] : readSiteReport(host, result);
+  };
+  return (await withBothSites(site, (sites) => Promise.all(others.map((one) => ask(sites, one))))).flat();
 }

@@ -11,14 +11,18 @@ import { isSettled, type MeasureContext, type Measurer } from '../measurer.ts';
 /** The server logs each refusal. */
 const unsupportedPauseMs = 300_000;
 
+async function tryLogin({ view, exec, node, log }: MeasureContext): ReturnType<typeof tryReplicationLogin> {
+  const context = await createMonitorContext(view, exec, node);
+  if (context === undefined) throw new OperationalError('it has no user for PostgreSQL');
+  return tryReplicationLogin(context, log);
+}
+
 /** cfha's sessions lack some of libpq's ways to log in. So a refusal counts only after a success, or if it is about the password. */
 export function createLoginMeasurer(): Measurer<ReplicationLogin> {
   let [hasWorked, resumeMs] = [false, 0];
   let last: ReplicationLogin | undefined;
   const logIn = async (context: MeasureContext, primary: string): Promise<ReplicationLogin | undefined> => {
-    const monitor = await createMonitorContext(context.view, context.exec, context.node);
-    if (monitor === undefined) throw new OperationalError('it has no user for PostgreSQL');
-    const result = await tryReplicationLogin(monitor, context.log);
+    const result = await tryLogin(context);
     hasWorked ||= result === undefined;
     if (result === undefined) return { primary };
     const failure = result === 'unsupported' ? undefined : describeRefusedLogin(result);

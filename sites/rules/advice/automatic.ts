@@ -7,7 +7,7 @@ import { warnOfRejoin } from '../loss/rejoin-warning.ts';
 import { hasStreamedFromLastPrimary } from '../role-change.ts';
 import { isStorageStalled } from '../serving/own-storage.ts';
 import { findRepair, type RepairAttempt } from '../serving/repair.ts';
-import { adviseRejoin, getOwnHostName, hintAtRemedy, type ActionHint } from './hint.ts';
+import { adviseRejoin, getOwnHostName, hintAtRemedy, holdsOtherSiteLease, type ActionHint } from './hint.ts';
 
 /** What a running watch does. `attempt`: its last repair, until the server has healed. */
 export type WatchWork = { readonly isRejoining: boolean; readonly attempt: RepairAttempt | undefined };
@@ -37,14 +37,14 @@ export function listRepairHints(facts: Facts, work: WatchWork | undefined, unit 
 }
 
 /** Whether only time separates this standby from its promotion, once the other site has no lease. */
-export function willTakeOver(facts: Facts): boolean {
+function willTakeOver(facts: Facts): boolean {
   const isHeld = facts.isPaused === true || facts.region?.isPaused === true || isStorageStalled(facts);
   return !isHeld && takesOverByItself(facts) && hasStreamedFromLastPrimary(facts) && !exceedsLossLimit(facts);
 }
 
-/** The checks go on counting if the takeover fails. */
+/** The count of failed checks still rises if the takeover fails, or if the other site keeps its lease. */
 export function waitForTakeover(facts: Facts): Remedy | undefined {
-  const isInTime = facts.state.failures < 2 * facts.limit + 5;
+  const isInTime = facts.state.failures < (holdsOtherSiteLease(facts) ? facts.limit : 2 * facts.limit + 5);
   return isInTime && willTakeOver(facts) ? waitForStep(`the takeover by ${facts.hosts[facts.site]}`) : undefined;
 }
 

@@ -1,6 +1,8 @@
 // One row of the tables that advise on the roles of the sites.
 import { act, type Remedy } from '../../../status/judge/finding.ts';
 import { formatRemedy } from '../../../status/report/wording.ts';
+import { findOtherSite } from '../../config/site-name.ts';
+import { isLeaseRunning } from '../../lease/majority.ts';
 import type { Facts } from '../facts.ts';
 
 /** `sentence`: the line `to do`. `remedy`: the same as data, if the advice is one command or a wait. */
@@ -16,3 +18,6 @@ export const adviseWatchStart = (node: string): Remedy => act('systemctl start c
 export const getOwnHostName = ({ region, hosts, site }: Facts): string => region?.node ?? hosts[site];
 export const hintAtRemedy = (applies: boolean, remedy: Remedy): ActionHint => [applies, formatRemedy(remedy), remedy];
 export const describeCost = (host: string): string => `which gives up the commits that only ${host} has`;
+
+export const holdsOtherSiteLease = ({ reports, site }: Facts): boolean =>
+  reports !== undefined && isLeaseRunning(reports, findOtherSite(site), site);

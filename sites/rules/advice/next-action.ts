@@ -2,7 +2,7 @@
 // The hints that only a region needs are in region.ts.
 import { act, type Remedy } from '../../../status/judge/finding.ts';
 import { findOtherSite } from '../../config/site-name.ts';
-import { hasEnoughWitnessAnswers, isLeaseRunning, isRenewalBlocked } from '../../lease/majority.ts';
+import { hasEnoughWitnessAnswers, isRenewalBlocked } from '../../lease/majority.ts';
 import { isWaitingForConfirmation, isWaitingForOtherRole } from '../classification.ts';
 import {
   answersAsPrimary,
@@ -20,7 +20,14 @@ import { selectActionWithoutStream } from '../streaming.ts';
 import { describeExcessiveLoss, exceedsLossLimit, needsAcceptedLoss } from '../loss/bound.ts';
 import { warnOfRejoin } from '../loss/rejoin-warning.ts';
 import { hintAtShutPrimary, listRepairHints, waitForStep, waitForTakeover, type WatchWork } from './automatic.ts';
-import { adviseRejoin, adviseWatchStart, describeCost, getOwnHostName, type ActionHint } from './hint.ts';
+import {
+  adviseRejoin,
+  adviseWatchStart,
+  describeCost,
+  getOwnHostName,
+  holdsOtherSiteLease,
+  type ActionHint,
+} from './hint.ts';
 import { listRegionHints } from './region.ts';
 import { listStoppedServerHints } from './stopped-server.ts';
 
@@ -69,9 +76,6 @@ function isLeaseBlocked(facts: Facts): boolean {
 function isPortUnreachable({ gate }: Facts, outside: PortReachability | undefined): boolean {
   return gate === 'open' && outside?.reached === 0;
 }
-
-const holdsOtherSiteLease = ({ reports, site }: Facts): boolean =>
-  reports !== undefined && isLeaseRunning(reports, findOtherSite(site), site);
 
 function listRefusedCheckHints(facts: Facts): readonly ActionHint[] {
   const { other, reports, server } = facts;

@@ -48,6 +48,10 @@ function hintWithoutServers({ hosts, site, reports, state, isOtherRegion }: Fact
     : [true, `${sentence} (${hosts[last]}: ${start})`, act(start, hosts[last])];
 }
 
+/** Without witnesses, a former primary could admit clients again. */
+const mayRestartByHand = ({ region, reports, startsAs }: Facts): boolean =>
+  region === undefined && (reports !== undefined || startsAs === 'standby');
+
 export function listStoppedServerHints(facts: Facts, unit = 'postgresql'): readonly ActionHint[] {
   const { server, other, hosts, site } = facts;
   if (server === 'starting')
@@ -69,7 +73,7 @@ export function listStoppedServerHints(facts: Facts, unit = 'postgresql'): reado
       [
         server === 'hung',
         'the database here runs, but does not answer: check its log',
-        facts.region ? undefined : actIfLasting(`systemctl restart ${quoted(unit)}`, hosts[site]),
+        mayRestartByHand(facts) ? actIfLasting(`systemctl restart ${quoted(unit)}`, hosts[site]) : undefined,
       ],
     ];
   const start = selectStartCommand(site, unit);

@@ -35,12 +35,11 @@ export async function readWatchState({
   return { watch: 'runs', isWatchStalled: isOverdue || (main !== undefined && readProcessState(main) === 'T') };
 }
 
-export async function readWatchWork(site: Site, facts: Facts): Promise<WatchWork> {
+/** A rejoin holds the site's lock, and so stalls the watch. Any other stalled watch repairs nothing. */
+export async function readWatchWork(site: Site, facts: Facts, isStalled: boolean): Promise<WatchWork | undefined> {
   const attempt = readRepairAttempt();
-  return {
-    attempt,
-    isRejoining: attempt?.repair === 'rejoin' && !facts.streams && (await isAutomaticRejoinRunning(site)),
-  };
+  const isRejoining = attempt?.repair === 'rejoin' && !facts.streams && (await isAutomaticRejoinRunning(site));
+  return isStalled && !isRejoining ? undefined : { attempt, isRejoining };
 }
 
 /** The kernel checks an opening for an unused port, and applies nothing. An open gate has passed that test. Returns why it fails. */

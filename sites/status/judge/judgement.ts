@@ -47,7 +47,7 @@ export function judgePair(pair: Pair): PairJudgement {
   const [obstacles, warnings] = [list('writing'), list('loss', 'upkeep')];
   const problems = sortByWeight(list('failover'));
   const outage = obstacles.find(isOutage);
-  const causes = outage?.isAboutRoles === true ? problems.filter((one) => isCauseOfOutage(one, pair)) : [];
+  const causes = outage?.isAboutRoles === true ? problems.filter((one) => isCauseOfOutage(one, outage, pair)) : [];
   const all = [...causes, ...obstacles.filter(isOutage), ...sortByWeight([...problems, ...obstacles]), ...warnings];
   const urgent = all.find((one) => counts(one) && one.todo) ?? all.find((one) => counts(one) || one.todo);
   const degraded = all.some(counts) ? 3 : 0;
@@ -62,11 +62,11 @@ export function judgePair(pair: Pair): PairJudgement {
   };
 }
 
-function isCauseOfOutage({ code, node }: PairFinding, { standbys }: Pair): boolean {
-  const blocksTakeover =
-    ['VOTERS_TOO_FEW', 'GATE_UNUSABLE'].includes(code) &&
-    standbys.some(({ here }) => here.host === node && here.server === 'standby');
-  return blocksTakeover || obstacleCodes.includes(code);
+/** A fault of a service counts on the standby that would take over, and on a primary without a lease that no standby replaces. */
+function isCauseOfOutage({ code, node }: PairFinding, outage: PairFinding, { standbys }: Pair): boolean {
+  if (!['VOTERS_TOO_FEW', 'GATE_UNUSABLE', 'WATCH_STOPPED'].includes(code)) return obstacleCodes.includes(code);
+  const isSuccessor = standbys.some(({ here }) => here.host === node && here.server === 'standby');
+  return isSuccessor || (node === outage.node && outage.todo?.kind !== 'wait');
 }
 
 export function selectPairRemedy({ urgent, pair }: PairJudgement): Remedy | undefined {

@@ -29,7 +29,7 @@ export type Pair = Servers & {
 
 export const isServing = ({ here }: SiteView): boolean => here.server === 'primary' && here.gate === 'open';
 export const getSiteHostName = ({ here }: SiteView): string => here.region?.name ?? here.host;
-export const readAdmission = ({ evidence, writable }: SiteView): SiteView['writable'] => evidence?.admits ?? writable;
+const readAdmission = ({ evidence, writable }: SiteView): SiteView['writable'] => evidence?.admits ?? writable;
 export const holdsOtherLease = ({ lease, there }: SiteView): boolean => lease?.holder === there.host;
 
 export function derivePair(reports: readonly ReportOf<SiteView>[]): Pair {

@@ -43,11 +43,19 @@ export const findAbsentStandbys = findOnHosts('views', (view, pair) => {
   ];
 });
 
+const areBothRunning = ({ views, standbys }: Pair): boolean =>
+  views.some(isServing) && standbys.some(({ here }) => here.server === 'standby');
+
 export const findSilentSites = findOnHosts('views', ({ here, there }, pair) =>
   findIf(there.timeline === undefined, {
     code: 'OTHER_SITE_SILENT',
     says: `${here.host} gets no answer from PostgreSQL on ${there.host}`,
     ...aboutRoles(pair),
+    ...(areBothRunning(pair) && {
+      todo: act(
+        `repair the link from ${here.host} to ${there.host}, or the login of database.user: ${there.host} ${there.server}`,
+      ),
+    }),
   }),
 );
 
@@ -141,7 +149,7 @@ export function findMissingReports(pair: Pair): readonly PairFinding[] {
       ...unknown,
       node: host,
       says: `${host} reports no status (${silent})`,
-      todo: act(`bring ${host} back, or repair the ssh login there`),
+      todo: act(`bring ${host} back, or repair this: ${silent}`),
     })),
     ...pair.views
       .filter(({ evidence, code }) => evidence === undefined && code !== 0)

@@ -30,7 +30,7 @@ const serverSql = `select json_build_object(
    where datallowconn and not datistemplate and datconnlimit <> -2 order by datname))::text as server`;
 
 /** Objects from oid 16384 on were created after initdb. */
-export const databaseNeedsSql = `with used as (select * from pg_collation where oid >= 16384
+const databaseNeedsSql = `with used as (select * from pg_collation where oid >= 16384
    or oid in (select refobjid from pg_depend where refclassid = 'pg_collation'::regclass))
  select 'library' as kind, probin as name, '' as detail from pg_proc where probin is not null and (oid >= 16384 or proname = 'plpgsql_call_handler')
  union select 'extension', extname, extversion from pg_extension

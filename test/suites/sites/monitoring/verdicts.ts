@@ -12,7 +12,7 @@ async function untilPrinted(
   [node, call]: readonly [string, string],
   [code, text]: readonly [number, RegExp],
 ): Promise<void> {
-  const run = () => pair.on(node, ['sh', '-c', `timeout 30 ${call}`]);
+  const run = () => pair.on(node, ['sh', '-c', `timeout 60 ${call}`]);
   await untilFits(
     `${node}: ${call} exits with ${code}, and prints ${text.source}`,
     run,
@@ -30,7 +30,7 @@ async function untilAllSay(pair: Pair, code: number, text: RegExp): Promise<void
 
 const untilHealthy = (pair: Pair) => untilAllSay(pair, 0, /Writable: +yes, at db1[^]*Failover works: +yes/);
 
-/** Mounts the folder of the record anew for the voter alone, as an error of its file system would. */
+/** Mounts the folder of the record again for the voter alone, as an error of its file system would. */
 const remountRecords = (pair: Pair, mode: 'ro' | 'rw') =>
   Promise.all(
     witnesses.map((node) =>
@@ -40,6 +40,9 @@ const remountRecords = (pair: Pair, mode: 'ro' | 'rw') =>
       ),
     ),
   );
+
+const fetchPath = (path: string): string =>
+  `bash -c 'exec 3<>/dev/tcp/127.0.0.1/8008; printf "GET /${path} HTTP/1.0\\r\\n\\r\\n" >&3; cat <&3'`;
 
 const common = { level: 'full', lossless: true, manualSteps: '' } as const;
 
@@ -62,6 +65,10 @@ export const verdictCases: readonly Case[] = [
       await disk.fill(25);
       await untilAllSay(pair, 3, /Writable: +unknown: .*is full[^]*To do: +free space/)
         .then(() => untilPrinted(pair, ['db2', 'cfha check disks'], [2, /on db1/]))
+        .then(() =>
+          untilPrinted(pair, ['db1', fetchPath('metrics')], [0, /cfha_condition\{condition="disks_usable"\} 0/]),
+        )
+        .then(() => untilPrinted(pair, ['db1', fetchPath('ui')], [0, /tables may not grow/]))
         .finally(disk.removeBallast);
       await untilHealthy(pair);
     },

@@ -57,6 +57,8 @@ describe('a pair', () => {
     ['STORAGE_STALLED', stalled, {}, 4, 'repair the disk or the file server of db1'],
     ['GATE_CLOSED', { facts: { reports, gate: 'closed' } }, shut, 4, 'wait: the takeover by db2'],
     ['GATE_CLOSED', { facts: { reports, gate: 'closed' } }, { ...shut, seen: { watch: 'stopped' } }, 4, 'systemctl start cfha-global-watch, on db2'],
+    ['GATE_CLOSED', { facts: { reports, gate: 'closed' } }, { ...shut, tests: { isWatchStalled: true } }, 4, 'systemctl restart cfha-global-watch, on db2'],
+    ['OTHER_SITE_SILENT', { facts: { other: silent } }, { facts: { other: silent } }, 3, 'repair the link from db1 to db2'],
     ['COMMIT_FAILS', { tests: { commit: { outcome: 'waits', seconds: 9, event: 'WALWrite' } } }, {}, 4, 'repair the disk'],
     ['APPLICATION_LOCKED_OUT', ofApplication({ barred: [{ role: 'a', database: 'b', barrier: 'no login', needed: 'yes' }] }), {}, 4, ' login, on db1'],
     ['CERTIFICATE_EXPIRES', { tests: { verifiesCertificates: true }, topics: { server: { ...server, certificateExpiryMs: 1 } } }, {}, 4, 'install a valid certificate'],
