@@ -8,7 +8,7 @@ export function calculateQueryTimeoutMs({ failover }: Timing): number {
   return Math.min(5000, Math.max(800, failover.interval * 800), calculateLeaseMs(failover) * 0.4);
 }
 
-/** Returns how long a whole login on another host may take, in ms. With TLS and SCRAM, that is up to eight round trips. */
+/** Returns how long a whole login may take, in ms. With TLS and SCRAM, that is up to eight round trips. */
 export const calculateLoginTimeoutMs = (timing: Timing): number => Math.min(5000, 4 * calculateQueryTimeoutMs(timing));
 
 /** Returns the longest round trip, in ms, that leaves a quarter of each time limit for the work. `vote`: to a voter. `check`: to a server. */

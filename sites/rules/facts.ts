@@ -202,3 +202,12 @@ export const passesCheck = ({ other, staysOtherShut }: Facts): boolean => other.
 export function getOtherHostName({ hosts, site }: Facts): string {
   return hosts[findOtherSite(site)];
 }
+
+/** Why a site whose server is in this state stops accepting clients. */
+export const closingReasons: Readonly<Record<ServerState, string>> = {
+  stopped: 'the local database is stopped',
+  starting: 'the local database is starting or stopping',
+  standby: 'the local database is a standby',
+  hung: 'the local database does not answer',
+  primary: 'the local database may no longer serve as the primary',
+};

@@ -17,7 +17,7 @@ import { lookAtLockedSite, lookAtOwnServer } from './site-facts.ts';
 import { createLookLog, type LogSink, type LookLog } from '../log.ts';
 import { lockFile } from '../paths.ts';
 import { listPromotionCheckLines } from '../rules/job-rules.ts';
-import type { Facts, LogLine } from '../rules/facts.ts';
+import { closingReasons, type Facts, type LogLine } from '../rules/facts.ts';
 import { isFailureCountDue, calculateNextLookMs, type LookResult } from '../rules/look-schedule.ts';
 import { decideSiteSteps } from '../rules/situations.ts';
 import type { Site } from '../config/site.ts';
@@ -46,7 +46,7 @@ async function lookAndActOnce(
     const facts = await lookAtLockedSite(site);
     const { steps, log } = decideSiteSteps(facts, counted);
     if (facts.gate === 'open' && !steps.some((step) => step.do === 'renew lease'))
-      withdrawPermit(`the local database is in the state ${facts.server}`);
+      withdrawPermit(closingReasons[facts.server]);
     log.forEach(site.log);
     checks.write(listPromotionCheckLines(facts, site.spec.database.passfile, log));
     await takeSteps(steps, { ...site, log: (line) => logToSiteAndJobLogs(line, site, checks) });
@@ -62,7 +62,7 @@ async function keepPermit(site: Site): Promise<void> {
   if (readOpenUntilMs() <= monotonicMs()) return;
   const { server } = await lookAtOwnServer(site);
   if (server === 'primary') permitExtensions(readState().epoch);
-  else withdrawPermit(`the local database is in the state ${server}`);
+  else withdrawPermit(closingReasons[server]);
 }
 
 /**

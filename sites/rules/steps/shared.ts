@@ -1,6 +1,5 @@
 // The steps that the rules of several situations have in common.
-import { findSituation } from '../classification.ts';
-import { planClientCutOff, type Decision, type Facts, type Step } from '../facts.ts';
+import { closingReasons, planClientCutOff, type Decision, type Facts, type Step } from '../facts.ts';
 
 export type SituationRule = (facts: Facts) => Decision;
 
@@ -30,7 +29,5 @@ export function planPromotion({ reports, region, loss }: Facts, epoch: number): 
 }
 
 export function planGateClosing(facts: Facts): readonly Step[] {
-  return facts.gate === 'open'
-    ? planClientCutOff(`the local database is in the state ${facts.server} (${findSituation(facts)})`)
-    : [];
+  return facts.gate === 'open' ? planClientCutOff(closingReasons[facts.server]) : [];
 }
