@@ -73,7 +73,7 @@ export function rejoinCommand(
   options: SiteChangeOptions & { clone: boolean },
   terminal: SiteTerminal,
 ): Promise<number> {
-  const work = wrapWithSiteLock('rejoin', (site) => rejoinSite(site, options));
+  const work = wrapWithSiteLock('rejoin', (site) => rejoinSite(site, options.clone));
   return changeRole({ plan: (site) => planSiteRejoin(site, options.clone), work }, options, terminal);
 }
 

@@ -115,7 +115,7 @@ export async function preserveWal(site: Site, { at, timeline, text }: Divergence
   const kept = asServiceUser(site.user, () => listDirectory(folder)).length;
   if (kept === 0)
     throw new OperationalError(
-      `${data}/pg_wal has no WAL after ${text}, so the WAL that a rewind would discard cannot be preserved: the data are unchanged`,
+      `${data}/pg_wal has no WAL after ${text}, so the WAL that a rewind would discard cannot be preserved: the data are unchanged. cfha sites rejoin --clone gives that WAL up`,
     );
   return folder;
 }

@@ -23,9 +23,6 @@ import { takeStep, takeSteps } from '../site/steps.ts';
 import { removeRewindMarks } from './rewind-mark.ts';
 import { preserveWal, rewindSite } from './rewind.ts';
 
-/** `isAutomatic`: no administrator has seen the plan, so no WAL may be lost. */
-export type RejoinRequest = Readonly<{ clone: boolean; isAutomatic?: true }>;
-
 export function describeSiteServers(site: Site): ComparedServers {
   const { data, programs } = site.spec.postgres;
   const from = {
@@ -45,10 +42,10 @@ export function describeSiteServers(site: Site): ComparedServers {
   };
 }
 
-export async function rejoinServer(site: Site, request: RejoinRequest): Promise<0 | 1> {
+export async function rejoinServer(site: Site, clone: boolean): Promise<0 | 1> {
   writePublicFile(rejoinMarkFile, '');
   await takeSteps([{ do: 'close gate', because: 'this site rejoins as a standby' }, { do: 'stop server' }], site);
-  const isReused = !request.clone && (await reuseData(site, request));
+  const isReused = !clone && (await reuseData(site));
   if (!isReused) await replaceDataWithBaseBackup(site);
   await takeStep({ do: 'start server' }, site).catch((error: unknown) => {
     if (isReused) site.log(['WARNING', 'If the data of this site are damaged, run cfha sites rejoin --clone']);
@@ -58,11 +55,11 @@ export async function rejoinServer(site: Site, request: RejoinRequest): Promise<
   if ((await confirmStreamingAndRemoveOldData(site)) === 0) return 0;
   // The archive may end before the oldest WAL of the primary.
   const mustClone = isReused && (await isNextWalGone(site, await gatherDivergenceEvidence(describeSiteServers(site))));
-  return mustClone ? rejoinServer(site, { clone: true }) : 1;
+  return mustClone ? rejoinServer(site, true) : 1;
 }
 
 /** Returns whether the present data can start as a standby now. Throws `OperationalError` if they must not be replaced either. */
-async function reuseData(site: Site, request: RejoinRequest): Promise<boolean> {
+async function reuseData(site: Site): Promise<boolean> {
   const evidence = await gatherDivergenceEvidence(describeSiteServers(site));
   site.log(['INFO', `Compared with the other site: ${describeEvidence(evidence)}`]);
   if (evidence.verdict === 'same history') {
@@ -70,8 +67,7 @@ async function reuseData(site: Site, request: RejoinRequest): Promise<boolean> {
     return !(await isNextWalGone(site, evidence));
   }
   if (evidence.verdict === 'diverged') return rewindDivergedData(site, evidence);
-  if (evidence.verdict === 'unknown' && evidence.passing !== true && request.isAutomatic !== true)
-    return rewindSite(site);
+  if (evidence.verdict === 'unknown' && evidence.passing !== true) return rewindSite(site);
   throw new OperationalError(`${describeEvidence(evidence)}: the data are unchanged`);
 }
 

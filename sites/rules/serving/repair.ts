@@ -1,4 +1,5 @@
 // Decides how the watch brings this site's server back, and when.
+import type { DivergenceEvidence } from '../../../agent/rules/rejoin/divergence.ts';
 import { findOtherSite } from '../../config/site-name.ts';
 import { isEpochSuperseded, isLeaseRunning } from '../../lease/majority.ts';
 import { answersAsPrimary, answersAsStandby, takesOverByItself, type Facts, type RegionFacts } from '../facts.ts';
@@ -92,4 +93,13 @@ export const isServerHealed = ({ server, streams }: Facts): boolean => streams |
 
 function hasHealed({ repair, atMs }: RepairAttempt, facts: Facts, nowMs: number): boolean {
   return isServerHealed(facts) && (repair === 'rejoin' || nowMs - atMs >= stableMs);
+}
+
+/**
+ * Whether a rejoin needs no administrator. Only a promotion explains WAL that the primary lacks. Without one, the primary has gone back in
+ * time, as after the restore of a snapshot, and this site has the only copy of those commits.
+ */
+export function mayRejoinUnattended(evidence: DivergenceEvidence): boolean {
+  if (evidence.verdict !== 'diverged') return evidence.verdict === 'same history';
+  return evidence.forkUnknown === undefined && evidence.primaryTimeline > evidence.timeline;
 }

@@ -1,11 +1,12 @@
 import { describe, expect, it } from '@jest/globals';
+import { judgeDivergence } from '../../../../agent/rules/rejoin/divergence.ts';
 import { calculateLongestRoundTrips } from '../../../../sites/lease/timing.ts';
 import { findSituation } from '../../../../sites/rules/classification.ts';
 import type { Facts } from '../../../../sites/rules/facts.ts';
 import { concludeFromEvidence, noEvidence, updateEvidence } from '../../../../sites/rules/loss/bound.ts';
 import { findFailoverObstacle } from '../../../../sites/rules/role-change.ts';
 import { hasOtherPrimaryNoLease } from '../../../../sites/rules/serving/other-site.ts';
-import { findRepair, paceRepair, type Repair } from '../../../../sites/rules/serving/repair.ts';
+import { findRepair, mayRejoinUnattended, paceRepair, type Repair } from '../../../../sites/rules/serving/repair.ts';
 import { decideSiteSteps } from '../../../../sites/rules/situations.ts';
 import { aPrimary, aStandby, allSay, hungStorage, silent } from '../pretend-sites.ts';
 
@@ -95,6 +96,18 @@ it.each([
   ['one that a rejoin has stopped', { ...detached, server: 'stopped', isRejoinUnfinished: true }, 'rejoin'],
 ] satisfies Rows<Repair | undefined>)('the repair of %s', (_, change, repair) => {
   expect(findRepair({ ...crashed, ...change })).toBe(repair);
+});
+
+it.each([
+  ['was promoted', { timeline: 2, ancestors: [{ timeline: 1, until: 50n }] }, 'same', true],
+  ['has all WAL', { end: 200n }, 'same', true],
+  ['was set back', {}, 'same', false],
+  ['was set back, and has written more since', { end: 200n }, 'other', false],
+  ['is of another system', { systemId: '8' }, 'same', false],
+] as const)('a rejoin without an administrator, if the primary %s', (_, change, bytes, isAllowed) => {
+  const local = { systemId: '7', timeline: 1, ancestors: [], end: 100n };
+  const other = { answers: { ...local, end: 60n, ...change }, inRecovery: false };
+  expect(mayRejoinUnattended(judgeDivergence({ local, other }, bytes, false))).toBe(isAllowed);
 });
 
 describe('the seconds of the repairs', () => {
