@@ -5,25 +5,26 @@ import type { PlannedSteps } from '../lib/command/plan.ts';
 import type { Preview } from '../lib/command/unattended.ts';
 import { timeOfDayMs } from '../lib/host/clock.ts';
 import { OperationalError } from '../lib/host/processes/exec.ts';
-import { describeError, type Job } from '../lib/jobs/job.ts';
+import { describeError, mayBePrimary, type Job } from '../lib/jobs/job.ts';
 import { queryServerStatus } from '../lib/jobs/server.ts';
+import { readSiteResults, runsServingPrimary } from '../lib/jobs/site-results.ts';
 import { findPrimaryNode } from '../lib/pacemaker/cib/region-view.ts';
 import type { ServerStatus } from '../lib/postgres/server/queries.ts';
-import { findNewestJobResult, type JobName } from '../meta/job-results.ts';
+import { findNewestJobResult, type JobName, type NodeAttributes } from '../meta/job-results.ts';
 import { buildBackupJson, formatBackup, formatEndTime } from './backup-text.ts';
 import { checkStore } from './check.ts';
 import { planRepair, repairStore } from './integrity/repair.ts';
 import { planMarker, writeMarker } from './markers.ts';
 import { describeTrialRestore, planTrialRestore, runTrialRestore } from './proof.ts';
 import { isCutOffByFailover, surveyReach } from './reach.ts';
-import { findDueWork, type DueWork } from './rules/schedule.ts';
+import { findDueWork, type DueWork, type ScheduleFacts } from './rules/schedule.ts';
 import { isInTimelineHistory } from './rules/target.ts';
 import { getBackupSettings, getBackupTool } from './store.ts';
 import { addBackup, describeBackup, type BackupRequest } from './take.ts';
 import { listUndelayedStandbys } from '../lib/pacemaker/standbys.ts';
 
 /**
- * Runs `work`. If `work` throws, stores the error in the cluster as the job's result, and throws it again. An interruption is not stored.
+ * Runs `work`. If `work` throws, stores the error as the job's result, and throws it again. An interruption is not stored.
  */
 async function runAndPublishFailure<T>(job: Job, name: JobName, work: () => Promise<T>): Promise<T> {
   try {
@@ -69,12 +70,10 @@ async function expectBackupNode(job: Job): Promise<void> {
  */
 async function expectBackupSource(job: Job): Promise<ServerStatus> {
   getBackupSettings(job);
-  const { settings, cluster } = job;
-  const server = await queryServerStatus(settings.data);
-  const isPromoted = cluster === undefined || findPrimaryNode(cluster.view) === cluster.node;
-  if (server === undefined || !(server.inRecovery ? server.walReceiver : isPromoted))
+  const server = await queryServerStatus(job.settings.data);
+  if (server === undefined || !(server.inRecovery ? server.walReceiver : mayBePrimary(job)))
     throw new OperationalError(
-      'this node is neither the primary nor a streaming standby. Run the command on another node',
+      `this node is neither the primary${job.site ? ' that accepts clients' : ''} nor a streaming standby. Run the command on another node`,
     );
   return server;
 }
@@ -152,26 +151,38 @@ export async function proveBackup(job: Job, isScheduled = false): Promise<0> {
   return 0;
 }
 
-function readDueWork(job: Job, isCutOff = false): DueWork & { readonly mayRotate: boolean } {
-  if (job.cluster === undefined)
+/** `nodes`: the results of the jobs. */
+type Roles = Pick<ScheduleFacts, 'node' | 'primary' | 'standbys'> & { readonly nodes: readonly NodeAttributes[] };
+
+async function readRoles({ cluster, site, settings }: Job): Promise<Roles> {
+  // Only the primary of a pair is sure to have the newest WAL in its archive, so it also does the work of a region's standby.
+  if (site !== undefined)
+    return { node: site.name, primary: site.name, standbys: [site.name], nodes: await readSiteResults(settings.data) };
+  if (cluster === undefined)
     throw new OperationalError('the cluster does not answer, so the role of this node is unknown. See cfha status');
-  const { view, node } = job.cluster;
+  const { view, node } = cluster;
   const standbys = listUndelayedStandbys(view).map(({ name }) => name);
-  const findResult = (name: JobName) => findNewestJobResult(view.nodes, name, timeOfDayMs());
+  return { node: node.name, primary: findPrimaryNode(view)?.name, standbys, nodes: view.nodes };
+}
+
+async function readDueWork(job: Job, isCutOff = false): Promise<DueWork & { readonly mayRotate: boolean }> {
+  const { nodes, ...roles } = await readRoles(job);
+  const findResult = (name: JobName) => findNewestJobResult(nodes, name, timeOfDayMs());
   const results = { backup: findResult('backup'), proof: findResult('proof') };
-  const due = findDueWork(
-    { node: node.name, primary: findPrimaryNode(view)?.name, standbys, ...results, isCutOff, nowMs: timeOfDayMs() },
-    getBackupSettings(job),
-  );
+  const due = findDueWork({ ...roles, ...results, isCutOff, nowMs: timeOfDayMs() }, getBackupSettings(job));
   // A check that reads only a part could withdraw the report of a damage in another part.
   return { ...due, mayRotate: findResult('check')?.problem === undefined };
 }
 
+const isIdleSite = async ({ site, settings }: Job): Promise<boolean> =>
+  site !== undefined && !(await runsServingPrimary(site, settings.data));
+
 const scheduledRequest: BackupRequest = { isFull: false, isScheduled: true };
 
 export async function planDueWork(job: Job): Promise<Preview> {
+  if (await isIdleSite(job)) return { nothing: 'the site that accepts clients does all work' };
   const repairs = await planRepair(job);
-  const due = readDueWork(job, repairs.length === 0 && (await isCutOffByFailover(job)));
+  const due = await readDueWork(job, repairs.length === 0 && (await isCutOffByFailover(job)));
   const plan = [
     ...(due.marker ? await planMarker(job) : []),
     ...(due.backup ? [...(await planBackup(job, scheduledRequest)).plan, 'check the backups and their WAL'] : repairs),
@@ -185,7 +196,8 @@ export async function planDueWork(job: Job): Promise<Preview> {
  * a trial restore (proof.ts). If a step fails, the later steps still run.
  */
 export async function runDueWork(job: Job): Promise<0> {
-  const due = readDueWork(job);
+  if (await isIdleSite(job)) return 0;
+  const due = await readDueWork(job);
   const steps = [
     [due.marker, () => writeMarker(job)],
     [true, () => repairStore(job)],
@@ -205,9 +217,9 @@ export async function runDueWork(job: Job): Promise<0> {
 
 /** The store is asked only if its answer can make a backup due on this node. */
 async function takeDueBackup(job: Job): Promise<void> {
-  const due = readDueWork(job);
+  const due = await readDueWork(job);
   if (!due.backup) {
-    if (!readDueWork(job, true).backup || !(await isCutOffByFailover(job))) return;
+    if (!(await readDueWork(job, true)).backup || !(await isCutOffByFailover(job))) return;
     job.progress('a backup is due, because the archived WAL leads from no backup across the last failover');
   }
   await takeBackup(job, scheduledRequest);

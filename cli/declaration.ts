@@ -62,6 +62,8 @@ export type Description = Readonly<{
 type PairBehaviour<Values> = Readonly<{
   /** The options that a pair honours, beside --plan, --yes and --json. Any other is refused. */
   takes: readonly string[] | 'all options';
+  /** Replaces the command's own `prefers`. */
+  prefers?: PreferredRole;
   /** Whether a call without a file, on a site of one server, means the pair of that site. */
   isDefaultOnSite?: boolean;
   /**

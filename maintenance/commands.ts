@@ -18,8 +18,8 @@ import { pause, runGovernedStatement, runTask, type Governor } from './task-run.
 import { getReplayDelaySeconds } from '../lib/pacemaker/node-roles.ts';
 
 const getMaintenanceSettings = ({ settings }: Job) => settings.maintenance ?? maintenanceSchema.parse({});
-const isPrimaryNode = async ({ settings }: Job): Promise<boolean> =>
-  (await queryServerStatus(settings.data))?.inRecovery === false;
+const isPrimaryNode = async ({ settings, site }: Job): Promise<boolean> =>
+  site?.isServing() !== false && (await queryServerStatus(settings.data))?.inRecovery === false;
 
 async function requirePrimary(job: Job): Promise<void> {
   if (!(await isPrimaryNode(job)))
@@ -113,8 +113,11 @@ type Round = {
 function runTasks(job: Job, tasks: readonly Task[], round: Round): Promise<string | undefined> {
   return withSession({ data: job.settings.data, timeoutMs: 10_000 }, async (session) => {
     const delayed = job.cluster?.view.nodes.filter((node) => getReplayDelaySeconds(node) > 0).map(({ name }) => name);
-    const measure = createLoadMeter(session, job.settings.standbys, delayed);
-    const governor: Governor = async (pid) => findObstacle(await measure(pid), getMaintenanceSettings(job));
+    const measure = createLoadMeter(session, job, delayed);
+    const governor: Governor = async (pid) =>
+      job.site?.isServing() === false
+        ? 'this site accepts no clients'
+        : findObstacle(await measure(pid), getMaintenanceSettings(job));
     let { blocked } = round;
     for (const task of tasks) {
       if (task.action === 'reindex' && blocked.has(task.database)) continue;

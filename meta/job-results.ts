@@ -42,7 +42,7 @@ export function readJobResult(
   return found === null ? undefined : { endedAt: Number(found[1]), succeededAt: Number(found[2]), problem: found[3] };
 }
 
-type NodeAttributes = { readonly name: string; readonly attributes: Parameters<typeof readJobResult>[0] };
+export type NodeAttributes = { readonly name: string; readonly attributes: Parameters<typeof readJobResult>[0] };
 
 /**
  * Returns the newest result of a job on any node, with the time of the last success on any node. A time more than a day after `nowMs` comes

@@ -54,7 +54,7 @@ async function listStretches(
 ): Promise<readonly Stretch[]> {
   const later = listUsableBackups(store).filter((one) => one.end >= from.end);
   const beforeGap = later.slice(0, -1).filter((one) => listMissingSegments(wal, one, store.lineage).length > 0);
-  const outliving = beforeGap.length === 0 ? [] : await store.tool.listOutlivingWal?.();
+  const outliving = beforeGap.length === 0 ? [] : await store.tool.listOutlivingWal?.(store);
   const alone = beforeGap.filter(({ id }) => outliving?.includes(id));
   for (const { id } of alone) job.progress(`the backup ${id} is kept without the WAL after it, as configured`);
   const last = later

@@ -35,6 +35,19 @@ export function planExpiry(
   return { expired: older.filter((id) => !isNeeded(id)) };
 }
 
+/**
+ * Returns the IDs of a pair's backups after which missing WAL is no damage. An expired backup stays while its site is a standby, but the
+ * primary prunes the WAL after it. A site that cannot read the other archive never has the WAL of the other site's turn.
+ */
+export function listLeftBehind(
+  { backups, lineage }: { readonly backups: readonly Backup[]; readonly lineage: Lineage },
+  { sinceMs, seesOtherSite }: { readonly sinceMs: number; readonly seesOtherSite: boolean },
+): readonly string[] {
+  const { expired } = planExpiry({ backups, unreadable: [] }, lineage, sinceMs);
+  const earlier = backups.filter(({ timeline }) => timeline !== lineage.timeline).map(({ id }) => id);
+  return seesOtherSite ? earlier.filter((id) => expired.includes(id)) : earlier;
+}
+
 /** How far the clocks of two nodes may differ before a time counts as wrong. */
 const clockToleranceMs = 3_600_000;
 

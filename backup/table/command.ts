@@ -1,9 +1,8 @@
 // Implements `cfha backup restore-table`: restores a temporary server, and copies one table from there into the live database.
 import type { PlannedSteps } from '../../lib/command/plan.ts';
 import { OperationalError } from '../../lib/host/processes/exec.ts';
-import type { Job } from '../../lib/jobs/job.ts';
+import { mayBePrimary, type Job } from '../../lib/jobs/job.ts';
 import { queryServerStatus } from '../../lib/jobs/server.ts';
-import { findPrimaryNode } from '../../lib/pacemaker/cib/region-view.ts';
 import { formatLsn } from '../../lib/postgres/wal/lsn.ts';
 import { formatSize } from '../../lib/units/size.ts';
 import { locateRestoredData, type RecoveryPlan } from '../recovery/plan.ts';
@@ -49,9 +48,7 @@ const locateWork = (job: Job): string => buildScratchPath(job, 'cfha-temporary')
 
 async function expectPrimary(job: Job): Promise<void> {
   getBackupSettings(job);
-  const { settings, cluster } = job;
-  const isPromoted = cluster === undefined || findPrimaryNode(cluster.view) === cluster.node;
-  if (!isPromoted || (await queryServerStatus(settings.data))?.inRecovery !== false)
+  if (!mayBePrimary(job) || (await queryServerStatus(job.settings.data))?.inRecovery !== false)
     throw new OperationalError('this node does not run the primary. Run the command there: see cfha status');
 }
 

@@ -1,5 +1,6 @@
 // Lets `cfha backup` read two archives as one, in a pair of sites: the site's own archive, and the read-only mirror of the other site's
 // archive. After a failover, a restore needs a backup and WAL from one archive, and the later WAL from the other.
+import { timeOfDayMs } from '../../lib/host/clock.ts';
 import { OperationalError } from '../../lib/host/processes/exec.ts';
 import { quoted } from '../../lib/host/processes/shell.ts';
 import type { Job } from '../../lib/jobs/job.ts';
@@ -9,6 +10,7 @@ import { isOwnTimeline, readArchivedHistory } from '../../wal/archive-contents/l
 import { readArchiveMark } from '../../wal/archive-contents/mark.ts';
 import { nodeFileSystem } from '../../wal/disk.ts';
 import { formatError } from '../../wal/outcome.ts';
+import { dayMs, listLeftBehind } from '../rules/retention.ts';
 import type { Lineage } from '../rules/target.ts';
 import { fetchArchivedFile, hasOwnSegment, linkArchivedFile } from './own-wal.ts';
 import { openPgBasebackup } from './pg-basebackup.ts';
@@ -39,6 +41,10 @@ export function openMirroredArchive(job: Job, archive: MirroredArchive): BackupT
       const damage: Damage[] = [];
       for (const [one, stored] of Map.groupBy(backups, findArchive)) damage.push(...(await open(one).verify(stored)));
       return damage;
+    },
+    listOutlivingWal: (store) => {
+      const seesOtherSite = readable.length > 1 || job.site?.sharesArchive(directory) !== false;
+      return Promise.resolve(listLeftBehind(store, { sinceMs: timeOfDayMs() - keepDays * dayMs, seesOtherSite }));
     },
     listTablespaces: (backup) => open(findArchive(backup)).listTablespaces(backup),
     readSettings: (backup) => open(findArchive(backup)).readSettings?.(backup) ?? {},

@@ -75,7 +75,10 @@ export type BackupTool = {
   /** Returns true if `verify` reads all backups, whichever it gets. */
   readonly verifiesOnlyAll?: () => Promise<boolean>;
   /** Returns the IDs of the backups that the tool is configured to keep longer than the WAL after them. */
-  readonly listOutlivingWal?: () => Promise<readonly string[]>;
+  readonly listOutlivingWal?: (store: {
+    readonly backups: readonly Backup[];
+    readonly lineage: Lineage;
+  }) => Promise<readonly string[]>;
   readonly listTablespaces: (backup: Backup) => Promise<readonly BackupTablespace[]>;
   /** Returns the server's settings at the time of a backup, if the tool has recorded them apart from the configuration files. */
   readonly readSettings?: (backup: Backup) => Readonly<Record<string, string>>;

@@ -1,6 +1,6 @@
 // cfha maintenance
 import { declareCommand } from '../declaration.ts';
-import { jobChangeOptions, jobExitCodes, runJobCommand } from '../options/job.ts';
+import { jobChangeOptions, jobExitCodes, onServingSite, runJobCommand } from '../options/job.ts';
 import { declareSwitch } from '../options/values.ts';
 
 export const maintenanceDeclaration = declareCommand({
@@ -9,6 +9,7 @@ export const maintenanceDeclaration = declareCommand({
     'Rebuild bloated indexes and vacuum tables while clients keep working. For Pacemaker’s maintenance mode, see cfha pause',
   group: 'upkeep',
   target: 'one node',
+  forPair: onServingSite,
   effect: 'changes data',
   options: {
     watch: declareSwitch('Repeat the work while this node is the primary (used by cfha-maintenance.service)'),
@@ -20,9 +21,10 @@ export const maintenanceDeclaration = declareCommand({
   needsRegion: ({ watch }) => !watch,
   run: async ({ watch, ...options }, context) => {
     const { planMaintenance, maintainOnce, maintainContinuously } = await import('../../maintenance/commands.ts');
+    const { readJobHost } = await import('../../sites/archive/job-host.ts');
     const call = { ...options, name: watch ? 'maintenance --watch' : 'maintenance', lock: 'maintenance' };
     const maintain = watch ? maintainContinuously : maintainOnce;
-    return runJobCommand(context, call, (job) =>
+    return runJobCommand(context, { ...call, readDefaults: readJobHost }, (job) =>
       job.perform({ plan: () => planMaintenance(job), run: () => maintain(job) }),
     );
   },

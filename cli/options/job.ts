@@ -18,6 +18,9 @@ export const unattendedOptions = {
 
 export const jobChangeOptions = { ...jobOptions, ...unattendedOptions } as const;
 
+/** The primary of a pair runs every job, because only its archive is sure to have the newest WAL. */
+export const onServingSite = { takes: 'all options', prefers: 'primary' } as const;
+
 export const jobExitCodes = { 0: 'done', 1: 'failed or refused', 2: 'invalid option', 130: 'interrupted' } as const;
 
 /** Runs `work` for a command of `cfha backup`, `cfha maintenance` or `cfha scan`, and returns the exit code. */

@@ -44,8 +44,8 @@ function describeUnserved({ name, word }: CommandNode, file: string): string {
 }
 
 async function runServedCall({ command, values, file, nodeArgs }: PairCall, context: CommandContext): Promise<number> {
-  const { prefers: role = 'primary', target, forPair } = command;
-  const run = forPair?.run;
+  const { target, forPair } = command;
+  const { prefers: role = command.prefers ?? 'primary', run } = { ...forPair };
   if (run === undefined && target !== 'one node') return command.run(values as never, context);
   const pair = readDescribedPair(file, context.output);
   if (pair === undefined) return 2;

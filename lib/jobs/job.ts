@@ -1,23 +1,24 @@
 // Starts a periodic job, such as a backup. Root takes the job's lock and reads the CIB; then the process changes permanently to the service
 // user, `postgres`. So a job reads backups, pages and WAL with no more rights than PostgreSQL has (docs/decisions/0027).
-import { buildJobAttributeName, formatJobResult, readJobResult, type JobName } from '../../meta/job-results.ts';
+import type { JobName } from '../../meta/job-results.ts';
 import { performUnattended, type UnattendedChange } from '../command/unattended.ts';
 import { timeOfDayMs } from '../host/clock.ts';
 import { takeFileLock } from '../host/files/file-lock.ts';
 import { cleanLine } from '../host/foreign-text.ts';
 import { becomeUser, findUser, getOwnIdentity } from '../host/identity.ts';
 import { OperationalError } from '../host/processes/exec.ts';
-import { startLineInputProgram } from '../host/processes/long-running.ts';
 import { createStopSignal } from '../host/processes/signals.ts';
 import { createSpawnExec } from '../host/processes/spawn.ts';
 import type { Output } from '../host/terminal.ts';
 import { readLocalName } from '../pacemaker/attributes.ts';
-import { findNode, parseRegionView, type NodeView, type View } from '../pacemaker/cib/region-view.ts';
+import { findNode, findPrimaryNode, parseRegionView, type NodeView, type View } from '../pacemaker/cib/region-view.ts';
 import { queryCibArgv } from '../pacemaker/cib/state.ts';
 import { startConfinedLauncher, type ConfinedLauncher } from './confined-program.ts';
+import { startNodePublisher } from './publisher.ts';
 import { jobSettingsFile, readJobSettings, type JobSettings } from './settings.ts';
 import { formatErrorMessage } from '../host/system-error.ts';
 import { regionFileAdvice } from '../region-variable.ts';
+import { createSitePublisher, type JobSite } from './site-results.ts';
 
 /** The context that a running job receives: settings, cluster state, and functions for output. */
 export type Job = {
@@ -26,6 +27,8 @@ export type Job = {
   readonly home: string;
   /** The state of the region and of this node when the job started; undefined if no cluster answers. */
   readonly cluster: { readonly view: View; readonly node: NodeView } | undefined;
+  /** Set on a site of a pair that is a single server. */
+  readonly site?: JobSite | undefined;
   /** Aborted by Ctrl-C and SIGTERM. */
   readonly signal: AbortSignal;
   /** Prints a progress message on standard error. */
@@ -34,11 +37,13 @@ export type Job = {
   readonly print: (text: string, object: object) => void;
   /** Runs a change, or with --plan prints its plan. Returns the exit code. */
   readonly perform: (change: UnattendedChange) => Promise<number>;
-  /** Stores the job's result in a node attribute, for `cfha status`. `problem`: why the job failed; undefined after a success. */
+  /** Stores the job's result for `cfha status`. `problem`: why the job failed; undefined after a success. */
   readonly publish: (job: JobName, problem: string | undefined) => void;
   /** Starts a second server; undefined unless the command has asked for that with `JobInvocation.confines`. */
   readonly startConfined?: ConfinedLauncher['start'] | undefined;
 };
+
+export type JobHost = Pick<Job, 'settings' | 'site'>;
 
 /** `name`: the command, such as `backup take`. `lock`: commands with the same lock do not run together on a node. */
 export type JobInvocation = {
@@ -51,16 +56,12 @@ export type JobInvocation = {
   /** True if the command may start a second server. */
   readonly confines?: boolean;
   /** Returns the settings if the command has no --settings file. Without this function, the job reads /etc/cfha/jobs.json. */
-  readonly readDefaultSettings?: () => JobSettings;
+  readonly readDefaults?: () => JobHost;
 };
 
-/**
- * A shell script that stores a job's results in node attributes. The script keeps running as root. Each
- * input line has an attribute name and a value. The script writes only node attributes whose names start with `cfha-`.
- */
-export const publishScript = `while read -r name value; do
-  case $name in cfha-*) timeout 20 crm_attribute --node="$1" --lifetime=forever --name="$name" --update="$value" || exit ;; esac
-done`;
+/** Whether this host may run the primary: the cluster has promoted it, or its site accepts clients. True where neither decides. */
+export const mayBePrimary = ({ cluster, site }: Job): boolean =>
+  cluster === undefined ? (site?.isServing() ?? true) : findPrimaryNode(cluster.view) === cluster.node;
 
 export const describeError = (error: unknown): string => cleanLine(formatErrorMessage(error), 1000);
 
@@ -83,24 +84,25 @@ export async function runJob(
 async function prepareJob(call: JobInvocation, { out, err }: Output, signal: AbortSignal) {
   if (getOwnIdentity().uid !== 0)
     throw new OperationalError(`only root may run this command. Run it with sudo. ${regionFileAdvice}`);
-  const settings = readSettings(call);
+  const { settings, site } = readHost(call);
   const user = await findUser('postgres', createSpawnExec());
   if (user === undefined) throw new OperationalError('this host has no user postgres. Run the command on a node');
   const { plan = false, json } = call;
   if (!plan) await takeJobLock(call);
   const cluster = await readCluster(settings);
-  const { publisher, launcher } = startRootPrograms(call, cluster, user.name);
+  const { publisher, launcher } = startRootPrograms(call, { cluster, site, settings }, user.name);
   becomeUser(user);
   const job: Job = {
     settings,
     cluster,
+    site,
     signal,
     home: user.home,
     startConfined: launcher?.start,
     progress: (line) => err(`${line}\n`),
     print: (text, object) => out(`${json ? JSON.stringify(object) : text}\n`),
     perform: (change) => performUnattended(change, { plan, json }, { out, err }),
-    publish: (name, problem) => publisher?.write(formatAttributeLine(name, problem, cluster?.node)),
+    publish: (name, problem) => publisher?.publish(name, problem),
   };
   const end = async (): Promise<void> => {
     await launcher?.end();
@@ -111,17 +113,21 @@ async function prepareJob(call: JobInvocation, { out, err }: Output, signal: Abo
 }
 
 /** Starts the programs that keep root's rights for the job. */
-function startRootPrograms({ plan, confines }: JobInvocation, cluster: Job['cluster'], user: string) {
+function startRootPrograms(
+  { plan, confines }: JobInvocation,
+  { cluster, site, settings }: Pick<Job, 'cluster' | 'site' | 'settings'>,
+  user: string,
+) {
   if (plan === true) return {};
   return {
-    publisher: cluster && startLineInputProgram(['sh', '-c', publishScript, 'publish', cluster.node.name]),
+    publisher: cluster ? startNodePublisher(cluster.node) : site && createSitePublisher(site, settings.data),
     launcher: confines === true ? startConfinedLauncher(user) : undefined,
   };
 }
 
-function readSettings({ settings, readDefaultSettings }: JobInvocation): JobSettings {
-  if (settings !== undefined) return readJobSettings(settings);
-  return readDefaultSettings?.() ?? readJobSettings(jobSettingsFile);
+function readHost({ settings, readDefaults }: JobInvocation): JobHost {
+  if (settings !== undefined) return { settings: readJobSettings(settings) };
+  return readDefaults?.() ?? { settings: readJobSettings(jobSettingsFile) };
 }
 
 /** Takes the job's lock, which is released when the process exits. Throws if another process holds the lock. */
@@ -142,11 +148,4 @@ async function readCluster({ resource }: JobSettings): Promise<Job['cluster']> {
   const view = parseRegionView(cib, resource, timeOfDayMs());
   const node = findNode(view, await readLocalName(exec));
   return node && { view, node };
-}
-
-/** Returns the input line for `publishScript` with a job's result. After a failure, the result still has the time of the last success. */
-function formatAttributeLine(name: JobName, problem: string | undefined, node: NodeView | undefined): string {
-  const endedAt = Math.floor(timeOfDayMs() / 1000);
-  const succeededAt = problem === undefined ? endedAt : (readJobResult(node?.attributes ?? {}, name)?.succeededAt ?? 0);
-  return `${buildJobAttributeName(name)} ${formatJobResult({ endedAt, succeededAt, problem: problem && cleanLine(problem, 300) })}`;
 }

@@ -105,11 +105,14 @@ export function formatCreateTableSql(definition: string): string {
 }
 
 /** Returns the rows of a table in the schema cfha_jobs; none if the table is missing or its owner is not a superuser. */
-export async function readJobTable(data: string, table: string): Promise<readonly Row[]> {
+export async function queryJobTable({ query }: Session, table: string): Promise<readonly Row[]> {
   const sql = 'select from pg_class c, pg_roles r where c.oid = to_regclass($1) and r.oid = relowner and rolsuper';
-  const found = await queryServer(data, sql, [`cfha_jobs.${table}`]);
-  return found.length === 0 ? [] : queryServer(data, `table cfha_jobs.${table}`);
+  const found = await query(sql, [`cfha_jobs.${table}`]);
+  return found.length === 0 ? [] : query(`table cfha_jobs.${table}`);
 }
+
+export const readJobTable = (data: string, table: string): Promise<readonly Row[]> =>
+  withSession({ data }, (session) => queryJobTable(session, table));
 
 export async function runCheckpoint(data: string, signal: AbortSignal): Promise<void> {
   await withSession({ data, signal, timeoutMs: maxProgramHours * 3_600_000 }, (session) => session.query('checkpoint'));

@@ -1,8 +1,10 @@
 // Measures the region's load by querying the primary. From these values, ../rules/governor.ts decides whether a VACUUM or REINDEX is
 // allowed to run.
 import { monotonicMs, timeOfDayMs } from '../../lib/host/clock.ts';
+import type { JobHost } from '../../lib/jobs/job.ts';
 import { queryServer } from '../../lib/jobs/server.ts';
 import { readStatusRecord } from '../../lib/pacemaker/status-record.ts';
+import { listRecordedProblems, readSiteRecord, selectSite } from '../../lib/pair/site-record.ts';
 import { readBoolean, readCount, readOptionalNumber, requireRow } from '../../lib/postgres/client/row.ts';
 import type { Session } from '../../lib/postgres/client/session.ts';
 import type { RegionLoad } from '../rules/governor.ts';
@@ -28,14 +30,16 @@ const testCommitSql = "select pg_logical_emit_message(true, 'cfha maintenance', 
 /** Returns a function that measures the load. `pid`: the backend of the running task; 0 if no task runs. */
 export function createLoadMeter(
   { query }: Session,
-  expectedStandbys: number,
+  { settings, site }: JobHost,
   delayed: readonly string[] = [],
 ): (pid: number) => Promise<RegionLoad> {
   let commitsMs: readonly number[] = [];
   return async (pid) => {
     const row = requireRow((await query(regionLoadSql, [pid, delayed.join(' ').toLowerCase()]))[0]);
     const failoverProblem =
-      readCount(row, 'standbys') < expectedStandbys ? 'a standby is not streaming' : findRegionProblemCode();
+      readCount(row, 'standbys') < settings.standbys
+        ? 'a standby is not streaming'
+        : findRegionProblemCode(site !== undefined);
     if (failoverProblem === undefined) {
       const beganMs = monotonicMs();
       await query(testCommitSql);
@@ -65,8 +69,13 @@ export async function isBlockingClient(data: string, pid: number): Promise<boole
  * Returns the code of the first problem in the status that cfha-status.service has saved. Returns undefined if the region has no problem,
  * or if no status is saved. A saved status exists only if the region file sets `monitoring`.
  */
-function findRegionProblemCode(): string | undefined {
+function findRegionProblemCode(isSite: boolean): string | undefined {
   const record = readStatusRecord(monotonicMs());
-  if (record === undefined) return undefined;
+  if (record === undefined || isSite) return findPairProblemCode();
   return 'problem' in record ? 'CLUSTER_SILENT' : record.region.problems[0]?.code;
+}
+
+function findPairProblemCode(): string | undefined {
+  const record = readSiteRecord(monotonicMs());
+  return selectSite(record)?.isFailoverReady === true ? undefined : listRecordedProblems(record, '')[0]?.code;
 }

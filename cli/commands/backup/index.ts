@@ -1,6 +1,6 @@
 // cfha backup
 import { declareCommand, type Family } from '../../declaration.ts';
-import { jobChangeOptions, jobExitCodes, jobOptions } from '../../options/job.ts';
+import { jobChangeOptions, jobExitCodes, jobOptions, onServingSite } from '../../options/job.ts';
 import { declareSwitch } from '../../options/values.ts';
 import { runBackupCommand } from './job.ts';
 import { restoreDeclaration, restoreRegionDeclaration, restoreTableDeclaration } from './restore.ts';
@@ -12,6 +12,7 @@ const takeDeclaration = declareCommand({
   summary: 'Take a base backup of this node now, and remove expired ones',
   group: 'data',
   target: 'one node',
+  forPair: onServingSite,
   effect: 'changes data',
   options: {
     full: declareSwitch('Take a full backup, even if an incremental backup is possible'),
@@ -33,6 +34,7 @@ const listDeclaration = declareCommand({
   summary: 'Show the backups, and the times that a restore can reach',
   group: 'inspect',
   target: 'one node',
+  forPair: onServingSite,
   effect: 'reads',
   options: jobOptions,
   examples: [['cfha backup list', 'on any node, as root']],
@@ -48,6 +50,7 @@ const checkDeclaration = declareCommand({
   summary: 'Compare all backups and their WAL with their checksums',
   group: 'inspect',
   target: 'one node',
+  forPair: onServingSite,
   prefers: 'standby',
   effect: 'reads',
   options: jobOptions,
@@ -64,6 +67,7 @@ const proveDeclaration = declareCommand({
   summary: 'Restore the newest backup into a temporary server at idle priority, and read all its tables',
   group: 'data',
   target: 'one node',
+  forPair: onServingSite,
   prefers: 'standby',
   effect: 'changes data',
   options: jobChangeOptions,

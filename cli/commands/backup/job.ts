@@ -3,6 +3,6 @@ import { runJobCommand } from '../../options/job.ts';
 
 /** Like `runJobCommand`, but on a site of a pair the default settings come from the pair's configuration. */
 export const runBackupCommand: typeof runJobCommand = async (context, call, work) => {
-  const { readBackupJobSettings } = await import('../../../sites/archive/backup-settings.ts');
-  return runJobCommand(context, { ...call, readDefaultSettings: readBackupJobSettings }, work);
+  const { readBackupHost } = await import('../../../sites/archive/job-host.ts');
+  return runJobCommand(context, { ...call, readDefaults: readBackupHost }, work);
 };

@@ -14,7 +14,7 @@ import { timeOfDayMs } from '../../../lib/host/clock.ts';
 import { parseTime, type Moment } from '../../../lib/units/time.ts';
 import { declareCommand } from '../../declaration.ts';
 import { procedureExitCodes, procedureOptions, regionFilePositional } from '../../options/shared.ts';
-import { jobChangeOptions, jobExitCodes } from '../../options/job.ts';
+import { jobChangeOptions, jobExitCodes, onServingSite } from '../../options/job.ts';
 import { declareText, refuseValue } from '../../options/values.ts';
 import { runBackupCommand } from './job.ts';
 
@@ -40,6 +40,7 @@ export const restoreDeclaration = declareCommand({
   summary: 'Restore to a point in time in a separate directory; the region is not changed',
   group: 'data',
   target: 'one node',
+  forPair: onServingSite,
   // Only the primary can archive its last commits first.
   prefers: 'primary',
   effect: 'changes data',
@@ -100,6 +101,7 @@ export const restoreTableDeclaration = declareCommand({
   summary: 'Bring a dropped table back under a new name, beside the live data',
   group: 'data',
   target: 'one node',
+  forPair: onServingSite,
   prefers: 'primary',
   effect: 'changes data',
   positionals: {

@@ -1,4 +1,5 @@
 import { expect, it } from '@jest/globals';
+import { listLeftBehind } from '../../../../backup/rules/retention.ts';
 import { selectSiteFilesToPrune, type SitePruningFacts } from '../../../../sites/archive/retention.ts';
 import {
   aBackup,
@@ -44,4 +45,14 @@ it('the copy for a standby does not retain WAL for ever', () => {
 
 it('a server that is behind the archive’s timeline removes nothing', () => {
   expect(() => listRemoved({ history: { timeline: 1, ancestors: [] } })).toThrow('another server has been promoted');
+});
+
+it('missing WAL is no damage after a former primary’s expired backup, or without a mirror', () => {
+  const former = aBackup(1, 3);
+  const list = (days: number, seesOtherSite: boolean) =>
+    listLeftBehind(
+      { backups: [former, aBackup(2, 10), aBackup(2, 20)], lineage: afterFailover },
+      { sinceMs: days * day, seesOtherSite },
+    );
+  expect([list(8, true), list(23, true), list(8, false)]).toEqual([[], [former.id], [former.id]]);
 });
