@@ -12,7 +12,7 @@ import { installUnits } from '../lib/host/system-files/installation.ts';
 import type { SystemFile } from '../lib/host/system-files/readers.ts';
 import type { Output } from '../lib/host/terminal.ts';
 import { deliveryFailureFile, monitoringFile, statusRecordFile } from '../lib/pacemaker/status-record.ts';
-import { siteRecordFile } from '../lib/pair/site-record.ts';
+import { siteOutbox, siteRecordFile } from '../lib/pair/site-record.ts';
 import { healthRole } from '../lib/postgres/server/health-role.ts';
 import { chooseHealthUser, printTlsProblem, type ServeOptions } from './command.ts';
 import { buildSiteStatusUnit, siteStatusUnitFile } from './site-recorder.ts';
@@ -93,7 +93,14 @@ export function proposeRemoval(): Proposal {
   const unitFiles = [serveUnitFile, statusUnitFile, siteStatusUnitFile].filter((file) => !isMissing(file));
   if (unitFiles.length === 0) return { refused: `${serveUnitFile} is not installed`, code: 1 };
   const units = unitFiles.map((file) => basename(file));
-  const files = [monitoringFile, statusRecordFile, siteRecordFile, deliveryFailureFile, ...unitFiles];
+  const files = [
+    monitoringFile,
+    statusRecordFile,
+    siteRecordFile,
+    deliveryFailureFile,
+    siteOutbox.failureFile,
+    ...unitFiles,
+  ];
   return {
     plan: [`stop and disable ${units.join(' and ')}`, `remove ${files.filter((file) => !isMissing(file)).join(', ')}`],
     run: async (report) => {

@@ -252,13 +252,21 @@ export const metrics = {
     type: 'gauge',
     help: 'Time of the last successful backup, checksum check or trial restore in the region',
     label: 'step',
-    read: ({ record }) => listSamples(selectRegion(record)?.backups, 'step', (one) => [one.job, one.succeeded_at]),
+    read: ({ record, siteRecord }) =>
+      listSamples((selectRegion(record) ?? selectSite(siteRecord))?.backups, 'step', (one) => [
+        one.job,
+        one.succeeded_at,
+      ]),
   },
   cfha_backup_failed: {
     type: 'gauge',
     help: '1 if the last backup, checksum check or trial restore has failed',
     label: 'step',
-    read: ({ record }) => listSamples(selectRegion(record)?.backups, 'step', ({ job, failed }) => [job, failed]),
+    read: ({ record, siteRecord }) =>
+      listSamples((selectRegion(record) ?? selectSite(siteRecord))?.backups, 'step', ({ job, failed }) => [
+        job,
+        failed,
+      ]),
   },
   cfha_feed_repair_running: {
     type: 'gauge',

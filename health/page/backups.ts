@@ -22,7 +22,7 @@ export function drawBackups(status: StatusObject, results: readonly Result[], no
         { class: 'card' },
         'cfha has no record of a backup. The key ',
         e('code', {}, 'backup'),
-        ' of the region file schedules backups.',
+        ' of the region file or sites file schedules backups.',
       ),
     );
   const tiles = jobs.map(({ job, title, code }) => {

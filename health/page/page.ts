@@ -2,6 +2,7 @@
 import { hash } from 'node:crypto';
 import { maxRecordAgeMs } from '../../lib/host/files/timed-record.ts';
 import { selectRegion } from '../../lib/pacemaker/status-record.ts';
+import { selectSite } from '../../lib/pair/site-record.ts';
 import type { HealthCheckResult } from '../answer.ts';
 import { drawAnswers, drawVerdict } from './answers.ts';
 import { drawBackups } from './backups.ts';
@@ -81,12 +82,12 @@ function measureRecordAge({ record, siteRecord }: HealthCheckResult, { monotonic
 }
 
 function drawSections(summary: Summary, check: HealthCheckResult, nowMs: number): Content {
-  const [region, events] = [selectRegion(check.record), listRecordedEvents(check)];
+  const [recorded, events] = [selectRegion(check.record) ?? selectSite(check.siteRecord), listRecordedEvents(check)];
   return [
     e('div', { 'aria-live': 'polite' }, drawVerdict(summary)),
     drawAnswers(summary),
     drawNodes(summary),
-    region && summary.status && drawBackups(summary.status, region.backups ?? [], nowMs),
+    recorded && summary.status && drawBackups(summary.status, recorded.backups ?? [], nowMs),
     events && drawHistory(events, summary.node, nowMs),
   ];
 }

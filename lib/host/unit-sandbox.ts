@@ -90,6 +90,8 @@ export function buildSiteReaderSandbox(runtimeDirectory: string): string {
     'ProtectSystem=strict',
     'ProtectHome=read-only',
     `RuntimeDirectory=${runtimeDirectory}`,
+    `StateDirectory=${runtimeDirectory}`,
+    'StateDirectoryMode=0700',
     'RuntimeDirectoryMode=0755',
     'RuntimeDirectoryPreserve=yes',
     ...commonDirectives,

@@ -14,6 +14,14 @@ export const deliveryFailureFile = `${statusRecordDirectory}/events-wait`;
  */
 export const statusStateDirectory = '/var/lib/cfha-status';
 
+/** Where a recorder keeps its waiting events, marks a failed delivery, and logs. */
+export type OutboxPlace = Readonly<Record<'file' | 'failureFile' | 'journal', string>>;
+export const regionOutbox: OutboxPlace = {
+  file: `${statusStateDirectory}/events.json`,
+  failureFile: deliveryFailureFile,
+  journal: 'cfha-status',
+};
+
 /** The file that configures where events are sent. `cfha bootstrap` writes the file from the key `monitoring`; only root may read it. */
 export const monitoringFile = '/etc/cfha/monitoring.json';
 

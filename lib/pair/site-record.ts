@@ -3,6 +3,7 @@
 // voters, and the endpoint is unprivileged, so a root service writes this file (docs/decisions/0025).
 import type { SiteProblem } from '../../meta/site-problems.ts';
 import { readTimedRecord, type RecordProblem } from '../host/files/timed-record.ts';
+import type { OutboxPlace, RegionRecord } from '../pacemaker/status-record.ts';
 import type { SiteEvent } from './site-history.ts';
 
 export const siteStatusUnitName = 'cfha-site-status.service';
@@ -10,6 +11,12 @@ export const siteStatusUnitName = 'cfha-site-status.service';
 /** Only root can write to this directory. The directory is gone after a reboot. */
 export const siteRecordDirectory = '/run/cfha-site-status';
 export const siteRecordFile = `${siteRecordDirectory}/site.json`;
+
+export const siteOutbox: OutboxPlace = {
+  file: '/var/lib/cfha-site-status/events.json',
+  failureFile: `${siteRecordDirectory}/events-wait`,
+  journal: 'cfha-site-status',
+};
 
 /** The version of the file format. A record with another format number comes from another version of cfha, and is rejected. */
 const siteRecordFormat = 1;
@@ -24,6 +31,7 @@ export type SiteSummary = {
   /** The next step for an administrator; null if no action is needed. */
   readonly todo: string | null;
   readonly problems: readonly SiteProblem[];
+  readonly backups?: RegionRecord['backups'];
   readonly events?: readonly SiteEvent[];
   /** The status with the keys of a region's; missing if the recorder is of cfha 1.1.0 or before. */
   readonly status?: { readonly conditions: readonly { readonly name: string; readonly state: string }[] };

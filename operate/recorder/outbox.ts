@@ -13,12 +13,11 @@ import { requireCa } from '../../lib/host/network/named-ca.ts';
 import { OperationalError, type Exec } from '../../lib/host/processes/exec.ts';
 import { runInOwnUnitArgv } from '../../lib/host/processes/systemd.ts';
 import { limits } from '../../lib/limits.ts';
-import { deliveryFailureFile, monitoringFile, statusStateDirectory } from '../../lib/pacemaker/status-record.ts';
+import { monitoringFile, regionOutbox } from '../../lib/pacemaker/status-record.ts';
 import { findEvents, type EventFacts, type EventMemory, type RegionEvent } from './events.ts';
 import { readJsonFile, writeJsonIfChanged } from '../../lib/host/files/json-files.ts';
 import { isRootControlledFile } from '../../lib/host/files/as-owner.ts';
 
-const outboxFile = `${statusStateDirectory}/events.json`;
 const deliveryTimeoutSeconds = 30;
 /** The retry delay starts at `firstRetryDelayMs`, and doubles after each failed delivery up to `maxRetryDelayMs`. */
 const [firstRetryDelayMs, maxRetryDelayMs] = [5000, 600_000];
@@ -36,9 +35,9 @@ export type Outbox = {
   readonly deliver: () => Promise<void>;
 };
 
-export function openOutbox(exec: Exec, log: (line: string) => void): Outbox {
+export function openOutbox(exec: Exec, log: (line: string) => void, { file, failureFile } = regionOutbox): Outbox {
   const first: SavedOutbox = { memory: { sinceMs: timeOfDayMs(), sent: [], problems: {} }, waiting: [] };
-  let saved = { ...first, ...(readJsonFile(outboxFile) as Partial<SavedOutbox> | undefined) };
+  let saved = { ...first, ...(readJsonFile(file) as Partial<SavedOutbox> | undefined) };
   const retry = { atMs: 0, delayMs: firstRetryDelayMs };
   const sendWaiting = async (): Promise<void> => {
     const receiver = readJsonSettings(monitoringFile, monitoringSchema)?.events ?? {};
@@ -58,18 +57,18 @@ export function openOutbox(exec: Exec, log: (line: string) => void): Outbox {
       }));
       for (const { code, text } of named) log(`[${code}] ${text}\n`);
       saved = { memory, waiting: [...saved.waiting, ...named].slice(-limits.waitingEvents.max) };
-      writeJsonIfChanged(outboxFile, saved);
+      writeJsonIfChanged(file, saved);
     },
     deliver: async () => {
       if (monotonicMs() < retry.atMs) return;
       try {
         await sendWaiting();
         retry.delayMs = firstRetryDelayMs;
-        deleteFile(deliveryFailureFile);
+        deleteFile(failureFile);
       } catch (error) {
         retry.atMs = monotonicMs() + retry.delayMs;
         retry.delayMs = Math.min(2 * retry.delayMs, maxRetryDelayMs);
-        writeJsonIfChanged(deliveryFailureFile, true, 0o644);
+        writeJsonIfChanged(failureFile, true, 0o644);
         throw error;
       }
     },

@@ -1,10 +1,12 @@
 // The answers of a pair's status, under the keys of a region's. Pure.
 import { formatSize } from '../../lib/units/size.ts';
 import { maxReplaySeconds } from '../../status/judge/nodes/backlog.ts';
+import { describeBackups, listBackupResults } from '../../status/judge/nodes/job-findings.ts';
 import { describeWritablePlace } from '../../status/judge/servers/application.ts';
 import { buildCondition, replaceUndefined } from '../../status/report/condition-json.ts';
 import type { StatusObject } from '../../status/report/status-object.ts';
 import { wordFinding } from '../../status/report/wording.ts';
+import { selectJobRecords } from './judge/jobs.ts';
 import { formatPairAdvice, selectPairRemedy, type PairJudgement } from './judge/judgement.ts';
 import { getSiteHostName, selectLag, type Pair } from './judge/pair.ts';
 import type { SiteView } from './judge/site-view.ts';
@@ -29,6 +31,8 @@ export function buildPairAnswers(judgement: PairJudgement) {
     warnings: warnings.map(wordFinding),
     conditions: verdicts.map(buildCondition),
     nodes: listSiteNodes(pair),
+    backups: listBackupResults(selectJobRecords(pair), pair.now),
+    last_backup: describeBackups(selectJobRecords(pair))[0],
     advice: formatPairAdvice(judgement),
     remedy: selectPairRemedy(judgement),
   });

@@ -1,6 +1,7 @@
 // `cfha sites status --record`, which cfha-site-status.service runs: saves the status of the pair for the health endpoint. This process is
 // separate from `cfha sites watch`, so it cannot delay that service's lease renewals. As a separate process, it can also report that
 // `cfha sites watch` has stopped.
+import { hostname } from 'node:os';
 import { monotonicMs } from '../../lib/host/clock.ts';
 import { makeDirectory, readText, replaceFile } from '../../lib/host/files/disk.ts';
 import { getOwnIdentity } from '../../lib/host/identity.ts';
@@ -11,6 +12,8 @@ import { parseSiteEvents, siteHistoryFile } from '../../lib/pair/site-history.ts
 import { formatSiteRecord, siteRecordDirectory, siteRecordFile } from '../../lib/pair/site-record.ts';
 import type { SiteRecord, SiteSummary } from '../../lib/pair/site-record.ts';
 import { createPairStatusReader } from '../commands/status.ts';
+import { configFile } from '../config/site-name.ts';
+import { readHostConfig } from '../config/site.ts';
 import { printRefusal } from '../site-command.ts';
 import { readInstalledSite } from './own-site.ts';
 import { summarizeSite } from './site-problems.ts';
@@ -21,7 +24,7 @@ const minPauseMs = 500;
 const rootOwner = { uid: 0, gid: 0 };
 
 /** Rewrites the status file every five seconds, until a signal ends the process. Returns the exit code. */
-export async function recordStatusCommand(output: Output): Promise<0 | 2> {
+export async function recordStatusCommand(output: Output, sendEvents: (host: string) => Promise<void>): Promise<0 | 2> {
   if (getOwnIdentity().uid !== 0) return printRefusal(output, '--record needs root: run sudo cfha serve --install');
   const signal = createStopSignal();
   const log = (text: string): void => output.err(`${text}\n`);
@@ -31,8 +34,20 @@ export async function recordStatusCommand(output: Output): Promise<0 | 2> {
     dueMs = monotonicMs() + intervalMs;
     return recordStatus(log);
   };
+  const host = readOwnHostName();
+  const sending = repeatTask(
+    () => sendEvents(host),
+    () => intervalMs,
+    { log, signal },
+  );
   await repeatTask(record, () => Math.max(minPauseMs, dueMs - monotonicMs()), { log, signal });
+  await sending;
   return 0;
+}
+
+function readOwnHostName(): string {
+  const found = readHostConfig(configFile, { readsSecret: false });
+  return 'site' in found && found.site !== undefined ? found.spec[found.site].host : hostname();
 }
 
 /** Saves the status. If the status cannot be read, saves the reason instead and throws. */

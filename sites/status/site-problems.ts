@@ -27,6 +27,7 @@ export function summarizeSite(status: PairStatus, addresses: readonly string[]):
     lossBytes: answers.loss_bytes,
     todo: todo === 'nothing' ? null : todo,
     problems: listSiteProblems(judgement),
+    backups: answers.backups,
     epoch: here.epoch,
     voters: summarizeVoters(status, addresses),
     status: toStatusObject(answers),

@@ -2,22 +2,21 @@
 import { describeProgramExit } from '../../agent/act/outcome.ts';
 import type { ActionContext } from '../../agent/context.ts';
 import { timeOfDayMs } from '../../lib/host/clock.ts';
-import { exists, readText } from '../../lib/host/files/disk.ts';
+import { readText } from '../../lib/host/files/disk.ts';
 import type { Exec } from '../../lib/host/processes/exec.ts';
 import { readLocalName } from '../../lib/pacemaker/attributes.ts';
 import { buildRegionView, findNode, type View } from '../../lib/pacemaker/cib/region-view.ts';
 import { parseCibadminOutput } from '../../lib/pacemaker/cib/sections.ts';
 import { parseCorosyncConf, type CorosyncConf } from '../../lib/pacemaker/corosync/conf.ts';
 import { parseVotes, votesArgv } from '../../lib/pacemaker/corosync/votes.ts';
+import { findEventDeliveryWarning } from './server/event-delivery.ts';
 import { createSimulator } from './simulation.ts';
-import { deliveryFailureFile } from '../../lib/pacemaker/status-record.ts';
 import { inspectDataDirectoryParent } from '../../lib/postgres/data/data-directory.ts';
 import type { ParameterValues } from '../../meta/parameters.ts';
 import { readAgentParameters } from '../facts/agent-parameters.ts';
 import { buildCibFacts } from '../facts/cib-facts.ts';
 import type { StatusFacts } from '../facts/facts.ts';
 import { combineStepTimes } from '../facts/topics/steps.ts';
-import { act, type Warning } from '../judge/finding.ts';
 import { queryCib } from './cib-query.ts';
 import { commitOnPrimary } from './commit/on-primary.ts';
 import { readFenceHistory } from './fencing/history.ts';
@@ -113,13 +112,6 @@ async function queryServers(view: View, context: ActionContext | undefined): Pro
     readRoles(own.local),
   ]);
   return { ...own, silent, warnings, lags, backlogs, servers };
-}
-
-function findEventDeliveryWarning(node: string): readonly Warning[] {
-  const says = `${node} cannot deliver its events to the receiver (monitoring.events)`;
-  return exists(deliveryFailureFile)
-    ? [{ code: 'EVENTS_WAIT', node, says, todo: act('journalctl -t cfha-status', node) }]
-    : [];
 }
 
 /**

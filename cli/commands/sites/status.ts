@@ -38,7 +38,8 @@ export const statusDeclaration = declareCommand({
   run: async ({ json, both, record, config }, { terminal, output, environment }) => {
     if (record) {
       const { recordStatusCommand } = await import('../../../sites/status/recorder.ts');
-      return recordStatusCommand(output);
+      const { createSiteEventTask } = await import('../../../operate/recorder/site-events.ts');
+      return recordStatusCommand(output, createSiteEventTask(output.out));
     }
     const { statusCommand } = await import('../../../sites/status/command.ts');
     const isOwnStatusOnly = environment[ownStatusVariable] !== undefined;

@@ -5,6 +5,7 @@ import { readAgentCall } from '../../../agent/invocation.ts';
 import { monotonicMs } from '../../../lib/host/clock.ts';
 import { OperationalError } from '../../../lib/host/processes/exec.ts';
 import { formatErrorMessage } from '../../../lib/host/system-error.ts';
+import { siteOutbox } from '../../../lib/pair/site-record.ts';
 import { formatConninfo } from '../../../lib/postgres/client/conninfo.ts';
 import { createApplicationMeter } from '../../../status/collect/application/meter.ts';
 import { readPrimaryTarget } from '../../../status/collect/commit/on-primary.ts';
@@ -14,6 +15,7 @@ import { createNeedsReader } from '../../../status/collect/fitness/catalog.ts';
 import { measureFitness } from '../../../status/collect/fitness/meter.ts';
 import type { ServerSetup } from '../../../status/collect/fitness/settings.ts';
 import { createBacklogMeter } from '../../../status/collect/server/backlog.ts';
+import { findEventDeliveryWarning } from '../../../status/collect/server/event-delivery.ts';
 import { readOwnServer } from '../../../status/collect/server/own-server.ts';
 import { describeRefusedLogin, tryReplicationLogin } from '../../../status/collect/server/replication-login.ts';
 import {
@@ -41,6 +43,8 @@ import { hasOtherPrimaryNoLease } from '../../rules/serving/other-site.ts';
 import { isStorageStalled } from '../../rules/serving/own-storage.ts';
 import { buildLocalConnectionTarget, readLivePidFile } from '../../site/local-server.ts';
 import { warningsTopic } from '../judge/evidence.ts';
+import { jobsTopic } from '../judge/jobs.ts';
+import { readSiteJobs } from './jobs.ts';
 
 const limitMs = 10_000;
 
@@ -118,7 +122,9 @@ async function testSiteLogin(site: Site, { streams }: Facts): Promise<Replicatio
 /** A pair has its own limits for the lag, and no region file. */
 async function readSiteWarnings(site: Site): Promise<readonly Warning[]> {
   const { warnings } = await readOwnServer(buildSiteContext(site));
-  return warnings.filter(({ code }) => !['SETTINGS_DRIFT', 'STANDBY_LAGGING'].includes(code));
+  return [...warnings, ...findEventDeliveryWarning(findOwnHost(site).host, siteOutbox)].filter(
+    ({ code }) => !['SETTINGS_DRIFT', 'STANDBY_LAGGING'].includes(code),
+  );
 }
 
 /** One measurement cannot learn which logins are in use, but global.yaml names the application's database. */
@@ -195,6 +201,7 @@ export function createSiteServerMeter(): Meter<Measurements[string]> {
     ),
     scheduleTopic(serverTopic, [60, runs], (site) => measureSiteFitness(site, readNeeds)),
     scheduleTopic(warningsTopic, [60, runs], readSiteWarnings),
+    scheduleTopic(jobsTopic, [30, runs], (site) => readSiteJobs(site, requireLocalTarget(site))),
     scheduleTopic(backlogTopic, [12, ({ streams }) => streams], (site) => measureBacklog(requireLocalTarget(site))),
     scheduleTopic(loginTopic, [30, hasPrimaryToFollow], testSiteLogin),
   ];

@@ -7,6 +7,7 @@ import {
   findNewestJobResult,
   maxJobAgeSeconds,
   readJobResult,
+  type NodeAttributes,
 } from '../../../meta/job-results.ts';
 import { act, type Problem, type Remedy, type Warning } from '../finding.ts';
 import { formatLocalTime } from '../cluster/pause-text.ts';
@@ -43,6 +44,9 @@ export function findFailedScans({ nodes }: View): readonly Warning[] {
   });
 }
 
+/** `isOfPair`: every job runs on the primary, whichever host has run it last. */
+export type JobRecords = { readonly nodes: readonly NodeAttributes[]; readonly isOfPair?: boolean };
+
 const backupJobs = [
   { job: 'backup', code: 'BACKUP_OLD', noun: 'backup', maxAge: maxJobAgeSeconds.backup, command: 'cfha backup take' },
   {
@@ -65,11 +69,11 @@ const backupJobs = [
  * Returns true if the systemd timer that runs the backup jobs was started more than `maxAge` seconds ago. A backup job that has never
  * reported a result then counts as overdue.
  */
-const isBackupTimerOlderThan = (nodes: View['nodes'], maxAge: number, now: Date): boolean =>
+const isBackupTimerOlderThan = (nodes: JobRecords['nodes'], maxAge: number, now: Date): boolean =>
   now.getTime() / 1000 - (findBackupTimerInstallTime(nodes) ?? Infinity) > maxAge;
 
 /** Until the first backup nothing can be restored, however new the region is. */
-function findMissingFirstBackup(nodes: View['nodes'], job: string): Warning | [] {
+function findMissingFirstBackup(nodes: JobRecords['nodes'], job: string): Warning | [] {
   return job === 'backup' && findBackupTimerInstallTime(nodes) !== undefined
     ? {
         code: 'BACKUP_OLD',
@@ -83,7 +87,7 @@ function findMissingFirstBackup(nodes: View['nodes'], job: string): Warning | []
 const formatNodeOption = (job: string, node: string): string => (job === 'backup' ? '' : ` --on ${node}`);
 
 /** Returns a warning for each backup job (backup, checksum check, trial restore) that has failed or is overdue. */
-export function findBackupWarnings({ nodes }: View, now: Date): readonly Warning[] {
+export function findBackupWarnings({ nodes, isOfPair = false }: JobRecords, now: Date): readonly Warning[] {
   return backupJobs.flatMap(({ job, code, noun, maxAge, command }): Warning | [] => {
     const result = findNewestJobResult(nodes, job, now.getTime());
     if (result === undefined)
@@ -95,7 +99,9 @@ export function findBackupWarnings({ nodes }: View, now: Date): readonly Warning
           }
         : findMissingFirstBackup(nodes, job);
     const { node, problem, succeededAt } = result;
-    const todo = act(`journalctl -u cfha-backup on ${node}, then ${command}${formatNodeOption(job, node)}`);
+    const todo = act(
+      `journalctl -u cfha-backup on ${node}, then ${command}${isOfPair ? '' : formatNodeOption(job, node)}`,
+    );
     if (problem !== undefined) return { code, node, says: `the last ${noun} has failed: ${cleanLine(problem)}`, todo };
     const age = succeededAt === 0 ? 'has a time in the future' : `is too old (${formatLocalTime(succeededAt * 1000)})`;
     return now.getTime() / 1000 - succeededAt > maxAge ? { code, node, says: `the last ${noun} ${age}`, todo } : [];
@@ -106,7 +112,7 @@ export function findBackupWarnings({ nodes }: View, now: Date): readonly Warning
  * Returns an entry for each backup job that has run or is overdue. The entry has the time of the last success in seconds since 1970, and
  * whether the last run failed.
  */
-export function listBackupResults({ nodes }: View, now: Date) {
+export function listBackupResults({ nodes }: JobRecords, now: Date) {
   return backupJobs.flatMap(({ job, maxAge }) => {
     const result = findNewestJobResult(nodes, job, now.getTime());
     if (result === undefined && !isBackupTimerOlderThan(nodes, maxAge, now)) return [];
@@ -115,7 +121,7 @@ export function listBackupResults({ nodes }: View, now: Date) {
 }
 
 /** Returns the line `Backups:` of the status; an empty list in a region without backups. */
-export function describeBackups({ nodes }: View): readonly string[] {
+export function describeBackups({ nodes }: JobRecords): readonly string[] {
   const [backup, proof] = (['backup', 'proof'] as const).map((job) => findNewestJobResult(nodes, job)?.succeededAt);
   const formatSuccess = (seconds = 0): string => (seconds === 0 ? 'never' : formatLocalTime(seconds * 1000));
   return (backup ?? findBackupTimerInstallTime(nodes)) === undefined

@@ -18,6 +18,7 @@ const healthy = {
   server,
   disks: [],
   warnings: [],
+  jobs: [],
   replay: { replay: 'in time' },
   login: { primary: 'db1' },
 };
@@ -100,6 +101,16 @@ describe('a pair', () => {
       advice: 'nothing',
       problems: [],
     });
+  });
+
+  it.each([
+    ['BACKUP_OLD', { 'cfha-backup': '1000 1000 ok' }],
+    ['BACKUP_DAMAGED', { 'cfha-check': '1000 0 failed: a gap' }],
+    ['RESTORE_UNPROVEN', { 'cfha-backup': '999000 999000 ok', 'cfha-backup-since': '1' }],
+  ])('warns of %s on both sites, whichever has run the job', (code, attributes) => {
+    const change = { tests: { atMs: 1e9 }, topics: { jobs: [{ name: 'db2', attributes }] } };
+    for (const site of [aPrimary, aStandby])
+      expect(statusOf(site, change).warnings).toMatchObject([{ code, todo: expect.not.stringContaining('--on') }]);
   });
 
   it('says unknown for what one site cannot see, and exits with 0', () => {
