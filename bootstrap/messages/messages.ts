@@ -711,6 +711,14 @@ export const preflightNotes = {
     'the host is in FIPS mode, but cfha contains its own OpenSSL, which is not validated',
     'Check that your rules permit this. Give each role a SCRAM password, because PostgreSQL 14 and later cannot check md5 passwords in this mode.',
   ],
+  ROUND_TRIP_UNKNOWN: (r: HostDetails & { to: string }): MessageText => [
+    `the round trip to ${r.to} is unknown, because neither the pair’s port nor that of ssh answers there`,
+    'Check the routes and the firewalls. To compare the round trip with the timing later, run cfha sites bootstrap with --check.',
+  ],
+  WITNESSES_WITH_SITE: (r: HostDetails & { witnesses: string }): MessageText => [
+    `by their round trips, too many witnesses stand with this site (${r.witnesses}): if its data centre is lost, the other site cannot take over`,
+    'Move witnesses to a third place, so that a majority survives the loss of either data centre.',
+  ],
   FENCING_SLOW: (r: { device: string; allowed: number; needed: number }): MessageText => [
     `the fence device ${r.device} may need ${r.needed} s for a reboot, but Pacemaker begins the fencing again after ${r.allowed} s`,
     'Set a longer pcmk_reboot_timeout in the options of the device. In a cloud, also raise cluster.token; see docs/build/fence-agents.md.',
@@ -774,6 +782,12 @@ export const pairErrors = {
   PAIR_PASSWORD: (_: HostDetails): MessageText => [
     'the password file would change, and no witnesses (hosts that vote on a failover) protect the primary yet. An earlier version of cfha on the second site would treat a refused login as a failure of the first, and be promoted while the first is still the primary',
     'First run the command with the former passwords, then with the new ones. Without witnesses, set failover.automatic: false for both runs, and restore that key in a third run.',
+  ],
+  ROUND_TRIP_TOO_LONG: (r: HostDetails & { to: string; ms: number; limit: number; timing: string }): MessageText => [
+    `the round trip to ${r.to} takes ${r.ms} ms, but the timing in the key failover allows ${r.limit} ms: a healthy host would count as lost`,
+    r.timing === ''
+      ? 'No timing allows that distance. Use a faster link, or a nearer host.'
+      : `Use a slower timing, such as ${r.timing}.`,
   ],
   SITE_DATA_MISSING: (r: HostDetails & { data: string }): MessageText => [
     `${r.data} contains no instance, although the pair has been built before`,

@@ -27,12 +27,14 @@ import type { Hosts } from '../../lib/host/hosts.ts';
 import { discardingLog, openLogFile } from '../../lib/host/log.ts';
 import { formatPairPromises, listPairPromises } from '../rules/pair-promises.ts';
 import { buildPairContext, listWitnessNodes, type PairContext } from './context.ts';
+import { formatRoundTrips, listDistanceFindings } from './distance/findings.ts';
+import { measureRoundTrips } from './distance/measurement.ts';
 import { isPairBuilt, listPrimaries, type PairFacts } from './facts.ts';
 import { appliesToSite, showsUnusableHost, listPairFindings } from './findings.ts';
 import { createPairFactsCollector } from './look.ts';
 import { listPairGoals } from './plan.ts';
 import { buildSettingsInForceGoal, settingsInForceGoalId } from './role-goals.ts';
-import { parseSitesFile, type SitesFile } from './sites-file.ts';
+import { parseSitesFile, type PairRegionSpec, type SitesFile } from './sites-file.ts';
 
 export type PairRun = BootstrapRunContext & {
   readonly context: PairContext;
@@ -72,11 +74,18 @@ async function surveyWitnesses({ arch }: BootstrapRequest, spec: RegionSpec, hos
     .filter(showsUnusableHost);
 }
 
+async function surveyDistance({ printer }: BootstrapRequest, spec: PairRegionSpec, hosts: Hosts): Promise<Message[]> {
+  const trips = await measureRoundTrips(spec, hosts);
+  for (const line of formatRoundTrips(trips)) printer.hint(line);
+  return listDistanceFindings(spec.keys, trips);
+}
+
 async function surveyAndBootstrap(request: PairRequest, file: SitesFile, hosts: Connections): Promise<ExitCode> {
   const { spec, passwords, certificates, locateKey } = file;
   const ofWitnesses = await surveyWitnesses(request, spec, hosts);
+  const ofDistance = request.upgradePair === undefined ? await surveyDistance(request, spec, hosts) : [];
   const accepted = [...request.acceptedCodes, ...spec.accept];
-  const join = (ofSites: readonly Message[]) => [...ofSites.filter(appliesToSite), ...ofWitnesses];
+  const join = (ofSites: readonly Message[]) => [...ofSites.filter(appliesToSite), ...ofWitnesses, ...ofDistance];
   const survey = await surveyAndInstall(
     { request, spec, passwords, hosts },
     (found) => request.upgradePair !== undefined || classifyFindings(join(found), accepted).blocking.length > 0,

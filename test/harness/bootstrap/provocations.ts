@@ -335,4 +335,10 @@ export const ofReplacement = ['REPLACED_IS_MEMBER', 'REPLACED_WITHOUT_PRIMARY'] 
 export const ofNodeChanges = ['NODE_CHANGE_BLOCKED', 'FORMER_ADDRESS_USED'] as const;
 
 /** Notes that need no host: provoked in test/unit/bootstrap/. */
-export const ofUnitTests = ['ADOPT_CONSTRAINT', 'CHAIN_EXPIRES', 'QUORUM_ODD_NODES'] as const;
+export const ofUnitTests = [
+  'ADOPT_CONSTRAINT',
+  'CHAIN_EXPIRES',
+  'QUORUM_ODD_NODES',
+  'ROUND_TRIP_UNKNOWN',
+  'WITNESSES_WITH_SITE',
+] as const;
