@@ -37,17 +37,27 @@ export function isJobWanted(spec: RegionSpec, { key }: (typeof jobs)[number]): b
   return key === 'watcher' ? spec.cluster.watcher : spec[key] !== undefined;
 }
 
+const listUnitPaths = (some: readonly (typeof jobs)[number][]): ReadonlySet<string> =>
+  new Set(some.flatMap(({ key, unit }) => [unit, `cfha-${key}.service`].map(unitFilePath)));
+
 /**
  * The paths of all unit files and settings files that bootstrap can write for the jobs. Bootstrap removes such a file if the region file
  * does not need it.
  */
 export const jobFilePaths = [
-  ...new Set(jobs.flatMap(({ key, unit }) => [unit, `cfha-${key}.service`].map(unitFilePath))),
+  ...listUnitPaths(jobs),
   poolersFile,
   jobSettingsFile,
   feedServiceFiles.feed,
   feedServiceFiles.passwords,
 ];
+
+/** Returns the jobs and the files that bootstrap installs and removes. On a site of a pair, it leaves all others alone. */
+export function listManagedJobs({ pair }: RegionSpec) {
+  if (pair === undefined) return { managed: jobs, paths: jobFilePaths };
+  const managed = jobs.filter(({ key }) => key === 'backup' || key === 'maintenance');
+  return { managed, paths: [...listUnitPaths(managed), jobSettingsFile] };
+}
 
 // KillMode=mixed: systemd sends SIGTERM only to cfha, so that cfha can stop its child processes cleanly.
 const describeService = (command: readonly string[], sandbox: string, more: Directives) => ({
@@ -85,7 +95,7 @@ function buildJobSettings(spec: RegionSpec, { data, bindir: programs }: NodeLayo
     data,
     programs,
     standbys: spec.nodes.filter((node) => node.replay_delay === undefined).length - 1,
-    resource: spec.cluster.resources.postgresql,
+    resource: spec.pair === undefined ? spec.cluster.resources.postgresql : undefined,
     ...buildBackupSettings(spec),
     scan,
     archive: archive?.by === 'cfha' ? { directory: archive.directory, keepDays: archive.keepDays } : undefined,

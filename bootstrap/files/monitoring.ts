@@ -1,10 +1,14 @@
 // The command that installs the health endpoint, and the file that configures where cfha-status.service sends events, such as a failover.
 import type { Argv } from '../../lib/host/processes/exec.ts';
 import { monitoringFile } from '../../lib/pacemaker/status-record.ts';
+import { siteStatusUnitName } from '../../lib/pair/site-record.ts';
 import { executablePath } from '../inventory/paths.ts';
 import { listAgentParameters, type RegionSpec } from '../region-file/schema.ts';
 
 export const monitoringUnits = ['cfha-serve.service', 'cfha-status.service'];
+
+export const listMonitoringUnits = ({ pair }: RegionSpec): readonly string[] =>
+  pair === undefined ? monitoringUnits : ['cfha-serve.service', siteStatusUnitName];
 
 /** Returns the command that installs the HTTP health endpoint (`cfha serve`) and cfha-status.service on a node. */
 export function installEndpointArgv(spec: RegionSpec): Argv {
@@ -28,6 +32,6 @@ export function installEndpointArgv(spec: RegionSpec): Argv {
  */
 export function listMonitoringFiles(spec: RegionSpec, executableHash: string) {
   if (spec.monitoring === undefined) return [];
-  const content = `${JSON.stringify({ events: spec.monitoring.events, installed: [executableHash, ...installEndpointArgv(spec)] })}\n`;
+  const content = `${JSON.stringify({ pair: spec.pair?.name, events: spec.monitoring.events, installed: [executableHash, ...installEndpointArgv(spec)] })}\n`;
   return [{ path: monitoringFile, mode: '0600', owner: 'root', description: 'the monitoring settings', content }];
 }

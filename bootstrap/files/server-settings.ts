@@ -71,10 +71,12 @@ hot_standby_feedback = on
 `;
 }
 
-function formatBackupSettings({ backup, postgres: { archive, version = 0 } }: RegionSpec): string {
+function formatBackupSettings({ backup, pair, postgres: { archive, version = 0 } }: RegionSpec): string {
   if (backup === undefined) return '';
   const summaries =
-    archive?.directory !== undefined && version >= 17 ? '# For incremental backups.\nsummarize_wal = on\n' : '';
+    (pair ?? archive?.directory) !== undefined && version >= 17
+      ? '# For incremental backups.\nsummarize_wal = on\n'
+      : '';
   return `# The archive lacks at most an hour, also while a long backup delays the hourly marker.\narchive_timeout = '1h'\n${summaries}`;
 }
 

@@ -56,6 +56,12 @@ export const executableFactsScript = `if [ -f "$executable" ]; then
 fi
 `;
 
+/** Prints whether an archive has a backup. `archive`: a shell variable, with its dollar sign. */
+export const formatBackupFactScript = (
+  archive: string,
+): string => `[ -n "${archive}" ] && as_user "$user" timeout 20 sh -c 'set -- "$1"/backups/[0-9]*/backup.json; [ -f "$1" ]' backups "${archive}" && echo 'backup yes'
+`;
+
 /** The main part of the script that prints a host's state. `formatHostFactsScript` defines its shell variables. */
 const hostFactsProgram = `
 ${fileFactsScript}${executableFactsScript}for name in $names; do ${resolveNameScript}; done
@@ -72,8 +78,7 @@ if [ -e /var/lib/pcsd/known-hosts ]; then
 fi
 
 ${logDirectoryScript}${dataAndServerFactsScript}[ -n "$archive" ] && echo "archive $(as_user "$user" timeout 20 head -c 65536 "$archive/cfha-archive.json" 2>/dev/null | base64 -w0)"
-[ -n "$archive" ] && as_user "$user" timeout 20 sh -c 'set -- "$1"/backups/[0-9]*/backup.json; [ -f "$1" ]' backups "$archive" && echo 'backup yes'
-[ -n "$archive" ] && echo "compressed-wal $(as_user "$user" timeout 20 sh -c 'if [ -e "$1/${compressionNoteName}" ]; then echo present; elif [ -r "$1/cfha-archive.json" ]; then echo absent; fi' note "$archive")"
+${formatBackupFactScript('$archive')}[ -n "$archive" ] && echo "compressed-wal $(as_user "$user" timeout 20 sh -c 'if [ -e "$1/${compressionNoteName}" ]; then echo present; elif [ -r "$1/cfha-archive.json" ]; then echo absent; fi' note "$archive")"
 [ -z "$programs" ] || printf '%s\\n' "$programs" | while IFS= read -r program; do
   as_user "$user" test -x "$program" && echo "runs $program"
 done

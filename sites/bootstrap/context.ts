@@ -2,6 +2,7 @@
 // Pacemaker cluster (a region), the input treats the two sites as two nodes. The input also lists the files that each site and witness
 // needs.
 import { withSizeAndHash, type RegionContext, type WantedFile } from '../../bootstrap/context.ts';
+import { listManagedJobs } from '../../bootstrap/files/jobs.ts';
 import type { NodeLayout } from '../../bootstrap/inventory/node-layout.ts';
 import { executablePath } from '../../bootstrap/inventory/paths.ts';
 import type { Node, RegionSpec } from '../../bootstrap/region-file/schema.ts';
@@ -77,6 +78,7 @@ export function buildPairContext(
   return {
     ...region,
     agentFiles: [],
+    jobFiles: region.jobFiles.filter(({ path }) => listManagedJobs(spec).paths.includes(path)),
     secretFiles: [buildPassfile(region)],
     keys: spec.keys,
     config,

@@ -5,7 +5,7 @@ import { getHostFacts, type Facts, type HostFacts } from '../../bootstrap/look/f
 import type { PairStatus } from '../rules/pair-status.ts';
 
 /** The fields of `cfha sites status --json` that bootstrap reads. */
-type SiteStatus = Pick<PairStatus, 'todo' | 'lag' | 'lease' | 'watch' | 'guard'> & {
+type SiteStatus = Pick<PairStatus, 'evidence' | 'todo' | 'lag' | 'lease' | 'watch' | 'guard'> & {
   readonly here: { readonly gate: string; readonly epoch: number };
   readonly witnesses?: { readonly answer: number; readonly of: number };
 };

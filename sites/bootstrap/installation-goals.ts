@@ -12,6 +12,7 @@ import { rootScriptArgv } from '../../lib/host/files/owner-script.ts';
 import { hashText } from '../../lib/host/files/transfer.ts';
 import { getOwn } from '../../lib/own-property.ts';
 import { ownArchiveMarkFile } from '../archive/records.ts';
+import { voterUnitName } from '../rules/host-files.ts';
 import { listWitnessNodes, type Installation, type PairContext } from './context.ts';
 import { getMember, mergeSiteAndWitnessFacts, listPrimaries, type PairFacts } from './facts.ts';
 
@@ -104,20 +105,35 @@ function buildInstalledGoal(
 export function buildWitnessesInstalledGoals(context: PairContext): Goal<PairFacts>[] {
   const { witnesses } = context.config;
   if (witnesses === undefined) return [];
-  return [
-    buildInstalledGoal(context, {
-      id: 'pair/witnesses',
-      title: 'each witness has its file, and runs its voting service',
-      listHosts: () => witnesses.hosts,
-      install: (on, { inputs }) =>
-        inputs.map(({ content }) => ({
-          on,
-          summary: 'install the witness',
-          run: [executablePath, 'sites', 'witness', 'install'],
-          input: content,
-        })),
-    }),
-  ];
+  const goal = buildInstalledGoal(context, {
+    id: 'pair/witnesses',
+    title: 'each witness has its file, and runs its voting service',
+    listHosts: () => witnesses.hosts,
+    install: (on, { inputs }) =>
+      inputs.map(({ content }) => ({
+        on,
+        summary: 'install the witness',
+        run: [executablePath, 'sites', 'witness', 'install'],
+        input: content,
+      })),
+  });
+  return [{ ...goal, commands: (facts) => [...listVoterStarts(context, facts), ...goal.commands(facts)] }];
+}
+
+/**
+ * The witnesses restart one at a time, and each installation waits until its voter listens. Meanwhile the primary needs the other voters,
+ * so the stopped ones start first.
+ */
+function listVoterStarts({ installations }: PairContext, facts: PairFacts): Command[] {
+  return (
+    Object.keys(installations)
+      .filter((name) => {
+        const unit = getOwn(getMember(facts, name).units, voterUnitName);
+        return unit?.enabled === true && !unit.active;
+      })
+      // The installation may be what repairs a voter, so the command does not wait for the result.
+      .map((on) => ({ on, summary: 'start the voter', run: ['systemctl', 'start', '--no-block', voterUnitName] }))
+  );
 }
 
 /**

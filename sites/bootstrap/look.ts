@@ -8,7 +8,11 @@ import { agentPath, executablePath } from '../../bootstrap/inventory/paths.ts';
 import { decodeBase64, parseScriptOutput } from '../../bootstrap/inventory/script-output.ts';
 import { parseHostFacts } from '../../bootstrap/look/facts-reader.ts';
 import type { HostFacts } from '../../bootstrap/look/facts.ts';
-import { executableFactsScript, formatHostFactsScript } from '../../bootstrap/look/look-script.ts';
+import {
+  executableFactsScript,
+  formatBackupFactScript,
+  formatHostFactsScript,
+} from '../../bootstrap/look/look-script.ts';
 import { fileFactsScript, serviceUserFactsPrograms } from '../../bootstrap/look/owner-files-script.ts';
 import { runScript } from '../../bootstrap/look/preflight-scripts.ts';
 import type { Message } from '../../bootstrap/messages/messages.ts';
@@ -18,6 +22,8 @@ import type { Result } from '../../lib/host/processes/exec.ts';
 import { formatAssignments } from '../../lib/host/processes/shell.ts';
 import { parseJson } from '../../lib/json.ts';
 import { getOwn } from '../../lib/own-property.ts';
+import { monitoringFile } from '../../lib/pacemaker/status-record.ts';
+import { siteStatusUnitName } from '../../lib/pair/site-record.ts';
 import { standbySettingNames } from '../commands/standby-files.ts';
 import { configFile } from '../config/site-name.ts';
 import { ownStatusVariable, rewindMarkFile, stateFile, witnessFile } from '../paths.ts';
@@ -38,7 +44,7 @@ const siteScript = `[ ! -e ${installationRecordPath} ] || echo "status $(${ownSt
 [ ! -e ${stateFile} ] || echo "state $(head -c 4096 ${stateFile} | base64 -w0)"
 [ ! -e ${rewindMarkFile} ] && as_user "$user" timeout 20 test -e "$data/standby.signal" 2>/dev/null && echo 'signal standby'
 as_user "$user" timeout 20 test -d "$write" -a -w "$write" 2>/dev/null && echo 'write yes'
-${loginFactsScript}`;
+${formatBackupFactScript('$write')}${loginFactsScript}`;
 
 const witnessScript = `${executableFactsScript}echo 'data absent'
 echo end
@@ -55,8 +61,8 @@ export function formatMemberScript(context: PairContext, name: string, known = '
   const { inputs = [], units = [] } = getOwn(installations, name) ?? {};
   const files = [...inputs, ...units, ...(isSite(context, name) ? secretFiles : [])].map(({ path }) => path);
   const variables = {
-    files: [...files, installationRecordPath, agentPath].join('\n'),
-    units: [serviceUnit, ...units.flatMap(({ enable }) => enable ?? [])].join(' '),
+    files: [...files, installationRecordPath, agentPath, monitoringFile].join('\n'),
+    units: [serviceUnit, siteStatusUnitName, ...units.flatMap(({ enable }) => enable ?? [])].join(' '),
     user: serviceUser,
     hashing: serviceUserFactsPrograms.hashing,
     executable: executablePath,

@@ -1,5 +1,6 @@
 // Lists all goals of `cfha sites bootstrap`, in the order in which it reaches them. Most goals up to the SELinux labels are shared with
 // `cfha bootstrap`.
+import { executablePath } from '../../bootstrap/inventory/paths.ts';
 import type { Goal } from '../../bootstrap/plan/goal.ts';
 import { buildAccessWrittenGoal } from '../../bootstrap/plan/goals/access.ts';
 import { buildDatabasesPresentGoal } from '../../bootstrap/plan/goals/data/databases.ts';
@@ -12,6 +13,7 @@ import type { PairContext } from './context.ts';
 import { isPairBuilt, type PairFacts } from './facts.ts';
 import * as installation from './installation-goals.ts';
 import * as roles from './role-goals.ts';
+import { buildPairBackupGoals, buildSiteJobsGoal, buildSiteMonitoringGoals } from './job-goals.ts';
 import { buildSiteLoginGoals } from './site-login.ts';
 
 type GoalBuilder = (context: PairContext) => Goal<PairFacts> | Goal<PairFacts>[];
@@ -41,8 +43,11 @@ const goalBuilders: readonly GoalBuilder[] = [
   roles.buildStandbyRunningGoal,
   roles.buildStartAtBootGoal,
   roles.buildPairHealthyGoal,
+  buildSiteMonitoringGoals,
+  buildSiteJobsGoal,
   // The other site's archive is mounted late, so that a missing or hanging mount cannot prevent the repair of the pair.
-  (context) => provision.buildSiteArchiveMountedGoals(context, 'read'),
+  buildMirrorMountedGoals,
+  buildPairBackupGoals,
   roles.buildSettingsInForceGoal,
 ];
 
@@ -52,6 +57,15 @@ export const listPairGoals = (context: PairContext): Goal<PairFacts>[] =>
 function buildSiteFirewallGoals(context: PairContext): Goal[] {
   const title = 'the firewall opens the ports of PostgreSQL and of the voter only to the allowed addresses';
   return context.spec.firewall === undefined ? [] : [{ ...buildFirewallConfiguredGoal(context), title }];
+}
+
+/** The status repeats the last inspection of the archives, which has missed the mirror. Exit code 3 only reports findings. */
+function buildMirrorMountedGoals(context: PairContext): Goal[] {
+  const run = ['sh', '-c', '"$1" sites archive || [ $? = 3 ]', 'inspect', executablePath] as const;
+  const inspections = nodes.listNodeNames(context).map((on) => ({ on, summary: 'inspect the archives', run }));
+  return provision
+    .buildSiteArchiveMountedGoals(context, 'read')
+    .map((goal) => ({ ...goal, commands: (facts) => [...goal.commands(facts), ...inspections] }));
 }
 
 function buildDistributionUnitGoal(context: PairContext): Goal {

@@ -81,7 +81,7 @@ export function buildStandbyClonedGoal(context: PairContext): Goal<PairFacts> {
 
 /**
  * Returns the goal that starts a stopped standby. A former primary stays stopped: its rewind can discard commits, so an administrator
- * decides.
+ * decides. With `failover.rejoin`, the goal waits for the rejoin that the site's watch runs.
  */
 export function buildStandbyRunningGoal(context: PairContext): Goal<PairFacts> {
   const listStopped = (facts: PairFacts) =>
@@ -91,6 +91,7 @@ export function buildStandbyRunningGoal(context: PairContext): Goal<PairFacts> {
   return {
     id: 'pair/standby',
     title: 'PostgreSQL runs on the other site too',
+    ...(context.config.failover.rejoin === true && { withinSeconds: roleWaitSeconds }),
     lacks: (facts) =>
       listStopped(facts).map(({ name, startsAsStandby }) =>
         startsAsStandby

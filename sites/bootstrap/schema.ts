@@ -1,7 +1,6 @@
 // Declares the keys of the sites file, from which `cfha sites bootstrap` builds a pair. Nearly all keys are those of the region file or of
 // global.yaml. docs/sites/sites-bootstrap.md describes them.
 import type * as z from 'zod';
-import { toMapping } from '../../bootstrap/region-file/consistency/untyped-values.ts';
 import { regionFileSchema } from '../../bootstrap/region-file/schema.ts';
 import { mountSchema } from '../../bootstrap/region-file/schema/storage.ts';
 import { key, mapping, oneOf, text } from '../../lib/config-file/values.ts';
@@ -9,6 +8,7 @@ import { findValueAt, type Problem } from '../../lib/config-file/yaml-file.ts';
 import { pairSchema, serverSection } from '../config/schema.ts';
 
 const { nodes, ssh, packages, tls, firewall, storage, postgres, accept } = regionFileSchema.shape;
+const { backup, monitoring, maintenance } = regionFileSchema.shape;
 const { witnesses, failover, archive, gate, failback } = pairSchema.shape;
 const { routes, tls: ownCertificate } = nodes.element.shape;
 
@@ -22,6 +22,16 @@ const siteSchema = mapping({
   routes,
   tls: ownCertificate,
   mounts: key(mountsSchema.optional(), 'the file systems of the WAL archives on this site', 'cfha mounts nothing'),
+});
+
+const archiveKeys = archive.unwrap().shape;
+const archiveSchema = mapping({
+  ...archiveKeys,
+  read: key(
+    archiveKeys.read.optional(),
+    'directory at which each site reads a mirror of the other site’s archive',
+    'no mirror',
+  ),
 });
 
 export const sitesFileSchema = mapping({
@@ -38,7 +48,7 @@ export const sitesFileSchema = mapping({
   ),
   witnesses,
   failover,
-  archive,
+  archive: key(archiveSchema.optional(), 'the WAL archives of both sites', 'no archive'),
   gate,
   failback,
   ssh,
@@ -47,6 +57,9 @@ export const sitesFileSchema = mapping({
   firewall,
   storage,
   postgres,
+  monitoring,
+  backup,
+  maintenance,
   accept,
 });
 
@@ -54,6 +67,8 @@ export const sitesFileSchema = mapping({
 export type SitesFileKeys = z.infer<typeof sitesFileSchema>;
 
 const asynchronousText = 'a pair replicates asynchronously';
+const ownArchiveText =
+  'that tool needs its own archive_command, but the sites archive and fetch WAL with cfha, each in its own directory';
 const needsArchiveText = 'the key archive must name the mount points';
 
 /** Keys that a sites file must not have, each with the reason that the error message gives. */
@@ -62,6 +77,10 @@ const reasonsByRefusedKey: Readonly<Record<string, string>> = {
     'only the power drills of cfha sites verify use a fence device, so add this key to the copy of global.yaml from which they run',
   'postgres.archive': 'a pair has the key archive, beside postgres',
   'postgres.source.backup': 'a pair cannot be built from a backup; run cfha backup restore, and use in_place',
+  'backup.repository': `a repository is pgBackRest’s; ${ownArchiveText}`,
+  'backup.pgbackrest': ownArchiveText,
+  'backup.barman': ownArchiveText,
+  'backup.barman_keep_days': 'archive.days says how long a pair keeps its backups',
   'postgres.wal': 'only a region has this key',
   'postgres.memory': 'only a region has this key; use postgres.settings',
   'postgres.parameters': 'a pair has no resource agent',
@@ -78,19 +97,28 @@ export function findUnsupportedKeys(file: unknown): Problem[] {
     ...Object.fromEntries(omitted.map((name) => [name, 'only a region has this key'])),
     ...reasonsByRefusedKey,
     ...(at('firewall') === undefined ? {} : { gate: 'the key firewall opens the ports' }),
-    ...(at('archive') === undefined ? { 'first.mounts': needsArchiveText, 'second.mounts': needsArchiveText } : {}),
+    ...(at('archive') === undefined
+      ? { 'first.mounts': needsArchiveText, 'second.mounts': needsArchiveText, backup: 'backups need the key archive' }
+      : {}),
+    ...(at('archive.read') === undefined
+      ? { 'first.mounts.read': needsArchiveText, 'second.mounts.read': needsArchiveText }
+      : {}),
   });
-  const replication = toMapping(at('postgres.replication'));
   const values = [
-    ['mode', 'sync', `async: ${asynchronousText}`],
-    ['logical_slots', 'synchronised', 'local: a pair does not synchronise slots'],
+    ['postgres.replication.mode', 'sync', `async: ${asynchronousText}`],
+    [
+      'backup.from',
+      'standby',
+      'primary: the archive of a standby gets no WAL, so a backup there could not be restored without the other site',
+    ],
+    ['postgres.replication.logical_slots', 'synchronised', 'local: a pair does not synchronise slots'],
   ] as const;
   return [
     ...reasons
       .filter(([path]) => at(path) !== undefined)
       .map(([path, reason]) => ({ path, given: 'a value', expected: `nothing: ${reason}` })),
     ...values
-      .filter(([name, given]) => replication[name] === given)
-      .map(([name, given, expected]) => ({ path: `postgres.replication.${name}`, given, expected })),
+      .filter(([path, given]) => at(path) === given)
+      .map(([path, given, expected]) => ({ path, given, expected })),
   ];
 }

@@ -41,11 +41,11 @@ export function parseSitesFile(text: string, folder: string, here: SecretInput =
   return 'problems' in read ? read : { ...read, secret };
 }
 
-/** Returns the file with the sites as the key `nodes`, where the checks of a region look for routes and certificates. */
+/** Returns the file with the sites as the key `nodes`, where the checks of a region look for routes and certificates. `findUnsupportedKeys` checks `backup`. */
 function addNodes(file: unknown): unknown {
   const top = toMapping(file);
   const nodes = siteNames.map((site) => toMapping(top[site])).map(({ routes, tls }) => ({ routes, tls }));
-  return { ...top, nodes };
+  return { ...top, nodes, backup: undefined };
 }
 
 /** Replaces `nodes[0]` and `nodes[1]` in a problem with `first` and `second`, the keys that the sites file has. */
@@ -69,7 +69,7 @@ function readSecretAndFindConflicts(
 
 /** Returns a problem if one of `archive.write` and `archive.read` contains the other, because a mount would then hide an archive. */
 function findMountConflicts({ archive, first, second }: SitesFileKeys): readonly Problem[] {
-  if (archive === undefined || (first.mounts ?? second.mounts) === undefined) return [];
+  if (archive?.read === undefined || (first.mounts ?? second.mounts) === undefined) return [];
   const contains = (outer: string, inner: string): boolean => join(inner, '/').startsWith(join(outer, '/'));
   const expected = 'a directory that neither contains archive.write nor is in it, because a site has mounts';
   return contains(archive.write, archive.read) || contains(archive.read, archive.write)
@@ -77,8 +77,14 @@ function findMountConflicts({ archive, first, second }: SitesFileKeys): readonly
     : [];
 }
 
+/** A site without a mirror reads only its own archive. */
+const completeArchive = ({ archive }: SitesFileKeys): PairSpec['archive'] =>
+  archive && { write: archive.write, read: archive.read ?? archive.write, days: archive.days };
+
 function deriveRegionSpec(keys: SitesFileKeys): PairRegionSpec {
-  const { pair, witnesses, archive, ssh, packages, tls, firewall, storage, postgres, accept } = keys;
+  const { pair, witnesses, ssh, packages, tls, firewall, storage, postgres, accept } = keys;
+  const { backup, monitoring, maintenance } = keys;
+  const archive = completeArchive(keys);
   const command = `${executablePath} sites archive-wal %p %f`;
   const archiving = archive === undefined ? {} : { archive_mode: 'on', archive_command: command };
   const sites = siteNames.map((site) => keys[site]);
@@ -98,6 +104,9 @@ function deriveRegionSpec(keys: SitesFileKeys): PairRegionSpec {
     firewall,
     storage,
     accept,
+    backup,
+    monitoring,
+    maintenance,
     keys,
   };
 }
@@ -111,7 +120,7 @@ export const formatConfigHeader = ({ pair }: SitesFileKeys): string =>
  * use it.
  */
 export function formatPairConfig(spec: PairRegionSpec, layout: NodeLayout): string {
-  const { first, second, postgres, failover, archive, gate, failback, witnesses, ssh, site_login: login } = spec.keys;
+  const { first, second, postgres, failover, gate, failback, witnesses, ssh, site_login: login } = spec.keys;
   const config: Record<Exclude<keyof PairSpec, 'fencing'>, unknown> = {
     first: { host: first.host, address: first.address },
     second: { host: second.host, address: second.address },
@@ -131,7 +140,7 @@ export function formatPairConfig(spec: PairRegionSpec, layout: NodeLayout): stri
     } satisfies Record<keyof SshSettings, unknown>,
     witnesses: witnesses && { ...witnesses, secret: { file: voterSecretPath } },
     failover,
-    archive,
+    archive: completeArchive(spec.keys),
     gate,
     failback,
   };

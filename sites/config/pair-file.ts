@@ -16,7 +16,10 @@ export function parsePairSpec(text: string): { spec: PairSpec } | { problems: re
 }
 
 /** The keys that can contradict each other. `postgres.data` is optional, because a sites file may rely on the distribution's default. */
-type RelatedKeys = Omit<PairSpec, 'database' | 'postgres' | 'ssh'> & { postgres: { data?: string | undefined } };
+type RelatedKeys = Omit<PairSpec, 'archive' | 'database' | 'postgres' | 'ssh'> & {
+  archive?: { write: string } | undefined;
+  postgres: { data?: string | undefined };
+};
 
 /** Returns a problem for each key of the YAML file whose value contradicts another key, such as one address for both sites. */
 export function findKeyConflicts({

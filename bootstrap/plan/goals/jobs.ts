@@ -2,7 +2,7 @@
 import { writeAttributeArgv } from '../../../lib/pacemaker/attributes.ts';
 import { backupTimerInstallAttribute } from '../../../meta/job-results.ts';
 import type { RegionContext } from '../../context.ts';
-import { isJobWanted, jobFilePaths, jobs } from '../../files/jobs.ts';
+import { isJobWanted, listManagedJobs } from '../../files/jobs.ts';
 import { getHostFacts, type HostFacts } from '../../look/facts.ts';
 import type { Command, Goal } from '../goal.ts';
 import { listUnitProblems, listFileWrites, listFileProblems, listProblemsOnNodes, listNodeNames } from './nodes.ts';
@@ -21,9 +21,13 @@ export function buildJobsInstalledGoal(context: RegionContext): Goal {
 }
 
 const listWantedUnits = ({ spec }: RegionContext): readonly string[] =>
-  jobs.filter((job) => isJobWanted(spec, job)).map(({ unit }) => unit);
-const listSurplusFiles = ({ jobFiles }: RegionContext, { files }: HostFacts) =>
-  jobFilePaths.filter((path) => getOwn(files, path) !== undefined && !jobFiles.some((file) => file.path === path));
+  listManagedJobs(spec)
+    .managed.filter((job) => isJobWanted(spec, job))
+    .map(({ unit }) => unit);
+const listSurplusFiles = ({ spec, jobFiles }: RegionContext, { files }: HostFacts) =>
+  listManagedJobs(spec).paths.filter(
+    (path) => getOwn(files, path) !== undefined && !jobFiles.some((file) => file.path === path),
+  );
 
 function listJobDifferences(context: RegionContext, host: HostFacts): readonly string[] {
   return [
@@ -49,23 +53,32 @@ const recordBackupsEnabledArgv = (node: string): Command['run'] => [
  */
 function listJobUpdateCommands(context: RegionContext, host: HostFacts, on: string): readonly Command[] {
   if (listJobDifferences(context, host).length === 0) return [];
-  const present = jobs.filter(({ unit }) => getOwn(host.files, unitFilePath(unit)) !== undefined);
-  const results = present.flatMap((job) => (isJobWanted(context.spec, job) ? [] : job.attributes));
-  const beginsBackups = context.spec.backup !== undefined && !present.some(({ key }) => key === 'backup');
+  const present = listPresentJobs(context, host);
   const describe = (summary: string, run: Command['run']): Command => ({ on, summary, run });
   return [
     ...present.map(({ unit }) => describe(`stop ${unit}`, ['systemctl', 'disable', '--now', unit])),
-    ...results.map((name) =>
-      describe(
-        `delete the node attribute ${name}`,
-        writeAttributeArgv({ node: on, name, lifetime: 'forever', value: undefined }),
-      ),
-    ),
-    ...(beginsBackups ? [describe('record when backups were enabled', recordBackupsEnabledArgv(on))] : []),
+    ...(context.spec.pair === undefined ? listAttributeCommands(context, host, on) : []),
     ...listSurplusFiles(context, host).map((path) => describe(`remove ${path}`, ['rm', '--', path])),
     ...listFileWrites(context.jobFiles, host, on),
     ...listWantedUnits(context).map((unit) =>
       describe(`enable and start ${unit}`, ['systemctl', 'enable', '--now', unit]),
     ),
+  ];
+}
+
+const listPresentJobs = ({ spec }: RegionContext, { files }: HostFacts) =>
+  listManagedJobs(spec).managed.filter(({ unit }) => getOwn(files, unitFilePath(unit)) !== undefined);
+
+function listAttributeCommands(context: RegionContext, host: HostFacts, on: string): readonly Command[] {
+  const present = listPresentJobs(context, host);
+  const results = present.flatMap((job) => (isJobWanted(context.spec, job) ? [] : job.attributes));
+  const beginsBackups = context.spec.backup !== undefined && !present.some(({ key }) => key === 'backup');
+  return [
+    ...results.map((name) => ({
+      on,
+      summary: `delete the node attribute ${name}`,
+      run: writeAttributeArgv({ node: on, name, lifetime: 'forever', value: undefined }),
+    })),
+    ...(beginsBackups ? [{ on, summary: 'record when backups were enabled', run: recordBackupsEnabledArgv(on) }] : []),
   ];
 }

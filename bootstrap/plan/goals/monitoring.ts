@@ -1,7 +1,7 @@
 // The goal that each node runs the health endpoint, and cfha-status.service, which records the status history and sends events. The goal
 // exists only with `monitoring` in the region file.
 import type { RegionContext } from '../../context.ts';
-import { installEndpointArgv, monitoringUnits } from '../../files/monitoring.ts';
+import { installEndpointArgv, listMonitoringUnits } from '../../files/monitoring.ts';
 import type { HostFacts } from '../../look/facts.ts';
 import type { Goal } from '../goal.ts';
 import { listUnitProblems, listFileProblems, requireOnEachNode, writeFileCommand } from './nodes.ts';
@@ -9,10 +9,8 @@ import { listUnitProblems, listFileProblems, requireOnEachNode, writeFileCommand
 export function buildMonitoringRunningGoals(context: RegionContext): Goal[] {
   const [file] = context.monitoringFiles;
   if (file === undefined) return [];
-  const listProblems = (host: HostFacts) => [
-    ...listFileProblems([file], host),
-    ...listUnitProblems(monitoringUnits, host),
-  ];
+  const units = listMonitoringUnits(context.spec);
+  const listProblems = (host: HostFacts) => [...listFileProblems([file], host), ...listUnitProblems(units, host)];
   const goal: Goal = {
     id: 'nodes/monitoring',
     title: 'the health endpoint and cfha-status.service (history and events) run on all nodes',
@@ -20,7 +18,7 @@ export function buildMonitoringRunningGoals(context: RegionContext): Goal[] {
     // The settings file is written last: if a run is interrupted earlier, the next run finds the file missing or outdated and installs
     // again.
     ...requireOnEachNode(context, listProblems, (_, on) => [
-      { on, summary: `install ${monitoringUnits.join(' and ')}`, run: installEndpointArgv(context.spec) },
+      { on, summary: `install ${units.join(' and ')}`, run: installEndpointArgv(context.spec) },
       writeFileCommand(on, file),
     ]),
   };

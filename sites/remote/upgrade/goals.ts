@@ -1,4 +1,4 @@
-// The goals of `cfha upgrade` on one host of a pair. None applies a change of the sites file, or touches PostgreSQL.
+// The goals of `cfha upgrade` on one host of a pair. None changes global.yaml, or touches PostgreSQL.
 import { executablePath } from '../../../bootstrap/inventory/paths.ts';
 import type { Command, Goal } from '../../../bootstrap/plan/goal.ts';
 import { buildExecutableInstalledGoal, isFileUpToDate, writeFileCommand } from '../../../bootstrap/plan/goals/nodes.ts';
@@ -6,6 +6,7 @@ import { getOwn } from '../../../lib/own-property.ts';
 import { siteStatusUnitName } from '../../../lib/pair/site-record.ts';
 import { buildInstallationRecord, listWitnessNodes, type PairContext } from '../../bootstrap/context.ts';
 import { getMember, listPrimaries, mergeSiteAndWitnessFacts, type PairFacts } from '../../bootstrap/facts.ts';
+import { listJobUpgradeGoals } from '../../bootstrap/job-goals.ts';
 import { witnessFile } from '../../paths.ts';
 import { listProtectionGaps, type ReportedSite } from '../protection.ts';
 
@@ -30,6 +31,11 @@ export function listHostUpgradeGoals(context: PairContext, first: PairFacts, hos
       commands: (facts) => commands(mergeSiteAndWitnessFacts(facts)),
     },
     buildServicesGoal(context, first, host),
+    ...(Object.hasOwn(first.hosts, host) ? listJobUpgradeGoals(alone, getMember(first, host)) : []).map((goal) => ({
+      ...goal,
+      id: goal.id.replace('nodes', host),
+      title: `${host}: ${goal.title}`,
+    })),
     {
       id: `${host}/protected`,
       title: `${host}: the standby streams, and all voters answer`,

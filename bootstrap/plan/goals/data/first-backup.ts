@@ -61,7 +61,7 @@ function listMissingBackups(context: RegionContext, facts: Facts): string[] {
 const afterTimerProgram = `while systemctl show -p ActiveState cfha-backup.service | grep -q =activating; do sleep 1; done
 exec "$@"`;
 
-function listBackupCommands(context: RegionContext, primary: string): Command[] {
+export function listBackupCommands(context: RegionContext, primary: string): Command[] {
   const standby = listNodeNames(context).find((name) => name !== primary);
   const source = context.spec.backup?.from === 'standby' ? (standby ?? primary) : primary;
   const runBackup = (on: string, summary: string, command: string): Command => ({

@@ -12,7 +12,7 @@ const hourMs = 3_600_000;
 const startLog = '/var/log/pgsql-primary-check-start.log';
 const slowly = { timeoutMs: 600_000 };
 
-const query = async (pair: Pair, node: SiteNode, sql: string): Promise<string> =>
+export const query = async (pair: Pair, node: SiteNode, sql: string): Promise<string> =>
   (await pair.sh(node, `runuser -u postgres -- psql -XAtqc "${sql}"`)).trim();
 
 const rowsSql = "select string_agg(name, ' ' order by n) from story";
@@ -52,7 +52,7 @@ async function expectLateMirror(pair: Pair, last: string): Promise<void> {
 }
 
 /** `options`: of cfha backup restore. */
-async function expectRows(pair: Pair, node: SiteNode, { options, rows }: { options: string; rows: string }) {
+export async function expectRows(pair: Pair, node: SiteNode, { options, rows }: { options: string; rows: string }) {
   const copy = `${home}/restored`;
   const pgctl = `runuser -u postgres -- /usr/lib/postgresql/15/bin/pg_ctl -s -t 300 -D ${copy}`;
   await pair.sh(node, `cfha backup restore ${options} --into ${copy}`, slowly);

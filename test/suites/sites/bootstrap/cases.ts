@@ -15,6 +15,8 @@ import { addressOf } from '../../../harness/testbed/layout.ts';
 import type { Testbed } from '../../../harness/testbed/testbed.ts';
 import { expect, waitUntil } from '../../../harness/waiting.ts';
 import { play } from '../play.ts';
+import { buildOverDistance } from './example.ts';
+import { followTakeover } from './jobs.ts';
 import { provisionPair } from './provisioned.ts';
 import {
   ask,
@@ -181,5 +183,16 @@ export const bootstrapCases: readonly Case<Testbed>[] = [
     name: 'bootstrap: hosts without PostgreSQL get packages, disks, a route and the mounts of both archives',
     level: 'full',
     play: provisionPair,
+  },
+  {
+    name: 'bootstrap: the manual’s example works over 200 ms, and a changed file drops no client',
+    level: 'full',
+    play: buildOverDistance,
+  },
+  {
+    name: 'bootstrap: with the manual’s mirror, the jobs follow a takeover, and go with their keys',
+    level: 'full',
+    labels: ['data-safety'],
+    play: followTakeover,
   },
 ];

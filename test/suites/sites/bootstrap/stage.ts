@@ -73,6 +73,19 @@ export async function expectRun(pair: Pair, { code, says }: Expected, ...options
   return found.output;
 }
 
+/** Runs a command of cfha with the sites file on the administrator's host. Returns its output. */
+export async function runWithFile(pair: Pair, words: string, codes: readonly number[] = [0]): Promise<string> {
+  const { code, stdout, stderr } = await pair.on('admin', [built, ...words.split(' '), pathOf(pair, 'sites.yaml')], {
+    timeoutMs: 600_000,
+  });
+  pair.say(`$ cfha ${words} sites.yaml\n${stderr}${stdout}`);
+  expect(
+    codes.some((one) => one === code),
+    `cfha ${words}: exit code ${code}`,
+  );
+  return stderr + stdout;
+}
+
 /** `--check` looks once, and on a slow machine a witness can miss its second for an answer. */
 export async function untilNoDrift(pair: Pair): Promise<void> {
   await waitUntil('--check finds no drift', async () => (await runBootstrap(pair, ['--check'])).code === 0, 300);

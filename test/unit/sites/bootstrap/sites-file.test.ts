@@ -20,7 +20,15 @@ function listProblems(changes: object) {
 describe('a sites file', () => {
   it.each([
     ['vip', { vip: { address: '10.77.0.100', prefix: 24 } }],
-    ['backup', { backup: {} }],
+    ['backup', { backup: {}, archive: undefined }],
+    ['backup.from', { backup: { from: 'standby' } }],
+    ['backup.pgbackrest', { backup: { pgbackrest: 'main' } }],
+    ['backup.barman', { backup: { barman: 'main' } }],
+    ['backup.hour', { backup: { hour: 24 } }],
+    [
+      'first.mounts.read',
+      { archive: { write: '/srv/wal' }, first: { ...first, mounts: { read: { from: 'filer:/wal' } } } },
+    ],
     ['postgres.archive', { postgres: { ...postgres, archive: { directory: '/srv/wal' } } }],
     [
       'postgres.replication.mode',
@@ -39,7 +47,7 @@ describe('a sites file', () => {
   });
 
   it('says why it refuses a key of a region', () => {
-    expect(listProblems({ monitoring: {} })[0]?.expected).toBe('nothing: only a region has this key');
+    expect(listProblems({ scan: {} })[0]?.expected).toBe('nothing: only a region has this key');
     expect(listProblems({ fencing: {} })).toMatchObject([{ expected: expect.stringContaining('power drills') }]);
   });
 
