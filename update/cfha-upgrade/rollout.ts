@@ -113,7 +113,7 @@ async function observeHealth<F>(
     const because = listObstacles(seen.facts, first).join('; ');
     if (because !== '') return { ended: 'failed', report: { code: 'UPGRADE_STOPPED', host, because } };
     if (isLastPoll) return seen;
-    await sideEffects.wait(2, `the monitors of ${host} must succeed with the new executable`);
+    await sideEffects.wait(2, `${host} must keep working with the new executable`);
   }
 }
 

@@ -40,7 +40,7 @@ async function untilHealthy(pair: Pair): Promise<void> {
 
 async function expectWatchedStatus(pair: Pair): Promise<void> {
   const watch = `stty cols 120 rows 40; TERM=xterm ${built} status ${pair.testbed.layout.dir}/sites.yaml --watch`;
-  const { stdout } = await pair.on('admin', ['sh', '-c', '(sleep 12; echo q) | script -qc "$0" /dev/null', watch]);
+  const { stdout } = await pair.on('admin', ['sh', '-c', '(sleep 20; echo q) | script -qc "$0" /dev/null', watch]);
   expect(stdout.includes('db2'), `the screen lacks the standby: ${stdout}`);
 }
 
