@@ -5,7 +5,7 @@ import { stringify } from 'yaml';
 import { createWitnessSecret } from '../../../sites/lease/voter-keys.ts';
 import { addressOf, nodeFiles } from '../testbed/layout.ts';
 import type { Outcome, RunOptions, Testbed } from '../testbed/testbed.ts';
-import { waitUntil } from '../waiting.ts';
+import { untilFits } from '../waiting.ts';
 
 export const built = join(import.meta.dirname, '../../../dist/cfha');
 export const sites = ['db1', 'db2'] as const;
@@ -220,18 +220,24 @@ export type Status = Readonly<{
 /** What a site says of the pair; undefined if it cannot be asked. */
 export async function statusOf(pair: Pair, node: string): Promise<Status | undefined> {
   if (!pair.testbed.isOn(node)) return undefined;
-  const { stdout } = await pair.on(node, ['cfha', 'global', 'status', '--json'], { timeoutMs: 15_000 }).catch(() => ({ stdout: '' })); // prettier-ignore
+  const argv = ['env', 'CFHA_OWN_STATUS=1', 'cfha', 'global', 'status', '--json'];
+  const { stdout } = await pair.on(node, argv, { timeoutMs: 60_000 }).catch(() => ({ stdout: '' }));
   return stdout.startsWith('{') ? (JSON.parse(stdout) as Status) : undefined;
 }
 
-/** For a slow machine. How long clients wait is measured, and has limits of its own. */
-const patienceSeconds = 180;
-
 /** That site is the primary, and its gate is open. */
 export async function untilServing(pair: Pair, node: SiteNode): Promise<void> {
-  await waitUntil(`${node} serves`, async () => (await statusOf(pair, node))?.writable === 'here', patienceSeconds);
+  await untilFits(
+    `${node} serves`,
+    () => statusOf(pair, node),
+    (status) => status?.writable === 'here',
+  );
 }
 
 export async function untilStandby(pair: Pair, node: SiteNode): Promise<void> {
-  await waitUntil(`${node} streams`, async () => (await statusOf(pair, node))?.lag?.bytes === '0', patienceSeconds);
+  await untilFits(
+    `${node} streams`,
+    () => statusOf(pair, node),
+    (status) => status?.lag?.bytes === '0',
+  );
 }
