@@ -128,7 +128,7 @@ export function formatArchiveReport(report: ArchiveReport): string {
   const lines = [
     `server:  system ${systemId}, timeline ${timeline}`,
     `archive: ${formatSummary(own)}${freeBytes === undefined ? '' : `; ${formatSize(freeBytes)} free`}`,
-    `mirror:  ${formatSummary(mirror)}`,
+    `mirror:  ${mirror.directory === own.directory ? 'none; this site reads only that archive' : formatSummary(mirror)}`,
     ...gaps.map(({ missing, after, before }) => `gap:     ${missing} missing between ${after} and ${before}`),
     ...former.map((folder) => `former:  ${folder}; remove it when you no longer need it`),
     ...todo.map((what) => `to do:   ${what}`),

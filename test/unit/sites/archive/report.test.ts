@@ -38,8 +38,12 @@ it.each<[string, Partial<ArchiveFacts>, string | undefined]>([
 });
 
 it('the text names the system, the timelines, the newest file and each gap', () => {
-  const text = formatArchiveReport(buildArchiveReport({ ...healthy, mirror: lateMirror }));
+  const text = formatArchiveReport(buildArchiveReport({ ...healthy, mirror: { ...lateMirror, directory: '/mirror' } }));
   expect(text).toContain('server:  system 7, timeline 2\n');
   expect(text).toContain(`timelines 1, newest ${nameOf(1, 2)} from 1970-01-03T00:00:00.000Z; 1 backup\n`);
   expect(text).toContain(`gap:     2 missing between ${nameOf(1, 2)} and ${nameOf(2, 5)}\n`);
+});
+
+it('the text does not call the own archive a mirror', () => {
+  expect(formatArchiveReport(buildArchiveReport({ ...healthy, mirror: healthy.own }))).toContain('mirror:  none');
 });
