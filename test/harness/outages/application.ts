@@ -1,6 +1,5 @@
 // An application that needs an extension and a collation. The application shares no code with cfha.
 import { createInterface } from 'node:readline';
-import { locateCa } from '../region/kinds/tls.ts';
 import { sqlOn } from '../region/several.ts';
 import type { Stage } from '../region/stage.ts';
 import { killProcessGroup } from '../testbed/processes.ts';
@@ -9,9 +8,16 @@ import { expect } from '../waiting.ts';
 /** `beganMs` is also the key of the row. A committed attempt has an error if the extension or the collation has failed. */
 export type Attempt = Readonly<{ beganMs: number; endedMs: number; committed: boolean; error?: string }>;
 
+/** A commit of the writer that connects straight to the site at `address`. */
+export type Commit = Readonly<{ address: string; timeline: number; atMs: number }>;
+
+/** `addresses`: a region's virtual IP, or those of both sites. `ca`: the file of the CA, with TLS. */
+export type Target = Readonly<{ addresses: readonly [string] | readonly [string, string]; ca?: string }>;
+
 export type Application = Readonly<{
-  /** Grows until `stop`. */
+  /** Both lists grow until `stop`. */
   attempts: readonly Attempt[];
+  commits: readonly Commit[];
   stop: () => Promise<void>;
 }>;
 
@@ -22,6 +28,7 @@ create extension citext;
 set role cloudforms;
 create collation german (locale = '${applicationLocale}');
 create table orders (id bigint primary key);
+create table marks ();
 create table customers (name text collate german primary key, mail citext unique);
 insert into customers values ('a', 'a@example.org'), ('b', 'b@example.org'), ('c', 'c@example.org');`;
 
@@ -33,23 +40,29 @@ export async function installApplication(stage: Stage, primary: string): Promise
 }
 
 /** `say` gets a line whenever the result changes. */
-export function startApplication(stage: Stage): Application {
+export function startApplication(stage: Stage, target: Target): Application {
   const { testbed, region, say } = stage;
   const argv = [
     process.execPath,
     `${import.meta.dirname}/application-client.ts`,
     region.passwords.cloudforms.file,
-    locateCa(stage),
+    JSON.stringify(target),
   ];
   const child = testbed.start('admin', argv, { stdio: ['ignore', 'pipe', 'inherit'], detached: true });
   expect(child.stdout !== null, 'the application has no output');
   const attempts: Attempt[] = [];
+  const commits: Commit[] = [];
   createInterface(child.stdout).on('line', (line) => {
-    const attempt = JSON.parse(line) as Attempt;
-    if (attempt.error !== attempts.at(-1)?.error) say(`the application: ${attempt.error ?? 'works'}`);
-    attempts.push(attempt);
+    const record = JSON.parse(line) as Attempt | Commit;
+    if ('timeline' in record) {
+      if (record.timeline !== commits.at(-1)?.timeline) say(`${record.address} commits on timeline ${record.timeline}`);
+      commits.push(record);
+    } else {
+      if (record.error !== attempts.at(-1)?.error) say(`the application: ${record.error ?? 'works'}`);
+      attempts.push(record);
+    }
   });
-  return { attempts, stop: () => killProcessGroup(child) };
+  return { attempts, commits, stop: () => killProcessGroup(child) };
 }
 
 export async function readOrders(stage: Stage, primary: string): Promise<ReadonlySet<number>> {

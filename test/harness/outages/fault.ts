@@ -1,8 +1,11 @@
 // A fault of the campaign, and the means by which faults are caused and repaired.
 import type { Stage } from '../region/stage.ts';
 
-/** `region`: the fault belongs to no node; it is caused on the primary. */
-export type Place = 'primary' | 'standby' | 'all' | 'region';
+/**
+ * `region`: the fault belongs to no node; it is caused on the primary. In a pair, `site` is each host of the primary's site, `standby` is
+ * a host of the other site, and `witnesses` is a majority of them.
+ */
+export type Place = 'primary' | 'standby' | 'all' | 'region' | 'site' | 'witness' | 'witnesses';
 
 /** A shell script for the node, which may use the words of `formatPrelude`; or a function. */
 export type Act = string | ((stage: Stage, node: string) => Promise<void>);
@@ -19,7 +22,7 @@ export type Fault = Readonly<{
   lasts?: string;
   /** `first`: any other fault can still be caused after it. `second`: it can be caused after any other. */
   inPairs?: 'first' | 'second';
-  /** If this is the only fault, and hits the primary, the application must work again before any repair. */
+  /** If this is the only fault, and hits the primary or its site, the application must work again before any repair. */
   survived?: 'without help' | 'by commands';
 }>;
 

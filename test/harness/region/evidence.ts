@@ -18,9 +18,9 @@ const evidence = [
 ] as const;
 
 /** Prints what an administrator looks at first. */
-export async function showEvidence(stage: Stage): Promise<void> {
+export async function showEvidence(stage: Stage, more: readonly (readonly string[])[] = []): Promise<void> {
   for (const node of stage.nodes.filter((name) => stage.testbed.isOn(name))) {
-    for (const argv of evidence) {
+    for (const argv of [...more, ...evidence]) {
       const { stdout, stderr } = await stage
         .on(node, argv, { timeoutMs: 15_000 })
         .catch((error: unknown) => ({ stdout: '', stderr: String(error) }));

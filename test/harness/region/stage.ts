@@ -18,7 +18,7 @@ import { readCrmMon, unhealthy, type Seen } from './seen.ts';
 const built = join(root, 'dist/cfha');
 
 /** For development: a saved region outlives a build, and only gets the new executable. */
-const reusesRegions = process.env['CFHA_REUSE_REGIONS'] === '1';
+export const reusesRegions = process.env['CFHA_REUSE_REGIONS'] === '1';
 
 export type Say = (line: string) => void;
 

@@ -98,7 +98,7 @@ function configure(pair: Pair): void {
   }
 }
 
-export function placeExecutable(pair: Pair, node: string, executable: string): void {
+export function placeExecutable(pair: Pick<Pair, 'testbed'>, node: string, executable: string): void {
   const file = join(nodeFiles(pair.testbed.layout, node).root, '/usr/sbin/cfha');
   copyFileSync(executable, `${file}.new`);
   renameSync(`${file}.new`, file);

@@ -19,8 +19,8 @@ const passfile = '/var/lib/postgresql/.pgpass';
 export const listSecondNodes = ({ options }: Pair): readonly string[] => ['db2', ...(options.peers?.db2 ?? [])];
 const isSecondRegion = (pair: Pair): boolean => listSecondNodes(pair).length > 1;
 
-/** Builds the pair from bare hosts, up to the first rejoin of the second site. */
-export async function buildPair(testbed: Testbed, second: 'server' | 'region'): Promise<Pair> {
+/** Builds the pair from bare hosts, up to the first rejoin of the second site. `failover`: further keys of that section. */
+export async function buildPair(testbed: Testbed, second: 'server' | 'region', failover: object = {}): Promise<Pair> {
   await testbed.up({ nodes: second === 'region' ? 5 : 4, say });
   const options = {
     guarded: true,
@@ -33,7 +33,7 @@ export async function buildPair(testbed: Testbed, second: 'server' | 'region'): 
   await bootstrapRegion(pair, region, { name: 'dc1', nodes: firstNodes, vip: vipAddress });
   if (second === 'server') await createServer(pair);
   else await bootstrapRegion(pair, region, { name: 'dc2', nodes: listSecondNodes(pair), vip: secondVip });
-  await installPair(pair, region);
+  await installPair(pair, region, failover);
   await setUpTrafficManager(pair);
   return pair;
 }
@@ -76,7 +76,7 @@ async function createServer(pair: Pair): Promise<void> {
   );
 }
 
-function formatConfig(pair: Pair): string {
+function formatConfig(pair: Pair, failover: object): string {
   const toNodes = (names: readonly string[]) => names.map((host) => ({ host, address: addressOf(host) }));
   const [server] = toNodes(['db2']);
   return stringify({
@@ -84,18 +84,18 @@ function formatConfig(pair: Pair): string {
     second: isSecondRegion(pair) ? { host: 'dc2', address: secondVip, nodes: toNodes(listSecondNodes(pair)) } : server,
     database: { name: 'vmdb_production', user: 'cloudforms', passfile },
     postgres: { programs: '/usr/lib/postgresql/15/bin', data: '/var/lib/postgresql/15/main', service: 'postgresql@15-main' }, // prettier-ignore
-    failover: { failures: 2, interval: pair.options.interval },
+    failover: { failures: 2, interval: pair.options.interval, ...failover },
     ssh: { identity: '/etc/cfha/site.key' },
     witnesses: { secret: { file: 'witness.secret' }, hosts: [addressOf(gtm)] },
   });
 }
 
-async function installPair(pair: Pair, { passwords }: RegionFile): Promise<void> {
+async function installPair(pair: Pair, { passwords }: RegionFile, failover: object): Promise<void> {
   const hosts = [...listSecondNodes(pair), ...firstNodes];
   for (const node of [gtm, ...(isSecondRegion(pair) ? [] : ['db2'])])
     copyFileSync(built, join(nodeFiles(pair.testbed.layout, node).root, '/usr/sbin/cfha'));
   for (const node of hosts) {
-    put(pair, { node, path: '/etc/cfha/global.yaml', text: formatConfig(pair) });
+    put(pair, { node, path: '/etc/cfha/global.yaml', text: formatConfig(pair, failover) });
     put(pair, { node, path: '/etc/cfha/witness.secret', text: 'a secret of the testbed\n', mode: 0o600 });
     copyFileSync(pair.testbed.layout.key, join(nodeFiles(pair.testbed.layout, node).root, '/etc/cfha/site.key'));
     const input = `*:*:*:cloudforms:${passwords.cloudforms.secret}\n*:*:*:replicator:${passwords.replicator.secret}\n`;

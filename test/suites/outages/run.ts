@@ -3,6 +3,8 @@ import { sum } from '../../harness/suite/counts.ts';
 import { onTestbed, type RegionCase } from '../../harness/suite/on-testbed.ts';
 import { runSuite } from '../../harness/suite/suite.ts';
 import { campaignFlags, listOutageCases, playCampaign, type OutageCase } from './campaign/campaign.ts';
+import type { RegionKind } from './campaign/draw.ts';
+import { regionCampaign } from './campaign/region.ts';
 import { hungStorageCases } from './cases/hung-storage.ts';
 import { readinessCases } from './cases/readiness.ts';
 import { lockoutCases } from './cases/lockouts.ts';
@@ -33,12 +35,12 @@ const knownCases: readonly RegionCase[] = [
 
 const playKnown = onTestbed({ name: 'test-sync', mode: 'sync', from: 'bootstrapped' });
 
-await runSuite<RegionCase | OutageCase>({
-  cases: (options) => [...knownCases, ...listOutageCases(options)],
+await runSuite<RegionCase | OutageCase<RegionKind>>({
+  cases: (options) => [...knownCases, ...listOutageCases(regionCampaign, options)],
   flags: campaignFlags,
   play: async (cases, options) => {
     const known = cases.filter((one): one is RegionCase => !('outage' in one));
     const drawn = cases.filter((one) => 'outage' in one);
-    return sum([await playKnown(known, options), await playCampaign(drawn, options)]);
+    return sum([await playKnown(known, options), await playCampaign(regionCampaign, drawn, options)]);
   },
 });

@@ -130,6 +130,10 @@ export const parts: readonly Part[] = [
     testbed: 'test-sync',
     inDefaultRun: 'in turn',
   }),
+  {
+    ...suite('pair-outages', 'the same on pairs of sites, of which never both acknowledge commits', { testbed: 'own' }),
+    args: [programOf('outages-pairs')],
+  },
   suite('life', 'the life of a region: nodes come and go, readers, backups off site, a stop and an end', {
     testbed: 'test-sync',
     inDefaultRun: 'in turn',

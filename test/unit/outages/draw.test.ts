@@ -1,5 +1,5 @@
 import { expect, it } from '@jest/globals';
-import { drawOutages, nameOutage, parseOutage, placedFaults } from '../../suites/outages/campaign/draw.ts';
+import { drawOutages, nameOutage, parseOutage, placedFaults, regionKinds } from '../../suites/outages/campaign/draw.ts';
 
 it.each([1, 2, 3])('seed %d draws sixty outages with every fault, twenty of them pairs', (seed) => {
   const outages = drawOutages(seed);
@@ -14,7 +14,8 @@ it('draws the same outages only for the same seed', () => {
 });
 
 it('finds an outage by its name alone', () => {
-  expect(drawOutages(7).map(nameOutage).map(parseOutage)).toEqual(drawOutages(7));
-  expect(parseOutage('sync-2')).toBeUndefined();
-  expect(() => parseOutage('[sync-2 flood@all]')).toThrow('there is no fault flood@all');
+  const parse = (text: string) => parseOutage(text, { setups: regionKinds, faults: placedFaults });
+  expect(drawOutages(7).map(nameOutage).map(parse)).toEqual(drawOutages(7));
+  expect(parse('sync-2')).toBeUndefined();
+  expect(() => parse('[sync-2 flood@all]')).toThrow('there is no fault flood@all');
 });

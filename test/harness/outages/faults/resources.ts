@@ -19,7 +19,7 @@ function takeConnections(name: string, login: string): Fault {
   };
 }
 
-function stopProcess(name: string, pid: string): Pick<Fault, 'name' | 'cause' | 'lasts' | 'repair'> {
+export function stopProcess(name: string, pid: string): Pick<Fault, 'name' | 'cause' | 'lasts' | 'repair'> {
   return {
     name,
     cause: `${pid} >/run/${name}; kill -STOP "$(cat /run/${name})"`,

@@ -6,17 +6,27 @@ export type Step = Readonly<{ kind: 'command' | 'sql' | 'power on'; node: string
 /** The nodes of the region, and those of them without power. */
 export type Machines = Readonly<{ nodes: readonly string[]; off: readonly string[] }>;
 
+export const filePattern = /(REGION|SITES)\.yaml/;
+
+/** No site of the campaign is lost for good. */
+const lastResort = /^if .*, run cfha sites failover/i;
+
 const commandPattern =
   /(?<![\w/-])(?:cfha|pcs|pkill|systemctl|crm_\w+|stonith_admin|(select|alter)) .*?(?=[,:] | \(| on db\d| or | shows |$)/;
+
+/** A witness is known by its address. */
+const nameHosts = (text: string): string => text.replaceAll(/\b10\.77\.0\.1(\d)\b/g, 'db$1');
 
 /** Returns the steps of `To do:` in their order. Of alternatives it takes the first. */
 export function readSteps(answer: Answer, machines: Machines): readonly Step[] {
   const [advice = ''] = readField(answer, 'To do')
+    .replaceAll(/\bon [\d.]+/g, nameHosts)
     .replace(/^wait\b.*?(Besides: |$)/is, '')
     .replaceAll(/ \([^)]*\)/g, '')
     .split(/; or |\. Or /);
   return advice
     .split(/; |\. |\n +|, then\b/)
+    .filter((clause) => !lastResort.test(clause))
     .flatMap((clause) => [
       ...readPowerSteps(clause, machines),
       ...readCommand(clause, findPlaces(clause.startsWith('alter ') ? advice : clause, machines) ?? [answer.node]),
@@ -24,7 +34,7 @@ export function readSteps(answer: Answer, machines: Machines): readonly Step[] {
 }
 
 function readPowerSteps(clause: string, { off }: Machines): readonly Step[] {
-  return /\b(power|switch) (\w+ ){0,3}on\b/i.test(clause)
+  return /\b(power|switch) (\w+ ){0,3}on\b|\bbring \S+ back\b/i.test(clause)
     ? off.map((node) => ({ kind: 'power on', node, text: 'power on' }))
     : [];
 }
@@ -32,7 +42,7 @@ function readPowerSteps(clause: string, { off }: Machines): readonly Step[] {
 function readCommand(clause: string, nodes: readonly string[]): readonly Step[] {
   const [text, sql] = commandPattern.exec(clause) ?? [];
   if (text === undefined) return [];
-  if (text.includes('REGION.yaml')) return [{ kind: 'command', node: 'admin', text }];
+  if (filePattern.test(text)) return [{ kind: 'command', node: 'admin', text }];
   return nodes.map((node) => ({ kind: sql === undefined ? 'command' : 'sql', node, text }));
 }
 
@@ -52,5 +62,5 @@ export function isHonest({ node, text }: Step, { nodes, off }: Machines): boolea
 export function namesFault(answer: Answer, words: RegExp, node: string | undefined): boolean {
   const isAboutNode = (line: string): boolean =>
     node === undefined || line.includes(node) || (answer.node === node && !/\bdb\d\b/.test(line));
-  return listComplaints(answer).some((line) => words.test(line) && isAboutNode(line));
+  return listComplaints(answer).some((line) => words.test(line) && isAboutNode(nameHosts(line)));
 }

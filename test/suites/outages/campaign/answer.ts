@@ -10,15 +10,20 @@ export function readField({ text }: Answer, label: 'Writable' | 'Failover works'
 export const promisesFailover = (answer: Answer): boolean => readField(answer, 'Failover works').startsWith('yes');
 export const advisesWaiting = (answer: Answer): boolean => /^wait\b/i.test(readField(answer, 'To do'));
 
+/** Without `failover.rejoin`, a pair whose second site is the primary has the released exit code 0. */
+export const awaitsFailback = (answer: Answer): boolean =>
+  /^no: the second site is the primary, .* never promoted automatically.*$/.test(readField(answer, 'Failover works'));
+
 export function isGreen(answers: readonly Answer[], nodes: readonly string[]): boolean {
-  return nodes.every((name) => answers.some(({ node, code }) => node === name && code === 0));
+  return nodes.every((name) => answers.some((one) => one.node === name && one.code === 0 && !awaitsFailback(one)));
 }
 
-/** Returns the lines that report a problem or a remedy. */
+/** Returns the lines that report a problem or a remedy. A pair prints its lines for scripts before them. */
 export function listComplaints({ text }: Answer): readonly string[] {
-  const [head = ''] = text.split('\n\n');
+  const [head = ''] = text.replace(/^writable .*?\n\n/s, '').split('\n\n');
   return head.split('\n').filter((line) => !/^(Lost on a failure now:|[\w ]+: +yes\b)/.test(line));
 }
 
 /** Returns the text without its figures, which change from call to call. */
-export const withoutFigures = (text: string): string => text.replaceAll(/\b\d[\d.]*( (bytes|[kMG]i?B))?/g, 'N');
+export const withoutFigures = (text: string): string =>
+  text.replaceAll(/\b[\dA-F]+\/[\dA-F]+\b|\b\d[\d.]*( (bytes|[kMG]i?B))?/g, 'N');

@@ -2,15 +2,18 @@
 import { perform, runScript } from '../../../harness/outages/fault.ts';
 import type { Stage } from '../../../harness/region/stage.ts';
 import type { PlacedFault } from './draw.ts';
+import type { Places } from './subject.ts';
 import type { Damage, World } from './world.ts';
 
 export async function causeFaults(
   stage: Stage,
   faults: readonly PlacedFault[],
-  primary: string,
+  places: Places,
 ): Promise<Pick<World, 'listDamage' | 'repair'>> {
-  const nodesAt = { primary: [primary], standby: [stage.otherThan(primary)], all: stage.nodes, region: [undefined] };
-  const unrepaired = new Set<Damage>(faults.flatMap((fault) => nodesAt[fault.place].map((node) => ({ fault, node }))));
+  const [primary] = places.primary;
+  const unrepaired = new Set<Damage>(
+    faults.flatMap((fault) => (places[fault.place] ?? [undefined]).map((node) => ({ fault, node }))),
+  );
   for (const { fault, node = primary } of unrepaired) {
     await perform(stage, node, fault.cause);
     stage.say(`FAULT ${fault.name} on ${node}`);

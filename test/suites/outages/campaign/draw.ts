@@ -20,7 +20,14 @@ export const regionKinds = [
 
 export type RegionKind = (typeof regionKinds)[number];
 export type PlacedFault = Fault & Readonly<{ kind: string; place: Place }>;
-export type Outage = Readonly<{ region: RegionKind; faults: readonly PlacedFault[] }>;
+
+/** A kind of region or pair. Those with the same `testbed` share one; by default each has its own. */
+export type Setup = Readonly<{ name: string; testbed?: string }>;
+export type Outage<S extends Setup = Setup> = Readonly<{ setup: S; faults: readonly PlacedFault[] }>;
+export type Deck<S extends Setup> = Readonly<{ setups: readonly S[]; faults: readonly PlacedFault[] }>;
+
+export const placeFault = <F extends Fault>(fault: F, kind: string): readonly (F & PlacedFault)[] =>
+  fault.places.map((place) => ({ ...fault, kind, place }));
 
 export const placedFaults: readonly PlacedFault[] = Object.entries({
   storage,
@@ -31,29 +38,29 @@ export const placedFaults: readonly PlacedFault[] = Object.entries({
   resources,
   software,
   application,
-}).flatMap(([kind, faults]) => faults.flatMap((fault) => fault.places.map((place) => ({ ...fault, kind, place }))));
+}).flatMap(([kind, faults]) => faults.flatMap((fault) => placeFault(fault, kind)));
 
 const outagesPerRegion = 15;
 const pairs = 20;
 
 export const nameFault = ({ name, place }: PlacedFault): string => `${name}@${place}`;
-export const nameOutage = ({ region, faults }: Outage): string => `[${region.name} ${faults.map(nameFault).join(' ')}]`;
+export const nameOutage = ({ setup, faults }: Outage): string => `[${setup.name} ${faults.map(nameFault).join(' ')}]`;
 
 /** Returns the outage with this name, whichever seed has drawn it; undefined if the text is no whole name. */
-export function parseOutage(text: string): Outage | undefined {
-  const [regionName, ...names] = /^\[(\S+ .+)\]$/.exec(text)?.[1]?.split(' ') ?? [];
-  const region = regionKinds.find(({ name }) => name === regionName);
-  return region && { region, faults: names.map(findFault) };
+export function parseOutage<S extends Setup>(text: string, { setups, faults }: Deck<S>): Outage<S> | undefined {
+  const [setupName, ...names] = /^\[(\S+ .+)\]$/.exec(text)?.[1]?.split(' ') ?? [];
+  const setup = setups.find(({ name }) => name === setupName);
+  return setup && { setup, faults: names.map((name) => findFault(name, faults)) };
 }
 
-function findFault(name: string): PlacedFault {
-  const fault = placedFaults.find((one) => nameFault(one) === name);
-  expect(fault !== undefined, `there is no fault ${name}; --list prints all`);
+function findFault(name: string, faults: readonly PlacedFault[]): PlacedFault {
+  const fault = faults.find((one) => nameFault(one) === name);
+  expect(fault !== undefined, `there is no fault ${name}; there are ${faults.map(nameFault).join(', ')}`);
   return fault;
 }
 
 /** Deals the faults like cards, so that each seed has every fault. */
-export function drawOutages(seed: number): readonly Outage[] {
+export function drawOutages(seed: number): readonly Outage<RegionKind>[] {
   const random = seeded(seed);
   const regions = regionKinds.flatMap((region) => Array.from({ length: outagesPerRegion }, () => region));
   const deck = shuffle(random, placedFaults);
@@ -68,12 +75,12 @@ export function drawOutages(seed: number): readonly Outage[] {
     );
   });
   return shuffle(random, regions)
-    .map((region, index) => ({ region, faults: hands[index] ?? [pick(random, placedFaults)] }))
+    .map((setup, index) => ({ setup, faults: hands[index] ?? [pick(random, placedFaults)] }))
     .toReversed();
 }
 
 /** Returns the orders in which both faults can be caused. */
-function arrange(one: PlacedFault, other: PlacedFault): (readonly PlacedFault[])[] {
+export function arrange(one: PlacedFault, other: PlacedFault): (readonly PlacedFault[])[] {
   const orders = [
     [one, other],
     [other, one],
@@ -83,7 +90,7 @@ function arrange(one: PlacedFault, other: PlacedFault): (readonly PlacedFault[])
   );
 }
 
-function shuffle<T>(random: Random, items: readonly T[]): T[] {
+export function shuffle<T>(random: Random, items: readonly T[]): T[] {
   const rest = [...items];
   return items.flatMap(() => rest.splice(between(random, 0, rest.length - 1), 1));
 }

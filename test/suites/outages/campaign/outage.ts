@@ -1,51 +1,51 @@
-// Plays one outage on a healthy region.
-import { readOrders, startApplication, type Attempt } from '../../../harness/outages/application.ts';
-import type { Stage } from '../../../harness/region/stage.ts';
+// Plays one outage on a healthy region or pair.
+import { startApplication, type Attempt } from '../../../harness/outages/application.ts';
 import { waitUntil } from '../../../harness/waiting.ts';
-import { askNodes, findPrimary, takeStep, withoutPrimary } from './administrator.ts';
+import { askNodes, takeStep } from './administrator.ts';
 import type { Answer } from './answer.ts';
 import { causeFaults } from './damage.ts';
-import type { Outage } from './draw.ts';
+import type { Outage, PlacedFault } from './draw.ts';
+import { judgeCommits } from './overlap.ts';
+import type { Subject } from './subject.ts';
 import { holdTrial } from './trial.ts';
-import { judgeAnswers, judgeRows, worksSince } from './truth.ts';
+import { judgeAnswers, worksSince } from './truth.ts';
 import type { World } from './world.ts';
 
-/** `isClean`: the region has become healthy, and no fault is left. */
+/** `isClean`: the subject has become healthy, and no fault is left. */
 export type Result = Readonly<{ problems: readonly string[]; isClean: boolean }>;
 
 type Records = Readonly<{ answers: Answer[]; attempts: readonly Attempt[] }>;
 
-export async function playOutage(stage: Stage, outage: Outage): Promise<Result> {
-  const { attempts, stop } = startApplication(stage);
+export async function playOutage(subject: Subject, outage: Outage): Promise<Result> {
+  const { attempts, commits, stop } = startApplication(subject.stage, subject.target);
   const records: Records = { answers: [], attempts };
-  const { problems, isClean } = await breakAndRecover(stage, outage, records)
+  const { problems, isClean } = await breakAndRecover(subject, outage, records)
     .catch((error: unknown) => ({ problems: [String(error)], isClean: false }))
     .finally(stop);
-  return { problems: [...judgeAnswers(records), ...problems], isClean };
+  const overlaps = subject.target.addresses.length > 1 ? judgeCommits(commits) : [];
+  return { problems: [...overlaps, ...judgeAnswers(records), ...problems], isClean };
 }
 
-async function breakAndRecover(
-  stage: Stage,
-  { region, faults }: Outage,
-  { answers, attempts }: Records,
-): Promise<Result> {
+async function breakAndRecover(subject: Subject, { faults }: Outage, { answers, attempts }: Records): Promise<Result> {
+  const { stage } = subject;
   const { nodes, testbed } = stage;
   await waitUntil('the application works before the fault', () => worksSince(attempts, 0), 120);
   const world: World = {
-    ...(await causeFaults(stage, faults, await findPrimary(stage))),
+    ...(await causeFaults(stage, faults, await subject.findPlaces())),
     attempts,
     nowMs: Date.now,
-    machines: () => ({ nodes, off: nodes.filter((node) => !testbed.isOn(node)) }),
-    ask: () => askNodes(stage, answers),
+    machines: () => ({ nodes, off: testbed.nodes().filter((node) => !testbed.isOn(node)) }),
+    ask: () => askNodes(subject, answers),
     take: (step) => takeStep(stage, step),
-    withoutPrimary: (work) => withoutPrimary(stage, work),
+    withoutPrimary: subject.withoutPrimary,
   };
-  const [first, second] = faults;
-  await holdTrial(world, first?.place === 'primary' && second === undefined ? first.survived : undefined);
+  await holdTrial(world, findSurvival(faults));
   stage.say('HEALTHY');
   for (const damage of (await world.listDamage()).toReversed()) await world.repair(damage);
-  const acknowledged = [...attempts];
-  const problems =
-    region.mode === 'async' ? [] : judgeRows(acknowledged, await readOrders(stage, await findPrimary(stage)));
+  const problems = (await subject.judgeRows?.([...attempts])) ?? [];
   return { problems, isClean: (await world.listDamage()).length === 0 };
+}
+
+function findSurvival([first, second]: readonly PlacedFault[]): PlacedFault['survived'] {
+  return first && !second && ['primary', 'site'].includes(first.place) ? first.survived : undefined;
 }

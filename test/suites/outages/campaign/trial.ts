@@ -61,12 +61,12 @@ function watchProgress({ nowMs }: World): (answers: readonly Answer[]) => void {
   const beganMs = nowMs();
   let newsMs = beganMs;
   return (answers) => {
-    const texts = answers.map(({ node, text }) => `${node}# cfha status\n${text}`);
+    const texts = answers.map(({ node, text }) => `the status on ${node}:\n${text}`);
     const known = seen.size;
     for (const text of texts) seen.add(withoutFigures(text));
     if (seen.size > known || answers.some(advisesWaiting)) newsMs = nowMs();
     const endMs = Math.min(newsMs + limitsMs.standstill, beganMs + limitsMs.recovery);
-    expect(nowMs() < endMs, `the advice does not lead to a healthy region\n${texts.join('\n')}`);
+    expect(nowMs() < endMs, `the advice does not lead to health\n${texts.join('\n')}`);
   };
 }
 

@@ -1,0 +1,21 @@
+// What the campaign needs to know of its subject, which is a region or a pair of sites.
+import type { Attempt, Target } from '../../../harness/outages/application.ts';
+import type { Place } from '../../../harness/outages/fault.ts';
+import type { Stage } from '../../../harness/region/stage.ts';
+
+export type Places = Readonly<Partial<Record<Place, readonly string[]>> & { primary: readonly [string] }>;
+
+export type Subject = Readonly<{
+  /** Its nodes are the hosts with PostgreSQL. */
+  stage: Stage;
+  target: Target;
+  /** Makes the subject healthy. `isClean`: the last outage has left no fault behind. */
+  prepare: (isClean: boolean) => Promise<void>;
+  statusCall: readonly string[];
+  findPlaces: () => Promise<Places>;
+  /** Causes the loss that "Failover works: yes" promises to survive. */
+  withoutPrimary: (work: () => Promise<void>) => Promise<void>;
+  /** Only if the subject promises to lose no commit. */
+  judgeRows?: (attempts: readonly Attempt[]) => Promise<readonly string[]>;
+  showEvidence: () => Promise<void>;
+}>;

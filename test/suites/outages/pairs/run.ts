@@ -1,0 +1,23 @@
+// Plays the campaign of outages on pairs of sites.
+import { runSuite } from '../../../harness/suite/suite.ts';
+import { campaignFlags, listOutageCases, playCampaign, type Campaign } from '../campaign/campaign.ts';
+import { openPair } from './build.ts';
+import { drawPairOutages, pairFaults } from './draw.ts';
+import { pairKinds, type PairKind } from './kinds.ts';
+import { describePair } from './pair.ts';
+
+const campaign: Campaign<PairKind> = {
+  name: 'pairs',
+  setups: pairKinds,
+  faults: pairFaults,
+  draw: drawPairOutages,
+  open: openPair,
+  describe: describePair,
+};
+
+await runSuite({
+  cases: (options) => listOutageCases(campaign, options),
+  labels: ['data-safety'],
+  flags: campaignFlags,
+  play: (cases, options) => playCampaign(campaign, cases, options),
+});
