@@ -18,7 +18,7 @@ import {
   type VoterAnswer,
   type VoterRecord,
 } from './voter.ts';
-import { isStaleRequest } from './majority.ts';
+import { calculateRequestTimeoutMs, isStaleRequest } from './majority.ts';
 import type { SiteName } from '../config/site-name.ts';
 import {
   formatGreeting,
@@ -158,7 +158,9 @@ async function answerRequestLine(
   if (isStaleRequest(monotonicMs() - challenge.sentMs, request.leaseMs)) return undefined;
   const answer = decideAndRecordRequest(request, service);
   const probe =
-    request.operation === 'probe' ? { granted: await canConnect(service.ports[request.site], probeTimeoutMs) } : {};
+    request.operation === 'probe'
+      ? { granted: await canConnect(service.ports[request.site], calculateProbeTimeoutMs(request)) }
+      : {};
   const test = request.operation === 'read' ? { granted: await service.testRecord(request.attempt) } : {};
   const nonce = `${verified.nonce} ${challenge.nonce}`;
   const hmacInputs = { key, voter, direction: 'answer', site: request.site, nonce } as const;
@@ -178,7 +180,7 @@ function decideAndRecordRequest(request: LeaseRequest, service: VoterServiceStat
 }
 
 /** How long the voter waits for a connection to a site's PostgreSQL port, in ms. */
-const probeTimeoutMs = 300;
+const calculateProbeTimeoutMs = ({ leaseMs }: LeaseRequest): number => 0.3 * calculateRequestTimeoutMs(leaseMs);
 
 /**
  * Starts the voter as soon as the host has the voter's address: at boot, the network may come up after this service. Returns undefined if
