@@ -650,12 +650,44 @@ groups:
           summary: "{{ $labels.region }} {{ $labels.instance }}: a witness does not answer a site, so the pair tolerates fewer failures"
           description: "Run cfha sites status. The remedy: cfha explain WITNESS_SILENT"
           runbook: docs/messages.md#WITNESS_SILENT
+      - alert: CfhaProblemVoterCannotRecord
+        expr: "cfha_site_problem{code=\"VOTER_CANNOT_RECORD\"} == 1"
+        for: 60s
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.region }} {{ $labels.instance }}: the voting service of a site or a witness answers, but cannot write to its disk, so it would not vote for a takeover"
+          description: "Run cfha sites status. The remedy: cfha explain VOTER_CANNOT_RECORD"
+          runbook: docs/messages.md#VOTER_CANNOT_RECORD
+      - alert: CfhaProblemGateUnusable
+        expr: "cfha_site_problem{code=\"GATE_UNUSABLE\"} == 1"
+        for: 30s
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.region }} {{ $labels.instance }}: a site could not admit its clients after a takeover, because nft or the service cfha-global-guard does not work there"
+          description: "Run cfha sites status. The remedy: cfha explain GATE_UNUSABLE"
+          runbook: docs/messages.md#GATE_UNUSABLE
+      - alert: CfhaProblemSitePaused
+        expr: "cfha_site_problem{code=\"SITE_PAUSED\"} == 1"
+        for: 3600s
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.region }} {{ $labels.instance }}: a site is paused, so it neither takes over nor repairs its server"
+          description: "Run cfha sites status. The remedy: cfha explain SITE_PAUSED"
+          runbook: docs/messages.md#SITE_PAUSED
+      - alert: CfhaProblemLossAboveLimit
+        expr: "cfha_site_problem{code=\"LOSS_ABOVE_LIMIT\"} == 1"
+        for: 60s
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.region }} {{ $labels.instance }}: the standby site would not take over, because it may lack more commits than `failover.max_loss` or `failover.max_loss_mb` allows"
+          description: "Run cfha sites status. The remedy: cfha explain LOSS_ABOVE_LIMIT"
+          runbook: docs/messages.md#LOSS_ABOVE_LIMIT
       - alert: CfhaProblemFailbackPending
         expr: "cfha_site_problem{code=\"FAILBACK_PENDING\"} == 1"
         for: 60s
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.region }} {{ $labels.instance }}: the second site is the primary, and the first site is never promoted automatically"
+          summary: "{{ $labels.region }} {{ $labels.instance }}: the second site is the primary, and without `failover.rejoin` the first site is never promoted automatically"
           description: "Run cfha sites status. The remedy: cfha explain FAILBACK_PENDING"
           runbook: docs/messages.md#FAILBACK_PENDING
       - alert: CfhaProblemSiteArchive
