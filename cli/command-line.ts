@@ -2,10 +2,9 @@
 import yargs, { type Argv, type PositionalOptions } from 'yargs';
 import { settleArguments } from './arguments.ts';
 import { program } from './command-list.ts';
-import { findSubcommand, type CommandNode } from './command-tree.ts';
+import { findSubcommand, type CommandNode, type Values } from './command-tree.ts';
 import type { CommandContext } from './context.ts';
 import { builtInOptions, isList, type Parameter } from './parameter.ts';
-import type { Values } from './parsed-call.ts';
 import { addDefaultFile, markRegionFile, runOnTarget } from './target.ts';
 import { UsageError } from './usage-error.ts';
 

@@ -83,3 +83,8 @@ function describePairUse({ forPair, options = {} }: Command): readonly string[] 
 export function isTakenByPair({ takes }: NonNullable<Command['forPair']>, option: string): boolean {
   return takes === 'all options' || ['file', 'config', 'plan', 'yes', 'json', ...takes].includes(option);
 }
+
+export type Values = Readonly<Record<string, unknown>>;
+
+/** yargs has validated the values against the declaration from which `declareCommand` derives their type. */
+export type ParsedCall = Readonly<{ node: CommandNode; command: Command; args: readonly string[]; values: Values }>;

@@ -4,12 +4,11 @@ import { isSameNode } from '../lib/pacemaker/node-name.ts';
 import { regionVariable } from '../lib/region-variable.ts';
 import { configFile } from '../sites/config/site-name.ts';
 import { groupWords } from './arguments.ts';
-import { findSubcommand, type CommandNode } from './command-tree.ts';
+import { findSubcommand, type CommandNode, type ParsedCall, type Values } from './command-tree.ts';
 import type { CommandContext } from './context.ts';
 import { relayOptions } from './options/shared.ts';
 import { findPairFile, meansOwnPair } from './pair/given-file.ts';
 import { isList } from './parameter.ts';
-import type { ParsedCall, Values } from './parsed-call.ts';
 import { UsageError } from './usage-error.ts';
 
 /** Tells a region file from the name of a node, a check or a resource, and from a quoted name of SQL. */

@@ -3,9 +3,8 @@ import { OperationalError } from '../../lib/host/processes/exec.ts';
 import { readDescribedPair } from '../../sites/remote/described-pair.ts';
 import { groupWords } from '../arguments.ts';
 import { program } from '../command-list.ts';
-import { isTakenByPair, listCommands, type CommandNode } from '../command-tree.ts';
+import { isTakenByPair, listCommands, type CommandNode, type ParsedCall } from '../command-tree.ts';
 import type { CommandContext } from '../context.ts';
-import type { ParsedCall } from '../parsed-call.ts';
 import { relayToSite } from './relay.ts';
 
 /** `nodeArgs` returns the command line without the file. */

@@ -2,7 +2,7 @@
 import { existsSync } from 'node:fs';
 import { getOwn } from '../../lib/own-property.ts';
 import { configFile } from '../../sites/config/site-name.ts';
-import type { ParsedCall } from '../parsed-call.ts';
+import type { ParsedCall } from '../command-tree.ts';
 
 function listGivenFiles({ node, command, values }: ParsedCall): readonly string[] {
   return [...node.positionals, ...node.options]
