@@ -46,7 +46,7 @@ export const rulesBySituation: Readonly<Record<Situation, SituationRule>> = {
   'promotion interrupted':     continuePromotion,
   standby:                     followPrimary,
   'two standbys':              reportTwoStandbys,
-  paused:                      holdBackTakeover('this site is paused; to end the pause, run cfha resume'),
+  paused:                      holdBackTakeover('this site is paused'),
   'standby with hung storage': holdBackTakeover('the storage of this site hangs'),
   'refused check':             waitWhileOtherSiteLives,
   'unknown role there':        waitForOtherRole,

@@ -1,5 +1,6 @@
 // Whether the services and the voters would carry out a takeover. Pure.
 import { act, actIfLasting, type Remedy } from '../../../status/judge/finding.ts';
+import { configFile } from '../../config/site-name.ts';
 import { stateFolder } from '../../paths.ts';
 import { adviseWatchStart } from '../../rules/advice/hint.ts';
 import { findIf, findOnHosts } from './finding.ts';
@@ -38,13 +39,21 @@ export const findUnusableGates = findOnHosts('views', ({ here: { host }, guard, 
   }),
 ]);
 
+/** On a node of a region, the command without a file means that region. */
+const formatResumeCommand = ({ region }: SiteView['here']): string =>
+  region === undefined ? 'cfha resume' : `cfha resume ${configFile}`;
+
 export const findPausedSites = findOnHosts('views', (view, { standbys }) => {
   const {
     here: { host },
     evidence,
   } = view;
   return [
-    ...findIf(evidence?.isPaused, { code: 'SITE_PAUSED', says: `${host} is paused`, todo: act('cfha resume', host) }),
+    ...findIf(evidence?.isPaused, {
+      code: 'SITE_PAUSED',
+      says: `${host} is paused`,
+      todo: act(formatResumeCommand(view.here), host),
+    }),
     ...findIf(standbys.includes(view) && evidence?.isRegionPaused, {
       code: 'SITE_PAUSED',
       says: `the region ${getSiteHostName(view)} is paused`,
