@@ -10,7 +10,7 @@ import { banThisNode } from './promotion-score.ts';
 import { publishHandover } from './election/handover.ts';
 import { buildSettingOverrides, findStartRefusal } from './settings/overrides.ts';
 import { hasRogueData, lockRogueData } from './election/timeline-record.ts';
-import { concludePromotion } from './election/promotion-intent.ts';
+import { readPromotionIntent, concludePromotion } from './election/promotion-intent.ts';
 import { calculateFastShutdownSeconds, prepareStandbyStart } from './start.ts';
 import { formatRepModeConf } from './sync/sync-names.ts';
 import { withdrawAsyncCandidates } from './sync/standby-record.ts';
@@ -30,14 +30,16 @@ export function finishSingleStop(snapshot: Snapshot, call: AgentCall): Decision 
 /** The rule for a demotion of a running server, in replication modes. */
 export function demoteServer(snapshot: Snapshot, call: AgentCall): Decision {
   // If no other instance runs, no node can have newer data, and PGSQL.lock need not block the next start. The lock is removed only after
-  // the server has ended.
-  const isRogue = hasRogueData({ snapshot, call });
-  const unlock: readonly Step[] = call.alone && !isRogue ? [{ do: 'remove file', file: 'PGSQL.lock' }] : [];
+  // the server has ended. A promotion may still complete before that, and only the lock then tells it from one by hand.
+  const conclusion = concludePromotion({ snapshot, call }).steps;
+  const isPromoting = readPromotionIntent({ snapshot, call }) !== undefined && conclusion.length === 0;
+  const keepsLock = isPromoting || hasRogueData({ snapshot, call });
+  const unlock: readonly Step[] = call.alone && !keepsLock ? [{ do: 'remove file', file: 'PGSQL.lock' }] : [];
   // Clients cannot write during the shutdown. A checkpoint beforehand, while clients can still work, shortens the shutdown.
   const before: readonly Step[] = isDemotedToStandby(call) ? [{ do: 'checkpoint' }] : [];
   return lookAgainAfter(
     ...before,
-    ...concludePromotion({ snapshot, call }).steps,
+    ...conclusion,
     ...lockRogueData({ snapshot, call }),
     ...withdrawAsyncCandidates({ snapshot, call }),
     ...withdrawPeerConsents(snapshot, call),

@@ -32,6 +32,7 @@ it.each([
 it.each([
   ['the CIB of a cut-off standby does not replace the CIB that records it as out of date', 1_202_480],
   ['a notify that is killed between rep_mode.conf and the reload is completed', 1_755_845],
+  ['a promotion that completes during the demotion of the last node is recorded', 88_009_310],
 ])('sync: %s (seed %i)', (_, seed) => expect(simulate(scheduleOf(seed, {})).violation).toBeUndefined());
 
 it('sync: a standby that is promoted by hand while Pacemaker promotes it is compared before it follows another primary', () => {
