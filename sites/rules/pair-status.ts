@@ -81,6 +81,7 @@ function gatherEvidence(facts: Facts, seen: Measurements): SiteEvidence {
     isPaused: facts.isPaused === true,
     isRegionPaused: facts.region?.isPaused === true,
     isOtherShut: facts.isOtherShut === true,
+    isOtherSilent: !facts.other.answers && !refusesCheck(facts.other),
     isEligible: hasStreamedFromLastPrimary(facts),
     excessiveLoss: isTooFarBehind(facts) ? describeExcessiveLoss(facts) : ofPrimary,
     storage: facts.storage,

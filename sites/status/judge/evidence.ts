@@ -55,6 +55,8 @@ export const evidenceSchema = testsSchema.extend({
   isPaused: z.boolean(),
   isRegionPaused: z.boolean(),
   isOtherShut: z.boolean(),
+  /** Whether the other server gives no sign of life. */
+  isOtherSilent: z.boolean().optional(),
   /** Whether the watch has recorded that this standby streams from the present primary. */
   isEligible: z.boolean(),
   excessiveLoss: text.optional(),

@@ -26,6 +26,14 @@ export function buildPairRemedies(views: readonly SiteView[]): ManagerRemedies {
   };
 }
 
+/** While one site may serve, a silent other site needs only its power and its network. Its own status tells the rest. */
+function adviseOnLostSite(views: readonly SiteView[]): Remedy | undefined {
+  const view = views.find((one) => one.evidence?.isOtherSilent === true && (one.here.gate === 'open' || one.lease?.holder === one.there.host));
+  if (view === undefined || views.some(({ here }) => here.site !== view.here.site)) return undefined;
+  const { host } = view.there;
+  return act(`power ${host} on if it is off, or repair the network to it; then read the status on ${host}`);
+}
+
 /** Returns the best of the hosts' advice on the roles: a wait, a command without loss, any command, or else a standby's sentence. */
 export function selectRoleRemedy(views: readonly SiteView[]): Remedy | undefined {
   const remedies = views.flatMap(({ evidence }) => evidence?.next?.remedy ?? []);
@@ -39,6 +47,7 @@ export function selectRoleRemedy(views: readonly SiteView[]): Remedy | undefined
     remedies.find(({ kind }) => kind === 'wait') ??
     remedies.find((one) => !('lossy' in one)) ??
     remedies[0] ??
+    adviseOnLostSite(views) ??
     sentences[0]
   );
 }

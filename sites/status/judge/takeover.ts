@@ -90,13 +90,14 @@ export function findManualTakeover({ views, leader, standbys }: Pair): readonly 
 const listFailingVoters = ({ evidence }: SiteView): readonly string[] => evidence?.voters?.failing ?? [];
 const adviseVoterDisk = (host: string): Remedy => act(`free space in ${stateFolder}, or repair its file system`, host);
 
-/** A witness that answers another host runs. */
-function adviseOnWitnesses({ here, witnesses }: SiteView, { views }: Pair): Remedy {
-  const { silent = ['the witnesses'] } = { ...witnesses };
+/** A witness that answers another host runs. A host that hears from no other is probably cut off itself. */
+function adviseOnWitnesses({ here, witnesses, evidence }: SiteView, { views }: Pair): Remedy {
+  const { silent = ['the witnesses'], answer, of = 0 } = { ...witnesses };
   const stopped = silent.find((address) => views.every((one) => one.witnesses?.silent?.includes(address) !== false));
-  return stopped === undefined
+  const isCutOff = answer === 0 && of > 1 && evidence?.isOtherSilent === true;
+  return stopped === undefined || isCutOff
     ? act(`repair the network from ${here.host} to witnesses.port of ${silent.join(', ')}`)
-    : act('systemctl restart cfha-global-keeper', stopped);
+    : act('power the silent witness on if it is off, then: systemctl restart cfha-global-keeper', stopped);
 }
 
 export const findTooFewVoters = findOnHosts('views', (view, pair) => {

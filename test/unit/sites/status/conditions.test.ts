@@ -118,6 +118,17 @@ describe('a pair', () => {
     expect(statusOf(aStandby)).toMatchObject({ code: 0, write_answer: 'unknown', advice: 'nothing' });
   });
 
+  const lent = { epoch: 1, holder: 'first', waitMs: 900 } as const;
+  const hearing = (...witnesses: (typeof lent | undefined)[]) => ({ ...allSay(lent), witnesses });
+
+  it.each<[string, Partial<Facts>]>([
+    ['power db2 on if it is off', { other: silent }],
+    ['power the silent witness on if it is off', { reports: hearing(lent, undefined, undefined) }],
+    ['repair the network from db1', { other: silent, gate: 'closed', reports: hearing(undefined, undefined, undefined) }],
+  ])('advises about a host that does not answer: %s', (advice, facts) => {
+    expect(statusOf(aPrimary, { facts, seen: { witnessAddresses: ['a', 'b', 'c'] } }).advice).toContain(advice);
+  });
+
   it('shows on the standby alone that the primary has no lease', () => {
     expect(statusOf(aStandby, shut)).toMatchObject({ code: 4, writable: 'nowhere', not_writable: 'GATE_CLOSED' });
   });
