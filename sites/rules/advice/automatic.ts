@@ -1,6 +1,7 @@
 // Advises to wait for what the watch does by itself, until an attempt has failed.
 import { quoted } from '../../../lib/host/processes/shell.ts';
 import { act, type Remedy } from '../../../status/judge/finding.ts';
+import { isLeaseRunning } from '../../lease/majority.ts';
 import { getOtherHostName, takesOverByItself, type Facts } from '../facts.ts';
 import { exceedsLossLimit } from '../loss/bound.ts';
 import { warnOfRejoin } from '../loss/rejoin-warning.ts';
@@ -51,4 +52,19 @@ export function waitForTakeover(facts: Facts): Remedy | undefined {
 export function hintAtShutPrimary(facts: Facts): ActionHint {
   const cure = act('journalctl -u cfha-global-watch shows why the primary has no lease', getOtherHostName(facts));
   return hintAtRemedy(facts.isOtherShut === true, waitForTakeover(facts) ?? cure);
+}
+
+/** A standby has the lease only during its promotion. A promotion that fails is repeated, so the advice names its log. */
+export function hintAtOwnPromotion(facts: Facts): ActionHint {
+  const { server, reports, site, other } = facts;
+  return hintAtRemedy(
+    server === 'standby' && !other.answers && reports !== undefined && isLeaseRunning(reports, site, site),
+    {
+      kind: 'act if stalled',
+      step: 'the promotion',
+      limit: repairSeconds,
+      action: 'journalctl -u cfha-global-watch',
+      node: getOwnHostName(facts),
+    },
+  );
 }

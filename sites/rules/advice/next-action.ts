@@ -19,7 +19,14 @@ import { holdsUnusedEpoch, isOtherSiteRogue, isRogue } from '../step-down.ts';
 import { selectActionWithoutStream } from '../streaming.ts';
 import { describeExcessiveLoss, exceedsLossLimit, needsAcceptedLoss } from '../loss/bound.ts';
 import { warnOfRejoin } from '../loss/rejoin-warning.ts';
-import { hintAtShutPrimary, listRepairHints, waitForStep, waitForTakeover, type WatchWork } from './automatic.ts';
+import {
+  hintAtOwnPromotion,
+  hintAtShutPrimary,
+  listRepairHints,
+  waitForStep,
+  waitForTakeover,
+  type WatchWork,
+} from './automatic.ts';
 import {
   adviseRejoin,
   adviseWatchStart,
@@ -233,6 +240,7 @@ function listRunningServerHints(facts: Facts, { lag, outside, watch, guard }: Sy
       server === 'primary' && gate !== 'open',
       'the port of the primary is closed to clients: journalctl -u cfha-global-watch shows why',
     ],
+    hintAtOwnPromotion(facts),
     [server === 'standby' && !other.answers, selectActionWithoutPrimary(facts), waitForTakeover(facts)],
     hintAtShutPrimary(facts),
     [

@@ -7,7 +7,7 @@ import { answersAsStandby, getOtherHostName, type Facts } from '../facts.ts';
 import { warnOfRejoin } from '../loss/rejoin-warning.ts';
 import { standstillSeconds } from '../recovery-wait.ts';
 import { isOtherSiteRogue } from '../step-down.ts';
-import { adviseRejoin, describeCost, getOwnHostName, type ActionHint } from './hint.ts';
+import { adviseRejoin, describeCost, getOwnHostName, holdsOtherSiteLease, type ActionHint } from './hint.ts';
 
 /** `unit`: PostgreSQL's systemd service, which the first site may start only through its job. */
 const selectStartCommand = (site: SiteName, unit: string): string =>
@@ -87,6 +87,7 @@ export function listStoppedServerHints(facts: Facts, unit = 'postgresql'): reado
       act(start, hosts[site]),
     ],
     [other.answers, warnOfRejoin(`cfha sites rejoin on ${hosts[site]}`), adviseRejoin(hosts[site])],
+    [holdsOtherSiteLease(facts), `repair the link to ${getOtherHostName(facts)}, which holds the lease`],
     hintWithoutServers(facts, unit),
   ];
 }

@@ -34,7 +34,7 @@ export const findUnusableGates = findOnHosts('views', ({ here: { host }, guard, 
   ...findIf(guard === 'stopped', {
     code: 'GATE_UNUSABLE',
     says: `the service cfha-global-guard does not work on ${host}`,
-    todo: act('cfha sites install', host),
+    todo: actIfLasting('cfha sites install', host),
     isAboutRoles: true,
   }),
 ]);

@@ -119,14 +119,26 @@ describe('a pair', () => {
   });
 
   const lent = { epoch: 1, holder: 'first', waitMs: 900 } as const;
-  const hearing = (...witnesses: (typeof lent | undefined)[]) => ({ ...allSay(lent), witnesses });
+  const hearing = (...witnesses: (typeof lent | undefined)[]) => ({ ...allSay(lent), witnesses, lying: 0 as const });
 
   it.each<[string, Partial<Facts>]>([
     ['power db2 on if it is off', { other: silent }],
+    [
+      'repair the network to it',
+      { server: 'stopped', gate: 'closed', other: silent, reports: allSay({ ...lent, epoch: 2, holder: 'second' }) },
+    ],
     ['power the silent witness on if it is off', { reports: hearing(lent, undefined, undefined) }],
-    ['repair the network from db1', { other: silent, gate: 'closed', reports: hearing(undefined, undefined, undefined) }],
+    [
+      'repair the network from db1',
+      { other: silent, gate: 'closed', reports: hearing(undefined, undefined, undefined) },
+    ],
   ])('advises about a host that does not answer: %s', (advice, facts) => {
     expect(statusOf(aPrimary, { facts, seen: { witnessAddresses: ['a', 'b', 'c'] } }).advice).toContain(advice);
+  });
+
+  it('advises no loss to a standby that is being promoted', () => {
+    const facts = { other: silent, reports: allSay({ epoch: 2, holder: 'second', waitMs: 900 }) };
+    expect(statusOf(aStandby, { facts }).advice).toContain('if the promotion stands still');
   });
 
   it('shows on the standby alone that the primary has no lease', () => {
