@@ -18,8 +18,8 @@ export type Fault = Readonly<{
   repair?: Act;
   /** What the status must say before the fault is repaired. Left out: it is repaired only after the verdict. */
   named?: RegExp;
-  /** A script that succeeds while the fault lasts. Left out: it lasts until its repair. */
-  lasts?: string;
+  /** A script that succeeds while the fault lasts, or a function. Left out: it lasts until its repair. */
+  lasts?: string | ((stage: Stage, node: string) => boolean);
   /** `first`: any other fault can still be caused after it. `second`: it can be caused after any other. */
   inPairs?: 'first' | 'second';
   /** If this is the only fault, and hits the primary or its site, the application must work again before any repair. */

@@ -85,7 +85,7 @@ export const sites: readonly Fault[] = [
     places: ['witness', 'witnesses'],
     cause: ({ testbed }, node) => testbed.power('off', node),
     repair: ({ testbed }, node) => testbed.power('on', node, { wait: false }),
-    named: silence,
+    lasts: ({ testbed }, node) => !testbed.isOn(node),
     inPairs: 'first',
   },
   {

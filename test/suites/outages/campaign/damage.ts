@@ -35,6 +35,7 @@ const listNodes = (stage: Stage, { node }: Damage): readonly string[] => (node =
 async function lasts(stage: Stage, damage: Damage): Promise<boolean> {
   const { fault } = damage;
   if (fault.lasts === undefined) return fault.repair !== undefined;
+  if (typeof fault.lasts !== 'string') return listNodes(stage, damage).some(fault.lasts.bind(undefined, stage));
   for (const node of listNodes(stage, damage)) if ((await runScript(stage, node, fault.lasts)).code === 0) return true;
   return false;
 }

@@ -1,7 +1,7 @@
 // Plays one outage on a healthy region or pair.
 import { startApplication, type Attempt } from '../../../harness/outages/application.ts';
 import { waitUntil } from '../../../harness/waiting.ts';
-import { askNodes, takeStep } from './administrator.ts';
+import { askNodes, becomesGreen, takeStep } from './administrator.ts';
 import type { Answer } from './answer.ts';
 import { causeFaults } from './damage.ts';
 import type { Outage, PlacedFault } from './draw.ts';
@@ -41,9 +41,11 @@ async function breakAndRecover(subject: Subject, { faults }: Outage, { answers, 
   };
   await holdTrial(world, findSurvival(faults));
   stage.say('HEALTHY');
-  for (const damage of (await world.listDamage()).toReversed()) await world.repair(damage);
+  const harmless = await world.listDamage();
+  for (const damage of harmless.toReversed()) await world.repair(damage);
   const problems = (await subject.judgeRows?.([...attempts])) ?? [];
-  return { problems, isClean: (await world.listDamage()).length === 0 };
+  const isSettled = harmless.length === 0 || (await becomesGreen(subject, 60));
+  return { problems, isClean: isSettled && (await world.listDamage()).length === 0 };
 }
 
 function findSurvival([first, second]: readonly PlacedFault[]): PlacedFault['survived'] {

@@ -84,10 +84,11 @@ async function preparePair(subject: Subject, kind: PairKind, isClean: boolean): 
   if (!isClean) await loadPair(stage, kind);
   // A new delay line loses the packets that are under way.
   const isFar = await hasLink(stage.testbed.layout.netns('switch'), farBridgeOf('db2'));
-  if (isFar === (kind.roundTripMs === 0)) await stage.testbed.setRoundTrip('db2', kind.roundTripMs);
+  const mustMove = isFar === (kind.roundTripMs === 0);
+  if (mustMove) await stage.testbed.setRoundTrip('db2', kind.roundTripMs);
   const untilGreen = async () => expect(await becomesGreen(subject, 180), 'the status is not green');
-  await untilGreen();
+  if (!isClean) await untilGreen();
   const mustSwitch = !listSiteOf(stage, kind.primary).includes(await findPrimary(stage));
   if (mustSwitch) await stage.must(kind.primary, ['cfha', 'sites', 'switchover', '--yes'], { timeoutMs: 300_000 });
-  if ((await convertPair(stage, kind)) || mustSwitch) await untilGreen();
+  if ([await convertPair(stage, kind), mustSwitch, mustMove].includes(true)) await untilGreen();
 }
