@@ -84,6 +84,15 @@ async function expectReadableStorage(site: Site): Promise<void> {
     throw new OperationalError(`${data} cannot even be read: ${adviseRepair(findOwnHost(site).host)}`);
 }
 
+/** Both are read together. A rejoin that ends in between would look like a stalled watch that repairs nothing. */
+async function readWatch(site: Site, facts: Facts) {
+  const state = await readWatchState(site);
+  return {
+    ...state,
+    work: state.watch === 'runs' ? await readWatchWork(site, facts, state.isWatchStalled) : undefined,
+  };
+}
+
 /** `askOthers`: gives the reports of the other hosts. `commitsRemotely`: whether a standby tests the primary. */
 type Reach = {
   readonly askOthers?: (site: Site) => Promise<readonly SiteReport[]>;
@@ -122,10 +131,10 @@ export function createPairStatusReader({
       readPositions(site, facts),
       queryReplay(site, facts),
     ]);
-    const [tests, kept, { watch, isWatchStalled }, outside, recovery] = await Promise.all([
+    const [tests, kept, { watch, isWatchStalled, work }, outside, recovery] = await Promise.all([
       test(site, facts),
       readKept(site, facts),
-      readWatchState(site),
+      readWatch(site, facts),
       probeFromWitnesses(site),
       isRecoveryAwaited(facts, site) ? measureRecovery(site) : undefined,
     ]);
@@ -140,7 +149,7 @@ export function createPairStatusReader({
         recovery,
         tests: { ...tests, isReplayPaused, isWatchStalled },
         unit: tests.unit,
-        work: watch === 'runs' ? await readWatchWork(site, facts, isWatchStalled) : undefined,
+        work,
         guard: readGuardState(),
         promotion: readPromotionOfPrimarySite(facts),
         witnessAddresses: site.spec.witnesses?.hosts,

@@ -118,7 +118,7 @@ describe('a pair', () => {
     expect(statusOf(aStandby)).toMatchObject({ code: 0, write_answer: 'unknown', advice: 'nothing' });
   });
 
-  const lent = { epoch: 1, holder: 'first', waitMs: 900 } as const;
+  const lent = { epoch: 1, holder: 'first', renewed: true, waitMs: 900 } as const;
   const hearing = (...witnesses: (typeof lent | undefined)[]) => ({ ...allSay(lent), witnesses, lying: 0 as const });
 
   it.each<[string, Partial<Facts>]>([
