@@ -21,15 +21,35 @@ export function startExtensions(site: Site): NodeJS.Timeout {
   const leaseMs = calculateLeaseMs(site.spec.failover);
   const logFailure = (error: unknown): void =>
     site.log(['ERROR', `The guard has not extended the lease: ${formatErrorMessage(error)}`]);
+  const apply = createGrantApplier((readGrantedMs) => extendOpenGate(site, readGrantedMs));
   return setInterval(() => {
-    if (isExtensionDue(readOpenUntilMs() - monotonicMs(), leaseMs)) extendLease(site).catch(logFailure);
+    if (isExtensionDue(readOpenUntilMs() - monotonicMs(), leaseMs))
+      requestExtension(site).then(apply).catch(logFailure);
   }, calculateExtensionPauseMs(leaseMs)).unref();
 }
 
-async function extendLease(site: Site): Promise<void> {
+/** Applies one grant at a time. Of those that arrive meanwhile, the latest follows at once. */
+export function createGrantApplier(
+  extend: (readGrantedMs: () => number) => Promise<void>,
+): (untilMs?: number) => Promise<void> {
+  let [grantedMs, triedMs, isBusy] = [0, 0, false];
+  return async (untilMs = 0) => {
+    grantedMs = Math.max(grantedMs, untilMs);
+    if (isBusy) return;
+    isBusy = true;
+    try {
+      while (triedMs < grantedMs) {
+        triedMs = grantedMs;
+        await extend(() => (triedMs = grantedMs));
+      }
+    } finally {
+      isBusy = false;
+    }
+  };
+}
+
+async function requestExtension(site: Site): Promise<number | undefined> {
   const permit = readPermit();
-  if ('withdrawn' in permit) return;
   // The watch logs the problems of voters. Here, a disk that hangs would hold up the barrier.
-  const untilMs = await renewLease({ ...site, log: () => undefined }, permit.epoch);
-  if (untilMs !== undefined) await extendOpenGate(site, untilMs);
+  return 'withdrawn' in permit ? undefined : renewLease({ ...site, log: () => undefined }, permit.epoch);
 }

@@ -83,6 +83,8 @@ const extensionLockFile = '/run/cfha-global/extension.lock';
 
 /** Changes the gate's record after any extension that is under way, but waits only for `waitMs`. */
 export async function recordWithoutExtension(untilMs: number, waitMs: number): Promise<void> {
+  // The first write keeps the guard from beginning further extensions.
+  recordOpenUntil(untilMs);
   const lock = await waitForFileLock(extensionLockFile, 'a change of the gate', waitMs);
   try {
     recordOpenUntil(untilMs);
@@ -99,12 +101,12 @@ export async function closeGate(site: Site, because: string): Promise<void> {
   if (wasOpen) site.log(['WARNING', `The gate is closed: ${because}`]);
 }
 
-/** Keeps a gate that is still open so until `untilMs`. Needs no lock of the site. */
-export async function extendOpenGate(site: Site, untilMs: number): Promise<void> {
+/** Keeps a gate that is still open so until the latest grant ends. Needs no lock of the site. */
+export async function extendOpenGate(site: Site, readGrantedMs: () => number): Promise<void> {
   const lock = await takeFileLock(extensionLockFile, 'cfha sites guard');
   if ('holder' in lock) return;
   try {
-    const presentMs = readOpenUntilMs();
+    const [presentMs, untilMs] = [readOpenUntilMs(), readGrantedMs()];
     if (presentMs <= monotonicMs() || presentMs >= untilMs) return;
     recordOpenUntil(untilMs);
     await openTable(site, readOpenUntilMs);

@@ -102,6 +102,8 @@ export const stopForLaterEpoch = (facts: Facts): Decision =>
 const formatOwnRogueWarning = (facts: Facts): string =>
   `The local database was promoted outside cfha (pg_promote, pg_ctl promote), and ${getOtherHostName(facts)} is the primary. Stopping the local database; run cfha sites rejoin here. ${rejoinWarning}`;
 
+const isOtherTimelineOlder = ({ other, timeline = 0 }: Facts): boolean => other.answers && other.timeline < timeline;
+
 /** Returns the log line that warns about a primary on the other site that was promoted outside cfha. */
 export const formatOtherRogueWarning = (facts: Facts): string =>
-  `${getOtherHostName(facts)} runs as a primary too, but this site holds epoch ${facts.state.epoch}. The other site was promoted outside cfha, and its port stays closed to clients. This site stays the primary. Run cfha sites rejoin there. ${rejoinWarning}`;
+  `${getOtherHostName(facts)} runs as a primary too, but this site holds epoch ${facts.state.epoch}. The other site ${isOtherTimelineOlder(facts) ? 'is the former primary' : 'was promoted outside cfha'}, and its port stays closed to clients. This site stays the primary. Run cfha sites rejoin there. ${rejoinWarning}`;
