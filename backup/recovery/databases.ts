@@ -2,8 +2,7 @@
 import { describeError, type Job } from '../../lib/jobs/job.ts';
 import { listDatabaseStates, type DatabaseState } from '../../lib/jobs/lost-files/databases.ts';
 import { findLostRelations } from '../../lib/jobs/lost-files/relations.ts';
-import { maxProgramHours } from '../../lib/jobs/programs.ts';
-import { queryServer, runCheckpoint, withSession } from '../../lib/jobs/server.ts';
+import { maxProgramHours, queryServer, runCheckpoint, withSession } from '../../lib/jobs/server.ts';
 import { readCount, readText } from '../../lib/postgres/client/row.ts';
 import type { Session } from '../../lib/postgres/client/session.ts';
 import { quoteLiteral } from '../../lib/postgres/sql/quoting.ts';

@@ -1,7 +1,6 @@
 // Opens the sessions between which a table is copied.
 import { describeError, type Job } from '../../lib/jobs/job.ts';
-import { maxProgramHours } from '../../lib/jobs/programs.ts';
-import { queryServer, withSession } from '../../lib/jobs/server.ts';
+import { maxProgramHours, queryServer, withSession } from '../../lib/jobs/server.ts';
 import { limits } from '../../lib/limits.ts';
 import { readCount, readText, requireRow, type Row } from '../../lib/postgres/client/row.ts';
 import type { Session } from '../../lib/postgres/client/session.ts';

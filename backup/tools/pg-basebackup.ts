@@ -7,7 +7,8 @@ import { isMissing, listDirectory, readText, renameFile } from '../../lib/host/f
 import { OperationalError } from '../../lib/host/processes/exec.ts';
 import { getOwnPid } from '../../lib/host/processes/processes.ts';
 import { describeError, type Job } from '../../lib/jobs/job.ts';
-import { maxProgramHours, formatLastOutputLines, tryProgram } from '../../lib/jobs/programs.ts';
+import { formatLastOutputLines, tryProgram } from '../../lib/jobs/programs.ts';
+import { maxProgramHours } from '../../lib/jobs/server.ts';
 import type { JobSettings } from '../../lib/jobs/settings.ts';
 import { parseWalName } from '../../lib/postgres/wal/wal-names.ts';
 import { readEarlierClockMs } from '../../wal/archive-changes.ts';

@@ -8,8 +8,6 @@ import { formatSize } from '../units/size.ts';
 import type { Job } from './job.ts';
 import { cleanOutputEnd } from '../host/foreign-text.ts';
 
-/** The time limit of one SQL statement, such as the rebuilding of an index. */
-export const maxProgramHours = 48;
 /** A program may take any time, but is stopped when it has neither read nor written for this long. */
 export const maxStallHours = 6;
 const progressIntervalMs = 10_000;

@@ -7,7 +7,9 @@ import { readText } from '../postgres/client/row.ts';
 import { openSession, type ConnectionTarget, type Row, type Session } from '../postgres/client/session.ts';
 import { parsePidFile } from '../postgres/server/pidfile.ts';
 import { readServerStatus, serverStatusSql, type ServerStatus } from '../postgres/server/queries.ts';
-import { maxProgramHours } from './programs.ts';
+
+/** The time limit of one SQL statement, such as the rebuilding of an index. */
+export const maxProgramHours = 48;
 
 /** `data`: the data directory of the server. `signal` closes the connection, so that a long query fails at once. */
 export type JobSessionOptions = { readonly data: string; readonly signal?: AbortSignal } & Partial<
