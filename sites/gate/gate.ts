@@ -117,15 +117,23 @@ export async function extendOpenGate(site: Site, readGrantedMs: () => number): P
 
 /** Opens PostgreSQL's port to clients until `untilMs` (monotonic clock, ms). Returns false if that time has come before the port is open. */
 export async function openGate(site: Site, untilMs = Infinity): Promise<boolean> {
+  const wasOpen = monotonicMs() < readOpenUntilMs();
+  if (!(await (wasOpen ? prolongTable(site, untilMs) : openTable(site, () => untilMs)))) {
+    recordOpenUntil(0);
+    site.log(['WARNING', 'The gate is closed: the lease has ended before nft could apply it']);
+    return false;
+  }
+  if (wasOpen) return true;
+  recordOpenUntil(untilMs);
+  await logBarrierFailure(site, waitForLifting(site, untilMs));
+  return true;
+}
+
+/** The guard must learn of a renewal at once, even if nft is slow. The guard may also have had a later one. */
+function prolongTable(site: Site, untilMs: number): Promise<boolean> {
   const presentMs = readOpenUntilMs();
-  const wasOpen = monotonicMs() < presentMs;
-  // The guard must learn of a renewal at once, even if nft is slow. The guard may also have had a later one.
-  if (wasOpen && (presentMs < untilMs || presentMs === Infinity)) recordOpenUntil(untilMs);
-  const isOpen = await openTable(site, wasOpen ? readOpenUntilMs : () => untilMs);
-  if (!wasOpen || !isOpen) recordOpenUntil(isOpen ? untilMs : 0);
-  if (!isOpen) site.log(['WARNING', 'The lease has ended before nft could apply it: the gate is closed']);
-  else if (!wasOpen) await logBarrierFailure(site, waitForLifting(site, untilMs));
-  return isOpen;
+  if (presentMs < untilMs || presentMs === Infinity) recordOpenUntil(untilMs);
+  return openTable(site, readOpenUntilMs);
 }
 
 /** The wait leaves the time for the next renewal. */

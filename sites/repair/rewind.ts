@@ -77,7 +77,10 @@ async function runCrashRecoveryIfNeeded(site: Site): Promise<void> {
   }));
   if (state === 'shut down' || state === 'shut down in recovery') return;
   // Single-user mode refuses a standby.
-  if (isStandby) return void (await takeSteps([{ do: 'start server' }, { do: 'stop server' }], site));
+  if (isStandby) {
+    await takeSteps([{ do: 'start server' }, { do: 'stop server' }], site);
+    return;
+  }
   const config = /config_file=([^"\s]+)/.exec(options)?.[1] ?? `${data}/postgresql.conf`;
   const note = await recoverInSingleUserMode(buildDataReplacement(site), { data, config, timeoutMs: dayMs });
   if (note !== '') site.log(['WARNING', note]);

@@ -1,12 +1,12 @@
 // `cfha sites storage`, a child process of the watch, tests the storage of this site as a region's storage guard does. The watch reads the
 // data disk synchronously, and so may hang with it.
-import { openSync, writeSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { monotonicMs } from '../../lib/host/clock.ts';
 import { stayServiceUser } from '../../lib/host/files/as-owner.ts';
 import { readText } from '../../lib/host/files/disk.ts';
 import { keepOwnCommandRunning } from '../../lib/host/processes/own-executable.ts';
 import { findProcess, getOwnPid } from '../../lib/host/processes/processes.ts';
+import { openLineInPlace } from '../../lib/host/storage/expiry-file.ts';
 import { watchOwnStorage } from '../../lib/host/storage/own-storage.ts';
 import { storageStates, type StorageCondition } from '../../lib/host/storage/storage-condition.ts';
 import { openWriteCounter } from '../../lib/host/storage/write-counter.ts';
@@ -18,7 +18,7 @@ import { writePublicFile } from '../site/public-file.ts';
 import * as z from 'zod';
 
 const reportFile = '/run/cfha-global/storage.json';
-const reportBytes = 4096;
+const reportBytes = 4000;
 const [testPauseMs, reportPauseMs, maxReportAgeMs] = [2000, 1000, 15_000];
 
 const reportSchema = z.object({
@@ -37,7 +37,7 @@ export async function testSiteStorage({ spec, user, log }: Site, stopping: () =>
   const readParent = (): number | undefined => findProcess(getOwnPid())?.parent;
   const parent = readParent();
   writePublicFile(reportFile, '');
-  const handle = openSync(reportFile, 'r+');
+  const report = openLineInPlace(reportFile, reportBytes);
   const storage = watchOwnStorage(openWriteCounter());
   stayServiceUser(user);
   const ending = new AbortController();
@@ -48,11 +48,7 @@ export async function testSiteStorage({ spec, user, log }: Site, stopping: () =>
     loop,
   );
   for (; !stopping() && parent !== 1 && readParent() === parent; await sleep(reportPauseMs))
-    writeSync(
-      handle,
-      JSON.stringify({ atMs: monotonicMs(), condition: storage.readCondition() }).padEnd(reportBytes),
-      0,
-    );
+    report(JSON.stringify({ atMs: monotonicMs(), condition: storage.readCondition() }));
   ending.abort();
   return 0;
 }
