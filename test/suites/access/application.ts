@@ -203,19 +203,19 @@ async function keepsOneSession(server: Server): Promise<void> {
 export const applicationTests: readonly Case<Server>[] = [
   {
     name: 'the application: the status agrees with a real login, and its advice repairs',
-    level: 'default',
+    level: 'release',
     play: followsAdvice,
   },
-  { name: 'the application: only a role that was in use and may write counts', level: 'default', play: learnsRoles },
+  { name: 'the application: only a role that was in use and may write counts', level: 'release', play: learnsRoles },
   {
     name: 'the application: a near wraparound names its slot, and a sequence its end',
-    level: 'default',
+    level: 'release',
     play: warnsOfCounters,
   },
   {
     name: 'the application: the standing session stays only in postgres, and ends with the postmaster',
-    level: 'default',
+    level: 'release',
     play: keepsOneSession,
   },
-  { name: 'the application: a certificate lasts no longer than its CA', level: 'default', play: readsAuthority },
+  { name: 'the application: a certificate lasts no longer than its CA', level: 'release', play: readsAuthority },
 ];

@@ -137,12 +137,12 @@ async function judgeKnownShapes(release: Release): Promise<void> {
 export const listSchedulerCases = (seed: number): readonly Case<unknown>[] => [
   ...inEachRelease(
     'the scheduler: no yes for a changed CIB that ends without a primary at the address',
-    'default',
+    'release',
     (release) => compare(release, seed),
   ),
   ...inEachRelease(
     'the scheduler: a lost colocation is found; rules, elections and restarts in place pass',
-    'default',
+    'release',
     judgeKnownShapes,
   ),
 ];

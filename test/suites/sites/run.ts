@@ -37,7 +37,13 @@ type SiteEntry = Entry & Readonly<{ test?: Case }>;
 
 /** Each of these tests fails if both sites accept clients at once. */
 const entriesOf = (part: string, tests: readonly Case[]): readonly SiteEntry[] =>
-  tests.map((test) => ({ name: `${part}: ${test.name}`, level: test.level, labels: ['data-safety'], test }));
+  tests.map((test) => ({
+    name: `${part}: ${test.name}`,
+    level: test.level,
+    covers: test.covers ?? [],
+    labels: ['data-safety'],
+    test,
+  }));
 
 const comparison = { name: 'compare: the reference’s rules and ours suffer the same faults', level: 'full' } as const;
 

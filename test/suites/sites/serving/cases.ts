@@ -79,6 +79,8 @@ nft add rule ip votes out tcp dport 5480 drop`;
 const noLease: Case = {
   ...unattended,
   name: 'a primary without a lease is replaced, in both directions, and rejoins by itself',
+  level: 'release',
+  covers: ['sites auto-rejoin'],
   setting: selfHealing,
   play: async (pair) => {
     await clearLogs(pair);

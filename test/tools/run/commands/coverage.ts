@@ -10,6 +10,7 @@ const runByServers: Readonly<Record<string, string>> = {
   'sites archive-wal': 'sites prune',
   'sites watch': 'sites switchover',
   'sites guard': 'sites switchover',
+  'sites storage': 'sites switchover',
   'sites keeper': 'sites switchover',
   'sites witness run': 'sites failover',
 };
