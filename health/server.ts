@@ -150,8 +150,10 @@ function formatAnswer(healthRequest: HealthRequest, checkResult: HealthCheckResu
       return formatJsonAnswer({ status: 200, body: buildNodeStatusBody(checkResult, own.host) });
     case 'history':
       return formatJsonAnswer({ status: 200, body: timelines });
-    case 'events':
-      return formatJsonAnswer({ status: 200, body: listRecordedEvents(checkResult) ?? [] });
+    case 'events': {
+      const events = listRecordedEvents(checkResult) ?? [];
+      return formatJsonAnswer({ status: 200, body: events });
+    }
     default:
       return formatJsonAnswer(buildHealthAnswer(healthRequest, checkResult, own));
   }

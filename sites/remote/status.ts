@@ -17,7 +17,9 @@ export function openRemotePair(pair: DescribedPair): RemoteRegion & Pick<Connect
 }
 
 /** A program that reads the status of regions finds the same keys, and the report of each site too. */
-function toRegionForm(report: PairReport): object {
+function toRegionForm(
+  report: PairReport,
+): Omit<ReturnType<typeof toPairStatusObject>, 'code' | 'writable'> & Pick<PairReport, 'code' | 'writable' | 'sites'> {
   const { code, writable, sites } = report;
   return { ...toPairStatusObject(report), code, writable, sites };
 }

@@ -133,7 +133,7 @@ export type Facts = {
   readonly isRejoinUnfinished?: boolean;
   /** Undefined if nothing tests the storage, as in a region. `limitSeconds`: `failover.storage_timeout`. */
   readonly storage?: (StorageCondition & { readonly limitSeconds: number }) | undefined;
-  /** Whether the other site's primary has no lease, and nothing suggests that it admits clients all the same. */
+  /** Whether the other site's primary has no lease, and nothing suggests that it still admits clients. */
   readonly isOtherShut?: boolean;
   /** Whether that has lasted for longer than a primary needs to get its lease. */
   readonly staysOtherShut?: boolean;

@@ -30,7 +30,7 @@ const serverTimeoutSeconds = 600;
 export async function takeStep(step: Step, site: Site): Promise<boolean> {
   switch (step.do) {
     case 'make gate':
-      await closeGate(site, 'it is created anew');
+      await closeGate(site, 'it is created again');
       return true;
     case 'close gate':
       await closeGate(site, step.because);

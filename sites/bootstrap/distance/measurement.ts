@@ -2,6 +2,7 @@
 // connection takes one round trip, whether the port accepts or refuses.
 import type { RegionSpec } from '../../../bootstrap/region-file/schema.ts';
 import type { Hosts } from '../../../lib/host/hosts.ts';
+import { timePortCommand } from '../../../lib/host/network/port-script.ts';
 import { listWitnessNodes } from '../context.ts';
 
 /** `to`: the name of a site, or the address of a witness. `ms`: undefined if no port answers. */
@@ -12,7 +13,7 @@ const roundTripScript = `address=$1; shift
 for port; do
   answered=
   for _ in 1 2 3 4 5; do
-    said=$(LC_ALL=C timeout 3 bash -c 'TIMEFORMAT=%3R; time { true 3<>"/dev/tcp/$1/$2"; }' try "$address" "$port" 2>&1) ||
+    said=$(LC_ALL=C timeout 3 ${timePortCommand} "$address" "$port" 2>&1) ||
       case $said in *refused*) ;; *) break ;; esac
     printf '%s\\n' "$said" | tail -n 1
     answered=yes

@@ -35,12 +35,6 @@ export const equal: readonly Equal[] = [
     why: 'no number is larger than an unknown timeline, and an unknown timeline is larger than none',
   },
   {
-    file: 'sites/rules/situations.ts',
-    code: "const because = facts.other.answers ? '' : `: ${facts.other.because}`;",
-    change: "facts.other.answers ? '' : `: ${facts.other.because}` -> (`: ${facts.other.because}`)",
-    why: 'a failure is counted only if the other site does not answer',
-  },
-  {
     file: 'sites/rules/pair-status.ts',
     code: 'return written > received ? written - received : 0n;',
     change: 'written > received -> written >= received',

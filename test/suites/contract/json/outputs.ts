@@ -72,6 +72,7 @@ const printed: readonly Output[] = [
     at: /^JSON\.stringify\(found/,
   },
   { name: 'sites status --both', paths: ['sites/status/command.ts'], at: /^JSON\.stringify\(report/ },
+  { name: 'status SITES', paths: ['sites/remote/status.ts'], at: /^JSON\.stringify\(toRegionForm/ },
   { name: 'sites archive', paths: ['sites/archive/commands.ts'] },
   { name: 'sites migrate', paths: ['sites/migration/command.ts'] },
 ];
