@@ -71,7 +71,7 @@ async function createServer(pair: Pair): Promise<void> {
     `pg_createcluster 15 main >/dev/null; rm -r /var/lib/postgresql/15/main; cd /etc/postgresql/15/main
      echo 'host all,replication all ${network} scram-sha-256' >>pg_hba.conf
      printf '%s\\n' "listen_addresses = '*'" 'wal_log_hints = on' 'max_slot_wal_keep_size = 4GB' \\
-       'wal_retrieve_retry_interval = 1s' >>postgresql.conf`,
+       'wal_retrieve_retry_interval = 1s' 'ssl = off' >>postgresql.conf`,
     { timeoutMs: 300_000 },
   );
 }
