@@ -2,9 +2,10 @@
 import { monotonicMs } from '../../../lib/host/clock.ts';
 import { exists } from '../../../lib/host/files/disk.ts';
 import { cleanLine } from '../../../lib/host/foreign-text.ts';
-import { buildOpenGateInput } from '../../../lib/host/network/nftables.ts';
+import { buildGateRuleset, buildOpenGateInput } from '../../../lib/host/network/nftables.ts';
 import { findProcess, readProcessState } from '../../../lib/host/processes/processes.ts';
 import { findOwnHost, type Site } from '../../config/site.ts';
+import { buildGateRules } from '../../gate/clients.ts';
 import { calculateLeaseMs } from '../../lease/majority.ts';
 import { canVoterRecord } from '../../lease/record-test.ts';
 import { deriveVoterKey } from '../../lease/voter-keys.ts';
@@ -42,11 +43,11 @@ export async function readWatchWork(site: Site, facts: Facts, isStalled: boolean
   return isStalled && !isRejoining ? undefined : { attempt, isRejoining };
 }
 
-/** The kernel checks an opening for an unused port, and applies nothing. An open gate has passed that test. Returns why it fails. */
-export async function testGateOpening({ exec }: Site, { gate }: Facts): Promise<string | undefined> {
+/** The kernel checks a new table with an opening, and applies nothing. An open gate has passed that test. Returns why it fails. */
+export async function testGateOpening(site: Site, { gate }: Facts): Promise<string | undefined> {
   if (gate !== 'closed') return undefined;
-  const input = buildOpenGateInput(1, 1000);
-  const { code, stderr, failure } = await exec({ argv: ['nft', '--check', '-f', '-'], input, timeoutMs: 5000 });
+  const input = buildGateRuleset(buildGateRules(site)) + buildOpenGateInput(1, 1000);
+  const { code, stderr, failure } = await site.exec({ argv: ['nft', '--check', '-f', '-'], input, timeoutMs: 5000 });
   return code === 0 ? undefined : cleanLine(failure ?? stderr.trim(), 200);
 }
 

@@ -28,7 +28,9 @@ export function buildPairRemedies(views: readonly SiteView[]): ManagerRemedies {
 
 /** While one site may serve, a silent other site needs only its power and its network. Its own status tells the rest. */
 function adviseOnLostSite(views: readonly SiteView[]): Remedy | undefined {
-  const view = views.find((one) => one.evidence?.isOtherSilent === true && (one.here.gate === 'open' || one.lease?.holder === one.there.host));
+  const view = views.find(
+    (one) => one.evidence?.isOtherSilent === true && (one.here.gate === 'open' || one.lease?.holder === one.there.host),
+  );
   if (view === undefined || views.some(({ here }) => here.site !== view.here.site)) return undefined;
   const { host } = view.there;
   return act(`power ${host} on if it is off, or repair the network to it; then read the status on ${host}`);
