@@ -1,7 +1,7 @@
 // Reads the timeline history and the end of WAL from the files of a data directory.
 import { readdirSync } from 'node:fs';
 import { readText } from '../../host/files/disk.ts';
-import { OperationalError, type Argv, type Exec } from '../../host/processes/exec.ts';
+import { OperationalError, type Argv, type Exec, type Result } from '../../host/processes/exec.ts';
 import { execAs, type User } from '../../host/identity.ts';
 import { asServiceUser } from '../../host/files/as-owner.ts';
 import type { ControlData } from '../data/controldata.ts';
@@ -14,7 +14,14 @@ import {
 } from './timeline-history.ts';
 import { selectLaterLsn, type Lsn } from './lsn.ts';
 import { findNewestWalTimeline } from './wal-files.ts';
-import { parseLastRecordEnd, parseScanResult, printRecordsArgv, scanWalArgv, type WalSource } from './waldump.ts';
+import {
+  hasMetEmptySegment,
+  parseLastRecordEnd,
+  parseScanResult,
+  printRecordsArgv,
+  scanWalArgv,
+  type WalSource,
+} from './waldump.ts';
 
 /** `written`: the end of the WAL in pg_wal. `lineage.end` is later if the data need more WAL to become consistent. */
 type LocalWal = { readonly lineage: TimelineHistory; readonly written: Lsn };
@@ -55,19 +62,28 @@ type WalScanStart = { readonly timeline: number; readonly from: Lsn };
 /** Returns the LSN after the last readable WAL record, where recovery would end too. `start.from` must be the LSN of a valid record. */
 async function findWalEnd(wal: WalReader, control: ControlData, start: WalScanStart): Promise<Lsn> {
   const ask = (argv: Argv) => execAs(wal.user, wal.exec)({ argv, timeoutMs: wal.leftMs() });
-  const scan = parseScanResult(await ask(scanWalArgv(wal, start)));
+  const findLast = (): Lsn =>
+    findLastSegmentStart(
+      asServiceUser(wal.user, () => listWalFileNames(wal.data)),
+      start,
+      control,
+    );
+  const askFrom = async (from: Lsn, argv: Argv): Promise<Result> => {
+    const result = await ask(argv);
+    if (!hasMetEmptySegment(result)) return result;
+    return ask([
+      ...argv,
+      ...[from, findLast()].map((at) => buildSegmentName(start.timeline, at, control.segmentBytes)),
+    ]);
+  };
+  const scan = parseScanResult(await askFrom(start.from, scanWalArgv(wal, start)));
   if (scan === 'nothing') return findEmptyTimelineStart(start, control);
   if (scan !== 'to the last file') {
     const only = { timeline: start.timeline, from: scan.lastRecord };
-    return parseLastRecordEnd(await ask(printRecordsArgv(wal, only)), control);
+    return parseLastRecordEnd(await askFrom(only.from, printRecordsArgv(wal, only)), control);
   }
-  const last = findLastSegmentStart(
-    asServiceUser(wal.user, () => listWalFileNames(wal.data)),
-    start,
-    control,
-  );
   return parseLastRecordEnd(
-    await ask(printRecordsArgv(wal, { timeline: start.timeline, from: last }, control)),
+    await ask(printRecordsArgv(wal, { timeline: start.timeline, from: findLast() }, control)),
     control,
   );
 }

@@ -18,6 +18,9 @@ export function scanWalArgv(wal: WalSource, { timeline, from }: ScanStart): Argv
   return [...buildWaldumpArgv(wal), '--quiet', `--timeline=${timeline}`, `--start=${formatLsn(from)}`];
 }
 
+/** Unless it gets the names of segments, pg_waldump reads their size from any file. A preallocated one has only zeros. */
+export const hasMetEmptySegment = ({ stderr }: Result): boolean => stderr.includes('WAL segment size');
+
 export type ScanResult =
   | { readonly lastRecord: Lsn }
   /** There is no record at or after the start LSN. */
@@ -29,12 +32,12 @@ export type ScanResult =
  * Returns where the command of `scanWalArgv` has stopped reading. The first unreadable record ends the WAL. Recovery ends there too,
  * because recovery and pg_waldump share the code that reads WAL.
  */
-export function parseScanResult({ stderr, failure }: Result): ScanResult {
+export function parseScanResult({ code, stderr, failure }: Result): ScanResult {
   if (failure !== undefined) throw new OperationalError(`pg_waldump ${failure}`);
   const at = /error in WAL record at ([0-9A-F]+\/[0-9A-F]+): /.exec(stderr)?.[1];
   if (at !== undefined) return buildScanResult(parseLsn(at));
   if (stderr.includes('could not find a valid record after')) return 'nothing';
-  if (/could not (find|open) file "[0-9A-F]{24}"/.test(stderr)) return 'to the last file';
+  if (code === 0 || /could not (find|open) file "[0-9A-F]{24}"/.test(stderr)) return 'to the last file';
   throw new OperationalError(`pg_waldump: ${stderr.trim().slice(-200)}`);
 }
 
