@@ -132,7 +132,9 @@ export async function acquireLease(site: Site, epoch: number): Promise<boolean> 
   const enough = (votes: Votes): boolean => isAcquisitionGranted(votes, selectLyingWitnessLimit(site));
   const answers = await askVoters(site, { operation: 'acquire', epoch, attempt }, enough);
   if (answers === undefined || enough(convertAnswersToVotes(answers))) return true;
-  await askVoters(site, { operation: 'cancel', epoch, attempt });
+  const cancellations = await askVoters(site, { operation: 'cancel', epoch, attempt });
+  // The next look would continue with an epoch that this site's voter still reports. So no cancellation may reach that voter afterwards.
+  if (cancellations?.own === undefined) await sleep(calculateRequestLifetimeMs(calculateLeaseMs(site.spec.failover)));
   return false;
 }
 

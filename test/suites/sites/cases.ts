@@ -20,7 +20,6 @@ import { rejoinDivergedStandby } from './divergence.ts';
 export type Case = Readonly<{
   name: string;
   level: Level;
-  covers?: readonly string[];
   /** How the traffic manager finds out where clients go; as the reference's, by a connection, if left out. */
   check?: Check;
   /** The longest time without an acknowledged insert that is as it must be, in seconds, on a machine that is very busy. */

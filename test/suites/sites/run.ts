@@ -40,7 +40,6 @@ const entriesOf = (part: string, tests: readonly Case[]): readonly SiteEntry[] =
   tests.map((test) => ({
     name: `${part}: ${test.name}`,
     level: test.level,
-    covers: test.covers ?? [],
     labels: ['data-safety'],
     test,
   }));

@@ -57,7 +57,7 @@ export class AdvisedWorld extends ServedWorld {
     site.busy = false;
   }
 
-  private *lock(site: Site): Process {
+  protected *lock(site: Site): Process {
     while (site.busy) yield 10;
     site.busy = true;
     yield* this.alone(site);

@@ -217,8 +217,7 @@ class History extends AdvisedWorld {
   }
 
   private *failover(site: Site): Generator<number, void, void> {
-    site.busy = true;
-    yield* this.alone(site);
+    yield* this.lock(site);
     const permits = (facts: Facts) => findFailoverObstacle(facts, { received: 0n, acceptLoss: false }) === undefined;
     if (yield* this.promoteIf(site, permits)) this.tally.failovers += 1;
     site.busy = false;
@@ -282,8 +281,7 @@ class History extends AdvisedWorld {
   }
 
   private *takeOver(to: Site): Generator<number, void, void> {
-    to.busy = true;
-    yield* this.alone(to);
+    yield* this.lock(to);
     yield 1000;
     yield* this.promoteIf(to, () => true);
     to.busy = false;

@@ -19,6 +19,10 @@ describe('no moment with two open gates', () => {
   it('and a site serves again when the faults are over', () => {
     expect(ends.flatMap(({ served }, n) => (served ? [] : [`seed ${n + 1}`]))).toEqual([]);
   });
+  it('also if two commands meet on one site', () => {
+    expect(play(8_923_902, seconds)).toMatchObject({ violation: undefined, served: true });
+  });
+
   it('though much has happened', () => {
     const sum = (of: (end: (typeof ends)[number]) => number) => ends.reduce((all, end) => all + of(end), 0);
     expect(sum(({ tally }) => tally.promotions)).toBeGreaterThan(histories / 3);

@@ -80,7 +80,6 @@ const noLease: Case = {
   ...unattended,
   name: 'a primary without a lease is replaced, in both directions, and rejoins by itself',
   level: 'release',
-  covers: ['sites auto-rejoin'],
   setting: selfHealing,
   play: async (pair) => {
     await clearLogs(pair);

@@ -11,6 +11,7 @@ const runByServers: Readonly<Record<string, string>> = {
   'sites watch': 'sites switchover',
   'sites guard': 'sites switchover',
   'sites storage': 'sites switchover',
+  'sites auto-rejoin': 'sites rejoin', // the watch starts it in the gate's case "a primary without a lease"
   'sites keeper': 'sites switchover',
   'sites witness run': 'sites failover',
 };
