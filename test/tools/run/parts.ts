@@ -139,6 +139,7 @@ export const parts: readonly Part[] = [
     inDefaultRun: 'in turn',
     timed: true,
   }),
+  suite('team', 'two administrators with two folders; seeded journeys through the features together', { testbed: 'own' }),
   suite('bootstrap', 'cfha bootstrap: from bare servers, interrupted, repeated, refused', {
     testbed: 'test',
     inDefaultRun: 'in turn',
