@@ -36,8 +36,9 @@ export function startUnitArgv(unit: string, argv: Argv): Argv {
   return ['systemd-run', `--unit=${unit}`, '--collect', '--quiet', ...properties, '--', ...throughShell, ...argv];
 }
 
+/** `unit`: a service, with or without its suffix. */
 export function isUnitActiveArgv(unit: string): Argv {
-  return ['systemctl', 'is-active', `${unit}.service`];
+  return ['systemctl', 'is-active', `${basename(unit, '.service')}.service`];
 }
 
 /**
