@@ -2,17 +2,18 @@
 import { join } from 'node:path';
 import { hasSameBytes } from '../../lib/host/files/bounded-read.ts';
 import { copyFile, makeDirectory, listDirectory, deleteFile, replaceFile } from '../../lib/host/files/disk.ts';
-import { OperationalError } from '../../lib/host/processes/exec.ts';
+import { OperationalError, type Argv } from '../../lib/host/processes/exec.ts';
 import { execAs } from '../../lib/host/identity.ts';
 import { asServiceUser } from '../../lib/host/files/as-owner.ts';
+import type { ControlData } from '../../lib/postgres/data/controldata.ts';
 import { parseLsn } from '../../lib/postgres/wal/lsn.ts';
 import { expectSuccess } from '../../lib/postgres/client/libpq/stderr.ts';
 import { rewindScripts, volumeScriptArgv } from '../../lib/postgres/data/clone-script.ts';
 import { recoverInSingleUserMode } from '../../lib/postgres/data/crash-recovery.ts';
 import { copySegments, rewindArgv } from '../../lib/postgres/data/rewind.ts';
-import type { WalSpan } from '../../lib/postgres/wal/timeline-history.ts';
+import { buildSegmentName, type WalSpan } from '../../lib/postgres/wal/timeline-history.ts';
 import { isSegmentName, selectSegments } from '../../lib/postgres/wal/wal-files.ts';
-import { parseCommitList, printTransactionsArgv, type CommitList } from '../../lib/postgres/wal/waldump.ts';
+import { parseCommitList, printTransactionsArgv, runWaldump, type CommitList } from '../../lib/postgres/wal/waldump.ts';
 import { readControlData } from '../look/control-file.ts';
 import { takeBaseBackup, putBaseBackupInPlace, deleteOldData } from './base-backup.ts';
 import { restoreNodeFiles, saveNodeFiles } from './node-files.ts';
@@ -169,7 +170,7 @@ async function preserveDivergedWal(
   const segments = selectSegments(names, { from: at, to, segmentBytes: control.segmentBytes });
   copySegments(segments, { from: join(pgdata, 'pg_wal'), to: folder, user: context.user });
   const record = { systemId: control.systemId, timeline, fork, end };
-  const { incomplete, transactions } = await listCommittedTransactions({ timeline, from, to }, context);
+  const { incomplete, transactions } = await listCommittedTransactions({ timeline, from, to }, control, context);
   const list = { ...record, complete: incomplete === undefined, incomplete, transactions };
   // Only administrators read this file.
   asServiceUser(context.user, () => {
@@ -186,9 +187,14 @@ async function preserveDivergedWal(
   return { ...joinNotes([unarchived, gap]), info: { code: 'WAL_PRESERVED', commits, file } };
 }
 
-async function listCommittedTransactions(span: WalSpan, context: ActionContext): Promise<CommitList> {
-  const argv = printTransactionsArgv(getRewindTarget(context), span);
-  return parseCommitList(await execAs(context.user, context.exec)({ argv, timeoutMs: timeLeftMs(context) }));
+async function listCommittedTransactions(
+  span: WalSpan,
+  { segmentBytes }: ControlData,
+  context: ActionContext,
+): Promise<CommitList> {
+  const run = (argv: Argv) => execAs(context.user, context.exec)({ argv, timeoutMs: timeLeftMs(context) });
+  const nameSegments = () => [span.from, span.to - 1n].map((at) => buildSegmentName(span.timeline, at, segmentBytes));
+  return parseCommitList(await runWaldump(run, printTransactionsArgv(getRewindTarget(context), span), nameSegments));
 }
 
 /**

@@ -15,10 +15,10 @@ import {
 import { selectLaterLsn, type Lsn } from './lsn.ts';
 import { findNewestWalTimeline } from './wal-files.ts';
 import {
-  hasMetEmptySegment,
   parseLastRecordEnd,
   parseScanResult,
   printRecordsArgv,
+  runWaldump,
   scanWalArgv,
   type WalSource,
 } from './waldump.ts';
@@ -68,14 +68,10 @@ async function findWalEnd(wal: WalReader, control: ControlData, start: WalScanSt
       start,
       control,
     );
-  const askFrom = async (from: Lsn, argv: Argv): Promise<Result> => {
-    const result = await ask(argv);
-    if (!hasMetEmptySegment(result)) return result;
-    return ask([
-      ...argv,
-      ...[from, findLast()].map((at) => buildSegmentName(start.timeline, at, control.segmentBytes)),
-    ]);
-  };
+  const askFrom = (from: Lsn, argv: Argv): Promise<Result> =>
+    runWaldump(ask, argv, () =>
+      [from, findLast()].map((at) => buildSegmentName(start.timeline, at, control.segmentBytes)),
+    );
   const scan = parseScanResult(await askFrom(start.from, scanWalArgv(wal, start)));
   if (scan === 'nothing') return findEmptyTimelineStart(start, control);
   if (scan !== 'to the last file') {

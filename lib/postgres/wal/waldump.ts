@@ -18,8 +18,18 @@ export function scanWalArgv(wal: WalSource, { timeline, from }: ScanStart): Argv
   return [...buildWaldumpArgv(wal), '--quiet', `--timeline=${timeline}`, `--start=${formatLsn(from)}`];
 }
 
-/** Unless it gets the names of segments, pg_waldump reads their size from any file. A preallocated one has only zeros. */
-export const hasMetEmptySegment = ({ stderr }: Result): boolean => stderr.includes('WAL segment size');
+/**
+ * Unless it gets the names of the first and the last segment, pg_waldump reads their size from any file, and a preallocated one has only
+ * zeros. The names are the second choice, because pg_waldump prints nothing if the last one is missing.
+ */
+export async function runWaldump(
+  run: (argv: Argv) => Promise<Result>,
+  argv: Argv,
+  nameSegments: () => readonly string[],
+): Promise<Result> {
+  const result = await run(argv);
+  return result.stderr.includes('WAL segment size') ? run([...argv, ...nameSegments()]) : result;
+}
 
 export type ScanResult =
   | { readonly lastRecord: Lsn }
