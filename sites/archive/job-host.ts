@@ -1,7 +1,6 @@
 // Reads the settings of `cfha backup` and `cfha maintenance`. Bootstrap writes them into jobs.json. A site of a pair that lacks that file,
 // or its key `backup`, gets them from global.yaml.
 import { formatFileProblems } from '../../lib/config-file/yaml-file.ts';
-import { monotonicMs } from '../../lib/host/clock.ts';
 import { exists } from '../../lib/host/files/disk.ts';
 import { OperationalError } from '../../lib/host/processes/exec.ts';
 import { unitFilePath } from '../../lib/host/processes/systemd.ts';
@@ -12,7 +11,7 @@ import type { PairSpec } from '../config/schema.ts';
 import { isRegion } from '../config/site-hosts.ts';
 import { configFile, findOtherSite } from '../config/site-name.ts';
 import { readHostConfig, type PairHost } from '../config/site.ts';
-import { readOpenUntilMs } from '../gate/deadline.ts';
+import { isRecordedOpen } from '../gate/deadline.ts';
 import { gateUnitName } from '../rules/host-files.ts';
 import { hasArchivedInto } from './writers.ts';
 
@@ -47,7 +46,7 @@ function describeSite({ spec, site }: PairHost): JobSite | undefined {
   const hasGate = exists(unitFilePath(gateUnitName));
   return {
     name: spec[site].host,
-    isServing: () => !hasGate || monotonicMs() < readOpenUntilMs(),
+    isServing: () => !hasGate || isRecordedOpen(),
     sharesArchive: (directory) => hasArchivedInto(directory, findOtherSite(site)),
   };
 }

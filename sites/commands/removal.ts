@@ -4,6 +4,7 @@ import { lstatSync, readlinkSync } from 'node:fs';
 import { exists, deleteFile as removeFile } from '../../lib/host/files/disk.ts';
 import { OperationalError, type Exec, type Result } from '../../lib/host/processes/exec.ts';
 import { removeGateArgv } from '../../lib/host/network/nftables.ts';
+import { isRecordedOpen } from '../gate/deadline.ts';
 import { recordWithoutExtension } from '../gate/gate.ts';
 import { runProgram, stopUnitIfKnown } from '../site/programs.ts';
 import { evidenceFile, jobsByScriptName } from '../paths.ts';
@@ -17,8 +18,6 @@ import {
   type HostFile,
 } from '../rules/host-files.ts';
 import { removeGuardAndBarrier } from '../gate/guard-unit.ts';
-import { monotonicMs } from '../../lib/host/clock.ts';
-import { readOpenUntilMs } from '../gate/deadline.ts';
 
 /** The arguments of `removeInstallation`. `dropSlot` drops cfha's replication slot, and is called after `cfha sites watch` has stopped. */
 export type RemovalOptions = {
@@ -44,7 +43,7 @@ export async function removeInstallation(
   // While this host has a voter, the other site takes a primary without a lease for closed, and replaces it.
   await stopUnitIfKnown(exec, voterUnitName);
   // The guard would end the clients' sessions with the lease, or when the record is gone.
-  if (monotonicMs() < readOpenUntilMs()) await recordWithoutExtension(Infinity, 5000);
+  if (isRecordedOpen()) await recordWithoutExtension(Infinity, 5000);
   const gateRemovals = [await exec({ argv: removeGateArgv, timeoutMs: 20_000 })];
   if (exists(gateRecordFile)) await removeGuardAndBarrier(exec);
   [gateRecordFile, evidenceFile].forEach(removeFile);

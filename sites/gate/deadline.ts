@@ -1,4 +1,5 @@
 // Reads and writes the gate's record, as the time until which this host may accept clients (monotonic clock, ms).
+import { monotonicMs } from '../../lib/host/clock.ts';
 import { readText } from '../../lib/host/files/disk.ts';
 import { writePublicFile } from '../site/public-file.ts';
 import { gateRecordFile, parseOpenUntilMs, type GateRecord } from './record.ts';
@@ -12,3 +13,5 @@ export function recordOpenUntil(untilMs: number): void {
   const record: GateRecord = { open, untilMs: open && untilMs < Infinity ? untilMs : null };
   writePublicFile(gateRecordFile, `${JSON.stringify(record)}\n`);
 }
+
+export const isRecordedOpen = (): boolean => monotonicMs() < readOpenUntilMs();

@@ -20,7 +20,7 @@ import { ensureGuard } from './guard-unit.ts';
 import { explainEndOfLease } from './permit.ts';
 import { gateRecordFile } from './record.ts';
 import { exists } from '../../lib/host/files/disk.ts';
-import { readOpenUntilMs, recordOpenUntil } from './deadline.ts';
+import { isRecordedOpen, readOpenUntilMs, recordOpenUntil } from './deadline.ts';
 
 type TableSite = Pick<Site, 'exec' | 'spec' | 'site'>;
 
@@ -94,7 +94,7 @@ export async function recordWithoutExtension(untilMs: number, waitMs: number): P
 }
 
 export async function closeGate(site: Site, because: string): Promise<void> {
-  const wasOpen = monotonicMs() < readOpenUntilMs();
+  const wasOpen = isRecordedOpen();
   // An extension that is held up for a whole lease has expired by then.
   await recordWithoutExtension(0, calculateLeaseMs(site.spec.failover));
   await replaceTable(site).finally(() => logBarrierFailure(site, raiseBarrier(site)));
@@ -117,7 +117,7 @@ export async function extendOpenGate(site: Site, readGrantedMs: () => number): P
 
 /** Opens PostgreSQL's port to clients until `untilMs` (monotonic clock, ms). Returns false if that time has come before the port is open. */
 export async function openGate(site: Site, untilMs = Infinity): Promise<boolean> {
-  const wasOpen = monotonicMs() < readOpenUntilMs();
+  const wasOpen = isRecordedOpen();
   if (!(await (wasOpen ? prolongTable(site, untilMs) : openTable(site, () => untilMs)))) {
     recordOpenUntil(0);
     site.log(['WARNING', 'The gate is closed: the lease has ended before nft could apply it']);
@@ -146,7 +146,7 @@ async function waitForLifting(site: Site, untilMs: number): Promise<void> {
 /** Makes the table and the barrier agree with the gate's record, as after a reboot or a reload of the firewall. Returns the gate's state. */
 export async function restoreGate(site: Site): Promise<GateState> {
   const found = await readGateState(site.exec, site.spec.postgres.port);
-  if (monotonicMs() < readOpenUntilMs()) {
+  if (isRecordedOpen()) {
     if (found === 'open') return found;
     site.log(['WARNING', `The gate (packet filter) is ${found}, although this site may accept clients: opening it`]);
     return (await openTable(site, readOpenUntilMs)) ? 'open' : 'closed';

@@ -6,14 +6,12 @@ import { OperationalError } from '../../lib/host/processes/exec.ts';
 import { notifyWatchdog } from '../../lib/host/processes/systemd.ts';
 import type { Site } from '../config/site.ts';
 import { liftBarrier, raiseBarrier } from './barrier.ts';
+import { isRecordedOpen } from './deadline.ts';
 import { startExtensions } from './extension.ts';
 import { forgetGuardRestart, guardRoundMs, recordGuardRound } from './guard-unit.ts';
-import { readOpenUntilMs } from './deadline.ts';
 import { terminateClientBackends } from './clients.ts';
 
 const pollMs = 50;
-
-const isOpen = (): boolean => monotonicMs() < readOpenUntilMs();
 
 export async function guardSite(site: Site, stopping: () => boolean): Promise<0> {
   let lastProblem: string | undefined;
@@ -21,13 +19,16 @@ export async function guardSite(site: Site, stopping: () => boolean): Promise<0>
   const extending = startExtensions(site);
   forgetGuardRestart();
   while (!stopping()) {
-    const wasOpen = isOpen();
+    const wasOpen = isRecordedOpen();
     const problem: string | undefined = await enforceRecord(site, wasOpen, mayHaveClients);
     mayHaveClients = wasOpen || problem !== undefined;
     if (problem !== undefined && problem !== lastProblem) site.log(['ERROR', `The barrier has failed: ${problem}`]);
     lastProblem = problem;
     void notifyWatchdog(site.exec);
-    await sleepWhile(() => isOpen() === wasOpen && !stopping(), problem === undefined ? guardRoundMs : 10 * pollMs);
+    await sleepWhile(
+      () => isRecordedOpen() === wasOpen && !stopping(),
+      problem === undefined ? guardRoundMs : 10 * pollMs,
+    );
   }
   clearInterval(extending);
   return 0;

@@ -84,6 +84,8 @@ const formatServiceUnit = ({ what, command, sandbox, after = '', more = [] }: Se
 export const watchUnitName = 'cfha-global-watch.service';
 export const voterUnitName = 'cfha-global-keeper.service';
 
+const voterPriority: Directives[] = ['# A busy host must not cost the primary its lease.', { Nice: -15 }];
+
 /** Returns the unit of the voter, the service that votes on which site may accept clients. The voter's command is named `keeper`. */
 const buildVoterUnit = ({ cfha }: HostFileOptions): HostFile =>
   buildUnitFile(
@@ -93,6 +95,7 @@ const buildVoterUnit = ({ cfha }: HostFileOptions): HostFile =>
       command: [cfha, 'global', 'keeper'],
       // The voter saves its last vote in `stateFolder`.
       sandbox: buildUnprivilegedSandbox({ writes: [stateFolder], readsHome: true, isIsolated: true }),
+      more: voterPriority,
     }),
   );
 
@@ -108,6 +111,7 @@ export const buildWitnessUnit = (cfha: string, addresses: readonly string[]): Ho
       command: [cfha, 'sites', 'witness', 'run'],
       sandbox: buildUnprivilegedSandbox({ writes: [stateFolder], isIsolated: true }),
       more: [
+        ...voterPriority,
         "# The voter runs as root without capabilities, so root's files and systemd's sockets must be out of its reach.",
         {
           TemporaryFileSystem: '/etc:ro',

@@ -5,7 +5,7 @@ import { OperationalError } from '../../lib/host/processes/exec.ts';
 import { takeFileLock } from '../../lib/host/files/file-lock.ts';
 import { notifyWatchdog } from '../../lib/host/processes/systemd.ts';
 import { createCounterKeeper, type OwnPrimary } from '../../lib/postgres/counters/keeper.ts';
-import { readOpenUntilMs } from '../gate/deadline.ts';
+import { isRecordedOpen } from '../gate/deadline.ts';
 import { permitExtensions, withdrawPermit } from '../gate/permit.ts';
 import { createRepairer } from '../repair/repairs.ts';
 import { buildLocalConnectionTarget, readLivePidFile } from './local-server.ts';
@@ -59,7 +59,7 @@ async function lookAndActOnce(
 
 /** Lets the guard extend the lease while another program holds the site's lock. That program closes the gate when it needs to. */
 async function keepPermit(site: Site): Promise<void> {
-  if (readOpenUntilMs() <= monotonicMs()) return;
+  if (!isRecordedOpen()) return;
   const { server } = await lookAtOwnServer(site);
   if (server === 'primary') permitExtensions(readState().epoch);
   else withdrawPermit(closingReasons[server]);

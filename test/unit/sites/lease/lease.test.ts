@@ -110,6 +110,13 @@ describe('the lease of a site, with five voters of its own', () => {
     expect(monotonicMs() - began).toBeGreaterThan(calculateRequestLifetimeMs(3000) - 10);
   });
 
+  it('is given up only when the cancellation is too old for an own voter that has not answered', async () => {
+    await stop(first, ...witnesses);
+    const began = monotonicMs();
+    expect(await acquireLease(aSite('first'), 7)).toBe(false);
+    expect(monotonicMs() - began).toBeGreaterThan(calculateRequestLifetimeMs(3000) - 10);
+  });
+
   it('leaves no epoch behind that too few voters have granted', async () => {
     await stop(witnesses[0] ?? '', witnesses[1] ?? '');
     expect(await acquireLease(aSite('first'), 7)).toBe(false);
