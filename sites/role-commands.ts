@@ -1,6 +1,5 @@
 // The commands that change the role of a site: `cfha sites rejoin`, `failover`, `confirm-off` and `switchover`.
 // This file also has the internal commands that the other site calls over ssh.
-import type { TransactionOptions } from '../lib/postgres/transactions/long.ts';
 import { parseBackupDescription, receiveBackup, prepareBackupFolder } from './commands/failback-folder.ts';
 import { OperationalError } from '../lib/host/processes/exec.ts';
 import { getStandardInput } from '../lib/host/files/open-file.ts';
@@ -17,6 +16,7 @@ import {
   rejoinOtherSite,
   resumeAsPrimary,
   switchOverToSite,
+  type SiteSwitchoverOptions,
 } from './commands/switchover.ts';
 import {
   runAtSite,
@@ -73,7 +73,7 @@ export function rejoinCommand(
   options: SiteChangeOptions & { clone: boolean },
   terminal: SiteTerminal,
 ): Promise<number> {
-  const work = wrapWithSiteLock('rejoin', (site) => rejoinSite(site, options.clone));
+  const work = wrapWithSiteLock('rejoin', (site) => rejoinSite(site, { clone: options.clone }));
   return changeRole({ plan: (site) => planSiteRejoin(site, options.clone), work }, options, terminal);
 }
 
@@ -87,7 +87,7 @@ export function failoverCommand(options: SiteChangeOptions & FailoverRequest, te
 }
 
 export function switchoverCommand(
-  options: SiteChangeOptions & TransactionOptions,
+  options: SiteChangeOptions & SiteSwitchoverOptions,
   terminal: SiteTerminal,
 ): Promise<number> {
   const notice = 'The switchover continues: an interruption now would leave no site as the primary.';

@@ -53,11 +53,15 @@ export const switchoverDeclaration = declareCommand({
   needsRegion: ({ scheduled }) => scheduled === undefined,
   resolveTimes: ({ at }) => (at === undefined ? {} : { at: resolveStartTime(at) }),
   forPair: {
-    takes: ['to', 'wait-for-transactions'],
-    run: async ({ to: name, waitForTransactions: seconds, ...options }, pair, { output }) => {
+    takes: ['to', 'force', 'wait-for-transactions'],
+    run: async ({ to: name, waitForTransactions: seconds, force, ...options }, pair, { output }) => {
       const { changeSiteRole } = await import('../pair/roles.ts');
       const wait = seconds === undefined ? [] : [`--wait-for-transactions=${seconds}s`];
-      return changeSiteRole(pair, { ...options, name, words: ['switchover', ...wait] }, output);
+      return changeSiteRole(
+        pair,
+        { ...options, name, words: ['switchover', ...wait, ...(force === true ? ['--force'] : [])] },
+        output,
+      );
     },
   },
   run: async (

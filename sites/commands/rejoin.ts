@@ -1,11 +1,14 @@
 // `cfha sites rejoin`: makes this site a standby of the other site again.
 import { gatherDivergenceEvidence, readLocalHistory } from '../../agent/look/divergence.ts';
-import { describeEvidence } from '../../agent/rules/rejoin/divergence.ts';
 import { OperationalError } from '../../lib/host/processes/exec.ts';
 import type { TimelineHistory } from '../../lib/postgres/wal/timeline-history.ts';
-import { describeSiteServers, rejoinServer } from '../repair/server-rejoin.ts';
-import { warnOfRejoin } from '../rules/loss/rejoin-warning.ts';
-import { findRepair, mayRejoinUnattended } from '../rules/serving/repair.ts';
+import {
+  describeSiteServers,
+  expectRejoinNeedsNoConsent,
+  rejoinServer,
+  type RejoinRequest,
+} from '../repair/server-rejoin.ts';
+import { findRepair } from '../rules/serving/repair.ts';
 import { waitUntil } from '../site/programs.ts';
 import { lookAtSiteForCommand } from '../site/site-facts.ts';
 import { recordSiteEvent } from '../status/history.ts';
@@ -77,11 +80,12 @@ async function measureRejoinLoss(site: Site): Promise<string> {
 }
 
 /** `clone`: take a base backup instead of rewinding. Returns 0: done; 1: failed; 2: refused. */
-export async function rejoinSite(site: Site, clone: boolean): Promise<0 | 1 | 2> {
+export async function rejoinSite(site: Site, request: RejoinRequest): Promise<0 | 1 | 2> {
+  const { clone } = request;
   const decision = await decideRejoin(site, clone);
   if ('way' in decision) {
     const code = await (decision.facts.region === undefined
-      ? rejoinServer(site, decision.way === 'clone')
+      ? rejoinServer(site, { ...request, clone: decision.way === 'clone' })
       : rejoinAllNodes(site, clone));
     if (code === 0) recordSiteEvent(site, { kind: 'rejoin', cause: 'the site did not follow the primary' });
     return code;
@@ -94,15 +98,10 @@ export async function rejoinSite(site: Site, clone: boolean): Promise<0 | 1 | 2>
 export async function rejoinSiteIfDue(site: Site): Promise<0 | 1 | 2> {
   const facts = await lookAtSiteForCommand(site);
   if (findRepair(facts) !== 'rejoin') return 0;
-  // An interrupted rewind has passed this test, and has left data that cannot be compared.
-  const evidence =
-    facts.isRewindInterrupted === true ? undefined : await gatherDivergenceEvidence(describeSiteServers(site));
-  if (evidence === undefined || mayRejoinUnattended(evidence)) return rejoinSite(site, false);
-  site.log([
-    'ERROR',
-    warnOfRejoin(`No automatic rejoin: ${describeEvidence(evidence)}. Check both databases before cfha sites rejoin`),
-  ]);
-  return 2;
+  // This first comparison spares a running standby the stop. An interrupted rewind has passed it, and has left data that cannot be compared.
+  if (facts.isRewindInterrupted !== true)
+    expectRejoinNeedsNoConsent(await gatherDivergenceEvidence(describeSiteServers(site)));
+  return rejoinSite(site, { clone: false, isUnattended: true });
 }
 
 async function areAllNodesStreaming(site: Site, { other, region, streams }: Facts): Promise<boolean> {

@@ -39,6 +39,8 @@ import type { Plan } from '../../lib/command/plan.ts';
 import { findUnloggedLossOnHost } from '../../lib/postgres/server/unlogged.ts';
 import { noLoss } from '../rules/loss/bound.ts';
 import { recordPromotion } from '../site/promotion-record.ts';
+import { refuseUnfitSite } from '../status/judge/fitness.ts';
+import { readStatusOnSite } from '../status/own-site.ts';
 
 /**
  * Returns the address for ssh to the other site. In a region, prefers the primary's node, then a standby's node, then the first node whose
@@ -106,12 +108,16 @@ export async function awaitOtherSiteTransactions(
   return 2;
 }
 
+export type SiteSwitchoverOptions = TransactionOptions & Readonly<{ force?: boolean | undefined }>;
+
 export async function planSwitchover(
   site: Site,
-  options: TransactionOptions,
+  options: SiteSwitchoverOptions,
 ): Promise<Plan & { readonly identity?: unknown }> {
   const { lag, refused } = await checkSwitchover(site);
   if (refused !== undefined) return { refused };
+  const unfit = options.force === true ? undefined : refuseUnfitSite(await readStatusOnSite(site));
+  if (unfit !== undefined) return { refused: unfit };
   const { data, programs: bindir } = site.spec.postgres;
   const [here, there] = [site.spec[site.site].host, getOtherSiteSpec(site).host];
   const plan = [

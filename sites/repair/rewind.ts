@@ -104,6 +104,9 @@ export function listNonRecycledSegments(folder: string): readonly string[] {
   return listDirectory(folder).filter((name) => isSegmentName(name) && matchesSegmentName(name, beginning(name)));
 }
 
+export const listOwnSegments = ({ spec, user }: Site): readonly string[] =>
+  asServiceUser(user, () => listNonRecycledSegments(`${spec.postgres.data}/pg_wal`));
+
 /** Copies the WAL that this site wrote after the divergence into a directory next to the data directory. Returns the path of the copy. */
 export async function preserveWal(site: Site, { at, timeline, text }: Divergence): Promise<string> {
   const { data } = site.spec.postgres;
@@ -111,9 +114,7 @@ export async function preserveWal(site: Site, { at, timeline, text }: Divergence
   const folder = `${buildDataPaths(data).data}.cfha-kept-${timeline}-${text.replace('/', '_')}`;
   const first = buildSegmentName(timeline, at, segmentBytes);
   if (!asServiceUser(site.user, () => exists(folder))) createUserDirectory(folder, site.user);
-  const segments = asServiceUser(site.user, () => listNonRecycledSegments(`${data}/pg_wal`)).filter(
-    (one) => one >= first,
-  );
+  const segments = listOwnSegments(site).filter((one) => one >= first);
   copySegments(segments, { from: join(data, 'pg_wal'), to: folder, user: site.user });
   const kept = asServiceUser(site.user, () => listDirectory(folder)).length;
   if (kept === 0)

@@ -18,10 +18,12 @@ import { confirmStreamingAndRemoveOldData } from '../commands/data-replacement.t
 import { writeStandbyFiles } from '../commands/standby-files.ts';
 import type { Site } from '../config/site.ts';
 import { rejoinMarkFile } from '../paths.ts';
+import { warnOfRejoin } from '../rules/loss/rejoin-warning.ts';
+import { mayRejoinUnattended } from '../rules/serving/repair.ts';
 import { writePublicFile } from '../site/public-file.ts';
 import { takeStep, takeSteps } from '../site/steps.ts';
 import { removeRewindMarks } from './rewind-mark.ts';
-import { preserveWal, rewindSite } from './rewind.ts';
+import { listOwnSegments, preserveWal, rewindSite } from './rewind.ts';
 
 export function describeSiteServers(site: Site): ComparedServers {
   const { data, programs } = site.spec.postgres;
@@ -42,10 +44,20 @@ export function describeSiteServers(site: Site): ComparedServers {
   };
 }
 
-export async function rejoinServer(site: Site, clone: boolean): Promise<0 | 1> {
+/** `isUnattended`: no administrator has agreed to a loss. */
+export type RejoinRequest = Readonly<{ clone: boolean; isUnattended?: boolean }>;
+
+export function expectRejoinNeedsNoConsent(evidence: DivergenceEvidence): void {
+  if (mayRejoinUnattended(evidence)) return;
+  throw new OperationalError(
+    warnOfRejoin(`No automatic rejoin: ${describeEvidence(evidence)}. Check both databases before cfha sites rejoin`),
+  );
+}
+
+export async function rejoinServer(site: Site, { clone, isUnattended = false }: RejoinRequest): Promise<0 | 1> {
   writePublicFile(rejoinMarkFile, '');
   await takeSteps([{ do: 'close gate', because: 'this site rejoins as a standby' }, { do: 'stop server' }], site);
-  const isReused = !clone && (await reuseData(site));
+  const isReused = !clone && (await reuseData(site, isUnattended));
   if (!isReused) await replaceDataWithBaseBackup(site);
   await takeStep({ do: 'start server' }, site).catch((error: unknown) => {
     if (isReused) site.log(['WARNING', 'If the data of this site are damaged, run cfha sites rejoin --clone']);
@@ -55,19 +67,20 @@ export async function rejoinServer(site: Site, clone: boolean): Promise<0 | 1> {
   if ((await confirmStreamingAndRemoveOldData(site)) === 0) return 0;
   // The archive may end before the oldest WAL of the primary.
   const mustClone = isReused && (await isNextWalGone(site, await gatherDivergenceEvidence(describeSiteServers(site))));
-  return mustClone ? rejoinServer(site, true) : 1;
+  return mustClone ? rejoinServer(site, { clone: true }) : 1;
 }
 
 /** Returns whether the present data can start as a standby now. Throws `OperationalError` if they must not be replaced either. */
-async function reuseData(site: Site): Promise<boolean> {
+async function reuseData(site: Site, isUnattended: boolean): Promise<boolean> {
   const evidence = await gatherDivergenceEvidence(describeSiteServers(site));
   site.log(['INFO', `Compared with the other site: ${describeEvidence(evidence)}`]);
+  if (isUnattended) expectRejoinNeedsNoConsent(evidence);
   if (evidence.verdict === 'same history') {
     writeStandbyFiles(site, site.spec.postgres.data);
     return !(await isNextWalGone(site, evidence));
   }
   if (evidence.verdict === 'diverged') return rewindDivergedData(site, evidence);
-  if (evidence.verdict === 'unknown' && evidence.passing !== true) return rewindSite(site);
+  if (evidence.verdict === 'unknown' && evidence.passing !== true) return rewindUncomparedData(site);
   throw new OperationalError(`${describeEvidence(evidence)}: the data are unchanged`);
 }
 
@@ -81,6 +94,16 @@ async function rewindDivergedData(
   if (rewindable && !isWalGone && (await rewindSite(site))) return true;
   const kept = await preserveWal(site, { at, timeline, text: fork });
   site.log(['INFO', `No rewind is possible. The WAL that only this site has is preserved in ${kept}`]);
+  return false;
+}
+
+/** Without a point of divergence, any WAL of this site may be its own. */
+async function rewindUncomparedData(site: Site): Promise<boolean> {
+  if (await rewindSite(site)) return true;
+  if (listOwnSegments(site).length > 0) {
+    const kept = await preserveWal(site, { at: 0n, timeline: 0, text: '0/0' });
+    site.log(['INFO', `All WAL of this site is preserved in ${kept}`]);
+  }
   return false;
 }
 

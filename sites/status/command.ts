@@ -5,14 +5,13 @@ import type { CheckedState } from '../../status/present/check/checked-state.ts';
 import { formatStatus } from '../../status/present/status-text.ts';
 import { createPairStatusReader } from '../commands/status.ts';
 import { siteNames } from '../config/site-name.ts';
-import type { PairHost, Site } from '../config/site.ts';
-import type { JudgedSiteStatus } from '../rules/pair-status.ts';
+import type { PairHost } from '../config/site.ts';
 import { readPairHost, runAtSite, type CommandTerminal, type ConfigOption } from '../site-command.ts';
 import { toStatusObject } from './answers.ts';
 import { buildSiteContext } from './collect/server.ts';
-import { readInstalledSite } from './own-site.ts';
+import { readInstalledSite, readStatusOnSite } from './own-site.ts';
 import { combineSiteReports, formatPairDetails, toPairStatusObject, type SiteReport } from './pair-report.ts';
-import { askOtherHosts, querySiteStatus, withBothSites } from './site-access.ts';
+import { querySiteStatus, withBothSites } from './site-access.ts';
 import { formatPairStatus } from './site-text.ts';
 
 type StatusOptions = ConfigOption & {
@@ -58,11 +57,6 @@ function printOwnStatus({ config, json, isOwnStatusOnly }: StatusOptions, termin
       return found.code;
     },
   });
-}
-
-/** Adds the reports of the other hosts if this site has a key for them, so that all give the same answers. */
-function readStatusOnSite(site: Site): Promise<JudgedSiteStatus> {
-  return createPairStatusReader({ askOthers: askOtherHosts, commitsRemotely: true })(site);
 }
 
 /** Returns the pair for `cfha check`. */

@@ -4,9 +4,12 @@ import { cleanLine } from '../../lib/host/foreign-text.ts';
 import { getOwnIdentity } from '../../lib/host/identity.ts';
 import { OperationalError } from '../../lib/host/processes/exec.ts';
 import { createSpawnExec } from '../../lib/host/processes/spawn.ts';
+import { createPairStatusReader } from '../commands/status.ts';
 import { isRegion } from '../config/site-hosts.ts';
 import { configFile } from '../config/site-name.ts';
 import { findServiceUser, readHostConfig, type Site } from '../config/site.ts';
+import type { JudgedSiteStatus } from '../rules/pair-status.ts';
+import { askOtherHosts } from './site-access.ts';
 
 /** On a node of a region, a command without a file means the region. */
 export function isSingleServerSite(): boolean {
@@ -28,4 +31,9 @@ export async function readInstalledSite(log: (text: string) => void): Promise<Si
 export function isSiteHost(): boolean {
   const found = readHostConfig(configFile, { readsSecret: false });
   return 'site' in found && found.site !== undefined;
+}
+
+/** Adds the reports of the other hosts if this site has a key for them, so that all give the same answers. */
+export function readStatusOnSite(site: Site): Promise<JudgedSiteStatus> {
+  return createPairStatusReader({ askOthers: askOtherHosts, commitsRemotely: true })(site);
 }

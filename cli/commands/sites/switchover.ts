@@ -9,7 +9,11 @@ export const switchoverDeclaration = declareCommand({
   group: 'roles',
   target: 'site',
   effect: 'changes data',
-  options: { ...siteChangeOptions, ...transactionOptions },
+  options: {
+    ...siteChangeOptions,
+    ...transactionOptions,
+    force: { type: 'boolean', describe: 'Continue even if this site could not serve the application' },
+  },
   examples: [['cfha sites switchover', 'on the standby, as root']],
   exitCodes: { 0: 'done', 1: 'failed; cfha sites status shows the primary', 2: 'refused; nothing was changed' },
   run: async (options, { terminal }) => {

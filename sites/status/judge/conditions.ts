@@ -35,6 +35,7 @@ import {
 import {
   doubtPort,
   doubtUnseenPrimary,
+  doubtUntestedStorage,
   findFailedSiteCommit,
   findHungPrimary,
   findMissingPrimary,
@@ -60,7 +61,7 @@ const findMeasuredWarnings = (pair: Pair): readonly PairFinding[] =>
 
 export const pairConditions: Readonly<Record<Effect, readonly Condition<Pair, PairFinding>[]>> = {
   writing: [
-    { name: 'primary_storage_works', find: findHungPrimary, needs: ['ofPrimary'] },
+    { name: 'primary_storage_works', find: findHungPrimary, needs: ['ofPrimary', 'storageTests'] },
     { name: 'primary_answers', find: findMissingPrimary },
     { name: 'gate_open', find: findShutPrimary, needs: ['primary'] },
     shared.certificateValid,
@@ -76,7 +77,11 @@ export const pairConditions: Readonly<Record<Effect, readonly Condition<Pair, Pa
   loss: [shared.commitsProtected],
   failover: [
     { name: 'one_primary', find: findTwoServing, needs: ['primary', 'ofStandby'] },
-    { name: 'storage_works', find: findOnHosts('views', findStorageFault), ...ofStandby },
+    {
+      name: 'storage_works',
+      find: findOnHosts('views', (view) => [...findStorageFault(view), ...doubtUntestedStorage(view)]),
+      needs: ['ofStandby', 'storageTests'],
+    },
     shared.disksUsable,
     { name: 'sites_managed', find: findPausedSites, ...ofStandby },
     { name: 'watches_run', find: findStoppedWatches, ...ofStandby },

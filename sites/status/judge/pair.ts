@@ -1,4 +1,5 @@
 // The facts of a pair, from the reports of one or more of its hosts. Pure.
+import type { StorageCondition } from '../../../lib/host/storage/storage-condition.ts';
 import type { CommitResult } from '../../../status/facts/commit.ts';
 import type { AnyFinding } from '../../../status/judge/finding.ts';
 import type { Member, Servers } from '../../../status/judge/servers/members.ts';
@@ -23,6 +24,8 @@ export type Pair = Servers & {
   readonly ofPrimary: SiteEvidence | undefined;
   readonly ofStandby: SiteEvidence | undefined;
   readonly commit: CommitResult | undefined;
+  /** Undefined unless each reporting host has a current test of its storage. */
+  readonly storageTests: readonly StorageCondition[] | undefined;
   readonly verifiesCertificates: boolean;
   readonly isSynchronous: false;
 };
@@ -39,6 +42,7 @@ export function derivePair(reports: readonly ReportOf<SiteView>[]): Pair {
   const primary = views.find(isServing) ?? views.find((one) => one.here.server === 'primary' && !holdsOtherLease(one));
   const leader = primary ? { name: primary.here.host, site: primary.here.site } : findAbsentLeader(views);
   const standbys = views.filter(({ here }) => here.site !== leader?.site);
+  const storageTests = views.flatMap(({ evidence }) => evidence?.storage ?? []);
   return {
     views,
     primary,
@@ -49,6 +53,7 @@ export function derivePair(reports: readonly ReportOf<SiteView>[]): Pair {
     ofPrimary: primary?.evidence,
     ofStandby: standbys[0]?.evidence,
     commit: selectCommit(views, primary),
+    storageTests: storageTests.length === views.length ? storageTests : undefined,
     verifiesCertificates: views.some(({ evidence }) => evidence?.verifiesCertificates === true),
     isSynchronous: false,
     remedies: buildPairRemedies(views),

@@ -1,5 +1,5 @@
 // What keeps the clients of a pair from its primary: the roles, the lease, the gate and the storage. Pure.
-import { act } from '../../../status/judge/finding.ts';
+import { act, actIfLasting } from '../../../status/judge/finding.ts';
 import { doubtWriting, findCommitProblem } from '../../../status/judge/servers/commit.ts';
 import { findWraparoundRemedy } from '../../../status/judge/servers/exhaustion.ts';
 import { adviseRepair } from '../../../status/judge/servers/storage.ts';
@@ -21,6 +21,19 @@ export function findStorageFault({ here: { host: node }, evidence }: SiteView): 
       says: `a test write on ${node} has failed (${detail})`,
     }),
   ];
+}
+
+/** Without that test, a primary whose storage hangs would keep its lease. In a region, the watcher tests the storage. */
+export function doubtUntestedStorage({ here, watch, evidence }: SiteView): readonly PairFinding[] {
+  const isExpected = watch === 'runs' && here.region === undefined && evidence !== undefined;
+  return findIf(isExpected && evidence.storage === undefined, {
+    code: 'NOT_MEASURED',
+    answer: 'unknown',
+    says: `nothing tests the storage of ${here.host}`,
+    todo: actIfLasting('systemctl restart cfha-global-watch', here.host),
+    // A watch that has just started has no result yet.
+    isTolerated: true,
+  });
 }
 
 /** A primary whose storage hangs may not answer at all. */

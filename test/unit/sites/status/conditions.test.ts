@@ -3,6 +3,7 @@ import { describe, expect, it } from '@jest/globals';
 import type { Facts } from '../../../../sites/rules/facts.ts';
 import { summarizePairStatus } from '../../../../sites/rules/pair-status.ts';
 import type { SiteTests } from '../../../../sites/status/judge/evidence.ts';
+import { refuseUnfitSite } from '../../../../sites/status/judge/fitness.ts';
 import { combineSiteReports, formatPairReport } from '../../../../sites/status/pair-report.ts';
 import { summarizeSite } from '../../../../sites/status/site-problems.ts';
 import { parseStatus } from '../../../../sites/status/status-json.ts';
@@ -29,7 +30,7 @@ function statusOf(base: Facts, { facts, seen, tests, topics }: Change = {}, othe
   );
   const all: SiteTests = { measurements, commit: { outcome: 'committed', readOnly: [] }, atMs: 1000, ...tests };
   return summarizePairStatus(
-    { ...base, ...facts },
+    { ...base, storage: { state: 'works', seconds: 0, detail: '', limitSeconds: 30 }, ...facts },
     { here: '0/5', there: '0/5', lag: 0n, seconds: 0, ...seen, tests: all, others },
   );
 }
@@ -90,6 +91,24 @@ describe('a pair', () => {
       expect(own.todo).not.toBe('nothing');
     }
   }); // prettier-ignore
+
+  it('claims nothing about storage that is not tested', () => {
+    const untested = statusOf(aPrimary, { facts: { storage: undefined }, seen: { watch: 'runs' } });
+    const { conditions, failover } = combineSiteReports([send(untested), send(statusOf(aStandby))]);
+    const unknown = conditions.filter(({ state }) => state === 'unknown').map(({ name }) => name);
+    expect(unknown).toEqual(['primary_storage_works', 'storage_works']);
+    expect(failover).toEqual(['unknown: nothing tests the storage of db1']);
+  });
+
+  it.each<[string, Change]>([
+    ['free space', full],
+    ['file server of db2', stalled],
+    ['nftables', { tests: { gateFailure: 'not permitted' } }],
+    ['the same rules', { topics: { server: { ...server, rules: [] } } }],
+  ])('switches over away from a fault, but not to it: %s', (remedy, fault) => {
+    expect(refuseUnfitSite(statusOf(aStandby, fault, [send(statusOf(aPrimary))]))).toContain(remedy);
+    expect(refuseUnfitSite(statusOf(aStandby, {}, [send(statusOf(aPrimary, fault))]))).toBeUndefined();
+  });
 
   it('holds every condition while it is healthy', () => {
     const report = combineSiteReports([send(statusOf(aPrimary)), send(statusOf(aStandby))]);

@@ -56,7 +56,8 @@ to do   nothing
 
 describe('the problems of a site', () => {
   it.each<[readonly string[], Facts, Measured]>([
-    [[], aPrimary, { outside: { reached: 1, tried: 3 }, watch: 'runs' }],
+    [[], aPrimary, { outside: { reached: 1, tried: 3 } }],
+    [['NOT_MEASURED'], aPrimary, { watch: 'runs' }],
     [[], aStandby, { outside: { reached: 0, tried: 3 }, watch: 'cron' }],
     [[], { ...aStandby, reports: undefined }, {}],
     [['GATE_CLOSED'], { ...aPrimary, gate: 'closed' }, {}],
