@@ -1,6 +1,7 @@
 // The front end of every command that changes something: plan, print, ask, plan again, write the journal line, run.
 // Only this file decides whether the administrator has consented.
 import { isDeepStrictEqual } from 'node:util';
+import { getCurrentChange } from '../changes/current.ts';
 import { cleanLine } from '../host/foreign-text.ts';
 import type { Exec } from '../host/processes/exec.ts';
 import { createSpawnExec } from '../host/processes/spawn.ts';
@@ -24,6 +25,8 @@ type Work = PlannedSteps & {
   readonly identity?: unknown;
   /** The text of the journal line. By default the first step. */
   readonly summary?: string | undefined;
+  /** True if `run` will probably find nothing to do. The region's record then gets an entry only with the first step. */
+  readonly isEmpty?: boolean;
 };
 
 /** A plan, with the means to perform it. `code` replaces the exit code of a plan without steps. */
@@ -101,6 +104,7 @@ async function runWork(work: Work, { change, options: { json }, terminal }: Cont
     createReporter(json, { out: json ? terminal.out : terminal.err })('end', { code: 1, says: [says] }, says);
     return 130;
   }
+  if (work.isEmpty !== true) await getCurrentChange()?.begin(work.summary ?? work.plan[0] ?? '');
   await writeJournalLine(work, terminal);
   const code = await work.run(createReporter(json, terminal));
   return code === 1 && isStopping() ? 130 : code;
