@@ -1,5 +1,5 @@
-// Reads the passwords of a region file from files, environment variables and the terminal. Also checks that the ssh and TLS files named in
-// the region file are readable.
+// Reads the passwords of a region file from files, environment variables, commands and the terminal. Also checks that the ssh and TLS files
+// named in the region file are readable.
 import { resolveConfiguredPath, readPrivateFile, readSmallFile } from '../../lib/host/files/transfer.ts';
 import type { SecretInput } from '../../lib/host/secret-input.ts';
 import { formatKeyPath, findValueAt, type Problem } from '../../lib/config-file/yaml-file.ts';
@@ -73,7 +73,7 @@ function listNamedPasswordKeys(file: unknown, list: KeyPath): readonly NamedKey[
 
 export type SecretsResult = {
   readonly problems: readonly Problem[];
-  /** Prompts for the passwords that have `prompt: true`, and returns all passwords. Call `passwords` only if `problems` is empty. */
+  /** Runs the commands and the prompts, and returns all passwords. Call `passwords` only if `problems` is empty. */
   readonly passwords: () => Passwords | { readonly problem: Problem };
 };
 
@@ -84,13 +84,13 @@ export type SecretsResult = {
 export function readSecrets(file: unknown, folder: string, here: SecretInput): SecretsResult {
   const problems: Problem[] = [];
   const found = new Map<string, string>();
-  const toAsk: string[] = [];
+  const deferred = new Map<string, DeferredSecret>();
   const secret = (path: KeyPath): void => {
     const given = findValueAt(file, path);
     const key = formatKeyPath(path);
     if (typeof given !== 'object' || given === null) return;
     const read = readSecret(given as SecretSource, folder, here);
-    if ('ask' in read) toAsk.push(key);
+    if ('fetch' in read) deferred.set(key, read.fetch);
     else if ('problem' in read) problems.push({ ...read.problem, path: `${key}.${read.problem.path}` });
     else found.set(key, read.text);
   };
@@ -106,12 +106,9 @@ export function readSecrets(file: unknown, folder: string, here: SecretInput): S
   const named = (all: readonly NamedKey[]) =>
     Object.fromEntries(all.flatMap(([name, path]) => (found.has(formatKeyPath(path)) ? [[name, taken(path)]] : [])));
   const passwords = () => {
-    for (const key of toAsk) {
-      const text = parsePassword(here.ask(key) ?? '');
-      if (typeof text !== 'string') {
-        const expected = 'a password, typed at a terminal';
-        return { problem: { path: `${key}.prompt`, given: `an answer that ${text.problem}`, expected } };
-      }
+    for (const [key, fetch] of deferred) {
+      const text = fetch(key);
+      if (typeof text !== 'string') return { problem: text };
       found.set(key, text);
     }
     const hashed = Object.values(passwordKeyPaths).find((path) => isVerifier(taken(path)));
@@ -144,13 +141,41 @@ export function readSecrets(file: unknown, folder: string, here: SecretInput): S
 type UnusableSecret = { readonly problem: string; readonly expected?: string | undefined };
 type SecretSource = Readonly<Record<string, unknown>>;
 
-type SingleSecretResult = { readonly text: string } | { readonly ask: true } | { readonly problem: Problem };
+type DeferredSecret = (key: string) => string | Problem;
+type SingleSecretResult =
+  { readonly text: string } | { readonly fetch: DeferredSecret } | { readonly problem: Problem };
 
-/** Reads a password from its file or environment variable. Returns `{ ask: true }` if the password must be typed at the terminal. */
-function readSecret({ file, env, prompt }: SecretSource, folder: string, here: SecretInput): SingleSecretResult {
+/** Reads a password from its file or environment variable. A command or a prompt waits until the region file has proved valid. */
+function readSecret(
+  { file, env, command, prompt }: SecretSource,
+  folder: string,
+  here: SecretInput,
+): SingleSecretResult {
   if (typeof file === 'string' && file !== '') return readSecretFile(file, folder);
   if (typeof env === 'string') return readSecretVariable(env, here);
-  return prompt === true ? { ask: true } : { text: '' };
+  if (typeof command === 'string') return { fetch: (key) => parseCommandOutput(key, here.run?.(command, folder)) };
+  return prompt === true ? { fetch: (key) => askForPassword(key, here) } : { text: '' };
+}
+
+/** The problem has neither the command nor its output, because both may contain a secret. */
+function parseCommandOutput(
+  key: string,
+  read: UnusableSecret | { readonly text: string } = { text: 'not used' },
+): string | Problem {
+  const text = 'problem' in read ? read : parsePassword(read.text);
+  if (typeof text === 'string') return text;
+  const given = `a command ${'problem' in read ? 'that' : 'whose output'} ${text.problem}`;
+  return { path: `${key}.command`, given, expected: 'a command that prints the password alone on one line' };
+}
+
+function askForPassword(key: string, here: SecretInput): string | Problem {
+  const text = parsePassword(here.ask(key) ?? '');
+  if (typeof text === 'string') return text;
+  return {
+    path: `${key}.prompt`,
+    given: `an answer that ${text.problem}`,
+    expected: 'a password, typed at a terminal',
+  };
 }
 
 function readSecretFile(file: string, folder: string): SingleSecretResult {

@@ -134,22 +134,27 @@ export const absolutePath = checkedText(absolutePathText, absolutePathPattern, {
 /** The Zod type of a directory of PostgreSQL's data, programs or backups. */
 export const serverPath = checkedText(absolutePathText, absolutePathPattern, { findFault: findServerPathFault });
 export const filePath = text('the path of a file', /^[^\0]+$/);
-/** The Zod type of a key that names the source of a password: a file, an environment variable or a prompt. */
+/** The Zod type of a key that names the source of a password: a file, an environment variable, a command or a prompt. */
 export const passwordSourceSchema = mapping({
   file: key(
     filePath.optional(),
     'file that holds the password alone on one line; only its owner may read it',
-    'exactly one of `file`, `env` and `prompt` is required',
+    'exactly one of `file`, `env`, `command` and `prompt` is required',
   ),
   env: key(
     text('the name of an environment variable', /^[A-Za-z_][A-Za-z0-9_]*$/).optional(),
     'environment variable from which cfha reads the password',
-    'exactly one of `file`, `env` and `prompt` is required',
+    'exactly one of `file`, `env`, `command` and `prompt` is required',
+  ),
+  command: key(
+    text('a shell command on one line', /^[^\n\r\0]+$/).optional(),
+    'shell command that prints the password, such as the client of a vault; it runs in the folder of this file',
+    'exactly one of `file`, `env`, `command` and `prompt` is required',
   ),
   prompt: key(
     flag.optional(),
     'cfha asks for the password at the terminal',
-    'exactly one of `file`, `env` and `prompt` is required',
+    'exactly one of `file`, `env`, `command` and `prompt` is required',
   ),
 });
 

@@ -1,13 +1,17 @@
-// Reads secrets from the environment of this process, or from its terminal.
+// Reads secrets from the environment of this process, from a command, or from the terminal.
 import { spawnSync } from 'node:child_process';
 import { closeSync, openSync, readSync, writeSync } from 'node:fs';
+import { isatty } from 'node:tty';
 import { getOwn } from '../own-property.ts';
 import { readOrUndefined } from './files/bounded-read.ts';
+import { getErrorCode } from './system-error.ts';
 
 export type SecretInput = {
   readonly fromEnvironment: (name: string) => string | undefined;
   /** Prompts for a secret at the terminal, with echo off. Returns undefined without a terminal, and after Ctrl-C. */
   readonly ask: (question: string) => string | undefined;
+  /** Returns the output of a shell command. Undefined for a caller that needs no secret. */
+  readonly run?: (command: string, folder: string) => { readonly text: string } | { readonly problem: string };
 };
 
 const secretsFromEnvironment = new Map<string, string>();
@@ -67,4 +71,24 @@ function removeLastCharacter(line: Buffer): Buffer<ArrayBuffer> {
   return Buffer.from(Array.from(line.toString('utf8')).slice(0, -1).join(''));
 }
 
-export const secretInput: SecretInput = { fromEnvironment: moveSecretFromEnvironment, ask: askForSecret };
+const commandSeconds = 120;
+
+/** The command gets the administrator's environment and standard error, because the client of a vault may need a login. */
+function runSecretCommand(command: string, cwd: string): { text: string } | { problem: string } {
+  const { error, status, signal, stdout } = spawnSync('/bin/sh', ['-c', command], {
+    cwd,
+    encoding: 'utf8',
+    stdio: [isatty(0) ? 'inherit' : 'ignore', 'pipe', 'inherit'],
+    timeout: commandSeconds * 1000,
+    killSignal: 'SIGKILL',
+  });
+  if (getErrorCode(error ?? {}) === 'ETIMEDOUT') return { problem: `has not ended within ${commandSeconds} s` };
+  if (error !== undefined) return { problem: `has failed (${error.message})` };
+  return status === 0 ? { text: stdout } : { problem: `has ended with ${signal ?? `exit code ${String(status)}`}` };
+}
+
+export const secretInput: SecretInput = {
+  fromEnvironment: moveSecretFromEnvironment,
+  ask: askForSecret,
+  run: runSecretCommand,
+};

@@ -39,7 +39,7 @@ describe('roles and databases of a region file', () => {
     ['an unknown owner', { roles: [reporting], databases: [{ name: 'a', owner: 'reportin' }] }, [['postgres.databases[0].owner', /a role defined in this file \(did you mean reporting\?\)/]]],
     ['an unknown group', { roles: [{ ...reporting, member_of: ['pg_monitor', 'admins'] }] }, [['postgres.roles[0].member_of[1]', /predefined/]]],
     ['a password in the file', { roles: [{ name: 'a', password: 'geheim' }] }, [['postgres.roles[0].password', /file, env, prompt/]]],
-    ['no place of a password', { roles: [{ name: 'a', password: {} }] }, [['postgres.roles[0].password', /one of file, env and prompt/]]],
+    ['no place of a password', { roles: [{ name: 'a', password: {} }] }, [['postgres.roles[0].password', /one of file, env, command and prompt/]]],
     ['a second password of the owner', { roles: [{ ...reporting, name: 'cloudforms' }] }, [['postgres.roles[0].password', /nothing/]]],
     ['a locale of another encoding', { databases: [{ name: 'a', owner: 'cloudforms', encoding: 'LATIN1' }] }, [['postgres.databases[0].locale', /LATIN1, or C/]]],
     ['an unknown attribute', { roles: [{ name: 'a', create_db: true }] }, [['postgres.roles[0].create_db', /did you mean createdb/]]],

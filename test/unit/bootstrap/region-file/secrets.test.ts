@@ -132,3 +132,13 @@ it('a variable is taken out of the environment when it is read, and is known sti
   expect(process.env['CFHA_TEST_SECRET']).toBeUndefined();
   expect(secretInput.fromEnvironment('CFHA_TEST_SECRET')).toBe('x');
 });
+
+it.each([
+  ['cat owner.password', 'owner-secret'],
+  ['echo hush; exit 3', 'a command that has ended with exit code 3'],
+  ['echo hush; echo more', 'a command whose output has more than one line'],
+  [':', 'a command whose output is empty'],
+])('the command "%s" gives: %s', (command, expected) => {
+  const result = parseRegionFile(withOwner({ command }), folder);
+  expect('problems' in result ? result.problems[0]?.given : result.passwords.owner).toBe(expected);
+});
