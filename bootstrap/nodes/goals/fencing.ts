@@ -12,6 +12,7 @@ import {
   findCibDifferences,
   findDeadtimeDifferences,
   findFencingLevelDifferences,
+  isVirtualIp,
   type CibDifference,
 } from '../../plan/cib/configuration-differences.ts';
 import { buildDesiredConfiguration } from '../../plan/cib/desired-configuration.ts';
@@ -43,7 +44,13 @@ export function buildFenceableGoal(step: StepContext): Goal {
     title: `Pacemaker knows how to fence ${step.node}`,
     ...requireConfiguration(step, (found, facts) => {
       const desired = buildDesiredConfiguration(spec, layout, findClusterHost(facts)?.corosync);
-      const wanted = { ...desired, clone: { ...desired.clone, meta: {} }, preference: {}, levels: [] };
+      // A virtual IP follows later, once the certificates of all nodes have its address.
+      const withoutVips = {
+        resources: desired.resources.filter((one) => !isVirtualIp(one)),
+        locations: [],
+        constraints: [],
+      };
+      const wanted = { ...desired, ...withoutVips, clone: { ...desired.clone, meta: {} }, preference: {}, levels: [] };
       return [
         ...findCibDifferences(wanted, found).filter(({ restarts }) => restarts === undefined),
         ...findDeadtimeDifferences(spec, found),

@@ -156,3 +156,12 @@ describe('a change', () => {
     expect(findRemovalProblems([...wrong, 'db3', 'db3=fd00::3'], ['db1']).map(({ given }) => given)).toEqual(wrong);
   });
 });
+
+it('a joining node brings no virtual IP, which the certificates of the others would lack', () => {
+  const { interim, change, facts } = changeTo('db1 db2 db3');
+  const { vip } = aSpec({ vip: { address: '10.77.0.100', prefix: 24, readers: { address: '10.77.0.101' } } });
+  const goals = listNodeChangeGoals({ ...interim, spec: { ...interim.spec, ...(vip && { vip }) } }, change);
+  const commands = JSON.stringify(goals.find(({ id }) => id === 'join/db3/configured')?.commands(facts));
+  expect(commands).toContain('vm-db3');
+  expect(commands).not.toContain('10.77.0.101');
+});
