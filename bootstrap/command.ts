@@ -1,7 +1,10 @@
 // The command `cfha bootstrap FILE`: reads its options and the region file, and starts the run.
+import { getCurrentChange } from '../lib/changes/current.ts';
 import { performChange, type ChangeOptions, type ChangeTerminal } from '../lib/command/change.ts';
 import { hostname, userInfo } from 'node:os';
 import { dirname, resolve } from 'node:path';
+import { openLiveLine } from '../lib/host/screen.ts';
+import { listLogFiles } from './apply/run-log.ts';
 import type { ExitCode } from './exit-code.ts';
 import { bootstrapRegion } from './run.ts';
 import type { BootstrapRequest, GoalChange } from './request.ts';
@@ -19,6 +22,9 @@ export type BootstrapOptions = {
   readonly removeForeign: boolean;
   readonly json: boolean;
   readonly verbose?: boolean;
+  /** Given for a command that asks for confirmation, with its flag --yes. */
+  readonly confirmation?: Pick<ChangeOptions, 'yes'>;
+  readonly allowUndo?: boolean;
   readonly accept: readonly string[];
   readonly adoption?: AdoptionMode;
   readonly upgrade?: BootstrapRequest['upgrade'];
@@ -52,6 +58,8 @@ export async function bootstrapCommand(
     removeForeign,
     json,
     verbose,
+    confirmation,
+    allowUndo,
     accept,
     adoption,
     upgrade,
@@ -62,7 +70,13 @@ export async function bootstrapCommand(
   terminal: BootstrapProcess,
   build: (request: BootstrapRequest) => Promise<ExitCode> = bootstrapRegion,
 ): Promise<ExitCode> {
-  const printer = createPrinter({ ...terminal, json, verbose });
+  const printer = createPrinter({
+    ...terminal,
+    json,
+    verbose,
+    showLiveLine: openLiveLine(),
+    onStep: (step) => getCurrentChange()?.step(step),
+  });
   const read = readSmallFile(resolve(file));
   if ('problem' in read) {
     printer.problems(file, [
@@ -86,19 +100,26 @@ export async function bootstrapCommand(
     acceptedCodes: accept,
     executable: path === undefined ? undefined : await fingerprintFile(path),
     arch: terminal.arch,
-    logFile: terminal.root ? '/var/log/cfha/bootstrap.log' : undefined,
+    isConfirmed: confirmation !== undefined,
+    mayUndo: allowUndo === true,
+    logFiles: listLogFiles(terminal.root),
     printer,
     shouldStop: terminal.stopping,
-    perform: (goals) => performGoals(goals, { plan, json, yes: false }, terminal),
-  });
+    perform: (goals) => {
+      printer.activity(undefined);
+      return performGoals(goals, { plan, json, yes: true, ...confirmation }, terminal);
+    },
+  }).finally(() => printer.activity(undefined));
 }
 
 async function performGoals(
-  { summary, printPlan, run }: GoalChange,
+  { summary, printPlan, run, isEmpty = false, isSequel = false }: GoalChange,
   options: ChangeOptions,
   terminal: ChangeTerminal,
 ): Promise<ExitCode> {
   if (options.plan) await printPlan();
-  const work = { plan: [summary], print: () => undefined, run };
-  return (await performChange({ plan: () => work, consent: 'implied' }, options, terminal)) as ExitCode;
+  // The run itself compares its plan again, once it has locked the nodes.
+  const plan = () => ({ plan: [summary], print: () => undefined, run, isEmpty });
+  const change = isEmpty || isSequel ? { plan, consent: 'implied' as const } : { plan };
+  return (await performChange(change, options, terminal)) as ExitCode;
 }

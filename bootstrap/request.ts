@@ -8,7 +8,7 @@ import type { Message } from './messages/messages.ts';
 import type { RegionFile } from './region-file/region-file.ts';
 import type { SideEffects } from './apply/goal-loop.ts';
 
-/** The options of one run of `cfha bootstrap`, `cfha adopt` or `cfha upgrade`. */
+/** The options of one run of `cfha bootstrap`, `cfha apply`, `cfha adopt` or `cfha upgrade`. */
 export type BootstrapRequest = {
   /** The region file: its name for messages, its text, and the directory to which its paths are relative. */
   readonly file: { readonly name: string; readonly text: string; readonly folder: string };
@@ -42,7 +42,12 @@ export type BootstrapRequest = {
   readonly executable: CfhaExecutable | undefined;
   /** The processor architecture for which this cfha is built, such as `x64`. */
   readonly arch: string;
-  readonly logFile: string | undefined;
+  /** Whether the administrator confirms what the run has shown (`cfha apply`). */
+  readonly isConfirmed: boolean;
+  /** Whether the run may undo changes that the folder of the region file has missed (--allow-undo). */
+  readonly mayUndo: boolean;
+  /** The first of these files that can be written becomes the log. */
+  readonly logFiles: readonly string[];
   readonly printer: Printer;
   readonly shouldStop: () => boolean;
   /** Hands goals to the front end of all changes, once their preflight has passed. */
@@ -55,6 +60,10 @@ export type NodeChangeOutcome = ExitCode | 'changed' | 'unchanged';
 export type GoalChange = {
   /** The text of the journal line. */
   readonly summary: string;
+  /** True if the run expects nothing to do. */
+  readonly isEmpty?: boolean;
+  /** True for the second part of a change, which the consent to the first part covers. */
+  readonly isSequel?: boolean;
   /** Called only for --plan: a run prints each goal when it gets there. */
   readonly printPlan: () => Promise<void> | void;
   readonly run: () => Promise<ExitCode>;

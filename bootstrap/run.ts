@@ -1,18 +1,17 @@
-// The steps of `cfha bootstrap`: read the region file, read the nodes' installed software, and run the preflight checks. Then print the
-// plan, or bring the nodes into each desired state (goal).
+// The steps of `cfha bootstrap` and `cfha apply`: read the region file, read the nodes' installed software, and run the preflight checks.
+// Then print the plan, or bring the nodes into each desired state (goal).
 import { connectHosts, type Connections } from '../lib/host/connections.ts';
+import { openRunLog } from './apply/run-log.ts';
+import { runPreflightAndGoals, type RunSteps } from './goal-run.ts';
 import type { BootstrapRequest, BootstrapRunContext } from './request.ts';
 import { selectUsableHosts, buildContextFromSurveys, listNodesWithReplacedLast } from './preflight/usable-hosts.ts';
-import { issueCertificates } from './certificates/authority.ts';
-import { listCertificateFiles, type RegionContext } from './context.ts';
 import {
   measureCapacities,
   measureSchedulingDelays,
   testSettings,
   measureClockOffsets,
 } from './look/preflight-scripts.ts';
-import { printDrift, reportOutcome, printOffers, findUnreachedGoals, printPlan } from './apply/run-result.ts';
-import { isNewRegion, printOverview } from './apply/overview.ts';
+import { reportOutcome, findUnreachedGoals } from './apply/run-result.ts';
 import type { ExitCode } from './exit-code.ts';
 import type { Facts } from './look/facts.ts';
 import {
@@ -35,25 +34,19 @@ import { listSettingTooLowFindings } from './preflight/findings/settings/setting
 import { listSettingFindings } from './preflight/findings/settings/settings.ts';
 import { listSizingFindings } from './preflight/findings/sizing.ts';
 import { surveyAndInstall } from './apply/package-installation.ts';
-import { lockIdleNodes } from './procedure/guard.ts';
 import { selectServerVersion } from './inventory/node-layout.ts';
 import { probeAndCheckPorts, probeChanges, probeRunningCluster } from './preflight/probes.ts';
 import { listGoals } from './plan/plan.ts';
 import { isRegionBuilt, listRegionFindings, type PreflightInput } from './preflight/preflight.ts';
-import type { Goal } from './plan/goal.ts';
-import { reachGoals, type GoalLoopOutcome, type SideEffects } from './apply/goal-loop.ts';
 import { parseRegionFile, type RegionFile } from './region-file/region-file.ts';
-import { describeRegion, type RegionSpec } from './region-file/schema.ts';
-import { acceptableCodes, isDriftNote, type Message } from './messages/messages.ts';
+import type { RegionSpec } from './region-file/schema.ts';
+import { acceptableCodes, type Message } from './messages/messages.ts';
 import { createSideEffects } from './apply/side-effects.ts';
 import { listSecrets } from './secrets.ts';
 import { timeOfDayMs } from '../lib/host/clock.ts';
-import { openLogFile, discardingLog } from '../lib/host/log.ts';
 import { checkInstalledExecutables } from './look/installed-executable.ts';
 import { classifyFindings, reportFailedPreflight } from './preflight/classified-findings.ts';
-import { separateOffers } from './defaults/offers.ts';
 import { listUnloggedNotes } from './preflight/unlogged.ts';
-import { addConfigurationFindings } from './preflight/findings/settings/configuration.ts';
 import { findRemovalProblems } from './nodes/removal-option.ts';
 
 /** Builds a region, corrects its differences from the region file, or continues an interrupted run. Returns the exit code. */
@@ -72,6 +65,7 @@ export async function bootstrapRegion(request: BootstrapRequest): Promise<ExitCo
     return 2;
   }
   request.printer.hint(`region ${read.spec.region}: inspecting the nodes`);
+  request.printer.activity('reading the state of the nodes');
   const hosts = connectHosts(read.spec, request.file.folder);
   try {
     return await surveyAndBootstrap(request, read, hosts);
@@ -128,10 +122,7 @@ async function surveyAndBootstrap(
     const all = [...findings, ...(usable.length === 0 ? [] : [context])];
     return reportFailedPreflight({ request, installedPackages }, classifyFindings(all, accepted));
   }
-  const log =
-    request.logFile === undefined || request.mode !== 'apply'
-      ? discardingLog
-      : await openLogFile(request.logFile, listSecrets(context));
+  const log = await openRunLog(request, listSecrets(context));
   const sideEffects = createSideEffects(
     {
       context,
@@ -174,21 +165,6 @@ export function listSurveyFindings(
   ];
 }
 
-/** The parts of a run in which a region and a pair of sites differ. */
-export type RunSteps<F extends Facts> = {
-  readonly sideEffects: SideEffects<F>;
-  /** The hosts that the run changes, and therefore locks. */
-  readonly hostNames: readonly string[];
-  readonly collectFindings: (facts: F) => Promise<Message[]>;
-  /**
-   * A last check before the first change. Returns a finding that stops the run; undefined if there is none. `facts`: the state of the
-   * hosts, read after they were locked.
-   */
-  readonly findObstacle: (facts: F) => Message | undefined;
-  readonly listGoals: (context: RegionContext) => Goal<F>[];
-  readonly reportOutcome: (outcome: GoalLoopOutcome<F>) => ExitCode | Promise<ExitCode>;
-};
-
 function buildRegionRunSteps(run: BootstrapRunContext): RunSteps<Facts> {
   const { context, hosts, sideEffects } = run;
   const probe = (facts: Facts) =>
@@ -204,77 +180,8 @@ function buildRegionRunSteps(run: BootstrapRunContext): RunSteps<Facts> {
     findObstacle: (facts) =>
       findUnapprovedRestart(run, facts) ?? listSettingTooLowFindings(context, facts, run.locateKey)[0],
     listGoals,
-    reportOutcome: (outcome) => reportOutcome(run, outcome),
+    reportOutcome: (outcome, first) => reportOutcome(run, outcome, !isRegionBuilt(context, first)),
   };
-}
-
-/**
- * Runs the read-only checks (the preflight). If they pass, prints the plan or changes the nodes; otherwise nothing is changed. `before`:
- * the findings that the caller has collected already.
- */
-export async function runPreflightAndGoals<F extends Facts>(
-  run: BootstrapRunContext,
-  steps: RunSteps<F>,
-  before: readonly Message[],
-): Promise<ExitCode> {
-  const { request, context, hosts } = run;
-  const accepted = [...request.acceptedCodes, ...context.spec.accept];
-  const result = await steps.sideEffects.collectFacts();
-  if ('lost' in result) return reportFailedPreflight(run, classifyFindings([...before, result.lost], accepted));
-  const { facts } = result;
-  request.printer.hint(`${describeRegion(context.spec)}: running the preflight`);
-  const found = [...before, ...(await steps.collectFindings(facts))];
-  const findings = classifyFindings(await addConfigurationFindings(run, facts, found), accepted);
-  if (request.mode === 'check') {
-    request.printer.notes({ accepted: [], notes: findings.notes.filter(isDriftNote) });
-    const { drift, offers } = separateOffers(context, steps.listGoals(context), facts);
-    if (drift.length === 0) printOffers(request, offers);
-    return printDrift(run, drift, findings.blocking);
-  }
-  if (findings.blocking.length > 0) return reportFailedPreflight(run, findings);
-  printOverview(run, facts, steps.listGoals(context));
-  request.printer.notes(findings, { isNew: isNewRegion(context, facts) });
-  return request.perform({
-    summary: `${request.adoption ?? 'bootstrap'} ${describeRegion(context.spec)} with ${request.file.name}`,
-    printPlan: () => printPlan(run, facts, steps.listGoals(context)),
-    run: async () => {
-      const lock = await lockIdleNodes(hosts, request, steps.hostNames);
-      if ('code' in lock) return reportFailedPreflight(run, classifyFindings([lock], []));
-      return reachGoalsUnderLock(run, steps, accepted).finally(lock.release);
-    },
-  });
-}
-
-/**
- * Brings the nodes into each desired state (goal), while all nodes are locked. Collects the facts again first, because another run may have
- * changed the nodes before the lock was taken.
- */
-async function reachGoalsUnderLock<F extends Facts>(
-  run: BootstrapRunContext,
-  steps: RunSteps<F>,
-  accepted: readonly string[],
-): Promise<ExitCode> {
-  const { request, context } = run;
-  const result = await steps.sideEffects.collectFacts();
-  if ('lost' in result) return reportFailedPreflight(run, classifyFindings([result.lost], []));
-  const obstacle = steps.findObstacle(result.facts);
-  if (obstacle !== undefined) return reportFailedPreflight(run, classifyFindings([obstacle], []));
-  const issued = await issueMissingCertificates(run);
-  if ('refused' in issued) return reportFailedPreflight(run, classifyFindings([issued.refused], []));
-  run.log.write('begin', { region: context.spec.region, file: request.file.name, accepted });
-  const goals = steps.listGoals({ ...context, certificateFiles: issued.files });
-  return steps.reportOutcome(await reachGoals(goals, result.facts, steps.sideEffects));
-}
-
-/** Issues missing or expiring certificates if the region file has `tls: { issue: internal }`. Returns the TLS files of all nodes. */
-async function issueMissingCertificates({
-  request,
-  context,
-}: BootstrapRunContext): Promise<{ files: RegionContext['certificateFiles'] } | { refused: Message }> {
-  if (context.spec.tls === undefined) return { files: context.certificateFiles };
-  const issued = await issueCertificates(context.spec, request.file.folder);
-  if ('failed' in issued) return { refused: { code: 'NOT_ISSUED', because: issued.failed } };
-  return { files: listCertificateFiles(context, issued.certificates) };
 }
 
 /** Returns RESTART_NEEDED if changed parameters would make Pacemaker restart a resource, and --restart is not given. */

@@ -1,7 +1,7 @@
 // Every command of cfha. Within a group, the help keeps this order.
 import { adoptDeclaration } from './commands/adopt.ts';
 import { answerRelayDeclaration } from './commands/answer-relay.ts';
-import { bootstrapDeclaration } from './commands/bootstrap.ts';
+import { appliedDeclaration, applyDeclaration, bootstrapDeclaration } from './commands/bootstrap.ts';
 import { certificatesDeclaration } from './commands/certificates.ts';
 import { checkDeclaration } from './commands/check.ts';
 import { cleanupDeclaration } from './commands/cleanup.ts';
@@ -52,6 +52,7 @@ export const program: CommandNode = buildCommandTree({
     lbDeclaration,
     statusDeclaration,
     historyDeclaration,
+    appliedDeclaration,
     checkDeclaration,
     diagnoseDeclaration,
     reportDeclaration,
@@ -64,6 +65,7 @@ export const program: CommandNode = buildCommandTree({
     rejoinDeclaration,
     unlockDeclaration,
     cleanupDeclaration,
+    applyDeclaration,
     standbyDeclaration,
     unstandbyDeclaration,
     restartDeclaration,

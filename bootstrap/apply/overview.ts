@@ -1,10 +1,14 @@
-// Prints what a run is about to change, before its notes and its progress.
+// What a run is about to change, and what clients will notice. Printed before the notes, the question and the progress.
+import type { Review } from '../applied/review.ts';
+import { predictPendingRestarts } from '../applied/settings.ts';
 import type { RegionContext } from '../context.ts';
+import { settingsFilePath } from '../inventory/paths.ts';
 import type { Facts } from '../look/facts.ts';
 import { describeLacks, type Goal } from '../plan/goal.ts';
 import { isRegionBuilt } from '../preflight/preflight.ts';
 import { describeRegion } from '../region-file/schema.ts';
 import type { BootstrapRunContext } from '../request.ts';
+import type { Overview } from './output/plan-text.ts';
 import { mergeNodeLines } from './short-text.ts';
 
 /** Whether the nodes have neither the region's data nor its cluster, and so lack almost everything. */
@@ -12,27 +16,46 @@ export function isNewRegion(context: RegionContext, facts: Facts): boolean {
   return !isRegionBuilt(context, facts) && Object.values(facts.hosts).every(({ data }) => data.state !== 'ours');
 }
 
-const maxShownDifferences = 12;
+/** `later`: the goals that follow a change of the nodes. */
+type Planned<F> = Readonly<{ facts: F; goals: readonly Goal<F>[]; later: readonly Goal<F>[] }>;
 
-/** Prints nothing if all goals are reached. A plan gets only the first line, because it lists the differences itself. */
-export function printOverview<F extends Facts>(
-  { request: { printer, mode }, context }: Pick<BootstrapRunContext, 'request' | 'context'>,
-  facts: F,
-  goals: readonly Goal<F>[],
-): void {
-  // A change of the nodes has printed its steps.
-  if (context.joining !== undefined) return;
-  const subject = describeRegion(context.spec);
-  if (isNewRegion(context, facts)) {
-    const nodes = context.spec.nodes.map(({ name }) => name).join(', ');
-    return printer.hint(`${subject} is new: PostgreSQL ${context.layout.version} on ${nodes}`);
-  }
-  const differences = goals.flatMap((goal) => mergeNodeLines(describeLacks(goal, facts)));
-  if (differences.length === 0) return;
-  printer.hint(
-    `${subject}: ${differences.length} ${differences.length === 1 ? 'difference' : 'differences'} to correct`,
-  );
-  if (mode === 'plan') return;
-  for (const line of differences.slice(0, maxShownDifferences)) printer.hint(`  ${line}`);
-  if (differences.length > maxShownDifferences) printer.hint(`  and ${differences.length - maxShownDifferences} more`);
+export function buildOverview<F extends Facts>(
+  { request, context }: Pick<BootstrapRunContext, 'request' | 'context'>,
+  { facts, goals, later }: Planned<F>,
+  review: Pick<Review, 'changes' | 'effects' | 'settings'>,
+): Overview {
+  const predicted = predictPendingRestarts(facts, review.settings);
+  const selectOpen = (all: readonly Goal<F>[]) => all.filter((goal) => goal.lacks(predicted).length > 0);
+  const mayRestart = request.mayRestart || request.switchover;
+  const effects = selectOpen([...goals, ...later]).flatMap((goal) => listEffects(goal, predicted, mayRestart));
+  // A joining node lacks almost everything, and the values of the settings say more than the name of their file.
+  const lacks = context.joining === undefined ? goals.flatMap((goal) => describeLacks(goal, facts)) : [];
+  const isShown = (line: string): boolean =>
+    review.settings.length > 0 && line.endsWith(`${settingsFilePath(context.layout)} differs`);
+  return {
+    subject: describeRegion(context.spec),
+    changes: review.changes,
+    differences: mergeNodeLines(lacks.filter((line) => !isShown(line))),
+    effects: mergeNodeLines([...review.effects, ...effects]),
+    goals: selectOpen(goals).map(({ id }) => id),
+  };
 }
+
+function listEffects<F>(goal: Goal<F>, facts: F, mayRestart: boolean): readonly string[] {
+  const effects = goal.effects?.(facts) ?? [];
+  const waits = !mayRestart && (goal.restarts?.(facts) ?? []).length > 0;
+  return waits ? effects.map((effect) => `${effect} (only with --restart)`) : effects;
+}
+
+export function printOverview(
+  { request: { printer, mode }, context }: Pick<BootstrapRunContext, 'request' | 'context'>,
+  facts: Facts,
+  overview: Overview,
+): void {
+  const nodes = context.spec.nodes.map(({ name }) => name).join(', ');
+  if (isNewRegion(context, facts))
+    printer.hint(`${overview.subject} is new: PostgreSQL ${context.layout.version} on ${nodes}`);
+  else if (!isEmptyOverview(overview)) printer.overview(overview, mode === 'plan');
+}
+
+export const isEmptyOverview = ({ changes, goals }: Overview): boolean => changes.length + goals.length === 0;

@@ -4,7 +4,8 @@ import type { Connections } from '../../lib/host/connections.ts';
 import { selectUsableHosts } from '../preflight/usable-hosts.ts';
 import { surveyNodes } from '../look/preflight-scripts.ts';
 import type { BootstrapRequest } from '../request.ts';
-import { findUnreachedGoals, reportUnfinished } from './run-result.ts';
+import { openRunLog } from './run-log.ts';
+import { findUnreachedGoals, reportUnfinished, type UnreachedGoal } from './run-result.ts';
 import type { ExitCode } from '../exit-code.ts';
 import { listNodeDifferenceFindings } from '../preflight/findings/node-differences.ts';
 import { listHostFindings, type SurveyResult } from '../preflight/findings/hosts.ts';
@@ -14,8 +15,8 @@ import { reachGoals, type SideEffects } from './goal-loop.ts';
 import { listPasswords, type Passwords } from '../region-file/passwords.ts';
 import type { Message } from '../messages/messages.ts';
 import { describeRegion, type RegionSpec } from '../region-file/schema.ts';
+import { mergeNodeLines } from './short-text.ts';
 import { createCommandSideEffects } from './side-effects.ts';
-import { openLogFile, discardingLog } from '../../lib/host/log.ts';
 
 export type PackageInstallationInput = {
   readonly request: BootstrapRequest;
@@ -63,8 +64,14 @@ export async function surveyAndInstall(
     outcome = await installPackages(given, first);
     return 'ended' in outcome ? outcome.ended : 0;
   };
+  if (request.mode === 'apply') request.printer.hint(describeInstallation(unreached, first));
   const ended = await request.perform({ summary: `install packages for ${describeRegion(spec)}`, printPlan, run });
   return outcome ?? { ended };
+}
+
+function describeInstallation(unreached: readonly UnreachedGoal<SurveysByHost>[], surveys: SurveysByHost): string {
+  const lines = unreached.flatMap(({ goal }) => goal.commands(surveys)).map(({ on, summary }) => `${on}: ${summary}`);
+  return `Before the plan can be made: ${mergeNodeLines(lines).join('; ')}`;
 }
 
 function refuse({ printer, file }: BootstrapRequest, message: Message): SurveyOutcome {
@@ -92,7 +99,7 @@ async function installPackages(given: PackageInstallationInput, first: SurveysBy
   const lock = await lockIdleNodes(hosts, request, names);
   if ('code' in lock) return refuse(request, lock);
   const secrets = listPasswords(given.passwords);
-  const log = request.logFile === undefined ? discardingLog : await openLogFile(request.logFile, secrets);
+  const log = await openRunLog(request, secrets);
   try {
     let seen: Readonly<Record<string, SurveyResult>> = {};
     const sideEffects: SideEffects<SurveysByHost> = {

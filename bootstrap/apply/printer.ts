@@ -1,27 +1,48 @@
 // Prints the output of cfha bootstrap: progress and findings on standard error, the result on standard output. With --json all output is
 // JSON lines on standard output.
+import type { ChangeStep } from '../../lib/changes/entry.ts';
 import { hideSecretArguments } from '../../lib/host/log.ts';
-import { formatCommandLine } from '../../lib/host/processes/shell.ts';
-import type { Command, Goal } from '../plan/goal.ts';
+import type { Command } from '../plan/goal.ts';
 import { printedStateNames, type GoalState, type GoalProgress } from './goal-loop.ts';
 import { isPreflightWarningCode, formatMessage, type Message } from '../messages/messages.ts';
 import { formatProblem, type Problem } from '../../lib/config-file/yaml-file.ts';
+import { createActivity, type ActivityOutput } from './output/activity.ts';
+import { describeWork, formatGoalLine, hasGoalLine, type GoalPlace } from './output/goal-line.ts';
+import {
+  formatFindings,
+  formatOverview,
+  formatPlan,
+  formatShortPlan,
+  type Overview,
+  type PlannedGoal,
+  type RegionAge,
+} from './output/plan-text.ts';
+import { createStepCounter, type StepNumber } from './output/step-counter.ts';
 import { formatNotes, formatRepeatedNotes, mergeNodeLines, type Notes } from './short-text.ts';
 
-export type PrinterOutput = {
+export type PrinterOutput = ActivityOutput & {
   readonly out: (text: string) => void;
-  readonly err: (text: string) => void;
   readonly json: boolean;
-  /** Whether text output also has the goals that hold, every note, and the commands of a plan. JSON output always has them. */
+  /** Whether text output also has the goals that hold, every note, and every command. JSON output always has them. */
   readonly verbose?: boolean | undefined;
+  /** Gets each goal on which the run starts to work. */
+  readonly onStep?: (step: ChangeStep) => void;
 };
-
-/** Short output explains all notes only for a new region, and lists the differences only for an existing one. */
-type RegionAge = { readonly isNew: boolean };
 
 export type Printer = {
   /** Prints a line for an administrator who watches the run. JSON output omits the line. */
   readonly hint: (text: string) => void;
+  /** Shows what the run does until its next line; undefined if it does nothing. JSON output omits that. */
+  readonly activity: (text: string | undefined) => void;
+  /** Like `activity`, but --verbose prints the text as a line. */
+  readonly detail: (text: string) => void;
+  readonly log: (path: string) => void;
+  /** `isPlan`: a plan follows, which lists the differences itself. */
+  readonly overview: (overview: Overview, isPlan: boolean) => void;
+  /** Gives the counter the ids of the goals that the run will work on. */
+  readonly expect: (ids: readonly string[]) => void;
+  /** Starts a last goal, of which all further goals are only parts. */
+  readonly conclude: (goal: GoalProgress['goal']) => void;
   /** Prints the progress of one goal (a desired state of the nodes). `lacks`: how the nodes differ from that state. */
   readonly goal: (progress: GoalProgress, state: GoalState, lacks: readonly string[]) => void;
   /** Prints a command that has ended, with its duration. `failed`: the error text; undefined after a success. */
@@ -39,31 +60,71 @@ export type Printer = {
   readonly end: (outcome: string, sentence: string, details: object) => void;
 };
 
-/** A goal that is not reached, how the nodes differ from it (`lacks`), and the commands that would establish it. */
-export type PlannedGoal = {
-  readonly goal: Pick<Goal, 'id' | 'title'>;
-  readonly lacks: readonly string[];
-  readonly restarts?: readonly string[];
-  readonly effects?: readonly string[] | undefined;
-  readonly commands: readonly Command[];
+/** What differs between text and JSON. */
+type Format = Omit<Printer, 'expect' | 'conclude' | 'goal'> & {
+  readonly goal: (progress: GoalProgress & GoalPlace, state: GoalState, lacks: readonly string[]) => void;
 };
 
 export function createPrinter(output: PrinterOutput): Printer {
-  return output.json ? createJsonPrinter(output) : createTextPrinter(output);
+  const format = output.json ? createJsonPrinter(output) : createTextPrinter(output);
+  const counter = createStepCounter();
+  let last: StepNumber | undefined;
+  let isPart = false;
+  return {
+    ...format,
+    expect: counter.expect,
+    conclude: ({ id, title }) => {
+      [last, isPart] = [counter.take(id), true];
+      format.hint(formatGoalLine(title, 'started', last));
+      output.onStep?.({ says: describeWork(title), ...last });
+    },
+    goal: (progress, state, lacks) => {
+      const step = counter.take(progress.goal.id);
+      last = step ?? last;
+      if (state === 'started') output.onStep?.({ says: describeWork(progress.goal.title), ...last });
+      format.goal({ ...progress, step, isPart }, state, lacks);
+    },
+  };
 }
 
-function createTextPrinter({ out, err, verbose = false }: PrinterOutput): Printer {
-  const line = (text: string) => err(`${text}\n`);
+const maxShownDifferences = 12;
+
+function createTextPrinter(output: PrinterOutput): Format {
+  const { verbose = false } = output;
+  const activity = createActivity(output);
+  const write = (stream: 'out' | 'err', text: string): void => {
+    activity.end();
+    output[stream](text);
+  };
+  const [out, line] = [(text: string) => write('out', text), (text: string) => write('err', `${text}\n`)];
+  // A change of the nodes has two preflights, and a goal may have the effects of the overview.
+  const said = new Set<string>();
+  const sayOnce = (text: string, indent = ''): void => {
+    if (!said.has(text)) line(indent + text);
+    said.add(text);
+  };
   return {
     hint: line,
-    goal: ({ goal, n, of, effects = [] }, state, lacks) => {
-      if (state === 'reached' || (state === 'holds' && !verbose)) return;
-      line(`${String(n).padStart(2)}/${String(of)} ${goal.title}${goalStateText[state]}`);
-      for (const effect of effects) line(`      ${effect}`);
-      if (state === 'waits') for (const what of lacks) line(`      needs --restart: ${what}`);
+    activity: (text) => (text === undefined ? activity.end() : activity.show(text)),
+    detail: (text) => {
+      if (verbose) line(`      ${text}`);
+      activity.show(text);
     },
-    command: ({ on, summary }, seconds, failed) =>
-      line(`      ${on}: ${summary} (${seconds.toFixed(1)} s)${failed === undefined ? '' : ': failed'}`),
+    log: (path) => sayOnce(`Log: ${path}`),
+    overview: (overview, isPlan) => {
+      const most = verbose ? Infinity : maxShownDifferences;
+      write(isPlan ? 'out' : 'err', `${formatOverview(overview, isPlan ? 0 : most).join('\n')}\n`);
+      for (const effect of overview.effects) said.add(effect);
+    },
+    goal: ({ goal, effects = [], ...place }, state, lacks) => {
+      if (hasGoalLine(place, state, verbose)) line(formatGoalLine(goal.title, state, place.step));
+      for (const effect of mergeNodeLines(effects)) sayOnce(effect, '      ');
+      if (state === 'waits') for (const what of mergeNodeLines(lacks)) line(`      ${what}`);
+      if (state === 'started') activity.show(describeWork(goal.title));
+    },
+    command: ({ on, summary }, seconds, failed) => {
+      if (verbose) line(`      ${on}: ${summary} (${seconds.toFixed(1)} s)${failed === undefined ? '' : ': failed'}`);
+    },
     problems: (file, problems) => {
       line(`${file}: ${String(problems.length)} ${problems.length === 1 ? 'problem' : 'problems'}; nothing was done`);
       for (const problem of problems) line(`  ${formatProblem(problem)}`);
@@ -74,71 +135,16 @@ function createTextPrinter({ out, err, verbose = false }: PrinterOutput): Printe
     },
     notes: (findings, region) => {
       const format = verbose || region?.isNew !== false ? formatNotes : formatRepeatedNotes;
-      for (const text of format(findings)) line(text);
+      for (const text of format(findings)) sayOnce(text);
     },
-    plan: (goals, difference, region) => out(verbose ? formatPlan(goals, difference) : formatShortPlan(goals, region)),
+    plan: (goals, difference, region) =>
+      out(verbose ? formatPlan(goals, difference) : formatShortPlan(goals, region, said)),
     drift: (goals) => {
       for (const { goal, lacks } of goals)
         out([`${goal.id}: ${goal.title}`, ...lacks.map((what) => `  lacks: ${what}`), ''].join('\n'));
     },
     end: (_, sentence) => out(`${sentence}\n`),
   };
-}
-
-/** Returns the lines of the messages. Messages with the same code and the same remedy share one copy of the remedy. */
-function formatFindings(messages: readonly Message[]): readonly string[] {
-  const formatRemedy = (message: Message): string =>
-    `    ${formatMessage(message).todo}${isPreflightWarningCode(message.code) ? `\n    To accept this warning: --accept ${message.code}` : ''}`;
-  const buildKey = (message: Message): string => message.code + formatRemedy(message);
-  const groups = [...new Set(messages.map(buildKey))].map((key) => messages.filter((one) => buildKey(one) === key));
-  return groups.flatMap((group) => [
-    ...group.map((message) => `  ${message.code}: ${formatMessage(message).says}`),
-    ...group.slice(0, 1).map(formatRemedy),
-  ]);
-}
-
-const goalStateText: Readonly<Record<GoalState, string>> = {
-  holds: ': holds',
-  started: '',
-  reached: '',
-  waits: ': needs --restart',
-};
-
-function formatConsequences({ restarts = [], effects = [] }: PlannedGoal): readonly string[] {
-  return [
-    ...(restarts.length === 0 ? [] : [`  restarts (only with --restart): ${restarts.join(', ')}`]),
-    ...effects.map((effect) => `  effect: ${effect}`),
-  ];
-}
-
-function formatShortPlan(goals: readonly PlannedGoal[], region: RegionAge | undefined): string {
-  if (goals.length === 0) return '';
-  const lines = goals.flatMap((one) => [
-    `${one.goal.id}: ${one.goal.title}`,
-    ...(region?.isNew === true ? [] : mergeNodeLines(one.lacks).map((what) => `  lacks: ${what}`)),
-    ...formatConsequences(one),
-  ]);
-  return `${lines.join('\n')}\nTo see the commands, add --verbose.\n`;
-}
-
-function formatPlan(goals: readonly PlannedGoal[], difference: string | undefined): string {
-  const lines = goals.flatMap((one) => [
-    `${one.goal.id}: ${one.goal.title}`,
-    ...one.lacks.map((what) => `  lacks: ${what}`),
-    ...formatConsequences(one),
-    ...one.commands.map(({ on, summary, run }) => `  ${on}: ${summary}\n      ${shortenCommand(run)}`),
-  ]);
-  return (
-    [...lines, ...(difference === undefined ? [] : ['Changes to Pacemaker’s configuration:', difference])].join('\n') +
-    '\n'
-  );
-}
-
-/** Returns the command line for display. Long arguments (cfha's own scripts) are replaced by "…". */
-function shortenCommand(run: Command['run']): string {
-  return formatCommandLine(
-    hideSecretArguments(run).map((word) => (word.includes('\n') || word.length > 160 ? '…' : word)),
-  );
 }
 
 const toJsonMessage = (message: Message) => ({
@@ -148,10 +154,15 @@ const toJsonMessage = (message: Message) => ({
 });
 
 /** Prints one JSON object for each event. Programs read these events, so the field names must not change. */
-function createJsonPrinter({ out }: PrinterOutput): Printer {
+function createJsonPrinter({ out }: PrinterOutput): Format {
+  let log: string | undefined;
   const line = (event: string, rest: object) => out(`${JSON.stringify({ event, ...rest })}\n`);
   return {
     hint: () => undefined,
+    activity: () => undefined,
+    detail: () => undefined,
+    log: (path) => (log = path),
+    overview: ({ changes, differences, effects }) => line('changes', { changes, differences, effects }),
     goal: ({ goal, n, of, effects }, state, lacks) =>
       line('goal', { n, of, id: goal.id, says: goal.title, state: printedStateNames[state], lacks, effects }),
     command: ({ on, summary, run }, seconds, failed) =>
@@ -160,7 +171,7 @@ function createJsonPrinter({ out }: PrinterOutput): Printer {
       for (const problem of problems) line('problem', { file, ...problem });
     },
     messages: (_, messages) => {
-      for (const message of messages) line('report', toJsonMessage(message));
+      for (const message of messages) line('report', { ...toJsonMessage(message), log });
     },
     notes: ({ accepted, notes }) => {
       for (const message of accepted) line('accepted', toJsonMessage(message));
@@ -182,6 +193,6 @@ function createJsonPrinter({ out }: PrinterOutput): Printer {
     drift: (goals) => {
       for (const { goal, lacks, restarts } of goals) line('drift', { id: goal.id, says: goal.title, lacks, restarts });
     },
-    end: (outcome, sentence, details) => line('end', { outcome, says: sentence, ...details }),
+    end: (outcome, sentence, details) => line('end', { outcome, says: sentence, ...details, log }),
   };
 }

@@ -14,8 +14,8 @@ import { getClientAddress } from '../inventory/virtual-ips.ts';
 import { describeRegion, type RegionSpec } from '../region-file/schema.ts';
 import type { GoalLoopOutcome } from './goal-loop.ts';
 import { describeHostLoss, survivesHostLoss } from './host-loss.ts';
+import type { PlannedGoal } from './output/plan-text.ts';
 import { isNewRegion } from './overview.ts';
-import type { PlannedGoal } from './printer.ts';
 import { listSecrets } from '../secrets.ts';
 import type { Message } from '../messages/messages.ts';
 import type { BootstrapRequest, BootstrapRunContext } from '../request.ts';
@@ -112,24 +112,31 @@ async function readCibDifference(context: RegionContext, hosts: Hosts, facts: Fa
   return redactSecrets(shown, listSecrets(context));
 }
 
-/** Prints whether the run succeeded, failed or was interrupted, and returns the exit code. */
-export async function reportOutcome(run: BootstrapRunContext, outcome: GoalLoopOutcome): Promise<ExitCode> {
+/** Prints whether the run succeeded, failed or was interrupted, and returns the exit code. `isBuild`: the region did not run before. */
+export async function reportOutcome(
+  run: BootstrapRunContext,
+  outcome: GoalLoopOutcome,
+  isBuild = true,
+): Promise<ExitCode> {
   const { request, context, log } = run;
   log.write('end', { outcome: outcome.ended });
   if (outcome.ended !== 'done') return reportUnfinished(request, context.spec, outcome);
   const node = findPrimary(context, outcome.facts) ?? context.layout.first.name;
-  const isJudged = outcome.executed > 0 && context.adoption !== 'release';
+  const hasChanged = outcome.executed > 0 || run.changedNodes === true;
+  request.printer.activity('checking the status');
+  const isJudged = hasChanged && context.adoption !== 'release';
   const objection = isJudged ? await readStatusObjection(run, node) : undefined;
-  return reportSuccess(request, context, { ...outcome, objection });
+  return reportSuccess(request, context, { ...outcome, objection, hasChanged, isBuild });
 }
 
-function describeSuccess({ executed, objection }: Success, { adoption }: RegionContext): string {
-  if (executed === 0) return 'all goals were reached already; nothing was executed';
+function describeSuccess({ hasChanged, objection }: Success, { adoption }: RegionContext): string {
+  if (!hasChanged) return 'all goals were reached already; nothing was executed';
   return objection === undefined && adoption !== 'release' ? 'healthy' : 'configured';
 }
 
 /** `objection`: why `cfha status` does not call the region healthy. */
-type Success = Extract<GoalLoopOutcome, { ended: 'done' }> & { readonly objection: string | undefined };
+type Success = Extract<GoalLoopOutcome, { ended: 'done' }> &
+  Readonly<{ objection: string | undefined; hasChanged: boolean; isBuild: boolean }>;
 
 /** Prints why a run has failed or where it was interrupted, and returns its exit code. */
 export function reportUnfinished(
@@ -150,11 +157,14 @@ function reportSuccess(request: BootstrapRequest, context: RegionContext, outcom
   const { spec } = context;
   const primary = findPrimary(context, outcome.facts) ?? '';
   const standbys = spec.nodes.map(({ name }) => name).filter((name) => name !== primary);
-  const follow = `${standbys.join(', ')} ${standbys.length === 1 ? 'streams' : 'stream'} from it`;
+  const follow = describeFollowers(spec, primary);
   const where = `${spec.postgres.database.name} is at ${formatUrlHost(getClientAddress(spec))}:${String(spec.postgres.port)}`;
   const did = describeSuccess(outcome, context);
   const waiting = outcome.waiting.map(({ id }) => id);
-  const waits = waiting.length === 0 ? '' : `These goals need --restart: ${waiting.join(', ')}`;
+  const waits =
+    waiting.length === 0
+      ? ''
+      : `A change waits for a restart (${waiting.join(', ')}): repeat the command with --restart`;
   const sentences = [
     `region ${spec.region}: ${did}`,
     `${primary} is the primary, ${follow}; ${where}`,
@@ -170,12 +180,24 @@ function reportSuccess(request: BootstrapRequest, context: RegionContext, outcom
     survives_host_loss: survivesHostLoss(spec, outcome.facts),
   });
   if (waiting.length > 0) return 3;
-  if (outcome.executed > 0) suggestVerification(request, context);
+  if (outcome.hasChanged) suggestVerification(request, context);
   return 0;
 }
 
+/** A delayed reader need not stream: it may replay from the archive, or wait. */
+function describeFollowers({ nodes }: RegionSpec, primary: string): string {
+  const others = nodes.filter(({ name }) => name !== primary);
+  const standbys = others.filter(({ role }) => role !== 'reader').map(({ name }) => name);
+  const readers = others
+    .filter(({ role }) => role === 'reader')
+    .map(({ name, replay_delay: delay }) => `${name} is a ${delay === undefined ? '' : 'delayed '}reader`);
+  return [`${standbys.join(', ')} ${standbys.length === 1 ? 'streams' : 'stream'} from it`, ...readers].join(', ');
+}
+
+/** The advice to add a watchdog is given once, when the region is built. */
 function printHostLoss({ printer }: BootstrapRequest, { spec, adoption }: RegionContext, outcome: Success): void {
-  if (adoption === undefined && outcome.executed > 0) printer.hint(describeHostLoss(spec, outcome.facts));
+  const isNews = outcome.isBuild || spec.fencing.watchdog !== undefined;
+  if (adoption === undefined && outcome.hasChanged && isNews) printer.hint(describeHostLoss(spec, outcome.facts));
 }
 
 /** Prints the advice to run `cfha verify`. Prints nothing after `cfha adopt --release`, because cfha no longer manages that cluster. */

@@ -10,7 +10,7 @@ import { runScript } from '../look/preflight-scripts.ts';
 import type { Command } from '../plan/goal.ts';
 import { formatHostFactsScript } from '../look/look-script.ts';
 import type { Printer } from './printer.ts';
-import { reportWhileRunning, splitIntoLines } from './progress.ts';
+import { splitIntoLines } from './progress.ts';
 import { printedStateNames, type SideEffects } from './goal-loop.ts';
 import { parseHostFacts } from '../look/facts-reader.ts';
 import type { Message } from '../messages/messages.ts';
@@ -73,14 +73,17 @@ export function createCommandSideEffects({
   mayRestart,
 }: CommandSideEffectOptions): Omit<SideEffects, 'collectFacts' | 'clusterStatus'> {
   let printedCondition: string | undefined;
+  const showDetail = (says: string): void => {
+    log.write('progress', { says });
+    printer.detail(maskSecrets(says, secrets));
+  };
   return {
     act: async (command) => {
       const startedMs = performance.now();
-      const showLine = (line: string) => printer.hint(`      ${command.on}: ${maskSecrets(line, secrets)}`);
+      const showLine = (line: string) => showDetail(`${command.on}: ${line}`);
       const onErrorOutput = command.showsProgress === true ? splitIntoLines(showLine) : undefined;
-      const result = await reportWhileRunning(runCommand(hosts, command, onErrorOutput), (seconds) =>
-        printer.hint(`      ${command.on}: ${command.summary}: running for ${String(seconds)} s`),
-      );
+      printer.activity(`${command.on}: ${command.summary}`);
+      const result = await runCommand(hosts, command, onErrorOutput);
       const seconds = (performance.now() - startedMs) / 1000;
       const failed = result.code === 0 ? undefined : maskSecrets(summarizeError(result), secrets);
       log.write('command', {
@@ -100,7 +103,7 @@ export function createCommandSideEffects({
       return failed === undefined ? undefined : { failed: failed };
     },
     wait: (seconds, condition) => {
-      if (condition !== printedCondition) printer.hint(`      waiting: ${maskSecrets(condition, secrets)}`);
+      if (condition !== printedCondition) showDetail(`waiting: ${condition}`);
       printedCondition = condition;
       return new Promise((resolve) => setTimeout(resolve, seconds * 1000));
     },

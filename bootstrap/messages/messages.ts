@@ -57,6 +57,14 @@ export const preflightErrors = {
     `this host is a member of another cluster: ${r.cluster}`,
     'If that cluster is the region, correct the keys region and nodes in the region file. Otherwise use another host, or run pcs cluster destroy there if no application needs that cluster.',
   ],
+  FILE_OUTDATED: (r: { change: string; by: string; time: string }): MessageText => [
+    `this copy has missed a change by ${r.by} at ${r.time}, and would undo it: ${r.change}`,
+    'Get the present region file (git pull, or cfha applied REGION.yaml), secrets and certificates. To undo the change on purpose, add --allow-undo.',
+  ],
+  PLAN_CHANGED: (_: object): MessageText => [
+    'the region has changed since the plan was shown',
+    'Run the same command again, and read the new plan.',
+  ],
   NODES_DIFFER: (r: HostDetails & { nodes: string }): MessageText => [
     `the region's cluster has other nodes than the region file: ${r.nodes}`,
     'Restore the key nodes, or consent to the removal of each node that the file lacks: --remove NODE. The nodes can change only while the region runs.',

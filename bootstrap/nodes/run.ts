@@ -2,13 +2,17 @@
 // usual goals follow, and withdraw the access of the former nodes. The state of the cluster shows where an interrupted run continues.
 import { isDeepStrictEqual } from 'node:util';
 import { connectHosts } from '../../lib/host/connections.ts';
+import { reviewFile } from '../applied/review.ts';
 import { printDrift, reportUnfinished } from '../apply/run-result.ts';
+import type { RegionContext } from '../context.ts';
 import type { ExitCode } from '../exit-code.ts';
+import { runPreflightAndGoals, type RunSteps } from '../goal-run.ts';
 import type { Facts } from '../look/facts.ts';
 import type { Message } from '../messages/messages.ts';
+import { listGoals } from '../plan/plan.ts';
 import { classifyFindings, reportFailedPreflight } from '../preflight/classified-findings.ts';
 import type { BootstrapRunContext, NodeChangeOutcome } from '../request.ts';
-import { findUnapprovedRestart, runPreflightAndGoals, type RunSteps } from '../run.ts';
+import { findUnapprovedRestart } from '../run.ts';
 import { findRunningRegion, listNodeSteps, type NodeChange } from './change.ts';
 import { discoverNodeChange, withHosts } from './discovery.ts';
 import { readNodeList } from './goals/node-list.ts';
@@ -26,7 +30,10 @@ export async function changeNodes(run: BootstrapRunContext, surveyed: readonly M
   const change = await discoverNodeChange(run, seen.facts);
   if (change !== undefined && change.steps.length + change.leavers.length > 0) {
     const obstacles = listObstacles(run, change, { facts: seen.facts, removed, surveyed });
-    return obstacles.length > 0 ? refuse(run, obstacles) : applyChange(run, change, surveyed);
+    if (obstacles.length === 0) return applyChange(run, change, surveyed);
+    // An outdated copy must not get the advice to remove the node that it has missed.
+    const { refusals } = await reviewFile(run, seen.facts);
+    return refuse(run, refusals.length > 0 ? refusals : obstacles);
   }
   return continueWithSameNodes(run, change === undefined ? listSecondRegionObstacles(removed, seen.facts) : []);
 }
@@ -67,8 +74,12 @@ async function applyChange(
   const hosts = connectHosts({ nodes: [first, ...others], ssh: context.spec.ssh }, given.request.file.folder);
   const run = withHosts({ ...given, context }, hosts);
   const code = await runPreflightAndGoals(run, buildRunSteps(run, change), surveyed).finally(hosts.close);
-  return code === 0 && run.request.mode === 'apply' ? 'changed' : code;
+  if (code !== 0 || run.request.mode !== 'apply') return code;
+  run.request.printer.conclude(lastGoal);
+  return 'changed';
 }
+
+const lastGoal = { id: 'rest', title: 'access, settings and services of all nodes match the region file' };
 
 function describeChange({ wanted, region, steps }: NodeChange): string {
   const parts = steps.map(({ does, node }) =>
@@ -82,8 +93,11 @@ function buildRunSteps(run: BootstrapRunContext, change: NodeChange): RunSteps<F
     sideEffects: run.sideEffects,
     hostNames: run.hosts.names,
     collectFindings: (facts) => collectNodeChangeFindings(run, change, facts),
-    findObstacle: (facts) => findOutdatedPlan(change, facts) ?? findOtherRestart(run, facts),
+    findObstacle: (facts) =>
+      findOutdatedPlan(change, facts) ??
+      findUnapprovedRestart({ ...run, context: keepNodeList(run.context, facts) }, facts),
     listGoals: (context) => listNodeChangeGoals(context, change),
+    sequel: { id: lastGoal.id, listGoals: (facts) => listGoals(keepNodeList(run.context, facts)) },
     reportOutcome: (outcome) => (outcome.ended === 'done' ? 0 : reportUnfinished(run.request, change.wanted, outcome)),
   };
 }
@@ -94,10 +108,9 @@ function findOutdatedPlan({ wanted, steps }: NodeChange, facts: Facts): Message 
   return blockIf(!isCurrent, 'the cluster has changed during the preflight', 'Run the same command again.')[0];
 }
 
-/** Finds the restart that the rest of the region file needs. node_list changes without one, so its present value is taken as wanted. */
-function findOtherRestart(run: BootstrapRunContext, facts: Facts): Message | undefined {
-  const { spec } = run.context;
+/** Returns the context for the rest of the region file. node_list changes without a restart, so its present value is taken as wanted. */
+function keepNodeList(context: RegionContext, facts: Facts): RegionContext {
+  const { spec } = context;
   const parameters = { ...spec.agent.parameters, node_list: readNodeList(spec, facts).join(' ') };
-  const context = { ...run.context, spec: { ...spec, agent: { ...spec.agent, parameters } } };
-  return findUnapprovedRestart({ ...run, context }, facts);
+  return { ...context, spec: { ...spec, agent: { ...spec.agent, parameters } } };
 }

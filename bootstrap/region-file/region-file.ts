@@ -1,6 +1,7 @@
 // Parses and checks a region file. Returns either its content with the passwords, or all its problems.
 import type * as z from 'zod';
 import { parseYaml, listSchemaProblems, type ParsedYaml, type Problem } from '../../lib/config-file/yaml-file.ts';
+import { findPlaceholders } from '../applied/public-file.ts';
 import { addApplicationKeys } from './application-keys.ts';
 import { findConsistencyProblems } from './consistency.ts';
 import { readFeedCopy } from './feed-copy.ts';
@@ -55,7 +56,12 @@ export function completeRegionFile<S extends RegionSpec>(
 ): RegionFile<S> | { problems: Problem[] } {
   const named = readSecrets(parsed.value, folder, here);
   // `findConsistencyProblems` runs even if a key is invalid, so that all problems are reported at once.
-  const problems = [...found, ...findConsistencyProblems(parsed.value), ...named.problems];
+  const problems = [
+    ...found,
+    ...findConsistencyProblems(parsed.value),
+    ...named.problems,
+    ...findPlaceholders(parsed.value),
+  ];
   if (!result.success || problems.length > 0) return { problems: parsed.placed(problems) };
   const copy = readFeedCopy(result.data, folder);
   if ('problems' in copy) return { problems: parsed.placed(copy.problems) };

@@ -1,6 +1,6 @@
 // cfha adopt
 import { declareCommand } from '../declaration.ts';
-import { planOptions } from '../options/shared.ts';
+import { planOptions, undoOptions } from '../options/shared.ts';
 import { declareSwitch } from '../options/values.ts';
 
 export const adoptDeclaration = declareCommand({
@@ -20,6 +20,7 @@ export const adoptDeclaration = declareCommand({
   options: {
     restart: declareSwitch('Allow a restart of PostgreSQL for settings that need one'),
     release: { ...declareSwitch('Restore Pacemaker’s configuration from before the adoption'), alias: 'back' },
+    ...undoOptions,
     ...planOptions,
   },
   examples: [
@@ -35,7 +36,7 @@ export const adoptDeclaration = declareCommand({
     3: 'done, and some settings wait for a restart of PostgreSQL',
     130: 'interrupted',
   },
-  run: async ({ file, plan, restart, release, json, verbose, accept }, { terminal }) => {
+  run: async ({ file, plan, restart, release, json, verbose, accept, allowUndo }, { terminal }) => {
     const { bootstrapCommand } = await import('../../bootstrap/command.ts');
     const adoption = release ? 'release' : 'adopt';
     const options = {
@@ -45,6 +46,7 @@ export const adoptDeclaration = declareCommand({
       json,
       verbose,
       accept,
+      allowUndo,
       adoption,
       check: false,
       removeForeign: false,

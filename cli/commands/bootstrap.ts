@@ -1,12 +1,30 @@
-// cfha bootstrap and cfha sites bootstrap
+// cfha bootstrap, cfha apply, cfha applied and cfha sites bootstrap
+import type { BootstrapOptions } from '../../bootstrap/command.ts';
+import type { CommandContext } from '../context.ts';
 import { declareCommand } from '../declaration.ts';
-import { planOptions, regionFilePositional } from '../options/shared.ts';
+import { changeOptions, planOptions, regionFilePositional, undoOptions } from '../options/shared.ts';
 import { declareSwitch, declareText } from '../options/values.ts';
 
 const buildRemoveForeignOption = (file: string) =>
   declareSwitch(
     `Remove PostgreSQL settings and pg_hba.conf lines that are not in the ${file}; keep a copy of each file`,
   );
+
+const regionOptions = {
+  restart: declareSwitch('Allow a restart of PostgreSQL and of the virtual IP'),
+  switchover: declareSwitch('For settings that need a restart: restart the standbys, then switch over'),
+  'remove-foreign': buildRemoveForeignOption('region file'),
+  replace: declareText('Lost node to replace by a new machine with the same name and address'),
+  remove: {
+    type: 'array',
+    string: true,
+    requiresArg: true,
+    default: [],
+    describe: 'Node to remove, which the file no longer has: NODE or NODE=ADDRESS; it keeps its data',
+  },
+  ...undoOptions,
+  ...planOptions,
+} as const;
 
 export const bootstrapDeclaration = declareCommand({
   word: 'bootstrap',
@@ -17,18 +35,7 @@ export const bootstrapDeclaration = declareCommand({
   positionals: { file: regionFilePositional },
   options: {
     check: declareSwitch('Print the differences between the region and its file, and change nothing'),
-    restart: declareSwitch('Allow a restart of PostgreSQL and of the virtual IP'),
-    switchover: declareSwitch('For settings that need a restart: restart the standbys, then switch over'),
-    'remove-foreign': buildRemoveForeignOption('region file'),
-    replace: declareText('Lost node to replace by a new machine with the same name and address'),
-    remove: {
-      type: 'array',
-      string: true,
-      requiresArg: true,
-      default: [],
-      describe: 'Node to remove, which the file no longer has: NODE or NODE=ADDRESS; it keeps its data',
-    },
-    ...planOptions,
+    ...regionOptions,
   },
   examples: [
     ['cfha bootstrap region.yaml --plan', 'see what would change'],
@@ -45,16 +52,54 @@ export const bootstrapDeclaration = declareCommand({
     3: 'the region differs from its file: --check has found a difference, or a change waits for --restart',
     130: 'interrupted',
   },
-  run: async (
-    { file, plan, check, restart, switchover, removeForeign, json, verbose, accept, replace, remove },
-    { terminal },
-  ) => {
-    const { bootstrapCommand } = await import('../../bootstrap/command.ts');
-    const { changeNodes } = await import('../../bootstrap/nodes/run.ts');
-    return bootstrapCommand(
-      { file, plan, check, restart, switchover, removeForeign, json, verbose, accept, replace, remove, changeNodes },
-      terminal(),
-    );
+  run: (options, context) => runOnRegion(options, context),
+});
+
+export const applyDeclaration = declareCommand({
+  word: 'apply',
+  summary: 'Change a running region to match its file: show old and new values and the effect on clients, and ask',
+  group: 'upkeep',
+  target: 'region',
+  effect: 'changes data',
+  positionals: { file: regionFilePositional },
+  options: { ...regionOptions, ...changeOptions },
+  examples: [
+    ['cfha apply region.yaml --plan', 'see what would change'],
+    ['cfha apply region.yaml', 'change the region; after an interruption, run the command again'],
+    ['cfha apply region.yaml --switchover', 'also for a setting that needs a restart'],
+    ['cfha apply region.yaml --remove db3', 'remove a node that the file no longer has'],
+    ['cfha apply region.yaml --allow-undo', 'return to earlier values, from a copy that has missed their change'],
+  ],
+  exitCodes: {
+    0: 'done, or nothing to do',
+    1: 'failed',
+    2: 'refused or not confirmed; nothing was changed, but packages may have been installed',
+    3: 'done, but a change waits for --restart',
+    130: 'interrupted',
+  },
+  run: (options, context) => runOnRegion({ ...options, check: false, confirmation: { yes: options.yes } }, context),
+});
+
+async function runOnRegion(options: BootstrapOptions, { terminal }: CommandContext): Promise<number> {
+  const { bootstrapCommand } = await import('../../bootstrap/command.ts');
+  const { changeNodes } = await import('../../bootstrap/nodes/run.ts');
+  return bootstrapCommand({ ...options, changeNodes }, terminal());
+}
+
+export const appliedDeclaration = declareCommand({
+  word: 'applied',
+  summary: 'Print the region file that was last applied, without its secrets',
+  group: 'inspect',
+  target: 'one node',
+  effect: 'reads',
+  examples: [
+    ['cfha applied', 'on a node, as root; save the output as your region.yaml'],
+    ['cfha applied region.yaml >present.yaml', 'with any copy of the file that names a node'],
+  ],
+  exitCodes: { 0: 'printed', 1: 'the record has no region file, or cannot be read', 2: 'invalid call or region file' },
+  run: async (_, { output }) => {
+    const { appliedCommand } = await import('../../bootstrap/applied/command.ts');
+    return appliedCommand(output);
   },
 });
 

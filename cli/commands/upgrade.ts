@@ -1,7 +1,7 @@
 // cfha upgrade
 import { OperationalError } from '../../lib/host/processes/exec.ts';
 import { declareCommand } from '../declaration.ts';
-import { planOptions, regionFilePositional } from '../options/shared.ts';
+import { planOptions, regionFilePositional, undoOptions } from '../options/shared.ts';
 
 export const upgradeDeclaration = declareCommand({
   word: 'upgrade',
@@ -11,7 +11,7 @@ export const upgradeDeclaration = declareCommand({
   target: 'region',
   effect: 'changes hosts',
   positionals: { file: regionFilePositional },
-  options: planOptions,
+  options: { ...planOptions, ...undoOptions },
   examples: [
     ['cfha upgrade region.yaml --plan', 'test this version on the nodes, and see the steps'],
     ['cfha upgrade region.yaml', 'upgrade the nodes; after an interruption, run the command again'],
@@ -37,10 +37,21 @@ export const upgradeDeclaration = declareCommand({
       return bootstrapCommand(options, terminal(), (request) => bootstrapPair({ ...request, upgradePair }));
     },
   },
-  run: async ({ file, plan, json, verbose, accept }, { terminal }) => {
+  run: async ({ file, plan, json, verbose, accept, allowUndo }, { terminal }) => {
     const { bootstrapCommand } = await import('../../bootstrap/command.ts');
     const { upgradeRegion: upgrade } = await import('../../update/cfha-upgrade/rolling.ts');
-    const options = { file, plan, json, verbose, accept, upgrade, check: false, restart: false, removeForeign: false };
+    const options = {
+      file,
+      plan,
+      json,
+      verbose,
+      accept,
+      allowUndo,
+      upgrade,
+      check: false,
+      restart: false,
+      removeForeign: false,
+    };
     return bootstrapCommand(options, terminal());
   },
 });

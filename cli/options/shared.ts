@@ -14,7 +14,7 @@ export const jsonLinesOption = declareSwitch('Print JSON lines');
 /** The options that `cfha bootstrap`, `cfha adopt` and `cfha upgrade` share, because these commands perform the steps of a plan. */
 export const planOptions = {
   plan: declareSwitch('Print the steps and change nothing'),
-  verbose: declareSwitch('Also print the goals that hold, every note in full, and the commands of a plan'),
+  verbose: declareSwitch('Also print the goals that hold, every note in full, and every command'),
   yes: declareSwitch('Has no effect: this command does not ask for confirmation'),
   accept: {
     type: 'array',
@@ -24,6 +24,10 @@ export const planOptions = {
     describe: 'Codes of preflight warnings to accept, or of notes to hide',
   },
   json: jsonLinesOption,
+} as const;
+
+export const undoOptions = {
+  'allow-undo': declareSwitch('Allow undoing changes that this copy of the region file or its secrets has missed'),
 } as const;
 
 /** The options of `performChange`. */

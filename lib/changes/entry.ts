@@ -2,7 +2,11 @@
 import * as z from 'zod';
 
 /** A key without `before` is new, and one without `after` was removed. A secret has neither. */
-const differenceSchema = z.looseObject({ key: z.string(), before: z.string().optional(), after: z.string().optional() });
+const differenceSchema = z.looseObject({
+  key: z.string(),
+  before: z.string().optional(),
+  after: z.string().optional(),
+});
 
 export const timeSchema = z.number().min(0).max(8e15);
 
@@ -45,9 +49,22 @@ export const entrySchema = z.object({
   differences: z.array(differenceSchema).readonly().optional(),
   /** The text of the applied region file, without secrets. */
   regionFile: z.string().optional(),
+  /** Where that file came from. */
+  source: z
+    .object({
+      /** Such as `ws1:/home/anna/prod`. */
+      folder: z.string(),
+      /** False for a folder that cannot be written. */
+      isStamped: z.boolean(),
+      /** A random value for the stamps of all folders. It depends on no secret. */
+      salt: z.string(),
+      /** Only for the region's first file. `found`: the region ran before it had a record. */
+      first: z.enum(['built', 'found']).optional(),
+    })
+    .optional(),
 });
 
 export type RecordItem = Readonly<Pick<z.infer<typeof itemSchema>, 'id' | 'revision' | 'sequence'>>;
 export type ChangeEntry = Readonly<z.infer<typeof entrySchema>>;
 export type ChangeStep = Readonly<z.infer<typeof stepSchema>>;
-export type ChangeDetails = Pick<ChangeEntry, 'differences' | 'regionFile'>;
+export type ChangeDetails = Pick<ChangeEntry, 'differences' | 'regionFile' | 'source'>;

@@ -1,5 +1,5 @@
 // Writes the log file of cfha, and hides secrets in texts. The package winston is loaded only when a log file is opened.
-import { mkdirSync } from 'node:fs';
+import { appendFileSync, mkdirSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { cleanLine, cleanLines } from './foreign-text.ts';
 import { maskSecretForms } from './secrets/forms.ts';
@@ -87,12 +87,13 @@ function createMasker(secrets: readonly string[]): (value: unknown) => unknown {
 }
 
 /**
- * Opens a log that appends JSON lines to a file. If the file cannot be written, the log discards the entries, because a missing log must
+ * Opens a log that appends JSON lines to a file. If the file cannot be written, returns `discardingLog`, because a missing log must
  * not stop cfha.
  */
 export async function openLogFile(path: string, secrets: readonly string[]): Promise<Log> {
   try {
     mkdirSync(dirname(path), { recursive: true, mode: 0o750 });
+    appendFileSync(path, '', { mode: 0o640 });
   } catch {
     return discardingLog;
   }

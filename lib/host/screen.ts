@@ -53,3 +53,13 @@ export function openScreen(): Screen | undefined {
     }),
   };
 }
+
+/**
+ * Returns a function that replaces the terminal's last line; undefined without a terminal. The cursor stays at the start of that line, so
+ * any other output overwrites it.
+ */
+export function openLiveLine(): ((text: string) => void) | undefined {
+  const { stderr } = process;
+  if (!stderr.isTTY || process.env['TERM'] === 'dumb') return undefined;
+  return (text) => void stderr.write(`\r${cleanLine(text, (stderr.columns || 80) - 1)}${controlSequencePrefix}K\r`);
+}

@@ -2,9 +2,11 @@
 // plan, or changes the hosts until every goal (desired state) is reached.
 import type { GoalLoopOutcome, SideEffects } from '../../bootstrap/apply/goal-loop.ts';
 import { surveyAndInstall } from '../../bootstrap/apply/package-installation.ts';
+import { openRunLog } from '../../bootstrap/apply/run-log.ts';
 import { findUnreachedGoals, reportUnfinished } from '../../bootstrap/apply/run-result.ts';
 import type { ExitCode } from '../../bootstrap/exit-code.ts';
 import { createCommandSideEffects } from '../../bootstrap/apply/side-effects.ts';
+import { runPreflightAndGoals, type RunSteps } from '../../bootstrap/goal-run.ts';
 import { listSecrets } from '../../bootstrap/secrets.ts';
 import { checkInstalledExecutables } from '../../bootstrap/look/installed-executable.ts';
 import { probeNodes, surveyNodes } from '../../bootstrap/look/preflight-scripts.ts';
@@ -14,17 +16,10 @@ import { listHostFindings } from '../../bootstrap/preflight/findings/hosts.ts';
 import { buildContextFromSurveys, selectUsableHosts } from '../../bootstrap/preflight/usable-hosts.ts';
 import { describeRegion, type RegionSpec } from '../../bootstrap/region-file/schema.ts';
 import type { BootstrapRequest, BootstrapRunContext } from '../../bootstrap/request.ts';
-import {
-  collectFindings,
-  findOptionProblems,
-  listSurveyFindings,
-  runPreflightAndGoals,
-  type RunSteps,
-} from '../../bootstrap/run.ts';
+import { collectFindings, findOptionProblems, listSurveyFindings } from '../../bootstrap/run.ts';
 import type { Problem } from '../../lib/config-file/yaml-file.ts';
 import { connectHosts, type Connections } from '../../lib/host/connections.ts';
 import type { Hosts } from '../../lib/host/hosts.ts';
-import { discardingLog, openLogFile } from '../../lib/host/log.ts';
 import { formatPairPromises, listPairPromises } from '../rules/pair-promises.ts';
 import { buildPairContext, listWitnessNodes, type PairContext } from './context.ts';
 import { formatRoundTrips, listDistanceFindings } from './distance/findings.ts';
@@ -111,9 +106,9 @@ async function runWithLog(
   findings: readonly Message[],
 ): Promise<ExitCode> {
   const { request, context, hosts } = given;
-  const { logFile, mode, printer, shouldStop: stopping } = request;
+  const { printer, shouldStop: stopping } = request;
   const secrets = listSecrets(context);
-  const log = logFile === undefined || mode !== 'apply' ? discardingLog : await openLogFile(logFile, secrets);
+  const log = await openRunLog(request, secrets);
   const sideEffects = {
     ...createCommandSideEffects({ hosts, printer, log, secrets, stopping, mayRestart: false }),
     collectFacts: createPairFactsCollector(context, hosts),

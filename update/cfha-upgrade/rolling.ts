@@ -1,4 +1,5 @@
 // cfha upgrade for a region: the standbys, and then the primary.
+import { reviewFile } from '../../bootstrap/applied/review.ts';
 import type { SideEffects } from '../../bootstrap/apply/goal-loop.ts';
 import type { ExitCode } from '../../bootstrap/exit-code.ts';
 import type { RegionContext } from '../../bootstrap/context.ts';
@@ -12,12 +13,19 @@ import type { BootstrapRunContext } from '../../bootstrap/request.ts';
 import { listNodesWithPrimaryLast, listUpgradeGoals, listUpgradeObstacles } from './goals.ts';
 import { performUpgrade, type Rollout } from './rollout.ts';
 
+/** The keys of the region file from which an upgrade writes the settings of cfha's services. */
+const serviceKeys =
+  /^(monitoring|backup(?!\.repository\.(key|s3))|maintenance|scan|feed|poolers|postgres\.(archive|port)|cluster\.(failover|watcher|reset_connections|storage_timeout|warm_standby))\b/;
+
 export function upgradeRegion(run: BootstrapRunContext, surveyed: readonly Message[]): Promise<ExitCode> {
   const { context, sideEffects } = run;
   return performUpgrade(run, surveyed, {
     ...describeRegionRollout(context, sideEffects),
     hostNames: listNodeNames(context),
-    collectFindings: (facts) => collectUpgradeFindings(run, facts),
+    collectFindings: async (facts) => {
+      const { refusals } = await reviewFile(run, facts, serviceKeys);
+      return refusals.length > 0 ? refusals : collectUpgradeFindings(run, facts);
+    },
     listAllGoals: () => listGoals(context),
   });
 }

@@ -64,6 +64,8 @@ async function checkAndUpgrade<F extends Facts>(run: BootstrapRunContext, upgrad
     run: async () => {
       if (findUnreachedGoals(goals, facts).length === 0) return reportUpgrade(run, upgrade, { facts, executed: 0 });
       log.write('begin', { region: context.spec.region, file: request.file.name, accepted, upgrade: true });
+      const observations = upgrade.orderHosts(facts).map(nameObservation);
+      request.printer.expect([...findUnreachedGoals(goals, facts).map(({ goal }) => goal.id), ...observations]);
       const outcome = await upgradeHosts(upgrade, facts);
       log.write('end', { outcome: outcome.ended });
       return outcome.ended === 'done'
@@ -72,6 +74,8 @@ async function checkAndUpgrade<F extends Facts>(run: BootstrapRunContext, upgrad
     },
   });
 }
+
+const nameObservation = (node: string): string => `${node}/observed`;
 
 /**
  * Upgrades one node after the other, and stops at the first problem. After each node, the function checks for some
@@ -88,7 +92,7 @@ export async function upgradeHosts<F>(rollout: Rollout<F>, first: F): Promise<Go
     const report: SideEffects['report'] = (progress, ...rest) => sideEffects.report({ ...progress, of }, ...rest);
     const reached = await reachGoals(goals, facts, { ...sideEffects, report });
     if (reached.ended !== 'done') return reached;
-    const goal = { id: `${node}/observed`, title: `${node}: the ${subject} stays healthy for ${seconds} s` };
+    const goal = { id: nameObservation(node), title: `${node}: the ${subject} stays healthy for ${seconds} s` };
     report({ goal, n: of, of }, 'started', []);
     const observed = await observeHealth(rollout, node, first);
     if ('ended' in observed) return observed;

@@ -61,11 +61,12 @@ export function buildAccessWrittenGoal(context: RegionContext): Goal {
     title: 'the access rules of the region file are in force',
     lacks: (facts) => listProblemsOnNodes(all, facts, (host) => findAccessDifferences(context, host)),
     effects: (facts) =>
-      listProblemsOnNodes(all, facts, (host) =>
-        mergeHostAccess(context, host).removed.map(
-          ({ record }) => `${describeRecord(record)} no longer applies to clients`,
-        ),
-      ),
+      listProblemsOnNodes(all, facts, (host) => {
+        const { former, removed } = mergeHostAccess(context, host);
+        return [...former, ...removed.map(({ record }) => record)].map(
+          (record) => `${describeRecord(record)} no longer applies to clients`,
+        );
+      }),
     commands: (facts) => {
       const open = all.filter((name) => findAccessDifferences(context, getHostFacts(facts, name)).length > 0);
       return [

@@ -56,6 +56,7 @@ export function buildResourcesConfiguredGoal(context: RegionContext): Goal {
       findClusterFacts(facts) === undefined
         ? ['Pacemaker does not answer']
         : [...surplus(facts).map((id) => `resource ${id} is not in the region file`), ...listDescriptions(open(facts))],
+    effects: (facts) => surplus(facts).map((id) => `${id} is deleted, which disconnects its clients`),
     commands: (facts) => [
       ...surplus(facts).map((id) => deleteResourceCommand(context, id)),
       ...(open(facts).length === 0 ? [] : listCibUpdateCommands(context, open(facts))),
@@ -95,7 +96,7 @@ function listCibCopyEditCommands(
     run('save the CIB to a file', pcs.saveCibArgv(original)),
     run('copy the saved CIB', ['cp', '-f', original, changed]),
     ...listEditCommands(all, pcs.createCibEditor(changed, dialect)).map((argv) =>
-      run(`change the copy: ${argv.slice(3, 6).join(' ')}`, argv),
+      run(`change the copy: ${argv[0] === 'pcs' ? argv.slice(3, 6).join(' ') : 'add a constraint'}`, argv),
     ),
   ];
 }

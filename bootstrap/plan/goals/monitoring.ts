@@ -1,5 +1,6 @@
 // The goal that each node runs the health endpoint, and cfha-status.service, which records the status history and sends events. The goal
 // exists only with `monitoring` in the region file.
+import { getOwn } from '../../../lib/own-property.ts';
 import type { RegionContext } from '../../context.ts';
 import { installEndpointArgv, listMonitoringUnits } from '../../files/monitoring.ts';
 import type { HostFacts } from '../../look/facts.ts';
@@ -14,7 +15,10 @@ export function buildMonitoringRunningGoals(context: RegionContext): Goal[] {
   const goal: Goal = {
     id: 'nodes/monitoring',
     title: 'the health endpoint and cfha-status.service (history and events) run on all nodes',
-    effects: () => ['the endpoint restarts: a load balancer that checks it may close the connections to that node'],
+    effects: ({ hosts }) =>
+      Object.values(hosts).some((host) => getOwn(host.files, file.path) !== undefined && listProblems(host).length > 0)
+        ? ['the endpoint restarts: a load balancer that checks it may close the connections to that node']
+        : [],
     // The settings file is written last: if a run is interrupted earlier, the next run finds the file missing or outdated and installs
     // again.
     ...requireOnEachNode(context, listProblems, (_, on) => [

@@ -36,7 +36,7 @@ export function findPrimary(context: RegionContext, facts: Facts): string | unde
 export function buildRegionHealthyGoal(context: RegionContext): Goal {
   return {
     id: 'region/healthy',
-    title: `the region is healthy: a primary, every other node streams from it, the database answers at ${getClientAddress(context.spec)}`,
+    title: `the region is healthy: a primary, every other node follows it, the database answers at ${getClientAddress(context.spec)}`,
     withinSeconds: 180,
     failures: (facts, before) => listFailedStarts(context.spec.cluster.resources.postgresql, facts, before),
     recoveries: (facts) => {

@@ -6,7 +6,6 @@ import { executablePath, groupLogDirectory } from '../../inventory/paths.ts';
 import { getHostFacts, type Facts, type HostFacts, type PendingSetting, type ServerFacts } from '../../look/facts.ts';
 import type { Command, Goal } from '../goal.ts';
 import { formatLogDirectoryRights, formatLogDirectoryRule } from '../../files/server-log.ts';
-import { formatRegionMarkerLine } from '../../files/server-settings.ts';
 import {
   requireFiles,
   listFileWrites,
@@ -38,7 +37,7 @@ export function buildSettingsWrittenGoal(context: RegionContext): Goal {
   const changesFiles = (host: HostFacts) => missing(host).length + listSettingsToRemove(context, host).length > 0;
   return {
     id: 'postgres/settings',
-    title: `settings match the region file (${formatRegionMarkerLine(context.spec).slice(2)})`,
+    title: 'the settings match the region file',
     lacks: (facts) =>
       listProblemsOnNodes(all, facts, (host) => [
         ...missing(host).map((file) => `${file.path} differs`),
@@ -186,11 +185,16 @@ function buildRestartCommand(context: RegionContext, one: ServerAwaitingRestart)
     : { on: one.name, summary: 'restart PostgreSQL', run: [executablePath, 'restart', one.name, '--yes'] };
 }
 
+function describeStandbyRestart({ spec }: RegionContext, name: string): string {
+  const isReader = spec.nodes.some((node) => node.name === name && node.role === 'reader');
+  if (isReader) return `${name}: the reader restarts, which disconnects its clients; no commit waits`;
+  return spec.postgres.replication.mode === 'sync'
+    ? `${name}: the standby restarts; commits may wait a few seconds for this standby`
+    : `${name}: the standby restarts, which disconnects the clients that read there`;
+}
+
 function describeRestartEffects(context: RegionContext, one: ServerAwaitingRestart): string[] {
-  if (one.server.state !== 'primary')
-    return context.spec.postgres.replication.mode === 'sync'
-      ? [`${one.name} restarts: commits may wait a few seconds for this standby`]
-      : [];
+  if (one.server.state !== 'primary') return [describeStandbyRestart(context, one.name)];
   if (usesSwitchover(context, one))
     return [`the primary moves from ${one.name} to a standby: clients are disconnected, and wait about two seconds`];
   const because =

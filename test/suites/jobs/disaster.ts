@@ -96,7 +96,7 @@ async function bringBack(plain: Stage, lost: Lost): Promise<void> {
   const stage = withFile(plain, { source: 'true' });
   // Only one of the tablespaces gets its directory back.
   for (const node of stage.nodes) await shell(stage, node, 'install -d -o postgres -m 700 /srv/early');
-  const killed = await runUntil(stage, ['bootstrap', stage.region.path], (output) =>
+  const killed = await runUntil(stage, ['bootstrap', stage.region.path, '--verbose'], (output) =>
     output.includes('copying the backup'),
   );
   expect(killed.code === null, killed.output);

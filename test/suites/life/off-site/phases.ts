@@ -49,7 +49,7 @@ export async function connectNodes(stage: Stage): Promise<void> {
 
 /** Returns the output of a bootstrap that is killed when it has printed `text`. */
 async function killBootstrap(stage: Stage, text: string, ...options: readonly string[]): Promise<string> {
-  const { code, output } = await runUntil(stage, ['bootstrap', stage.region.path, ...options], (printed) =>
+  const { code, output } = await runUntil(stage, ['bootstrap', stage.region.path, '--verbose', ...options], (printed) =>
     printed.includes(text),
   );
   stage.say(output);

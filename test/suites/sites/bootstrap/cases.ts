@@ -128,7 +128,7 @@ async function addWitness(pair: Pair, keys: Keys): Promise<void> {
 async function reviveWitness(pair: Pair): Promise<void> {
   await pair.sh(gtm, 'systemctl stop cfha-global-keeper');
   await expectRun(pair, { code: 3, says: 'the witnesses do not answer' }, '--check');
-  await expectRun(pair, { code: 0, says: 'install the witness' });
+  await expectRun(pair, { code: 0, says: 'install the witness' }, '--verbose');
   await untilNoDrift(pair);
 }
 
@@ -136,7 +136,7 @@ async function raiseLimit(pair: Pair, keys: Keys): Promise<void> {
   writeSitesFile(pair, { ...keys, witnesses, postgres: { settings: { max_connections: 120 } } });
   await expectRun(pair, { code: 3, says: 'max_connections is 100, and 120 after a restart' });
   await pair.sh('db2', 'systemctl disable --now cfha-postgresql');
-  await expectRun(pair, { code: 3, says: 'db2: start cfha-postgresql.service' });
+  await expectRun(pair, { code: 3, says: 'db2: start cfha-postgresql.service' }, '--verbose');
   await pair.sh('db2', 'systemctl is-enabled cfha-postgresql');
   pair.say(await cfha(pair, 'db2', 'switchover --yes'));
   await expectRun(pair, { code: 0, says: 'nothing was executed. db2 is the primary' });

@@ -53,5 +53,5 @@ export async function buildOverDistance(testbed: Testbed): Promise<void> {
   }
 
   writeExample(pair, { failover: { failures: 4, interval: 1, rejoin: true } });
-  await keepSessionDuring(pair, () => expectRun(pair, { code: 0, says: 'install the witness' }));
+  await keepSessionDuring(pair, () => expectRun(pair, { code: 0, says: 'install the witness' }, '--verbose'));
 }

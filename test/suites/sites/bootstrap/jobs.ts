@@ -98,7 +98,7 @@ export async function followTakeover(testbed: Testbed): Promise<void> {
   const pair = await bootBareHosts(testbed);
   await Promise.all(directions.map(([node]) => prepareSite(pair, node)));
   writeExample(pair, { failover, monitoring, archive });
-  await expectRun(pair, { code: 0, says: 'db1: take the first backup' });
+  await expectRun(pair, { code: 0, says: 'db1: take the first backup' }, '--verbose');
   await addMirrors(pair);
   for (const [node] of directions) await runTimer(pair, node);
   await expectResultsOf(pair, 'db1');

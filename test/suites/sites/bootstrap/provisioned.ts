@@ -52,7 +52,7 @@ export async function provisionPair(testbed: Testbed): Promise<void> {
     await expectRun(pair, { code: 0, says: 'db1 is the primary, db2 streams from it' });
     writeFile(pair, mounts);
     await expectRun(pair, { code: 3, says: `db1: ${archive.read} is not mounted` }, '--check');
-    await expectRun(pair, { code: 0, says: `mount /dev/mirror at ${archive.read}` });
+    await expectRun(pair, { code: 0, says: `mount /dev/mirror at ${archive.read}` }, '--verbose');
     await expectProvisions(pair);
     await untilNoDrift(pair);
   });

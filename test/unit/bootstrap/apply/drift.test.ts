@@ -110,7 +110,7 @@ describe('a region that has drifted', () => {
       hosts.host(name).pendingRestart = [{ name: 'max_connections', now: '100', next }];
     const goal = buildNoPendingRestartGoal({ ...context, switchover: true });
     expect(goal.commands(hosts.facts).map(({ on, summary }) => `${on}: ${summary}`)).toEqual(commands);
-    expect(goal.effects?.(hosts.facts)).toEqual([expect.stringContaining(effect)]);
+    expect(goal.effects?.(hosts.facts)).toEqual([expect.stringContaining(effect), expect.stringMatching(/^db2: /)]);
   });
 
   it('with a lower limit restarts the primary first, because a standby starts with at least the limits of its primary', async () => {

@@ -1,24 +1,29 @@
 import { afterAll, describe, expect, it, jest } from '@jest/globals';
+import { createActivity } from '../../../../bootstrap/apply/output/activity.ts';
 import { localExec } from '../../../../lib/host/processes/local.ts';
-import { reportWhileRunning, splitIntoLines } from '../../../../bootstrap/apply/progress.ts';
+import { splitIntoLines } from '../../../../bootstrap/apply/progress.ts';
 
 jest.useFakeTimers();
 afterAll(() => void jest.useRealTimers());
 
-it.each([
-  [4, []],
-  [210, [5, 10, 20, 40, 80, 140, 200]],
-])('work of %d s is reported at %j, and never after its end', async (seconds, expected) => {
-  const reports: number[] = [];
-  const work = new Promise((resolve) => setTimeout(() => resolve('result'), seconds * 1000));
-  const result = reportWhileRunning(work, (elapsed) => reports.push(elapsed));
-  await jest.advanceTimersByTimeAsync(1_000_000);
-  expect([await result, reports]).toEqual(['result', expected]);
+it('a pipe gets a line after a long silence, and none after the end', () => {
+  const lines: string[] = [];
+  const activity = createActivity({ err: (line) => lines.push(line.trim()) });
+  activity.show('first');
+  jest.advanceTimersByTime(19_000);
+  activity.show('second');
+  jest.advanceTimersByTime(50_000);
+  activity.end();
+  expect([lines, jest.getTimerCount()]).toEqual([['second: running for 20 s', 'second: running for 60 s'], 0]);
 });
 
-it('a failure ends the reports', async () => {
-  await expect(reportWhileRunning(Promise.reject(new Error('lost')), () => undefined)).rejects.toThrow('lost');
-  expect(jest.getTimerCount()).toBe(0);
+it('a terminal gets one line that changes, and is empty at the end', () => {
+  const shown: string[] = [];
+  const activity = createActivity({ err: () => shown.push('a line'), showLiveLine: (text) => shown.push(text.trim()) });
+  activity.show('copy');
+  jest.advanceTimersByTime(20_000);
+  activity.end();
+  expect(shown.slice(-3)).toEqual(['19 s: copy', '20 s: copy', '']);
 });
 
 describe('the progress of a command', () => {

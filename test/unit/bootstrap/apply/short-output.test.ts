@@ -1,6 +1,6 @@
 import { describe, expect, it } from '@jest/globals';
-import { reachGoals } from '../../../../bootstrap/apply/goal-loop.ts';
-import { printOverview } from '../../../../bootstrap/apply/overview.ts';
+import { reachGoals, type GoalState } from '../../../../bootstrap/apply/goal-loop.ts';
+import { buildOverview, printOverview } from '../../../../bootstrap/apply/overview.ts';
 import { createPrinter, type Printer } from '../../../../bootstrap/apply/printer.ts';
 import { describeLacks } from '../../../../bootstrap/plan/goal.ts';
 import { buildRegionHealthyGoal } from '../../../../bootstrap/plan/goals/region.ts';
@@ -27,12 +27,44 @@ describe('the short output', () => {
     const lead = (wanted = context, { facts } = built): string =>
       print((printer) => {
         const request = { printer, mode: 'apply' } as BootstrapRequest;
-        printOverview({ request, context: wanted }, facts, listGoals(wanted));
+        const run = { request, context: wanted };
+        const review = { changes: [], effects: [], settings: [] };
+        printOverview(run, facts, buildOverview(run, { facts, goals: listGoals(wanted), later: [] }, review));
       });
     expect(lead()).toBe('');
     expect(lead(context, new PretendHosts(context))).toBe('region dc1 is new: PostgreSQL 15 on db1, db2\n');
     expect(lead(change({ settings: { work_mem: '8MB' } }))).toMatch(
-      /1 difference.*\n {2}db1, db2: .*cfha.conf differs\n$/,
+      /1 difference.*\n {2}db1, db2: .*cfha.conf differs\nEffect on clients: no restart.*\n$/,
+    );
+  });
+
+  it.each([
+    [true, 'wait about a second'],
+    [false, 'wait about a second (only with --restart)'],
+  ])('foresees the restart for a setting (--restart: %s)', (mayRestart, ending) => {
+    const run = { request: { mayRestart } as BootstrapRequest, context };
+    const settings = [{ name: 'max_connections', in_force: '100', after: '120', restart: true }];
+    const planned = { facts: built.facts, goals: listGoals(context), later: [] };
+    const { goals, effects } = buildOverview(run, planned, { changes: [], effects: [], settings });
+    expect([goals, effects[0]?.endsWith(ending)]).toEqual([['postgres/in-force'], true]);
+  });
+
+  it('has one counter for the goals of the plan, and no command', () => {
+    const text = print((printer) => {
+      const report = (id: string, state: GoalState): void =>
+        printer.goal({ goal: { id, title: id }, n: 9, of: 35 }, state, []);
+      printer.expect(['a', 'b', 'rest']);
+      report('a', 'started');
+      printer.command({ on: 'db1', summary: 'write', run: ['dd'] }, 1, undefined);
+      report('a', 'reached');
+      report('unplanned', 'started');
+      report('b', 'holds');
+      printer.conclude({ id: 'rest', title: 'rest' });
+      report('part', 'started');
+      printer.activity(undefined);
+    });
+    expect(text).toBe(
+      '[1/3] ensure that a\n      ensure that unplanned\n[2/3] ensure that b: holds already\n[3/3] ensure that rest\n',
     );
   });
 

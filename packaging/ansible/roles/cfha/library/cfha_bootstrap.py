@@ -29,6 +29,10 @@ options:
     description: Whether PostgreSQL and the virtual IP may restart, which interrupts clients.
     type: bool
     default: false
+  allow_undo:
+    description: Whether the run may undo a change that was applied from another folder.
+    type: bool
+    default: false
   executable:
     description: Path of cfha.
     type: path
@@ -87,6 +91,7 @@ def has_content(path, content):
 def bootstrap(module, path):
     """Runs cfha for a region file. Returns the exit code, the events and the text of standard error."""
     options = ["--plan"] if module.check_mode else ["--restart"] if module.params["restart"] else []
+    options += ["--allow-undo"] if module.params["allow_undo"] else []
     secrets = {name: str(value) for name, value in module.params["secrets"].items()}
     command = [module.params["executable"], "bootstrap", path, "--json"] + options
     code, output, errors = module.run_command(command, environ_update=secrets)
@@ -129,6 +134,7 @@ def main():
             "content": {"type": "str", "required": True},
             "secrets": {"type": "dict", "default": {}, "no_log": True},
             "restart": {"type": "bool", "default": False},
+            "allow_undo": {"type": "bool", "default": False},
             "executable": {"type": "path", "default": "cfha"},
         },
         supports_check_mode=True,
@@ -140,6 +146,7 @@ def main():
     if code != 0:
         lines = [line for event in events for line in describe_event(event)]
         text = "\n".join(lines) or errors
+        text = text.replace("--allow-undo", "--allow-undo (cfha_allow_undo: true)")
         module.fail_json(msg=text.replace("--restart", "--restart (cfha_restart: true)"), rc=code)
     goals = [event for event in events if event["event"] == "plan" or event.get("state") == "begun"]
     end = events[-1]

@@ -15,6 +15,10 @@ argument_specs:
         type: bool
         default: false
         description: Whether PostgreSQL and the virtual IP may restart, which interrupts clients.
+      cfha_allow_undo:
+        type: bool
+        default: false
+        description: Whether the run may undo a change that was applied from another folder.
       cfha_executable:
         type: path
         description: The cfha executable on the control node, which is copied to the host. Omit it if the host has cfha already.

@@ -17,4 +17,5 @@
     content: '{{ cfha_region | to_nice_yaml(indent=2, sort_keys=false) }}'
     secrets: '{{ cfha_secrets }}'
     restart: '{{ cfha_restart }}'
+    allow_undo: '{{ cfha_allow_undo }}'
   run_once: true

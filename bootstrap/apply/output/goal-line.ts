@@ -1,0 +1,25 @@
+// The line that a run prints for a goal.
+import type { GoalState } from '../goal-loop.ts';
+import type { StepNumber } from './step-counter.ts';
+
+/** `step`: undefined for a goal that the plan did not have. `isPart`: the goal belongs to one that has its line already. */
+export type GoalPlace = Readonly<{ step: StepNumber | undefined; isPart: boolean }>;
+
+/** A title alone would read like a result. */
+export const describeWork = (title: string): string => title.replace(/^(?:[\w.-]+: )?/, '$&ensure that ');
+
+export function hasGoalLine({ step, isPart }: GoalPlace, state: GoalState, verbose: boolean): boolean {
+  if (state === 'reached') return false;
+  return verbose || step !== undefined || state === 'waits' || (state === 'started' && !isPart);
+}
+
+const endings: Readonly<Record<GoalState, string>> = {
+  holds: ': holds already',
+  started: '',
+  reached: '',
+  waits: ': needs --restart',
+};
+
+export function formatGoalLine(title: string, state: GoalState, step: StepNumber | undefined): string {
+  return `${step === undefined ? '     ' : `[${step.n}/${step.of}]`} ${describeWork(title)}${endings[state]}`;
+}
