@@ -33,6 +33,7 @@ import { formatChecks } from '../report/static-text.ts';
 import { isFailedCheck } from '../static/checks.ts';
 import { createTimedLog, performDrills, performUndo, type DrillTerminal } from '../drills/terminal.ts';
 import { dropDrillSchema } from '../client/writer.ts';
+import { waitAloud } from '../../lib/command/patience.ts';
 import type { Terminal } from '../../lib/host/terminal.ts';
 import { writeReports, type ReportPaths } from '../report-files.ts';
 
@@ -78,7 +79,10 @@ async function runVerification(
   { spec, site, drills, hosts }: PairHosts & { readonly drills: readonly PairDrill[] },
   terminal: DrillTerminal,
 ): Promise<number> {
-  if (options.static) return printReport(await checkPair(hosts, spec), { options, spec, terminal });
+  if (options.static) {
+    const checked = await waitAloud(checkPair(hosts, spec), 'the checks on both sites', terminal);
+    return printReport(checked, { options, spec, terminal });
+  }
   await requireFullLogins(hosts);
   const found = findDatabaseTargets(spec, options);
   if ('problem' in found) return printRefusal(terminal, found.problem);

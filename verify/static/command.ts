@@ -1,6 +1,7 @@
 // cfha verify --static: runs the read-only checks of a region.
 import { findDrift } from '../../bootstrap/apply/drift.ts';
 import { dirname, resolve } from 'node:path';
+import { waitAloud } from '../../lib/command/patience.ts';
 import { timeOfDayMs } from '../../lib/host/clock.ts';
 import { formatProblem } from '../../lib/config-file/yaml-file.ts';
 import { parseRegionFile } from '../../bootstrap/region-file/region-file.ts';
@@ -72,12 +73,14 @@ async function readStaticFacts(
     err(`cfha: ${cib} ${read.problem}\n`);
     return undefined;
   }
-  if (file === undefined) return { ...(await collectFacts(await requireOwnNode(), resource)), drift: undefined };
+  if (file === undefined)
+    return { ...(await collectFacts(await requireOwnNode(), resource, { err })), drift: undefined };
   const region = readRegionFile(file, err);
   if (region === undefined) return undefined;
   const hosts = connectHosts(region.spec, region.folder);
   try {
-    return { ...(await collectFacts(hosts, resource)), ...(await findDrift(region, hosts)) };
+    const facts = await collectFacts(hosts, resource, { err });
+    return { ...facts, ...(await waitAloud(findDrift(region, hosts), `the comparison with ${file}`, { err })) };
   } finally {
     await hosts.close();
   }

@@ -1,4 +1,5 @@
 // Collects the facts for the static checks from all nodes. Nothing is changed on the nodes.
+import { waitAloud, type Patience } from '../../lib/command/patience.ts';
 import { timeOfDayMs } from '../../lib/host/clock.ts';
 import { findConnectionError, runScript, type Hosts } from '../../lib/host/hosts.ts';
 import { maskSecrets } from '../../lib/host/log.ts';
@@ -122,11 +123,17 @@ async function addTablespaceFacts(
 }
 
 /** Returns the facts of the CIB and of all nodes. The result lacks the differences from the region file; `findDrift` returns those. */
-export async function collectFacts(hosts: Hosts, resource: string | undefined): Promise<Omit<VerifyFacts, 'drift'>> {
-  const cib = await readCibFromAnyNode(hosts, resource);
-  const asked = await Promise.all(hosts.names.map((name) => readNodeFacts(hosts, name, cib)));
+export async function collectFacts(
+  hosts: Hosts,
+  resource: string | undefined,
+  patience: Patience = {},
+): Promise<Omit<VerifyFacts, 'drift'>> {
+  const cib = await waitAloud(readCibFromAnyNode(hosts, resource), 'the CIB', patience);
+  const asked = await Promise.all(
+    hosts.names.map((name) => waitAloud(readNodeFacts(hosts, name, cib), `the checks on ${name}`, patience)),
+  );
   const nodes = asked.flatMap((one) => ('node' in one ? [one.node] : []));
   const silent = Object.fromEntries(asked.flatMap((one) => ('silent' in one ? [[one.name, one.silent] as const] : [])));
-  const restored = await testRestoreCommand(hosts, cib, nodes);
+  const restored = await waitAloud(testRestoreCommand(hosts, cib, nodes), 'a segment from the archive', patience);
   return { cib, silent, nodes: await addTablespaceFacts(hosts, cib, restored) };
 }
