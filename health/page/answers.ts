@@ -33,12 +33,15 @@ function drawRow({ label, texts }: StatusLine): Content {
   ];
 }
 
+/** As a headline, "everything" would read as the whole database. */
+const latestWrites = 'the latest writes';
+
 /** The words with which an answer can start. */
 const leadTones: ReadonlyMap<string, Tone> = new Map([
   ['yes', 'good'],
   ['nothing acknowledged', 'good'],
   ['no', 'bad'],
-  ['everything', 'bad'],
+  [latestWrites, 'bad'],
   ['not yet', 'warning'],
   ['unsure', 'warning'],
   ['unknown', 'unknown'],
@@ -49,7 +52,7 @@ const leadPattern = new RegExp(`^(${[...leadTones.keys()].join('|')}|[\\d.]+ (?:
 
 function drawQuestion({ label, texts }: StatusLine): Html {
   const [first = '', ...more] = texts;
-  const [, lead = '', rest = first] = leadPattern.exec(first) ?? [];
+  const [, lead = '', rest = first] = leadPattern.exec(first.replace(/^everything /, `${latestWrites}: $&`)) ?? [];
   const tone = leadTones.get(lead);
   return e(
     'div',

@@ -26,7 +26,9 @@ function formatEntry(entry: HistoryEntry): string {
   const { kind, atMs, node, from, cause, code, by, phases, loss } = entry;
   const duration = calculateDurationMs(entry);
   const nodes = from === undefined || from === node ? node : `${from} to ${node}`;
-  const steps = phases.map(({ phase, tookMs }, n) => (n === 0 ? phase : `${phase} after ${tookMs} ms`)).join(', ');
+  const steps = phases
+    .map(({ phase, tookMs }, n) => (n === 0 ? phase : `${phase} after ${(tookMs / 1000).toFixed(1)} s`))
+    .join(', ');
   const rows = [
     ['Cause', code === undefined ? cause : `${cause} (cfha explain ${code})`],
     ['Started by', by],

@@ -63,7 +63,7 @@ export function describeReadyFencing(view: View, { fencing, measurements }: Fenc
   const evidence = level.map(({ id, executors }) =>
     id === watchdogDeviceId
       ? `${target} would be fenced by its watchdog`
-      : `the fence device ${id} has answered ${executors.join(', ')}${describeAge(listTests(standbys, id, measurements))}`,
+      : `${executors.join(', ')} reached the fence device "${id}"${describeAge(listTests(standbys, id, measurements))}`,
   );
   const last = fencing?.findLast(({ status }) => status !== 'pending');
   return `${evidence.join(', ')}${last === undefined ? '' : ` (last: ${describeFencing(last)})`}`;

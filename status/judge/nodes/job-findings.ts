@@ -123,8 +123,8 @@ export function listBackupResults({ nodes }: JobRecords, now: Date) {
 /** Returns the line `Backups:` of the status; an empty list in a region without backups. */
 export function describeBackups({ nodes }: JobRecords): readonly string[] {
   const [backup, proof] = (['backup', 'proof'] as const).map((job) => findNewestJobResult(nodes, job)?.succeededAt);
-  const formatSuccess = (seconds = 0): string => (seconds === 0 ? 'never' : formatLocalTime(seconds * 1000));
-  return (backup ?? findBackupTimerInstallTime(nodes)) === undefined
-    ? []
-    : [`last taken ${formatSuccess(backup)}; restore last proved ${formatSuccess(proof)}`];
+  const describe = (seconds: number | undefined, done: string): string | undefined =>
+    seconds === undefined || seconds === 0 ? undefined : `last ${done} ${formatLocalTime(seconds * 1000)}`;
+  if ((backup ?? findBackupTimerInstallTime(nodes)) === undefined) return [];
+  return [`${describe(backup, 'taken') ?? 'none taken yet'}; ${describe(proof, 'proved') ?? 'no restore proved yet'}`];
 }

@@ -78,7 +78,9 @@ describe('the history of a region', () => {
   it('is printed for an administrator', async () => {
     const { out } = await history(plug, { last: true, json: false });
     expect(out).toMatch(/failover: db1 to db2, 5\d\.\d s\n {2}Cause: +db1 was lost/);
-    expect(out).toMatch(/Phases: +noticed, membership after \d+ ms, fenced after \d+ ms, promoted after \d+ ms/);
+    expect(out).toMatch(
+      /Phases: +noticed, membership after \d+\.\d s, fenced after \d+\.\d s, promoted after \d+\.\d s/,
+    );
     expect(out).toMatch(/Lost: +unknown until db1 has been compared/);
   });
 

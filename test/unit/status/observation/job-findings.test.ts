@@ -24,7 +24,7 @@ it.each([
 });
 
 it('a backup that has never ended shows in the status at once, and in the metrics when it is late', () => {
-  expect(describeBackups(withAttributes(since(0)))).toEqual(['last taken never; restore last proved never']);
+  expect(describeBackups(withAttributes(since(0)))).toEqual(['none taken yet; no restore proved yet']);
   expect(listBackupResults(withAttributes(since(35)), now)).toEqual([]);
   expect(listBackupResults(withAttributes(since(37)), now)).toEqual([
     { job: 'backup', succeeded_at: 0, failed: false },
