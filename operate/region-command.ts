@@ -1,7 +1,8 @@
 // The types and helpers shared by the commands that change a region. A command first prints a plan, then takes steps until the region has
 // the intended state.
 import type { Argv } from '../lib/host/processes/exec.ts';
-import { isLastSynchronousStandby, type NodeView, type View } from '../lib/pacemaker/cib/region-view.ts';
+import type { NodeView, View } from '../lib/pacemaker/cib/region-view.ts';
+import { holdsUpCommits } from '../lib/pacemaker/standbys.ts';
 
 /** What a command prints before it acts: its plan, why there is `nothing` to do, or why it is `refused` and the remedy (`todo`). */
 export type CommandPlan =
@@ -134,7 +135,7 @@ export function waitUntilLimit(
 
 /** Returns a text for the plan about how long clients wait if PostgreSQL stops on a standby. */
 export function describeStandbyStopWait(view: View, name: string): string {
-  return isLastSynchronousStandby(view, name)
+  return holdsUpCommits(view, name)
     ? `commits wait a few seconds, until the primary has recorded ${name} as disconnected`
     : 'not at all';
 }

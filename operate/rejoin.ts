@@ -35,7 +35,12 @@ import {
   type View,
 } from '../lib/pacemaker/cib/region-view.ts';
 import { quorumRemedy } from '../meta/status-problems.ts';
-import { describeFollowing, isFollowing } from '../lib/pacemaker/standbys.ts';
+import {
+  describeExpectedFollowing,
+  describeFollowing,
+  describeRejoinEnd,
+  isFollowing,
+} from '../lib/pacemaker/standbys.ts';
 
 /** The ID of the temporary location constraint that stops PostgreSQL on the node. */
 const constraintId = 'cfha-rejoin';
@@ -108,7 +113,7 @@ function buildRejoinPlan(view: View, node: NodeView | undefined, way: RejoinMeth
       ...(runs ? [`PostgreSQL stops on ${name}`] : []),
       ...describeDivergedWal(view, node),
       ways[way ?? 'either'],
-      `${name} streams from ${primary}`,
+      describeRejoinEnd(view, name),
     ],
     wait: describeStandbyStopWait(view, name),
   };
@@ -274,8 +279,9 @@ function describeWaitForStreaming(view: View, name: string, { nowMs, replayed }:
   // time is rounded down to 5 s, so that the text does not change at every poll.
   const now = new Date(nowMs - (nowMs % 5000));
   const found = listRejoins(view, now).find(({ node }) => isSameNode(node, name));
-  if (replayed !== undefined) return `${name} streams: it has replayed the WAL up to ${replayed}`;
-  return found === undefined ? `${name} streams` : `${name} streams: ${formatRejoinProgress(found)}`;
+  const goal = `${name} ${describeExpectedFollowing(view, name)}`;
+  if (replayed !== undefined) return `${goal}: it has replayed the WAL up to ${replayed}`;
+  return found === undefined ? goal : `${goal}: ${formatRejoinProgress(found)}`;
 }
 
 /**

@@ -1,7 +1,6 @@
 // cfha restart: restarts PostgreSQL in place, for settings that need a restart. The command writes a request into a node attribute, and the
 // agent's monitor restarts the server. Pure.
 import {
-  isLastSynchronousStandby,
   findNode,
   isPrimary,
   isStreaming,
@@ -31,7 +30,12 @@ import {
   type CommandStep,
   type RegionCommand,
 } from './region-command.ts';
-import { describeFollowing, isFollowing } from '../lib/pacemaker/standbys.ts';
+import {
+  describeExpectedFollowing,
+  describeFollowing,
+  holdsUpCommits,
+  isFollowing,
+} from '../lib/pacemaker/standbys.ts';
 
 const statusAdvice = 'see cfha status for the remedy';
 
@@ -96,10 +100,10 @@ function planPrimaryRestart({ name }: NodeView): CommandPlan {
 
 function planStandbyRestart(view: View, { name }: NodeView): CommandPlan {
   return {
-    plan: [`PostgreSQL restarts on ${name} and streams from ${getNodeName(findPrimaryNode(view))} again`],
-    wait: isLastSynchronousStandby(view, name)
-      ? `commits wait until ${name} streams again, usually a few seconds`
-      : 'not at all',
+    plan: [
+      `PostgreSQL restarts on ${name} and ${describeExpectedFollowing(view, name, getNodeName(findPrimaryNode(view)))} again`,
+    ],
+    wait: holdsUpCommits(view, name) ? `commits wait until ${name} streams again, usually a few seconds` : 'not at all',
   };
 }
 

@@ -1,4 +1,5 @@
 // cfha standby and unstandby: stop and start PostgreSQL on a node for maintenance.
+import { isReader } from '../lib/pacemaker/node-roles.ts';
 import { findFailedStart, findNewFailure, joinIfAllFailed } from './failed-step.ts';
 import {
   buildRefusal,
@@ -25,10 +26,12 @@ import {
 } from '../lib/pacemaker/cib/region-view.ts';
 import { findMaintenanceObjection } from '../status/judge/cluster/pause-text.ts';
 import {
+  describeExpectedFollowing,
   describeFollowing,
   isFollowing,
   listPromotableNodes,
   listStreamingSuccessors,
+  readNodeRole,
 } from '../lib/pacemaker/standbys.ts';
 
 /**
@@ -116,7 +119,8 @@ function planStandbyEnd(view: View, node: NodeView | undefined, name: string): C
   if (!node.standby && isPostgresRunning(node)) return { nothing: `${node.name} is not in standby` };
   const refusal = refuseInMaintenance(view);
   if (refusal !== undefined) return refusal;
-  return { plan: [`PostgreSQL starts on ${node.name}, as a standby if there is a primary`], wait: 'not at all' };
+  const role = isReader(node) ? readNodeRole(view, node) : 'standby if there is a primary';
+  return { plan: [`PostgreSQL starts on ${node.name}, as a ${role}`], wait: 'not at all' };
 }
 
 function nextStandbyEndStep(view: View, progress: CommandProgress, name: string): CommandStep {
@@ -127,7 +131,11 @@ function nextStandbyEndStep(view: View, progress: CommandProgress, name: string)
   const now = getAttribute(view, node, 'status') === 'STOP' ? 'PostgreSQL is stopped' : 'it does not stream';
   return (
     endIfFailed(findFailedStart(view, progress.before, name)) ??
-    waitUntilLimit(progress, `${name} streams`, `${now}; see cfha status for the remedy`)
+    waitUntilLimit(
+      progress,
+      `${name} ${describeExpectedFollowing(view, name)}`,
+      `${now}; see cfha status for the remedy`,
+    )
   );
 }
 

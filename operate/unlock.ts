@@ -1,5 +1,6 @@
 // cfha unlock: start a former primary whose start the agent refuses because of the file PGSQL.lock. That file protects WAL that the new
 // primary might lack. To discard such WAL, an administrator must give its exact number of bytes.
+import { describeRejoinEnd } from '../lib/pacemaker/standbys.ts';
 import { readAgentParameters } from '../status/facts/agent-parameters.ts';
 import { describeDivergedWal } from '../status/judge/nodes/refused-start.ts';
 import { buildConsentStep, waitForStreaming, listRejoinRefusals, nextClearFailuresStep } from './rejoin.ts';
@@ -61,7 +62,7 @@ function planUnlockByRecordedDivergence(
     plan: [
       loss,
       `${name} is rewound to ${primary} if possible, otherwise cloned from it`,
-      `${name} streams from ${primary}`,
+      describeRejoinEnd(view, name),
     ],
     wait: 'not at all',
   };

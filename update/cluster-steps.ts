@@ -22,7 +22,7 @@ import {
   type ConnectedRegion,
   type Installation,
 } from './region.ts';
-import { isFollowing, listPromotableNodes } from '../lib/pacemaker/standbys.ts';
+import { describeExpectedFollowing, isFollowing, listPromotableNodes } from '../lib/pacemaker/standbys.ts';
 
 /**
  * Throws if a node is absent, or if the region is paused. An absent node could return as a primary with the data from before the upgrade or
@@ -177,7 +177,7 @@ async function cloneNode(region: ConnectedRegion, node: string): Promise<void> {
     await runOn(region, node, setAttributeArgv(before, node, ['rejoinConsent', 'clone']));
   await runOn(region, node, cloneResourceArgv(before, '--cleanup', `--node=${node}`));
   await runOn(region, node, setStandbyModeArgv(node, undefined));
-  await waitUntil(region, `${node} streams`, async () => {
+  await waitUntil(region, `${node} ${describeExpectedFollowing(before, node)}`, async () => {
     const view = await readView(region);
     throwIfFailed(findFailedStart(view, before, node));
     const [rejoin] = listRejoins(view, new Date(timeOfDayMs() - (timeOfDayMs() % 10_000)));

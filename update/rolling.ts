@@ -67,6 +67,7 @@ function listNodeSteps(
   { from }: Procedure,
   { node, ...options }: RollingOptions & { node: string },
 ): readonly Step[] {
+  const isDelayed = region.spec.nodes.some((one) => one.name === node && one.replay_delay !== undefined);
   return [
     createStep(`standby:${node}`, `stop PostgreSQL on ${node}`, async () => {
       expectStreaming(await readView(region), node);
@@ -77,13 +78,17 @@ function listNodeSteps(
       runOn(region, node, ['pcs', 'cluster', 'stop']),
     ),
     ...listHostUpdateSteps(region, { ...options, node }),
-    createStep(`unstandby:${node}`, `start ${node}, and wait until it streams`, async () => {
-      await runOn(region, node, ['pcs', 'cluster', 'start', '--wait=300']);
-      await runCfha(region, node, ['unstandby', node]);
-      region.report(
-        `  ${node} runs PostgreSQL ${await runAsPostgres(region, node, clientArgv(from, 'psql', '-XAtc', 'show server_version'))}`,
-      );
-    }),
+    createStep(
+      `unstandby:${node}`,
+      `start ${node}, and wait until it ${isDelayed ? 'replays with its delay' : 'streams'}`,
+      async () => {
+        await runOn(region, node, ['pcs', 'cluster', 'start', '--wait=300']);
+        await runCfha(region, node, ['unstandby', node]);
+        region.report(
+          `  ${node} runs PostgreSQL ${await runAsPostgres(region, node, clientArgv(from, 'psql', '-XAtc', 'show server_version'))}`,
+        );
+      },
+    ),
   ];
 }
 

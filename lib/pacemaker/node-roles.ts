@@ -53,3 +53,17 @@ export function isDelayInForce(published: string | undefined, seconds: number): 
     ? published === undefined
     : published === `${seconds} waiting` || published === `${seconds} free`;
 }
+
+/** What a host does for its region. Pacemaker does not know a quorum host, which only votes. */
+export type NodeRole = 'primary' | 'synchronous standby' | 'standby' | 'reader' | 'delayed reader' | 'quorum host';
+
+/** The role of a node with PostgreSQL. */
+export type ServerRole = Exclude<NodeRole, 'quorum host'>;
+
+export function classifyNode(
+  node: NodeWithRole & Readonly<{ isPrimary: boolean; isSynchronous: boolean }>,
+): ServerRole {
+  if (node.isPrimary) return 'primary';
+  if (isReader(node)) return getReplayDelaySeconds(node) > 0 ? 'delayed reader' : 'reader';
+  return node.isSynchronous ? 'synchronous standby' : 'standby';
+}

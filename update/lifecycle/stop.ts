@@ -1,9 +1,11 @@
 // cfha stop: Pacemaker stops PostgreSQL while all nodes are members, so it promotes and fences none. Only then the cluster stops.
 import { findUnfinishedProcedure } from '../../bootstrap/procedure/guard.ts';
 import { OperationalError } from '../../lib/host/processes/exec.ts';
-import { findNode, getAttribute, isPrimary, type NodeView } from '../../lib/pacemaker/cib/region-view.ts';
+import { findNode, getAttribute, isPrimary, type NodeView, type View } from '../../lib/pacemaker/cib/region-view.ts';
 import { isTrue } from '../../lib/pacemaker/cib/values.ts';
 import { disableCloneArgv } from '../../lib/pacemaker/clone-resource.ts';
+import { isReader } from '../../lib/pacemaker/node-roles.ts';
+import { readNodeRole } from '../../lib/pacemaker/standbys.ts';
 import {
   isSavedAsStopped,
   isStoppedByCommand,
@@ -45,9 +47,12 @@ export const planStop: Planner = async (region) => {
     summary: `stop the region ${region.spec.region}`,
     steps: [...steps, check],
     wait: 'until cfha start',
-    warnings: [...warnings, afterStop],
+    warnings: [...warnings, ...describeQuorumHost(region), afterStop],
   };
 };
+
+const describeQuorumHost = ({ spec: { quorum } }: ReachedRegion): readonly string[] =>
+  quorum === undefined ? [] : [`The quorum host ${quorum.host} keeps running.`];
 
 type Shutdown = { readonly server: Server; readonly steps: readonly Step[]; readonly warnings: readonly string[] };
 
@@ -147,7 +152,15 @@ async function recordShutdown(region: ReachedRegion, server: Server, addResult: 
   );
   addResult(`The primary ${primary} has shut down cleanly.`);
   for (const node of listNodes(region).filter((one) => one !== primary))
-    addResult(complete.includes(node) ? `${node} has all WAL.` : `Warning: ${node} lacks the last WAL of ${primary}.`);
+    addResult(complete.includes(node) ? `${node} has all WAL.` : describeMissingWal(view, node, primary));
+}
+
+/** No start needs the WAL of a reader, and a delayed one often does not stream. */
+export function describeMissingWal(view: View, node: string, primary: string): string {
+  const found = findNode(view, node);
+  return isReader(found)
+    ? `The ${readNodeRole(view, found)} ${node} gets the last WAL after the start.`
+    : `Warning: ${node} lacks the last WAL of ${primary}.`;
 }
 
 /** A node that was out of the cluster has no record, and gets it when it joins. */

@@ -274,12 +274,6 @@ export function isStreaming(view: View, node: NodeView | undefined): boolean {
   return node?.online === true && node.role === 'Unpromoted' && seen.startsWith('STREAMING|');
 }
 
-/** Returns true if rep_mode is sync, and this node is the only streaming standby. */
-export function isLastSynchronousStandby(view: View, name: string): boolean {
-  const streaming = view.nodes.filter((node) => isStreaming(view, node) && !isReader(node));
-  return view.parameters['rep_mode'] === 'sync' && streaming.length === 1 && streaming[0]?.name === name;
-}
-
 function readFencing(
   cib: Cib,
   nodes: readonly NodeView[],
