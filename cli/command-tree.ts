@@ -1,6 +1,6 @@
 // The declarations as a tree, in which each command has its full name and the options that it inherits.
 import { groupHeadings, targetTexts, type Command, type Description, type Family, type Group } from './declaration.ts';
-import { relayOptions } from './options/shared.ts';
+import { relayOptions, timeoutOptions } from './options/shared.ts';
 import { formatPositional, listParameters, type Parameter } from './parameter.ts';
 
 export type CommandNode = Required<Omit<Description, 'positionals' | 'options'>> &
@@ -26,7 +26,8 @@ export function buildCommandTree(declared: Command | Family, parents: readonly F
     options: listParameters([...parents, declared].reduce((all, { options }) => ({ ...all, ...options }), {})),
   };
   if ('run' in declared) {
-    const options = [...node.options, ...listParameters(declared.target === 'one node' ? relayOptions : {})];
+    const relayed = { ...relayOptions, ...(declared.effect === 'reads' && timeoutOptions) };
+    const options = [...node.options, ...listParameters(declared.target === 'one node' ? relayed : {})];
     return { ...node, options, subcommands: [], command: declared };
   }
   return { ...node, subcommands: declared.commands.map((one) => buildCommandTree(one, [...parents, declared])) };
@@ -81,7 +82,7 @@ function describePairUse({ forPair, options = {} }: Command): readonly string[] 
 }
 
 export function isTakenByPair({ takes }: NonNullable<Command['forPair']>, option: string): boolean {
-  return takes === 'all options' || ['file', 'config', 'plan', 'yes', 'json', ...takes].includes(option);
+  return takes === 'all options' || ['file', 'config', 'plan', 'yes', 'json', 'timeout', ...takes].includes(option);
 }
 
 export type Values = Readonly<Record<string, unknown>>;

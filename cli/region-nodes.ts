@@ -12,6 +12,7 @@ import type { Output } from '../lib/host/terminal.ts';
 export async function openRegionNodes(
   file: string | undefined,
   output: Output,
+  timeout?: number,
 ): Promise<(Omit<Connections, 'hold'> & { readonly region: string }) | undefined> {
   const { connectHosts, useThisHost } = await import('../lib/host/connections.ts');
   if (file === undefined) {
@@ -20,8 +21,14 @@ export async function openRegionNodes(
     return { ...useThisHost(name), region: '', close: () => Promise.resolve() };
   }
   const { readRegionSpec } = await import('../bootstrap/region-file/file-without-passwords.ts');
+  const { stretchSshLimits } = await import('../lib/host/processes/ssh.ts');
   const spec = readRegionSpec(file, output);
-  return spec && { ...connectHosts(spec, dirname(resolve(file)), 'impatient'), region: spec.region };
+  return (
+    spec && {
+      ...connectHosts(spec, dirname(resolve(file)), stretchSshLimits(timeout) ?? 'impatient'),
+      region: spec.region,
+    }
+  );
 }
 
 /** Returns Pacemaker's name of this node, or the host name while Pacemaker does not answer. */

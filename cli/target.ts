@@ -6,7 +6,7 @@ import { configFile } from '../sites/config/site-name.ts';
 import { groupWords } from './arguments.ts';
 import { findSubcommand, type CommandNode, type ParsedCall, type Values } from './command-tree.ts';
 import type { CommandContext } from './context.ts';
-import { relayOptions } from './options/shared.ts';
+import { relayOptions, timeoutOptions } from './options/shared.ts';
 import { findPairFile, meansOwnPair } from './pair/given-file.ts';
 import { isList } from './parameter.ts';
 import { UsageError } from './usage-error.ts';
@@ -62,7 +62,11 @@ async function runForRegion(call: ParsedCall, context: CommandContext): Promise<
     return command.run(values as never, context);
   }
   const { relayCommand } = await import('./relay/command.ts');
-  return relayCommand({ command, file, on, resource, buildArgs: (id) => buildNodeArgs(call, id) }, context.output);
+  const timeout = values['timeout'] as number | undefined;
+  return relayCommand(
+    { command, file, on, resource, timeout, buildArgs: (id) => buildNodeArgs(call, id) },
+    context.output,
+  );
 }
 
 /** A remedy with `--on` also works on the node that it names, which has no region file. */
@@ -80,7 +84,7 @@ function buildNodeArgs({ node, command, args, values }: ParsedCall, resource?: s
     ...(resource === undefined ? {} : { resource }),
     ...command.resolveTimes?.(values as never),
   }).filter(([name]) => node.options.some((option) => option.name === name));
-  const dropped = [...Object.keys(relayOptions), ...resolved.map(([name]) => name)];
+  const dropped = [...Object.keys({ ...relayOptions, ...timeoutOptions }), ...resolved.map(([name]) => name)];
   const kept = groupWords(args, node.options).filter(({ option = '' }) => !dropped.includes(option));
   return [...kept.flatMap(({ words }) => words), ...resolved.map(([name, value]) => `--${name}=${value}`)];
 }

@@ -6,14 +6,14 @@ import { askForFenceTest } from './collect/fencing/test-files.ts';
 import { readRegionState } from './read.ts';
 import { formatStatus } from './present/status-text.ts';
 
-type StatusOptions = { readonly resource: string | undefined; readonly json: boolean };
+type StatusOptions = { readonly resource: string | undefined; readonly json: boolean; readonly verbose?: boolean };
 
 /** Returns a `StatusExitCode`, or 1 if the cluster does not answer. */
-export async function statusCommand({ resource, json }: StatusOptions, { out, err }: Output): Promise<number> {
+export async function statusCommand({ resource, json, verbose }: StatusOptions, { out, err }: Output): Promise<number> {
   askForFenceTest();
   try {
     const { status } = await readRegionState(resource, createSpawnExec(), 'all nodes');
-    out(json ? `${JSON.stringify(status)}\n` : formatStatus(status));
+    out(json ? `${JSON.stringify(status)}\n` : formatStatus(status, { verbose }));
     return status.code;
   } catch (error) {
     if (!(error instanceof OperationalError)) throw error;

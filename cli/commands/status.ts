@@ -3,10 +3,10 @@ import type { Connections } from '../../lib/host/connections.ts';
 import type { Output } from '../../lib/host/terminal.ts';
 import type { StatusSource } from '../../status/present/watch/command.ts';
 import { declareCommand } from '../declaration.ts';
-import { resourceOption } from '../options/shared.ts';
+import { resourceOption, statusOptions } from '../options/shared.ts';
 import { openRegionNodes } from '../region-nodes.ts';
 import { printFromReportArchive } from '../report-file.ts';
-import type { RemoteRegion } from '../../status/present/remote/remote-status.ts';
+import type { RemoteRegion, StatusQuestion } from '../../status/present/remote/remote-status.ts';
 import { declareSwitch, declareText } from '../options/values.ts';
 
 export const statusDeclaration = declareCommand({
@@ -30,6 +30,7 @@ export const statusDeclaration = declareCommand({
     },
     fleet: { ...declareText('File with the hosts of several regions: docs/operate/monitoring.md'), conflicts: 'host' },
     json: declareSwitch('Print one JSON object for each region'),
+    ...statusOptions,
     watch: declareSwitch('Redraw the status every second, with the latest changes; press s to sort, q to quit'),
     record: declareSwitch('Write the status to a file every few seconds, for cfha serve (used by cfha-status.service)'),
   },
@@ -37,6 +38,7 @@ export const statusDeclaration = declareCommand({
     ['cfha status', 'on any node of the region, as root'],
     ['cfha status --host db1 db2', 'from any host, as any user'],
     ['cfha status dc1.yaml dc2.yaml', 'from an administrator’s host: one line for each region'],
+    ['cfha status region.yaml --verbose --timeout 2min', 'with the evidence, from overloaded nodes'],
     ['cfha status region.yaml --watch', 'during a switchover or a repair'],
   ],
   exitCodes: {
@@ -46,7 +48,7 @@ export const statusDeclaration = declareCommand({
     3: 'writable, but a failover would fail or lose data, or there is a warning',
     4: 'not writable',
   },
-  forPair: { takes: ['watch'], isDefaultOnSite: true },
+  forPair: { takes: ['watch', 'verbose'], isDefaultOnSite: true },
   needsRegion: ({ host, fleet, record }) => (host ?? fleet) === undefined && !record,
   run: async ({ name = [], record, ...options }, { terminal, output }) => {
     if (record) return (await import('../../operate/recorder/command.ts')).recordStatusCommand(name[0], output);
@@ -58,17 +60,23 @@ export const statusDeclaration = declareCommand({
   },
 });
 
-type StatusOptions = { readonly json: boolean; readonly watch: boolean };
+type StatusOptions = Readonly<{ json: boolean; watch: boolean; verbose: boolean; timeout: number | undefined }>;
 
-async function showStatus(names: readonly string[], { json, watch }: StatusOptions, output: Output): Promise<number> {
+/** A screen must not show an old status for long while one node hangs. */
+const watchTimeoutSeconds = 6;
+
+const buildQuestion = ({ watch, verbose, timeout }: StatusOptions, { err }: Output): StatusQuestion =>
+  watch ? { timeout } : { verbose, timeout, err };
+
+async function showStatus(names: readonly string[], options: StatusOptions, output: Output): Promise<number> {
   const files = names.filter((name) => /\.ya?ml$/.test(name));
   if (files.length === 0 && names.length < 2) {
-    if (watch) {
+    if (options.watch) {
       const { createLocalSource } = await import('../../status/present/watch/sources.ts');
-      return watchStatus([createLocalSource(names[0])], output);
+      return watchStatus([createLocalSource(names[0])], options, output);
     }
     const { statusCommand } = await import('../../status/command.ts');
-    return statusCommand({ resource: names[0], json }, output);
+    return statusCommand({ ...options, resource: names[0] }, output);
   }
   if (files.length < names.length) {
     const others = names.filter((name) => !files.includes(name));
@@ -77,19 +85,15 @@ async function showStatus(names: readonly string[], { json, watch }: StatusOptio
     );
     return 2;
   }
-  return showRemoteStatus(files, { json, watch }, output);
+  return showRemoteStatus(files, options, output);
 }
 
-async function showRemoteStatus(
-  files: readonly string[],
-  { json, watch }: StatusOptions,
-  output: Output,
-): Promise<number> {
-  const opened = await Promise.all(files.map((file) => openRegionOrPair(file, output)));
+async function showRemoteStatus(files: readonly string[], options: StatusOptions, output: Output): Promise<number> {
+  const opened = await Promise.all(files.map((file) => openRegionOrPair(file, options, output)));
   const regions = opened.filter((nodes) => nodes !== undefined);
   try {
     if (regions.length < files.length) return 2;
-    return await showRegions(regions, { json, watch }, output);
+    return await showRegions(regions, options, output);
   } finally {
     await Promise.all(regions.map(({ close }) => close()));
   }
@@ -97,16 +101,19 @@ async function showRemoteStatus(
 
 async function openRegionOrPair(
   file: string,
+  options: StatusOptions,
   output: Output,
 ): Promise<(RemoteRegion & Pick<Connections, 'close'>) | undefined> {
+  const question = buildQuestion(options, output);
   const { findPairFileKind } = await import('../../sites/remote/file-kind.ts');
   if (findPairFileKind(file) !== undefined) {
     const pair = (await import('../../sites/remote/described-pair.ts')).readDescribedPair(file, output);
-    return pair && (await import('../../sites/remote/status.ts')).openRemotePair(pair);
+    return pair && (await import('../../sites/remote/status.ts')).openRemotePair(pair, question);
   }
-  const { createSshRegion } = await import('../../status/present/remote/remote-status.ts');
-  const nodes = await openRegionNodes(file, output);
-  return nodes && { ...createSshRegion(nodes), close: nodes.close };
+  const { createSshRegion } = await import('../../status/present/remote/ssh-region.ts');
+  const nodes = await openRegionNodes(file, output, options.timeout);
+  const timeout = options.timeout ?? (options.watch ? watchTimeoutSeconds : undefined);
+  return nodes && { ...createSshRegion(nodes, { ...question, timeout }), close: nodes.close };
 }
 
 type EndpointOptions = StatusOptions & {
@@ -127,8 +134,9 @@ async function showEndpointStatus(
         `${names.join(', ')}: --host and --fleet cannot be combined with a region file or a resource`,
       );
     const hosts = host.flatMap((list) => list.split(','));
+    const question = buildQuestion(options, output);
     return await showRegions(
-      fleet === undefined ? [createEndpointRegion('region', hosts)] : readFleetFile(fleet),
+      fleet === undefined ? [createEndpointRegion('region', hosts, question)] : readFleetFile(fleet, question),
       options,
       output,
     );
@@ -139,26 +147,22 @@ async function showEndpointStatus(
   }
 }
 
-async function showRegions(
-  regions: readonly RemoteRegion[],
-  { json, watch }: StatusOptions,
-  output: Output,
-): Promise<number> {
-  if (!watch)
-    return (await import('../../status/present/remote/remote-status.ts')).remoteStatusCommand(
-      regions,
-      { json },
-      output,
-    );
+async function showRegions(regions: readonly RemoteRegion[], options: StatusOptions, output: Output): Promise<number> {
+  if (!options.watch)
+    return (await import('../../status/present/remote/remote-status.ts')).remoteStatusCommand(regions, options, output);
   const { createRemoteSource } = await import('../../status/present/watch/sources.ts');
-  return watchStatus(regions.map(createRemoteSource), output);
+  return watchStatus(regions.map(createRemoteSource), options, output);
 }
 
-async function watchStatus(sources: readonly StatusSource[], output: Output): Promise<number> {
+async function watchStatus(
+  sources: readonly StatusSource[],
+  { verbose }: StatusOptions,
+  output: Output,
+): Promise<number> {
   const { openScreen } = await import('../../lib/host/screen.ts');
   const { watchStatusCommand } = await import('../../status/present/watch/command.ts');
   const screen = openScreen();
-  if (screen !== undefined) return watchStatusCommand(sources, screen);
+  if (screen !== undefined) return watchStatusCommand(sources, screen, verbose);
   output.err('cfha: --watch needs a terminal. In a script, use cfha status --json\n');
   return 2;
 }

@@ -35,6 +35,29 @@ export const changeOptions = { plan: planOptions.plan, yes: yesOption, json: jso
 
 export const resourceOption = declareText('ID of the PostgreSQL resource; required if the cluster has several');
 
+/** Declares an option whose value is a time to wait, in whole seconds. */
+function declareWait(option: string): ReturnType<typeof declareDuration> {
+  const duration = declareDuration(option, 'seconds');
+  const coerce = (text: string): number => {
+    const seconds = duration.coerce(text);
+    return seconds >= 1 && seconds <= 86_400 ? Math.ceil(seconds) : refuseValue(option, text, 'expected 1s to 24h');
+  };
+  return { ...duration, coerce };
+}
+
+/** The commands with the target `one node` that only read get this option too. */
+export const timeoutOptions = {
+  timeout: {
+    ...declareWait('timeout'),
+    describe: 'From another host: wait this long for a slow node to answer, such as 2min',
+  },
+} as const;
+
+export const statusOptions = {
+  verbose: declareSwitch('Also print the evidence for each answer'),
+  ...timeoutOptions,
+} as const;
+
 /** Each command with the target `one node` gets these options. */
 export const relayOptions = {
   file: {
@@ -57,18 +80,10 @@ export const regionChange = {
   },
 } as const;
 
-const waitDuration = declareDuration('wait-for-transactions', 'seconds');
-
 /** The option of the commands that shut the primary down. */
 export const transactionOptions = {
   'wait-for-transactions': {
-    ...waitDuration,
-    coerce: (text: string): number => {
-      const seconds = waitDuration.coerce(text);
-      return seconds >= 1 && seconds <= 86_400
-        ? Math.ceil(seconds)
-        : refuseValue('wait-for-transactions', text, 'expected 1s to 24h');
-    },
+    ...declareWait('wait-for-transactions'),
     describe:
       'Wait at most this long for the primary’s open transactions, such as 10min; if one remains, the primary keeps running',
     defaultDescription: 'they are aborted',

@@ -51,5 +51,6 @@ async function runServedCall({ command, values, file, nodeArgs }: PairCall, cont
   const pair = readDescribedPair(file, context.output);
   if (pair === undefined) return 2;
   if (run !== undefined) return run(values as never, pair, context);
-  return relayToSite(pair, { name: values['on'] as string | undefined, role, args: nodeArgs() }, context.output);
+  const { on: name, timeout } = values as { on?: string; timeout?: number };
+  return relayToSite(pair, { name, timeout, role, args: nodeArgs() }, context.output);
 }

@@ -15,6 +15,7 @@ type SiteRequest = Readonly<{
   name: string | undefined;
   role: PreferredRole;
   args: readonly string[];
+  timeout?: number | undefined;
   /** Returns an exit code if the reports make the command needless or impossible. */
   settle?: (chosen: PairStatus, reports: readonly SiteReport[]) => number | undefined;
 }>;
@@ -22,7 +23,12 @@ type SiteRequest = Readonly<{
 /** Returns the command's exit code on the site; 1 if no site answers, or if the connection is lost. */
 export async function relayToSite(pair: DescribedPair, request: SiteRequest, output: Output): Promise<number> {
   surviveWriteErrors();
-  const reports = await withSites(pair, (sites) => querySiteReports(pair, sites, request.name));
+  const { name, timeout } = request;
+  const reports = await withSites(
+    pair,
+    (sites) => querySiteReports(pair, sites, { name, timeout, err: output.err }),
+    timeout,
+  );
   const answering = listPairServers(pair).flatMap(({ host, address }) =>
     reports.flatMap((one) => (one.host === host && 'status' in one ? { ...one.status.here, ...one, address } : [])),
   );
@@ -32,8 +38,8 @@ export async function relayToSite(pair: DescribedPair, request: SiteRequest, out
   if (settled !== undefined) return settled;
   const { host, address, server } = chosen;
   // The status has identified the host, so the greeting and its resource do not matter.
-  const argv = buildNodeArgv({ address, ssh: pair.ssh, folder: '/' }, ['cfha', 'answer-relay', 'none']);
-  const relay = openRelay(argv, { ...getLocalDialogue(), output });
+  const argv = buildNodeArgv({ address, ssh: pair.ssh, folder: '/', timeout }, ['cfha', 'answer-relay', 'none']);
+  const relay = openRelay(argv, { ...getLocalDialogue(), output }, timeout);
   const reply = await relay.reply;
   if ('problem' in reply) {
     relay.close();

@@ -3,6 +3,7 @@ import { dirname, resolve } from 'node:path';
 import { executablePath } from '../../bootstrap/inventory/paths.ts';
 import { readRegionSpec } from '../../bootstrap/region-file/file-without-passwords.ts';
 import type { RegionSpec } from '../../bootstrap/region-file/schema.ts';
+import { waitAloud } from '../../lib/command/patience.ts';
 import { buildNodeArgv } from '../../lib/host/connections.ts';
 import { OperationalError } from '../../lib/host/processes/exec.ts';
 import { getLocalDialogue, surviveWriteErrors, type Output } from '../../lib/host/terminal.ts';
@@ -16,6 +17,7 @@ type RelayedCall = Readonly<{
   file: string;
   on: string | undefined;
   resource: string | undefined;
+  timeout?: number | undefined;
   /** Returns the command line for the node. */
   buildArgs: (resource: string) => readonly string[];
 }>;
@@ -46,10 +48,15 @@ async function runInRegion(call: RelayedCall, spec: RegionSpec, output: Output):
   const args = call.buildArgs(resource);
   const folder = dirname(resolve(file));
   const relays = listCandidates(spec, call.on).map(({ name, address }): NodeRelay => {
-    const argv = buildNodeArgv({ address, ssh: spec.ssh, folder }, [executablePath, 'answer-relay', resource]);
-    return { name, ...openRelay(argv, { ...getLocalDialogue(), output }) };
+    const argv = buildNodeArgv({ address, ssh: spec.ssh, folder, timeout: call.timeout }, [
+      executablePath,
+      'answer-relay',
+      resource,
+    ]);
+    return { name, ...openRelay(argv, { ...getLocalDialogue(), output }, call.timeout) };
   });
-  const choice = await chooseNode(relays, { region: spec.region, role: command.prefers ?? 'primary' });
+  const choosing = chooseNode(relays, { region: spec.region, role: command.prefers ?? 'primary' });
+  const choice = await waitAloud(choosing, `a node of region ${spec.region}`, output);
   const unused = relays.filter((relay) => 'problems' in choice || relay !== choice.node);
   for (const { close } of unused) close();
   if ('problems' in choice)

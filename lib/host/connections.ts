@@ -9,9 +9,10 @@ import {
   openSshConnections,
   remoteArgv,
   sshArgv,
-  type SshSettings,
+  stretchSshLimits,
   type KeepAlive,
   type SshConnection,
+  type SshSettings,
   type SshTarget,
 } from './processes/ssh.ts';
 import { regionVariable } from '../region-variable.ts';
@@ -67,9 +68,9 @@ const usualSettingsArgv = ['sh', '-c', `unset ${regionVariable}; umask 022; exec
 /**
  * How long cfha waits for a node. `patient` is for runs that change the nodes. `impatient` is for commands that only read, and for
  * `cfha verify`, which breaks nodes on purpose. With `impatient`, commands do not wait for the lock /run/cfha.lock, and ssh disconnects
- * early from a node that does not answer.
+ * early from a node that does not answer. Limits of ssh mean `impatient` with these limits.
  */
-type ConnectionMode = 'patient' | 'impatient';
+type ConnectionMode = 'patient' | 'impatient' | KeepAlive;
 
 type NodeLogins = Readonly<{ nodes: readonly Readonly<{ name: string; address: string }>[]; ssh: SshSettings }>;
 
@@ -82,7 +83,7 @@ export function connectHosts(
   const login = resolveSshFiles(ssh, folder);
   const connections = openConnections(
     nodes.map(({ name, address }) => [name, isOwnAddress(address) ? 'this host' : { ...login, address }]),
-    mode === 'patient' ? {} : { aliveSeconds: 2, aliveCount: 2 },
+    mode === 'patient' ? {} : mode === 'impatient' ? { aliveSeconds: 2, aliveCount: 2 } : mode,
   );
   const prefix: Argv = [...usualSettingsArgv, ...(mode === 'patient' ? runLockedArgv : [])];
   return {
@@ -96,11 +97,17 @@ export function resolveSshFiles(ssh: SshSettings, folder: string): SshSettings {
   return { ...ssh, identity: path(ssh.identity), known_hosts: path(ssh.known_hosts) };
 }
 
-type NodeLogin = Readonly<{ address: string; ssh: SshSettings; folder: string }>;
+type NodeLogin = Readonly<{ address: string; ssh: SshSettings; folder: string; timeout?: number | undefined }>;
 
 /** Returns the command line that runs a program on a node, over a connection that ends with the program, or after 30 s of silence. */
-export function buildNodeArgv({ address, ssh, folder }: NodeLogin, argv: Argv): Argv {
+export function buildNodeArgv({ address, ssh, folder, timeout }: NodeLogin, argv: Argv): Argv {
   if (isOwnAddress(address)) return argv;
-  const target = { ...resolveSshFiles(ssh, folder), address, aliveSeconds: 5, aliveCount: 5 };
+  const target = {
+    ...resolveSshFiles(ssh, folder),
+    address,
+    aliveSeconds: 5,
+    aliveCount: 5,
+    ...stretchSshLimits(timeout),
+  };
   return sshArgv(target, 'none', remoteArgv(ssh.user, { argv }));
 }

@@ -60,3 +60,14 @@ function sumIsoParts(text: string): number {
   const parts = isoPattern.exec(text.replace(',', '.'));
   return parts === null ? NaN : isoPartMs.reduce((sum, ms, n) => sum + ms * Number(parts[n + 1] ?? 0), 0);
 }
+
+/** Returns whole seconds in the largest unit that divides them, as a region file takes them: `90s`, `2min`, `1h`. */
+export function formatWholeSeconds(seconds: number): string {
+  const units = [
+    ['d', unitMs.days],
+    ['h', unitMs.hours],
+    ['min', unitMs.minutes],
+  ] as const;
+  const [name, ms] = units.find(([, size]) => (seconds * 1000) % size === 0) ?? ['s', unitMs.seconds];
+  return `${(seconds * 1000) / ms}${name}`;
+}

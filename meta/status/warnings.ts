@@ -109,8 +109,8 @@ export const statusWarnings = {
     'Run `cfha status` on that node, which has the details and the remedy.',
   ],
   ENDPOINT_SILENT: [
-    'the HTTP health endpoint of a node does not answer: the node is off, `cfha serve` does not run, ssh fails, or the host was not named',
-    'Run `systemctl status cfha-serve` on that node.',
+    'the HTTP health endpoint of a node does not answer: the node is off or slow, `cfha serve` does not run, ssh fails, or the host was not named',
+    'Run `systemctl status cfha-serve` on that node. For a slow node, pass a longer `--timeout`.',
   ],
   CLUSTER_SILENT: [
     'the HTTP health endpoint of a node gets no status from Pacemaker',

@@ -1,11 +1,12 @@
 // The answers of a pair's status, under the keys of a region's. Pure.
 import { formatSize } from '../../lib/units/size.ts';
+import { describeAsynchronousLoss } from '../../status/judge/loss.ts';
 import { maxReplaySeconds } from '../../status/judge/nodes/backlog.ts';
 import { describeBackups, listBackupResults } from '../../status/judge/nodes/job-findings.ts';
 import { describeWritablePlace } from '../../status/judge/servers/application.ts';
 import { buildCondition, replaceUndefined } from '../../status/report/condition-json.ts';
 import type { StatusObject } from '../../status/report/status-object.ts';
-import { wordFinding } from '../../status/report/wording.ts';
+import { describeReadyStandbys, wordFinding } from '../../status/report/wording.ts';
 import { selectJobRecords } from './judge/jobs.ts';
 import { formatPairAdvice, selectPairRemedy, type PairJudgement } from './judge/judgement.ts';
 import { getSiteHostName, selectLag, type Pair } from './judge/pair.ts';
@@ -16,6 +17,7 @@ export type PairAnswers = Readonly<ReturnType<typeof buildPairAnswers>>;
 export function buildPairAnswers(judgement: PairJudgement) {
   const { pair, code, notWritable, problems, warnings, verdicts } = judgement;
   const ready = problems.length === 0 ? pair.standbys.map(({ here }) => here.host) : [];
+  const loss = judgeSiteLoss(pair);
   return replaceUndefined({
     code,
     primary: pair.leader?.name,
@@ -23,9 +25,10 @@ export function buildPairAnswers(judgement: PairJudgement) {
     write:
       notWritable === undefined ? describeWritablePlace(pair, `${pair.leader?.name}`) : wordFinding(notWritable).says,
     write_answer: notWritable?.answer,
-    ...judgeSiteLoss(pair),
+    ...loss,
     failover_ready: problems.length === 0,
     failover: problems.length === 0 ? [describeReadiness(pair, ready)] : problems.map((one) => wordFinding(one).says),
+    brief: abridgeAnswers(judgement, ready, loss.loss_bytes),
     ready_standbys: ready,
     problems: problems.map(wordFinding),
     warnings: warnings.map(wordFinding),
@@ -38,11 +41,25 @@ export function buildPairAnswers(judgement: PairJudgement) {
   });
 }
 
-function describeReadiness({ views }: Pair, ready: readonly string[]): string {
-  const votes = views.some(({ witnesses }) => witnesses)
-    ? 'enough voters can record a takeover'
-    : 'without witnesses, a cut link leaves two primaries';
-  return `yes: ${ready.join(', ')} streams; ${votes}; the replay takes at most ${maxReplaySeconds} s`;
+const hasWitnesses = ({ views }: Pair): boolean => views.some(({ witnesses }) => witnesses);
+const splitRisk = 'without witnesses, a cut link leaves two primaries';
+
+function describeReadiness(pair: Pair, ready: readonly string[]): string {
+  const votes = hasWitnesses(pair) ? 'enough voters can record a takeover' : splitRisk;
+  return `${describeReadyStandbys(ready)}; ${votes}; the replay takes at most ${maxReplaySeconds} s`;
+}
+
+/** A risk is no evidence, so it stays. */
+function abridgeAnswers(
+  { pair, problems }: PairJudgement,
+  ready: readonly string[],
+  lossBytes: number | undefined,
+): Record<'loss' | 'failover', string | undefined> {
+  const risk = hasWitnesses(pair) ? '' : `; ${splitRisk}`;
+  return {
+    loss: lossBytes === undefined ? undefined : describeAsynchronousLoss(lossBytes),
+    failover: problems.length === 0 ? describeReadyStandbys(ready) + risk : undefined,
+  };
 }
 
 function judgeSiteLoss({ leader, views, primary, standbys }: Pair): { loss: string; loss_bytes: number | undefined } {

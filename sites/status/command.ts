@@ -2,6 +2,7 @@
 import type { Hosts } from '../../lib/host/hosts.ts';
 import { readOwnServer } from '../../status/collect/server/own-server.ts';
 import type { CheckedState } from '../../status/present/check/checked-state.ts';
+import type { StatusQuestion } from '../../status/present/remote/remote-status.ts';
 import { formatStatus } from '../../status/present/status-text.ts';
 import { createPairStatusReader } from '../commands/status.ts';
 import { siteNames } from '../config/site-name.ts';
@@ -14,12 +15,13 @@ import { combineSiteReports, formatPairDetails, toPairStatusObject, type SiteRep
 import { querySiteStatus, withBothSites } from './site-access.ts';
 import { formatPairStatus } from './site-text.ts';
 
-type StatusOptions = ConfigOption & {
-  readonly json: boolean;
-  readonly both: boolean;
-  /** True if another host asks for the status of this site. This host must then ask no further host, or the calls could form a loop. */
-  readonly isOwnStatusOnly: boolean;
-};
+type StatusOptions = ConfigOption &
+  StatusQuestion & {
+    readonly json: boolean;
+    readonly both: boolean;
+    /** True if another host asks for the status of this site. This host must then ask no further host, or the calls could form a loop. */
+    readonly isOwnStatusOnly: boolean;
+  };
 
 export async function statusCommand(options: StatusOptions, terminal: CommandTerminal): Promise<number> {
   const found = readPairHost(options, terminal, false);
@@ -28,23 +30,32 @@ export async function statusCommand(options: StatusOptions, terminal: CommandTer
   return asksBothSites ? printPairReport(found, options, terminal) : printOwnStatus(options, terminal);
 }
 
-async function printPairReport(pair: PairHost, { json }: StatusOptions, { out }: CommandTerminal): Promise<number> {
+async function printPairReport(
+  pair: PairHost,
+  { json, ...question }: StatusOptions,
+  { out }: CommandTerminal,
+): Promise<number> {
   const query = async (sites: Hosts, host: string): Promise<SiteReport> => {
     const region = siteNames
       .map((site) => pair.spec[site])
       .find(({ nodes }) => nodes?.some((node) => node.host === host));
-    return { ...(await querySiteStatus(sites, host)), ...(region && { region: region.host }) };
+    return { ...(await querySiteStatus(sites, host, question)), ...(region && { region: region.host }) };
   };
   const report = combineSiteReports(
     await withBothSites(pair, (sites) => Promise.all(sites.names.map((host) => query(sites, host)))),
   );
   out(
-    json ? `${JSON.stringify(report)}\n` : `${formatPairDetails(report)}\n${formatStatus(toPairStatusObject(report))}`,
+    json
+      ? `${JSON.stringify(report)}\n`
+      : `${formatPairDetails(report)}\n${formatStatus(toPairStatusObject(report), question)}`,
   );
   return report.code;
 }
 
-function printOwnStatus({ config, json, isOwnStatusOnly }: StatusOptions, terminal: CommandTerminal): Promise<number> {
+function printOwnStatus(
+  { config, json, verbose, isOwnStatusOnly }: StatusOptions,
+  terminal: CommandTerminal,
+): Promise<number> {
   return runAtSite({ config }, terminal, {
     log: 'cfha-global-status',
     work: async (site) => {
@@ -52,7 +63,9 @@ function printOwnStatus({ config, json, isOwnStatusOnly }: StatusOptions, termin
         ? createPairStatusReader({ commitsRemotely: false })(site)
         : readStatusOnSite(site));
       terminal.out(
-        json ? `${JSON.stringify(found)}\n` : `${formatPairStatus(found)}\n${formatStatus(toStatusObject(found))}`,
+        json
+          ? `${JSON.stringify(found)}\n`
+          : `${formatPairStatus(found)}\n${formatStatus(toStatusObject(found), { verbose })}`,
       );
       return found.code;
     },

@@ -80,8 +80,8 @@ export function toPairStatusObject({ code, failover_problems: problems, ...repor
 }
 
 /** Returns the answers in the layout of a region, and then the details. */
-export function formatPairReport(report: PairReport): string {
-  return `${formatStatus(toPairStatusObject(report))}\n${formatPairDetails(report)}`;
+export function formatPairReport(report: PairReport, verbose = false): string {
+  return `${formatStatus(toPairStatusObject(report), { verbose })}\n${formatPairDetails(report)}`;
 }
 
 /** Returns the lines that scripts read. */

@@ -1,4 +1,5 @@
 // Runs commands on both sites, from any host that has global.yaml, and reads their statuses.
+import { askPatiently, type Patience } from '../../lib/command/patience.ts';
 import { openConnections } from '../../lib/host/connections.ts';
 import { cleanLine } from '../../lib/host/foreign-text.ts';
 import type { Hosts } from '../../lib/host/hosts.ts';
@@ -41,8 +42,14 @@ const statusCall = {
 } as const;
 
 /** Returns the status that a site reports, or why there is none. */
-export async function querySiteStatus({ run }: Pick<Hosts, 'run'>, host: string): Promise<SiteReport> {
-  return readSiteReport(host, await run(host, statusCall));
+export async function querySiteStatus(
+  { run }: Pick<Hosts, 'run'>,
+  host: string,
+  patience?: Patience,
+): Promise<SiteReport> {
+  if (patience === undefined) return readSiteReport(host, await run(host, statusCall));
+  const answer = await askPatiently({ run, host }, statusCall, patience);
+  return 'slow' in answer ? { host, silent: answer.slow } : readSiteReport(host, answer);
 }
 
 function readSiteReport(host: string, result: Result): SiteReport {

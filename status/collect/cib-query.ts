@@ -14,6 +14,8 @@ export function describeCibQueryFailure({ failure }: Pick<Result, 'failure'>, ui
   if (failure?.startsWith('not started') === true) return `cibadmin was ${failure}`;
   if (uid !== 0)
     return 'only root may read the state of the cluster, so the state of the cluster is unknown. Run the same command with sudo, or as root';
+  if (failure === 'timed out')
+    return 'the cluster does not answer on this node in time: the node is slow, or Pacemaker hangs. To see why: systemctl status pacemaker. Or run cfha on another node';
   return 'the cluster does not answer on this node. To see why: systemctl status pacemaker. Or run cfha on another node';
 }
 

@@ -8,7 +8,15 @@ import { readApplication } from './servers/application.ts';
 import { describeLaxSetting } from './servers/durability.ts';
 
 /** `lossBytes`: the WAL of acknowledged commits that no standby has on disk, at most; missing if that is unknown or has no bound. */
-export type PossibleLoss = { readonly loss: string; readonly lossBytes?: number };
+export type PossibleLoss = {
+  readonly loss: string;
+  readonly lossBytes?: number;
+  /** `loss` without its evidence. */
+  readonly briefLoss?: string;
+};
+
+export const describeAsynchronousLoss = (bytes: number): string =>
+  `${formatSize(bytes)}, and the writes during the failure itself`;
 
 export function judgePossibleLoss(region: Region): PossibleLoss {
   const { view, lags = [], local } = region;
@@ -24,7 +32,11 @@ export function judgePossibleLoss(region: Region): PossibleLoss {
     };
   const missing = `${formatSize(best.bytes)} that ${best.node} does not have on disk yet`;
   const time = describeTime(best.seconds, local?.silentSeconds);
-  return { loss: `${missing}${time}, and the writes during the failure itself`, lossBytes: best.bytes };
+  return {
+    loss: `${missing}${time}, and the writes during the failure itself`,
+    briefLoss: describeAsynchronousLoss(best.bytes),
+    lossBytes: best.bytes,
+  };
 }
 
 function judgeSynchronousLoss(region: Region, names: string): PossibleLoss {
@@ -36,6 +48,7 @@ function judgeSynchronousLoss(region: Region, names: string): PossibleLoss {
   const proviso = isUnmeasured ? ', if synchronous_commit is on (not measured)' : '';
   return {
     loss: `nothing acknowledged: ${names} has each commit on disk before the client gets its answer${proviso}`,
+    briefLoss: `nothing acknowledged${proviso}`,
     lossBytes: 0,
   };
 }

@@ -1,12 +1,13 @@
 // The table of the nodes in `cfha status`. Pure.
+import { classifyNode, type NodeRole, type ServerRole } from '../../lib/pacemaker/node-roles.ts';
 import { formatSize } from '../../lib/units/size.ts';
 import { isSynchronousStatus } from '../../meta/attributes.ts';
-import type { ReportedNode } from '../report/status-object.ts';
+import type { QuorumHost, ReportedNode, StatusObject } from '../report/status-object.ts';
 
 const columns: Readonly<Record<string, (node: ReportedNode) => string | number | null | undefined>> = {
   Node: ({ name }) => name,
   Address: ({ address }) => address,
-  Role: ({ online, role, reader }) => (reader === true && role !== 'primary' ? 'reader' : online ? role : null),
+  Role: (node) => (node.reader === true ? readReportedRole(node) : node.online ? node.role : null),
   Timeline: ({ timeline }) => timeline,
   Lag: ({ lag_bytes: bytes, lag_seconds: seconds }) =>
     bytes === null ? null : `${formatSize(bytes)}${seconds == null ? '' : ` (${seconds.toFixed(2)} s)`}`,
@@ -19,14 +20,41 @@ export function describeNode(node: ReportedNode): ReadonlyMap<string, string> {
   return new Map(cells.filter(([, text]) => text !== ''));
 }
 
-export function formatNodeTable(nodes: readonly ReportedNode[]): readonly string[] {
-  const cells = Object.entries(columns).map(([head, read]) => {
-    const texts = [head, ...nodes.map((node) => String(read(node) ?? '-'))];
+/** Returns the cells of the quorum host's row. */
+export function describeQuorumHost({ host, votes }: QuorumHost): ReadonlyMap<string, string> {
+  const state = votes === null ? 'unknown' : votes ? 'votes' : 'does not vote';
+  return new Map([
+    ['Node', host],
+    ['Role', 'quorum host' satisfies NodeRole],
+    ['State', state],
+  ]);
+}
+
+/** The columns that a table loses until it fits, as with long names or IPv6. */
+const omissions: readonly (readonly string[])[] = [[], ['Timeline'], ['Timeline', 'Address']];
+
+export function formatNodeTable(
+  { nodes, quorum_host: host }: Pick<StatusObject, 'nodes' | 'quorum_host'>,
+  width = Infinity,
+): readonly string[] {
+  const rows = [...nodes.map(describeNode), ...(host == null ? [] : [describeQuorumHost(host)])];
+  const tables = omissions.map((omitted) =>
+    alignRows(
+      Object.keys(columns).filter((head) => !omitted.includes(head)),
+      rows,
+    ),
+  );
+  return tables.find((lines) => lines.every(({ length }) => length <= width)) ?? tables.at(-1) ?? [];
+}
+
+function alignRows(heads: readonly string[], rows: readonly ReadonlyMap<string, string>[]): readonly string[] {
+  const cells = heads.map((head) => {
+    const texts = [head, ...rows.map((row) => row.get(head) ?? '-')];
     const width = Math.max(...texts.map(({ length }) => length));
     return texts.map((text) => text.padEnd(width));
   });
   const formatRow = (row: number): string => cells.map((column) => column[row]).join('  ');
-  return Array.from({ length: nodes.length + 1 }, (_, row) => formatRow(row).trimEnd());
+  return Array.from({ length: rows.length + 1 }, (_, row) => formatRow(row).trimEnd());
 }
 
 function describeState(node: ReportedNode): string {
@@ -35,13 +63,8 @@ function describeState(node: ReportedNode): string {
   if (node.rejoining === true) return 'rejoins';
   if (!node.answers) return 'does not answer';
   if (node.role === null) return 'stopped';
-  return node.role === 'primary' ? 'runs' : describeStandby(node);
-}
-
-function describeStandby(node: ReportedNode): string {
-  const { replay_delay_seconds: seconds = 0, replay_on_time: isOnTime } = node;
-  if (seconds === 0) return describeStreaming(node);
-  return `${isOnTime === true ? 'replays on time' : describeStreaming(node)}, with a delay of ${seconds} s`;
+  if (node.role === 'primary') return 'runs';
+  return node.replay_on_time === true ? 'replays on time' : describeStreaming(node);
 }
 
 /** Without a cluster there is no `data_status`, and only a standby that streams has a lag. */
@@ -54,4 +77,12 @@ function describeStreaming(node: ReportedNode): string {
 
 export function isSynchronous({ online, role, data_status: dataStatus }: ReportedNode): boolean {
   return online && role === 'standby' && isSynchronousStatus(dataStatus ?? undefined);
+}
+
+export function readReportedRole(node: ReportedNode): ServerRole {
+  return classifyNode({
+    reader: node.reader === true ? { delaySeconds: node.replay_delay_seconds ?? 0 } : undefined,
+    isPrimary: node.role === 'primary',
+    isSynchronous: isSynchronous(node),
+  });
 }

@@ -1,9 +1,12 @@
 // The text of `cfha status`: on a node, with `--host` and with `--watch`. Pure.
 import { wrapWords } from '../../lib/host/text-box.ts';
+import { formatWholeSeconds } from '../../lib/units/duration.ts';
 import { formatSize } from '../../lib/units/size.ts';
 import { unknownWriteCode } from '../../meta/status-problems.ts';
+import { formatLocalTime } from '../judge/cluster/pause-text.ts';
+import { describeAsynchronousLoss } from '../judge/loss.ts';
 import { readAnswer, type ReportedNode, type ReportedProblem, type StatusObject } from '../report/status-object.ts';
-import { formatNodeTable, isSynchronous } from './node-table.ts';
+import { formatNodeTable, isSynchronous, readReportedRole } from './node-table.ts';
 
 const labelWidth = 24;
 
@@ -13,9 +16,30 @@ export function formatAnswer(label: string, texts: readonly (string | null | und
   return lines.map((line, n) => (n === 0 ? `${label}: ` : '').padEnd(labelWidth) + line);
 }
 
-export function formatStatus(status: StatusObject, columns = Infinity): string {
-  const answers = listAnswers(status).flatMap(({ label, texts }) => formatAnswer(label, texts, columns));
-  return [...answers, '', ...formatNodeTable(status.nodes), ''].join('\n');
+/** `columns`: the width of a screen. `verbose`: with the evidence of each answer. */
+type StatusLayout = Readonly<{ columns?: number; verbose?: boolean | undefined }>;
+
+const calmColumns = 100;
+
+/** Only a calm status is wrapped without a screen, because a remedy must stay on one line to be copied. */
+export function formatStatus(status: StatusObject, { columns, verbose = false }: StatusLayout = {}): string {
+  const width = isCalm(status) && !verbose ? calmColumns : Infinity;
+  const answers = listAnswers(verbose ? status : leaveOutEvidence(status));
+  const lines = answers.flatMap(({ label, texts }) => formatAnswer(label, texts, columns ?? width));
+  return [...lines, '', ...formatNodeTable(status, width), ''].join('\n');
+}
+
+/** Returns true if the status has no finding, and nothing is scheduled. */
+export function isCalm({ code, problems, warnings, schedule }: StatusObject): boolean {
+  return code === 0 && problems.length + warnings.length === 0 && schedule == null;
+}
+
+function leaveOutEvidence({ brief, ...status }: StatusObject): StatusObject {
+  return {
+    ...status,
+    loss: brief?.loss ?? status.loss,
+    failover: brief?.failover == null ? status.failover : [brief.failover],
+  };
 }
 
 export type StatusLine = { readonly label: string; readonly texts: readonly string[] };
@@ -36,6 +60,7 @@ export function listAnswers(status: StatusObject): readonly StatusLine[] {
     ...answer('Failover works', ...describeFailover(status)),
     ...answer('Last failure', ...status.nodes.map(describeLastFailure)),
     ...answer('Readers', status.readers_vip?.says),
+    ...answer('Delayed reader', ...status.nodes.map(describeDelayedData)),
     ...answer('Preferred primary', status.preferred_primary?.says),
     ...answer('Backups', status.last_backup),
     ...(status.feeds ?? []).flatMap((one) => answer('Feed', `${one.slot}, backlog ${formatSize(one.backlog_bytes)}`)),
@@ -51,6 +76,14 @@ function describeLastFailure({ name, last_failure: last }: ReportedNode): string
   return `${name} at ${last.at}${last.in_a_row > 1 ? ` (${last.in_a_row} in a row)` : ''}: ${last.cause}`;
 }
 
+function describeDelayedData(node: ReportedNode): string | undefined {
+  if (readReportedRole(node) !== 'delayed reader') return undefined;
+  const { name, data_time: time, replay_delay_seconds: seconds = 0 } = node;
+  const data =
+    time == null ? 'does not report the time of its data' : `has the data of ${formatLocalTime(Date.parse(time))}`;
+  return `${name} ${data}; its delay is ${formatWholeSeconds(seconds)}`;
+}
+
 function describeWritability({ writable, not_writable: reason, primary, address }: StatusObject): string {
   if (!writable) return reason === unknownWriteCode ? 'unknown' : 'no';
   return `yes, at ${address ?? 'its own address'} (${primary ?? ''})`;
@@ -58,7 +91,7 @@ function describeWritability({ writable, not_writable: reason, primary, address 
 
 function describeLoss({ loss_bytes: bytes, primary, nodes }: StatusObject): string {
   if (primary !== null && bytes !== null && nodes.some(isSynchronous)) return 'nothing acknowledged';
-  return bytes === null ? 'unknown' : `${formatSize(bytes)}, and the writes during the failure itself`;
+  return bytes === null ? 'unknown' : describeAsynchronousLoss(bytes);
 }
 
 function describeFailover({ failover, problems, warnings }: StatusObject): readonly string[] {

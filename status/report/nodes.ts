@@ -7,6 +7,7 @@ import { isSameNode } from '../../lib/pacemaker/node-name.ts';
 import type { StatusFacts } from '../facts/facts.ts';
 import { isReplayOnTime, readSyncState } from '../../lib/pacemaker/standbys.ts';
 import { getReplayDelaySeconds, isReader } from '../../lib/pacemaker/node-roles.ts';
+import { readDataTime } from '../facts/topics/data-time.ts';
 
 const roleNames = { Promoted: 'primary', Unpromoted: 'standby' } as const;
 
@@ -21,6 +22,7 @@ export function buildNodeState(view: View, node: NodeView, facts: StatusFacts) {
     reader: isReader(node),
     replay_delay_seconds: getReplayDelaySeconds(node),
     replay_on_time: isReplayOnTime(view, node),
+    data_time: readDataTime(facts.measurements, node, facts.now)?.toISOString(),
     in_standby: node.standby,
     rejoining: getAttribute(view, node, 'rejoin') !== undefined,
     status: getAttribute(view, node, 'status'),
@@ -55,3 +57,13 @@ function findTimeline(view: View, node: NodeView, { local, node: name = '' }: St
 }
 
 const isPromoted = (node: NodeView | undefined): boolean => node?.role === 'Promoted';
+
+/** `votes`: whether the device gives its vote to each member; undefined if Corosync was not asked, or has not answered. */
+export function buildQuorumHost({
+  corosync,
+  votes,
+}: StatusFacts): { host: string; votes: boolean | undefined } | undefined {
+  if (corosync?.device === undefined) return undefined;
+  const members = votes === undefined || 'failure' in votes ? undefined : votes.members;
+  return { host: corosync.device.host, votes: members?.every(({ hasDeviceVote }) => hasDeviceVote) };
+}

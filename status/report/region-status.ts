@@ -15,7 +15,7 @@ import { describeWritablePlace } from '../judge/servers/application.ts';
 import { selectAdvice } from './advice.ts';
 import { getNodeName, type View } from '../../lib/pacemaker/cib/region-view.ts';
 import { judgePossibleLoss, type PossibleLoss } from '../judge/loss.ts';
-import { wordFinding, type Worded } from './wording.ts';
+import { describeReadyStandbys, wordFinding, type Worded } from './wording.ts';
 
 /** Exit code of `cfha status`. 0: healthy; 3: writable, but there is a warning, or a failover would fail or lose data; 4: not writable. */
 export type StatusExitCode = 0 | 3 | 4;
@@ -61,7 +61,7 @@ export function reportOnRegion(region: Region): RegionStatus {
     pause: describePause(region.view, region.now),
     write: notWritable === undefined ? describeWriting(region) : wordFinding(notWritable).says,
     ...judgePossibleLoss(region),
-    failover: describeFailover(region, problems, readyStandbys.join(', ')),
+    failover: describeFailover(region, problems, readyStandbys),
     todo: adviseOnFindings([...region.blockingFencings, ...listByUrgency(region, judgement)]),
   };
 }
@@ -100,9 +100,15 @@ function describeWriting(region: Region): string {
   return describeWritablePlace(region, place);
 }
 
-function describeFailover(region: Region, problems: RegionStatus['problems'], ready: string): readonly string[] {
+function describeFailover(
+  region: Region,
+  problems: RegionStatus['problems'],
+  ready: readonly string[],
+): readonly string[] {
   const replay = region.measurements === undefined ? '' : `; the replay takes at most ${maxReplaySeconds} s`;
   if (problems.length === 0)
-    return [`yes: ${ready} streams; ${describeReadyFencing(region.view, region)}; the cluster has quorum${replay}`];
-  return problems.map(({ says }, n) => (n === 0 && ready !== '' ? `${says}; ready: ${ready}` : says));
+    return [
+      `${describeReadyStandbys(ready)}; ${describeReadyFencing(region.view, region)}; the cluster has quorum${replay}`,
+    ];
+  return problems.map(({ says }, n) => (n === 0 && ready.length > 0 ? `${says}; ready: ${ready.join(', ')}` : says));
 }

@@ -11,7 +11,8 @@ import { doesDeviceAnswer } from '../judge/fencing/problems.ts';
 import { describeScheduledSwitchover } from '../judge/cluster/pause-text.ts';
 import type { RegionStatus, StatusExitCode } from './region-status.ts';
 import { listRejoins } from '../facts/rejoin-progress.ts';
-import { buildNodeState } from './nodes.ts';
+import { buildNodeState, buildQuorumHost } from './nodes.ts';
+import { describeReadyStandbys } from './wording.ts';
 
 /** The keys are documented in docs/reference/status-json.md. The compiler demands each key that a reader of `StatusObject` uses. */
 export function buildStatusJson(facts: Region, status: RegionStatus) {
@@ -37,6 +38,7 @@ export function buildStatusJson(facts: Region, status: RegionStatus) {
       backlogBytes === null ? [] : { slot: name, connected: active, backlog_bytes: backlogBytes },
     ),
     nodes: view.nodes.map((node) => buildNodeState(view, node, facts)),
+    quorum_host: buildQuorumHost(facts),
     quorate: view.quorate,
     maintenance: view.maintenance,
     paused_until: formatTime(view.pause?.until),
@@ -45,6 +47,10 @@ export function buildStatusJson(facts: Region, status: RegionStatus) {
     write_answer: status.judgement.notWritable?.answer,
     loss: status.loss,
     failover: status.failover,
+    brief: {
+      loss: status.briefLoss,
+      failover: problems.length === 0 ? describeReadyStandbys(status.readyStandbys) : undefined,
+    },
     pause: status.pause,
     schedule: describeScheduledSwitchover(view, facts.now),
     last_backup: describeBackups(view)[0],

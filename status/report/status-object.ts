@@ -34,6 +34,7 @@ const nodeSchema = z.looseObject({
   reader: z.boolean().optional(),
   replay_delay_seconds: z.number().optional(),
   replay_on_time: z.boolean().optional(),
+  data_time: z.iso.datetime().nullish().catch(null),
   in_standby: z.boolean(),
   rejoining: z.boolean().optional(),
   status: text,
@@ -58,12 +59,15 @@ export const statusSchema = z.looseObject({
   problems: z.array(problemSchema),
   warnings: z.array(problemSchema).default([]),
   nodes: z.array(nodeSchema),
+  quorum_host: z.looseObject({ host: z.string(), votes: z.boolean().nullable() }).nullish(),
   feeds: z.array(z.looseObject({ slot: z.string(), backlog_bytes: z.number() })).nullish(),
   conditions: z.array(conditionSchema).optional(),
   write: z.string().optional(),
   write_answer: answer,
   loss: z.string().optional(),
   failover: z.array(z.string()).optional(),
+  /** The same answers without their evidence; null where nothing can be left out. */
+  brief: z.looseObject({ loss: text, failover: text }).optional(),
   pause: z.array(z.string()).optional(),
   schedule: text.optional(),
   last_backup: text.optional(),
@@ -72,6 +76,7 @@ export const statusSchema = z.looseObject({
 
 export type StatusObject = z.infer<typeof statusSchema>;
 export type ReportedCondition = z.infer<typeof conditionSchema>;
+export type QuorumHost = NonNullable<StatusObject['quorum_host']>;
 export type ReportedNode = z.infer<typeof nodeSchema>;
 export type ReportedProblem = z.infer<typeof problemSchema>;
 

@@ -51,3 +51,8 @@ export function parseRemedyKind(todo: string): Remedy['kind'] {
   if (todo.startsWith('wait: ')) return 'wait';
   return /^if (this stays: |.* stands still for )/.test(todo) ? 'act if lasting' : 'act';
 }
+
+/** Returns the answer to "Failover works" without its evidence. */
+export function describeReadyStandbys(names: readonly string[]): string {
+  return `yes: ${names.join(', ')} ${names.length > 1 ? 'stream' : 'streams'}`;
+}

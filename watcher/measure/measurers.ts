@@ -4,7 +4,7 @@ import { createApplicationMeasurer } from './application.ts';
 import { createDisksMeasurer } from './disks.ts';
 import { createLoginMeasurer } from './login.ts';
 import { createProtectionMeasurer } from './protection.ts';
-import { createBacklogMeasurer } from './backlog.ts';
+import { createBacklogMeasurer, createDataTimeMeasurer } from './backlog.ts';
 import { createFeedServiceMeasurer } from './feed-service.ts';
 import { agentErrorMeasurer } from './fencing/agent-error.ts';
 import { createFailureMeasurer } from './last-failure.ts';
@@ -31,6 +31,7 @@ export function createMeasurers(session: StandingSession): readonly Measurer[] {
     createPacketLossMeasurer(),
     createStepsMeasurer(),
     createBacklogMeasurer(session),
+    createDataTimeMeasurer(session),
     createDeviceTester(),
     agentErrorMeasurer,
     createFeedServiceMeasurer(),

@@ -1,7 +1,7 @@
 // cfha sites status
 import { ownStatusVariable } from '../../../sites/paths.ts';
 import { declareCommand } from '../../declaration.ts';
-import { jsonOption } from '../../options/shared.ts';
+import { jsonOption, statusOptions } from '../../options/shared.ts';
 import { declareSwitch } from '../../options/values.ts';
 import { configOption } from './config-option.ts';
 
@@ -13,6 +13,7 @@ export const statusDeclaration = declareCommand({
   effect: 'reads',
   options: {
     json: jsonOption,
+    ...statusOptions,
     both: declareSwitch('Ask both sites, over ssh; the default on a host that is no site'),
     record: declareSwitch(
       'Write the status to a file every few seconds, for cfha serve (used by cfha-site-status.service)',
@@ -31,11 +32,15 @@ export const statusDeclaration = declareCommand({
     4: 'not writable',
   },
   forPair: {
-    takes: ['both'],
-    run: async ({ json }, pair, { terminal }) =>
-      (await import('../../../sites/remote/status.ts')).printDescribedPair(pair, json, terminal()),
+    takes: ['both', 'verbose'],
+    run: async ({ json, verbose, timeout }, pair, { terminal, output: { err } }) =>
+      (await import('../../../sites/remote/status.ts')).printDescribedPair(
+        pair,
+        { json, verbose, timeout, err },
+        terminal(),
+      ),
   },
-  run: async ({ json, both, record, config }, { terminal, output, environment }) => {
+  run: async ({ record, ...options }, { terminal, output, environment }) => {
     if (record) {
       const { recordStatusCommand } = await import('../../../sites/status/recorder.ts');
       const { createSiteEventTask } = await import('../../../operate/recorder/site-events.ts');
@@ -43,6 +48,6 @@ export const statusDeclaration = declareCommand({
     }
     const { statusCommand } = await import('../../../sites/status/command.ts');
     const isOwnStatusOnly = environment[ownStatusVariable] !== undefined;
-    return statusCommand({ json, both, isOwnStatusOnly, config }, terminal());
+    return statusCommand({ ...options, isOwnStatusOnly, err: output.err }, terminal());
   },
 });

@@ -28,7 +28,8 @@ type HttpRequest = {
   readonly tls?: ClientTls | undefined;
 };
 
-export type HttpAnswer = { readonly text: string } | { readonly problem: string };
+/** `slow`: the server has accepted the connection, and the time has run out. */
+export type HttpAnswer = { readonly text: string } | { readonly problem: string; readonly slow?: true };
 
 /**
  * Returns the body of an answer with a status of 2xx, or the problem. The text of a problem never includes the URL, because the URL may
@@ -37,6 +38,7 @@ export type HttpAnswer = { readonly text: string } | { readonly problem: string 
 export function sendRequest(url: string, { timeoutMs, connectMs, json, tls }: HttpRequest): Promise<HttpAnswer> {
   const signal = AbortSignal.timeout(timeoutMs);
   const post = json === undefined ? {} : { method: 'POST', headers: { 'content-type': 'application/json' } };
+  let isConnected = false;
   return new Promise<HttpAnswer>((resolve, reject) => {
     if (tls?.ca !== undefined) requireCa('of the server', { text: tls.ca });
     const request = (url.startsWith('https:') ? httpsRequest : httpRequest)(url, {
@@ -46,6 +48,7 @@ export function sendRequest(url: string, { timeoutMs, connectMs, json, tls }: Ht
       agent: false,
     });
     if (connectMs !== undefined) request.on('socket', (socket) => limitHandshake(socket, request.host, connectMs));
+    request.on('socket', (socket) => socket.once('connect', () => (isConnected = true)));
     request.on('error', reject).end(json);
     request.on('response', (response) => {
       const { statusCode = 0 } = response;
@@ -63,6 +66,7 @@ export function sendRequest(url: string, { timeoutMs, connectMs, json, tls }: Ht
     });
   }).catch((error: unknown) => {
     const { message, code = '' } = error as NodeJS.ErrnoException;
+    if (signal.aborted && isConnected) return { problem: describeTimeout(timeoutMs), slow: true };
     return { problem: signal.aborted ? describeTimeout(timeoutMs) : cleanLine(message || code, 200) };
   });
 }

@@ -27,9 +27,14 @@ export type SshTarget = SshSettings & {
   /** The interval of keep-alive messages in seconds. After `aliveCount` messages without an answer, ssh closes the connection. */
   readonly aliveSeconds?: number;
   readonly aliveCount?: number;
+  readonly connectSeconds?: number;
 };
 
-export type KeepAlive = Pick<SshTarget, 'aliveSeconds' | 'aliveCount'>;
+export type KeepAlive = Pick<SshTarget, 'aliveSeconds' | 'aliveCount' | 'connectSeconds'>;
+
+/** Returns the limits with which ssh bears with a host for the seconds of `--timeout`. */
+export const stretchSshLimits = (seconds: number | undefined): KeepAlive | undefined =>
+  seconds === undefined ? undefined : { connectSeconds: seconds, aliveSeconds: seconds, aliveCount: 1 };
 
 /** The exit code of ssh if ssh itself failed, and not the command on the host. */
 export const sshFailureCode = 255;
@@ -55,7 +60,7 @@ const noForwardingOptions = {
 export function sshArgv(target: SshTarget, controlPath: string, remote: readonly string[]): Argv {
   const options = {
     BatchMode: 'yes',
-    ConnectTimeout: '10',
+    ConnectTimeout: String(target.connectSeconds ?? 10),
     ServerAliveInterval: String(target.aliveSeconds ?? 15),
     ServerAliveCountMax: String(target.aliveCount ?? 4),
     ControlMaster: 'auto',

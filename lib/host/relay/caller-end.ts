@@ -21,7 +21,7 @@ const greetingSeconds = 30;
 const lastWaitMs = 5000;
 
 /** `argv` starts `cfha answer-relay` on the node. */
-export function openRelay(argv: Argv, { output, askForLine }: Dialogue): Relay {
+export function openRelay(argv: Argv, { output, askForLine }: Dialogue, seconds = greetingSeconds): Relay {
   const reply = Promise.withResolvers<Reply>();
   const ended = new AbortController();
   let isRunning = false;
@@ -43,7 +43,10 @@ export function openRelay(argv: Argv, { output, askForLine }: Dialogue): Relay {
       else loginErrors = cleanOutputEnd(loginErrors + text);
     },
   });
-  setTimeout(() => reply.resolve({ problem: `no answer within ${greetingSeconds} s` }), greetingSeconds * 1000).unref();
+  setTimeout(
+    () => reply.resolve({ problem: `no answer within ${seconds} s; the node may be slow` }),
+    seconds * 1000,
+  ).unref();
   void node.ended.then((code) => reply.resolve({ problem: describeEarlyEnd(code, loginErrors) }));
   return {
     reply: reply.promise,

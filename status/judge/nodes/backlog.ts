@@ -2,6 +2,7 @@
 import * as z from 'zod';
 import { findPrimaryNode, getAttribute, isStreaming, type View } from '../../../lib/pacemaker/cib/region-view.ts';
 import { findValueForNode } from '../../../lib/pacemaker/node-name.ts';
+import { listPromotableNodes } from '../../../lib/pacemaker/standbys.ts';
 import type { Lsn } from '../../../lib/postgres/wal/lsn.ts';
 import { formatSize } from '../../../lib/units/size.ts';
 import type { Measurements, Topic } from '../../facts/topic.ts';
@@ -69,7 +70,7 @@ export type BacklogFacts = {
 
 export function findSlowReplays(view: View, { measurements, backlogs }: BacklogFacts): readonly Problem[] {
   if (findPrimaryNode(view) === undefined) return [];
-  return view.nodes
+  return listPromotableNodes(view)
     .filter(
       (node) =>
         isStreaming(view, node) &&

@@ -184,7 +184,7 @@ function measureLag({ status: { primary, nodes }, own }: CheckedState): Measurem
 
 /**
  * Returns the check state for standbys without a measured lag. The primary reports a lag for each standby that streams, so on the primary a
- * missing lag is critical. If the check runs on another node, a missing lag gives `unknown`, because that node must query each standby for
+ * missing lag is critical, except a reader's. If the check runs on another node, a missing lag gives `unknown`, because that node must query each standby for
  * its LSN. A failed query does not prove that the standby has stopped streaming.
  */
 function judgeMissingLags(
@@ -195,7 +195,10 @@ function judgeMissingLags(
   const names = missing.map(({ name }) => name).join(', ');
   if (names === '') return { state: 'ok', says: '' };
   return server?.inRecovery === false
-    ? { state: 'critical', says: `not streaming: ${names}; ` }
+    ? {
+        state: missing.every(({ reader }) => reader === true) ? 'warning' : 'critical',
+        says: `not streaming: ${names}; `,
+      }
     : { state: 'unknown', says: `lag unknown for ${names}; ` };
 }
 

@@ -38,9 +38,15 @@ export const nodeStatusSchema = z.object({
 });
 
 export type NodeStatus = z.infer<typeof nodeStatusSchema>;
-export type FailedEndpoint = { readonly host: string; readonly problem: string };
+export type FailedEndpoint = { readonly host: string; readonly problem: string; readonly slow?: true };
 
-const noSentences = { write: undefined, write_answer: undefined, loss: undefined, failover: undefined };
+const noSentences = {
+  write: undefined,
+  write_answer: undefined,
+  loss: undefined,
+  failover: undefined,
+  brief: undefined,
+};
 
 /** Returns one status for the answers of all endpoints. `answers` must have at least one element. */
 export function combineStatus(answers: readonly NodeStatus[], silent: readonly FailedEndpoint[]): StatusObject {
@@ -58,9 +64,9 @@ export function combineStatus(answers: readonly NodeStatus[], silent: readonly F
     ...answers.flatMap(findClusterProblem),
   ]);
   const warnings = removeRepeatedProblems([
-    ...silent.map(({ host, problem }) =>
+    ...silent.map(({ host, problem, slow }) =>
       createProblem('ENDPOINT_SILENT', host, [
-        `the endpoint on ${host} does not answer (${problem})`,
+        `the endpoint on ${host} ${slow ? `is ${problem}` : `does not answer (${problem})`}`,
         `systemctl status cfha-serve, on ${host}`,
       ]),
     ),
@@ -105,7 +111,8 @@ const createProblem = (code: string, node: string, [says, todo]: readonly [strin
 
 /**
  * Returns the status fields for an outage: the cluster records a primary, but no endpoint reports a writable server. If the primary's
- * endpoint refuses the connection, no outage is reported: `cfha serve` might be stopped while PostgreSQL runs.
+ * endpoint refuses the connection, no outage is reported: `cfha serve` might be stopped while PostgreSQL runs. If it is slow,
+ * writing is unknown.
  */
 function detectOutage(
   { primary }: StatusObject,
@@ -115,7 +122,8 @@ function detectOutage(
   const node = primary ?? '';
   const hasAnswered = answers.some((one) => isSameNode(one.node, node));
   const isUnreachable = silent.length > 0 && silent.every(({ problem }) => /no answer within|UNREACH/.test(problem));
-  if (!hasAnswered && !isUnreachable) return {};
+  if (!hasAnswered && !isUnreachable)
+    return silent.some(({ slow }) => slow) ? { writable: false, not_writable: unknownWriteCode } : {};
   const says = `the primary on ${node} does not answer, or does not accept writes; Pacemaker has not reacted yet`;
   return {
     writable: false,

@@ -1,6 +1,7 @@
 // Lets `cfha status` query regions and pairs of sites at their HTTP endpoints, without ssh and without root. The hosts come from --host or
 // from a fleet file, which lists the hosts of several regions.
 import { dirname } from 'node:path';
+import { describeSlowness, waitAloud } from '../../../lib/command/patience.ts';
 import { filePath, mapping, text, valueList, valueMap } from '../../../lib/config-file/values.ts';
 import { formatProblem, parseConfigText } from '../../../lib/config-file/yaml-file.ts';
 import { readSmallFile, resolveConfiguredPath } from '../../../lib/host/files/transfer.ts';
@@ -14,7 +15,9 @@ import { parseJson } from '../../../lib/json.ts';
 import { formatLimit, limits } from '../../../lib/limits.ts';
 import { formatStatus } from '../status-text.ts';
 import { combineStatus, nodeStatusSchema, type NodeStatus, type FailedEndpoint } from './endpoint-status.ts';
-import type { RemoteRegion } from './remote-status.ts';
+import type { RemoteRegion, StatusQuestion } from './remote-status.ts';
+
+type EndpointQuestion = StatusQuestion & Readonly<{ tls?: ClientTls | undefined }>;
 
 const endpointFormatHint = 'a host such as db1, db1:8008 or https://db1:8008';
 
@@ -28,7 +31,7 @@ const fleetSchema = mapping({
 });
 
 /** Returns the regions of a fleet file. Throws `OperationalError` if the file is unreadable or invalid. */
-export function readFleetFile(file: string): readonly RemoteRegion[] {
+export function readFleetFile(file: string, question: StatusQuestion = {}): readonly RemoteRegion[] {
   const parsed = parseConfigText(readFile(file), fleetSchema);
   if ('problems' in parsed)
     throw new OperationalError(parsed.problems.map((problem) => `${file}: ${formatProblem(problem)}`).join('\n'));
@@ -42,7 +45,7 @@ export function readFleetFile(file: string): readonly RemoteRegion[] {
     key: read(files.key ?? files.cert),
   };
   if (tls !== undefined) requireKeyPair(file, tls);
-  return Object.entries(regions).map(([name, hosts]) => createEndpointRegion(name, hosts, tls));
+  return Object.entries(regions).map(([name, hosts]) => createEndpointRegion(name, hosts, { ...question, tls }));
 }
 
 function requireKeyPair(file: string, { cert, key = '' }: ClientTls): void {
@@ -62,17 +65,25 @@ function readFile(path: string): string {
  * Returns a region whose status is read from the HTTP endpoints of `hosts`. Throws `OperationalError` if a host is not written like `db1`,
  * `db1:8008` or `https://db1:8008`.
  */
-export function createEndpointRegion(name: string, hosts: readonly string[], tls?: ClientTls): RemoteRegion {
-  const urls = hosts.map((host) => buildStatusUrl(host, tls === undefined ? 'http://' : 'https://'));
+export function createEndpointRegion(
+  name: string,
+  hosts: readonly string[],
+  question: EndpointQuestion = {},
+): RemoteRegion {
+  const urls = hosts.map((host) => buildStatusUrl(host, question.tls === undefined ? 'http://' : 'https://'));
   return {
     name,
     query: async (json) => {
-      const all = await Promise.all(urls.map((url) => queryEndpoint(url, tls)));
+      const all = await Promise.all(urls.map((url) => queryEndpoint(url, question)));
       const [answers, silent] = [all.filter((one) => 'node' in one), all.filter((one) => 'problem' in one)];
       if (answers.length === 0)
-        return { code: 1, problem: silent.map(({ host, problem }) => `${host}: ${problem}`).join('; ') };
+        return {
+          code: 1,
+          problem: silent.map(({ host, problem }) => `${host}: ${problem}`).join('; '),
+          slow: silent.some(({ slow }) => slow === true),
+        };
       const report = combineStatus(answers, silent);
-      const stdout = json ? JSON.stringify(report) : formatStatus(report);
+      const stdout = json ? JSON.stringify(report) : formatStatus(report, question);
       return { code: report.code, node: answers.map(({ node }) => node).join(), stdout };
     },
   };
@@ -97,9 +108,13 @@ const connectMs = 500;
 
 async function queryEndpoint(
   { href, hostname: host }: URL,
-  tls: ClientTls | undefined,
+  { tls, ...patience }: EndpointQuestion,
 ): Promise<NodeStatus | FailedEndpoint> {
-  const answer = await sendRequest(href, { timeoutMs: answerTimeoutMs, connectMs, tls });
+  const limit =
+    patience.timeout === undefined ? { timeoutMs: answerTimeoutMs, connectMs } : { timeoutMs: patience.timeout * 1000 };
+  const answer = await waitAloud(sendRequest(href, { ...limit, tls }), host, patience);
+  if ('slow' in answer)
+    return { host, problem: describeSlowness('it accepts connections', limit.timeoutMs), slow: true };
   const status = 'problem' in answer ? answer : parseAnswer(answer.text);
   return 'problem' in status ? { host, ...status } : status;
 }

@@ -5,7 +5,7 @@ import type { StatusObject } from '../../report/status-object.ts';
 import { describeChanges } from './changes.ts';
 import { formatScreen, type WatchedRegion, type WatchEvent } from './screen.ts';
 
-export type StatusAnswer = { readonly report: StatusObject } | { readonly problem: string };
+export type StatusAnswer = { readonly report: StatusObject } | { readonly problem: string; readonly slow?: boolean };
 
 /** Reads the status of a region once. */
 export type StatusSource = { readonly name: string; readonly read: () => Promise<StatusAnswer> };
@@ -14,8 +14,18 @@ const intervalMs = 1000;
 const maxEvents = 500;
 
 /** Watches until an administrator presses `q`. Returns 0. */
-export async function watchStatusCommand(sources: readonly StatusSource[], screen: Screen): Promise<0> {
-  const regions = sources.map(({ name }): WatchedRegion => ({ name, report: undefined, problem: undefined, atMs: 0 }));
+export async function watchStatusCommand(
+  sources: readonly StatusSource[],
+  screen: Screen,
+  verbose = false,
+): Promise<0> {
+  const regions = sources.map(({ name }): WatchedRegion => ({
+    name,
+    verbose,
+    report: undefined,
+    problem: undefined,
+    atMs: 0,
+  }));
   const events: WatchEvent[] = [];
   let sortings = 0;
   const draw = () => screen.draw(formatScreen(regions, events, { ...screen.size(), nowMs: timeOfDayMs(), sortings }));
@@ -32,7 +42,7 @@ export async function watchStatusCommand(sources: readonly StatusSource[], scree
     const atMs = timeOfDayMs();
     events.push(...describeChangesSinceLastAnswer(before, answer).map((says) => ({ atMs, region: name, says })));
     events.splice(0, events.length - maxEvents);
-    regions[n] = 'report' in answer ? { name, ...answer, problem: undefined, atMs } : { ...before, ...answer };
+    regions[n] = 'report' in answer ? { name, verbose, ...answer, problem: undefined, atMs } : { ...before, ...answer };
     draw();
   };
   // The clock on the screen keeps running while a region does not answer.

@@ -11,6 +11,8 @@ export type WatchedRegion = {
   readonly problem: string | undefined;
   /** When the last report came, in ms since 1970. */
   readonly atMs: number;
+  readonly verbose?: boolean;
+  readonly slow?: boolean | undefined;
 };
 
 export type WatchEvent = { readonly atMs: number; readonly region: string; readonly says: string };
@@ -58,8 +60,8 @@ function formatTime(ms: number): string {
   return new Date(ms).toTimeString().slice(0, 8);
 }
 
-function formatVerdict({ report, problem }: WatchedRegion): string {
-  if (problem !== undefined) return 'NO ANSWER';
+function formatVerdict({ report, problem, slow }: WatchedRegion): string {
+  if (problem !== undefined) return slow === true ? 'SLOW' : 'NO ANSWER';
   return report === undefined ? 'asking' : describeVerdict(report);
 }
 
@@ -86,7 +88,7 @@ function formatRegion(region: WatchedRegion, columns: number, nowMs: number): re
   return [
     ...formatAnswer(name === '' ? 'Region' : name, [`${formatVerdict(region)}${stale}`], columns),
     ...formatAnswer('No answer', [problem], columns),
-    ...(report === undefined ? [] : formatStatus(report, columns).trimEnd().split('\n')),
+    ...(report === undefined ? [] : formatStatus(report, { columns, verbose: region.verbose }).trimEnd().split('\n')),
   ];
 }
 

@@ -41,5 +41,8 @@ async function openTeam(all: Stage, saves: boolean): Promise<Team> {
 
 /** The region is built once and saved, unless only this case is played. */
 export function onTeam(one: TeamCase, isAlone: boolean): RegionCase {
-  return { ...one, play: async (all, options) => (await one.play(await openTeam(all, options.keep || !isAlone), options)) ?? [] };
+  return {
+    ...one,
+    play: async (all, options) => (await one.play(await openTeam(all, options.keep || !isAlone), options)) ?? [],
+  };
 }

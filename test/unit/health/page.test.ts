@@ -56,7 +56,7 @@ describe('the status page', () => {
     const nodes = [primary('db1'), standby('db2'), standby('db3', { reader: { delaySeconds: 3600 } })];
     const withReader = buildRegionState(aView({ nodes }), { local: primaryState, fencing: [], now: new Date(0) });
     expect(pageOf({ record: { at: 0, region: buildRegionRecord(withReader) } })).toMatch(
-      />db3<.*>reader<.*delay of 3600 s/,
+      />delayed by 1h<.*>db3<.*>delayed reader</,
     );
   });
 

@@ -1,11 +1,12 @@
-import { describe, expect, it } from '@jest/globals';
+import { describe, expect, it, jest } from '@jest/globals';
+import type { Hosts } from '../../../lib/host/hosts.ts';
 import type { Result } from '../../../lib/host/processes/exec.ts';
 import {
-  createSshRegion,
   findWorstExitCode,
   remoteStatusCommand,
   type RemoteRegion,
 } from '../../../status/present/remote/remote-status.ts';
+import { createSshRegion } from '../../../status/present/remote/ssh-region.ts';
 
 const answer = (code: number, stdout: string, stderr = ''): Result => ({ code, stdout, stderr });
 const dark: Result = { code: undefined, stdout: '', stderr: '', failure: 'timed out' };
@@ -61,6 +62,32 @@ describe('cfha status with region files', () => {
     expect(found).toMatchObject({ code: 1, out: '' });
     expect(found.err).toMatch(/dc1: no node answers: .*db1: timed out/);
     expect(found.err).toContain('db2: Connection refused');
+  });
+
+  it.each([
+    [
+      'is slow',
+      undefined,
+      answer(0, ''),
+      1,
+      /still waiting for db1 \(5 s\)[^]*in time: db1: slow: ssh works.* 30 s; --timeout/,
+    ],
+    ['is lost', undefined, dark, 1, /no node answers: db1: timed out/],
+    ['gets more time', 60, answer(0, ''), 0, /still waiting for db1 \(35 s\)\n$/],
+  ])('says so if a node that needs 40 s %s', async (...[, timeout, login, code, says]) => {
+    jest.useFakeTimers();
+    const run: Hosts['run'] = (_, { argv, timeoutMs = 0 }) =>
+      new Promise((resolve) => {
+        if (argv[0] === 'true') resolve(login);
+        else setTimeout(resolve, Math.min(timeoutMs, 40_000), timeoutMs < 40_000 ? dark : answer(0, ''));
+      });
+    let notes = '';
+    const shown = show([
+      createSshRegion({ region: 'dc1', names: ['db1'], run }, { timeout, err: (text) => void (notes += text) }),
+    ]);
+    await jest.advanceTimersByTimeAsync(120_000).finally(() => jest.useRealTimers());
+    expect((await shown).code).toBe(code);
+    expect(notes + (await shown).err).toMatch(says);
   });
 
   it('prints JSON with the name of the region', async () => {

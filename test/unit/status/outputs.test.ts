@@ -26,7 +26,7 @@ const lags = await measureStandbyLags(aView(), local, undefined);
 const facts = { node: 'db1', local, lags, corosync, fencing: [], now: new Date(0) };
 
 describe.each([
-  { dataStatus: 'STREAMING|ASYNC', loss: 48, says: '48 bytes that db2' },
+  { dataStatus: 'STREAMING|ASYNC', loss: 48, says: '48 bytes, and' },
   { dataStatus: 'STREAMING|SYNC', loss: 0, says: 'nothing acknowledged' },
   { dataStatus: 'STREAMING|QUORUM', loss: 0, says: 'nothing acknowledged' },
   { dataStatus: 'CATCHUP|ASYNC', loss: null, says: 'everything written since' },
@@ -79,7 +79,7 @@ it('the table of the nodes has plain words, and no timeline that is unknown', ()
     standby('db5', { online: false }),
   ];
   const { status } = buildRegionState(aView({ nodes: [...aView().nodes, ...others] }), facts);
-  expect(formatNodeTable(status.nodes)).toEqual([
+  expect(formatNodeTable(status)).toEqual([
     'Node  Address   Role     Timeline  Lag                State',
     'db1   10.0.0.1  primary  3         -                  runs',
     'db2   10.0.0.2  standby  3         48 bytes (0.00 s)  streams, asynchronous',

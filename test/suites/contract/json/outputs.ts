@@ -23,7 +23,7 @@ const printed: readonly Output[] = [
     paths: ['status/command.ts', 'operate/observation/status-json.ts', 'cli/commands/status.ts'],
     printsNull: true,
   },
-  { name: 'status FILE', paths: ['status/present/remote/remote-status.ts'] },
+  { name: 'status FILE', paths: ['status/present/remote/remote-status.ts', 'status/present/remote/ssh-region.ts'] },
   { name: 'status --host', paths: ['status/present/remote/fleet.ts'] },
   { name: 'explain', paths: ['operate/explain.ts', 'cli/commands/explain.ts'] },
   { name: 'explain CODE', paths: ['operate/messages/documented-message.ts'] },

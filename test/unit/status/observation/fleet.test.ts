@@ -50,6 +50,13 @@ describe('the status from endpoints', () => {
     expect([problems, warnings.map(({ code }) => code)]).toEqual([[], codes]);
   });
 
+  it('takes a slow endpoint of the primary for no outage', () => {
+    const region = combineStatus([primary, standby].map(answer), []);
+    const status = combineStatus([{ ...answer(standby, 1), region }], [{ host: 'db1', problem: 'slow', slow: true }]);
+    expect(status.code).toBe(3);
+    expect(formatStatus(status)).toMatch(/^Writable: +unknown[^]*on db1 is slow/);
+  });
+
   it('does not repeat the "yes" of an outdated record', () => {
     const region = { ...combineStatus([primary, standby].map(answer), []), write: 'yes', failover: ['yes'] };
     expect(JSON.stringify(combineStatus([{ ...answer(hung, 0), region }], []))).not.toContain('"yes"');
