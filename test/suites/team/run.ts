@@ -1,7 +1,9 @@
-// Plays a team that runs one region from two folders.
+// Plays a team that runs one region from two folders, and three seeded journeys through the features together.
+import { chooseCases } from '../../harness/suite/entry.ts';
 import { onTestbed } from '../../harness/suite/on-testbed.ts';
 import { runSuite } from '../../harness/suite/suite.ts';
 import { applyCases } from './apply/cases.ts';
+import { listJourneyCases } from './journey/cases.ts';
 import { statusCases } from './status.ts';
 import { onTeam, type TeamCase } from './team.ts';
 
@@ -10,10 +12,9 @@ const teamCases: readonly TeamCase[] = [...applyCases, ...statusCases];
 const play = onTestbed({ name: 'team', mode: 'sync', nodes: 3 });
 
 await runSuite({
-  cases: teamCases,
-  play: (cases, options) =>
-    play(
-      cases.map((one) => onTeam(one, cases.length === 1)),
-      options,
-    ),
+  cases: (options) => {
+    const isAlone = chooseCases(teamCases, options).length === 1;
+    return [...teamCases.map((one) => onTeam(one, isAlone)), ...listJourneyCases(options.seed)];
+  },
+  play,
 });

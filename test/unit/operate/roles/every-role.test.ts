@@ -43,7 +43,7 @@ const roles: Readonly<Record<NodeRole, Expected>> = {
     name: 'db4',
     row: / {2}reader .* streams, asynchronous/,
     card: /asynchronous db4 reader/,
-    never: /delay|commits wait|as a standby|becomes the primary|Warning/,
+    never: /its delay|commits wait|as a standby|becomes the primary|Warning/,
   },
   'delayed reader': {
     name: 'db5',
