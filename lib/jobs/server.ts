@@ -100,7 +100,9 @@ export async function listDatabases(data: string): Promise<readonly string[]> {
  * triggers would run as the superuser.
  */
 export function formatCreateTableSql(definition: string): string {
-  return `create schema if not exists cfha_jobs;
+  // Two sessions at once would both find the schema missing.
+  return `do $$ begin perform pg_advisory_xact_lock(hashtext('cfha_jobs')); end $$;
+ create schema if not exists cfha_jobs;
  do $$ begin if (select not rolsuper from pg_namespace, pg_roles r where r.oid = nspowner and nspname = 'cfha_jobs')
  then raise 'the schema cfha_jobs in the database postgres belongs to another role. Rename the schema'; end if; end $$;
  create table if not exists cfha_jobs.${definition}`;
