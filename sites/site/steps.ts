@@ -3,14 +3,12 @@
 import { monotonicMs } from '../../lib/host/clock.ts';
 import { asUserArgv } from '../../lib/host/identity.ts';
 import { OperationalError, type Argv } from '../../lib/host/processes/exec.ts';
-import { listServerProcesses, sendSignal } from '../../lib/host/processes/processes.ts';
 import { grantTicketArgv } from '../../lib/pacemaker/cib/site-role.ts';
 import { switchFirstSegment } from '../../lib/postgres/server/archiver.ts';
 import { query } from '../../lib/postgres/client/session.ts';
 import { closeGate, openGate } from '../gate/gate.ts';
 import { permitExtensions } from '../gate/permit.ts';
 import { renewLease, acquireLease, releaseLease } from '../lease/lease.ts';
-import { hasServerUnitFailed } from '../repair/own-condition.ts';
 import { buildLocalConnectionTarget, readLivePidFile } from './local-server.ts';
 import type { LogLine, Step } from '../rules/facts.ts';
 import type { Site } from '../config/site.ts';
@@ -18,12 +16,13 @@ import { isRegion } from '../config/site-hosts.ts';
 import { promoteRegion, runClusterProgram, startRegion, stopRegion } from '../region/cluster.ts';
 import { expectProgramOutput, runProgram } from './programs.ts';
 import { waitForRecovery } from './recovery.ts';
+import { killServer, stopServer } from './server-stop.ts';
 import { lookAtOwnServer } from './site-facts.ts';
 import { saveState } from './saved-state.ts';
 import { resetClientConnections } from '../gate/clients.ts';
 import { recordPromotion } from './promotion-record.ts';
 
-/** Time limit for a start or a stop of PostgreSQL, in seconds. The time of a recovery does not count. */
+/** Time limit for a start of PostgreSQL, in seconds. The time of a recovery does not count. */
 const serverTimeoutSeconds = 600;
 
 /** Takes one step. Returns false if the remaining steps must be skipped. */
@@ -108,16 +107,6 @@ async function acquireEpoch(epoch: number, site: Site): Promise<boolean> {
   if (!isAcquired)
     site.log(['WARNING', `Epoch ${epoch} (a turn as the primary) was not granted to this site: trying again`]);
   return isAcquired;
-}
-
-/** The watch restarts only a server whose unit has failed. */
-async function stopServer(site: Site, unit: string): Promise<void> {
-  await runProgram(site, ['systemctl', 'stop', unit], serverTimeoutSeconds);
-  if (await hasServerUnitFailed(site)) await runProgram(site, ['systemctl', 'reset-failed', unit], 20);
-}
-
-function killServer({ spec, user }: Site): void {
-  for (const one of listServerProcesses({ ...spec.postgres, uid: user.uid })) sendSignal(one, 'SIGKILL');
 }
 
 const startWaitSeconds = 10;

@@ -1,0 +1,86 @@
+// Stops the PostgreSQL of a single server. A stop may take any time, as long as it advances.
+import { monotonicMs } from '../../lib/host/clock.ts';
+import { asServiceUser } from '../../lib/host/files/as-owner.ts';
+import type { Argv } from '../../lib/host/processes/exec.ts';
+import {
+  listChildren,
+  listServerProcesses,
+  readCommandLine,
+  readProcessState,
+  readTransferredBytes,
+  sendSignal,
+  type Process,
+  type ServerIdentity,
+} from '../../lib/host/processes/processes.ts';
+import { findPostmaster, shutDown } from '../../lib/postgres/server/shutdown.ts';
+import type { Site } from '../config/site.ts';
+import { hasServerUnitFailed } from '../repair/own-condition.ts';
+import { expectProgramOutput, runProgram } from './programs.ts';
+import { findStartRole } from './site-facts.ts';
+
+const sampleMs = 5000;
+/** A primary waits up to wal_sender_timeout for a silent standby. */
+const maxStallMs = { standby: 30_000, primary: 90_000 };
+/** The limit for a stop that no signal ends, as with storage that hangs. */
+const giveUpMs = 600_000;
+
+/** The bytes that each process has read and written, by its pid. */
+type Transfers = ReadonlyMap<number, number>;
+
+/** A process that is new is a refused client. */
+export const hasStopAdvanced = (before: Transfers, now: Transfers): boolean =>
+  [...now].some(([pid, bytes]) => bytes > (before.get(pid) ?? bytes));
+
+const identifyServer = ({ spec, user }: Site): ServerIdentity => ({ ...spec.postgres, uid: user.uid });
+
+/** Refused clients keep the postmaster and the logger busy. */
+function listWorkers(postmaster: Process | undefined): readonly Process[] {
+  return postmaster === undefined
+    ? []
+    : listChildren(postmaster).filter((one) => !/: logger\b/.test(readCommandLine(one)));
+}
+
+/** The job of systemd outlives a `systemctl stop` that has timed out, and the next call waits for the same job. */
+export async function stopServer(site: Site, unit: string): Promise<void> {
+  const argv: Argv = ['systemctl', 'stop', unit];
+  const supervise = createStopSupervisor(site);
+  let result = await site.exec({ argv, timeoutMs: sampleMs });
+  while (result.failure === 'timed out' && (await supervise())) result = await site.exec({ argv, timeoutMs: sampleMs });
+  expectProgramOutput(argv, result);
+  // The watch restarts only a server whose unit has failed.
+  if (await hasServerUnitFailed(site)) await runProgram(site, ['systemctl', 'reset-failed', unit], 20);
+}
+
+/** Returns a function that ends a stalled stop by an immediate shutdown, and tells whether to wait longer. */
+function createStopSupervisor(site: Site): () => Promise<boolean> {
+  const server = identifyServer(site);
+  let before: Transfers = new Map();
+  let advancedMs = monotonicMs();
+  return async () => {
+    const postmaster = findPostmaster(server, undefined);
+    const workers = listWorkers(postmaster);
+    const now = new Map(workers.map(({ pid }) => [pid, readTransferredBytes(pid)]));
+    if (hasStopAdvanced(before, now)) advancedMs = monotonicMs();
+    before = now;
+    const stalledMs = monotonicMs() - advancedMs;
+    const waitsForStorage = workers.some((one) => readProcessState(one) === 'D');
+    if (postmaster !== undefined && !waitsForStorage && stalledMs >= selectMaxStallMs(site)) {
+      site.log([
+        'WARNING',
+        `The stop has not advanced for ${Math.round(stalledMs / 1000)} s: shutting down immediately`,
+      ]);
+      await shutDown(postmaster, server, { fastMs: 0, killMs: 10_000 });
+    }
+    return stalledMs < giveUpMs;
+  };
+}
+
+function selectMaxStallMs({ spec, user }: Site): number {
+  return asServiceUser(user, () => findStartRole(spec.postgres.data)) === 'standby'
+    ? maxStallMs.standby
+    : maxStallMs.primary;
+}
+
+export function killServer(site: Site): void {
+  for (const one of listServerProcesses(identifyServer(site))) sendSignal(one, 'SIGKILL');
+}
