@@ -85,7 +85,7 @@ async function judgeRegion(scene: Scene, log: Log, attempts: readonly Attempt[])
     ...problems,
     ...(status.code === 0 && /^.{101}/m.test(status.stdout) ? ['the healthy status is wider than 100 columns'] : []),
     ...judgeRows(log.attempts, await readOrders(stage, await findPrimary(stage))),
-    ...((await folder.cfha('apply region.yaml --check')).code === 0 ? [] : ['the plan is not empty']),
+    ...((await folder.cfha('bootstrap region.yaml --check')).code === 0 ? [] : ['the plan is not empty']),
   ];
 }
 
