@@ -2,8 +2,10 @@
 // former primary is updated.
 import { OperationalError } from '../lib/host/processes/exec.ts';
 import { findNode, isPrimary, findPrimaryNode, type View } from '../lib/pacemaker/cib/region-view.ts';
+import { runUpdateCommand } from './packages/update-command.ts';
 import { createStep, type Procedure, type Step } from './procedure.ts';
 import {
+  asPostgresArgv,
   clientArgv,
   listNodes,
   readView,
@@ -68,9 +70,14 @@ function listNodeSteps(
   { node, ...options }: RollingOptions & { node: string },
 ): readonly Step[] {
   const isDelayed = region.spec.nodes.some((one) => one.name === node && one.replay_delay !== undefined);
+  const versionArgv = clientArgv(from, 'psql', '-XAtc', 'show server_version');
+  let before = '';
   return [
     createStep(`standby:${node}`, `stop PostgreSQL on ${node}`, async () => {
       expectStreaming(await readView(region), node);
+      // The server is stopped already if an earlier run has died in this step.
+      const { code, stdout } = await region.hosts.run(node, { argv: asPostgresArgv(versionArgv), timeoutMs: 60_000 });
+      if (code === 0) before = `; before: ${stdout.trim()}`;
       await runCfha(region, node, ['standby', node]);
     }),
     // The cluster is stopped on the node too, because the update may replace Pacemaker and Corosync.
@@ -84,9 +91,7 @@ function listNodeSteps(
       async () => {
         await runOn(region, node, ['pcs', 'cluster', 'start', '--wait=300']);
         await runCfha(region, node, ['unstandby', node]);
-        region.report(
-          `  ${node} runs PostgreSQL ${await runAsPostgres(region, node, clientArgv(from, 'psql', '-XAtc', 'show server_version'))}`,
-        );
+        region.report(`  ${node} runs PostgreSQL ${await runAsPostgres(region, node, versionArgv)}${before}`);
       },
     ),
   ];
@@ -102,8 +107,7 @@ export function listHostUpdateSteps(
       ? []
       : [
           createStep(`command:${node}`, `run the command on ${node}`, () =>
-            // shellcheck disable=all -- the administrator's command
-            runOn(region, node, ['sh', '-ec', command]),
+            runUpdateCommand(region, { node, command }),
           ),
         ]),
     ...(reboot === true ? [createStep(`reboot:${node}`, `reboot ${node}`, () => rebootNode(region, node))] : []),
