@@ -1,7 +1,6 @@
 // The command `cfha bootstrap FILE`: reads its options and the region file, and starts the run.
 import { getCurrentChange } from '../lib/changes/current.ts';
 import { performChange, type ChangeOptions, type ChangeTerminal } from '../lib/command/change.ts';
-import { hostname, userInfo } from 'node:os';
 import { dirname, resolve } from 'node:path';
 import { openLiveLine } from '../lib/host/screen.ts';
 import { listLogFiles } from './apply/run-log.ts';
@@ -96,7 +95,6 @@ export async function bootstrapCommand(
     replaced: replace,
     removed: remove,
     changeNodes,
-    administrator: `${userInfo().username} on ${hostname()}, process ${terminal.pid}, since ${new Date().toISOString()}`,
     acceptedCodes: accept,
     executable: path === undefined ? undefined : await fingerprintFile(path),
     arch: terminal.arch,

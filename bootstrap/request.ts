@@ -34,8 +34,6 @@ export type BootstrapRequest = {
   /** What `cfha bootstrap` does before its preflight and goals, if the nodes of a running region differ from the region file. */
   readonly changeNodes?:
     ((run: BootstrapRunContext, surveyed: readonly Message[]) => Promise<NodeChangeOutcome>) | undefined;
-  /** The user, host, process id and start time of this run. A concurrent run prints this text in the message HOST_LOCKED. */
-  readonly administrator: string;
   /** Codes of the preflight warnings that the administrator accepts. */
   readonly acceptedCodes: readonly string[];
   /** The cfha executable to install on the nodes; undefined if cfha runs from source and dist/cfha is not built. */

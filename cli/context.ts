@@ -14,6 +14,8 @@ export type CommandContext = {
    * not call `terminal`.
    */
   readonly output: Output;
+  /** Who has sent the command from another host. */
+  readonly caller?: string | undefined;
   readonly environment: Environment;
   readonly runRelayed: RunRelayed;
 };

@@ -26,6 +26,7 @@ async function runCommandLine(args: readonly string[], dialogue?: Dialogue, defa
   const context = {
     terminal: () => openTerminal(dialogue),
     output,
+    caller: dialogue?.caller,
     environment: process.env,
     runRelayed: runCommandLine,
   };

@@ -26,7 +26,7 @@ const archiveMarks = [
 ] as const;
 
 /** The content counts too, because browsers and mail programs rename and decompress attachments. */
-function isArchive(file: string): boolean {
+export function isArchive(file: string): boolean {
   return (
     /\.(tar|tgz|gz)$/i.test(file) ||
     archiveMarks.some(({ from, mark }) => readByteRange(file, { from, to: from + mark.length })?.equals(mark) === true)

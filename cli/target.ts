@@ -4,6 +4,7 @@ import { isSameNode } from '../lib/pacemaker/node-name.ts';
 import { regionVariable } from '../lib/region-variable.ts';
 import { configFile } from '../sites/config/site-name.ts';
 import { groupWords } from './arguments.ts';
+import { classifyCall } from './change/kinds.ts';
 import { findSubcommand, type CommandNode, type ParsedCall, type Values } from './command-tree.ts';
 import type { CommandContext } from './context.ts';
 import { relayOptions, timeoutOptions } from './options/shared.ts';
@@ -48,7 +49,14 @@ export async function runOnTarget(given: ParsedCall, context: CommandContext): P
   const values = (await meansOwnPair(given)) ? addDefaultFile(given.node, given.values, configFile) : given.values;
   const call = { ...given, values };
   const file = await findPairFile(call);
-  if (file === undefined) return runForRegion(call, context);
+  const kind = classifyCall(call, file !== undefined);
+  const run = () => (file === undefined ? runForRegion(call, context) : runWithPairFile(call, file, context));
+  if (kind === 'unrecorded') return run();
+  const { runAsChange } = await import('./change/run.ts');
+  return runAsChange({ ...call, isExclusive: kind === 'exclusive' }, context, run);
+}
+
+async function runWithPairFile(call: ParsedCall, file: string, context: CommandContext): Promise<number> {
   const { runForPair } = await import('./pair/dispatch.ts');
   return runForPair({ ...call, file, nodeArgs: () => buildNodeArgs(call) }, context);
 }

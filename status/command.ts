@@ -2,7 +2,9 @@
 import { OperationalError } from '../lib/host/processes/exec.ts';
 import { createSpawnExec } from '../lib/host/processes/spawn.ts';
 import type { Output } from '../lib/host/terminal.ts';
+import { stoppedRegionMessage } from '../lib/pacemaker/stop-record.ts';
 import { askForFenceTest } from './collect/fencing/test-files.ts';
+import { describeOwnUnfinished } from './collect/work.ts';
 import { readRegionState } from './read.ts';
 import { formatStatus } from './present/status-text.ts';
 
@@ -17,7 +19,8 @@ export async function statusCommand({ resource, json, verbose }: StatusOptions, 
     return status.code;
   } catch (error) {
     if (!(error instanceof OperationalError)) throw error;
-    err(`cfha: ${error.message}\n`);
+    const unfinished = error.message === stoppedRegionMessage ? undefined : describeOwnUnfinished();
+    err(`cfha: ${[error.message, unfinished ?? []].flat().join('. ')}\n`);
     return 1;
   }
 }

@@ -3,7 +3,7 @@ import { performChange, type ChangeOptions, type ChangeTerminal, type Proposal }
 import { createFailureReporter, createReporter, identifyLosses, type Report } from '../lib/command/plan.ts';
 import { timeOfDayMs } from '../lib/host/clock.ts';
 import { dirname, resolve } from 'node:path';
-import { lockNodes } from '../bootstrap/hosts/nodes-lock.ts';
+import { describeLockFailure, lockNodes } from '../bootstrap/hosts/nodes-lock.ts';
 import { readRegionFileWithoutPasswords } from '../bootstrap/region-file/file-without-passwords.ts';
 import { connectHosts, type Connections } from '../lib/host/connections.ts';
 import { cleanLine } from '../lib/host/foreign-text.ts';
@@ -59,12 +59,11 @@ export async function performProcedure(
   const report = createLinePrinter('progress', createReporter(options.json, terminal));
   const fail = createFailureReporter(options.json, terminal);
   const region = { spec: target.spec, hosts: target.hosts, report };
-  const lock = await lockNodes(region.hosts, 'cfha update or cfha backup restore-region', listNodes(region));
+  const lock = await lockNodes(region.hosts, listNodes(region));
   // The names of the former data contain this time, so the plan after the question must use the same.
   const startMs = timeOfDayMs();
   const propose = async (): Promise<Proposal> => {
-    if (!('release' in lock))
-      throw new OperationalError('a node does not answer over ssh, or another bootstrap, update or restore is running');
+    if (!('release' in lock)) throw new OperationalError(describeLockFailure(lock));
     return target.propose(region, { startMs, fail });
   };
   const plan = () => propose().catch((error: unknown) => refuse(error, fail));

@@ -7,7 +7,8 @@ import {
   procedureFileScripts,
   type Procedure,
 } from '../bootstrap/procedure/record.ts';
-import type { StepId } from '../bootstrap/procedure/step-ids.ts';
+import { findAbsentNode, type StepId } from '../bootstrap/procedure/step-ids.ts';
+import { getCurrentChange } from '../lib/changes/current.ts';
 import { OperationalError } from '../lib/host/processes/exec.ts';
 import { listNodes, runOn, scriptArgv, type ProcedureHosts } from './region.ts';
 
@@ -72,7 +73,9 @@ export async function runRemainingSteps(
   let state = procedure;
   await record(state);
   for (const step of listRemainingSteps(procedure, steps)) {
-    region.report(`[${steps.indexOf(step) + 1}/${steps.length}] ${step.says}`);
+    const n = steps.indexOf(step) + 1;
+    getCurrentChange()?.step({ says: step.says, n, of: steps.length, node: findAbsentNode(step.id) });
+    region.report(`[${n}/${steps.length}] ${step.says}`);
     await step.run();
     state = addFinishedStep(state, step);
     if (next !== undefined && step === steps.at(-1)) state = { ...state, awaitsAccept: true };

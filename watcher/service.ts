@@ -19,6 +19,7 @@ import { formatUnit, startAtBoot } from '../lib/host/system-files/unit-text.ts';
 import { installUnits } from '../lib/host/system-files/installation.ts';
 import { measurerDirectory, measurerName, watcherDirectory, watcherName } from '../meta/watcher.ts';
 import { readRegion } from '../status/collect/cib-query.ts';
+import { createRecordTasks } from './act/record/tasks.ts';
 import { createClusterMemory } from './cluster-memory.ts';
 import { createStandingSession } from './standing-session.ts';
 import { superviseStorageGuard } from './storage/guard-process.ts';
@@ -50,7 +51,11 @@ export async function runMeasurements(resource: string | undefined, { out, err }
   };
   void waitForStopSignal().then(() => stopped.abort());
   await Promise.all([
-    publishMeasurements(context, { measurers: createMeasurers(session) }, measurerDirectory),
+    publishMeasurements(
+      context,
+      { measurers: createMeasurers(session), actors: createRecordTasks() },
+      measurerDirectory,
+    ),
     repeatTask(
       () => superviseStorageGuard(context, 0),
       () => 3000,

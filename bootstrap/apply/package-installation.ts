@@ -1,6 +1,7 @@
 // Reads each node's distribution and installed programs (its survey), and installs missing packages. Both steps precede the preflight
 // (bootstrap's checks before any other change), which needs programs from these packages.
 import type { Connections } from '../../lib/host/connections.ts';
+import { findLockedNode } from '../hosts/nodes-lock.ts';
 import { selectUsableHosts } from '../preflight/usable-hosts.ts';
 import { surveyNodes } from '../look/preflight-scripts.ts';
 import type { BootstrapRequest } from '../request.ts';
@@ -38,6 +39,16 @@ const codesFixedByPackages: readonly Message['code'][] = ['HOST_PROGRAM_MISSING'
  * gets the findings that an installation would not fix, and returns true to prevent the installation.
  */
 export async function surveyAndInstall(
+  given: PackageInstallationInput,
+  forbids: (findings: readonly Message[]) => boolean,
+): Promise<SurveyOutcome> {
+  const { request, hosts } = given;
+  // A survey would stall the other change, and a plan would show its intermediate state.
+  const busy = request.mode === 'check' ? undefined : await findLockedNode(hosts, hosts.names);
+  return busy === undefined ? surveyFreeNodes(given, forbids) : refuse(request, busy);
+}
+
+async function surveyFreeNodes(
   given: PackageInstallationInput,
   forbids: (findings: readonly Message[]) => boolean,
 ): Promise<SurveyOutcome> {

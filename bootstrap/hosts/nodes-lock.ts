@@ -1,36 +1,43 @@
-// Locks all nodes, so that only one cfha bootstrap changes a region at a time. A program on each node holds the lock while the ssh
-// connection is open, so the lock is released even if cfha is killed.
-import type { Connections } from '../../lib/host/connections.ts';
-import { regionLockFile, regionLockHolderFile } from '../../lib/change-marks.ts';
+// Locks the nodes of a file for the change that this process makes. The lock ends with the command, even if that is killed.
+import { openChange } from '../../lib/changes/change.ts';
+import { getCurrentChange, type HoldingHosts, type NodeRefusal } from '../../lib/changes/current.ts';
+import { lockedCode, testLockArgv } from '../../lib/changes/holder.ts';
+import { describeCaller } from '../../lib/changes/caller.ts';
+import { findLastLine } from '../../lib/host/hosts.ts';
 import type { Message } from '../messages/messages.ts';
-
-// Takes the lock and records the holder in a file. `cat` waits until cfha closes the connection. The lock file has mode 0600, because any
-// user who can open the file could take the lock. chmod corrects the mode of a file that an earlier version of cfha created.
-export const holdLockScript = `umask 077
-exec 9>>${regionLockFile}
-chmod 0600 ${regionLockFile}
-if flock -n 9; then printf '%s\\n' "$1" >${regionLockHolderFile}; echo held; cat >/dev/null; rm -f ${regionLockHolderFile}
-else cat ${regionLockHolderFile}; exit 75; fi`;
 
 export type NodesLock = { readonly release: () => Promise<void> };
 
-/** Locks all nodes, in the order of their names. Returns the message HOST_LOCKED if another cfha bootstrap has locked one of them. */
-export async function lockNodes(
-  hosts: Pick<Connections, 'hold'>,
-  who: string,
-  names: readonly string[],
-): Promise<NodesLock | Message> {
-  const held: NodesLock[] = [];
-  const release = async (): Promise<void> => {
-    await Promise.all(held.map((one) => one.release()));
+type LockMessage = Extract<Message, { code: 'HOST_LOCKED' | 'HOST_LOST' }>;
+
+function toMessage({ node: host, code, refused }: NodeRefusal): LockMessage {
+  const text = findLastLine(refused) ?? 'unknown';
+  return code === lockedCode ? { code: 'HOST_LOCKED', host, holder: text } : { code: 'HOST_LOST', host, because: text };
+}
+
+export function describeLockFailure(message: LockMessage): string {
+  return message.code === 'HOST_LOCKED'
+    ? `another change is under way: ${message.holder}. Wait until it has ended; cfha status shows its step`
+    : `${message.host} does not answer over ssh: ${message.because}`;
+}
+
+/** Locks all nodes or none. The change of a command keeps its nodes until the outcome is recorded, whenever `release` is called. */
+export async function lockNodes(hosts: HoldingHosts, names: readonly string[]): Promise<NodesLock | LockMessage> {
+  const change = getCurrentChange();
+  const unrecorded = openChange(
+    { command: 'cfha', args: [], by: describeCaller(), isExclusive: true },
+    () => undefined,
+  );
+  const refusal = await (change ?? unrecorded).lock(hosts, names);
+  return refusal === undefined ? { release: () => unrecorded.end() } : toMessage(refusal);
+}
+
+/** Looks for another change, without a lock and without waiting for that change's programs. A silent node counts as free. */
+export async function findLockedNode(hosts: HoldingHosts, names: readonly string[]): Promise<LockMessage | undefined> {
+  if (getCurrentChange()?.getLockOwner() !== undefined) return undefined;
+  const test = async (node: string): Promise<readonly LockMessage[]> => {
+    const result = await hosts.hold(node, testLockArgv);
+    return 'refused' in result && result.code === lockedCode ? [toMessage({ ...result, node })] : [];
   };
-  for (const name of names.toSorted()) {
-    const one = await hosts.hold(name, ['sh', '-c', holdLockScript, 'lock', who]);
-    if ('refused' in one) {
-      await release();
-      return { code: 'HOST_LOCKED', host: name, holder: one.refused.trim() || 'the holder of the lock is unknown' };
-    }
-    held.push(one);
-  }
-  return { release };
+  return (await Promise.all(names.map(test))).flat()[0];
 }

@@ -396,7 +396,7 @@ export const preflightErrors = {
     'Remove the cause, then run the same command again. "Before the upgrade" in CHANGELOG.md lists what a new agent refuses.',
   ],
   HOST_LOCKED: (r: HostDetails & { holder: string }): MessageText => [
-    `another cfha bootstrap is running: ${r.holder}`,
+    `another change is under way: ${r.holder}`,
     'Wait until that run has finished. The lock is released even if the run is killed.',
   ],
   PROCEDURE_UNFINISHED: (r: HostDetails & { what: string; command: string }): MessageText => [

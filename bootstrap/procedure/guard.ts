@@ -12,7 +12,7 @@ import type { BootstrapRequest } from '../request.ts';
 import { parseProcedure, procedureFile, procedureFileScripts, type Procedure } from './record.ts';
 import { removalFile } from './removal-record.ts';
 
-type GuardedRequest = Pick<BootstrapRequest, 'administrator' | 'replaced' | 'removed'>;
+type GuardedRequest = Pick<BootstrapRequest, 'replaced' | 'removed'>;
 
 /**
  * Returns true if bootstrap may run. A procedure that only waits for --accept allows it; a major upgrade even needs it. Once the region
@@ -92,7 +92,7 @@ export async function lockIdleNodes(
   request: GuardedRequest,
   names: readonly string[],
 ): Promise<NodesLock | Message> {
-  const lock = await lockNodes(hosts, request.administrator, names);
+  const lock = await lockNodes(hosts, names);
   if ('code' in lock) return lock;
   const unfinished = await findUnfinishedProcedure(hosts, request, names);
   if (unfinished !== undefined) await lock.release();

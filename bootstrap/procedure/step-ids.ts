@@ -53,3 +53,7 @@ export function findStepOfText(text: string): unknown {
   }
   return undefined;
 }
+
+/** Returns the node that is out of service during a step. */
+export const findAbsentNode = (id: StepId): string | undefined =>
+  /^(?:clone|standby|stop-cluster|command|reboot|unstandby):(.+)/.exec(id)?.[1];

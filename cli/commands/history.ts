@@ -6,14 +6,15 @@ import { declareCommand } from '../declaration.ts';
 import { resourceOption } from '../options/shared.ts';
 import { declareSwitch, declareText, refuseValue } from '../options/values.ts';
 import { openRegionNodes } from '../region-nodes.ts';
-import { printFromReportArchive } from '../report-file.ts';
+import { isArchive, printFromReportArchive } from '../report-file.ts';
+import { UsageError } from '../usage-error.ts';
 
 const defaultDays = 30;
 
 export const historyDeclaration = declareCommand({
   word: 'history',
   summary:
-    'Show each failover, switchover, fencing, rejoin, and refused start or promotion: its cause, its phases and what was lost',
+    'Show who changed what, and each failover, switchover, fencing, rejoin and refusal: its cause, its phases and what was lost',
   group: 'inspect',
   target: 'node or region',
   effect: 'reads',
@@ -26,6 +27,7 @@ export const historyDeclaration = declareCommand({
   },
   options: {
     last: declareSwitch('Show the last event only'),
+    changes: declareSwitch('Show only the commands that have changed the region: who, when, what, and the outcome'),
     since: {
       ...declareText('Start of the period: 90min, 24h, 7d, 2w, or a date such as 2026-12-24 or "2026-12-24 13:00"'),
       defaultDescription: `${defaultDays}d; all events of a report`,
@@ -36,11 +38,12 @@ export const historyDeclaration = declareCommand({
   },
   examples: [
     ['cfha history region.yaml --since 24h', 'from all nodes over ssh; unreachable nodes are left out'],
+    ['cfha history region.yaml --changes', 'what your colleagues have done'],
     ['cfha history --last', 'on a node, as root'],
   ],
   exitCodes: { 0: 'printed', 1: 'no node could be read', 2: 'invalid call or region file' },
   forPair: {
-    takes: ['last', 'since'],
+    takes: ['last', 'changes', 'since'],
     run: async (options, pair, { output }) => {
       const { withSites } = await import('../../sites/remote/site-reports.ts');
       const { historyCommand } = await import('../../operate/history/command.ts');
@@ -50,6 +53,8 @@ export const historyDeclaration = declareCommand({
     },
   },
   run: async (options, { output }) => {
+    if (options.changes && isArchive(options.file ?? ''))
+      throw new UsageError('a report has its changes in the file changes.txt: unpack it');
     const saved = await printFromReportArchive('history', options, output);
     if (saved !== undefined) return saved;
     const sinceMs = selectStartMs(options.since);

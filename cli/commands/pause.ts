@@ -1,5 +1,4 @@
 // cfha pause and cfha resume
-import { hostname, userInfo } from 'node:os';
 import type { Pause } from '../../lib/pacemaker/cib/pause.ts';
 import type { CommandContext } from '../context.ts';
 import { declareCommand } from '../declaration.ts';
@@ -44,10 +43,10 @@ export const pauseDeclaration = declareCommand({
 /** Prints the problems of invalid options, and returns undefined then. */
 async function readWantedPause(
   { for: length, why }: Readonly<Record<'for' | 'why', string>>,
-  { terminal, environment }: CommandContext,
+  { terminal, caller }: CommandContext,
 ): Promise<Pause | undefined> {
   const { expectedPauseText, findReasonProblem, parsePauseDuration } = await import('../../operate/time-input.ts');
-  const { formatCaller } = await import('../../lib/host/identity.ts');
+  const { describeCaller } = await import('../../lib/changes/caller.ts');
   const ms = parsePauseDuration(length);
   const reasonProblem = findReasonProblem(why);
   const problems = [
@@ -60,7 +59,7 @@ async function readWantedPause(
   }
   const { timeOfDayMs } = await import('../../lib/host/clock.ts');
   const since = timeOfDayMs();
-  const by = formatCaller(environment['SUDO_USER'], userInfo().username, hostname());
+  const by = caller ?? describeCaller();
   return { since, until: since + ms, by, why };
 }
 

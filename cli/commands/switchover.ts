@@ -64,10 +64,7 @@ export const switchoverDeclaration = declareCommand({
       );
     },
   },
-  run: async (
-    { to, force, at, cancel, scheduled, toPreferred, resumePoolers, ...options },
-    { terminal, environment },
-  ) => {
+  run: async ({ to, force, at, cancel, scheduled, toPreferred, resumePoolers, ...options }, { terminal }) => {
     if (resumePoolers === true) {
       const { resumePoolersCommand } = await import('../../operate/switchover/pooler-pause.ts');
       return resumePoolersCommand(options, terminal());
@@ -82,8 +79,7 @@ export const switchoverDeclaration = declareCommand({
     }
     if (at !== undefined || cancel === true) {
       const { scheduleSwitchoverCommand } = await import('../../operate/switchover/schedule-command.ts');
-      const sudoUser = environment['SUDO_USER'];
-      return scheduleSwitchoverCommand({ ...options, at, to, sudoUser }, terminal());
+      return scheduleSwitchoverCommand({ ...options, at, to }, terminal());
     }
     const { switchoverCommand } = await import('../../operate/switchover/command.ts');
     return switchoverCommand({ ...options, to, force }, terminal());

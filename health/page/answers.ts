@@ -4,7 +4,7 @@ import { element as e, type Content, type Html } from './html.ts';
 import { drawSign, type Tone } from './parts.ts';
 import type { Summary } from './summary.ts';
 
-const verdictLabels = ['Cause', 'Under way', 'To do'];
+const verdictLabels = ['Cause', 'Under way', 'Unfinished', 'To do'];
 const questionLabels = ['Writable', 'Lost on a failure now', 'Failover works'];
 /** The answers with a place of their own. All others are listed below the three questions. */
 const placedLabels = [...verdictLabels, ...questionLabels, 'Backups'];

@@ -23,6 +23,8 @@ const stepSchema = z.object({
   says: z.string(),
   n: z.int().optional(),
   of: z.int().optional(),
+  /** The node that is out of service for this step. */
+  node: z.string().optional(),
 });
 
 export const entrySchema = z.object({

@@ -10,11 +10,16 @@ const quotas: readonly (readonly [most: number, holds: (entry: ChangeEntry | und
   [100, (entry) => (entry?.differences ?? []).length > 0],
   [1, (entry) => entry?.regionFile !== undefined],
   [1, (entry) => entry?.regionFile !== undefined && entry.outcome === 'done'],
-  [100, (entry) => entry === undefined],
+  // Excerpts of the nodes' logs, and whatever a later cfha adds.
+  [60, (entry) => entry === undefined],
 ];
 
 /** The name of an item's file. A file never changes, so two writers cannot undo each other's work. */
 export const nameItem = ({ id, revision }: RecordItem): string => `${id}.${revision}.json`;
+
+/** Returns one line. JSON leaves Unicode's line and paragraph separators as they are, but readline ends a line there. */
+export const formatItem = (item: RecordItem): string =>
+  JSON.stringify(item).replaceAll('\u2028', '\\u2028').replaceAll('\u2029', '\\u2029');
 
 /** Parses one item in each line. A damaged line is left out, and the copy of another node later replaces its file. */
 export function parseItems(text: string): readonly RecordItem[] {

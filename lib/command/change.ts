@@ -1,4 +1,4 @@
-// The front end of every command that changes something: plan, print, ask, plan again, write the journal line, run.
+// The front end of every command that changes something: plan, print, ask, plan again, enter the record and the journal, run.
 // Only this file decides whether the administrator has consented.
 import { isDeepStrictEqual } from 'node:util';
 import { getCurrentChange } from '../changes/current.ts';
@@ -53,7 +53,7 @@ export const changedPlanMessage =
 /** Returns the exit code. 0: done, nothing to do, or `--plan`; 1: failed; 2: refused or not confirmed; 130: interrupted. */
 export function performChange(change: Change, options: ChangeOptions, terminal: ChangeTerminal): Promise<number> {
   return runReportingErrors(terminal, async () => {
-    const shown = await change.plan();
+    const shown = await planUnlessBusy(change);
     printProposal(shown, options, terminal);
     if (!('run' in shown)) return getExitCode(shown);
     if (options.plan) return 0;
@@ -63,6 +63,16 @@ export function performChange(change: Change, options: ChangeOptions, terminal: 
 }
 
 type Context = { readonly change: Change; readonly options: ChangeOptions; readonly terminal: ChangeTerminal };
+
+const refuseBeside = (other: string): NoSteps => ({
+  refused: `another change is under way: ${other}`,
+  todo: 'wait until it has ended; cfha status shows its step',
+});
+
+async function planUnlessBusy({ plan }: Change): Promise<Proposal> {
+  const other = await getCurrentChange()?.findConflict?.();
+  return other === undefined ? plan() : refuseBeside(other);
+}
 
 function printProposal(proposal: Proposal, { json }: ChangeOptions, output: Output): void {
   if (proposal.print === undefined) printPlan(proposal, json, output);
@@ -82,7 +92,7 @@ async function askAndRunWork(shown: Work, context: Context): Promise<number> {
     terminal.err(`cfha: nothing was changed${advice}\n`);
     return 2;
   }
-  const present = await change.plan();
+  const present = await planUnlessBusy(change);
   if ('run' in present && isDeepStrictEqual(identify(present), identify(shown))) return runWork(present, context);
   if ('refused' in present) printProposal(present, options, terminal);
   terminal.err(changedPlanMessage);
@@ -104,18 +114,29 @@ async function runWork(work: Work, { change, options: { json }, terminal }: Cont
     createReporter(json, { out: json ? terminal.out : terminal.err })('end', { code: 1, says: [says] }, says);
     return 130;
   }
-  if (work.isEmpty !== true) await getCurrentChange()?.begin(work.summary ?? work.plan[0] ?? '');
+  const other = await claimAndBegin(work);
+  if (other !== undefined) {
+    printPlan(refuseBeside(other), json, terminal);
+    return 2;
+  }
   await writeJournalLine(work, terminal);
   const code = await work.run(createReporter(json, terminal));
   return code === 1 && isStopping() ? 130 : code;
 }
 
+const summarize = ({ summary, plan }: Work): string => summary ?? plan[0] ?? '';
+
+/** Returns the change that has come first, if any. */
+async function claimAndBegin(work: Work): Promise<string | undefined> {
+  const change = getCurrentChange();
+  const other = await change?.claim?.();
+  if (other === undefined && work.isEmpty !== true) await change?.begin(summarize(work));
+  return other;
+}
+
 /** Logs who makes the change, which `cfha history` shows. A host without a journal does not prevent the change. */
-async function writeJournalLine(
-  { summary, plan }: Work,
-  { caller, exec = createSpawnExec() }: ChangeTerminal,
-): Promise<void> {
+async function writeJournalLine(work: Work, { caller, exec = createSpawnExec() }: ChangeTerminal): Promise<void> {
   if (caller === undefined) return;
-  const line = cleanLine(`confirmed by ${caller}: ${summary ?? plan[0] ?? ''}`);
+  const line = cleanLine(`confirmed by ${caller}: ${summarize(work)}`);
   await exec({ argv: ['logger', '--tag', 'cfha', '--', line], timeoutMs: 2000 });
 }

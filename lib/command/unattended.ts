@@ -1,5 +1,6 @@
 // The short way through the front end, for a change that timers and scripts make: no question, and no plan before the result.
 // Such a change gets no journal line, because no administrator has confirmed the run of a timer.
+import { getCurrentChange } from '../changes/current.ts';
 import type { Output } from '../host/terminal.ts';
 import type { ChangeOptions } from './change.ts';
 import { createReporter, printPlan, type Plan, type Report } from './plan.ts';
@@ -19,7 +20,10 @@ export async function performUnattended(
   { plan, json }: Omit<ChangeOptions, 'yes'>,
   output: Output,
 ): Promise<number> {
-  if (!plan) return change.run(createReporter(json, output));
+  if (!plan) {
+    await getCurrentChange()?.begin('');
+    return change.run(createReporter(json, output));
+  }
   const preview = await change.plan();
   if ('print' in preview) preview.print();
   else printPlan(preview, json, output);

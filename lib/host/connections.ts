@@ -1,10 +1,12 @@
 // Connects to hosts over ssh. Commands for the host that runs cfha run locally.
+import { getCurrentChange, type HoldingHosts } from '../changes/current.ts';
+import { stepVariable } from '../changes/caller.ts';
 import type { Hosts } from './hosts.ts';
 import type { Argv } from './processes/exec.ts';
-import { startLockHolder, type LockHolderStartResult } from './processes/long-running.ts';
+import { startLockHolder } from './processes/long-running.ts';
 import { resolveConfiguredPath } from './files/transfer.ts';
 import { isOwnAddress } from './network/own-addresses.ts';
-import { localExec } from './processes/local.ts';
+import { localExec, type CommandWithInputFile } from './processes/local.ts';
 import {
   openSshConnections,
   remoteArgv,
@@ -18,11 +20,10 @@ import {
 import { regionVariable } from '../region-variable.ts';
 
 /** Hosts as their opener sees them, who locks and closes them. */
-export type Connections = Hosts & {
-  /** Starts a command that keeps running on a node, such as one that holds a lock, until `release` is called. */
-  readonly hold: (name: string, argv: Argv) => Promise<LockHolderStartResult>;
-  readonly close: () => Promise<void>;
-};
+export type Connections = Hosts &
+  HoldingHosts & {
+    readonly close: () => Promise<void>;
+  };
 
 type Route = readonly [name: string, target: SshTarget | 'this host'];
 
@@ -42,10 +43,20 @@ export function openConnections(routes: readonly Route[], alive: KeepAlive): Con
   };
   return {
     names,
-    run: (name, command) => to(name).exec(command),
-    hold: (name, argv) => startLockHolder(to(name).argv(argv)),
-    close: ssh.close,
+    run: (name, command) => to(name).exec(markAsStep(command)),
+    hold: (name, argv, signal) => startLockHolder(to(name).argv(argv), signal),
+    close: async () => {
+      const change = getCurrentChange();
+      if (change === undefined) await ssh.close();
+      else change.closeAtEnd(ssh.close);
+    },
   };
+}
+
+/** A cfha that the present change starts on a node must not be refused because of that change's lock. */
+function markAsStep(command: CommandWithInputFile): CommandWithInputFile {
+  const owner = getCurrentChange()?.getLockOwner();
+  return owner === undefined ? command : { ...command, env: { ...command.env, [stepVariable]: owner } };
 }
 
 /** Returns this host alone, under the given name. */

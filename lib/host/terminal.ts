@@ -1,9 +1,8 @@
 // The terminal of cfha: prints output, asks questions, and handles Ctrl-C. readline is imported statically, because import() cannot load
 // anything once cfha is built as a Node.js single executable.
-import { hostname, userInfo } from 'node:os';
 import { createInterface } from 'node:readline/promises';
+import { describeCaller } from '../changes/caller.ts';
 import { cleanLines } from './foreign-text.ts';
-import { formatCaller } from './identity.ts';
 import { OperationalError } from './processes/exec.ts';
 import { formatErrorMessage, getErrorCode } from './system-error.ts';
 
@@ -28,6 +27,8 @@ export const standardOutput: Output = {
 /** Where the administrator reads and types. `askForLine` is undefined without a terminal; `signal` withdraws its question. */
 export type Dialogue = Readonly<{
   output: Output;
+  /** The administrator, if that is on another host. */
+  caller?: string | undefined;
   askForLine: ((question: string, signal?: AbortSignal) => Promise<string>) | undefined;
 }>;
 
@@ -53,7 +54,7 @@ function reportFullOutput(error: unknown): void {
  * first Ctrl-C ends it immediately. A second Ctrl-C, or a Ctrl-C at a prompt, ends every command immediately, except during
  * `runUninterrupted`. After a lost terminal (SIGHUP), `stopping` returns true too.
  */
-export function openTerminal({ output, askForLine }: Dialogue = getLocalDialogue()) {
+export function openTerminal({ output, askForLine, caller = describeCaller() }: Dialogue = getLocalDialogue()) {
   let mustStop = false;
   let stopsBetweenSteps = false;
   let questions = 0;
@@ -81,7 +82,7 @@ export function openTerminal({ output, askForLine }: Dialogue = getLocalDialogue
     arch: process.arch,
     pid: process.pid,
     root: process.getuid?.() === 0,
-    caller: describeCaller(),
+    caller,
     get stopping(): () => boolean {
       stopsBetweenSteps = true;
       return () => mustStop;
@@ -108,15 +109,6 @@ export async function runReportingErrors({ err }: Pick<Output, 'err'>, work: () 
     if (!(error instanceof OperationalError)) throw error;
     err(`cfha: ${error.message}\n`);
     return 1;
-  }
-}
-
-function describeCaller(): string {
-  const uid = String(process.getuid?.() ?? '');
-  try {
-    return formatCaller(process.env['SUDO_USER'], userInfo().username, hostname());
-  } catch {
-    return formatCaller(undefined, uid, hostname()); // a user without an entry in the user database
   }
 }
 

@@ -1,4 +1,5 @@
 // Takes the steps of a command that changes a running region, and measures how long it has waited without progress.
+import { getCurrentChange } from '../../lib/changes/current.ts';
 import type { createStepPrinter } from './step-printer.ts';
 import { monotonicMs, timeOfDayMs } from '../../lib/host/clock.ts';
 import { OperationalError, type Exec } from '../../lib/host/processes/exec.ts';
@@ -97,6 +98,7 @@ async function readRegionIfAnswering(read: StepContext['read']): Promise<View | 
 }
 
 async function executeRunStep({ argv, says }: Extract<CommandStep, { do: 'run' }>, exec: Exec): Promise<void> {
+  getCurrentChange()?.step({ says });
   const { code, stderr, failure } = await exec({ argv, timeoutMs: 60_000 });
   if (code !== 0)
     throw new OperationalError(

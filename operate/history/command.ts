@@ -1,5 +1,8 @@
 // cfha history: reads the logs of each node, converts their times to the clock of this host, and prints the events.
 import { describeProgramExit } from '../../agent/act/outcome.ts';
+import type { ChangeEntry } from '../../lib/changes/entry.ts';
+import { mergeItems } from '../../lib/changes/record.ts';
+import { readChanges, type RegionChanges } from '../../lib/changes/store.ts';
 import { timeOfDayMs } from '../../lib/host/clock.ts';
 import type { Hosts } from '../../lib/host/hosts.ts';
 import { OperationalError } from '../../lib/host/processes/exec.ts';
@@ -7,9 +10,17 @@ import type { Output } from '../../lib/host/terminal.ts';
 import { buildRegionView } from '../../lib/pacemaker/cib/region-view.ts';
 import { parseCib } from '../../lib/pacemaker/cib/sections.ts';
 import { parseSiteEvents, siteHistoryFile } from '../../lib/pair/site-history.ts';
+import { attributeEntries } from './attribution.ts';
+import { formatChange, formatChanges } from './change-report.ts';
 import { findHistoryEntries } from './entries.ts';
 import type { HistoryEntry } from './entry.ts';
-import { buildHistoryScript, parseNodeRecords, type NodeRecords } from './node-script.ts';
+import {
+  buildHistoryScript,
+  listRecordedLines,
+  parseNodeRecords,
+  removeRepeatedLines,
+  type NodeRecords,
+} from './node-script.ts';
 import { formatHistory, formatHistoryJson } from './report.ts';
 import { parseLoggedEvents, type RegionResources } from './signs.ts';
 import { buildSiteEntries } from './site-entries.ts';
@@ -20,6 +31,8 @@ export type HistoryOptions = {
   /** True if only the last event is printed. */
   readonly last: boolean;
   readonly json: boolean;
+  /** True if only the recorded changes are printed. */
+  readonly changes?: boolean;
   /** True if the hosts are those of a pair of sites. */
   readonly isPair?: boolean;
 };
@@ -34,11 +47,10 @@ const logReadTimeoutMs = 60_000;
  */
 export async function historyCommand(options: HistoryOptions, hosts: Hosts, { out, err }: Output): Promise<0 | 1> {
   try {
-    const { missing, entries } = await (options.isPair === true ? readPairHistory : readRegionHistory)(options, hosts);
+    const { missing, ...history } = await selectReader(options)(options, hosts);
     for (const { node, problem } of missing) err(`cfha: the logs of ${node} cannot be read: ${problem}\n`);
     if (missing.length === hosts.names.length) return 1;
-    const selected = options.last ? entries.slice(-1) : entries;
-    out(options.json ? formatHistoryJson(selected) : formatHistory(selected));
+    out(formatSelection(history, options));
     return 0;
   } catch (error) {
     if (!(error instanceof OperationalError)) throw error;
@@ -47,7 +59,41 @@ export async function historyCommand(options: HistoryOptions, hosts: Hosts, { ou
   }
 }
 
+type Reader = (options: HistoryOptions, hosts: Hosts) => Promise<Omit<RegionHistory, 'cib'>>;
+
+function selectReader({ changes, isPair }: HistoryOptions): Reader {
+  if (changes === true) return readChangesAlone;
+  return isPair === true ? readPairHistory : readRegionHistory;
+}
+
+const selectChanges = ({ entries }: RegionChanges, sinceMs: number): readonly ChangeEntry[] =>
+  entries.filter(({ writtenMs }) => writtenMs >= sinceMs);
+
+const readChangesAlone: Reader = async ({ sinceMs }, hosts) => {
+  const record = await readChanges(hosts);
+  return { entries: [], changes: selectChanges(record, sinceMs), missing: record.missing };
+};
+
+/** Scripts that use --json or --last expect events, so they get changes only with --changes. */
+function formatSelection(
+  { entries, changes }: Pick<RegionHistory, 'entries' | 'changes'>,
+  options: HistoryOptions,
+): string {
+  const first = options.last ? -1 : 0;
+  if (options.changes === true) return formatChanges(changes.slice(first), options.json);
+  if (options.json) return formatHistoryJson(entries.slice(first));
+  if (options.last || changes.length === 0) return formatHistory(entries.slice(first));
+  return [
+    ...changes.map((one) => ({ atMs: one.beganMs, text: formatChange(one) })),
+    ...entries.map((one) => ({ atMs: one.atMs, text: formatHistory([one]) })),
+  ]
+    .toSorted((a, b) => a.atMs - b.atMs)
+    .map(({ text }) => text)
+    .join('\n');
+}
+
 export type RegionHistory = {
+  readonly changes: readonly ChangeEntry[];
   readonly entries: readonly HistoryEntry[];
   /** The nodes whose logs could not be read, and why. */
   readonly missing: readonly { readonly node: string; readonly problem: string }[];
@@ -63,9 +109,32 @@ export async function readRegionHistory(
   const answers = await Promise.all(hosts.names.map((node) => fetchNodeLogs(node, hosts, options)));
   const missing = answers.filter((answer) => 'problem' in answer);
   const found = answers.filter((answer) => 'records' in answer);
-  if (found.length === 0) return { entries: [], missing, cib: undefined };
-  const entries = buildEntriesFromLogs(found, options).filter(({ atMs }) => atMs >= options.sinceMs);
-  return { entries, missing, cib: findCibText(found) };
+  if (found[0] === undefined) return { entries: [], changes: [], missing, cib: undefined };
+  const { offsetMs } = found[0];
+  const record = await readChanges({ ...hosts, names: found.map(({ node }) => node) });
+  // A node alone cannot compare the clocks, so it reads only its own lines.
+  const logs = hosts.names.length > 1 ? addRecordedLines(found, record, offsetMs) : found;
+  const entries = attributeEntries(buildEntriesFromLogs(logs, options), record.entries, offsetMs).filter(
+    ({ atMs }) => atMs >= options.sinceMs,
+  );
+  return { entries, changes: selectChanges(record, options.sinceMs), missing, cib: findCibText(found) };
+}
+
+/** Adds the lines of nodes that are off, were replaced, or have rotated their logs. `offsetMs` stands in for the clock of a silent node. */
+function addRecordedLines(
+  found: readonly NodeWithLogs[],
+  { items }: RegionChanges,
+  offsetMs: number,
+): readonly NodeWithLogs[] {
+  const nodes = new Map(found.map((one) => [one.node.toLowerCase(), one]));
+  for (const { node, lines } of listRecordedLines(mergeItems(items))) {
+    const known = nodes.get(node.toLowerCase()) ?? { node, offsetMs, records: { cib: '', lines: [], fencings: [] } };
+    nodes.set(node.toLowerCase(), {
+      ...known,
+      records: { ...known.records, lines: [...known.records.lines, ...lines] },
+    });
+  }
+  return [...nodes.values()];
 }
 
 async function readPairHistory(
@@ -76,7 +145,9 @@ async function readPairHistory(
   const answers = await Promise.all(
     names.map(async (node) => ({ node, ...(await run(node, { argv, timeoutMs: logReadTimeoutMs })) })),
   );
+  const reached = answers.filter(({ code }) => code === 0).map(({ node }) => node);
   return {
+    changes: selectChanges(await readChanges({ names: reached, run }), sinceMs),
     missing: answers
       .filter(({ code }) => code !== 0)
       .map((one) => ({ node: one.node, problem: describeProgramExit(one) })),
@@ -119,7 +190,7 @@ function buildEntriesFromLogs(
 ): readonly HistoryEntry[] {
   const resources = findResourceIds(nodes, resource);
   const lines = nodes.flatMap(({ node, records, offsetMs }) =>
-    records.lines.map((line) => ({ ...line, node, atMs: line.atMs - offsetMs })),
+    removeRepeatedLines(records.lines).map((line) => ({ ...line, node, atMs: line.atMs - offsetMs })),
   );
   const fencings = nodes.flatMap(({ records, offsetMs }) =>
     records.fencings.map((event) => ({ ...event, atMs: event.atMs - offsetMs })),

@@ -83,7 +83,7 @@ function buildPromotionEntry(
   ]);
   const { beganMs, isPlanned, cause } = trigger;
   const by = findManualFailoverInitiator(around.during, beganMs) ?? trigger.by;
-  const common = { atMs: beganMs, node, from: around.from, cause, by, phases };
+  const common = { atMs: beganMs, node, from: around.from, cause, by, isPlanned, phases };
   if (isSameNode(around.from, node)) return { kind: 'restart', ...common };
   const loss = findLoss(node, around.from, { ...around, isPlanned, protection: findProtection(all, beganMs, atMs) });
   return { ...common, loss, ...(isPlanned ? classifyPlannedChange(node, around) : { kind: 'failover' }) };
@@ -181,7 +181,13 @@ function findRoleLossCause({ from = '', during }: EventsAroundPromotion): Trigge
   if (request !== undefined) return request;
   const silence = during.find((event) => event.kind === 'silence' && own.atMs - event.atMs < maxMembershipDelayMs);
   const isSilent = own.kind === 'lost' && silence !== undefined && silence.atMs < own.atMs;
-  return { beganMs: isSilent ? silence.atMs : own.atMs, by: automaticInitiator, ...describeRoleLoss(own, from) };
+  return { beganMs: isSilent ? silence.atMs : own.atMs, ...attributeRoleLoss(own, from) };
+}
+
+/** An administrator has asked for a planned change, but the logs do not say who. */
+function attributeRoleLoss(event: LoggedEvent, from: string): Omit<Trigger, 'beganMs'> {
+  const loss = describeRoleLoss(event, from);
+  return { ...loss, by: loss.isPlanned ? 'unknown' : automaticInitiator };
 }
 
 /**

@@ -26,8 +26,10 @@ export type HistoryEntry = {
   readonly cause: string;
   /** The code of the agent's message, such as `DIVERGED`; set only for the kinds `rejoin` and `refusal`. */
   readonly code?: string | undefined;
-  /** Who started the event: `Pacemaker`, `the agent`, a fencing client, or an administrator, such as `anna on db1`. */
+  /** Who started the event: `Pacemaker`, `the agent`, a fencing client, an administrator, such as `anna on db1`, or `unknown`. */
   readonly by: string;
+  /** True if the former primary has lost its role without a failure. */
+  readonly isPlanned?: boolean;
   readonly phases: readonly Phase[];
   readonly loss?: Loss | undefined;
 };

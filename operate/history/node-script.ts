@@ -1,5 +1,6 @@
 // Builds the shell script that prints the logs of a node for `cfha history`, and parses the output of that script.
 import * as z from 'zod';
+import type { RecordItem } from '../../lib/changes/entry.ts';
 import { quoted } from '../../lib/host/processes/shell.ts';
 import { parseJson } from '../../lib/json.ts';
 import { statusStateDirectory } from '../../lib/pacemaker/status-record.ts';
@@ -92,4 +93,11 @@ const parseSavedLines = (text: string | undefined): readonly ClusterLogLine[] =>
 
 export function removeRepeatedLines(lines: readonly ClusterLogLine[]): readonly ClusterLogLine[] {
   return [...new Map(lines.map((line) => [`${line.atMs} ${line.text}`, line])).values()];
+}
+
+const excerptSchema = z.object({ node: z.string(), lines: savedLinesSchema });
+
+/** Returns the lines of a node's logs that its watcher has put into the region's record. */
+export function listRecordedLines(items: readonly RecordItem[]): readonly z.infer<typeof excerptSchema>[] {
+  return items.flatMap((item) => excerptSchema.safeParse(item).data ?? []);
 }

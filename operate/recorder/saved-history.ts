@@ -1,5 +1,7 @@
 // Keeps the log lines that `cfha history` needs, for one year. Also builds the history from the logs of this node.
 import { describeProgramExit } from '../../agent/act/outcome.ts';
+import { readOwnItems } from '../../lib/changes/own-node.ts';
+import { listChanges } from '../../lib/changes/record.ts';
 import { timeOfDayMs } from '../../lib/host/clock.ts';
 import { cleanLine } from '../../lib/host/foreign-text.ts';
 import { OperationalError, type Exec } from '../../lib/host/processes/exec.ts';
@@ -10,10 +12,17 @@ import type { ClusterLogLine } from '../../lib/pacemaker/cluster-log.ts';
 import type { TimelineEnd } from '../../lib/pacemaker/status-record.ts';
 import type { HealthState } from '../../lib/postgres/server/health-state.ts';
 import { buildHistoryFileName, parseFollowedHistory } from '../../lib/postgres/wal/timeline-history.ts';
+import { attributeEntries } from '../history/attribution.ts';
 import { findHistoryEntries } from '../history/entries.ts';
 import { historyMessageCodes, buildMessageKey } from '../history/message-entries.ts';
 import type { HistoryEntry } from '../history/entry.ts';
-import { buildHistoryScript, parseNodeRecords, removeRepeatedLines, savedLinesFile } from '../history/node-script.ts';
+import {
+  buildHistoryScript,
+  parseNodeRecords,
+  removeRepeatedLines,
+  savedLinesFile,
+  type NodeRecords,
+} from '../history/node-script.ts';
 import { createLastWriteLine, createPrimaryLine, parseLoggedEvents, type RegionResources } from '../history/signs.ts';
 import { queryLocalServer } from '../../status/collect/server/local-query.ts';
 import { writeJsonIfChanged } from '../../lib/host/files/json-files.ts';
@@ -30,9 +39,7 @@ export type HistorySource = { readonly view: View; readonly node: string; readon
 
 export type OwnHistory = { readonly entries: readonly HistoryEntry[]; readonly save: () => void };
 
-/** Reads the saved lines, and the lines that were logged since `sinceMs`. Throws `OperationalError` if the logs cannot be read. */
-export async function readOwnHistory(source: HistorySource, sinceMs: number, exec: Exec): Promise<OwnHistory> {
-  const { view, node } = source;
+async function readOwnRecords(sinceMs: number, exec: Exec): Promise<NodeRecords> {
   const result = await exec({
     argv: ['nice', 'sh', '-s'],
     input: buildHistoryScript(Math.floor(sinceMs / 1000)),
@@ -40,6 +47,25 @@ export async function readOwnHistory(source: HistorySource, sinceMs: number, exe
   });
   const records = parseNodeRecords(result.stdout);
   if (records === undefined) throw new OperationalError(`the logs cannot be read: ${describeProgramExit(result)}`);
+  return records;
+}
+
+const maxExcerptLines = 100;
+
+/** Returns the last lines since `sinceMs` that the history needs. Throws `OperationalError` if the logs cannot be read. */
+export async function readOwnExcerpt(
+  { resource, vip }: View,
+  sinceMs: number,
+  exec: Exec,
+): Promise<readonly ClusterLogLine[]> {
+  const lines = (await readOwnRecords(sinceMs, exec)).lines.filter(({ atMs }) => atMs >= sinceMs);
+  return selectHistoryLines(lines, { resource, vip: vip?.id }, timeOfDayMs()).slice(-maxExcerptLines);
+}
+
+/** Reads the saved lines, and the lines that were logged since `sinceMs`. Throws `OperationalError` if the logs cannot be read. */
+export async function readOwnHistory(source: HistorySource, sinceMs: number, exec: Exec): Promise<OwnHistory> {
+  const { view, node } = source;
+  const records = await readOwnRecords(sinceMs, exec);
   const resources = { resource: view.resource, vip: view.vip?.id };
   const lines = selectHistoryLines([...records.lines, ...listLastCommitLines(source)], resources, timeOfDayMs());
   const events = parseLoggedEvents(
@@ -52,7 +78,8 @@ export async function readOwnHistory(source: HistorySource, sinceMs: number, exe
     ? undefined
     : findPrimaryNode(view);
   const added = primary === undefined ? [] : [createPrimaryLine(primary.name, timeOfDayMs())];
-  return { entries: findHistoryEntries(events), save: () => writeJsonIfChanged(savedLinesFile, [...lines, ...added]) };
+  const entries = attributeEntries(findHistoryEntries(events), listChanges(readOwnItems()));
+  return { entries, save: () => writeJsonIfChanged(savedLinesFile, [...lines, ...added]) };
 }
 
 /**

@@ -1,5 +1,5 @@
 // cfha switchover --at and --cancel: reads the time, and the name of the administrator who schedules the switchover.
-import { hostname, userInfo } from 'node:os';
+import { describeCaller } from '../../lib/changes/caller.ts';
 import { timeOfDayMs } from '../../lib/host/clock.ts';
 import { OperationalError } from '../../lib/host/processes/exec.ts';
 import { createSpawnExec } from '../../lib/host/processes/spawn.ts';
@@ -10,18 +10,16 @@ import { performRegionCommand, type RegionCommandOptions } from '../change/perfo
 import { cancelScheduledSwitchover, scheduleSwitchover } from './schedule.ts';
 import { findReasonToCancelSwitchover } from './scheduled-run.ts';
 import { readRegionStatus } from '../../status/read.ts';
-import { formatCaller } from '../../lib/host/identity.ts';
 import { parseStartTime } from '../time-input.ts';
 
 type ScheduleRequest = RegionCommandOptions & {
   /** When the switchover begins, as text; undefined to cancel the scheduled switchover. */
   readonly at: string | undefined;
   readonly to: string | undefined;
-  readonly sudoUser: string | undefined;
 };
 
 export async function scheduleSwitchoverCommand(
-  { at: text, to, sudoUser, ...options }: ScheduleRequest,
+  { at: text, to, ...options }: ScheduleRequest,
   terminal: Terminal,
 ): Promise<number> {
   if (text === undefined) return performRegionCommand(cancelScheduledSwitchover(timeOfDayMs()), options, terminal);
@@ -30,7 +28,7 @@ export async function scheduleSwitchoverCommand(
     terminal.err(`cfha: --at: given "${text}"; ${start.problem}\n`);
     return 2;
   }
-  const by = formatCaller(sudoUser, userInfo().username, hostname());
+  const by = terminal.caller ?? describeCaller();
   const wanted = { at: start.atMs, to, by, node: await readLocalName(createSpawnExec()), result: undefined };
   return performRegionCommand(
     scheduleSwitchover(

@@ -1,4 +1,5 @@
 // cfha pause and cfha resume for a pair: both look at every host of both sites, before they change any.
+import { getCurrentChange } from '../../lib/changes/current.ts';
 import { performChange, type ChangeOptions, type Proposal } from '../../lib/command/change.ts';
 import type { Report } from '../../lib/command/plan.ts';
 import { timeOfDayMs } from '../../lib/host/clock.ts';
@@ -25,6 +26,7 @@ function changePause(pair: DescribedPair, { propose, ...options }: PauseChange, 
       const sendAll = () => Promise.all((hosts ?? servers).map(({ host }) => sendPauseRequest(sites, host, request)));
       return request.do === 'look' ? sendAll() : terminal.runUninterrupted(notice, sendAll);
     };
+    if (!options.plan) void getCurrentChange()?.join(sites, sites.names);
     return performChange({ plan: () => propose(send) }, options, terminal);
   });
 }

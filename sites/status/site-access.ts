@@ -1,6 +1,6 @@
 // Runs commands on both sites, from any host that has global.yaml, and reads their statuses.
 import { askPatiently, type Patience } from '../../lib/command/patience.ts';
-import { openConnections } from '../../lib/host/connections.ts';
+import { openConnections, type Connections } from '../../lib/host/connections.ts';
 import { cleanLine } from '../../lib/host/foreign-text.ts';
 import type { Hosts } from '../../lib/host/hosts.ts';
 import { getOwnIdentity } from '../../lib/host/identity.ts';
@@ -17,7 +17,7 @@ import { parseStatus } from './status-json.ts';
 /** Calls `work` with access to all hosts of both sites. Commands run over ssh, except that root on a site runs that site's commands directly. */
 export async function withBothSites<T>(
   { spec, site: own }: Pick<PairHost, 'spec' | 'site'>,
-  work: (sites: Hosts) => Promise<T>,
+  work: (sites: Connections) => Promise<T>,
 ): Promise<T> {
   const local = own !== undefined && getOwnIdentity().uid === 0 ? findOwnHost({ spec, site: own }).host : undefined;
   const hosts = siteNames.flatMap((site) => listSiteHosts(spec[site]));

@@ -6,6 +6,7 @@ import { queryCibArgv } from '../../lib/pacemaker/cib/state.ts';
 import { parseRegionView, type View } from '../../lib/pacemaker/cib/region-view.ts';
 import { isSavedAsStopped, readSavedCibArgv, stoppedRegionMessage } from '../../lib/pacemaker/stop-record.ts';
 import { regionFileAdvice } from '../../lib/region-variable.ts';
+import { describeOwnWork } from './work.ts';
 
 /** Returns why `cibadmin` printed no CIB, and what to do. `uid`: the user who ran `cibadmin`. */
 export function describeCibQueryFailure({ failure }: Pick<Result, 'failure'>, uid: number): string {
@@ -28,6 +29,8 @@ export async function readRegion(exec: Exec, resource: string | undefined): Prom
 export async function queryCib(exec: Exec): Promise<Result> {
   const cib = await exec({ argv: queryCibArgv, timeoutMs: 10_000 });
   if (cib.code === 0) return cib;
+  const work = describeOwnWork();
+  if (work !== undefined) throw new OperationalError(`the cluster does not answer on this node. ${work}`);
   const saved = await exec({ argv: readSavedCibArgv, timeoutMs: 5000 });
   throw new OperationalError(
     isSavedAsStopped(saved.stdout) ? stoppedRegionMessage : describeCibQueryFailure(cib, getRealUid()),

@@ -30,6 +30,7 @@ import { completeServerStates } from './server/server-states.ts';
 import { measureStandbyLags } from './server/standby-lags.ts';
 import { findUnresponsiveNodes } from './silent-nodes.ts';
 import { lookAtStorage } from './storage.ts';
+import { collectWork } from './work.ts';
 
 const askScheduler = createForecaster();
 
@@ -63,6 +64,7 @@ export async function collectStatusFacts(
     forecast: Object.keys(silent).length > 0 ? undefined : await askScheduler(document, cib, createSimulator(exec)),
     silent: { ...own.silent, ...silent },
     measurements,
+    work: await collectWork(measurements, exec),
     steps: combineStepTimes(view, measurements),
     fenceProof: readFenceTestResult(),
     corosync: readCorosyncConf(),

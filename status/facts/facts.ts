@@ -9,6 +9,7 @@ import type { Forecast } from './forecast.ts';
 import type { Measurements } from './topic.ts';
 import type { FencingFacts } from '../judge/fencing/problems.ts';
 import type { ServerStates } from '../judge/cluster/pause-end.ts';
+import type { WorkFacts } from './topics/changes.ts';
 import type { StepTimes } from './topics/steps.ts';
 import type { BacklogFacts } from '../judge/nodes/backlog.ts';
 import type { CorosyncConf } from '../../lib/pacemaker/corosync/conf.ts';
@@ -38,6 +39,7 @@ export type StatusFacts = FencingFacts & {
   readonly drift?: readonly string[] | undefined;
   /** What each node has measured about itself; undefined if the caller has not asked. */
   readonly measurements?: Measurements | undefined;
+  readonly work?: WorkFacts | undefined;
   readonly steps?: StepTimes | undefined;
   /** The result of the test commit; undefined if the caller judges the CIB alone. */
   readonly commit?: CommitResult | undefined;

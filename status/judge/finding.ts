@@ -22,8 +22,8 @@ type Step = { readonly step: string; readonly limit: number };
 export type Remedy =
   | (Action & { readonly kind: 'act' | 'act if lasting' })
   | (Action & Step & { readonly kind: 'act if stalled' })
-  /** Without `seconds`, the step advances. `besides`: what the administrator can do meanwhile. */
-  | (Step & { readonly kind: 'wait'; readonly seconds?: number; readonly besides?: string });
+  /** Without `seconds`, the step advances. `besides`: what the administrator can do meanwhile. With an `owner`, the step is a command, and has no limit. */
+  | (Step & { readonly kind: 'wait'; readonly seconds?: number; readonly besides?: string; readonly owner?: string });
 
 /** `says`: the evidence. `todo`: undefined if the remedy is that of another finding. */
 type Finding = { readonly node?: string | undefined; readonly says: string; readonly todo: Remedy | undefined };

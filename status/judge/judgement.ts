@@ -1,10 +1,11 @@
 // Judges every condition of a region, and draws the answers of a status from the verdicts. Pure.
 import { isReader } from '../../lib/pacemaker/node-roles.ts';
 import { unknownWriteCode } from '../../meta/status-problems.ts';
+import { respectWork } from './advice/work-advice.ts';
 import { concernsOnlyReader, explainAbsentReader, findReaderWarnings } from './nodes/reader-findings.ts';
 import { judgeCondition, type Condition, type Verdict } from './condition.ts';
 import { failoverConditions, lossConditions, upkeepConditions, writingConditions } from './conditions.ts';
-import { isUnknown, removeRepeatedFindings, type Problem, type Warning } from './finding.ts';
+import { isUnknown, removeRepeatedFindings, type AnyFinding, type Problem, type Warning } from './finding.ts';
 import type { Region } from './region.ts';
 
 export type Judgement = {
@@ -20,14 +21,18 @@ const listFindings = <Found>(verdicts: readonly Verdict<Found>[]): readonly Foun
   verdicts.flatMap(({ findings }) => findings);
 
 export function judgeConditions(region: Region): Judgement {
-  const writing = writingConditions.map((one) => judgeCondition(one, 'writing', region));
+  const advise = <Found extends AnyFinding>(verdict: Verdict<Found>): Verdict<Found> => ({
+    ...verdict,
+    findings: verdict.findings.map((one) => respectWork(region, one)),
+  });
+  const writing = writingConditions.map((one) => advise(judgeCondition(one, 'writing', region)));
   const failover = failoverConditions.map((one) =>
-    judgeCondition({ ...one, find: () => weighForFailover(region, one.find(region)) }, 'failover', region),
+    advise(judgeCondition({ ...one, find: () => weighForFailover(region, one.find(region)) }, 'failover', region)),
   );
   const others = [
     ...lossConditions.map((one) => judgeCondition(one, 'loss', region)),
     ...[...upkeepConditions, readersCondition].map((one) => judgeCondition(one, 'upkeep', region)),
-  ];
+  ].map(advise);
   const obstacles = listFindings(writing);
   const problems = removeRepeatedFindings(listFindings(failover));
   return {

@@ -52,7 +52,8 @@ function answer(label: string, ...given: readonly (string | null | undefined)[])
 /** A status that is combined from endpoints, or that comes from cfha 1.0.0, lacks some sentences. The figures stand in for them. */
 export function listAnswers(status: StatusObject): readonly StatusLine[] {
   return [
-    ...answer('Under way', status.change?.says),
+    ...answer('Under way', ...listWork(status, 'running'), status.change?.says),
+    ...answer('Unfinished', ...listWork(status, 'unfinished')),
     ...answer('Paused', ...(status.pause ?? [])),
     ...answer('Scheduled switchover', status.schedule),
     ...answer('Writable', addCode(status.write ?? describeWritability(status), status.not_writable)),
@@ -68,6 +69,9 @@ export function listAnswers(status: StatusObject): readonly StatusLine[] {
     ...answer('To do', status.todo),
   ];
 }
+
+const listWork = ({ work = [] }: StatusObject, wanted: string): readonly string[] =>
+  work.filter(({ state }) => state === wanted).map(({ says }) => says);
 
 const addCode = (line: string, code: string | null): string => (code === null ? line : `${line} [${code}]`);
 

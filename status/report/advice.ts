@@ -11,7 +11,15 @@ const isLossy = ({ remedy }: Advised): boolean => remedy?.lossy === true;
 export function selectAdvice(findings: readonly Advised[]): string | undefined {
   const [first, ...more] = findings.filter(({ todo }) => todo !== '');
   if (first === undefined || readKind(first) !== 'wait') return first?.todo;
-  const action = more.find((one) => readKind(one) === 'act' && !isLossy(one));
+  // A finding without a typed remedy comes from an endpoint or an older node, which knows nothing of a colleague's command.
+  const informed = first.remedy?.owner == null ? more : more.filter(({ remedy }) => remedy != null);
+  return addAction(
+    first,
+    informed.find((one) => readKind(one) === 'act' && !isLossy(one)),
+  );
+}
+
+function addAction(first: Advised, action: Advised | undefined): string {
   if (action === undefined) return first.todo;
   return `${first.todo}${first.remedy?.besides == null ? '. Besides:' : ';'} ${action.todo}`;
 }

@@ -1,6 +1,8 @@
 // The answers of a status, in words: whether clients can write, what a failure would lose, whether a failover works, what to do.
+import { adviseContinuation, isProcedure } from '../../lib/changes/unfinished.ts';
 import { unknownWriteCode, type ProblemCode } from '../../meta/status-problems.ts';
 import { listPrerequisites } from '../judge/advice/prerequisites.ts';
+import { respectWork } from '../judge/advice/work-advice.ts';
 import { findLastResort } from '../judge/cluster/writability.ts';
 import { isUnknown, type Problem, type Warning } from '../judge/finding.ts';
 import type { StatusFacts } from '../facts/facts.ts';
@@ -62,7 +64,7 @@ export function reportOnRegion(region: Region): RegionStatus {
     write: notWritable === undefined ? describeWriting(region) : wordFinding(notWritable).says,
     ...judgePossibleLoss(region),
     failover: describeFailover(region, problems, readyStandbys),
-    todo: adviseOnFindings([...region.blockingFencings, ...listByUrgency(region, judgement)]),
+    todo: adviseOnFindings(region, [...region.blockingFencings, ...listByUrgency(region, judgement)]),
   };
 }
 
@@ -79,13 +81,14 @@ function listByUrgency(region: Region, { notWritable, problems, warnings }: Judg
         ...listPrerequisites(notWritable, problems),
         notWritable,
         ...problems,
-        { ...notWritable, todo: findLastResort(region, notWritable) },
+        respectWork(region, { ...notWritable, todo: findLastResort(region, notWritable) }),
       ];
 }
 
 /** The lack of a measurement is often an effect of another finding, so it counts last. */
-function adviseOnFindings(findings: readonly (Problem | Warning)[]): string {
-  if (findings.length === 0) return 'nothing';
+function adviseOnFindings({ work }: Region, findings: readonly (Problem | Warning)[]): string {
+  const unfinished = work?.unfinished;
+  if (findings.length === 0) return unfinished && isProcedure(unfinished) ? adviseContinuation(unfinished) : 'nothing';
   const worded = findings.map(wordFinding);
   return (
     selectAdvice(worded.filter((one) => !isUnknown(one))) ??

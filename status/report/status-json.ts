@@ -13,6 +13,7 @@ import type { RegionStatus, StatusExitCode } from './region-status.ts';
 import { listRejoins } from '../facts/rejoin-progress.ts';
 import { buildNodeState, buildQuorumHost } from './nodes.ts';
 import { describeReadyStandbys } from './wording.ts';
+import { listWorkJson } from './work-json.ts';
 
 /** The keys are documented in docs/reference/status-json.md. The compiler demands each key that a reader of `StatusObject` uses. */
 export function buildStatusJson(facts: Region, status: RegionStatus) {
@@ -30,6 +31,7 @@ export function buildStatusJson(facts: Region, status: RegionStatus) {
     preferred_primary: describePreference(view, facts),
     loss_bytes: status.lossBytes,
     change: change && { phase: change.phase, node: change.node, says: change.says },
+    work: listWorkJson(facts.work),
     problems,
     warnings,
     conditions: status.judgement.verdicts.map(buildCondition),

@@ -15,7 +15,9 @@ export const problemSchema = z.object({
   says: z.string(),
   todo: z.string(),
   answer,
-  remedy: z.looseObject({ kind: z.string(), lossy: z.boolean().nullish(), besides: text.optional() }).nullish(),
+  remedy: z
+    .looseObject({ kind: z.string(), lossy: z.boolean().nullish(), besides: text.optional(), owner: text.optional() })
+    .nullish(),
 });
 
 const conditionSchema = z.looseObject({
@@ -56,6 +58,7 @@ export const statusSchema = z.looseObject({
   preferred_primary: z.looseObject({ says: z.string() }).nullish(),
   loss_bytes: z.number().nullable(),
   change: z.object({ phase: z.string(), node: z.string(), says: z.string().optional() }).nullable(),
+  work: z.array(z.looseObject({ state: z.string(), command: z.string(), by: z.string(), says: z.string() })).optional(),
   problems: z.array(problemSchema),
   warnings: z.array(problemSchema).default([]),
   nodes: z.array(nodeSchema),

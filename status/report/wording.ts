@@ -9,8 +9,9 @@ export function formatRemedy(remedy: Remedy | undefined): string {
   return remedy.kind === 'act' ? action : `if this stays: ${action}`;
 }
 
-function formatWait({ step, seconds, limit, besides }: Extract<Remedy, { kind: 'wait' }>): string {
-  const progress = seconds === undefined ? 'advances' : `has taken ${seconds} s of at most ${limit} s`;
+function formatWait({ step, seconds, limit, besides, owner }: Extract<Remedy, { kind: 'wait' }>): string {
+  const state = owner === undefined ? 'advances' : `by ${owner} is under way`;
+  const progress = seconds === undefined ? state : `has taken ${seconds} s of at most ${limit} s`;
   return `wait: ${step} ${progress}${besides === undefined ? '' : `. Besides: ${besides}`}`;
 }
 

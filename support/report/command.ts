@@ -10,6 +10,7 @@ import { OperationalError } from '../../lib/host/processes/exec.ts';
 import type { Output } from '../../lib/host/terminal.ts';
 import { formatSize } from '../../lib/units/size.ts';
 import { programVersion } from '../../meta/program-version.ts';
+import { formatChanges } from '../../operate/history/change-report.ts';
 import { readRegionHistory } from '../../operate/history/command.ts';
 import { collectDiagnosis } from '../diagnose/command.ts';
 import { runScript, type Hosts } from '../../lib/host/hosts.ts';
@@ -62,7 +63,11 @@ export async function reportCommand(
   const page = formatFirstPage({ ...history, region, now, version: programVersion, diagnosis, status });
   const redact = (text: string): string => cleanLines(redactSecrets(text, secrets));
   const all = [
-    ...[{ name: 'README.txt', text: page }, ...files].map(({ name, text }) => ({ name, text: redact(text) })),
+    ...[
+      { name: 'README.txt', text: page },
+      { name: 'changes.txt', text: formatChanges(history.changes, false) },
+      ...files,
+    ].map(({ name, text }) => ({ name, text: redact(text) })),
     // Each string is redacted separately, so that the file remains valid JSON.
     {
       name: savedOutputsFileName,

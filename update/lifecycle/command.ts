@@ -1,7 +1,8 @@
 // Runs `cfha stop`, `cfha start` and `cfha remove`. Each plans from the state of the nodes, and has only steps that are safe to repeat.
 import { dirname, resolve } from 'node:path';
-import { lockNodes } from '../../bootstrap/hosts/nodes-lock.ts';
+import { describeLockFailure, findLockedNode, lockNodes } from '../../bootstrap/hosts/nodes-lock.ts';
 import { readRegionSpec } from '../../bootstrap/region-file/file-without-passwords.ts';
+import { getCurrentChange } from '../../lib/changes/current.ts';
 import { performChange, type ChangeOptions, type ChangeTerminal, type Proposal } from '../../lib/command/change.ts';
 import { createFailureReporter, createReporter, identifyLosses, type Report } from '../../lib/command/plan.ts';
 import { connectHosts } from '../../lib/host/connections.ts';
@@ -21,12 +22,12 @@ export async function lifecycleCommand(
   const hosts = connectHosts(spec, dirname(resolve(options.file)));
   const report = (says: string): void =>
     createReporter(options.json, terminal)('wait', { says }, cleanLine(says, 1000));
-  const silent = await findSilentNodes(hosts);
+  const busy = await findLockedNode(hosts, hosts.names);
+  const silent = busy === undefined ? await findSilentNodes(hosts) : new Map<string, string>();
   const present = hosts.names.filter((node) => !silent.has(node));
-  const lock = await lockNodes(hosts, 'cfha stop, start or remove', present);
+  const lock = busy ?? (await lockNodes(hosts, present));
   const plan = async (): Promise<Proposal> => {
-    if (!('release' in lock))
-      return { refused: 'another command of cfha is changing the region', todo: 'wait until it has ended' };
+    if (!('release' in lock)) return { refused: describeLockFailure(lock) };
     try {
       const planned = await planner({ spec, hosts, report, present, silent });
       return 'steps' in planned ? propose(planned, createFailureReporter(options.json, terminal)) : planned;
@@ -54,6 +55,7 @@ function propose({ summary, steps, wait, warnings }: StepPlan, fail: Report): Pr
     try {
       for (const [n, { says, run: runStep }] of steps.entries()) {
         report('run', { says }, `[${n + 1}/${steps.length}] ${says}`);
+        getCurrentChange()?.step({ says, n: n + 1, of: steps.length });
         await runStep((line) => results.push(cleanLine(line, 2000)));
       }
     } catch (error) {

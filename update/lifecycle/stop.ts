@@ -97,11 +97,7 @@ async function listNodesWith(region: ReachedRegion, runningUnit: string): Promis
 async function expectStoppable(region: ReachedRegion, { view, isLive }: Survey): Promise<void> {
   failIf(!isLive, 'the cluster does not run, so cfha cannot tell how PostgreSQL has ended. First run cfha start');
   expectNoNodeChange(view);
-  const unfinished = await findUnfinishedProcedure(
-    region.hosts,
-    { administrator: '', replaced: undefined },
-    region.present,
-  );
+  const unfinished = await findUnfinishedProcedure(region.hosts, { replaced: undefined }, region.present);
   failIf(
     unfinished !== undefined && unfinished.code !== 'REGION_STOPPED',
     'an update or a restore is unfinished. Continue it, or end it with --back',

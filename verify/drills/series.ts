@@ -1,4 +1,5 @@
 // Runs drills one after the other. Each drill starts only if the region or pair is healthy.
+import { getCurrentChange } from '../../lib/changes/current.ts';
 import type { DrillBaseline, Drill } from './drill.ts';
 import { runDrill } from './player.ts';
 import { buildSkippedDrillResult, judgeDrill, type GapAndLossLimits, type DrillResult } from './result.ts';
@@ -89,6 +90,7 @@ async function runIfHealthy<S extends DrillBaseline, State>(
       because: refusal,
       primary: baseline.primary,
     });
+  getCurrentChange()?.step({ says: `drill ${drill.name}` });
   system.context.log(`-- ${drill.name}: ${drill.says}`);
   const result = judgeDrill(drill, await runDrill(drill, baseline, system), { baseline, limits });
   return { ...result, notes: [...result.notes, ...(system.failback?.notes(result, baseline) ?? [])] };

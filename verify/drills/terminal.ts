@@ -1,4 +1,6 @@
 // Hands drills and their undoing to the front end of all changes, for a region and for a pair of sites.
+import { describeLockFailure, findLockedNode, lockNodes } from '../../bootstrap/hosts/nodes-lock.ts';
+import { getCurrentChange } from '../../lib/changes/current.ts';
 import {
   performChange,
   type Change,
@@ -7,6 +9,8 @@ import {
   type Proposal,
 } from '../../lib/command/change.ts';
 import { identifyLosses, type Report } from '../../lib/command/plan.ts';
+import type { Connections } from '../../lib/host/connections.ts';
+import { OperationalError } from '../../lib/host/processes/exec.ts';
 import type { VerificationResult } from '../verification-result.ts';
 import type { Hosts } from '../../lib/host/hosts.ts';
 import type { Output, Terminal } from '../../lib/host/terminal.ts';
@@ -35,11 +39,18 @@ export type DrillPlan<Result> = {
 
 type DrillSeries<Result> = Required<Pick<Change, 'consent'>> & {
   readonly drills: readonly Pick<Drill<never, never>, 'name' | 'breaks' | 'clients'>[];
+  readonly hosts: Pick<Connections, 'names' | 'hold'>;
   readonly warning?: string | undefined;
   readonly plan: () => Promise<DrillPlan<Result>>;
   /** Returns the exit code. */
   readonly printReport: (result: Result) => number;
 };
+
+/** Throws `OperationalError` during another change, before the slow checks. */
+export async function expectNoOtherChange(hosts: Connections): Promise<void> {
+  const busy = await findLockedNode(hosts, hosts.names);
+  if (busy !== undefined) throw new OperationalError(describeLockFailure(busy));
+}
 
 /** Except with --plan, stdout has only the report, which is also printed if the drills are refused or not confirmed. */
 export async function performDrills<Result extends VerificationResult>(
@@ -47,7 +58,7 @@ export async function performDrills<Result extends VerificationResult>(
   options: ChangeOptions,
   terminal: ChangeTerminal,
 ): Promise<number> {
-  const { drills, warning = [], consent, printReport } = series;
+  const { drills, warning = [], consent, hosts, printReport } = series;
   const results: Result[] = [];
   const plan = async (): Promise<Proposal> => {
     const { checked, ready } = await series.plan();
@@ -61,7 +72,9 @@ export async function performDrills<Result extends VerificationResult>(
       identity: [ready.heading, identifyLosses(losses)],
       summary: `run the drills ${drills.map(({ name }) => name).join(', ')}`,
       run: async () => {
-        results.push(await ready.run());
+        const lock = await lockNodes(hosts, hosts.names);
+        if ('code' in lock) throw new OperationalError(describeLockFailure(lock));
+        results.push(await ready.run().finally(lock.release));
         return 0;
       },
     };
@@ -76,7 +89,7 @@ export async function performDrills<Result extends VerificationResult>(
 }
 
 /** `dropSchema` throws `OperationalError` if the schema of the drills' client remains. */
-type Undo = { readonly hosts: Hosts; readonly dropSchema?: (report: Report) => Promise<void> };
+type Undo = { readonly hosts: Hosts | Connections; readonly dropSchema?: (report: Report) => Promise<void> };
 
 /** Runs on every host the stored script that undoes a drill's failure. */
 export function performUndo(
@@ -89,6 +102,7 @@ export function performUndo(
     ...(dropSchema === undefined ? [] : ['drop the schema cfha_verify']),
   ];
   const run = async (report: Report): Promise<0 | 1> => {
+    if ('hold' in hosts) await getCurrentChange()?.join(hosts, hosts.names);
     const results = await Promise.all(
       hosts.names.map(async (host) => ({ host, ...(await runRecordedUndo(hosts, host)) })),
     );

@@ -3,7 +3,7 @@ import type { ChangeOptions } from '../../lib/command/change.ts';
 import { findDrift, type Differences } from '../../bootstrap/apply/drift.ts';
 import type { RegionFile } from '../../bootstrap/region-file/region-file.ts';
 import { listAgentParameters, type RegionSpec } from '../../bootstrap/region-file/schema.ts';
-import { connectHosts } from '../../lib/host/connections.ts';
+import { connectHosts, type Connections } from '../../lib/host/connections.ts';
 import type { Hosts } from '../../lib/host/hosts.ts';
 import { isOwnAddress } from '../../lib/host/network/own-addresses.ts';
 import { OperationalError } from '../../lib/host/processes/exec.ts';
@@ -18,7 +18,13 @@ import { formatJsonReport } from '../report/json.ts';
 import { formatDrillList, formatVerificationResult, formatDrillResult, judgeVerification } from '../report/text.ts';
 import { planRegionDrills, type RegionVerificationResult, type VerifyRegionOptions } from './verify.ts';
 import type { DatabaseTarget } from '../client/session.ts';
-import { createTimedLog, performDrills, performUndo, type DrillTerminal } from '../drills/terminal.ts';
+import {
+  createTimedLog,
+  expectNoOtherChange,
+  performDrills,
+  performUndo,
+  type DrillTerminal,
+} from '../drills/terminal.ts';
 import { dropDrillSchema } from '../client/writer.ts';
 import { readRegionFile, type VerifyExitCode, requireOwnNode } from '../static/command.ts';
 import type { Output, Terminal } from '../../lib/host/terminal.ts';
@@ -50,6 +56,7 @@ export async function runDrillsCommand(options: DrillOptions, terminal: DrillTer
   if (region === undefined) return 2;
   const hosts = connectHosts(region.spec, region.folder, 'impatient');
   try {
+    await expectNoOtherChange(hosts);
     return await verifyWithDrills(options, { ...region, drills: selected, hosts }, terminal);
   } catch (error) {
     if (!(error instanceof OperationalError)) throw error;
@@ -60,7 +67,7 @@ export async function runDrillsCommand(options: DrillOptions, terminal: DrillTer
   }
 }
 
-type RegionWithDrills = RegionFileContent & { readonly drills: readonly RegionDrill[]; readonly hosts: Hosts };
+type RegionWithDrills = RegionFileContent & { readonly drills: readonly RegionDrill[]; readonly hosts: Connections };
 
 async function verifyWithDrills(
   options: DrillOptions,
@@ -87,7 +94,7 @@ async function verifyWithDrills(
   const consent = { prompt: 'Type the name of the region to start: ', answer: spec.region };
   const warning = findUntestedFencingWarning(selected);
   const plan = () => planRegionDrills(verification);
-  return performDrills({ drills: selected, warning, consent, plan, printReport }, options, terminal);
+  return performDrills({ drills: selected, hosts, warning, consent, plan, printReport }, options, terminal);
 }
 
 /**

@@ -4,6 +4,7 @@
 import type { Report } from '../../lib/command/plan.ts';
 import { homedir } from 'node:os';
 import { dirname, join } from 'node:path';
+import type { Connections } from '../../lib/host/connections.ts';
 import type { Hosts } from '../../lib/host/hosts.ts';
 import type { PairHost } from '../../sites/config/site.ts';
 import { refusedCallText } from '../../sites/login/answer.ts';
@@ -31,7 +32,13 @@ import { formatDrillList, formatVerificationResult, formatDrillResult, judgeVeri
 import type { DatabaseTarget } from '../client/session.ts';
 import { formatChecks } from '../report/static-text.ts';
 import { isFailedCheck } from '../static/checks.ts';
-import { createTimedLog, performDrills, performUndo, type DrillTerminal } from '../drills/terminal.ts';
+import {
+  createTimedLog,
+  expectNoOtherChange,
+  performDrills,
+  performUndo,
+  type DrillTerminal,
+} from '../drills/terminal.ts';
 import { dropDrillSchema } from '../client/writer.ts';
 import { waitAloud } from '../../lib/command/patience.ts';
 import type { Terminal } from '../../lib/host/terminal.ts';
@@ -47,7 +54,7 @@ export type VerifyPairCommandOptions = ReportPaths & {
   readonly maxGapSeconds: number | undefined;
 } & Readonly<Record<'static' | 'list' | 'undo' | 'plan' | 'yes' | 'json' | 'all' | 'noLoss', boolean>>;
 
-type PairHosts = PairHost & { readonly hosts: Hosts };
+type PairHosts = PairHost & { readonly hosts: Connections };
 type DatabaseTargets = Readonly<Record<string, DatabaseTarget>>;
 
 /** Returns the exit code. 0: all checks and drills passed; 1: one failed; 2: could not run; 130: interrupted. */
@@ -89,6 +96,7 @@ async function runVerification(
   const { targets } = found;
   if (options.undo)
     return performUndo({ hosts, dropSchema: (report) => finishUndo(hosts, targets, report) }, options, terminal);
+  await expectNoOtherChange(hosts);
   const runsOnSite = site !== undefined;
   const fencing =
     !runsOnSite && drills.some(usesFenceDevice) ? readFenceDeviceOrThrow(spec, options.config) : undefined;
@@ -104,7 +112,7 @@ async function runVerification(
   const consent = { prompt: `Type ${spec.first.host} to start: `, answer: spec.first.host };
   const plan = () => planPairDrills(verification);
   const print = (findings: PairVerificationResult) => printReport(findings, { options, spec, terminal });
-  return performDrills({ drills, consent, plan, printReport: print }, options, terminal);
+  return performDrills({ drills, hosts, consent, plan, printReport: print }, options, terminal);
 }
 
 /** Throws `OperationalError` if a site accepts only the calls between the sites. A site that does not answer is left to the checks. */

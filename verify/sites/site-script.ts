@@ -39,5 +39,5 @@ echo end
  */
 export const siteInventoryScript = `systemctl list-units --no-legend --plain --state=active 'cfha-global*' 'postgresql*' | awk '{ print "unit", $1 }' | grep -v cfha-global-prune
 nft list tables 2>/dev/null
-ls /var/lib/cfha 2>/dev/null | sed '/^global-archive[.]/d; s/^/state /'
+ls /var/lib/cfha 2>/dev/null | sed '/^global-archive[.]/d; /^changes$/d; s/^/state /'
 `;

@@ -7,6 +7,7 @@ import { createConnectionTask } from './connections/task.ts';
 import { fitnessMarker } from './fitness-mark.ts';
 import { createReadersTask } from './placement/readers-task.ts';
 import { createReturnTask } from './placement/return-task.ts';
+import { createRecordTasks } from './record/tasks.ts';
 import { createCountersTask } from './takeover/counters-task.ts';
 import { createWarmingTask } from './takeover/warming-task.ts';
 
@@ -21,6 +22,7 @@ export function createActors(
     createReadersTask(readRegion),
     createReturnTask(),
     fitnessMarker,
+    ...createRecordTasks(),
     createCountersTask(readRegion),
     ...(warmStandby ? [createWarmingTask()] : []),
     ...(keepConnections ? [] : [createConnectionTask()]),

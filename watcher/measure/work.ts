@@ -7,6 +7,7 @@ import {
   regionLockFile,
   regionLockHolderFile,
 } from '../../lib/change-marks.ts';
+import { listOwnWork } from '../../lib/changes/own-node.ts';
 import { timeOfDayMs } from '../../lib/host/clock.ts';
 import { isMissing, readText } from '../../lib/host/files/disk.ts';
 import type { Exec } from '../../lib/host/processes/exec.ts';
@@ -20,7 +21,7 @@ import { isUnitWorking } from '../../operate/change/programs.ts';
 /** The test takes a free lock for a moment, which could make a command fail. So it runs only if a holder is recorded. */
 async function isLockedByCommand(exec: Exec): Promise<boolean> {
   const holder = readText(regionLockHolderFile);
-  if (holder === undefined || holder.startsWith(returnCaller)) return false;
+  if (holder === undefined || listOwnWork().some(({ by }) => by.startsWith(returnCaller))) return false;
   const { code } = await exec({ argv: ['flock', '--nonblock', regionLockFile, 'true'], timeoutMs: 5000 });
   return code !== 0;
 }

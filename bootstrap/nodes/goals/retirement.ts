@@ -1,4 +1,5 @@
 // Takes a removed node out of service. The data, the certificate and the firewall rules stay.
+import { recordFolder } from '../../../lib/changes/store.ts';
 import type { RegionContext } from '../../context.ts';
 import { jobFilePaths } from '../../files/jobs.ts';
 import { firewallUnit, removalMarkerPath, routesUnit } from '../../inventory/paths.ts';
@@ -20,6 +21,7 @@ const retireScript = `for kind in timer service; do
 done
 ${stopClusterScript}
 rm -f -- "$@" /etc/cfha/fencing*password /etc/corosync/authkey /etc/pacemaker/authkey /var/lib/pcsd/known-hosts
+rm -rf ${recordFolder} || rm -rf ${recordFolder} # the present step may be written meanwhile
 systemctl daemon-reload
 mkdir -p /etc/cfha
 date -u '+cfha bootstrap removed this node from its region at %F %T UTC.' >${removalMarkerPath}

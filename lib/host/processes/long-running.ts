@@ -1,33 +1,50 @@
 // Runs a program in the background for as long as cfha needs it. The program ends when its standard input is closed.
 import { createInterface } from 'node:readline';
 import { execa } from 'execa';
+import { startConversation } from '../relay/conversation.ts';
 import { programPath, type Argv } from './exec.ts';
 import { cleanOutputEnd } from '../foreign-text.ts';
 
-/** `release` ends the program and waits for its exit. `refused`: the output of a program that exited before it was ready. */
-export type LockHolderStartResult = { readonly release: () => Promise<void> } | { readonly refused: string };
+export type LockHolder = Readonly<{
+  write: (line: string) => void;
+  readOutput: () => string;
+  /** Returns false if the program ends without printing this line. */
+  waitForLine: (line: string) => Promise<boolean>;
+  ended: Promise<unknown>;
+  /** Ends the program, and waits for its exit. */
+  release: () => Promise<void>;
+}>;
+
+/** The output and the exit code of a program that exited before it was ready. */
+export type LockRefusal = Readonly<{ refused: string; code: number | undefined }>;
+
+export type LockHolderStartResult = LockHolder | LockRefusal;
 
 /**
- * Starts a program that takes a lock, and waits until the program prints the line `held`, which means that it has the lock. If the program
- * exits first, its output is returned as `refused`.
+ * Starts a program that takes a lock, and waits until the program prints the line `held`, which means that it has the lock. After `signal`,
+ * this process no longer waits for the program, which ends by itself when it reads the end of its input.
  */
-export async function startLockHolder(argv: Argv): Promise<LockHolderStartResult> {
-  const child = startWithPipe(argv);
-  const started = new Promise<'started'>((resolve) => {
-    let said = '';
-    child.stdout.on('data', (bytes: Buffer) => {
-      said += bytes.toString();
-      if (/^held$/m.test(said)) resolve('started');
-    });
-  });
-  const first = await Promise.race([started, child]);
-  if (first !== 'started') return { refused: cleanOutputEnd(first.stdout || first.stderr) || 'the program ended' };
-  return {
-    release: async () => {
-      child.stdin.end();
-      await child;
+export async function startLockHolder(argv: Argv, signal?: AbortSignal): Promise<LockHolderStartResult> {
+  const waiting = new Map<string, (isPrinted: boolean) => void>();
+  let [output, errors] = ['', ''];
+  const { write, endInput, detach, ended } = startConversation(argv, {
+    onLine: (line) => {
+      if (line !== '') output += `${line}\n`;
+      waiting.get(line)?.(true);
     },
+    onErrorOutput: (text) => (errors = cleanOutputEnd(errors + text)),
+  });
+  signal?.addEventListener('abort', detach);
+  const isOver = ended.then(() => signal?.removeEventListener('abort', detach)).then(() => false);
+  const waitForLine = (line: string): Promise<boolean> =>
+    Promise.race([new Promise<boolean>((resolve) => waiting.set(line, resolve)), isOver]);
+  if (!(await waitForLine('held')))
+    return { refused: cleanOutputEnd(output || errors).trim() || 'the program ended', code: await ended };
+  const release = async (): Promise<void> => {
+    endInput();
+    await ended;
   };
+  return { write, readOutput: () => output, waitForLine, ended, release };
 }
 
 /** `end` closes the program's input and waits for its exit. `end` returns the error output after a failure, otherwise undefined. */

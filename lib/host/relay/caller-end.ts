@@ -1,4 +1,5 @@
 // The end of a relay on the administrator's host: a connection to one node, which changes nothing until it gets a command.
+import { describeCaller } from '../../changes/caller.ts';
 import { cleanOutputEnd } from '../foreign-text.ts';
 import { startConversation, type Conversation } from './conversation.ts';
 import type { Argv } from '../processes/exec.ts';
@@ -52,7 +53,7 @@ export function openRelay(argv: Argv, { output, askForLine }: Dialogue, seconds 
     reply: reply.promise,
     run: (args) => {
       isRunning = true;
-      send(node, { request: { args, hasTerminal: askForLine !== undefined } });
+      send(node, { request: { args, hasTerminal: askForLine !== undefined, caller: describeCaller() } });
       return forwardSignalsUntilEnd(node).finally(() => ended.abort());
     },
     close: node.abandon,

@@ -8,6 +8,8 @@ export type Conversation = Readonly<{
   endInput: () => void;
   /** Ends the program, and waits for none of its output. */
   abandon: () => void;
+  /** Closes the pipes, and lets this process exit while the program still runs. */
+  detach: () => void;
   /** The exit code, after all output; undefined if the program was killed or could not be started. */
   ended: Promise<number | undefined>;
 }>;
@@ -29,6 +31,10 @@ export function startConversation([file, ...args]: Argv, { onLine, onErrorOutput
       child.kill('SIGKILL');
       // A child of the program, such as ssh's ProxyCommand, may keep the pipes open.
       for (const pipe of child.stdio) pipe?.destroy();
+    },
+    detach: () => {
+      for (const pipe of child.stdio) pipe?.destroy();
+      child.unref();
     },
     ended: new Promise((resolve) => child.on('close', (code) => resolve(code === null || code < 0 ? undefined : code))),
   };

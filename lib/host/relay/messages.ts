@@ -21,7 +21,11 @@ const nodeMessageSchema = z.union([
   z.object({ question: z.string() }),
 ]);
 
-const requestSchema = z.object({ args: z.array(z.string()).readonly(), hasTerminal: z.boolean() });
+const requestSchema = z.object({
+  args: z.array(z.string()).readonly(),
+  hasTerminal: z.boolean(),
+  caller: z.string().optional(),
+});
 
 const callerMessageSchema = z.union([
   z.object({ request: requestSchema }),

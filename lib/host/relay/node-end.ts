@@ -16,8 +16,9 @@ export async function answerRelay(greeting: Greeting, runRelayed: RunRelayed): P
   // A login script may have left an unfinished line.
   process.stdout.write('\n');
   send({ greeting });
-  const { args, hasTerminal } = await request;
+  const { args, hasTerminal, caller } = await request;
   const dialogue: Dialogue = {
+    caller,
     output: { out: (out) => send({ out }), err: (err) => send({ err }) },
     askForLine: hasTerminal ? askForLine : undefined,
   };

@@ -153,7 +153,7 @@ const places: readonly Provocation[] = [
 
 // prettier-ignore
 const busy: readonly Provocation[] = [
-  { code: 'HOST_LOCKED', by: 'another administrator', says: 'db2: another cfha bootstrap is running: anna', there: 'systemd-run -q sh -c "exec 9>>/run/cfha-region.lock; flock 9; echo anna >/run/cfha-region.holder; sleep 600"; until [ -s /run/cfha-region.holder ]; do sleep 0.1; done' },
+  { code: 'HOST_LOCKED', by: 'another administrator', says: 'db2: another change is under way: anna', there: 'systemd-run -q sh -c "exec 9>>/run/cfha-region.lock; flock 9; echo anna >/run/cfha-region.holder; sleep 600"; until [ -s /run/cfha-region.holder ]; do sleep 0.1; done' },
 ];
 
 /** Changes the duration of the last promotion in Pacemaker's history. */

@@ -4,10 +4,11 @@ import { onTestbed } from '../../harness/suite/on-testbed.ts';
 import { runSuite } from '../../harness/suite/suite.ts';
 import { applyCases } from './apply/cases.ts';
 import { listJourneyCases } from './journey/cases.ts';
+import { recordCases } from './record/cases.ts';
 import { statusCases } from './status.ts';
 import { onTeam, type TeamCase } from './team.ts';
 
-const teamCases: readonly TeamCase[] = [...applyCases, ...statusCases];
+const teamCases: readonly TeamCase[] = [...recordCases, ...applyCases, ...statusCases];
 
 const play = onTestbed({ name: 'team', mode: 'sync', nodes: 3 });
 

@@ -43,7 +43,13 @@ function aRegion(files: Record<string, string>, cluster = cib) {
     run: (node, { argv }) => Promise.resolve({ code: 0, stdout: answer(node, argv), stderr: '' }),
     hold: (node) => {
       locks.add(node);
-      return Promise.resolve({ release: () => Promise.resolve(void locks.delete(node)) });
+      return Promise.resolve({
+        write: () => undefined,
+        readOutput: () => '',
+        waitForLine: () => Promise.resolve(true),
+        ended: new Promise(() => undefined),
+        release: () => Promise.resolve(void locks.delete(node)),
+      });
     },
     close: () => Promise.resolve(),
   };
@@ -97,7 +103,7 @@ async function runOneStep(region: ReturnType<typeof aRegion>, request: Procedure
 }
 
 const judge = async ({ hosts }: ReturnType<typeof aRegion>, replaced?: string) =>
-  findUnfinishedProcedure(hosts, { administrator: 'anna', replaced }, ['db1', 'db2']);
+  findUnfinishedProcedure(hosts, { replaced }, ['db1', 'db2']);
 
 const runs: readonly (readonly [string, Kind, ProcedureRequest, RecordedSteps, before: RecordedSteps])[] = [
   ['a rolling update', 'rolling', {}, rolling, []],
@@ -214,14 +220,14 @@ describe('bootstrap', () => {
   it('does not remove the node with the record of an upgrade that awaits --accept', async () => {
     const { hosts } = afterSteps('major', major);
     const remove = (node: string) =>
-      findUnfinishedProcedure(hosts, { administrator: 'anna', replaced: undefined, removed: [node] }, ['db1', 'db2']);
+      findUnfinishedProcedure(hosts, { replaced: undefined, removed: [node] }, ['db1', 'db2']);
     expect(await remove('DB1=192.0.2.11')).toMatchObject({ command: 'cfha update REGION.yaml --accept' });
     expect(await remove('db2')).toBeUndefined();
   });
 
   it('releases the nodes when it is refused', async () => {
     const { hosts, locks } = afterSteps('rolling', []);
-    const lock = await lockIdleNodes(hosts, { administrator: 'anna', replaced: undefined }, ['db1', 'db2']);
+    const lock = await lockIdleNodes(hosts, { replaced: undefined }, ['db1', 'db2']);
     expect([lock, locks.size]).toMatchObject([{ code: 'PROCEDURE_UNFINISHED' }, 0]);
   });
 });

@@ -23,6 +23,7 @@ async function drill(options: Partial<ChangeOptions>, typed: string, looks: stri
   const code = await performDrills(
     {
       drills: [{ name: 'crash', breaks: 'the primary', clients: 'briefly' }],
+      hosts: { names: [], hold: () => Promise.reject(new Error('no host')) },
       consent: { prompt: '', answer: 'r1' },
       plan: () => {
         const [heading, table = 'a'] = looks.shift()?.split(' ') ?? [];

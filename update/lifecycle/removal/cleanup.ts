@@ -1,4 +1,5 @@
 // Removes the cluster and cfha from the nodes. Files are removed by name, because an administrator may keep others in the same folders.
+import { recordFolder } from '../../../lib/changes/store.ts';
 import { compressionRecordFile } from '../../../meta/wal/archive.ts';
 import { watcherStateDirectory } from '../../../meta/watcher.ts';
 import {
@@ -55,6 +56,7 @@ const removeProgramsScript = `if dpkg-query --search ${executablePath} >/dev/nul
 else
   rm -f ${agentPath} ${agentAliasPath} ${executablePath}
 fi
+rm -rf ${recordFolder} || rm -rf ${recordFolder} # the present step may be written meanwhile
 rm -f ${removalFile}
 for folder in /etc/cfha /var/lib/cfha /usr/lib/ocf/resource.d/cfha; do [ ! -d "$folder" ] || find "$folder" -maxdepth 0 -empty -delete; done
 for path in "$@" /etc/cfha/* /var/lib/cfha/*; do [ ! -e "$path" ] || printf '%s\\n' "$path"; done`;

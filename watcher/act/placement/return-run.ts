@@ -1,8 +1,6 @@
 // The switchover to the preferred primary, which the watcher starts. No administrator reads its plan, so it refuses at any doubt.
-import { regionLockFile, regionLockHolderFile } from '../../../lib/change-marks.ts';
 import { timeOfDayMs } from '../../../lib/host/clock.ts';
-import { deleteFile, replaceFile } from '../../../lib/host/files/disk.ts';
-import { takeFileLock } from '../../../lib/host/files/file-lock.ts';
+import { replaceFile } from '../../../lib/host/files/disk.ts';
 import { OperationalError, type Exec } from '../../../lib/host/processes/exec.ts';
 import { createSpawnExec } from '../../../lib/host/processes/spawn.ts';
 import { runReportingErrors, type Terminal } from '../../../lib/host/terminal.ts';
@@ -32,26 +30,17 @@ const privateFile = { uid: 0, gid: 0, mode: 0o600 };
 export function runReturn(options: RegionCommandOptions, terminal: Terminal): Promise<number> {
   const { last, out, err } = captureLastMessage(terminal);
   return runReportingErrors(terminal, async () => {
-    const code = await runReportingErrors({ err }, () => returnUnderLock(options, { ...terminal, out, err }));
+    const code = await runReportingErrors({ err }, () => returnFromPrimary(options, { ...terminal, out, err }));
     replaceFile(returnResultFile, last(), privateFile);
     return code;
   });
 }
 
-/** Bootstrap and updates lock every node, so the lock of this one excludes them. */
-async function returnUnderLock(options: RegionCommandOptions, terminal: Terminal): Promise<number> {
+async function returnFromPrimary(options: RegionCommandOptions, terminal: Terminal): Promise<number> {
   const { view, node } = await createRegionReader(options.resource, createSpawnExec())();
   if (!isPrimary(view, findNode(view, node))) throw new OperationalError(`${node} is not the primary`);
   const caller = `${returnCaller} on ${node}`;
-  const lock = await takeFileLock(regionLockFile, caller);
-  if ('holder' in lock) throw new OperationalError('another command is changing the region');
-  try {
-    replaceFile(regionLockHolderFile, `${caller}\n`, privateFile);
-    return await performRegionCommand(createReturnCommand, options, { ...terminal, caller });
-  } finally {
-    deleteFile(regionLockHolderFile);
-    lock.release();
-  }
+  return performRegionCommand(createReturnCommand, options, { ...terminal, caller });
 }
 
 async function findDoubt(switchover: RegionCommand, view: View, exec: Exec): Promise<string | undefined> {

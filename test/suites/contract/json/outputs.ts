@@ -27,6 +27,7 @@ const printed: readonly Output[] = [
   { name: 'status --host', paths: ['status/present/remote/fleet.ts'] },
   { name: 'explain', paths: ['operate/explain.ts', 'cli/commands/explain.ts'] },
   { name: 'explain CODE', paths: ['operate/messages/documented-message.ts'] },
+  { name: 'history --changes', paths: ['operate/history/change-report.ts'] },
   { name: 'history', paths: ['operate/history/report.ts'] },
   { name: 'diagnose', paths: ['support/diagnose/command.ts'] },
   { name: 'report', paths: ['support/report/answers.ts'], at: /^json: (?!z\.)/ },

@@ -7,6 +7,7 @@ import { reachGoals } from '../../../../bootstrap/apply/goal-loop.ts';
 import { buildRegionContext, type RegionContext } from '../../../../bootstrap/context.ts';
 import { listGoals } from '../../../../bootstrap/plan/plan.ts';
 import { parseRegionFile } from '../../../../bootstrap/region-file/region-file.ts';
+import { openChange } from '../../../../lib/changes/change.ts';
 import { setCurrentChange } from '../../../../lib/changes/current.ts';
 import type { ChangeDetails, ChangeEntry } from '../../../../lib/changes/entry.ts';
 import { discardingLog } from '../../../../lib/host/log.ts';
@@ -98,7 +99,8 @@ export class PretendTeam {
     const entry = { id, by, ...times, revision: 1, command: 'cfha apply', args: [], pid: 1, isExclusive: true };
     const describe = (details: ChangeDetails) =>
       Promise.resolve(void this.entries.push({ ...entry, ...details, outcome: 'done' }));
-    setCurrentChange({ id, begin: () => Promise.resolve(), step: () => undefined, describe });
+    setCurrentChange({
+      ...openChange({ command: 'cfha apply', args: [], by: '', isExclusive: true }, () => undefined), id, begin: () => Promise.resolve(), step: () => undefined, describe });
   }
 
   private answer(node: string, { argv }: Command): Result {

@@ -51,7 +51,7 @@ const findLastEntry = (...signs: readonly LoggedEvent[]) =>
 it('a pause is no request for a promotion', () => {
   const pause = { ...request, plan: 'Pacemaker ignores failures, and no standby is promoted' };
   expect(findLastEntry(pause, of('in standby', 8990))).toMatchObject({
-    by: 'Pacemaker',
+    by: 'unknown',
     cause: 'db1 was put into standby',
   });
 });

@@ -13,7 +13,7 @@ import {
 import { symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from '@jest/globals';
-import { holdLockScript } from '../../../../../bootstrap/hosts/nodes-lock.ts';
+import { holderScript } from '../../../../../lib/changes/holder.ts';
 import { runLockedScript } from '../../../../../lib/host/connections.ts';
 import { takeFileLock } from '../../../../../lib/host/files/file-lock.ts';
 import { isRoot } from '../../../service-user.ts';
@@ -117,13 +117,13 @@ asRoot.describe('another user', () => {
   }
 
   it.each([
-    ['of a region', holdLockScript, 'cfha-region.lock'],
+    ['of a region', holderScript, 'cfha-region.lock'],
     ['of a command on a node', runLockedScript, 'cfha.lock'],
   ])('cannot have the lock %s, which an earlier version made readable', (_, script, name) => {
     writeFileSync(join(folder, name), '', { mode: 0o644 });
     expect(tries(join(folder, name))).toBe(0);
     const here = script.replaceAll('/run/', `${folder}/`);
-    expect(spawnSync('sh', ['-euc', here, 'lock', 'true'], { input: '' }).status).toBe(0);
+    expect(spawnSync('sh', ['-c', here, 'lock', 'true', 'anna'], { input: '' }).status).toBe(0);
     expect(tries(join(folder, name))).not.toBe(0);
   });
 

@@ -1,0 +1,68 @@
+// One change, from its lock to its outcome. See docs/decisions/0069.
+import { randomBytes } from 'node:crypto';
+import { hostname } from 'node:os';
+import { timeOfDayMs } from '../host/clock.ts';
+import { cleanLine } from '../host/foreign-text.ts';
+import { startLockHolder } from '../host/processes/long-running.ts';
+import { maskSecretForms } from '../host/secrets/forms.ts';
+import type { CurrentChange, HoldingHosts } from './current.ts';
+import type { ChangeEntry } from './entry.ts';
+import { holderArgv } from './holder.ts';
+import { waitAtMost } from './links.ts';
+import { listChanges } from './record.ts';
+import { findUnfinished } from './unfinished.ts';
+import { createWriter, type ChangeIdentity } from './writer.ts';
+
+export const thisHost: HoldingHosts = { hold: (_, argv, signal) => startLockHolder(argv, signal) };
+
+/** The name of `thisHost` in messages. */
+export const nameThisHost = (): readonly string[] => [hostname()];
+
+export type OpenChange = CurrentChange &
+  Readonly<{
+    /** Records the outcome, if there is one, and releases the nodes. */
+    end: (outcome?: ChangeEntry['outcome']) => Promise<void>;
+    /** For a process that is about to exit. */
+    interrupt: () => void;
+  }>;
+
+const clean = (text: string): string => maskSecretForms(cleanLine(text, 200));
+
+export function openChange(call: Omit<ChangeIdentity, 'id' | 'pid'>, warn: (text: string) => void): OpenChange {
+  const { command, by, isExclusive } = call;
+  const [id, { pid }] = [randomBytes(6).toString('hex'), process];
+  const { links, listItems, write } = createWriter({ ...call, id, pid }, warn);
+  const holder = `${command} by ${by}, process ${pid}, since ${new Date(timeOfDayMs()).toISOString()}`;
+  const [waitMs, lastWaitMs] = isExclusive ? [10_000, 10_000] : [1000, 3000];
+  const closers: (() => Promise<void>)[] = [];
+  let summary: string | undefined;
+  const add = async (news: Partial<ChangeEntry>): Promise<void> => {
+    await write({ summary: (summary ??= ''), ...news }, waitMs);
+  };
+  const end: OpenChange['end'] = async (outcome) => {
+    if (isExclusive && outcome === 'done' && findUnfinished(listChanges(listItems()), timeOfDayMs()) !== undefined)
+      summary ??= 'nothing was left to do';
+    await waitAtMost(lastWaitMs, Promise.all([...links.byNode.values()].map(({ revive }) => revive())));
+    const failed = summary === undefined ? [] : await write({ summary, outcome }, lastWaitMs);
+    if (failed.length > 0)
+      warn(`the record of changes could not be written on ${failed.join(', ')}: check the disk of /var/lib/cfha`);
+    await links.close(lastWaitMs);
+    await Promise.all(closers.map((close) => close()));
+  };
+  return {
+    id,
+    getLockOwner: () => (isExclusive && links.byNode.size > 0 ? by : undefined),
+    lock: (hosts, names) => links.add(hosts, names, holderArgv(id, holder, hosts !== thisHost)),
+    join: async (hosts, names) => {
+      if (links.byNode.size > 0) return;
+      const argv = holderArgv(id, '', hosts !== thisHost);
+      await waitAtMost(waitMs, Promise.all(names.map((name) => links.add(hosts, [name], argv))));
+    },
+    closeAtEnd: (close) => void closers.push(close),
+    begin: (text) => add({ summary: (summary = (summary ?? '') || clean(text)) }),
+    step: (step) => void add({ step: { ...step, says: clean(step.says) } }),
+    describe: add,
+    end,
+    interrupt: () => void write({ outcome: 'interrupted' }, 0),
+  };
+}

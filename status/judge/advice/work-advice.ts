@@ -1,0 +1,44 @@
+// Keeps the status from advising against a colleague's change. Pure.
+import { adviseContinuation, isProcedure } from '../../../lib/changes/unfinished.ts';
+import type { Work } from '../../../lib/changes/work.ts';
+import { isSameNode } from '../../../lib/pacemaker/node-name.ts';
+import { isDisabled } from '../../../lib/pacemaker/stop-record.ts';
+import { act, type AnyFinding, type Remedy } from '../finding.ts';
+import type { Region } from '../region.ts';
+
+/** No change causes these, and none gets on while they last. */
+const independentCodes: readonly string[] = ['DISK_FULL', 'DISK_NEARLY_FULL', 'DISK_READ_ONLY', 'STORAGE_STALLED'];
+
+/** Returns the change beside which nobody should act. One that still asks its question has changed nothing. */
+const findWorkAtHand = ({ work }: Region): Work | undefined =>
+  work?.running.find(({ isExclusive, summary }) => isExclusive && summary !== undefined);
+
+/** Returns the finding with the remedy that holds while a change is under way or unfinished. */
+export function respectWork<T extends AnyFinding>(region: Region, finding: T): T {
+  const { code, todo } = finding;
+  if (todo === undefined || independentCodes.includes(code) || region.blockingFencings.length > 0) return finding;
+  const running = findWorkAtHand(region);
+  return {
+    ...finding,
+    todo: running ? adviseWaiting(region, running, todo) : (adviseOnUnfinished(region, finding) ?? todo),
+  };
+}
+
+function adviseWaiting({ primary }: Region, { command, by }: Work, todo: Remedy): Remedy {
+  if (todo.kind === 'wait' && todo.besides === undefined) return todo;
+  const wait = { kind: 'wait', step: command, owner: by, limit: 0 } as const;
+  return primary
+    ? wait
+    : { ...wait, besides: 'if this outage is not planned, have that command interrupted, and read the status again' };
+}
+
+/** A procedure may stay unfinished for weeks, so it explains only the node that it has taken out, or the region that it has stopped. */
+function adviseOnUnfinished({ work, view, primary }: Region, { node = '' }: AnyFinding): Remedy | undefined {
+  const unfinished = work?.unfinished;
+  if (unfinished === undefined || !isProcedure(unfinished)) return undefined;
+  const isExplained = primary === undefined ? isDisabled(view) : isTakenOut(unfinished, node, primary.name);
+  return isExplained ? act(adviseContinuation(unfinished)) : undefined;
+}
+
+const isTakenOut = ({ step }: Work, node: string, primary: string): boolean =>
+  step?.node !== undefined && isSameNode(step.node, node) && !isSameNode(primary, node);

@@ -1,0 +1,53 @@
+// This node's copy of the record, as the watcher reads and extends it.
+import { hash } from 'node:crypto';
+import type { RecordItem } from '../../../lib/changes/entry.ts';
+import { readOwnItems, readRecordStamp } from '../../../lib/changes/own-node.ts';
+import { findLastSequence, listChanges, mergeItems, nameItem } from '../../../lib/changes/record.ts';
+import { listStoreLines, recordFolder, storeArgv } from '../../../lib/changes/store.ts';
+import { findUnfinished } from '../../../lib/changes/unfinished.ts';
+import { workSchema } from '../../../lib/changes/work.ts';
+import { monotonicMs, timeOfDayMs } from '../../../lib/host/clock.ts';
+import { OperationalError, type Exec } from '../../../lib/host/processes/exec.ts';
+import { unitMs } from '../../../lib/units/duration.ts';
+import type { NodeChanges } from '../../../status/facts/topics/changes.ts';
+
+export type OwnCopy = Readonly<{
+  /** Costs one system call while the copy is unchanged. */
+  summarize: () => Omit<NodeChanges, 'running'>;
+  listItems: () => readonly RecordItem[];
+  /** Another program writes, so that a hanging disk does not stop the watcher. Throws `OperationalError`. */
+  add: (items: readonly RecordItem[], exec: Exec) => Promise<void>;
+}>;
+
+function summarizeItems(items: readonly RecordItem[]): ReturnType<OwnCopy['summarize']> {
+  const entries = listChanges(items);
+  return {
+    digest: hash('sha256', items.map(nameItem).join()).slice(0, 12),
+    sequence: findLastSequence(entries),
+    unfinished: workSchema.safeParse(findUnfinished(entries, timeOfDayMs())).data,
+  };
+}
+
+export function openOwnCopy(folder = recordFolder): OwnCopy {
+  const listItems = () => mergeItems(readOwnItems(folder));
+  let known = { stamp: '', summary: summarizeItems([]) };
+  return {
+    listItems,
+    summarize: () => {
+      const stamp = [readRecordStamp(folder), Math.floor(monotonicMs() / unitMs.hours)].join();
+      if (stamp !== known.stamp) known = { stamp, summary: summarizeItems(listItems()) };
+      return known.summary;
+    },
+    add: async (items, exec) => {
+      const present = readOwnItems(folder);
+      const lines = listStoreLines(present, mergeItems([...present, ...items]));
+      if (lines.length === 0) return;
+      const { code, failure, stderr } = await exec({
+        argv: storeArgv(folder),
+        input: `${lines.join('\n')}\n`,
+        timeoutMs: 60_000,
+      });
+      if (code !== 0) throw new OperationalError(`${folder} cannot be written: ${failure ?? stderr.trim()}`);
+    },
+  };
+}
