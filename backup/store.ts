@@ -27,7 +27,7 @@ export type BackupStore = {
 export function getBackupSettings({ settings: { backup } }: Job): BackupSettings {
   if (backup === undefined)
     throw new OperationalError(
-      'the region file lacks the key "backup". Add "backup: {}", then run cfha bootstrap REGION.yaml',
+      'the region file lacks the key "backup". Add "backup: {}", then run cfha apply REGION.yaml',
     );
   return backup;
 }

@@ -137,7 +137,7 @@ export async function chooseHealthUser(options: ServeOptions, { err }: Output): 
   const because = user === undefined ? `there is no user ${healthRole}` : await findHealthRoleProblem(user, options);
   if (because === undefined) return healthRole;
   err(
-    `cfha serve: HEALTH_ROLE: the service connects as postgres, a superuser, because ${healthRole} cannot connect (${because}). To set up that role, run cfha bootstrap REGION. Or run cfha serve --sql | psql -d postgres on the primary, and add "${healthHbaLine}" to each pg_hba.conf. Then run cfha serve --install\n`,
+    `cfha serve: HEALTH_ROLE: the service connects as postgres, a superuser, because ${healthRole} cannot connect (${because}). To set up that role, run cfha apply REGION. Or run cfha serve --sql | psql -d postgres on the primary, and add "${healthHbaLine}" to each pg_hba.conf. Then run cfha serve --install\n`,
   );
   return 'postgres';
 }

@@ -114,7 +114,7 @@ export const statusProblems = {
   FENCING_OFF: ['fencing is disabled: a failover risks two primaries', 'Run `pcs property set stonith-enabled=true`.'],
   FENCE_DEVICE_MISSING: [
     'the cluster has no fence device',
-    'Create a fence device with `pcs stonith create`, or with `cfha bootstrap`.',
+    'Create a fence device with `pcs stonith create`, or with `cfha apply`.',
   ],
   FENCE_DEVICE_FAILED: [
     'a fence device does not answer, so a lost node cannot be fenced and nothing is promoted',
@@ -122,7 +122,7 @@ export const statusProblems = {
   ],
   FENCE_DEVICE_UNUSABLE: [
     'no other node can fence a node: its device is disabled, is banned from the other nodes, or does not know the node',
-    'Run the command that `cfha status` prints, or `cfha bootstrap REGION.yaml`.',
+    'Run the command that `cfha status` prints, or `cfha apply REGION.yaml`.',
   ],
   FENCE_PROOF_FAILED: [
     'a node’s test of fencing has failed: a fence device does not report a running node as on',
@@ -134,7 +134,7 @@ export const statusProblems = {
   ],
   CERTIFICATE_EXPIRES: [
     'the TLS certificate of the server, or its CA, expires within 30 days; after expiry, standbys cannot verify the server',
-    'Renew the certificate: `cfha certificates REGION.yaml --renew`, then `cfha bootstrap REGION.yaml`.',
+    'Renew the certificate: `cfha certificates REGION.yaml --renew`, then `cfha apply REGION.yaml`.',
   ],
   SLOTS_UNLIMITED: [
     'replication slots retain WAL without a limit, so an absent standby can fill the disk of the primary',
@@ -194,7 +194,7 @@ export const statusProblems = {
   ],
   REPLICATION_REFUSED: [
     'a new replication login fails, so no standby could reconnect or follow a new primary',
-    'Run the statement that `cfha status` prints, or `cfha bootstrap REGION.yaml`.',
+    'Run the statement that `cfha status` prints, or `cfha apply REGION.yaml`.',
   ],
   NOT_MEASURED: [
     'a node has not measured something that a failover needs, so it is unknown whether a failover works',

@@ -31,6 +31,6 @@ export function expectRollbackNodes(view: View, { primary, successor }: Procedur
     );
   if (isReader(findNode(view, primary)))
     throw new OperationalError(
-      `--back promotes ${primary}, which is a reader now. First make it a standby with cfha bootstrap`,
+      `--back promotes ${primary}, which is a reader now. First make it a standby with cfha apply`,
     );
 }

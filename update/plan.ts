@@ -235,7 +235,7 @@ async function planForward(
         : ['Unlogged tables lose their rows.']),
       ...(await describeLogicalReplicationLosses(region, procedure)),
     ],
-    next: `${restore ? '' : 'run cfha bootstrap REGION.yaml, '}take a full backup and test the application. Then --accept removes the former data, or --back returns to them`,
+    next: `${restore ? '' : 'run cfha apply REGION.yaml, '}take a full backup and test the application. Then --accept removes the former data, or --back returns to them`,
   };
 }
 

@@ -26,7 +26,7 @@ export function describeFailedRecovery(log: string): string {
     return `the archived WAL ends before the target${last === undefined ? '' : `; the last archived commit is from ${last}`}. Look for a gap with cfha backup check. For a target within the last hour, run the command on the primary`;
   const [refusal] = /^unshare: .*/m.exec(log) ?? [];
   if (refusal !== undefined)
-    return `the restored server cannot be confined (${refusal}). Root must be allowed to mount. For cfha-backup.service, run cfha bootstrap`;
+    return `the restored server cannot be confined (${refusal}). Root must be allowed to mount. For cfha-backup.service, run cfha apply`;
   const errors = log
     .split('\n')
     .filter((line) =>

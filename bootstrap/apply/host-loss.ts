@@ -14,6 +14,6 @@ export function describeHostLoss(spec: RegionSpec, facts: Facts): string {
   if (survivesHostLoss(spec, facts)) return `${start} this region fails over by itself.`;
   const keys = spec.nodes.length > 2 || spec.quorum !== undefined ? 'fencing.watchdog' : 'quorum and fencing.watchdog';
   const remedy =
-    spec.fencing.watchdog === undefined ? `add ${keys} to the region file` : 'run bootstrap with --restart';
+    spec.fencing.watchdog === undefined ? `add ${keys} to the region file` : 'run cfha apply with --restart';
   return `${start} this region waits until an administrator runs cfha confirm-off. To avoid that, ${remedy}.`;
 }

@@ -44,7 +44,7 @@ export function printOffers({ printer, file }: BootstrapRequest, offers: readonl
   if (offers.length === 0) return;
   const ids = offers.map(({ goal }) => goal.id).join(', ');
   printer.hint(
-    `This cfha has newer defaults (${ids}), which are optional: see cfha bootstrap ${quoted(file.name)} --plan`,
+    `This cfha has newer defaults (${ids}), which are optional: see cfha apply ${quoted(file.name)} --plan`,
   );
 }
 

@@ -239,7 +239,7 @@ export const preflightErrors = {
   ],
   DATABASE_DIFFERS: (r: HostDetails & { database: string; found: string; wanted: string }): MessageText => [
     `the database ${r.database} has encoding and locale ${r.found}, not ${r.wanted}`,
-    'Correct the region file. To change the database, dump it, drop it, run cfha bootstrap, and restore it.',
+    'Correct the region file. To change the database, dump it, drop it, run cfha apply, and restore it.',
   ],
   ADDRESS_ELSEWHERE: (r: HostDetails & { address: string; found: string }): MessageText => [
     `this host answers at ${r.address}, which is not one of its own addresses: ${r.found}`,
@@ -630,7 +630,7 @@ export const preflightNotes = {
   ACCESS_FOREIGN: (r: { file: string; rule: string; places: string; without: string }): MessageText => [
     `${r.file} has a line that is not from the region file, and cfha keeps it: "${r.rule}" (${r.places}${r.without === '' ? '' : `; ${r.without} lacks it`})`,
     r.without === ''
-      ? 'To remove such lines, run cfha bootstrap REGION --remove-foreign.'
+      ? 'To remove such lines, run cfha apply REGION --remove-foreign.'
       : `Add the line on ${r.without}: otherwise its clients cannot log in after a failover to that node.`,
   ],
   SETTINGS_BY_HAND: (r: HostDetails & { file: string; settings: string }): MessageText => [

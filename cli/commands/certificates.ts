@@ -12,14 +12,14 @@ export const certificatesDeclaration = declareCommand({
   effect: 'changes hosts',
   positionals: { file: regionFilePositional },
   options: {
-    renew: declareSwitch('Issue a new certificate for each node; cfha bootstrap installs the certificates'),
+    renew: declareSwitch('Issue a new certificate for each node; cfha apply installs the certificates'),
     'new-ca': declareSwitch('Replace a lost CA, and issue all certificates; all clients must then trust the new CA'),
     ...unattendedOptions,
   },
   examples: [
     ['cfha certificates region.yaml', 'print when each node’s certificate expires'],
     [
-      'cfha certificates region.yaml --renew && cfha bootstrap region.yaml',
+      'cfha certificates region.yaml --renew && cfha apply region.yaml',
       'replace the certificates without a restart',
     ],
   ],

@@ -46,7 +46,7 @@ function propose(options: CertificatesOptions, spec: RegionSpec, named: Certific
 }
 
 function proposeRenewal({ file, newCa }: CertificatesOptions, spec: RegionSpec): Proposal {
-  const install = `run cfha bootstrap ${quoted(file)}`;
+  const install = `run cfha apply ${quoted(file)}`;
   if (spec.tls === undefined)
     return { refused: `cfha did not issue these certificates: replace the files of nodes[].tls, then ${install}` };
   const folder = authorityFolderPath(spec, getFileFolder(file));

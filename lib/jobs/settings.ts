@@ -115,8 +115,8 @@ function readSettingsText(file: string): string {
   if ('text' in read) return decodeSavedText(encodeLosslessly(read.text));
   throw new OperationalError(
     'missing' in read
-      ? `this command runs on a node, and this host has no ${file}. ${regionFileAdvice}. If this host is a node, add backup, maintenance or scan to the region file, then run cfha bootstrap REGION.yaml`
-      : `${file} ${read.problem}. cfha bootstrap REGION.yaml writes the file again`,
+      ? `this command runs on a node, and this host has no ${file}. ${regionFileAdvice}. If this host is a node, add backup, maintenance or scan to the region file, then run cfha apply REGION.yaml`
+      : `${file} ${read.problem}. cfha apply REGION.yaml writes the file again`,
   );
 }
 
@@ -126,6 +126,6 @@ export function readJobSettings(file: string): JobSettings {
   const read = parseConfigText(readSettingsText(file), jobSettingsSchema);
   if ('spec' in read) return read.spec;
   throw new OperationalError(
-    `${formatFileProblems(file, read.problems)}. cfha bootstrap REGION.yaml writes the file again`,
+    `${formatFileProblems(file, read.problems)}. cfha apply REGION.yaml writes the file again`,
   );
 }

@@ -77,7 +77,7 @@ export const statusWarnings = {
   ],
   FEED_REPAIR_FAILING: [
     'the repair service of a node cannot check or repair a feed, so the global database may lack rows',
-    'Remove the cause that `cfha status` names. After a change of the feed file or its passwords, run `cfha bootstrap REGION.yaml`.',
+    'Remove the cause that `cfha status` names. After a change of the feed file or its passwords, run `cfha apply REGION.yaml`.',
   ],
   DISK_NEARLY_FULL: [
     'a disk that PostgreSQL or the cluster needs has less than 10 % of free space or inodes',
@@ -98,7 +98,7 @@ export const statusWarnings = {
   RESTART_PENDING: ['a changed setting takes effect only at a restart', 'Run `cfha restart NODE`.'],
   SETTINGS_DRIFT: [
     'another file overrides settings of the region file on this node',
-    'Move the values into `postgres.settings`, then run `cfha bootstrap REGION.yaml --remove-foreign`.',
+    'Move the values into `postgres.settings`, then run `cfha apply REGION.yaml --remove-foreign`.',
   ],
   EVENTS_WAIT: [
     'the command or the URL of `monitoring.events` does not accept an event, so later events wait',

@@ -177,7 +177,7 @@ function listSwitchoverRefusals(
     refuseIf(
       isReader(target),
       `${name} is a reader, which is never promoted`,
-      'choose another node, or change its role in the region file and run cfha bootstrap',
+      'choose another node, or change its role in the region file and run cfha apply',
     ),
     maintenance && buildRefusal(maintenance.says, maintenance.todo),
     refuseIf(!view.quorate, 'this partition of the cluster has no quorum', quorumRemedy),

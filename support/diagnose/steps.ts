@@ -131,7 +131,7 @@ export const diagnosisSteps: readonly DiagnosisStep[] = [
     section: 'C.3',
     says: 'pg_hba.conf and the replication password admit every node',
     codes: ['REPLICATION_LOGIN', 'REPLICATION_REFUSED', 'PASSWORD_EXPIRES'],
-    command: 'cfha bootstrap REGION',
+    command: 'cfha apply REGION',
   },
   {
     section: 'C.3',

@@ -134,7 +134,7 @@ function reportUpgrade<F extends Facts>(
   const next =
     drift.length === 0
       ? ''
-      : `. Other goals are not reached (${drift.map(({ goal }) => goal.id).join(', ')}): run cfha ${subject === 'pair' ? 'sites ' : ''}bootstrap ${quoted(request.file.name)} --plan`;
+      : `. Other goals are not reached (${drift.map(({ goal }) => goal.id).join(', ')}): run cfha ${subject === 'pair' ? 'sites bootstrap' : 'apply'} ${quoted(request.file.name)} --plan`;
   request.printer.end('done', `${describeRegion(context.spec)}: ${result}${next}`, { executed, unreached });
   return 0;
 }

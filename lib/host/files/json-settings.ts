@@ -14,7 +14,7 @@ export function readJsonSettings<T>(file: string, schema: z.ZodType<T>): T | und
   const result = schema.safeParse(value);
   if (result.success) return result.data;
   const cause = value === undefined ? 'it is not valid JSON' : describeFirstIssue(result.error);
-  throw new OperationalError(`${file} is damaged (${cause}). Run cfha bootstrap to write it again`);
+  throw new OperationalError(`${file} is damaged (${cause}). Run cfha apply to write it again`);
 }
 
 function describeFirstIssue({ issues: [issue] }: z.ZodError): string {

@@ -66,7 +66,7 @@ export function hasWatchdogLevels({ watchdog, nodes, topology }: FenceSetup): bo
 }
 
 const describeMapRemedy = (target: string): string =>
-  `cfha bootstrap REGION.yaml; without a region file, add ${target} to pcmk_host_map of its fence device`;
+  `cfha apply REGION.yaml; without a region file, add ${target} to pcmk_host_map of its fence device`;
 
 export function describeMissingDevice(target: string): FenceObstacle {
   return { says: `no device fences ${target}`, todo: describeMapRemedy(target) };
@@ -81,7 +81,7 @@ function findAbsence({ devices, watchdog }: FenceSetup, id: string, target: stri
   const because = id === watchdogDeviceId ? 'needs stonith-watchdog-timeout' : 'does not exist';
   return {
     says: `a fencing level of ${target} has the fence device ${id}, which ${because}`,
-    todo: 'cfha bootstrap REGION.yaml; without a region file, correct that level',
+    todo: 'cfha apply REGION.yaml; without a region file, correct that level',
   };
 }
 

@@ -192,7 +192,7 @@ export const constraintChecks: readonly CibCheck[] = [
       );
     },
     remedy:
-      'pcs resource clear CLONE, or pcs constraint delete ID; for cfha-node-change-NODE, repeat cfha bootstrap instead',
+      'pcs resource clear CLONE, or pcs constraint delete ID; for cfha-node-change-NODE, repeat cfha apply instead',
   },
   {
     code: 'CONSTRAINTS_PREFERENCE',

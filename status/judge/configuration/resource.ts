@@ -127,7 +127,7 @@ export const resourceChecks: readonly CibCheck[] = [
         ...cib.postgres.operations.map((op) => `${op.name} ${readOperationTimeout(cib, op)}`),
       ),
     remedy:
-      'set agent.timeouts in the region file, then run cfha bootstrap; without a region file: pcs resource update RESOURCE op NAME interval=SECONDS timeout=60s',
+      'set agent.timeouts in the region file, then run cfha apply; without a region file: pcs resource update RESOURCE op NAME interval=SECONDS timeout=60s',
   },
   {
     code: 'OPERATION_MONITORS',
@@ -145,7 +145,7 @@ export const resourceChecks: readonly CibCheck[] = [
     remedy:
       'pcs resource update RESOURCE op monitor interval=4s op monitor interval=3s role=Promoted (with pcs 0.10: role=Master)',
     repair: ({ view }) =>
-      `cfha bootstrap REGION.yaml; or without a region file: pcs resource update ${view.resource} op monitor interval=4s timeout=60s op monitor interval=3s timeout=60s role=${selectPromotedRoleName(view.featureSet)}`,
+      `cfha apply REGION.yaml; or without a region file: pcs resource update ${view.resource} op monitor interval=4s timeout=60s op monitor interval=3s timeout=60s role=${selectPromotedRoleName(view.featureSet)}`,
   },
   {
     code: 'OPERATION_STOP',

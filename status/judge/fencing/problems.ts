@@ -90,7 +90,7 @@ function findMissingFencing({ stonith, devices, watchdogFencing }: View): readon
       },
     ];
   if (devices.length > 0 || watchdogFencing === true) return [];
-  const todo = act('cfha bootstrap REGION.yaml; without a region file, create a fence device');
+  const todo = act('cfha apply REGION.yaml; without a region file, create a fence device');
   return [{ code: 'FENCE_DEVICE_MISSING', answer: 'no', says: 'the cluster has no fence device', todo }];
 }
 

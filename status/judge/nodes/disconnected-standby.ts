@@ -52,7 +52,7 @@ function findRemedy(cause: string, name: string, primary: string): string {
   const remedies: readonly (readonly [RegExp, string])[] = [
     [
       /pg_hba|password|log in|role "|certificate/,
-      `repair the replication login on ${primary}. With a region file: cfha bootstrap REGION.yaml`,
+      `repair the replication login on ${primary}. With a region file: cfha apply REGION.yaml`,
     ],
     [/already been removed/, adviseClone(name)],
     [

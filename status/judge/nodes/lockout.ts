@@ -18,7 +18,7 @@ type Login = Readonly<Record<'node' | 'role' | 'database' | 'reload', string>>;
 
 const remedies: Readonly<Record<LockoutCause, (login: Login) => string>> = {
   'pg_hba.conf': ({ node, role, reload }) =>
-    `cfha bootstrap REGION.yaml; or admit ${role} again in pg_hba.conf and pg_ident.conf of ${node}, and run there: ${reload}`,
+    `cfha apply REGION.yaml; or admit ${role} again in pg_hba.conf and pg_ident.conf of ${node}, and run there: ${reload}`,
   password: ({ node, role }) =>
     `put the present password of ${role} into the agent's passfile on ${node}. If it has expired, on the primary: alter role ${role} valid until 'infinity'`,
   role: ({ role }) =>

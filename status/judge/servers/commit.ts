@@ -37,7 +37,7 @@ export function findCommitProblem(result: CommitResult, primary: string): Proble
       return doubtWriting(
         `no test commit on ${primary}, because ${result.because}`,
         act(
-          `admit that login on ${primary} (pg_hba.conf, password); for a region with a file: cfha bootstrap REGION.yaml`,
+          `admit that login on ${primary} (pg_hba.conf, password); for a region with a file: cfha apply REGION.yaml`,
         ),
       );
     case 'untested':

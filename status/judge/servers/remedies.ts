@@ -15,9 +15,9 @@ export const regionRemedies: ManagerRemedies = {
     successor: node,
   }),
   repairReplicationLogin: (node) =>
-    act(`repair the replication login on ${node}. With a region file: cfha bootstrap REGION.yaml`),
-  renewCertificate: act('renew it: cfha certificates REGION.yaml --renew, then cfha bootstrap REGION.yaml'),
-  installCertificate: act('cfha bootstrap REGION.yaml'),
+    act(`repair the replication login on ${node}. With a region file: cfha apply REGION.yaml`),
+  renewCertificate: act('renew it: cfha certificates REGION.yaml --renew, then cfha apply REGION.yaml'),
+  installCertificate: act('cfha apply REGION.yaml'),
 };
 
 export const getRemedies = ({ remedies = regionRemedies }: { readonly remedies?: ManagerRemedies }): ManagerRemedies =>

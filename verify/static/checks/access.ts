@@ -72,6 +72,6 @@ export const accessChecks: readonly RegionCheck[] = [
       );
     },
     remedy:
-      'run cfha bootstrap REGION, which creates the endpoint’s role and its line in pg_hba.conf; then run cfha serve --install on the node, with the options that cfha-serve.service has now',
+      'run cfha apply REGION, which creates the endpoint’s role and its line in pg_hba.conf; then run cfha serve --install on the node, with the options that cfha-serve.service has now',
   },
 ];

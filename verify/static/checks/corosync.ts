@@ -100,7 +100,7 @@ export const corosyncChecks: readonly RegionCheck[] = [
         `the timers cover a stall of ${String(Math.min(...all.map(calculateStallTolerance)))} s`,
       );
     },
-    remedy: 'cfha bootstrap REGION.yaml sets the timers while the cluster runs',
+    remedy: 'cfha apply REGION.yaml sets the timers while the cluster runs',
   },
   {
     code: 'COROSYNC_LINKS',

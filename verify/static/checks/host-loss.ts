@@ -25,5 +25,5 @@ export const hostLossCheck: RegionCheck = {
     return failIfProblems([...stopped, ...votes], 'a watchdog is the last fencing level; the drill host tests it');
   },
   remedy:
-    'add fencing.watchdog to the region file, and with two nodes also quorum; then cfha bootstrap REGION.yaml --restart',
+    'add fencing.watchdog to the region file, and with two nodes also quorum; then cfha apply REGION.yaml --restart',
 };

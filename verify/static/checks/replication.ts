@@ -57,7 +57,7 @@ export const replicationChecks: readonly RegionCheck[] = [
     source: 'fault 51 in docs/internals/faults.md; the incident GitLab production#1865',
     judge: ({ nodes }) => judgeConnectionTests(nodes, ({ logins }) => logins),
     remedy:
-      'run cfha bootstrap REGION, which repairs the passfile that primary_conninfo_opt names, and the other node’s pg_hba.conf',
+      'run cfha apply REGION, which repairs the passfile that primary_conninfo_opt names, and the other node’s pg_hba.conf',
   },
   {
     code: 'REPLAY',
@@ -176,7 +176,7 @@ export const replicationChecks: readonly RegionCheck[] = [
       drift === undefined
         ? createUnknownVerdict('no region file was given, or the region could not be compared')
         : failIfProblems(drift, 'no drift'),
-    remedy: 'run cfha bootstrap REGION --plan, then without --plan; or change the region file',
+    remedy: 'run cfha apply REGION --plan, then without --plan; or change the region file',
   },
   {
     code: 'NEWER_DEFAULTS',
@@ -186,6 +186,6 @@ export const replicationChecks: readonly RegionCheck[] = [
     source: 'docs/operate/upgrade.md',
     judge: ({ offers = [] }) => failIfProblems(offers, 'no newer default'),
     remedy:
-      'the region works as before; cfha bootstrap REGION --plan shows the changes, and whether they need a restart',
+      'the region works as before; cfha apply REGION --plan shows the changes, and whether they need a restart',
   },
 ];

@@ -29,7 +29,7 @@ async function untilNamed(stage: Stage, locked: string, cause: string): Promise<
 async function lockOutOfAll(stage: Stage): Promise<void> {
   for (const node of stage.nodes) await setLocalMethod(stage, node, 'scram-sha-256');
   for (const node of stage.nodes)
-    expect(/To do: +cfha bootstrap/.test(await untilNamed(stage, node, 'pg_hba.conf')), 'the advice is another');
+    expect(/To do: +cfha apply/.test(await untilNamed(stage, node, 'pg_hba.conf')), 'the advice is another');
   await stage.must(stage.nodes[0], ['crm_resource', '--refresh', '--resource=postgresql']);
   await stage.must(stage.nodes[0], ['crm_resource', '--wait']);
   await expectBootstrap(stage, 0);

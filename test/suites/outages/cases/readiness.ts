@@ -130,7 +130,7 @@ async function refuseReplication(stage: Stage): Promise<void> {
     primary,
     psqlArgv("alter role replicator password 'other'", 'select pg_terminate_backend(pid) from pg_stat_replication'),
   );
-  await untilSaid(stage, /does not stream.*password authentication failed/, /To do:.*cfha bootstrap REGION.yaml/);
+  await untilSaid(stage, /does not stream.*password authentication failed/, /To do:.*cfha apply REGION.yaml/);
   const { stdout, stderr } = await stage.bootstrap();
   expect(stdout.includes(': healthy.'), `the advised bootstrap has not repaired the region:\n${stdout}${stderr}`);
   await untilGreen(stage);
