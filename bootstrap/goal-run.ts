@@ -5,7 +5,7 @@ import { predictPendingRestarts } from './applied/settings.ts';
 import { reachGoals, type GoalLoopOutcome, type SideEffects } from './apply/goal-loop.ts';
 import type { Overview } from './apply/output/plan-text.ts';
 import { buildOverview, isEmptyOverview, isNewRegion, printOverview } from './apply/overview.ts';
-import { printDrift, printOffers, printPlan } from './apply/run-result.ts';
+import { printDrift, printOffers, printPlan, reportUnfinished } from './apply/run-result.ts';
 import { issueCertificates } from './certificates/authority.ts';
 import { listCertificateFiles, type RegionContext } from './context.ts';
 import { separateOffers } from './defaults/offers.ts';
@@ -86,9 +86,8 @@ async function proposeGoals<F extends Facts>(run: GoalRun<F>, facts: F, review: 
   const isSequel = run.changedNodes === true;
   const shown = summarize(run, facts, review);
   if (!isSequel) printOverview(run, facts, shown);
-  // Nobody should confirm a run that is refused anyway.
-  const obstacle = request.isConfirmed && request.mode === 'apply' ? steps.findObstacle(facts) : undefined;
-  if (obstacle !== undefined) return refuse(run, [obstacle]);
+  const stop = request.mode === 'apply' ? stopBeforeQuestion(run, facts) : undefined;
+  if (stop !== undefined) return stop;
   const verb = request.adoption ?? (request.isConfirmed ? 'change' : 'bootstrap');
   return request.perform({
     summary: `${verb} ${describeRegion(context.spec)} with ${request.file.name}`,
@@ -102,6 +101,14 @@ async function proposeGoals<F extends Facts>(run: GoalRun<F>, facts: F, review: 
       return reachGoalsUnderLock(run, shown).finally(lock.release);
     },
   });
+}
+
+/** Nobody should confirm a run that is interrupted or refused anyway. */
+function stopBeforeQuestion<F extends Facts>(run: GoalRun<F>, facts: F): ExitCode | undefined {
+  const { request, context, steps } = run;
+  if (request.shouldStop()) return reportUnfinished(request, context.spec, { ended: 'interrupted', before: 'its goals' });
+  const obstacle = request.isConfirmed ? steps.findObstacle(facts) : undefined;
+  return obstacle && refuse(run, [obstacle]);
 }
 
 /**

@@ -27,7 +27,7 @@ export async function listRefusals(
     .filter(({ wanted }) => scope.test(wanted.key))
     .map(({ entry, wanted, made }) => ({
       code: 'FILE_OUTDATED',
-      change: formatDifference(made ?? { key: wanted.key, before: wanted.after, after: wanted.before }),
+      change: made === undefined ? `the copy is older, and differs in ${wanted.key}` : formatDifference(made),
       by: entry.by,
       time: formatChangeTime(entry),
     }));

@@ -39,8 +39,8 @@ export function writeStamp(path: string, stamp: Stamp): string | undefined {
     const found = lstatSync(directory, { throwIfNoEntry: false });
     if (found?.isDirectory() === false) return `${directory} is not a directory`;
     if ((owner.mode & 0o222) === 0) return 'the folder is read-only';
-    const as = { uid: owner.uid, gid: owner.gid, mode: owner.mode & 0o666 };
-    if (found === undefined) makeDirectory(directory, { ...as, mode: owner.mode & 0o3777 });
+    const as = { uid: owner.uid, gid: owner.gid, mode: owner.mode & 0o664 };
+    if (found === undefined) makeDirectory(directory, { ...as, mode: owner.mode & 0o2775 });
     replaceFile(join(directory, '.gitignore'), '*\n', as);
     replaceFile(path, `${JSON.stringify(stamp)}\n`, as);
     return undefined;

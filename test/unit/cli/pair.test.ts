@@ -87,6 +87,7 @@ it.each([
   ['failover --to db2 --accept-loss 100', 'only "all"'],
   ['lb haproxy', 'does not serve pairs'],
   ['bootstrap', 'cfha sites bootstrap'],
+  ['apply', 'cfha sites bootstrap'],
 ])('a pair refuses cfha %s', async (line, says) => {
   expect(await call(line)).toEqual({ code: 2, text: expect.stringContaining(says) });
 });
