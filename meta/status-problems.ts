@@ -111,7 +111,10 @@ export const statusProblems = {
     '`cfha scan` has found a damaged page, index or WAL file on the node; a failover would serve the damage to clients',
     'Run `cfha scan` on the primary. If that finds nothing, run `cfha rejoin NODE --clone`, then `cfha scan` on the node. See [Damage](operate/maintenance.md#damage-on-a-standby).',
   ],
-  FENCING_OFF: ['fencing is disabled: a failover risks two primaries', 'Run `pcs property set stonith-enabled=true`.'],
+  FENCING_OFF: [
+    'fencing is disabled: a failover risks two primaries',
+    'Run `pcs property set stonith-enabled=true`. If the cluster has `fencing-enabled`, set that property instead.',
+  ],
   FENCE_DEVICE_MISSING: [
     'the cluster has no fence device',
     'Create a fence device with `pcs stonith create`, or with `cfha apply`.',

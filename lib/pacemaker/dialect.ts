@@ -4,7 +4,7 @@
 //                                  `stonith level remove LEVEL NODE` has no word `target` before the node.
 //   pcs 0.11 (Debian 12, EL 9), 0.12 (Debian 13, EL 10): the roles are Promoted and Unpromoted.
 //   Pacemaker 2.0 (Debian 11, EL 8 before 8.5): a rule with the role Promoted is accepted, and then ignored.
-//   Pacemaker 3.0.2: the properties stonith-… are called fencing-…; both names are accepted.
+//   Pacemaker 3.0.2: the properties stonith-… and fence-reaction are called fencing-…; both names are accepted.
 import { getOwn } from '../own-property.ts';
 import type { Values } from './cib/element.ts';
 import { findClusterOption, parseRole, renamedOptions } from './cib/values.ts';
@@ -68,6 +68,19 @@ export function normalizePropertyNames(properties: Values): Values {
     ...others,
     ...former.map(([name]) => [name, findClusterOption(properties, name)]),
   ]) as Values;
+}
+
+/**
+ * Returns properties under each name that the CIB has for them, because a name that stayed behind would still count. Only a new property
+ * gets the name of the installed release.
+ */
+export function spellProperties(pairs: Values, stored: readonly string[], { property }: Dialect): Values {
+  return Object.fromEntries(
+    Object.entries(pairs).flatMap(([ours, value]) => {
+      const names = stored.filter((name) => name === ours || name === getOwn(renamedOptions, ours));
+      return (names.length === 0 ? [property(ours)] : names).map((name) => [name, value] as const);
+    }),
+  );
 }
 
 export function isEarlierVersion(version: string, than: readonly number[]): boolean {

@@ -1,7 +1,7 @@
 // Builds the command lines of pcs. dialect.ts has the differences between releases.
 import type { Argv } from '../host/processes/exec.ts';
 import type { Values } from './cib/element.ts';
-import type { Dialect } from './dialect.ts';
+import { spellProperties, type Dialect } from './dialect.ts';
 
 export type ResourceOperation = { readonly name: string } & Values;
 
@@ -147,15 +147,16 @@ export const pushCibArgv = (file: string, original: string): Argv => [
 /** Returns functions that build the commands for changing a CIB in a file. */
 export const createCibEditor = (file: string, dialect: Dialect) => {
   const pcs = (...args: string[]): Argv => ['pcs', '-f', file, ...args];
-  const { role, property } = dialect;
+  const { role } = dialect;
   const operation = ({ name, id: _, ...rest }: ResourceOperation) => [name, ...formatOptions(inRoles(rest))];
   const inRoles = (pairs: Values): Values =>
     pairs['role'] === undefined ? pairs : { ...pairs, role: role(pairs['role']) };
   const operations = (all: readonly ResourceOperation[]) => all.flatMap((one) => ['op', ...operation(one)]);
   const meta = (pairs: Values) => (Object.keys(pairs).length === 0 ? [] : ['meta', ...formatOptions(pairs)]);
   return {
-    properties: (pairs: Values) =>
-      pcs('property', 'set', ...Object.entries(pairs).map(([name, value]) => `${property(name)}=${value}`)),
+    /** `stored`: the names in the CIB. */
+    properties: (pairs: Values, stored: readonly string[] = []) =>
+      pcs('property', 'set', ...formatOptions(spellProperties(pairs, stored, dialect))),
     defaults: (pairs: Values) => pcs('resource', 'defaults', 'update', ...formatOptions(pairs)),
     create: (r: {
       id: string;

@@ -2,6 +2,7 @@
 import { monotonicMs } from '../../lib/host/clock.ts';
 import { OperationalError } from '../../lib/host/processes/exec.ts';
 import type { Cib } from '../../lib/pacemaker/cib/sections.ts';
+import { findClusterOption } from '../../lib/pacemaker/cib/values.ts';
 import { watcherName } from '../../meta/watcher.ts';
 import type { WatcherContext } from '../region.ts';
 import { findReport, type Evidence, type StorageFacts } from '../../status/judge/cluster/storage-rules.ts';
@@ -30,7 +31,7 @@ export function createFencer({ exec, log }: WatcherContext): (target: string, ci
   const dueMs = new Map<string, number>();
   return async (target, { properties }) => {
     if (monotonicMs() < (dueMs.get(target) ?? 0)) return;
-    const { 'stonith-action': former = 'reboot', 'fencing-action': action = former } = properties;
+    const action = findClusterOption(properties, 'stonith-action') ?? 'reboot';
     log(`the storage of ${target} makes no progress, and this node's storage works; fencing ${target}`);
     const request = `--${action === 'reboot' ? 'reboot' : 'fence'}=${target}`;
     // With the tolerance, the request of a second standby does not fence the node again.

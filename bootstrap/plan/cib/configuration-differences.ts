@@ -29,7 +29,9 @@ export type CibDifference = {
 /** Returns each difference between the desired and the present Pacemaker configuration, with the pcs commands that correct it. */
 export function findCibDifferences(wanted: DesiredConfiguration, found: Configuration): CibDifference[] {
   return [
-    ...findNvpairDifferences('property', [wanted.properties, found.properties], (pcs, pairs) => pcs.properties(pairs)),
+    ...findNvpairDifferences('property', [wanted.properties, found.properties], (pcs, pairs) =>
+      pcs.properties(pairs, found.propertyNames),
+    ),
     ...findQuorumPolicyDifferences(found),
     ...findNvpairDifferences('resource default', [wanted.defaults, found.resourceDefaults], (pcs, pairs) =>
       pcs.defaults(pairs),

@@ -98,7 +98,10 @@ function raiseFencingTimeout(spec: RegionSpec, { waitSeconds }: WatchdogLevel, f
 
 // Without --force, pcs does not remove stonith-watchdog-timeout while sbd is enabled.
 const findPropertyDifferences = (wanted: Values, found: Configuration): CibDifference[] =>
-  findNvpairDifferences('property', [wanted, found.properties], (pcs, pairs) => [...pcs.properties(pairs), '--force']);
+  findNvpairDifferences('property', [wanted, found.properties], (pcs, pairs) => [
+    ...pcs.properties(pairs, found.propertyNames),
+    '--force',
+  ]);
 
 /** Compares those of the `defaults` that the region file does not set. An empty value removes an option. */
 function findDeviceDifferences(spec: RegionSpec, defaults: Values, found: Configuration): CibDifference[] {

@@ -29,7 +29,9 @@ export type Configuration = {
   /** The fencing levels of the nodes. `devices`: the ids of the fence devices, separated by commas. */
   readonly levels: readonly { readonly target: string; readonly index: string; readonly devices: string }[];
   readonly fenceSetup?: FenceSetup;
+  /** By their names before Pacemaker 3.0.2. `propertyNames`: as the CIB has them. */
   readonly properties: Values;
+  readonly propertyNames?: readonly string[];
   readonly resourceDefaults: Values;
   /**
    * Set if this cluster is the standby in a pair of sites. The resource's parameters then include the overrides that make the nodes stream
@@ -84,6 +86,7 @@ export function parseCibConfiguration(xml: string): Configuration {
     // Without the time, a ban with an end counts even after that end.
     fenceSetup: readFenceSetup(cib, 0),
     properties: normalizePropertyNames(properties),
+    propertyNames: Object.keys(properties),
     resourceDefaults,
     ...(streamsFromOtherSite(resources) ? { followsSite: true } : {}),
     ...(changingNodes.length > 0 ? { changingNodes } : {}),

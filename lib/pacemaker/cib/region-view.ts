@@ -26,7 +26,7 @@ import { readSiteRole, type SiteRole } from './site-role.ts';
 import { findClientVip, type VirtualIp } from './region-vip.ts';
 import { parseCibadminOutput, readPrimitive, type Cib, type Primitive } from './sections.ts';
 import { buildCluster, type ClusterNode } from './state.ts';
-import { isTrue } from './values.ts';
+import { isTrue, nameClusterOption } from './values.ts';
 import { isPostgresAgent } from '../../../meta/agent-names.ts';
 import { hasWatchdogLevels } from '../fencing/levels.ts';
 import { readFenceSetup, type FenceSetup } from '../fencing/setup.ts';
@@ -99,6 +99,8 @@ export type View = {
   readonly permanentMaintenance: readonly string[];
   /** True if fencing is enabled. */
   readonly stonith: boolean;
+  /** The name of that option in this CIB. */
+  readonly stonithOption?: string;
   /** Set if the nodes fence by their watchdogs (diskless sbd), and so need no device. */
   readonly watchdogFencing?: true;
   readonly devices: readonly DeviceState[];
@@ -151,6 +153,7 @@ export function buildRegionView(cib: Cib, wanted: string | undefined, now = 0): 
     siteRole: readSiteRole(cib),
     schedule: readSchedule(options),
     stonith: cluster.fencing,
+    stonithOption: nameClusterOption(cib.properties, 'stonith-enabled'),
     ...readFencing(cib, nodes, now),
     vip: vip && { ...vip, on: states.find((state) => isResourceRunning(state, vip.id))?.attributes['uname'] },
     readersVip: findReadersVip(resources, states),

@@ -75,16 +75,24 @@ export function parseRole(value: string | undefined): Role | undefined {
 }
 
 /** The cluster options that Pacemaker 3.0.2 has renamed: from the former name to the present one. */
-export const renamedOptions: Values = Object.fromEntries(
-  ['enabled', 'timeout', 'action', 'max-attempts', 'watchdog-timeout'].map((what) => [
-    `stonith-${what}`,
-    `fencing-${what}`,
-  ]),
-);
+export const renamedOptions: Values = {
+  'stonith-enabled': 'fencing-enabled',
+  'stonith-timeout': 'fencing-timeout',
+  'stonith-action': 'fencing-action',
+  'stonith-max-attempts': 'fencing-max-attempts',
+  'stonith-watchdog-timeout': 'fencing-watchdog-timeout',
+  'fence-reaction': 'fencing-reaction',
+};
 
-/** Returns the value of a cluster option, whether it is set as fencing-… or as stonith-…. `name`: the name before Pacemaker 3.0.2. */
+/** Returns the name under which an option counts in this CIB: the new one, if that is set. `name`: the name before Pacemaker 3.0.2. */
+export function nameClusterOption(properties: Values, name: string): string {
+  const renamed = getOwn(renamedOptions, name) ?? name;
+  return getOwn(properties, renamed) === undefined ? name : renamed;
+}
+
+/** Returns the value of a cluster option under either of its names. */
 export function findClusterOption(properties: Values, name: string): string | undefined {
-  return getOwn(properties, getOwn(renamedOptions, name) ?? name) ?? getOwn(properties, name);
+  return getOwn(properties, nameClusterOption(properties, name));
 }
 
 /** Returns true if fencing is enabled, which is the default. */

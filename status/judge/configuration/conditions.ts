@@ -1,5 +1,6 @@
 // Makes a condition of each critical check of the CIB, so that the status and `cfha verify` cannot disagree about it. Pure.
 import { getOwn } from '../../../lib/own-property.ts';
+import { nameClusterOption } from '../../../lib/pacemaker/cib/values.ts';
 import type { CibFacts } from '../../facts/cib-facts.ts';
 import { findVip } from '../../facts/cib-queries.ts';
 import type { Condition } from '../condition.ts';
@@ -13,7 +14,8 @@ import { resourceChecks } from './resource.ts';
 /** Returns the remedy of a check with the names of this cluster. */
 export function nameRemedy({ remedy, repair }: Pick<CibCheck, 'remedy' | 'repair'>, cib: CibFacts): string {
   const names = { CLONE: cib.view.clone, RESOURCE: cib.view.resource, pgvip: findVip(cib)?.id };
-  return repair?.(cib) ?? remedy.replaceAll(/\b(CLONE|RESOURCE|pgvip)\b/g, (word) => getOwn(names, word) ?? word);
+  const spelled = remedy.replaceAll(/\bstonith-[a-z-]+/g, (name) => nameClusterOption(cib.properties, name));
+  return repair?.(cib) ?? spelled.replaceAll(/\b(CLONE|RESOURCE|pgvip)\b/g, (word) => getOwn(names, word) ?? word);
 }
 
 /** A region that follows another site has that site's address as its master_ip. */

@@ -79,14 +79,15 @@ function describeAge(tests: readonly DeviceTest[]): string {
   return ages.length === 0 ? '' : ` within the last ${Math.max(...ages)} s`;
 }
 
-function findMissingFencing({ stonith, devices, watchdogFencing }: View): readonly Problem[] {
+function findMissingFencing(view: View): readonly Problem[] {
+  const { stonith, stonithOption = 'stonith-enabled', devices, watchdogFencing } = view;
   if (!stonith)
     return [
       {
         code: 'FENCING_OFF',
         answer: 'no',
-        says: 'fencing is off (stonith-enabled=false)',
-        todo: act('pcs property set stonith-enabled=true'),
+        says: `fencing is off (${stonithOption}=false)`,
+        todo: act(`pcs property set ${stonithOption}=true`),
       },
     ];
   if (devices.length > 0 || watchdogFencing === true) return [];

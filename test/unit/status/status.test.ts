@@ -77,6 +77,7 @@ describe('cfha status', () => {
     ['a node behind its lock, of an agent before', { nodes: [primary('db1'), failed('db2', { reason: 'it was primary [LOCKED]' })] }, 3, /former primary/],
     ['a node behind its lock, whose code is cut off', { nodes: [primary('db1'), failed('db2', { reason: 'it was', attributes: { 'pg-evidence': 'unknown x' } })] }, 3, /cfha unlock db2/],
     ['a node that is rejoined', { nodes: [primary('db1'), aNodeView('db2', { attributes: { 'pg-rejoin': 'rewind 3145728/9437184 since 1700000000' } })] }, 3, /wait/],
+    ['fencing off by its new name', { stonith: false, stonithOption: 'fencing-enabled' }, 3, /fencing-enabled=true/],
     ['fencing off', { stonith: false }, 3, /stonith-enabled=true/],
     ['no fence device', { devices: [] }, 3, /create a fence device/],
     ['a silent fence device', { devices: [{ id: 'f1', failed: true }] }, 3, /cleanup f1/],

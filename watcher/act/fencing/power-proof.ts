@@ -1,5 +1,6 @@
 // Decides which answers of fence devices prove that a node is powered off. Also decides when the watcher may reboot such a node by fencing.
 import type { Cib } from '../../../lib/pacemaker/cib/sections.ts';
+import { findClusterOption } from '../../../lib/pacemaker/cib/values.ts';
 import { listNodePlugs, usesDisk, listPowerQueries, type PowerQuery } from '../../../lib/pacemaker/fencing/device.ts';
 import type { FenceEvent } from '../../../lib/pacemaker/fencing/history.ts';
 import { isSameNode } from '../../../lib/pacemaker/node-name.ts';
@@ -11,7 +12,7 @@ import { readFenceSetup } from '../../../lib/pacemaker/fencing/setup.ts';
  * leave off.
  */
 export function listPowerOffProofQueries(cib: Cib, node: string): readonly PowerQuery[] {
-  const { 'stonith-action': former = 'reboot', 'fencing-action': action = former } = cib.properties;
+  const action = findClusterOption(cib.properties, 'stonith-action') ?? 'reboot';
   const { devices } = readFenceSetup(cib, 0);
   const plugs = devices.flatMap((device) => listNodePlugs(device, node));
   // A plug is an outlet or a machine that a fence device switches. With fewer queries than plugs, an unchecked plug might still power the

@@ -52,7 +52,11 @@ export function buildWatchdogPreparedGoals(context: RegionContext): Goal[] {
 /** The goals that add, change or remove the level. These goals need a healthy region. */
 export function buildWatchdogLevelGoals(context: RegionContext): Goal[] {
   const level = findWatchdogLevel(context.spec);
-  return [buildDaemonsGoal(context, level), ...(level === undefined ? [] : [buildLevelGoal(context, level)])];
+  return [
+    buildLevelReleasedGoal(context),
+    buildDaemonsGoal(context, level),
+    ...(level === undefined ? [] : [buildLevelGoal(context, level)]),
+  ];
 }
 
 /** Returns the nodes whose sbd differs from the region file. Without the key, an sbd that an administrator has set up is left alone. */
@@ -97,15 +101,22 @@ function buildDaemonsGoal(context: RegionContext, level: WatchdogLevel | undefin
           ? `the primary moves from ${name} to a standby: clients are disconnected, and wait about two seconds`
           : `${name} leaves the cluster for about a minute`,
       ),
-    commands: (facts) => {
-      const found = getConfiguration(facts);
-      return [
-        ...(isWatchdogFencingEnabled(found.properties)
-          ? listCibUpdateCommands(context, findWatchdogRemains(context.spec, found))
-          : []),
-        ...listNodesToRestart(context, facts).flatMap((name) => listNodeCommands(facts, name)),
-      ];
-    },
+    commands: (facts) => listNodesToRestart(context, facts).flatMap((name) => listNodeCommands(facts, name)),
+  };
+}
+
+/** Pacemaker ends with a fatal error on a node without sbd while the watchdog's timeout is set. So the CIB is read again before a restart. */
+function buildLevelReleasedGoal(context: RegionContext): Goal {
+  return {
+    id: 'fencing/watchdog-released',
+    title: 'Pacemaker relies on no watchdog while sbd changes',
+    lacks: (facts) =>
+      listOutdatedNodes(context, facts).length > 0 && isWatchdogFencingEnabled(getConfiguration(facts).properties)
+        ? ['the cluster has a timeout for the watchdogs']
+        : [],
+    restarts: (facts) => describeRestarts(context, facts),
+    commands: (facts) => listCibUpdateCommands(context, findWatchdogRemains(context.spec, getConfiguration(facts))),
+    withinSeconds: 30,
   };
 }
 

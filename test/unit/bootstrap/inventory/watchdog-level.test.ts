@@ -56,7 +56,7 @@ describe('a region file with a watchdog level', () => {
 describe('the watchdog level of a running region', () => {
   it('is not relied on without --restart, and the package’s sbd is disabled meanwhile', async () => {
     const hosts = await buildRegion({ active: false, enabled: true });
-    const waiting = buildWatchdogLevelGoals(context);
+    const waiting = buildWatchdogLevelGoals(context).slice(1);
     expect(await reachGoals([...buildWatchdogPreparedGoals(context), ...waiting], hosts.facts, hosts)).toMatchObject({
       waiting,
     });
@@ -69,10 +69,11 @@ describe('the watchdog level of a running region', () => {
   ])('leaves the CIB before the first node restarts %s sbd', async (word, wanted) => {
     const hosts = await buildRegion({ active: true, enabled: true }, { sbdUse: 'level' });
     hosts.configure({ properties: { 'stonith-watchdog-timeout': '30' } });
-    const lines = buildWatchdogLevelGoals(wanted)[0]
-      ?.commands(hosts.facts)
+    const lines = buildWatchdogLevelGoals(wanted)
+      .slice(0, 2)
+      .flatMap(({ commands }) => commands(hosts.facts))
       .map(({ on, summary }) => `${on}: ${summary}`);
-    expect(lines?.filter((line) => !line.includes('CIB'))).toEqual([
+    expect(lines.filter((line) => !line.includes('CIB'))).toEqual([
       'db1: create a private file',
       'db1: change the copy: property set stonith-watchdog-timeout=',
       'db1: push the changes to the cluster',
@@ -82,6 +83,15 @@ describe('the watchdog level of a running region', () => {
       `db1: restart the cluster ${word} sbd`,
       'db1: wait until PostgreSQL streams',
     ]);
+  });
+
+  it('restarts no node while the CIB still has the timeout', async () => {
+    const hosts = await buildRegion({ active: true, enabled: true }, { sbdUse: 'level' });
+    hosts.configure({ properties: { 'stonith-watchdog-timeout': '30' } });
+    const idle = Object.assign(hosts, { mayRestart: true, act: () => Promise.resolve(undefined) });
+    expect(await reachGoals(buildWatchdogLevelGoals(without), hosts.facts, idle)).toMatchObject({
+      report: { code: 'NOT_REACHED', goal: 'fencing/watchdog-released' },
+    });
   });
 
   it('is left alone if an administrator has built it', async () => {

@@ -72,6 +72,17 @@ describe('the dialect', () => {
     expect(words(set)).toBe(`property set ${property}=true priority-fencing-delay=5s`);
   });
 
+  it.each([
+    [['stonith-watchdog-timeout', 'fence-reaction'], 'stonith-watchdog-timeout= fence-reaction='],
+    [
+      ['stonith-watchdog-timeout', 'fencing-watchdog-timeout', 'fencing-reaction'],
+      'stonith-watchdog-timeout= fencing-watchdog-timeout= fencing-reaction=',
+    ],
+  ])('yields to the names in the CIB: %s', (stored, removed) => {
+    const pairs = { 'stonith-watchdog-timeout': '', 'fence-reaction': '' };
+    expect(words(editorOf({ pacemaker: '3.0.2' }).properties(pairs, stored))).toBe(`property set ${removed}`);
+  });
+
   it('is not seen in what is read', () => {
     const found = parseCibConfiguration(`<cib><configuration>
       <crm_config><cluster_property_set id="a"><nvpair id="b" name="fencing-enabled" value="true"/></cluster_property_set></crm_config>

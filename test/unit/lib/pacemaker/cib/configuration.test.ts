@@ -12,6 +12,7 @@ const xml = `<cib><configuration><crm_config><cluster_property_set id="a"><nvpai
 describe('a configuration', () => {
   it('is read from the CIB', () => {
     expect(parseCibConfiguration(xml)).toEqual({
+      propertyNames: ['stonith-enabled'],
       properties: { 'stonith-enabled': 'true' },
       constraintIds: ['h'],
       levels: [],
