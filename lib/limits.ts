@@ -37,7 +37,8 @@ export const limits = {
     unit: 'bytes',
     beyond: 'refused as no file of a witness',
   },
-  cibFile: { of: 'the file of `cfha verify --cib`', max: 64 * megabyte, unit: 'bytes' },
+  cibFile: { of: 'the file of `cfha verify --cib`', max: 16 * megabyte, unit: 'bytes' },
+  xmlParts: { of: 'a CIB', max: 1_000_000, unit: 'elements and attributes' },
   feedPage: { of: 'the page of `cfha feed status --html`', max: 16 * megabyte, unit: 'bytes' },
   // One week for two regions, at one sample per minute.
   feedSamples: { of: 'the chart on that page', max: 20_160, unit: 'samples', beyond: 'the oldest are dropped' },
@@ -73,6 +74,13 @@ export const limits = {
     unit: 'bytes',
   },
   toolManifest: { of: 'the manifest of a backup of pgBackRest or Barman', max: 500 * megabyte, unit: 'bytes' },
+  manifestLine: { of: 'a line of that manifest', max: 4 * megabyte, unit: 'bytes' },
+  damagedFiles: {
+    of: 'the damaged files in that manifest',
+    max: 10_000,
+    unit: 'files',
+    beyond: 'the others are not named',
+  },
   fenceSecret: {
     of: 'a fence device’s password or cibsecret file',
     max: megabyte,

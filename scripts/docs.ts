@@ -115,6 +115,9 @@ function formatLimitsPage(): string {
 
 Where cfha refuses an input, the message names the limit. [The region file](region-file.md) has the range of each key.
 
+cfha holds a WAL segment of pgBackRest or Barman, and the result of a query, in memory as a whole. Near their limits, these inputs need more
+than 1 GB.
+
 ${formatTable(['input', 'at most', 'beyond the limit'], [...rows, ...listEntryLimitRows()])}`;
 }
 

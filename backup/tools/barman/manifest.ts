@@ -4,8 +4,7 @@ import { join } from 'node:path';
 import { isMissing } from '../../../lib/host/files/disk.ts';
 import type { Job } from '../../../lib/jobs/job.ts';
 import { locateProgram } from '../../../lib/jobs/programs.ts';
-import { limits } from '../../../lib/limits.ts';
-import { openToolProgram, readToolFile } from '../external/program.ts';
+import { openToolProgram, readManifestLines } from '../external/program.ts';
 
 /** A backup with `backup_method = rsync` has no manifest. */
 export const hasManifest = (directory: string): boolean => !isMissing(join(directory, 'backup_manifest'));
@@ -19,9 +18,10 @@ export async function verifyFiles(job: Job, directory: string, ignored: readonly
 /** Returns the size of the files in the manifest whose paths begin with `prefix`; 0 without a manifest. */
 export async function addManifestSizes(directory: string, prefix = ''): Promise<number> {
   if (!hasManifest(directory)) return 0;
-  const bytes = await readToolFile(join(directory, 'backup_manifest'), limits.toolManifest);
-  return bytes
-    .toString()
-    .matchAll(/"Path": "(.*)", "Size": (\d+)/g)
-    .reduce((sum, [, path = '', size]) => sum + (path.startsWith(prefix) ? Number(size) : 0), 0);
+  let sum = 0;
+  await readManifestLines(join(directory, 'backup_manifest'), (line) => {
+    const [, path, size] = /"Path": "(.*)", "Size": (\d+)/.exec(line) ?? [];
+    if (path?.startsWith(prefix) === true) sum += Number(size);
+  });
+  return sum;
 }

@@ -6,6 +6,7 @@ import type { Job } from '../../../lib/jobs/job.ts';
 import { formatLastOutputLines, tryProgram } from '../../../lib/jobs/programs.ts';
 import { formatLimit, limits, type Limit } from '../../../lib/limits.ts';
 import { withTemporaryDirectory } from '../../work-directory.ts';
+import { forEachLine } from './lines.ts';
 
 /** A tool has failed, or has delivered a damaged file. A check reports this error as damage; a missing or killed program is no damage. */
 export class ToolError extends OperationalError {}
@@ -17,6 +18,8 @@ export type ToolProgram = {
   readonly run: (...words: readonly string[]) => Promise<string>;
   /** Like `run`, for binary output, or for output up to `limits.toolFile`. */
   readonly readBytes: (...words: readonly string[]) => Promise<Buffer>;
+  /** Like `run`, for a manifest: passes each line to `take`. */
+  readonly readLines: (words: readonly string[], take: (line: string) => void) => Promise<void>;
   /** Prints a warning, unless it has been printed already. */
   readonly warn: (text: string) => void;
 };
@@ -43,32 +46,40 @@ export function openToolProgram(job: Job, command: Argv, handled?: RegExp): Tool
     if (result.code !== 0) throw new ToolError(`${name} failed: ${describeFailure(result)}`);
     return result;
   };
+  const readOutput = <T>(words: readonly string[], limit: Limit, read: (file: string) => Promise<T>): Promise<T> =>
+    withTemporaryDirectory(async (folder) => {
+      const file = join(folder, 'output');
+      const result = await attempt([...saveOutputArgv(file, limit), ...command, ...words]);
+      // The limit comes first, because a program fails when its output is cut off.
+      await requireFile(file, limit, `the output of ${name}`);
+      requireSuccess(result);
+      return read(file);
+    });
   return {
     attempt: (...words) => attempt([...command, ...words]),
     run: async (...words) => requireSuccess(await attempt([...command, ...words])).stdout,
-    readBytes: (...words) =>
-      withTemporaryDirectory(async (folder) => {
-        const file = join(folder, 'output');
-        const result = await attempt([...saveOutputArgv(file, limits.toolFile), ...command, ...words]);
-        // The limit comes first, because a program fails when its output is cut off.
-        const bytes = await readToolFile(file, limits.toolFile, `the output of ${name}`);
-        requireSuccess(result);
-        return bytes;
-      }),
+    readBytes: (...words) => readOutput(words, limits.toolFile, (file) => readFile(file)),
+    readLines: (words, take) => readOutput(words, limits.toolManifest, (file) => readManifestLines(file, take)),
     warn,
   };
 }
 
 /** Throws `ToolError` for a pipe, a device or a file beyond the limit. `what` names the file in that error. */
-export async function readToolFile(path: string, limit: Limit, what = path): Promise<Buffer> {
+async function requireFile(path: string, limit: Limit, what = path): Promise<void> {
   const found = await stat(path);
   if (!found.isFile()) throw new ToolError(`${what} is not a regular file`);
-  requireSize(found.size, limit, what);
+  if (found.size > limit.max) throw new ToolError(`${what} is larger than ${formatLimit(limit)}`);
+}
+
+export async function readToolFile(path: string, limit: Limit): Promise<Buffer> {
+  await requireFile(path, limit);
   return readFile(path);
 }
 
-export function requireSize(bytes: number, limit: Limit, what: string): void {
-  if (bytes > limit.max) throw new ToolError(`${what} is larger than ${formatLimit(limit)}`);
+export async function readManifestLines(path: string, take: (line: string) => void): Promise<void> {
+  await requireFile(path, limits.toolManifest);
+  if (!(await forEachLine(path, limits.manifestLine.max, take)))
+    throw new ToolError(`the manifest has a line of more than ${formatLimit(limits.manifestLine)}`);
 }
 
 /** Returns the first error and its next lines. The last lines of both tools are only hints. */

@@ -1,9 +1,8 @@
 // Lists the backups in all repositories of a pgBackRest stanza.
 import type { Job } from '../../../lib/jobs/job.ts';
 import { runProgram } from '../../../lib/jobs/programs.ts';
-import { limits } from '../../../lib/limits.ts';
 import type { StoreBackup } from '../../rules/target.ts';
-import { requireSize, catchToolError, openToolProgram, ToolError, type ToolProgram } from '../external/program.ts';
+import { catchToolError, openToolProgram, ToolError, type ToolProgram } from '../external/program.ts';
 import { parseStanza, type ListedBackup, type Stanza } from './info.ts';
 import { parseManifest, type Manifest } from './manifest.ts';
 
@@ -73,11 +72,10 @@ async function describeBackup(program: Pgbackrest, listed: ListedBackup): Promis
   };
 }
 
-export async function readManifest(
-  { readBytes, stanza }: Pgbackrest,
+export function readManifest(
+  { readLines, stanza }: Pgbackrest,
   { id, repository }: Pick<StoredBackup, 'id' | 'repository'>,
 ): Promise<Manifest> {
-  const bytes = await readBytes('repo-get', `--repo=${repository}`, `backup/${stanza}/${id}/backup.manifest`);
-  requireSize(bytes.length, limits.toolManifest, `the manifest of the backup ${id}`);
-  return parseManifest(bytes.toString());
+  const words = ['repo-get', `--repo=${repository}`, `backup/${stanza}/${id}/backup.manifest`];
+  return parseManifest((take) => readLines(words, take));
 }

@@ -2,8 +2,8 @@
 // file has sections of lines NAME=JSON. Source: pgBackRest src/info/manifest.c.
 import * as z from 'zod';
 import { parseJson } from '../../../lib/json.ts';
+import { limits } from '../../../lib/limits.ts';
 import type { Lsn } from '../../../lib/postgres/wal/lsn.ts';
-import { recordOf } from '../../../lib/record-schema.ts';
 import { lsnSchema } from '../../../wal/archive-contents/backups.ts';
 import { ToolError } from '../external/program.ts';
 import type { BackupTablespace } from '../tool.ts';
@@ -22,33 +22,59 @@ export const formatLossOption = (loss: string): string => `--annotation=cfha-los
 
 const annotationSchema = z.object({ 'cfha-loss': z.string() });
 
-const backupSchema = z.object({ 'backup-lsn-start': lsnSchema, 'backup-lsn-stop': lsnSchema });
-const targetsSchema = recordOf(z.object({ path: z.string(), 'tablespace-id': z.string().optional() }));
-const filesSchema = recordOf(z.object({ size: z.number(), 'checksum-page': z.boolean().optional() }));
+const targetSchema = z.object({ path: z.string(), 'tablespace-id': z.string().optional() });
+const fileSchema = z.object({ size: z.number(), 'checksum-page': z.boolean().optional() });
 
-/** Throws `ToolError` if the text is not the manifest of a backup of a running server. */
-export function parseManifest(text: string): Manifest {
-  const sections = text.split(/^(?=\[[\w:]+\]$)/m);
-  const parseSection = <T>(name: string, schema: z.ZodType<T>): T => {
-    const section = sections.find((one) => one.startsWith(`[${name}]`)) ?? '';
-    const entries = section.matchAll(/^(.+?)=([{"].*)$/gm).map(([, key = '', json]) => [key, parseJson(json)] as const);
-    const { data } = schema.safeParse(Object.fromEntries(entries));
-    if (data === undefined || section === '') throw new ToolError(`backup.manifest has no valid section [${name}]`);
-    return data;
-  };
-  const backup = parseSection('backup', backupSchema);
-  const files = Object.entries(parseSection('target:file', filesSchema));
-  const addSizes = (target: string): number =>
-    files.reduce((sum, [name, { size }]) => sum + (name.startsWith(`${target}/`) ? size : 0), 0);
+/** What remains of the lines so far. `sizes`: by the OID of a tablespace. */
+type Summary = {
+  readonly values: Map<string, unknown>;
+  readonly locations: Map<string, string>;
+  readonly sizes: Map<string, number>;
+  readonly damagedFiles: string[];
+};
+type Entry = { readonly section: string; readonly name: string; readonly value: unknown };
+
+const keptNames: readonly string[] = ['backup-lsn-start', 'backup-lsn-stop', 'annotation'];
+
+/** `read` passes each line to its argument. Throws `ToolError` unless the lines are the manifest of a backup of a running server. */
+export async function parseManifest(read: (take: (line: string) => void) => Promise<void>): Promise<Manifest> {
+  const summary: Summary = { values: new Map(), locations: new Map(), sizes: new Map(), damagedFiles: [] };
+  const missing = new Set(['backup', 'target:file', 'backup:target']);
+  let section = '';
+  await read((line) => {
+    section = /^\[([\w:]+)\]$/.exec(line)?.[1] ?? section;
+    missing.delete(section);
+    const [, name, json] = /^(.+?)=([{"].*)$/s.exec(line) ?? [];
+    if (name !== undefined) addEntry(summary, { section, name, value: parseJson(json) });
+  });
+  for (const name of missing) throwInvalidSection(name);
+  const { values, locations, sizes, damagedFiles } = summary;
+  const readLsn = (name: string): Lsn => lsnSchema.safeParse(values.get(name)).data ?? throwInvalidSection('backup');
   return {
-    lsn: { start: backup['backup-lsn-start'], stop: backup['backup-lsn-stop'] },
-    tablespaces: Object.entries(parseSection('backup:target', targetsSchema)).flatMap(
-      ([target, { path, 'tablespace-id': oid }]) =>
-        oid === undefined ? [] : { oid, location: path, bytes: addSizes(target) },
-    ),
-    loss: annotationSchema.safeParse(parseJson(/^annotation=(.*)$/m.exec(text)?.[1])).data?.['cfha-loss'],
-    damagedFiles: files.flatMap(([name, file]) =>
-      file['checksum-page'] === false ? name.replace('pg_data/', '') : [],
-    ),
+    lsn: { start: readLsn('backup-lsn-start'), stop: readLsn('backup-lsn-stop') },
+    tablespaces: [...locations].map(([oid, location]) => ({ oid, location, bytes: sizes.get(oid) ?? 0 })),
+    loss: annotationSchema.safeParse(values.get('annotation')).data?.['cfha-loss'],
+    damagedFiles,
   };
+}
+
+function addEntry(summary: Summary, entry: Entry): void {
+  const { section, name, value } = entry;
+  if (section === 'target:file') addFile(summary, entry);
+  else if (section === 'backup:target') {
+    const { path, 'tablespace-id': oid } = targetSchema.safeParse(value).data ?? throwInvalidSection(section);
+    if (oid !== undefined) summary.locations.set(oid, path);
+  } else if (section !== 'db' && keptNames.includes(name)) summary.values.set(name, value);
+}
+
+function addFile({ sizes, damagedFiles }: Summary, { section, name, value }: Entry): void {
+  const file = fileSchema.safeParse(value).data ?? throwInvalidSection(section);
+  const oid = /^pg_tblspc\/(\d+)\//.exec(name)?.[1];
+  if (oid !== undefined) sizes.set(oid, (sizes.get(oid) ?? 0) + file.size);
+  if (file['checksum-page'] === false && damagedFiles.length < limits.damagedFiles.max)
+    damagedFiles.push(name.replace('pg_data/', ''));
+}
+
+function throwInvalidSection(name: string): never {
+  throw new ToolError(`backup.manifest has no valid section [${name}]`);
 }

@@ -2,6 +2,7 @@
 // a monitor action. This parser accepts what libxml2 writes: elements, attributes, white space and comments. The parser refuses anything
 // else, and every incomplete document. test/unit/lib/pacemaker/cib/xml-parser.test.ts compares this parser with xml2js.
 import { OperationalError } from '../../host/processes/exec.ts';
+import { formatLimit, limits } from '../../limits.ts';
 import { getOwn } from '../../own-property.ts';
 import type { Element } from './element.ts';
 
@@ -22,7 +23,7 @@ type UnfinishedElement = {
 
 /** Returns the root element of an XML document. Throws `OperationalError` with the offset if the text is not one complete document. */
 export function parseXmlDocument(text: string): Element {
-  return scanDocument({ text, ignored: blankPattern, at: 0 });
+  return scanDocument({ text, ignored: blankPattern, at: 0, parts: 0 });
 }
 
 /**
@@ -30,10 +31,10 @@ export function parseXmlDocument(text: string): Element {
  * `parseXmlDocument` does.
  */
 export function parseXmlIgnoringText(text: string): Element {
-  return scanDocument({ text, ignored: blankOrTextPattern, at: 0 });
+  return scanDocument({ text, ignored: blankOrTextPattern, at: 0, parts: 0 });
 }
 
-type ScanPosition = { readonly text: string; readonly ignored: RegExp; at: number };
+type ScanPosition = { readonly text: string; readonly ignored: RegExp; at: number; parts: number };
 
 function scanDocument(reader: ScanPosition): Element {
   skipBlank(reader);
@@ -69,15 +70,23 @@ function skipBlank(reader: ScanPosition): void {
 function readOpeningTag(reader: ScanPosition): { readonly element: UnfinishedElement; readonly empty: boolean } {
   const name = matchPattern(reader, openingPattern)?.[1] ?? throwInvalidXml(reader, 'an element');
   const attributes: [string, string][] = [];
+  countPart(reader);
   for (
     let pair = matchPattern(reader, attributePattern);
     pair !== undefined;
     pair = matchPattern(reader, attributePattern)
   ) {
+    countPart(reader);
     attributes.push([pair[1] ?? '', decodeEntities(pair[2] ?? pair[3] ?? '')]);
   }
   const end = matchPattern(reader, openingEndPattern) ?? throwInvalidXml(reader, 'the end of an element');
   return { element: { name, attributes: Object.fromEntries(attributes), children: [] }, empty: end[1] === '/' };
+}
+
+/** The memory grows with the number of parts, whatever the size of the text is. */
+function countPart(reader: ScanPosition): void {
+  if (++reader.parts > limits.xmlParts.max)
+    throw new OperationalError(`the XML has more than ${formatLimit(limits.xmlParts)}`);
 }
 
 export function decodeEntities(value: string): string {

@@ -6,6 +6,7 @@ import { openArchive } from '../../../backup/tools/barman/archive.ts';
 import type { Barman } from '../../../backup/tools/barman/catalog.ts';
 import { addManifestSizes } from '../../../backup/tools/barman/manifest.ts';
 import { openToolProgram } from '../../../backup/tools/external/program.ts';
+import { parseManifest } from '../../../backup/tools/pgbackrest/manifest.ts';
 import type { Job } from '../../../lib/jobs/job.ts';
 import { limits } from '../../../lib/limits.ts';
 
@@ -43,4 +44,29 @@ it('ends a tool whose output never ends', async () => {
   const lowered = jest.replaceProperty(limits.toolFile, 'max', 2048);
   await expect(openToolProgram(job, ['yes']).readBytes()).rejects.toThrow('the output of yes is larger than 2 kB');
   lowered.restore();
+});
+
+it('reads a manifest of pgBackRest across the chunks of its file', async () => {
+  const files = Array.from({ length: 30_000 }, (_, n) => `pg_tblspc/7/PG_15_202209061/5/${n}={"size":2}`);
+  const lines = [
+    '[backup]\nbackup-lsn-start="0/00000001"\nbackup-lsn-stop="0/2"',
+    '[backup:target]\npg_data={"path":"/data"}\npg_tblspc/7={"path":"/größe","tablespace-id":"7"}',
+    '[metadata]\nannotation={"cfha-loss":"lost"}',
+    '[target:file]',
+    ...files,
+    'pg_data/base/5/9={"size":1,"checksum-page":false}',
+  ];
+  const file = join(folder, 'backup.manifest');
+  writeFileSync(file, lines.join('\n'));
+  expect(await parseManifest((take) => openToolProgram(job, ['cat']).readLines([file], take))).toEqual({
+    lsn: { start: 1n, stop: 2n },
+    tablespaces: [{ oid: '7', location: '/größe', bytes: 60_000 }],
+    loss: 'lost',
+    damagedFiles: ['base/5/9'],
+  });
+}, 120_000);
+
+it('refuses a manifest without line breaks', async () => {
+  writeFileSync(join(folder, 'backup_manifest'), Buffer.alloc(limits.manifestLine.max + 1));
+  await expect(addManifestSizes(folder)).rejects.toThrow('a line of more than 4 MB');
 });

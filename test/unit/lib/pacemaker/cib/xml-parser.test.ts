@@ -1,8 +1,9 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { describe, expect, it } from '@jest/globals';
+import { describe, expect, it, jest } from '@jest/globals';
 import fc from 'fast-check';
 import { OperationalError } from '../../../../../lib/host/processes/exec.ts';
+import { limits } from '../../../../../lib/limits.ts';
 import { parseXmlDocument } from '../../../../../lib/pacemaker/cib/xml-parser.ts';
 import type { Element } from '../../../../../lib/pacemaker/cib/element.ts';
 import { parseXml } from '../../../parse-xml.ts';
@@ -82,3 +83,10 @@ function attempt(scan: () => Element): Element | undefined {
     return undefined;
   }
 }
+
+it('refuses more parts than the memory holds', () => {
+  const lowered = jest.replaceProperty(limits.xmlParts, 'max', 2 as typeof limits.xmlParts.max);
+  expect(parseXmlDocument('<a b=""/>').name).toBe('a');
+  expect(() => parseXmlDocument('<a b=""><c/></a>')).toThrow('more than 2 elements and attributes');
+  lowered.restore();
+});
