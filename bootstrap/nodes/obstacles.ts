@@ -72,9 +72,17 @@ function listUnsupportedSetups({ wanted, region: { configuration } }: NodeChange
   const usesSbd =
     (wanted.fencing.sbd ?? wanted.fencing.watchdog) !== undefined ||
     Object.values(hosts).some(({ units }) => units['sbd.service']?.active === true);
+  const enabled = Object.entries(hosts).flatMap(([name, { units }]) =>
+    units['sbd.service']?.enabled === true ? name : [],
+  );
   const agent = getOwn(configuration.resources, wanted.cluster.resources.postgresql)?.agent;
   return [
     ...blockIf(usesSbd, 'the region uses sbd, which resets a node if the votes are wrong for a moment', rebuild),
+    ...blockIf(
+      !usesSbd && enabled.length > 0,
+      `sbd is enabled on ${enabled.join(', ')}, so pcs would treat the region as one with sbd`,
+      'Run systemctl disable sbd there.',
+    ),
     ...blockIf(
       configuration.constraints.some(({ constraint }) => constraint === 'ticket'),
       'the region is a site of a pair, whose other hosts know its nodes',

@@ -151,6 +151,13 @@ describe('a change', () => {
     ).toMatch(expected);
   });
 
+  it('is blocked by an sbd that is only enabled', () => {
+    const { context, change, facts } = changeTo('db1 db3', fenced);
+    const db1 = { ...getHostFacts(facts, 'db1'), units: { 'sbd.service': { active: false, enabled: true } } };
+    const obstacles = listRegionObstacles(context, change, { ...facts, hosts: { ...facts.hosts, db1 } });
+    expect(obstacles).toMatchObject([{ remedy: 'Run systemctl disable sbd there.' }]);
+  });
+
   it('refuses a wrong --remove', () => {
     const wrong = ['', 'DB1', "a'b", 'db3=', 'db3=db4'];
     expect(findRemovalProblems([...wrong, 'db3', 'db3=fd00::3'], ['db1']).map(({ given }) => given)).toEqual(wrong);
