@@ -1,5 +1,6 @@
 // The ways to install cfha with npm. Each ends with the check that the installed command is the executable of the last commit.
-import { git } from '../../harness/checkout.ts';
+import { readFileSync } from 'node:fs';
+import { git, root } from '../../harness/checkout.ts';
 import { expect } from '../../harness/waiting.ts';
 import type { Host } from './hosts.ts';
 
@@ -30,20 +31,20 @@ export async function installTarball(host: Host): Promise<void> {
 }
 
 export async function installFromGit(host: Host): Promise<void> {
-  await host.shell(`url=${gitUrl}; cd /; npm install -g "$url"`);
+  await host.shell(`url=${gitUrl}; cd /; npm install -g --allow-git=all "$url"`);
   await expectWorkingCommand(host, 'cfha');
   await expectOnlyCfha(host, '"$(npm root -g)"');
 }
 
 export async function installFromGitIntoPrefix(host: Host): Promise<void> {
-  await host.shell(`url=${gitUrl}; cd /; npm install -g --prefix "$scratch/my tools" "$url"`);
+  await host.shell(`url=${gitUrl}; cd /; npm install -g --prefix "$scratch/my tools" --allow-git=all "$url"`);
   await expectWorkingCommand(host, '"$scratch/my tools/bin/cfha"');
   await expectOnlyCfha(host, '"$scratch/my tools/lib/node_modules"');
 }
 
 export async function installIntoProject(host: Host): Promise<void> {
   await host.shell(
-    `url=${gitUrl}; mkdir "$scratch/project"; cd "$scratch/project"; echo {} >package.json; npm install "$url"`,
+    `url=${gitUrl}; mkdir "$scratch/project"; cd "$scratch/project"; echo {} >package.json; npm install --allow-git=all "$url"`,
   );
   await expectWorkingCommand(host, '"$scratch/project/node_modules/.bin/cfha"');
   await expectOnlyCfha(host, '"$scratch/project/node_modules"');
@@ -54,4 +55,23 @@ export async function installFromArchive(host: Host): Promise<void> {
   await host.shell('git archive --prefix=sources/ HEAD | tar -x; git checkout --quiet --detach HEAD~');
   await host.shell('cd sources; npm pack --pack-destination "$scratch"; cd "$scratch"; npm install -g ./cfha-*.tgz');
   await expectWorkingCommand(host, 'cfha');
+}
+
+/** Runs the manual's commands with a major version of npm. The project's Node.js suits all of them. */
+export async function followManual(plain: Host, major: number): Promise<void> {
+  const page = readFileSync(`${root}/docs/start/install.md`, 'utf8');
+  const [fromGit = 'false', ...fromTarball] = page.match(/^npm .*?(?= +# )/gm) ?? [];
+  await plain.shell(
+    `cd "$scratch"; npm install --prefix npm npm@${major}; ln -s '${process.execPath}' npm/node_modules/.bin/node`,
+  );
+  const host: Host = {
+    ...plain,
+    shell: (script) => plain.shell(`PATH=$scratch/npm/node_modules/.bin:$PATH; ${script}`),
+  };
+  for (const script of [`clone=$PWD; cd /; ${fromGit.replace('/srv/cfha.git', '$clone')}`, fromTarball.join('; ')]) {
+    await host.shell(script);
+    await expectWorkingCommand(host, 'cfha');
+    await expectOnlyCfha(host, '"$(npm root -g)"');
+    await host.shell('npm uninstall -g cfha');
+  }
 }

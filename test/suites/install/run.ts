@@ -11,6 +11,7 @@ import type { Suite } from '../../harness/testbed/disks/rootfs.ts';
 import { onDebian, onThisMachine, type Host } from './hosts.ts';
 import { checkInventory } from './inventory.ts';
 import {
+  followManual,
   installFromArchive,
   installFromGit,
   installFromGitIntoPrefix,
@@ -87,6 +88,11 @@ await runSuite({
     withOwnNpm('a git URL, globally', installFromGit),
     withOwnNpm('a git URL, into a project', installIntoProject),
     withOwnNpm('a tarball of sources without .git has their commit', installFromArchive),
+    ...[9, 10, 11, 12].map((major): Case<undefined> => ({
+      name: `npm ${major}: a git URL and a tarball, as the manual prints them`,
+      level: 'full',
+      play: () => onThisMachine((host) => followManual(host, major)),
+    })),
   ],
   play: playHere,
 });
