@@ -5,12 +5,14 @@ import { findUser, type User } from '../lib/host/identity.ts';
 import { cleanLines } from '../lib/host/foreign-text.ts';
 import { calculateOwnAgeMs } from '../lib/host/processes/processes.ts';
 import { createSpawnExec } from '../lib/host/processes/spawn.ts';
+import { isUnknownVersion } from '../lib/postgres/versions.ts';
 import { actionNames, isActionName } from '../meta/actions.ts';
 import { exitCodes } from '../meta/exit-codes.ts';
 import { formatMetadata } from '../meta/metadata-xml.ts';
 import { findPrefetchedCib } from './look/prefetch.ts';
 import { deductStartup, type AgentCall, type Environment } from './invocation.ts';
 import type { Action } from './decide.ts';
+import { formatReason } from './reasons.ts';
 import { migrateLegacyRewindRecord } from './records/earlier-rewind.ts';
 import { readRejoinJobRecord, removeRejoinJobRecord, writeRejoinJobRecord } from './records/rejoin-job.ts';
 import { convertErrorToResult, formatActionResult, formatStderrLine } from './stderr-summary.ts';
@@ -161,8 +163,15 @@ async function performValidatedAction(
   return runRules(context, nodeInterface);
 }
 
+/** A recurring monitor stays silent, so that the log does not fill. */
+function warnOfUnknownVersion({ action, call: { serverMajor: major, probe } }: ActionContext): void {
+  if (isUnknownVersion(major) && (probe || action === 'start' || action === 'promote'))
+    writeLogLine('warning', formatReason({ code: 'VERSION_UNKNOWN', major }));
+}
+
 async function runRules(context: ActionContext, nodeInterface: NodeInterface | undefined): Promise<ActionResult> {
   const { action } = context;
+  warnOfUnknownVersion(context);
   const end = await runAction(action, context.call, nodeInterface ?? createNodeInterface(context, writeLogLine));
   if (action === 'monitor') await withdrawStaleMeasurements(context.exec);
   if (context.job === true) await writeRejoinProgress(context, undefined);

@@ -1,7 +1,7 @@
 // Every message of the agent. Tests and alerts match the message code; the text is for administrators. docs/messages.md lists the messages,
 // and remedies.ts has the remedy for each.
 import { quoted } from '../lib/host/processes/shell.ts';
-import { supportedVersions } from '../lib/postgres/versions.ts';
+import { describeUnknownVersion, supportedVersions, unknownVersionEffect } from '../lib/postgres/versions.ts';
 
 export const reasons = {
   // Messages about parameters and about this node
@@ -16,6 +16,7 @@ export const reasons = {
     `pgdata: ${r.directory} is not a directory that ${r.user} can write to`,
   VERSION_UNSUPPORTED: (r: { found: string }) =>
     `PostgreSQL ${r.found} is not supported in replication modes: ${supportedVersions.from} or later is needed`,
+  VERSION_UNKNOWN: (r: { major: number }) => `${describeUnknownVersion(r.major)}: ${unknownVersionEffect}`,
   MASTER_IP_REQUIRED: () => 'master_ip must be set in modes async, sync and slave',
   NOT_PROMOTABLE_CLONE: (r: { mode: string }) => `rep_mode=${r.mode} needs a promotable clone`,
   PROMOTABLE_SLAVE: () => 'rep_mode=slave cannot be used in a promotable clone',

@@ -53,6 +53,8 @@ export const remedies: Readonly<Record<keyof typeof reasons, string>> = {
   DATA_NOT_WRITABLE: missingFileRemedy,
   DIRECTORY_NOT_MADE: missingFileRemedy,
   NOT_ALLOWED: 'Call the agent as root, as Pacemaker does, or as the user `pgdba`.',
+  VERSION_UNKNOWN:
+    'Install a release of cfha that supports this version. Until then [the server keeps running](start/support.md#a-later-postgresql).',
   VERSION_UNSUPPORTED: `Upgrade with \`pg_upgrade\`: replication needs PostgreSQL ${supportedVersions.from} or later. \`rep_mode=none\` accepts any version.`,
   ROGUE_PRIMARY:
     'Find what started or promoted PostgreSQL there: a unit enabled at boot (`cfha verify --static`: `OTHER_STARTERS`), an administrator, a `recovery_target_action`. Pacemaker stops the server, and starts it as a standby within about a minute (failure-timeout 60 s), if the parameter `rejoin` allows that. If the attribute `RESOURCE-timeline` is wrong (restored backup, renamed node), `cfha verify` reports `TIMELINE_RECORDS` with the command that corrects the attribute.',

@@ -61,9 +61,16 @@ async function runWithPairFile(call: ParsedCall, file: string, context: CommandC
   return runForPair({ ...call, file, nodeArgs: () => buildNodeArgs(call) }, context);
 }
 
+async function isRefusedOnSite(call: ParsedCall, { output }: CommandContext): Promise<boolean> {
+  const { target, effect, group } = call.command;
+  if (target !== 'site' || effect !== 'changes data' || group === 'service' || group === 'internal') return false;
+  return (await import('./pair/site-version.ts')).refusesSiteVersion(call, output);
+}
+
 async function runForRegion(call: ParsedCall, context: CommandContext): Promise<number> {
   const { command, values } = call;
   const { file, on, resource } = values as Partial<Record<'file' | 'on' | 'resource', string>>;
+  if (await isRefusedOnSite(call, context)) return 2;
   if (command.target !== 'one node') return command.run(values as never, context);
   if (file === undefined) {
     if (on !== undefined) await expectThisNode(on);

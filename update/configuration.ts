@@ -16,7 +16,7 @@ export function findOuterConfig(config: string, data: string): string | undefine
 }
 
 /** The settings and directives whose value is a path that the server needs at its start. */
-const pathNames = /^(include.*|data_directory|hba_file|ident_file|ssl_.*_(file|dir))$/;
+const pathNames = /^(include.*|data_directory|hba_file|ident_file|hosts_file|ssl_.*_(file|dir))$/;
 
 /** Returns the first line of a configuration file that leads elsewhere once the data directory is `to` instead of `from`. */
 export function findStalePath(file: string, text: string, [from, to]: readonly [string, string]): string | undefined {

@@ -14,7 +14,14 @@ import { describeLogicalReplicationLosses } from './feeds/positions.ts';
 import { describeUpgradeRollback, listMajorUpgradeSteps } from './major.ts';
 import { expectNoNodeChange, expectRollbackNodes, expectSameNodes } from './membership.ts';
 import { describeStart, readProcedure, refuseIf, type Procedure, type ProcedurePlan, type Step } from './procedure.ts';
-import { listNodes, readView, runAsPostgres, type Installation, type ConnectedRegion } from './region.ts';
+import {
+  expectKnownVersion,
+  listNodes,
+  readView,
+  runAsPostgres,
+  type ConnectedRegion,
+  type Installation,
+} from './region.ts';
 import {
   runDirectoryScripts,
   expectRollbackPossible,
@@ -102,6 +109,7 @@ async function planNewProcedure(
 ): Promise<Procedure> {
   const view = await readViewOfListedNodes(region);
   expectOnlineAndUnpaused(view);
+  await expectKnownVersion(region, view, listNodes(region));
   const { pgdata: data, pgctl, config, rejoin } = readAgentParameters(view);
   const from = { data, bindir: dirname(pgctl) };
   const [primary = '', ...more] = listNodes(region).filter(

@@ -13,6 +13,8 @@ import { formatPgOptionsAssignment } from '../lib/postgres/client/session-settin
 import { controlDataArgv, parseControlData, type ControlData } from '../lib/postgres/data/controldata.ts';
 import { layoutArgv, parseLayout } from '../lib/postgres/data/layout-script.ts';
 import type { Layout } from '../lib/postgres/data/layout.ts';
+import { askVersionRefusal } from '../lib/postgres/known-version.ts';
+import { locateData } from '../status/facts/agent-parameters.ts';
 
 /** The database servers of a region or a pair, the connections to them, and the function that prints progress. */
 export type ProcedureHosts = {
@@ -152,4 +154,15 @@ export async function readNodeControlData(
     stderr: '',
     stdout: await runAsPostgres(region, node, controlDataArgv(`${bindir}/pg_ctl`, data)),
   });
+}
+
+/** Throws `OperationalError` if a node has data of a version that cfha does not know. */
+export async function expectKnownVersion(
+  { hosts }: ProcedureHosts,
+  view: View,
+  nodes: readonly string[],
+): Promise<void> {
+  const ask = (node: string) => askVersionRefusal((command) => hosts.run(node, command), locateData(view));
+  const refusal = (await Promise.all(nodes.map(ask))).find(Boolean);
+  if (refusal !== undefined) throw new OperationalError(refusal);
 }

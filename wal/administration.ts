@@ -4,6 +4,7 @@ import { performUnattended, type UnattendedChange } from '../lib/command/unatten
 import { timeOfDayMs } from '../lib/host/clock.ts';
 import { becomeUser, findUser } from '../lib/host/identity.ts';
 import { createSpawnExec } from '../lib/host/processes/spawn.ts';
+import { readVersionRefusal } from '../lib/postgres/known-version.ts';
 import { queryServerWalState } from './server-query.ts';
 import { nodeFileSystem } from './disk.ts';
 import { readBackupCatalog } from './archive-contents/backups.ts';
@@ -39,6 +40,7 @@ type PruneOptions = ReportOptions & { readonly keepDays: number | undefined; rea
 export function walPruneCommand(options: PruneOptions, output: Output): Promise<number> {
   return reportErrors('prune', output, async () => {
     const settings = await readSettingsAndSwitchUser(options);
+    expectKnownData(settings.data);
     const answer = await queryServerWalState(settings);
     if ('silent' in answer)
       throw new ExpectedError(
@@ -134,6 +136,7 @@ export function walInitCommand(options: ReportOptions & { readonly plan: boolean
     const { directory, data } = await readSettingsAndSwitchUser(options);
     if (data === undefined)
       throw new ExpectedError(`no data directory is configured: set data = … in ${settingsFile}, or use --data`);
+    expectKnownData(data);
     const change: UnattendedChange = {
       plan: () => {
         const { systemId, found } = inspectArchive(directory, data);
@@ -151,6 +154,11 @@ export function walInitCommand(options: ReportOptions & { readonly plan: boolean
     };
     return performUnattended(change, options, output);
   });
+}
+
+function expectKnownData(data: string | undefined): void {
+  const refusal = data === undefined ? undefined : readVersionRefusal(data);
+  if (refusal !== undefined) throw new ExpectedError(refusal);
 }
 
 /** Reads the settings, which the command's options override, and changes this process to the service user. */

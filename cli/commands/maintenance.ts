@@ -24,7 +24,7 @@ export const maintenanceDeclaration = declareCommand({
     const { readJobHost } = await import('../../sites/archive/job-host.ts');
     const call = { ...options, name: watch ? 'maintenance --watch' : 'maintenance', lock: 'maintenance' };
     const maintain = watch ? maintainContinuously : maintainOnce;
-    return runJobCommand(context, { ...call, readDefaults: readJobHost }, (job) =>
+    return runJobCommand(context, { ...call, isService: watch, readDefaults: readJobHost }, (job) =>
       job.perform({ plan: () => planMaintenance(job), run: () => maintain(job) }),
     );
   },

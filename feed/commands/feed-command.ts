@@ -4,6 +4,7 @@ import { formatProblem } from '../../lib/config-file/yaml-file.ts';
 import { buildGlobalLogin, buildRegionLogin, type FeedFacts } from '../look/feed-facts.ts';
 import type { Login } from '../look/connections.ts';
 import { readFeedFile, type FeedFile } from '../file/feed-file.ts';
+import { findUnknownServer } from '../look/versions.ts';
 import { findSetupDifferences } from '../rules/desired/differences.ts';
 import type { Step } from '../rules/steps/init-steps.ts';
 import { performChange, type ChangeOptions, type Proposal } from '../../lib/command/change.ts';
@@ -59,7 +60,11 @@ export async function changeFeed(
   const file = openFeedFile(options, terminal);
   if (file === undefined) return 2;
   const io = { ...terminal, report: createReporter(options.json, terminal) };
-  const code = await performChange({ plan: () => plan(file, io), stopping: io.stopping }, options, terminal);
+  const propose = async (): Promise<Proposal> => {
+    const refused = await findUnknownServer(file);
+    return refused === undefined ? plan(file, io) : { refused };
+  };
+  const code = await performChange({ plan: propose, stopping: io.stopping }, options, terminal);
   return code === 1 && io.stopping() ? 130 : code;
 }
 

@@ -5,6 +5,9 @@ import { recordOf } from '../../lib/record-schema.ts';
 import type { CopyFacts } from '../rules/copy-progress.ts';
 import { parseFactsRow, tableNameSql } from './table-facts.ts';
 
+export const nameCopyErrorColumn = (version: number): string =>
+  version < 190000 ? 'sync_error_count' : 'sync_table_error_count';
+
 // pg_stat_progress_copy exists since PostgreSQL 14. pg_stat_subscription_stats, which counts the errors of a copy, exists since PostgreSQL
 // 15.
 const copyFactsSql = (version: number): string => `select json_build_object(
@@ -16,7 +19,7 @@ const copyFactsSql = (version: number): string => `select json_build_object(
      : `(select coalesce(json_object_agg(c.relname, p.bytes_processed), '{}')
   from pg_stat_progress_copy p join pg_class c on c.oid = p.relid where p.datname = current_database())`
  },
- 'errors', ${version < 150000 ? '0' : '(select coalesce(sum(sync_error_count), 0) from pg_stat_subscription_stats where subname = $1 and subid in (select srsubid from pg_subscription_rel))'}
+ 'errors', ${version < 150000 ? '0' : `(select coalesce(sum(${nameCopyErrorColumn(version)}), 0) from pg_stat_subscription_stats where subname = $1 and subid in (select srsubid from pg_subscription_rel))`}
 )::text as facts`;
 
 const copyFactsSchema = z.object({

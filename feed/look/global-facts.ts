@@ -1,5 +1,6 @@
 // Reads the facts that a feed needs from the global database.
 import * as z from 'zod';
+import { OperationalError } from '../../lib/host/processes/exec.ts';
 import { describeSessionFailure } from '../../lib/postgres/client/failure.ts';
 import type { Session } from '../../lib/postgres/client/session.ts';
 import { quoteIdentifier, quoteLiteral } from '../../lib/postgres/sql/quoting.ts';
@@ -90,6 +91,11 @@ export async function readSubscriptionConninfo(session: Session, name: string): 
     'select subconninfo from pg_subscription where subname = $1 and subdbid = (select oid from pg_database where datname = current_database())',
     [name],
   );
+  // From PostgreSQL 19 on, a foreign server can replace the string. A repair would then create the subscription without that server.
+  if (row?.['subconninfo'] === null)
+    throw new OperationalError(
+      `the subscription ${name} connects through a foreign server, which cfha cannot manage. Use ALTER SUBSCRIPTION … CONNECTION`,
+    );
   return row === undefined ? undefined : String(row['subconninfo']);
 }
 

@@ -13,6 +13,7 @@ import type { Output } from '../host/terminal.ts';
 import { readLocalName } from '../pacemaker/attributes.ts';
 import { findNode, findPrimaryNode, parseRegionView, type NodeView, type View } from '../pacemaker/cib/region-view.ts';
 import { queryCibArgv } from '../pacemaker/cib/state.ts';
+import { readVersionRefusal } from '../postgres/known-version.ts';
 import { startConfinedLauncher, type ConfinedLauncher } from './confined-program.ts';
 import { startNodePublisher } from './publisher.ts';
 import { jobSettingsFile, readJobSettings, type JobSettings } from './settings.ts';
@@ -53,6 +54,8 @@ export type JobInvocation = {
   readonly plan?: boolean;
   readonly name: string;
   readonly lock?: string | undefined;
+  /** True for a service, which continues with a version of PostgreSQL that cfha does not know. */
+  readonly isService?: boolean;
   /** True if the command may start a second server. */
   readonly confines?: boolean;
   /** Returns the settings if the command has no --settings file. Without this function, the job reads /etc/cfha/jobs.json. */
@@ -101,7 +104,11 @@ async function prepareJob(call: JobInvocation, { out, err }: Output, signal: Abo
     startConfined: launcher?.start,
     progress: (line) => err(`${line}\n`),
     print: (text, object) => out(`${json ? JSON.stringify(object) : text}\n`),
-    perform: (change) => performUnattended(change, { plan, json }, { out, err }),
+    perform: async (change) => {
+      const refusal = call.isService === true ? undefined : readVersionRefusal(settings.data);
+      if (refusal !== undefined) throw new OperationalError(refusal);
+      return performUnattended(change, { plan, json }, { out, err });
+    },
     publish: (name, problem) => publisher?.publish(name, problem),
   };
   const end = async (): Promise<void> => {

@@ -59,6 +59,10 @@ export const statusWarnings = {
     'a replication slot is close to `max_slot_wal_keep_size`',
     'Start the client of the slot, or raise the limit if the disk has room.',
   ],
+  VERSION_UNKNOWN: [
+    'PostgreSQL is newer than this cfha, so commands refuse changes, and a guard of the WAL archive is off',
+    'Install a release of cfha that supports this version, and run its `cfha upgrade`.',
+  ],
   STANDBY_LAGGING: [
     'a standby has much WAL to replay, so its promotion takes long',
     'Look for long queries, a slow disk or a slow network on that standby.',

@@ -1,6 +1,7 @@
 // Performs a command that changes a running region: makes its plan, prepares the shutdown of the primary, and pauses the poolers.
 import { changedPlanMessage, performChange, type ChangeOptions, type Proposal } from '../../lib/command/change.ts';
 import { printPlan } from '../../lib/command/plan.ts';
+import { askVersionRefusal } from '../../lib/postgres/known-version.ts';
 import {
   createTransactionWait,
   noteLongTransactions,
@@ -8,6 +9,7 @@ import {
   type TransactionOptions,
 } from '../../lib/postgres/transactions/long.ts';
 import { readRegion } from '../../status/collect/cib-query.ts';
+import { locateData } from '../../status/facts/agent-parameters.ts';
 import { readMeasuredRegion } from '../../status/read.ts';
 import { createPrimaryQuery } from '../switchover/primary-query.ts';
 import { performSteps, pollIntervalMs, type StepContext } from './step-loop.ts';
@@ -77,6 +79,8 @@ export function performRegionCommand(
     const view = await read();
     const plan = options.plan ? await planByLastMeasurement(command, view, exec) : command.plan(view);
     if (!('plan' in plan)) return plan;
+    const refused = await askVersionRefusal(exec, locateData(view));
+    if (refused !== undefined) return { refused };
     const printer = createStepPrinter(json, terminal);
     const context = { read, exec, stopping, printer, terminal, json, poolers, waitForTransactions };
     return {

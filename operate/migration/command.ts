@@ -2,6 +2,8 @@
 // --back, the command does the reverse.
 import { performChange, type ChangeOptions, type Proposal } from '../../lib/command/change.ts';
 import { createFailureReporter, printPlan, type NoSteps } from '../../lib/command/plan.ts';
+import { askVersionRefusal } from '../../lib/postgres/known-version.ts';
+import { locateData } from '../../status/facts/agent-parameters.ts';
 import { readResourceState, replaceAgent } from './replacement.ts';
 import {
   describeAgent,
@@ -74,7 +76,7 @@ async function planMigration(options: MigrateOptions, { out, err, stopping }: Te
     firstAgent: first.agent,
     replacesParameters: files !== undefined,
   };
-  const obstacle = findObstacle(first, start);
+  const obstacle = await findObstacle(first, start, exec);
   if (obstacle !== undefined && !options.plan) return obstacle;
   const notes = [
     describeObstacle(obstacle),
@@ -95,7 +97,9 @@ function keepOperationalError(error: unknown): OperationalError {
   throw error;
 }
 
-function findObstacle(first: ResourceState, start: MigrationProgress): NoSteps | undefined {
+async function findObstacle(first: ResourceState, start: MigrationProgress, exec: Exec): Promise<NoSteps | undefined> {
+  const refused = await askVersionRefusal(exec, locateData(first));
+  if (refused !== undefined) return { refused };
   const step = nextMigrationStep(first, start);
   if (step.do === 'refused') return { refused: step.because };
   return step.do === 'finished' && step.nothingDone

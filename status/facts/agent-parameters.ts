@@ -7,3 +7,9 @@ export function readAgentParameters({ parameters }: Pick<View, 'parameters'>): P
   const environment = Object.entries(parameters).map(([name, value]) => [`OCF_RESKEY_${name}`, value]);
   return readParameters(Object.fromEntries(environment) as Readonly<Record<string, string>>).parameters;
 }
+
+/** Returns the data directory and its owner. */
+export function locateData(view: Pick<View, 'parameters'>): Readonly<Record<'data' | 'user', string>> {
+  const { pgdata: data, pgdba: user } = readAgentParameters(view);
+  return { data, user };
+}

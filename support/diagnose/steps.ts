@@ -147,6 +147,7 @@ export const diagnosisSteps: readonly DiagnosisStep[] = [
       'PRIMARY_UNFIT',
       'RESTART_PENDING',
       'SOFTWARE_MISSING',
+      'VERSION_UNKNOWN',
       'COLLATIONS_DIFFER',
     ],
     command: 'cfha bootstrap REGION --check',

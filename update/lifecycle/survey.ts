@@ -13,7 +13,7 @@ import { readSavedCibArgv } from '../../lib/pacemaker/stop-record.ts';
 import { isOwnAgent, isPostgresAgent } from '../../meta/agent-names.ts';
 import { readAgentParameters } from '../../status/facts/agent-parameters.ts';
 import { expectSameNodes } from '../membership.ts';
-import { listNodes, runOn, scriptArgv } from '../region.ts';
+import { expectKnownVersion, listNodes, runOn, scriptArgv } from '../region.ts';
 import { failIf, type ReachedRegion } from './plan.ts';
 
 /** The CIB of the node `on`. Unless it `isLive`, it comes from the disk, and shows all nodes as offline. */
@@ -89,6 +89,7 @@ export async function surveySupportedRegion(region: ReachedRegion): Promise<Surv
   failIf(more.length > 0, 'the cluster has several PostgreSQL resources, and the region file describes only one');
   failIf(!isOwnAgent(own?.agent), 'PostgreSQL runs under the agent pgsql. First run cfha migrate');
   failIf(readAgentParameters(view).pgdba !== 'postgres', 'this command needs the service user postgres');
+  await expectKnownVersion(region, view, region.present);
   return survey;
 }
 

@@ -1,5 +1,7 @@
 // Verifies a region: read-only (static) checks, then the drills (deliberate failures), then a comparison of the state before and after the
 // drills.
+import type { Exec } from '../../lib/host/processes/exec.ts';
+import { askVersionRefusal } from '../../lib/postgres/known-version.ts';
 import { findUnloggedLossOnHost } from '../../lib/postgres/server/unlogged.ts';
 import { withDrillMark } from './return-hold.ts';
 import type { DrillPlan } from '../drills/terminal.ts';
@@ -56,7 +58,10 @@ export async function planRegionDrills(
     return { checked: { ...checked, refused: refused ?? 'there is no primary with a standby' } };
   const { primary, place } = baseline;
   const server = { data: place.pgdata, bindir: place.bindir, user: place.pgdba };
-  const losses = await findUnloggedLossOnHost((command) => context.hosts.run(primary, command), server);
+  const exec: Exec = (command) => context.hosts.run(primary, command);
+  const unknown = await askVersionRefusal(exec, server);
+  if (unknown !== undefined) return { checked: { ...checked, refused: unknown } };
+  const losses = await findUnloggedLossOnHost(exec, server);
   const heading = `Region ${verification.region}: the primary is ${primary}. These drills will run one after the other.`;
   const run = () => withDrillMark(context, facts.cib.view, () => runRegionDrills(verification, checked, baseline));
   return { checked, ready: { heading, losses, run } };

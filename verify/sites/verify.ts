@@ -1,4 +1,6 @@
 // Verifies a pair of sites: checks, then the drills, then a comparison of the state before and after the drills.
+import type { Exec } from '../../lib/host/processes/exec.ts';
+import { askVersionRefusal } from '../../lib/postgres/known-version.ts';
 import { findUnloggedLossOnHost } from '../../lib/postgres/server/unlogged.ts';
 import type { DrillPlan } from '../drills/terminal.ts';
 import { runScript, type Hosts } from '../../lib/host/hosts.ts';
@@ -47,11 +49,12 @@ export async function checkPair(hosts: Hosts, spec: PairSpec): Promise<PairVerif
 export async function planPairDrills(verification: VerifyPairOptions): Promise<DrillPlan<PairVerificationResult>> {
   const { context, spec } = verification;
   const checked = await checkPair(context.hosts, spec);
-  const refused = describeCriticalProblem(checked);
-  if (refused !== undefined) return { checked: { ...checked, refused } };
   const { host } = spec.first;
+  const exec: Exec = (command) => context.hosts.run(host, command);
+  const refused = describeCriticalProblem(checked) ?? (await askVersionRefusal(exec, spec.postgres));
+  if (refused !== undefined) return { checked: { ...checked, refused } };
   const { data, programs: bindir, user } = spec.postgres;
-  const losses = await findUnloggedLossOnHost((command) => context.hosts.run(host, command), { data, bindir, user });
+  const losses = await findUnloggedLossOnHost(exec, { data, bindir, user });
   const heading = `The primary is ${host}. These drills will run one after the other, and after each drill ${host} becomes the primary again.`;
   return { checked, ready: { heading, losses, run: () => runPairDrills(verification, checked) } };
 }

@@ -5,9 +5,9 @@ import { getOwn } from '../../../lib/own-property.ts';
 import type { SettingSource } from '../../../lib/postgres/settings/config-files.ts';
 import { parseConninfo } from '../../../lib/postgres/client/conninfo.ts';
 import {
-  standbyLimitDefaults,
-  standbyLimitNames,
+  listStandbyLimitDefaults,
   parseIntegerSetting,
+  standbyLimitNames,
 } from '../../../lib/postgres/settings/standby-limits.ts';
 import type { ExitCodeName } from '../../../meta/exit-codes.ts';
 import { isReplicated, type AgentCall } from '../../invocation.ts';
@@ -97,11 +97,11 @@ function isAgentsDelay(name: string, { file }: SettingSource, { parameters: { tm
 }
 
 /** Returns the limits, such as max_connections, that are lower than the primary's. A hot standby needs at least the primary's values. */
-function findLowLimits({ settings, limits }: KnownSettings): readonly SettingOverride[] {
+function findLowLimits({ settings, limits }: KnownSettings, { serverMajor }: AgentCall): readonly SettingOverride[] {
   if (limits === undefined) return [];
   return standbyLimitNames.flatMap((name) => {
     const found = settings[name];
-    const here = found === undefined ? standbyLimitDefaults[name] : parseIntegerSetting(found.value);
+    const here = found === undefined ? listStandbyLimitDefaults(serverMajor)[name] : parseIntegerSetting(found.value);
     const value = limits[name];
     return here === undefined || here >= value
       ? []
@@ -123,7 +123,7 @@ export function buildSettingOverrides({ snapshot, call }: RuleArguments): {
   if (known === undefined) return {};
   // A delay on the command line could not be changed by a reload. The status reports a delayed reader with another delay.
   const exempt = readOwnDelaySeconds({ snapshot, call }) > 0 ? 'recovery_min_apply_delay' : undefined;
-  const overrides = [...findOverridingSettings(known, call), ...findLowLimits(known)].filter(
+  const overrides = [...findOverridingSettings(known, call), ...findLowLimits(known, call)].filter(
     (one) => !showsPassword(one) && one.name !== exempt,
   );
   return overrides.length === 0 ? {} : { overrides };

@@ -67,11 +67,11 @@ const statistics = `select depth, objid, true, ${described},
  format('%s; alter statistics %s.%I owner to %s', pg_get_statisticsobjdef(objid), stxnamespace::regnamespace, stxname, stxowner::regrole),
  to_json(o) ->> 'stxexprs' from ${formatDependentSql('pg_statistic_ext')}`;
 
-/** Lists of columns and row filters exist from PostgreSQL 15 on. */
-const publications = `select depth, objid, true, ${described}, concat(format('alter publication %I add table only %s', pubname, prrelid::regclass),
+/** Lists of columns and row filters exist from PostgreSQL 15 on. From 19 on, a publication of all tables has entries for its exceptions. */
+const publications = `select depth, objid, true, ${described}, case when not puballtables then concat(format('alter publication %I add table only %s', pubname, prrelid::regclass),
   (select ' (' || string_agg(quote_ident(attname), ', ' order by attnum) || ')' from pg_attribute where attrelid = prrelid and to_jsonb(o) -> 'prattrs' @> to_jsonb(attnum)),
   (select ' where (' || (to_json(t) ->> 'rowfilter') || ')' from pg_publication_tables t
-   where t.pubname = p.pubname and format('%I.%I', schemaname, tablename) = prrelid::regclass::text)), null
+   where t.pubname = p.pubname and format('%I.%I', schemaname, tablename) = prrelid::regclass::text)) end, null
  from ${formatDependentSql('pg_publication_rel')} join pg_publication p on p.oid = prpubid`;
 
 const otherDependents = `select depth, objid, true, ${described}, null, null from dependents where classid <> all

@@ -34,6 +34,7 @@ export function findAccessProblems(
   return entries.flatMap((entry, i) => [
     ...findRuleAddressProblems(entry, hasFirewall),
     ...findMethodProblems(entry),
+    ...findRemovedMethodProblems(entry, postgres),
     ...findOptionProblems(entry),
     ...findUnknownRoleProblems(entry, roles),
     ...findHiddenRuleProblems(entry, entries.slice(0, i)),
@@ -106,4 +107,17 @@ function findRejectedClientProblems(
     .map(String)
     .filter((address) => findRuleOverlap(rule, { ...client, address }) === 'all')
     .map((address) => ({ path, given: `a rule that rejects all postgres.clients in ${address}`, expected }));
+}
+
+/** Without `postgres.version`, the installed PostgreSQL refuses the rule in the preflight. */
+function findRemovedMethodProblems({ path, keys }: AccessEntry, { version }: UntypedMapping): Problem[] {
+  return keys.method === 'radius' && typeof version === 'number' && version >= 19
+    ? [
+        {
+          path: `${path}.method`,
+          given: 'radius',
+          expected: 'another method, because PostgreSQL 19 has removed RADIUS',
+        },
+      ]
+    : [];
 }

@@ -92,8 +92,10 @@ const runDeclaration = declareCommand({
   exitCodes: jobExitCodes,
   run: async (options, context) => {
     const { planDueWork, runDueWork } = await importBackupCommands();
-    return runBackupCommand(context, { ...options, name: 'backup run', lock: 'backup', confines: true }, (job) =>
-      job.perform({ plan: () => planDueWork(job), run: () => runDueWork(job) }),
+    return runBackupCommand(
+      context,
+      { ...options, name: 'backup run', lock: 'backup', confines: true, isService: true },
+      (job) => job.perform({ plan: () => planDueWork(job), run: () => runDueWork(job) }),
     );
   },
 });

@@ -32,14 +32,15 @@ const catalogSql = `(select coalesce(json_agg(json_build_object(
  from (select * from pg_class c where ${isFeedTableSql}) t)`;
 
 // Row filters, column lists and published schemas exist since PostgreSQL 15, so the query names none of their catalog columns directly.
+// The entries of a publication for all tables are its exceptions, since PostgreSQL 19.
 const publicationsSql = `(select coalesce(json_agg(json_build_object(
  'name', pubname, 'truncates', pubtruncate, 'sendsAllChanges', pubinsert and pubupdate and pubdelete,
  'isOwned', pg_has_role(pubowner, 'USAGE'), 'isCreatedByCfha', coalesce(obj_description(p.oid, 'pg_publication') = $2, false),
  'isWholesale', puballtables or exists (select from pg_depend where classid = to_regclass('pg_catalog.pg_publication_namespace')
   and refclassid = 'pg_publication'::regclass and refobjid = p.oid),
- 'entries', array(select c.relname from pg_publication_rel r join pg_class c on c.oid = r.prrelid where r.prpubid = p.oid and ${isFeedTableSql}),
+ 'entries', array(select c.relname from pg_publication_rel r join pg_class c on c.oid = r.prrelid where r.prpubid = p.oid and not puballtables and ${isFeedTableSql}),
  'outerEntries', array(select ${tableNameSql} from pg_publication_rel r join pg_class c on c.oid = r.prrelid
-  where r.prpubid = p.oid and c.relkind = 'r' and not (${isFeedTableSql})),
+  where r.prpubid = p.oid and not puballtables and c.relkind = 'r' and not (${isFeedTableSql})),
  'tables', (select coalesce(json_object_agg(tablename, json_build_object('filter', to_jsonb(t)->'rowfilter',
    'columns', (select to_jsonb(t)->'attnames' from pg_publication_rel r where r.prpubid = p.oid
     and r.prrelid = to_regclass(format('public.%I', tablename)) and to_jsonb(r)->>'prattrs' is not null)) order by tablename), '{}')

@@ -5,6 +5,7 @@ import type { Session } from '../../../lib/postgres/client/session.ts';
 import { formatNames } from '../../rules/findings/finding.ts';
 import { findCopyError, listStuckTables, type CopySample } from '../../rules/states/failing-copy.ts';
 import { lackOfWorkers, type StopCause } from '../../rules/states/stop-cause.ts';
+import { nameCopyErrorColumn } from '../copy-facts.ts';
 import { findCommonCause, readLogTail, readFreeWorkers, type StoppedFeed } from '../stop-cause.ts';
 import { optional, parseFactsRow } from '../table-facts.ts';
 
@@ -14,7 +15,7 @@ const sampleSql = (version: number): string => `select json_build_object(
   from pg_subscription_rel r join pg_class c on c.oid = r.srrelid left join pg_stat_get_subscription(null) w on w.subid = s.oid and w.relid = c.oid
   where r.srsubid = s.oid and r.srsubstate in ('i', 'd', 'f')),
  'workers', array(select pid from pg_stat_get_subscription(null) where relid is not null),
- 'errors', ${version < 150000 ? 'null' : '(select sync_error_count from pg_stat_get_subscription_stats(s.oid))'})::text as facts
+ 'errors', ${version < 150000 ? 'null' : `(select ${nameCopyErrorColumn(version)} from pg_stat_get_subscription_stats(s.oid))`})::text as facts
  from pg_subscription s where subname = $1 and subdbid = (select oid from pg_database where datname = current_database())`;
 
 const sampleSchema = z.object({

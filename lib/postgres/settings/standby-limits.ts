@@ -14,6 +14,9 @@ export const standbyLimitDefaults = {
 export type StandbyLimitName = keyof typeof standbyLimitDefaults;
 export type StandbyLimits = Readonly<Record<StandbyLimitName, number>>;
 
+export const listStandbyLimitDefaults = (major = 0): StandbyLimits =>
+  major < 19 ? standbyLimitDefaults : { ...standbyLimitDefaults, max_locks_per_transaction: 128 };
+
 export const standbyLimitNames = Object.keys(standbyLimitDefaults) as StandbyLimitName[];
 
 const controlDataLabels: Readonly<Record<StandbyLimitName, string>> = {

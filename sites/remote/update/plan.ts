@@ -2,6 +2,7 @@
 import type { Procedure } from '../../../bootstrap/procedure/record.ts';
 import { OperationalError } from '../../../lib/host/processes/exec.ts';
 import type { TransactionNotes, TransactionOptions } from '../../../lib/postgres/transactions/long.ts';
+import { findVersionRefusal } from '../../../lib/postgres/versions.ts';
 import type { ProcedureRequest } from '../../../update/plan.ts';
 import { describeStart, readProcedure, type ProcedurePlan } from '../../../update/procedure.ts';
 import { asPostgresArgv, listNodes, runOn } from '../../../update/region.ts';
@@ -65,6 +66,8 @@ async function beginProcedure(
   if (primary === undefined) throw new OperationalError('no site accepts clients. See cfha status');
   const { data, programs: bindir, user } = pair.config.postgres;
   const present = Number(await runOn(pair, primary, asPostgresArgv(['head', '-c', '3', `${data}/PG_VERSION`], user)));
+  const refusal = findVersionRefusal(present);
+  if (refusal !== undefined) throw new OperationalError(refusal);
   if (version !== undefined && version !== present)
     throw new OperationalError(
       `postgres.version is ${version}, but the pair runs ${present}. A pair has no major upgrade`,

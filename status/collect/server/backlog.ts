@@ -9,6 +9,7 @@ import { findProcess, readProcessState } from '../../../lib/host/processes/proce
 import { readOptionalLsn, requireRow } from '../../../lib/postgres/client/row.ts';
 import type { Row } from '../../../lib/postgres/client/session.ts';
 import type { HealthState } from '../../../lib/postgres/server/health-state.ts';
+import { waitsForSessionSql } from '../../../lib/postgres/server/replay-conflicts.ts';
 import { walPageBytes } from '../../../lib/postgres/wal/lsn.ts';
 import { queryRows, type LocalTarget } from './service-access.ts';
 import {
@@ -21,7 +22,7 @@ import {
 } from '../../judge/nodes/backlog.ts';
 
 const replaySql = `select pg_last_wal_receive_lsn()::text as received, pg_last_wal_replay_lsn()::text as replayed, pid,
- wait_event = 'RecoveryWalStream' as idle, wait_event like 'RecoveryConflict%' or wait_event_type in ('Lock', 'BufferPin') as blocked
+ wait_event = 'RecoveryWalStream' as idle, ${waitsForSessionSql} as blocked
  from (select) one left join pg_stat_get_activity(null) on backend_type = 'startup'`;
 
 async function takeSample(target: LocalTarget): Promise<ReplaySample> {

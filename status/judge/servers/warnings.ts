@@ -1,12 +1,18 @@
 // Derives warnings from the state of a server. `cfha status` and the health endpoint both use this file. The thresholds are the same as in
 // cfha's alert rules for Prometheus. The functions do no I/O.
+import {
+  describeUnknownVersion,
+  isUnknownVersion,
+  unknownVersionEffect,
+  unknownVersionRemedy,
+} from '../../../lib/postgres/versions.ts';
 import { formatSize } from '../../../lib/units/size.ts';
 import { lagLimits } from '../../../lib/postgres/lag-limits.ts';
 import type { HealthState, SlotState } from '../../../lib/postgres/server/health-state.ts';
 import { minSlotSafeBytes } from '../../../meta/status/warnings.ts';
 import { act, type Warning } from '../finding.ts';
 
-/** Returns the warnings about archiving, replication slots and lag. `node`: the name of the server's node. */
+/** Returns the warnings about archiving, the version, replication slots and lag. `node`: the name of the server's node. */
 export function findServerWarnings(state: HealthState, node: string): readonly Warning[] {
   const archive: Warning = {
     code: 'ARCHIVE_FAILING',
@@ -16,6 +22,7 @@ export function findServerWarnings(state: HealthState, node: string): readonly W
   };
   return [
     ...(!state.inRecovery && isArchiveFailing(state) ? [archive] : []),
+    ...findVersionWarning(Math.floor(state.server.version / 10_000), node),
     ...state.slots.flatMap((slot) => findSlotWarning(slot, node) ?? []),
     ...[
       { name: node, lagBytes: state.replayDelay?.state === 'waiting' ? 0 : state.lagBytes },
@@ -27,6 +34,12 @@ export function findServerWarnings(state: HealthState, node: string): readonly W
 /** Returns true if the last attempt to archive a WAL file has failed, or if the archiver is stalled. */
 export const isArchiveFailing = ({ archive }: HealthState): boolean =>
   (archive.failedAt ?? 0) > (archive.archivedAt ?? 0) || archive.stalledSeconds !== undefined;
+
+function findVersionWarning(major: number, node: string): readonly Warning[] {
+  if (!isUnknownVersion(major)) return [];
+  const says = `on ${node}, ${describeUnknownVersion(major)}: commands refuse changes, and ${unknownVersionEffect}`;
+  return [{ code: 'VERSION_UNKNOWN', node, says, todo: act(unknownVersionRemedy) }];
+}
 
 function findSlotWarning(
   { name, lost, active, safeBytes, backlogBytes }: SlotState,

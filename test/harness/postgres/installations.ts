@@ -1,18 +1,24 @@
-// PostgreSQL's programs by major version: Debian's packages, or else conda-forge's build in the cache of the testbed.
+// PostgreSQL's programs by major version: Debian's packages, or else a build of conda-forge or Debian unstable in the cache of the testbed.
 import { accessSync, constants, existsSync, mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { delimiter, join } from 'node:path';
 import { cacheRoot } from '../testbed/layout.ts';
 import { whileLocked } from '../testbed/host/lock.ts';
 import { must } from '../testbed/processes.ts';
 import { Refusal } from '../testbed/refusal.ts';
+import { unpackUnstableBuild } from './unstable-build.ts';
 
 /** The major versions that a region can have. */
-export const majorVersions = [13, 14, 15, 16, 17, 18] as const;
+export const majorVersions = [13, 14, 15, 16, 17, 18, 19] as const;
 export type MajorVersion = (typeof majorVersions)[number];
 /** The versions that a test can install. 9.5 is the oldest build of conda-forge, and serves as a source for `postgres.source`. */
 export type InstallableVersion = MajorVersion | 9.5;
 
-type Source = Readonly<{ source: 'debian'; bin: string } | { source: 'conda-forge'; bin: string; micromamba: string }>;
+const newestOfCondaForge = 18;
+const locateUnstableBuild = (major: number): string => join(cacheRoot, `postgresql-${major}-sid`);
+
+type Source = Readonly<
+  { source: 'debian' | 'unstable'; bin: string } | { source: 'conda-forge'; bin: string; micromamba: string }
+>;
 
 /** Returns where the programs of a major version are, or can be installed. Throws if this machine has no way to get them. */
 export function findInstallation(
@@ -21,6 +27,8 @@ export function findInstallation(
 ): Source {
   const packaged = join(debian, String(major), 'bin');
   if (existsSync(join(packaged, 'postgres'))) return { source: 'debian', bin: packaged };
+  if (major > newestOfCondaForge)
+    return { source: 'unstable', bin: join(locateUnstableBuild(major), `usr/lib/postgresql/${major}/bin`) };
   const micromamba = findMicromamba(path);
   if (micromamba !== undefined)
     return { source: 'conda-forge', bin: join(cacheRoot, `postgresql-${major}`, 'bin'), micromamba };
@@ -45,7 +53,7 @@ function isExecutable(file: string): boolean {
 }
 
 /**
- * Returns the directory with the programs of a major version, such as initdb and postgres. Installs conda-forge's build
+ * Returns the directory with the programs of a major version, such as initdb and postgres. Installs another build
  * once if Debian's packages are missing. Every user can run the programs, which find their libraries beside them.
  */
 export async function ensureInstallation(
@@ -59,6 +67,11 @@ export async function ensureInstallation(
       { micromamba: found.micromamba, name: `postgresql=${major}`, dir: join(found.bin, '..') },
       say,
     );
+  if (found.source === 'unstable')
+    await installOnce(locateUnstableBuild(major), (dir) => {
+      say?.(`unpacking PostgreSQL ${major} of Debian unstable, once: ${dir}`);
+      return unpackUnstableBuild(major, dir);
+    });
   return found.bin;
 }
 
@@ -69,17 +82,23 @@ export async function ensureCondaPackage(
   { micromamba, name, dir }: CondaPackage,
   say?: (line: string) => void,
 ): Promise<void> {
+  await installOnce(dir, async () => {
+    say?.(`installing ${name} of conda-forge, once: ${dir}`);
+    const create = ['create', '--quiet', '--yes', '--prefix', dir, '--override-channels', '--channel', 'conda-forge'];
+    const argv = [micromamba, ...create, name];
+    await must('sh', ['-c', 'umask 022; exec "$@"', 'sh', ...argv], { timeoutMs: 600_000 });
+  });
+}
+
+async function installOnce(dir: string, install: (dir: string) => Promise<void>): Promise<void> {
   // The programs contain their own path, so they cannot be moved when the installation is complete.
   const complete = join(dir, 'complete');
   if (existsSync(complete)) return;
   mkdirSync(cacheRoot, { recursive: true });
   await whileLocked(`${dir}.lock`, async () => {
     if (existsSync(complete)) return; // another run has installed them meanwhile
-    say?.(`installing ${name} of conda-forge, once: ${dir}`);
     rmSync(dir, { recursive: true, force: true });
-    const create = ['create', '--quiet', '--yes', '--prefix', dir, '--override-channels', '--channel', 'conda-forge'];
-    const argv = [micromamba, ...create, name];
-    await must('sh', ['-c', 'umask 022; exec "$@"', 'sh', ...argv], { timeoutMs: 600_000 });
+    await install(dir);
     writeFileSync(complete, '');
   });
 }

@@ -17,6 +17,7 @@ const reads = [
   /^execve\("[^"]*\/(cfha|cat|getent|ping|pg_controldata)"/,
   /^execve\(.*\["(cibadmin", "--query|crm_node", "--name|corosync-cfgtool", "-[sn]|corosync-quorumtool", "-s)"/,
   /^execve\(.*\["(attrd_updater", "[^"]*", "--query|stonith_admin", "--history=\*", "--verbose)"/,
+  /^execve\(.*"head", "-c", "3", "[^"]*\/PG_VERSION"\]/,
   // The status asks a peer through psql, with a scratch directory, and probes the storage by setting an access time.
   /^execve\(.*psql", .*"-c", "IDENTIFY_SYSTEM"\]/,
   /^\w+\((AT_FDCWD, )?"\/var\/lib\/postgresql\/tmp(\/ask-|".* EEXIST)/,

@@ -9,8 +9,8 @@ import { say, type Case } from '../suite/case.ts';
 import { takeTurn, type Level } from '../suite/entry.ts';
 import type { Options } from '../suite/options.ts';
 
-/** `rig.programs` are those of `major`. */
-export type Stage = World & Readonly<{ major: MajorVersion; seed: number | undefined }>;
+/** `rig.programs` are those of `major`. `next`: the version after an upgrade, if it is not the usual one. */
+export type Stage = World & Readonly<{ major: MajorVersion; next?: MajorVersion; seed: number | undefined }>;
 
 export type ProductionCase = Readonly<{
   name: string;

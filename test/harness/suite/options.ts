@@ -14,7 +14,7 @@ export const usage = `scripts/test SUITE [OPTION]...
   --timed          judge the limits of time, and play the level bench too
   --seed N         the seed of all that is drawn or dealt in turn; by default the number of commits
   --jobs N         the number of tests at a time; always 1 on each testbed
-  --postgres N     the major version of PostgreSQL, 13 to 18, of suites without a testbed; otherwise Debian's newest
+  --postgres N     the major version of PostgreSQL, 13 to 19, of suites without a testbed; otherwise Debian's newest
   --name NAME      the testbed's name
   --keep           keep the testbed, or the files of the servers
   --list [--json]  print the tests with their levels and labels`;

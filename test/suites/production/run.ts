@@ -21,6 +21,7 @@ import { tableSearchCases } from './table/search-cases.ts';
 import { upgradeCases } from './upgrade-cases.ts';
 import { upkeepCases } from './upkeep-cases.ts';
 import { repositoryCases } from './repository-cases.ts';
+import { versionCases } from './version-cases.ts';
 
 const cases = [
   ...fixtureCases,
@@ -42,6 +43,7 @@ const cases = [
   ...backupSourceCases,
   ...repositoryCases,
   ...upgradeCases,
+  ...versionCases,
 ];
 
 await runSuite({

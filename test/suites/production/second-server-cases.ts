@@ -51,7 +51,7 @@ async function runEachServer(stage: Stage, initdb: InitdbChoices): Promise<void>
   await expectJob(stage, server, { run: `backup restore-table sales.orders --database shop --to ${point.to} --yes` });
   await runScript(server, 'DROP TABLE sales.orders_restored');
   await crashAndRecover(server);
-  if (stage.major === 18) return;
+  if (stage.major >= 18) return;
   const { region, procedure, upgraded } = await planNodeUpgrade(stage, server);
   await upgradeData(region, procedure);
   await runDirectoryScripts(region, procedure, () => 'replace');

@@ -216,6 +216,12 @@ export const upgradeCases: readonly ProductionCase[] = [
     play: upgradeNode,
   },
   {
+    name: 'update: the upgrade to PostgreSQL 19 keeps everything',
+    level: 'full',
+    versions: [...versions, 18],
+    play: (stage) => upgradeNode({ ...stage, next: 19 }),
+  },
+  {
     name: 'update: twelve subscriptions of PostgreSQL 17 keep their positions',
     versions: [18],
     play: async (stage) => upgradeNode(await findStage(stage, 17), { with: ['subscriptions'] }),

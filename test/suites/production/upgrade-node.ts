@@ -12,7 +12,8 @@ export async function findStage(stage: Stage, major: MajorVersion): Promise<Stag
   return { ...stage, major, rig: { ...stage.rig, programs: await ensureInstallation(major, say) } };
 }
 
-export const findNextStage = (stage: Stage): Promise<Stage> => findStage(stage, stage.major < 15 ? 15 : 18);
+export const findNextStage = (stage: Stage): Promise<Stage> =>
+  findStage(stage, stage.next ?? (stage.major < 15 ? 15 : 18));
 
 export type NodeUpgrade = Readonly<{ region: ConnectedRegion; procedure: Procedure; upgraded: Instance }>;
 

@@ -12,21 +12,31 @@ type Played = Readonly<{
   what: string;
   suite: string;
   options: readonly string[];
+  /** By default all. */
+  versions?: readonly MajorVersion[];
 }>;
+
+const newest: readonly MajorVersion[] = majorVersions.slice(-1);
+const outermost: readonly MajorVersion[] = [majorVersions[0], ...newest];
+
+const selectCases = (...texts: readonly string[]): readonly string[] => texts.flatMap((text) => ['--case', text]);
 
 const suites: readonly Played[] = [
   { what: 'start, monitor, promote, demote', suite: 'differential', options: ['--case', 'the life of a pair'] },
   { what: 'rejoin by rewind and clone', suite: 'rejoin', options: ['--case', 'diverged former primary'] },
-  { what: 'WAL archive', suite: 'wal', options: [] },
+  { what: 'WAL archive', suite: 'wal', options: [], versions: outermost },
   { what: 'new instance, roles, TLS', suite: 'access', options: [] },
   { what: 'OCF API', suite: 'conformance', options: [] },
-  { what: 'killed at every step', suite: 'executable', options: [] },
+  { what: 'killed at every step', suite: 'executable', options: [], versions: outermost },
+  { what: 'pg_control, wait events', suite: 'production', options: selectCases('version:') },
+  { what: 'feed', suite: 'feed', options: selectCases('apply-ddl changes', 'skip shows'), versions: newest },
+  {
+    what: 'backups',
+    suite: 'production',
+    options: selectCases('prove:', 'check:', 'each kind of DROP', 'after the printed SQL', 'a time after a late'),
+    versions: newest,
+  },
 ];
-
-/** The oldest and the newest version. */
-const outermost: readonly MajorVersion[] = [majorVersions[0], majorVersions[majorVersions.length - 1] ?? 18];
-/** The suites that only those versions play. */
-const long = ['executable', 'wal'];
 
 type Row = { release: string; readonly cells: Map<string, Counts> };
 const rows = new Map<MajorVersion, Row>();
@@ -66,7 +76,7 @@ function formatTable(): string {
 await runSuite<Case<undefined>>({
   cases: majorVersions.flatMap((major) =>
     suites
-      .filter(({ suite }) => outermost.includes(major) || !long.includes(suite))
+      .filter(({ versions }) => versions?.includes(major) ?? true)
       .map((played) => ({
         name: `PostgreSQL ${major}: ${played.what}`,
         level: 'full',

@@ -139,7 +139,9 @@ export const parts: readonly Part[] = [
     inDefaultRun: 'in turn',
     timed: true,
   }),
-  suite('team', 'two administrators with two folders; seeded journeys through the features together', { testbed: 'own' }),
+  suite('team', 'two administrators with two folders; seeded journeys through the features together', {
+    testbed: 'own',
+  }),
   suite('bootstrap', 'cfha bootstrap: from bare servers, interrupted, repeated, refused', {
     testbed: 'test',
     inDefaultRun: 'in turn',
@@ -210,7 +212,7 @@ export const parts: readonly Part[] = [
     'hostile',
     'root trusts no input: every path that postgres can write, in every hostile shape, under every action',
   ),
-  suite('versions', 'the suites on real servers with PostgreSQL 13 to 18'),
+  suite('versions', 'the suites on real servers with PostgreSQL 13 to 19'),
   suite('release', 'manual pages, completion, examples of fence agents; lintian, rpmlint, arm64, the signed archive'),
   suite('simulation', 'simulated regions: no acknowledged commit is lost, whatever comes when', {
     computes: true,

@@ -29,6 +29,7 @@ const samples: { readonly [C in Code]: Sample<C> } = {
   SOCKETDIR_REQUIRED: [{ file: path }, 'socketdir'],
   DATA_NOT_WRITABLE: [{ directory: path, user }, path],
   VERSION_UNSUPPORTED: [{ found: '9.6.24' }, '9.6.24', '13 or later'],
+  VERSION_UNKNOWN: [{ major: 99 }, 'PostgreSQL 99'],
   MASTER_IP_REQUIRED: [{}, 'master_ip'],
   NOT_PROMOTABLE_CLONE: [{ mode: 'async' }, 'promotable clone'],
   PROMOTABLE_SLAVE: [{}, 'rep_mode=slave'],

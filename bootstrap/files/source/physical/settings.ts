@@ -10,7 +10,15 @@ import { carrySettingsProgram } from './settings-program.ts';
 import { walSizeDefaults } from '../../../../lib/postgres/second-server/settings.ts';
 
 /** The places of the source's files, which mean nothing in the region. */
-const paths = ['data_directory', 'config_file', 'hba_file', 'ident_file', 'external_pid_file', 'stats_temp_directory'];
+const paths = [
+  'data_directory',
+  'config_file',
+  'hba_file',
+  'ident_file',
+  'hosts_file',
+  'external_pid_file',
+  'stats_temp_directory',
+];
 
 /** A server that is taken over in place continues to archive as before. A copy would write its own WAL into the source's archive. */
 const keptInPlace = /^(archive_(mode|command|library)|restore_command|unix_socket_directories)$/;

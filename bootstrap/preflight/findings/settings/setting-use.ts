@@ -95,7 +95,9 @@ function compareReplication(comparison: Comparison): Excess[] {
 
 function compareWalLevel(comparison: Comparison): Excess[] {
   const slots = comparison.use.slots.filter(({ logical }) => logical);
-  if (slots.length === 0 || findNext(comparison, 'wal_level').value.toLowerCase() === 'logical') return [];
+  // From PostgreSQL 19 on, a logical slot raises the level `replica` by itself.
+  const sufficient = comparison.version < 19 ? ['logical'] : ['logical', 'replica'];
+  if (slots.length === 0 || sufficient.includes(findNext(comparison, 'wal_level').value.toLowerCase())) return [];
   const used = `logical replication slots: ${formatSlotNames(slots)}`;
   return [{ setting: 'wal_level', used, needed: 'logical', or: formatDropSlotAdvice(slots) }];
 }

@@ -7,15 +7,21 @@ import { whileLocked } from '../host/lock.ts';
 import { must, run } from '../processes.ts';
 import { Refusal, badUsage } from '../refusal.ts';
 
+/** Debian's releases. */
 export const suites = ['bullseye', 'bookworm', 'trixie'] as const;
-export type Suite = (typeof suites)[number];
+/** Debian unstable moves, so only rolling tests use it. Remove its root filesystem from the cache to get today's packages. */
+const allSuites = [...suites, 'sid'] as const;
+export type Suite = (typeof allSuites)[number];
 
 /** The major version of PostgreSQL in each suite. */
-export const postgresVersions = { bullseye: 13, bookworm: 15, trixie: 17 } as const satisfies Record<Suite, number>;
+export const postgresVersions = { bullseye: 13, bookworm: 15, trixie: 17, sid: 19 } as const satisfies Record<
+  Suite,
+  number
+>;
 
 export function asSuite(text: string): Suite {
-  const suite = suites.find((s) => s === text);
-  if (!suite) throw badUsage(`--suite ${text}: expected ${suites.join(', ')}`);
+  const suite = allSuites.find((s) => s === text);
+  if (!suite) throw badUsage(`--suite ${text}: expected ${allSuites.join(', ')}`);
   return suite;
 }
 
@@ -43,6 +49,15 @@ chroot "$1" systemctl mask console-getty.service getty@.service systemd-udevd.se
   apt-daily.timer apt-daily-upgrade.timer dpkg-db-backup.timer fstrim.timer e2scrub_all.timer e2scrub_reap.service man-db.timer
 `;
 
+// A new major version of PostgreSQL waits in Debian experimental for some months.
+const unstableOptions = [
+  '--include=pgbackrest,barman,zstd,rust-coreutils,sudo-rs,patchelf,fence-agents-vmware-soap,fence-agents-vmware-rest,fence-agents-apc',
+  `--customize-hook=
+set -eu
+chroot "$1" apt-get -y -t experimental install postgresql-${postgresVersions.sid}
+mkdir -p "$1/var/lib/corosync" "$1/var/log/corosync"`,
+];
+
 /** Returns the arguments of mmdebstrap, up to the suite. */
 type Recipe = (suite: Suite) => readonly string[];
 
@@ -58,6 +73,7 @@ function nodeRecipe(suite: Suite): readonly string[] {
     '--dpkgopt=force-unsafe-io',
     `--include=${packages.join(',')}`,
     `--setup-hook=${before}`,
+    ...(suite === 'sid' ? unstableOptions : []),
     `--customize-hook=${after}`,
     suite,
   ];
@@ -83,7 +99,9 @@ export async function ensureRootfs(
 
 /** Debian's sources for a suite, as this machine reaches Debian. */
 export function sourcesOf(suite: Suite, pockets: readonly string[]): string {
-  return sourcesFor({ suite, own: ownSuite(), pockets }, sourcesFiles());
+  const [own, files] = [ownSuite(), sourcesFiles()];
+  if (suite !== 'sid') return sourcesFor({ suite, own, pockets }, files);
+  return [suite, 'experimental'].map((one) => sourcesFor({ suite: one, own, pockets: [''] }, files)).join('\n');
 }
 
 async function build(suite: Suite, dir: string, recipe: Recipe): Promise<void> {

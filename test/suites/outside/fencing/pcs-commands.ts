@@ -12,7 +12,7 @@ import { listFenceObstacles } from '../../../../lib/pacemaker/fencing/levels.ts'
 import * as pcs from '../../../../lib/pacemaker/pcs.ts';
 import { root } from '../../../harness/checkout.ts';
 import { cibPath, createCibFile, type CibFile } from '../../../harness/platforms/cib-file.ts';
-import { inEachRelease, type Release } from '../../../harness/platforms/in-release.ts';
+import { inEachRelease, inRelease, type Release } from '../../../harness/platforms/in-release.ts';
 import { spoiled } from '../../../harness/region/kinds/recorded.ts';
 import { aFile, aSpec } from '../../../unit/bootstrap/pretend-hosts.ts';
 
@@ -77,6 +77,19 @@ async function changeLevels(release: Release): Promise<void> {
   await cib.correct((found) => findWatchdogRemains(aSpec(), found));
 }
 
+/** The level is from before Pacemaker 3.0.2, and an administrator has since set options by their new names. */
+async function changeRenamedOptions(release: Release): Promise<void> {
+  await release.shell(enableSbd);
+  const cib = await createCibFile(release);
+  await cib.configure(aSpec());
+  await release.shell(
+    `pcs -f ${cibPath} property set --force stonith-watchdog-timeout=20 fence-reaction=panic fencing-reaction=panic stonith-enabled=false fencing-enabled=false`,
+  );
+  await cib.correct((found) => findWatchdogRemains(aSpec(), found));
+  await cib.configure(aSpec());
+  assert.doesNotMatch(cib.read(), /watchdog-timeout|-reaction|-enabled" value="false/);
+}
+
 async function changeCorosync(release: Release): Promise<void> {
   const nodes = [1, 2].map((n) => ({ name: `db${n}`, address: `127.0.0.${n}`, second_address: `127.0.1.${n}` }));
   const heuristics = { mode: 'sync', exec_cfha_primary: '/bin/sh -c "ip -o address show to fd77::100 | grep -q ."' };
@@ -112,5 +125,10 @@ export const pcsCommandCases = [
   ...inEachRelease('pcs changes the address, password, machines and monitor of a fence device', 'full', changeDevice),
   ...inEachRelease('pcs bans and disables a fence device, which cfha notices and undoes', 'full', restoreDevice),
   ...inEachRelease('pcs adds and removes the fencing levels of a watchdog', 'full', changeLevels),
+  {
+    name: 'pcs changes and removes options under each of their names (sid)',
+    level: 'full' as const,
+    play: () => inRelease('sid', changeRenamedOptions),
+  },
   ...inEachRelease('pcs writes and changes corosync.conf', 'full', changeCorosync),
 ];
