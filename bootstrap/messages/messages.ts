@@ -321,6 +321,12 @@ export const preflightErrors = {
     `PostgreSQL ${String(r.version)} needs pgBackRest ${r.needed} or later, and the node has ${r.found}`,
     'Install the package pgbackrest of PGDG on all nodes.',
   ],
+  PGBACKREST_LACKS_FEATURE: (
+    r: HostDetails & Record<'place' | 'because' | 'feature' | 'needed', string>,
+  ): MessageText => [
+    `the repository ${r.place} has ${r.feature}, which needs pgBackRest ${r.needed} or later: ${r.because}`,
+    'Install the package pgbackrest of PGDG on all nodes, or use a bucket without a dot and an endpoint with a host name.',
+  ],
   COPY_SHARES_ARCHIVE: (r: { place: string; region: string; original: string }): MessageText => [
     `the region ${r.region} would write into ${r.place}, the archive of ${r.original === '' ? 'a database without a region' : `the region ${r.original}`}`,
     'For a test copy, name that archive in postgres.source.backup (directory and mount, repository, pgbackrest or barman), and change or remove postgres.archive and backup. To bring back a lost region, keep its name.',

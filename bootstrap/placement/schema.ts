@@ -1,7 +1,7 @@
 // Declares the region-file keys `vip.readers`, `cluster.preferred_primary` and `cluster.warm_standby`.
 import type * as z from 'zod';
 import { address, nodeName } from '../../lib/config-file/network-values.ts';
-import { duration } from '../../lib/config-file/unit-values.ts';
+import { duration, lagSeconds } from '../../lib/config-file/unit-values.ts';
 import {
   checkedText,
   integer,
@@ -26,7 +26,7 @@ export const readersVipKey = key(
       '`vip.prefix`',
     ),
     max_lag: key(
-      duration('seconds', [5, 86_400]).default(30),
+      lagSeconds([5, 86_400]).default(30),
       'seconds of replay lag above which the address leaves a standby',
       '30',
     ),

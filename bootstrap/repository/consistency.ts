@@ -1,6 +1,7 @@
 // Checks that a repository has one location, and that no other key decides where WAL and backups go.
 import { findValueAt, formatKeyPath, type Problem } from '../../lib/config-file/yaml-file.ts';
 import { repositoryKeyPaths, type KeyPath } from '../region-file/secret-paths.ts';
+import { reservedStanza } from './schema.ts';
 
 const replacedKeys = ['postgres.archive', 'agent.parameters.restore_command', 'postgres.parameters.restore_command'];
 
@@ -20,6 +21,14 @@ export function findRepositoryProblems(file: unknown): Problem[] {
   const replaced = replacedKeys.filter((path) => has(repositoryKeyPaths.own) && has(path.split('.')));
   return [
     ...locations,
+    ...Object.values(repositoryKeyPaths)
+      .map((path) => [...path, 'stanza'])
+      .filter((path) => findValueAt(file, path) === reservedStanza)
+      .map((path) => ({
+        path: formatKeyPath(path),
+        given: reservedStanza,
+        expected: 'another name, because pgBackRest reserves this one',
+      })),
     ...replaced.map((path) => ({
       path,
       given: 'a value',

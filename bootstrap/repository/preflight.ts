@@ -13,7 +13,7 @@ import { getCredentials } from './files.ts';
 import { findInstance, wasProved } from './goals.ts';
 import { describeRepository, findRepository, type Repository } from './repository.ts';
 import { encodeOutputFilter, parseRepositoryState, type RepositoryState } from './state.ts';
-import { findNeededRelease } from './versions.ts';
+import { findMissingFeature, findNeededRelease } from './versions.ts';
 
 /** pgBackRest derives its key by a single hash, so a short one can be guessed. */
 const minKeyLength = 16;
@@ -83,8 +83,12 @@ function listAccessFindings({ context, facts, repository }: Subject, { host, rel
   if (seen.state !== 'unreadable') return [];
   const because = maskSecrets(seen.because, listPasswords(context.passwords));
   if (lacksRoutes(context.spec, facts, host)) return [{ code: 'BACKUP_UNREAD', host, because }];
-  const code = wasProved(context, repository, facts) ? 'REPOSITORY_DOWN' : 'REPOSITORY_UNUSABLE';
-  return [{ code, host, place: describeRepository(repository), because }];
+  const failure = { host, place: describeRepository(repository), because };
+  if (wasProved(context, repository, facts)) return [{ code: 'REPOSITORY_DOWN', ...failure }];
+  const missing = findMissingFeature(release, repository);
+  return missing === undefined
+    ? [{ code: 'REPOSITORY_UNUSABLE', ...failure }]
+    : [{ code: 'PGBACKREST_LACKS_FEATURE', ...failure, ...missing }];
 }
 
 function listContentFindings(subject: Subject, states: readonly RepositoryState[]): Message[] {

@@ -1,7 +1,7 @@
 // A repository of pgBackRest that the region file describes, and how a node calls pgBackRest for it.
 import type { Argv } from '../../lib/host/processes/exec.ts';
 import type { RegionSpec } from '../region-file/schema.ts';
-import type { RepositoryKeys } from './schema.ts';
+import { reservedStanza, type RepositoryKeys } from './schema.ts';
 
 /** `own`: the region writes to the repository. `source`: the region is only restored from it. */
 export type Repository = RepositoryKeys & { readonly stanza: string; readonly use: 'own' | 'source' };
@@ -14,9 +14,11 @@ export const repositoryFiles = {
   proof: '/etc/cfha/pgbackrest-proved',
 } as const;
 
+const nameDefaultStanza = ({ region }: RegionSpec): string => (region === reservedStanza ? `${region}-region` : region);
+
 export function findRepository(spec: RegionSpec, use: Repository['use'] = 'own'): Repository | undefined {
   const keys = (use === 'own' ? spec.backup : spec.postgres.source?.backup)?.repository;
-  return keys && { ...keys, stanza: keys.stanza ?? spec.region, use };
+  return keys && { ...keys, stanza: keys.stanza ?? nameDefaultStanza(spec), use };
 }
 
 export const hasRepository = (spec: RegionSpec): boolean =>

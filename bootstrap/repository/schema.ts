@@ -1,5 +1,6 @@
 // Declares the region-file keys `backup.repository` and `postgres.source.backup.repository`.
 import type * as z from 'zod';
+import { findSlashFault } from '../../lib/config-file/path-rules.ts';
 import { duration } from '../../lib/config-file/unit-values.ts';
 import {
   checkedText,
@@ -36,9 +37,9 @@ const s3Schema = mapping({
     'us-east-1',
   ),
   path: key(
-    text('a path such as /cfha, of letters, digits, dots, - and _', /^(?=.{1,200}$)(\/|(\/\w[\w.-]*)+)$/).default(
-      '/cfha',
-    ),
+    checkedText('a path such as /cfha, of letters, digits, dots, - and _', /^(?=.{1,200}$)(\/|(\/\w[\w.-]*)+)$/, {
+      findFault: findSlashFault,
+    }).default('/cfha'),
     'folder of the repository in the bucket',
     '/cfha',
   ),
@@ -52,12 +53,19 @@ const s3Schema = mapping({
   ),
 });
 
+/** In pgBackRest's configuration, this section has the options of all stanzas. */
+export const reservedStanza = 'global';
+
 export const sourceRepositorySchema = mapping({
   directory: key(serverPath.optional(), 'directory that all nodes share (NFS)', '`s3` is required'),
   mount: key(mountSchema.optional(), 'file system that cfha mounts at the directory', 'cfha mounts nothing'),
   s3: key(s3Schema.optional(), 'a bucket of an object store', '`directory` is required'),
   key: key(passwordSourceSchema, 'the encryption key, at least 16 characters; no backup can be restored without it'),
-  stanza: key(stanzaOrServerName.optional(), 'the name of the backups in the repository', '`region`'),
+  stanza: key(
+    stanzaOrServerName.optional(),
+    'the name of the backups in the repository',
+    '`region`; for the region `global`, `global-region`',
+  ),
   processes: key(integer(1, 64).default(2), 'number of processes that copy files in a backup or restore', '2'),
 });
 

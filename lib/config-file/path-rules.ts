@@ -13,6 +13,12 @@ export function findPathFault(path: string): string | undefined {
   return /[/ ] | (\/|$)/.test(path) ? 'a path in which each blank is between two words' : undefined;
 }
 
+/** A path in a configuration file has one spelling, because cfha compares it as text. */
+export function findSlashFault(path: string): string | undefined {
+  if (/^\/.*\/$/.test(path)) return 'a path without a final /';
+  return path.startsWith('/') && path.includes('//') ? 'a path without //' : undefined;
+}
+
 /** Like `findPathFault`, for a directory of PostgreSQL's data, programs or backups. */
 export function findServerPathFault(path: string): string | undefined {
   const [character] = /["$`\\]/.exec(path) ?? [];

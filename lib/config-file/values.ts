@@ -1,7 +1,7 @@
 // Defines the types of values in configuration files: the region file, and global.yaml for a pair of sites. The error messages, the JSON
 // Schema and docs/reference/region-file.md are generated from these declarations.
 import * as z from 'zod';
-import { findPathFault, findServerPathFault } from './path-rules.ts';
+import { findPathFault, findServerPathFault, findSlashFault } from './path-rules.ts';
 import { findClosestWord } from '../host/did-you-mean.ts';
 
 /** The description of a key: its meaning (`is`), its permitted values (`must`), and its default (`without`). */
@@ -130,9 +130,13 @@ const absolutePathText = 'an absolute path of at most 80 characters, in which no
 const absolutePathPattern = /^(?=.{1,80}$)(\/(?!\.{1,2}(\/|$))[\w .+@,'"()%\u00a1-\uffff-]+)+$/;
 
 /** The Zod type of a path on a node. */
-export const absolutePath = checkedText(absolutePathText, absolutePathPattern, { findFault: findPathFault });
+export const absolutePath = checkedText(absolutePathText, absolutePathPattern, {
+  findFault: (path) => findPathFault(path) ?? findSlashFault(path),
+});
 /** The Zod type of a directory of PostgreSQL's data, programs or backups. */
-export const serverPath = checkedText(absolutePathText, absolutePathPattern, { findFault: findServerPathFault });
+export const serverPath = checkedText(absolutePathText, absolutePathPattern, {
+  findFault: (path) => findServerPathFault(path) ?? findSlashFault(path),
+});
 export const filePath = text('the path of a file', /^[^\0]+$/);
 /** The Zod type of a key that names the source of a password: a file, an environment variable, a command or a prompt. */
 export const passwordSourceSchema = mapping({

@@ -326,6 +326,7 @@ export const ofBackups = [
   'REPOSITORY_KEY_NEW',
   'REPOSITORY_DOWN',
   'PGBACKREST_TOO_OLD',
+  'PGBACKREST_LACKS_FEATURE',
 ] as const;
 
 /** Findings about `--replace`: provoked in replacement.ts. */

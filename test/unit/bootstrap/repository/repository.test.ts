@@ -4,6 +4,7 @@ import type { Facts, HostFacts } from '../../../../bootstrap/look/facts.ts';
 import { listGoals } from '../../../../bootstrap/plan/plan.ts';
 import { parseRegionSpec } from '../../../../bootstrap/region-file/region-file.ts';
 import { collectRepositoryFindings } from '../../../../bootstrap/repository/preflight.ts';
+import { findRepository } from '../../../../bootstrap/repository/repository.ts';
 import { parseRepositoryState } from '../../../../bootstrap/repository/state.ts';
 import { findNeededRelease } from '../../../../bootstrap/repository/versions.ts';
 import { aContext, aFile, aSpec, passwords, PretendHosts } from '../pretend-hosts.ts';
@@ -97,3 +98,20 @@ test('a restore from a repository without the stanza is refused', async () => {
   const findings = await collectRepositoryFindings({ context, hosts }, await readBareFacts());
   expect(findings).toMatchObject([{ code: 'BACKUP_MISSING' }]);
 });
+
+test('PostgreSQL 19 needs pgBackRest 2.59', () => expect(findNeededRelease('pgBackRest 2.58.0', 19)).toBe('2.59'));
+
+test.each([
+  ['2.45', { bucket: 'backups.example.com' }, { code: 'PGBACKREST_LACKS_FEATURE', needed: '2.58' }],
+  ['2.45', { endpoint: '192.0.2.7:9000' }, { code: 'PGBACKREST_LACKS_FEATURE', needed: '2.53' }],
+  ['2.58', { bucket: 'backups.example.com' }, { code: 'REPOSITORY_UNUSABLE' }],
+])('an error of pgBackRest %s with %j names the needed release, if there is one', async (release, keys, finding) => {
+  const stdout = `release pgBackRest ${release}\nrepository ${btoa('ERROR: [032]: not valid')}\nend\n`;
+  const hosts = { run: () => Promise.resolve({ code: 0, stdout, stderr: '' }) };
+  const spec = aSpec({ backup: { repository: { ...repository, s3: { ...s3, ...keys } } } });
+  const [first] = await collectRepositoryFindings({ context: { ...context, spec }, hosts }, await readBareFacts());
+  expect(first).toMatchObject(finding);
+});
+
+test('the region global does not get the stanza that pgBackRest reserves', () =>
+  expect(findRepository(aSpec({ region: 'global', backup: { repository } }))?.stanza).toBe('global-region'));
