@@ -13,7 +13,7 @@ for program in usr/lib/postgresql/"$3"/bin/*; do
   "$loader" --library-path "$libraries" usr/bin/patchelf --set-interpreter "$loader" --force-rpath --set-rpath "$libraries" "$program"
 done
 # a confined server sees only what its installation links to
-ln -s "$libraries" "$1/usr/share" usr/lib/postgresql/"$3"`;
+ln -s "$libraries" usr/lib/postgresql/"$3"; ln -s "$1/usr/share/postgresql/$3" usr/lib/postgresql/"$3"/share`;
 
 /** Unpacks the packages below `dir`, which must not exist. */
 export async function unpackUnstableBuild(major: number, dir: string): Promise<void> {

@@ -88,19 +88,20 @@ async function byDump(stage: Stage): Promise<void> {
   expectEqual(await readValue(move.region, preloaded), await readValue(from, preloaded), 'the preloaded libraries');
 }
 
-const oddObjects = String.raw`
+const oddObjects = `
   CREATE TABLE public.rates AS SELECT 1 AS rate;
   CREATE FUNCTION public.rate() RETURNS int LANGUAGE plpgsql AS 'BEGIN RETURN (SELECT rate FROM rates); END' SET search_path = public;
   CREATE MATERIALIZED VIEW public.rated AS SELECT public.rate();
   ALTER FUNCTION public.rate RESET ALL;
   UPDATE pg_index SET indisvalid = false WHERE indexrelid = 'sales.open_orders'::regclass;
   ALTER ROLE clerk SET default_text_search_config = 'sales.words';
-  ALTER ROLE ALL SET timezone = 'Asia/Tokyo';
-  CREATE DATABASE U&"two\000Alines" TEMPLATE template0;`;
+  ALTER ROLE ALL SET timezone = 'Asia/Tokyo';`;
+/** PostgreSQL 19 refuses such a name. */
+const oddDatabase = String.raw`CREATE DATABASE U&"two\000Alines" TEMPLATE template0;`;
 
 async function byDumpOfOddObjects(stage: Stage): Promise<void> {
   const from = await startSource(stage, only('tablespaces', 'role settings', 'closed database', 'template databases'));
-  await runScript(from, oddObjects);
+  await runScript(from, oddObjects + (stage.major < 19 ? oddDatabase : ''));
   execFileSync('sh', ['-c', 'chown root "$1"; chmod 755 "$1"', 'sh', join(from.volumes, 'fast')]);
   const [move, content] = [makeMove(stage, { dump: from.login }), await readContent(from)];
   const flat = /not get these tablespaces, so their tables are in the data directory: fast/;
