@@ -44,7 +44,13 @@ export type ServerFacts =
 /**
  * A PostgreSQL setting whose new value needs a restart. `now` is the value in effect, and `next` is the value in the configuration files.
  */
-export type PendingSetting = { readonly name: string; readonly now: string; readonly next: string };
+export type PendingSetting = {
+  readonly name: string;
+  readonly now: string;
+  readonly next: string;
+  /** The agent has kept a limit at the start, because the WAL that the standby replays needs it. */
+  readonly isKept?: boolean;
+};
 
 /** A line in PostgreSQL's configuration files: either a line outside cfha.conf, or a line of cfha.conf that PostgreSQL refuses. */
 export type SettingLine = {

@@ -110,7 +110,8 @@ SELECT json_build_object(
   'standby', pg_is_in_recovery(),
   'invalid', (SELECT json_agg(json_build_object('line', line_number, 'error', error)) FROM pg_hba_file_rules l
               WHERE error IS NOT NULL AND type IS NULL AND coalesce(to_jsonb(l)->>'file_name', '') IN ('', current_setting('hba_file'))),
-  'pending', (SELECT json_agg(json_build_object('name', name, 'now', current_setting(name), 'next', coalesce(written, boot_val)) ORDER BY name)
+  'pending', (SELECT json_agg(json_build_object('name', name, 'now', current_setting(name), 'next', coalesce(written, boot_val),
+      'isKept', source = 'command line') ORDER BY name)
     FROM pg_settings LEFT JOIN (
       SELECT DISTINCT ON (lower(name)) lower(name) AS of, setting AS written FROM pg_file_settings ORDER BY lower(name), seqno DESC) f ON of = lower(name)
     WHERE CASE source WHEN 'command line' THEN name = ANY ('{${limits}}') AND setting <> coalesce(written, boot_val) ELSE pending_restart END),

@@ -142,7 +142,8 @@ export function buildLogRotatedGoals(context: RegionContext): Goal[] {
 export function buildNoPendingRestartGoal(context: RegionContext): Goal {
   const findOpen = (facts: Facts) =>
     listNodeNames(context).flatMap((name) => {
-      const { pendingRestart: settings, server } = getHostFacts(facts, name);
+      const { pendingRestart, server } = getHostFacts(facts, name);
+      const settings = pendingRestart.filter((one) => !isKeptForDelay(context, name, one));
       return isManagedByPacemaker(context, facts) && settings.length > 0 ? [{ name, settings, server }] : [];
     });
   return {
@@ -162,6 +163,12 @@ export function buildNoPendingRestartGoal(context: RegionContext): Goal {
     },
     withinSeconds: 60,
   };
+}
+
+/** No restart lowers a limit of a delayed reader until its delay has passed, and the higher value does no harm. */
+function isKeptForDelay({ spec }: RegionContext, name: string, setting: PendingSetting): boolean {
+  const isDelayed = spec.nodes.some((node) => node.name === name && node.replay_delay !== undefined);
+  return isDelayed && setting.isKept === true && lowersLimit(setting);
 }
 
 type ServerAwaitingRestart = {

@@ -49,8 +49,8 @@ export function addFeature(feature: keyof Shape, shape: Shape): Step {
 }
 
 const set =
-  (name: string, value: string) =>
-  ({ settings }: Shape): Partial<Shape> => ({ settings: { ...settings, [name]: value } });
+  (values: Shape['settings']) =>
+  ({ settings }: Shape): Partial<Shape> => ({ settings: { ...settings, ...values } });
 
 function changePasswords(scene: Scene): Promise<void> {
   for (const role of ['replicator', 'cloudforms'])
@@ -89,8 +89,8 @@ export const dealtSteps: readonly Step[] = [
     needs: ({ tls }) => tls,
     play: type('certificates FILE --renew', 'apply FILE --yes'),
   },
-  { name: 'change a setting', change: set('work_mem', '32MB'), play: apply },
-  { name: 'raise max_connections', change: set('max_connections', '120'), play: applyWithRestart },
+  { name: 'change a setting', change: set({ work_mem: '32MB' }), play: apply },
+  { name: 'lower a limit', change: set({ max_connections: '80' }), play: applyWithRestart },
   {
     name: 'change the mode',
     change: ({ mode }) => ({ mode: mode === 'sync' ? 'async' : 'sync' }),
@@ -118,6 +118,6 @@ export const inspection: Step = {
 
 /** A journey with a reader ends with one of these. */
 export const endings: readonly Step[] = [
-  { name: 'make the reader a standby', change: () => ({ third: 'standby' }), play: apply },
+  { name: 'make the reader a standby', change: () => ({ third: 'standby' }), play: applyWithRestart },
   { name: 'remove the reader', change: () => ({ third: 'spare' }), play: type('apply FILE --yes --remove db3') },
 ];

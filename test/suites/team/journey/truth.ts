@@ -35,7 +35,10 @@ async function judgeNode(scene: Scene, node: ReportedNode, { senders }: Server):
   const { name } = node;
   const server = await askServer(scene, name);
   const role = name === 'db3' ? shape.third : 'standby';
-  const settings = Object.entries({ ...shape.settings, ...(shape.tls && { ssl: 'on' }) });
+  const settings = Object.entries({ ...shape.settings, ...(shape.tls && { ssl: 'on' }) }).filter(
+    // A delayed reader keeps a limit that was lowered.
+    ([setting]) => role !== 'delayed reader' || setting !== 'max_connections',
+  );
   return [
     ...compare(`the role of ${name} in the status`, [node.role, node.reader], [server.role, role.endsWith('reader')]),
     ...compare(`the stream of ${name} in the status`, node['sync'], senders?.[name]?.replace('potential', 'async')),

@@ -113,6 +113,17 @@ describe('a region that has drifted', () => {
     expect(goal.effects?.(hosts.facts)).toEqual([expect.stringContaining(effect), expect.stringMatching(/^db2: /)]);
   });
 
+  it.each([
+    [undefined, 1],
+    [3600, 0],
+  ])('with a delay of %s s, a limit that a restart has kept makes %d differences', async (delay, count) => {
+    const hosts = await made();
+    hosts.host('db2').pendingRestart = [{ name: 'max_connections', now: '300', next: '100', isKept: true }];
+    const nodes = context.spec.nodes.map((node) => ({ ...node, replay_delay: delay }));
+    const goal = buildNoPendingRestartGoal({ ...context, spec: { ...context.spec, nodes } });
+    expect(goal.lacks(hosts.facts)).toHaveLength(count);
+  });
+
   it('with a lower limit restarts the primary first, because a standby starts with at least the limits of its primary', async () => {
     const hosts = await made();
     const lowered = { name: 'max_connections', now: '300', next: '100' };
