@@ -10,7 +10,7 @@ import {
   type CheckVerdict,
 } from '../../../status/judge/configuration/check.ts';
 import { listNodesWithServer } from './each-server.ts';
-import { isReplayOnTime } from '../../../lib/pacemaker/standbys.ts';
+import { isReplayOnTime, readNodeRole } from '../../../lib/pacemaker/standbys.ts';
 import { findNode } from '../../../lib/pacemaker/cib/region-view.ts';
 
 function judgeConnectionTests(
@@ -55,7 +55,11 @@ export const replicationChecks: readonly RegionCheck[] = [
     asks: 'nodes',
     says: 'every node can log in for replication on every other node, with its own password',
     source: 'fault 51 in docs/internals/faults.md; the incident GitLab production#1865',
-    judge: ({ nodes }) => judgeConnectionTests(nodes, ({ logins }) => logins),
+    // A delayed reader learns a new password late, and no node ever streams from it.
+    judge: ({ nodes, cib: { view } }) =>
+      judgeConnectionTests(nodes, ({ logins }) =>
+        logins.filter(({ to }) => readNodeRole(view, findNode(view, to)) !== 'delayed reader'),
+      ),
     remedy:
       'run cfha apply REGION, which repairs the passfile that primary_conninfo_opt names, and the other node’s pg_hba.conf',
   },

@@ -257,3 +257,10 @@ it.each([
   const found = broken({ ...others, cib: { ...cib, properties }, nodes: two({ corosync }, { corosync }) });
   expect(found.includes('FENCING_RACE')).toBe(races);
 });
+
+it('a delayed reader may still have the former password for replication', () => {
+  const { cib, ...rest } = facts();
+  const nodes = cib.view.nodes.map((node) => (node.name === 'db2' ? { ...node, reader: { delaySeconds: 60 } } : node));
+  const found = broken({ ...rest, nodes: two({ logins: no('db2') }), cib: { ...cib, view: { ...cib.view, nodes } } });
+  expect(found).not.toContain('REPLICATION_LOGIN');
+});
