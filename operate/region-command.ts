@@ -134,10 +134,17 @@ export function waitUntilLimit(
 }
 
 /** Returns a text for the plan about how long clients wait if PostgreSQL stops on a standby. */
-export function describeStandbyStopWait(view: View, name: string): string {
-  return holdsUpCommits(view, name)
-    ? `commits wait a few seconds, until the primary has recorded ${name} as disconnected`
-    : 'not at all';
+export function describeStandbyStopWait(
+  view: View,
+  name: string,
+  forCommits = `commits wait a few seconds, until the primary has recorded ${name} as disconnected`,
+): string {
+  const { readersVip: vip } = view;
+  const waits = [
+    ...(holdsUpCommits(view, name) ? [forCommits] : []),
+    ...(vip?.on === name ? [`those who read at ${vip.address} must reconnect`] : []),
+  ];
+  return waits.length === 0 ? 'not at all' : waits.join('; ');
 }
 
 /**

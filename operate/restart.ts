@@ -18,6 +18,7 @@ import { findFailedStart, findNewFailure } from './failed-step.ts';
 import {
   buildRefusal,
   buildRunStep,
+  describeStandbyStopWait,
   endCommand,
   endIfFailed,
   firstDefined,
@@ -30,12 +31,7 @@ import {
   type CommandStep,
   type RegionCommand,
 } from './region-command.ts';
-import {
-  describeExpectedFollowing,
-  describeFollowing,
-  holdsUpCommits,
-  isFollowing,
-} from '../lib/pacemaker/standbys.ts';
+import { describeExpectedFollowing, describeFollowing, isFollowing } from '../lib/pacemaker/standbys.ts';
 
 const statusAdvice = 'see cfha status for the remedy';
 
@@ -103,7 +99,7 @@ function planStandbyRestart(view: View, { name }: NodeView): CommandPlan {
     plan: [
       `PostgreSQL restarts on ${name} and ${describeExpectedFollowing(view, name, getNodeName(findPrimaryNode(view)))} again`,
     ],
-    wait: holdsUpCommits(view, name) ? `commits wait until ${name} streams again, usually a few seconds` : 'not at all',
+    wait: describeStandbyStopWait(view, name, `commits wait until ${name} streams again, usually a few seconds`),
   };
 }
 

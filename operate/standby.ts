@@ -100,7 +100,7 @@ function nextStandbyStep(view: View, progress: CommandProgress, name: string): C
     endIfFailed(failure) ??
     waitUntilLimit(
       progress,
-      `PostgreSQL has stopped on ${name} and another node is the primary`,
+      `PostgreSQL has stopped on ${name} and the region has its primary`,
       `see cfha status for the remedy`,
     )
   );

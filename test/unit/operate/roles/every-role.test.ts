@@ -161,3 +161,9 @@ it.each([
   expect(text.split('\n').filter(({ length }) => length > 100)).toEqual([]);
   expect([text, texts['--verbose']].map((one) => one.includes('the cluster has quorum'))).toEqual([false, true]);
 });
+
+it('the stop of the node with the readers’ address names that address', () => {
+  const readersVip = { id: 'readers', address: '10.77.0.101', on: 'db4', maxLagSeconds: 30 };
+  for (const command of [restartPostgres('db4', 1), putIntoStandby('db4')])
+    expect(command.plan({ ...view, readersVip })).toMatchObject({ wait: expect.stringContaining('10.77.0.101') });
+});
