@@ -25,6 +25,8 @@ export type BootstrapRequest = {
   readonly removeForeign: boolean;
   /** Whether the run adopts a running cluster, or releases it (`cfha adopt`); undefined for `cfha bootstrap`. */
   readonly adoption: AdoptionMode | undefined;
+  /** Returns a note for each check of `cfha verify` that may fail after an adoption. */
+  readonly forecastChecks?: (hosts: Connections, resource: string) => Promise<readonly Message[]>;
   /** What `cfha upgrade` does after the survey of the hosts, in place of bootstrap's preflight and goals. */
   readonly upgrade: ((run: BootstrapRunContext, surveyed: readonly Message[]) => Promise<ExitCode>) | undefined;
   /** The name of the lost node that a new machine replaces (--replace). */

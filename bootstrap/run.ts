@@ -35,7 +35,7 @@ import { listSettingFindings } from './preflight/findings/settings/settings.ts';
 import { listSizingFindings } from './preflight/findings/sizing.ts';
 import { surveyAndInstall } from './apply/package-installation.ts';
 import { selectServerVersion } from './inventory/node-layout.ts';
-import { probeAndCheckPorts, probeChanges, probeRunningCluster } from './preflight/probes.ts';
+import { listCheckNotes, probeAndCheckPorts, probeChanges, probeRunningCluster } from './preflight/probes.ts';
 import { listGoals } from './plan/plan.ts';
 import { isRegionBuilt, listRegionFindings, type PreflightInput } from './preflight/preflight.ts';
 import { parseRegionFile, type RegionFile } from './region-file/region-file.ts';
@@ -175,6 +175,7 @@ function buildRegionRunSteps(run: BootstrapRunContext): RunSteps<Facts> {
     collectFindings: async (facts) => [
       ...(await collectFindings(run, facts, probe)),
       ...(await listUnloggedNotes(context, hosts, facts)),
+      ...(await listCheckNotes(run, facts)),
     ],
     // A slot may have fallen further behind while the administrator read the plan.
     findObstacle: (facts) =>

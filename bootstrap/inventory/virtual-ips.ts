@@ -50,7 +50,8 @@ export function listNodeSourceAddresses(spec: RegionSpec): readonly string[] {
   const virtuals = listVirtualIps(spec);
   const networks = virtuals
     .filter(({ address }) => findAddressFamily(address) === 'ipv6')
-    .map(({ address, prefix }) => findEnclosingNetwork(`${address}/${prefix}`));
+    .map(({ address, prefix }) => findEnclosingNetwork(`${address}/${prefix}`))
+    .concat(listSeparateReplicationNetwork(spec));
   const all = [
     ...(spec.admittedNodes ?? spec.nodes).flatMap(({ address, second_address: second }) =>
       second === undefined ? [address] : [address, second],
@@ -58,6 +59,16 @@ export function listNodeSourceAddresses(spec: RegionSpec): readonly string[] {
     ...virtuals.map(({ address }) => address),
   ];
   return [...new Set(all.map((address) => networks.find((network) => isInNetwork(address, network)) ?? address))];
+}
+
+/** Returns the network from which the standbys connect, if the region file lacks their addresses in it. */
+function listSeparateReplicationNetwork({ vip, postgres, nodes }: RegionSpec): readonly string[] {
+  const network = (postgres.replication.vip ?? vip)?.network;
+  if (network === undefined) return [];
+  const isListed = nodes.every(({ address, second_address: second = '' }) =>
+    [address, second].some((one) => isInNetwork(one, network)),
+  );
+  return isListed ? [] : [network];
 }
 
 /** Returns each node's address in Corosync's second ring; an empty list if the region has one ring. */

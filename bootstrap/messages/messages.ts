@@ -105,6 +105,10 @@ export const preflightErrors = {
     'the cluster is in maintenance mode, so no failover happens; an interrupted cfha adopt may have left it there',
     `Run ${r.command} on a node: it completes an interrupted change, or prints how to end maintenance mode. Then run this command again.`,
   ],
+  ADOPT_LAYOUT: (r: { because: string; todo: string }): MessageText => [
+    `the cluster cannot be adopted as it is: ${r.because}`,
+    `${r.todo}. Then run this command again.`,
+  ],
   ADOPT_TLS: (r: { sslmode: string }): MessageText => [
     `standbys connect with sslmode=${r.sslmode}, and the region file has no TLS: replication would no longer require encryption`,
     'Enter the existing certificates in nodes[].tls of the region file.',
@@ -539,7 +543,7 @@ export const preflightWarnings = {
   ],
   ADOPT_ACCESS: (r: HostDetails & { line: number; rule: string; because: string }): MessageText => [
     `the adoption changes client access at line ${String(r.line)} of pg_hba.conf, "${r.rule}": ${r.because}`,
-    'Describe the clients of that line in postgres.access and postgres.clients. If the line is the last one and only rejects all other clients, accept this warning.',
+    'Describe the clients of that line in postgres.access and postgres.clients. Accept this warning if those clients have their passwords, or if the line is the last one and only rejects all others.',
   ],
   SETTING_CONFLICT: (
     r: HostDetails & { file: string; line: number; setting: string; found: string; wanted: string; at: string },
@@ -586,6 +590,14 @@ export const preflightNotes = {
   ADOPT_CONSTRAINT: (r: { id: string }): MessageText => [
     `the constraint ${r.id} is left over from a move or a ban: it can prevent a failover, or move the primary back after one`,
     `The adoption keeps the constraint. Delete it on a node: pcs constraint delete ${r.id}.`,
+  ],
+  ADOPT_CHECK: (r: { check: string; found: string; todo: string }): MessageText => [
+    `the critical check ${r.check} of cfha verify may still fail after the adoption: ${r.found}`,
+    `If it does: ${r.todo}.`,
+  ],
+  REPLICATION_SUPERUSER: (_: object): MessageText => [
+    'the standbys connect as postgres, so the replication password is that of a superuser',
+    'Name another role in postgres.replication.user. In an adopted cluster, do that after the adoption: the change restarts PostgreSQL.',
   ],
   ADOPT_SYNC: (_: object): MessageText => [
     'after the adoption, commits wait for a lost synchronous standby until its node is fenced, or confirms that the standby must not be promoted. The former resource agent, pgsql, did not wait for that',

@@ -4,7 +4,7 @@ import type { RegionContext } from '../context.ts';
 import { findClusterFacts, type Facts, type HostFacts } from '../look/facts.ts';
 import { listTimeoutFindings } from './findings/agent.ts';
 import { listManualAccessNotes } from './findings/access.ts';
-import { listAdoptionFindings } from './findings/adoption.ts';
+import { listAdoptionFindings, listReplicationRoleNotes } from './findings/adoption.ts';
 import { listStorageAndMountFindings } from './findings/provision.ts';
 import {
   listClusterFindings,
@@ -75,6 +75,7 @@ export function listRegionFindings(context: RegionContext, { facts, probes, port
     }),
     ...listReplacementFindings(context, facts),
     ...listAdoptionFindings(context, facts, isBuilt),
+    ...listReplicationRoleNotes(context, isBuilt),
     ...listApplicationNotes(context, facts),
     ...listManualAccessNotes(context, facts),
     ...listOddNodesNotes(context),

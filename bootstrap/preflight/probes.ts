@@ -7,6 +7,7 @@ import { inspectSource, probeNodes, runScript, testPorts } from '../look/preflig
 import { formatVirtualIpScript, parseProbeOutput } from '../look/probe.ts';
 import type { Message } from '../messages/messages.ts';
 import { isRegionCluster } from '../plan/goals/cluster.ts';
+import type { BootstrapRunContext } from '../request.ts';
 import { collectArchiveFindings } from '../restore/preflight.ts';
 import { probeChangedDevices } from './changed-devices.ts';
 import { listNewVirtualIps, listVirtualIpFindings } from './findings/network.ts';
@@ -107,4 +108,14 @@ async function compareSettings(
   const files = parseStateFiles(placement?.source.stdout ?? '');
   const isComparable = tar === undefined ? Object.values(others).some(Boolean) : files.size > 0;
   return isComparable ? compareSourceSettings({ context, hosts }, files) : [];
+}
+
+/** Returns the notes about checks that may fail after an adoption; none for another run, or without the cluster and all its nodes. */
+export async function listCheckNotes(
+  { request, context, hosts }: BootstrapRunContext,
+  facts: Facts,
+): Promise<readonly Message[]> {
+  const isComplete = isRegionBuilt(context, facts) && Object.keys(facts.hosts).length === context.spec.nodes.length;
+  if (context.adoption !== 'adopt' || !isComplete) return [];
+  return (await request.forecastChecks?.(hosts, context.spec.cluster.resources.postgresql)) ?? [];
 }

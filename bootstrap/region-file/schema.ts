@@ -20,6 +20,7 @@ import {
   network,
   nodeName,
   prefixLengthKey,
+  vipNetworkKey,
   virtualIp,
 } from '../../lib/config-file/network-values.ts';
 import {
@@ -100,6 +101,7 @@ export const regionFileSchema = mapping({
     mapping({
       address: key(address, 'the address that clients use: unused, in the network of the nodes'),
       prefix: prefixLengthKey,
+      network: vipNetworkKey,
       readers: readersVipKey,
       more: key(
         valueList(virtualIp, 'a list of addresses, each { address, prefix }', [0, 8]).default([]),

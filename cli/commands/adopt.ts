@@ -38,6 +38,8 @@ export const adoptDeclaration = declareCommand({
   },
   run: async ({ file, plan, restart, release, json, verbose, accept, allowUndo }, { terminal }) => {
     const { bootstrapCommand } = await import('../../bootstrap/command.ts');
+    const { bootstrapRegion } = await import('../../bootstrap/run.ts');
+    const { forecastChecks } = await import('../../verify/static/adoption-forecast.ts');
     const adoption = release ? 'release' : 'adopt';
     const options = {
       file,
@@ -51,6 +53,6 @@ export const adoptDeclaration = declareCommand({
       check: false,
       removeForeign: false,
     } as const;
-    return bootstrapCommand(options, terminal());
+    return bootstrapCommand(options, terminal(), (request) => bootstrapRegion({ ...request, forecastChecks }));
   },
 });

@@ -102,6 +102,11 @@ export const nodeName = checkedText(
 
 /** The key `prefix` of a virtual IP: the length of its network prefix in bits. */
 export const prefixLengthKey = key(integer(8, 126), 'prefix length of the address; for IPv4 at most 30');
+export const vipNetworkKey = key(
+  network.optional(),
+  'the network in which each node has an address beside this one, if Corosync does not use it; also permits the prefix 32',
+  'the nodes’ addresses must be within the prefix',
+);
 export const virtualIp = mapping({
   address: key(address, 'an unused address in a network that all nodes share'),
   prefix: prefixLengthKey,

@@ -105,6 +105,7 @@ export function findUnsupportedKeys(file: unknown): Problem[] {
       : {}),
   });
   const values = [
+    ['postgres.replication.user', 'postgres', 'a role other than the superuser'],
     ['postgres.replication.mode', 'sync', `async: ${asynchronousText}`],
     [
       'backup.from',

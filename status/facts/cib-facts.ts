@@ -1,21 +1,14 @@
-// Reads the parts of a CIB that the static checks judge, including groups and the legacy `master` element.
+// Reads the parts of a CIB that the static checks judge.
 import { OperationalError } from '../../lib/host/processes/exec.ts';
-import { children, readNvpairs, type Element, type Values } from '../../lib/pacemaker/cib/element.ts';
+import { children, type Values } from '../../lib/pacemaker/cib/element.ts';
 import { buildRegionView, type View } from '../../lib/pacemaker/cib/region-view.ts';
-import { parseCib, readPrimitive, type Cib } from '../../lib/pacemaker/cib/sections.ts';
+import { parseCib, type Cib } from '../../lib/pacemaker/cib/sections.ts';
+import { listConstraints } from '../../lib/pacemaker/layout/constraints.ts';
+import { listResources, type PlacedResource } from '../../lib/pacemaker/layout/resources.ts';
 
 export type PrimitiveOperation = Values & { readonly name: string };
 
-export type Primitive = {
-  readonly id: string;
-  /** The full name of the agent, such as `ocf:custom:cfpgsql` or `stonith:fence_vmware_soap`. */
-  readonly agent: string;
-  readonly attributes: Values;
-  readonly meta: Values;
-  readonly operations: readonly PrimitiveOperation[];
-  /** The group of which the resource is a member. */
-  readonly group: string | undefined;
-};
+export type Primitive = Omit<PlacedResource, 'operations'> & { readonly operations: readonly PrimitiveOperation[] };
 
 export type CibFacts = {
   readonly view: View;
@@ -44,7 +37,7 @@ export function parseCibFacts(text: string, resource: string | undefined, now = 
 }
 
 export function buildCibFacts(cib: Cib, view: View): CibFacts {
-  const primitives = listPrimitives(cib.resources);
+  const primitives = listResources(cib).map(nameOperations);
   const postgres = primitives.find(({ id }) => id === view.resource);
   if (postgres === undefined) throw new OperationalError(`the CIB has no primitive ${view.resource}`);
   return {
@@ -55,34 +48,11 @@ export function buildCibFacts(cib: Cib, view: View): CibFacts {
     properties: cib.properties,
     defaults: cib.resourceDefaults,
     operationDefaults: cib.operationDefaults,
-    cloneMeta: readCloneMeta(cib.resources?.children.find(({ attributes }) => attributes['id'] === view.clone)),
-    constraints: (cib.constraints?.children ?? []).map(readConstraint),
+    cloneMeta: postgres.clone?.meta ?? {},
+    constraints: listConstraints(cib),
   };
 }
 
-/** Returns the meta attributes of a clone. The legacy element `master` counts as a promotable clone. */
-function readCloneMeta(clone: Element | undefined): Values {
-  const promotable = clone?.name === 'master' ? { promotable: 'true' } : {};
-  return { ...promotable, ...readNvpairs(children(clone, 'meta_attributes')) };
-}
-
-function listPrimitives(owner: Element | undefined, group?: string): readonly Primitive[] {
-  return (owner?.children ?? []).flatMap((element) => {
-    if (element.name === 'primitive') return [readPrimitiveFacts(element, group)];
-    return listPrimitives(element, element.name === 'group' ? element.attributes['id'] : group);
-  });
-}
-
-function readPrimitiveFacts(element: Element, group: string | undefined): Primitive {
-  const { operations, ...rest } = readPrimitive(element);
-  return { ...rest, group, operations: operations.map((operation) => ({ name: '', ...operation })) };
-}
-
-/**
- * Returns the attributes of a constraint. The attributes of the constraint's `rule` element are included, because a location constraint may
- * have its score and role there.
- */
-function readConstraint({ name, attributes, children: inner }: Element): Values {
-  const rule = inner.find((element) => element.name === 'rule')?.attributes ?? {};
-  return { ...rule, ...attributes, constraint: name.replace('rsc_', '') };
+function nameOperations({ operations, ...rest }: PlacedResource): Primitive {
+  return { ...rest, operations: operations.map((operation) => ({ name: '', ...operation })) };
 }

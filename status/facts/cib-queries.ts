@@ -1,6 +1,7 @@
 // Queries of a CIB that several checks share.
 import { isSameAddress } from '../../lib/host/network/address.ts';
 import { findClusterOption } from '../../lib/pacemaker/cib/values.ts';
+import { isVirtualIp } from '../../lib/pacemaker/layout/region-vips.ts';
 import { parameters, type ParameterName } from '../../meta/parameters.ts';
 import type { CibFacts, Primitive, PrimitiveOperation } from './cib-facts.ts';
 
@@ -17,8 +18,6 @@ export function listFenceDevices({ primitives }: CibFacts): readonly Primitive[]
   return primitives.filter(isFenceDevice);
 }
 
-const isVirtualIp = ({ agent }: Primitive): boolean => /:IPaddr2?$/.test(agent);
-
 /** Returns the resource of the virtual IP. */
 export function findVip({ primitives, view }: CibFacts): Primitive | undefined {
   const addresses = primitives.filter((one) => isVirtualIp(one) && one.id !== view.readersVip?.id);
@@ -30,11 +29,6 @@ export function findVip({ primitives, view }: CibFacts): Primitive | undefined {
 export function findMasterIp({ primitives, view }: CibFacts): Primitive | undefined {
   const masterIp = view.parameters['master_ip'] ?? '';
   return primitives.filter(isVirtualIp).find(({ attributes }) => isSameAddress(attributes['ip'] ?? '', masterIp));
-}
-
-/** Returns the ids by which a constraint can refer to a resource: the resource's id and the id of its group. */
-export function listConstraintTargetIds({ id, group }: Primitive): readonly string[] {
-  return group === undefined ? [id] : [id, group];
 }
 
 /** Returns a parameter of a PostgreSQL resource, or the agent's default if the resource does not set it. */

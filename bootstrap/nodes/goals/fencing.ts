@@ -8,14 +8,14 @@ import {
 } from '../../inventory/fence-devices.ts';
 import { findClusterFacts, findClusterHost, type Facts } from '../../look/facts.ts';
 import type { Configuration } from '../../../lib/pacemaker/cib/configuration.ts';
+import { isVirtualIp } from '../../../lib/pacemaker/layout/region-vips.ts';
 import {
   findCibDifferences,
   findDeadtimeDifferences,
   findFencingLevelDifferences,
-  isVirtualIp,
-  type CibDifference,
 } from '../../plan/cib/configuration-differences.ts';
 import { buildDesiredConfiguration } from '../../plan/cib/desired-configuration.ts';
+import type { CibDifference } from '../../plan/cib/difference.ts';
 import type { Command, Goal } from '../../plan/goal.ts';
 import { listCibUpdateCommands } from '../../plan/goals/configuration.ts';
 import { listNodeNames } from '../../plan/goals/nodes.ts';

@@ -1,30 +1,25 @@
 // Compares Pacemaker's configuration with the region file, and returns pcs commands for each difference. A new region is compared with an
 // empty configuration. The comparison ignores what an administrator has added: resources, operations, and options of fence devices and
 // virtual IPs.
+import { isVirtualIp } from '../../../lib/pacemaker/layout/region-vips.ts';
+import { readEffectiveMeta } from '../../../lib/pacemaker/layout/resources.ts';
 import type { RegionSpec } from '../../region-file/schema.ts';
 import type { Argv } from '../../../lib/host/processes/exec.ts';
 import { formatLocationRule, isReadersVip } from '../../../lib/pacemaker/placement/readers-vip.ts';
-import { hideSecretsInSetting } from '../../../lib/host/log.ts';
-import { isSecretName } from '../../../lib/host/secrets/names.ts';
 import { getOwn } from '../../../lib/own-property.ts';
 import { isSameNode } from '../../../lib/pacemaker/node-name.ts';
 import type { Configuration, ConfiguredResource } from '../../../lib/pacemaker/cib/configuration.ts';
 import type { Values } from '../../../lib/pacemaker/cib/element.ts';
 import type { CibEditor, ResourceOperation } from '../../../lib/pacemaker/pcs.ts';
-import { isSameValue, readMigrationThreshold, parseDurationSeconds } from '../../../lib/pacemaker/cib/values.ts';
+import { readMigrationThreshold, parseDurationSeconds } from '../../../lib/pacemaker/cib/values.ts';
 import { parameters, type ParameterDeclaration } from '../../../meta/parameters.ts';
 import type { FencingLevel } from '../../inventory/fence-devices.ts';
+import { findConstraintDifferences } from './constraint-differences.ts';
 import type { DesiredResource, DesiredConfiguration } from './desired-configuration.ts';
 import { isOwnAgent } from '../../../meta/agent-names.ts';
+import { findNvpairDifferences, hasWantedValues, type CibDifference } from './difference.ts';
 import { listFenceOptionsToRemove } from './stale-fence-options.ts';
 import { findFencePlacementDifferences } from './fence-placement-differences.ts';
-
-export type CibDifference = {
-  readonly descriptions: readonly string[];
-  /** What Pacemaker restarts when this difference is corrected; undefined if Pacemaker restarts nothing that clients or standbys notice. */
-  readonly restarts?: string;
-  readonly commands: (pcs: CibEditor) => readonly Argv[];
-};
 
 /** Returns each difference between the desired and the present Pacemaker configuration, with the pcs commands that correct it. */
 export function findCibDifferences(wanted: DesiredConfiguration, found: Configuration): CibDifference[] {
@@ -41,12 +36,7 @@ export function findCibDifferences(wanted: DesiredConfiguration, found: Configur
     ...findFencePlacementDifferences(wanted, found),
     ...findCloneDifferences(wanted.clone, found),
     ...findPlacementDifferences(wanted, found),
-    ...wanted.constraints
-      .filter((constraint) => !found.constraints.some((other) => hasWantedValues(constraint, other)))
-      .map((constraint) => ({
-        descriptions: [`no constraint ${Object.values(constraint).join(' ')}`],
-        commands: (pcs: CibEditor) => [buildConstraintCommand(pcs, constraint)],
-      })),
+    ...findConstraintDifferences(wanted, found),
     ...wanted.levels.flatMap((level) => findFencingLevelDifferences(level, found)),
   ];
 }
@@ -72,8 +62,6 @@ export function findDeadtimeDifferences(
     : [];
 }
 
-export const isVirtualIp = ({ agent }: Pick<DesiredResource, 'agent'>): boolean => agent.endsWith(':IPaddr2');
-
 /**
  * Returns a difference if a virtual IP has a finite migration-threshold. A virtual IP runs only on the primary's node, so the address would
  * run nowhere once its fail count on that node reached the threshold.
@@ -82,7 +70,7 @@ function findMigrationThresholdDifferences(
   id: string,
   { resources, resourceDefaults }: Configuration,
 ): CibDifference[] {
-  const meta = { ...resourceDefaults, ...getOwn(resources, id)?.meta };
+  const meta = readEffectiveMeta(getOwn(resources, id) ?? { meta: {} }, resourceDefaults);
   if (readMigrationThreshold(meta) === undefined) return [];
   return findNvpairDifferences(`resource ${id}: meta`, [{ 'migration-threshold': 'INFINITY' }, meta], (pcs, pairs) =>
     pcs.meta(id, pairs),
@@ -93,8 +81,9 @@ function findMigrationThresholdDifferences(
 export function findResourcesWithOtherAgent(wanted: DesiredConfiguration, found: Configuration) {
   return wanted.resources.flatMap(({ id, agent }) => {
     const there = getOwn(found.resources, id)?.agent;
-    const isSame = there === agent || (isOwnAgent(there) && isOwnAgent(agent));
-    return there === undefined || isSame ? [] : [{ resource: id, found: there, wanted: agent }];
+    if (there === undefined || there === agent) return [];
+    const isAlias = [there, agent].every(isOwnAgent) || [{ agent: there }, { agent }].every(isVirtualIp);
+    return isAlias ? [] : [{ resource: id, found: there, wanted: agent }];
   });
 }
 
@@ -107,6 +96,17 @@ export const postgresRestartText = 'PostgreSQL on every node';
  */
 export function isFixableDuringAdoption({ restarts }: CibDifference): boolean {
   return restarts === undefined || restarts === postgresRestartText;
+}
+
+/** Returns what `cfha adopt` corrects together with the agent. A virtual IP that fails to stop must not block a failover, or stay behind. */
+export function findAdoptionDifferences(wanted: DesiredConfiguration, found: Configuration): CibDifference[] {
+  const resources = wanted.resources.map((one) => {
+    const stop = getOwn(found.resources, one.id)?.operations.find(({ name }) => name === 'stop');
+    if (!isVirtualIp(one) || isReadersVip(one) || stop?.['on-fail'] === undefined) return one;
+    const { id: _, ...kept } = stop;
+    return { ...one, operations: [...one.operations, { ...kept, 'on-fail': 'fence' }] };
+  });
+  return findCibDifferences({ ...wanted, resources }, found).filter(isFixableDuringAdoption);
 }
 
 export function listEditCommands(all: readonly CibDifference[], pcs: CibEditor): Argv[] {
@@ -297,48 +297,4 @@ function findPlacementDifferences(
         commands: (pcs: CibEditor) => [pcs.addLocation(formatLocationRule(rule))],
       })),
   ];
-}
-
-function buildConstraintCommand(pcs: CibEditor, given: Values): Argv {
-  const text = (key: string) => getOwn(given, key) ?? '';
-  if (given['constraint'] === 'colocation') return pcs.withPromoted(text('rsc'), text('with-rsc'));
-  const first = [text('first-action'), text('first')] as const;
-  const then = [text('then-action'), text('then')] as const;
-  return pcs.order(first, then, { kind: text('kind'), symmetrical: text('symmetrical') });
-}
-
-/**
- * Returns a single difference that covers all name-value pairs that are missing or differ. `what`: the start of each description, such as
- * `property`. For the parameters of a resource, `what` ends with a colon. Such parameters are compared as plain text, and a missing
- * parameter equals an empty parameter.
- */
-export function findNvpairDifferences(
-  what: string,
-  [wanted, found]: readonly [Values, Values],
-  buildCommand: (pcs: CibEditor, pairs: Values) => Argv,
-): CibDifference[] {
-  const same = what.endsWith(':') ? (value: string, other = '') => other === value : isSameValue;
-  const missing = Object.entries(wanted).filter(([name, value]) => !same(value, getOwn(found, name)));
-  if (missing.length === 0) return [];
-  return [
-    {
-      descriptions: missing.map(
-        ([name, value]) => `${what} ${describeNvpairDifference(name, value, getOwn(found, name))}`,
-      ),
-      commands: (pcs) => [buildCommand(pcs, Object.fromEntries(missing))],
-    },
-  ];
-}
-
-/** Describes how a value differs from the region file's, without a secret of either value. */
-function describeNvpairDifference(name: string, wanted: string, found = 'not set'): string {
-  const present = `${name} is ${hideSecretsInSetting(name, found)}`;
-  if (wanted === '') return `${present}, and the region file does not set it`;
-  return isSecretName(name)
-    ? `${name} differs from the region file`
-    : `${present}, not ${hideSecretsInSetting(name, wanted)}`;
-}
-
-function hasWantedValues(wanted: Values, found: Values): boolean {
-  return Object.entries(wanted).every(([name, value]) => isSameValue(value, getOwn(found, name)));
 }

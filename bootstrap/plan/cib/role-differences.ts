@@ -11,7 +11,7 @@ import {
   type Readers,
 } from '../../../lib/pacemaker/node-roles.ts';
 import type { RegionSpec } from '../../region-file/schema.ts';
-import type { CibDifference } from './configuration-differences.ts';
+import type { CibDifference } from './difference.ts';
 
 export function findNodeRoleDifferences(spec: RegionSpec, found: Configuration): CibDifference[] {
   const { postgresql } = spec.cluster.resources;

@@ -14,7 +14,8 @@ import {
 } from '../../inventory/fence-devices.ts';
 import { firstWatchdogLevel, type WatchdogLevel } from '../../inventory/watchdog-level.ts';
 import type { RegionSpec } from '../../region-file/schema.ts';
-import { findFencingLevelDifferences, findNvpairDifferences, type CibDifference } from './configuration-differences.ts';
+import { findFencingLevelDifferences } from './configuration-differences.ts';
+import { findNvpairDifferences, type CibDifference } from './difference.ts';
 
 /** How long a fence device may take, unless its options say otherwise. Pacemaker would wait a minute for an unreachable device. */
 const deviceSeconds = 10;

@@ -7,22 +7,21 @@ import { writeAttributeArgv } from '../../../lib/pacemaker/attributes.ts';
 import { emptyConfiguration } from '../../../lib/pacemaker/cib/configuration.ts';
 import { setAgentInFileArgv } from '../../../lib/pacemaker/cib/migration.ts';
 import * as pcs from '../../../lib/pacemaker/pcs.ts';
+import { parseConninfoOrEmpty } from '../../../lib/postgres/client/conninfo.ts';
+import { formatPassfileLine } from '../../../lib/postgres/client/passfile.ts';
 import { attributes } from '../../../meta/attributes.ts';
 import type { RegionContext } from '../../context.ts';
 import { includeCfhaConfArgv } from '../../files/data-directory.ts';
 import { adoptionFiles, adoptionFolder, executablePath } from '../../inventory/paths.ts';
+import { findReplicationAddress } from '../../inventory/virtual-ips.ts';
 import { findClusterFacts, findClusterHost, getHostFacts, type Facts } from '../../look/facts.ts';
-import {
-  findCibDifferences,
-  isFixableDuringAdoption,
-  listEditCommands,
-  type CibDifference,
-} from '../cib/configuration-differences.ts';
+import { findAdoptionDifferences, listEditCommands } from '../cib/configuration-differences.ts';
 import { buildDesiredConfiguration, postgresAgent } from '../cib/desired-configuration.ts';
+import type { CibDifference } from '../cib/difference.ts';
 import type { Command, Goal } from '../goal.ts';
 import { buildDatabasesPresentGoal } from './data/databases.ts';
 import { listProblemsOnNodes, listNodeNames, writeFileCommand } from './nodes.ts';
-import { reloadCommand } from './data/standby-data.ts';
+import { asServiceUserArgv, reloadCommand } from './data/standby-data.ts';
 import { isOwnAgent, ownAgent } from '../../../meta/agent-names.ts';
 import { testNewFilesCommand } from '../../access/host-access.ts';
 
@@ -63,6 +62,7 @@ export function buildDataAdoptedGoals(context: RegionContext): Goal[] {
         return [
           ...open.map((name) => testNewFilesCommand(context, name, getHostFacts(facts, name))),
           ...open.flatMap((name) => [
+            ...listDefaultPassfileCommands(context, facts, name),
             { on: name, summary: 'include cfha.conf in postgresql.conf', run: includeCfhaConfArgv(layout.data) },
             ...serverFiles.map((file) => writeFileCommand(name, file)),
             reloadCommand(context, name),
@@ -73,15 +73,43 @@ export function buildDataAdoptedGoals(context: RegionContext): Goal[] {
   ];
 }
 
+// Runs as the service user. The first line that matches counts.
+const prependLineProgram = `umask 077
+file=$(readlink -f -- "$HOME/.pgpass")
+IFS= read -r line
+[ -e "$file" ] || : >"$file"
+[ "$(head -n 1 -- "$file")" != "$line" ] || exit 0
+printf '%s\\n' "$line" | cat - "$file" >"$file.cfha-new"
+sync -- "$file.cfha-new"
+mv -- "$file.cfha-new" "$file"`;
+
+/**
+ * A running standby keeps its connection string, and --release restores it. If that string has no password, as with `trust`, the standby
+ * could not connect again under the region's access rules. libpq then looks into ~/.pgpass, at each connection.
+ */
+function listDefaultPassfileCommands({ spec, passwords }: RegionContext, facts: Facts, on: string): Command[] {
+  const found = getOwn(findClusterFacts(facts)?.configuration.resources, spec.cluster.resources.postgresql);
+  const options = parseConninfoOrEmpty(found?.attributes['primary_conninfo_opt']);
+  if ('password' in options || 'passfile' in options) return [];
+  const { port, replication } = spec.postgres;
+  const host = found?.attributes['master_ip'] ?? findReplicationAddress(spec);
+  const input = formatPassfileLine({
+    host,
+    port: String(port),
+    user: replication.user,
+    password: passwords.replication,
+  });
+  const run = asServiceUserArgv('sh', '-euc', prependLineProgram, 'pgpass');
+  return [{ on, summary: 'add the replication password to ~postgres/.pgpass', run, input }];
+}
+
 const findCurrentAgent = ({ spec }: RegionContext, facts: Facts): string | undefined =>
   getOwn(findClusterFacts(facts)?.configuration.resources, spec.cluster.resources.postgresql)?.agent;
 
 /** Returns the CIB differences that `cfha adopt` corrects in the same step in which it replaces the resource agent. */
 function findDifferencesFixedByAdoption({ spec, layout }: RegionContext, facts: Facts): CibDifference[] {
   const found = findClusterFacts(facts)?.configuration ?? emptyConfiguration;
-  return findCibDifferences(buildDesiredConfiguration(spec, layout, findClusterHost(facts)?.corosync), found).filter(
-    isFixableDuringAdoption,
-  );
+  return findAdoptionDifferences(buildDesiredConfiguration(spec, layout, findClusterHost(facts)?.corosync), found);
 }
 
 /**

@@ -6,13 +6,13 @@ import { emptyConfiguration } from '../../../lib/pacemaker/cib/configuration.ts'
 import * as pcs from '../../../lib/pacemaker/pcs.ts';
 import type { RegionContext } from '../../context.ts';
 import { findClusterFacts, findClusterHost, type Facts } from '../../look/facts.ts';
+import type { CibDifference } from '../cib/difference.ts';
 import type { Command, Goal } from '../goal.ts';
 import {
   findCibDifferences,
   findDeadtimeDifferences,
   isFixableDuringAdoption,
   listEditCommands,
-  type CibDifference,
 } from '../cib/configuration-differences.ts';
 import { buildDesiredConfiguration } from '../cib/desired-configuration.ts';
 import { isOwnAgent } from '../../../meta/agent-names.ts';

@@ -1,12 +1,23 @@
 // Findings of `cfha adopt` about a running cluster that an administrator has built, and of `cfha adopt --release`.
+import { isSameAddress } from '../../../lib/host/network/address.ts';
 import { getOwn } from '../../../lib/own-property.ts';
-import { emptyConfiguration, type ConfiguredResource } from '../../../lib/pacemaker/cib/configuration.ts';
+import {
+  emptyConfiguration,
+  listNamedResources,
+  type ConfiguredResource,
+} from '../../../lib/pacemaker/cib/configuration.ts';
+import { getVipAddress, isVirtualIp } from '../../../lib/pacemaker/layout/region-vips.ts';
 import { matchesMd5Verifier, matchesVerifier } from '../../../lib/postgres/sql/password-verifier.ts';
+import { parameters } from '../../../meta/parameters.ts';
 import type { RegionContext } from '../../context.ts';
+import { serviceUser } from '../../files/data-directory.ts';
 import { listRolePasswords } from '../../files/roles.ts';
 import { adoptionFiles } from '../../inventory/paths.ts';
+import { listReadersIps, listVirtualIps } from '../../inventory/virtual-ips.ts';
 import { findClusterFacts, getHostFacts, type Facts } from '../../look/facts.ts';
 import type { Message } from '../../messages/messages.ts';
+import { listSharedObstacles } from '../../plan/cib/constraint-differences.ts';
+import { buildDesiredConfiguration } from '../../plan/cib/desired-configuration.ts';
 import { buildRegionHealthyGoal } from '../../plan/goals/region.ts';
 import { isSameValue } from '../../../lib/pacemaker/cib/values.ts';
 import { formatRule, parseAccessFile } from '../../access/access-file.ts';
@@ -37,6 +48,8 @@ export function listAdoptionFindings(context: RegionContext, facts: Facts, isBui
 function listAdoptionReadinessFindings(context: RegionContext, facts: Facts, found: ConfiguredResource): Message[] {
   return [
     ...listConfigPathFindings(context, found),
+    ...listLayoutFindings(context, facts),
+    ...listTrustFindings(context, facts, found),
     ...listPasswordFindings(context, facts),
     ...listEncryptionFindings(context, found),
     ...listAccessChangeFindings(context, facts),
@@ -52,6 +65,62 @@ function listAdoptionReadinessFindings(context: RegionContext, facts: Facts, fou
  */
 function buildMaintenanceModeFinding(resource: string, isAdopted: boolean): Message {
   return { code: 'ADOPT_MAINTENANCE', command: `cfha migrate ${resource}${isAdopted ? '' : ' --back'} --yes` };
+}
+
+/** Returns ADOPT_LAYOUT where the adoption would create a resource a second time, or cannot tie an address to the primary. */
+function listLayoutFindings({ spec, layout }: RegionContext, facts: Facts): Message[] {
+  const found = findClusterFacts(facts)?.configuration ?? emptyConfiguration;
+  const { postgresql, clone } = spec.cluster.resources;
+  const addresses = listNamedResources(found).filter(isVirtualIp);
+  const misnamed = [...listVirtualIps(spec), ...listReadersIps(spec)].flatMap(({ id, address }) =>
+    addresses
+      .filter((one) => one.id !== id && isSameAddress(getVipAddress(one), address))
+      .map((one) => `${address} belongs to the resource ${one.id}, not to ${id}`),
+  );
+  const notCloned =
+    getOwn(found.clones, clone)?.of === postgresql ? [] : [`${clone} is not the clone of ${postgresql}`];
+  return [
+    ...[...misnamed, ...notCloned].map((because): Message => ({
+      code: 'ADOPT_LAYOUT',
+      because,
+      todo: 'Use the addresses and the ids in cluster.resources that cfha init --from-cluster writes',
+    })),
+    ...listSharedObstacles(buildDesiredConfiguration(spec, layout), found).map((id): Message => ({
+      code: 'ADOPT_LAYOUT',
+      because: `the constraint ${id} contradicts those of a region, and also names other resources`,
+      todo: 'Replace its sets by constraints between two resources each',
+    })),
+  ];
+}
+
+/** Returns ADOPT_LAYOUT if the monitor or the standbys may depend on a `trust` line that the adoption removes. */
+function listTrustFindings(context: RegionContext, { hosts }: Facts, { attributes }: ConfiguredResource): Message[] {
+  const removed = Object.values(hosts).flatMap((host) => mergeHostAccess(context, host).removed);
+  if (!removed.some(({ record: { rule } }) => typeof rule === 'object' && rule.method === 'trust')) return [];
+  const { pghost = '', repuser = parameters.repuser.default } = attributes;
+  const refuse = (who: string, todo: string): Message[] => [
+    { code: 'ADOPT_LAYOUT', because: `${who}, and the adoption removes the lines with trust from pg_hba.conf`, todo },
+  ];
+  return [
+    ...(/^[^/]/.test(pghost)
+      ? refuse(
+          `the monitor connects to pghost=${pghost}`,
+          'Remove pghost from the region file and from the resource, which restarts PostgreSQL',
+        )
+      : []),
+    ...(repuser === context.spec.postgres.replication.user
+      ? []
+      : refuse(
+          `the standbys connect as ${repuser}`,
+          `Set postgres.replication.user to ${repuser}, and change it after the adoption`,
+        )),
+  ];
+}
+
+/** Returns REPLICATION_SUPERUSER while a region with that role is built or adopted. */
+export function listReplicationRoleNotes({ spec, adoption }: RegionContext, isBuilt: boolean): Message[] {
+  const isFirstRun = adoption === 'adopt' || !isBuilt;
+  return isFirstRun && spec.postgres.replication.user === serviceUser ? [{ code: 'REPLICATION_SUPERUSER' }] : [];
 }
 
 /** `pcs resource move` and `ban` leave constraints with these ids. */
@@ -101,7 +170,7 @@ function listSyncModeFindings({ spec }: RegionContext): Message[] {
 function listConfigPathFindings({ layout, spec }: RegionContext, found: ConfiguredResource): Message[] {
   const wanted = `${layout.data}/postgresql.conf`;
   const config = found.attributes['config'] ?? wanted;
-  if (config === wanted) return [];
+  if (config.replaceAll(/\/+/g, '/') === wanted) return [];
   return [{ code: 'ADOPT_CONFIG', resource: spec.cluster.resources.postgresql, config, wanted }];
 }
 
@@ -123,19 +192,15 @@ function listHealthFindings(context: RegionContext, facts: Facts): Message[] {
 
 /**
  * Returns ADOPT_PASSWORD for each role whose password on the server differs from the region file. `cfha adopt` would change the password
- * and lock out the role's clients.
+ * and lock out the role's clients. A role without a password gets one.
  */
 function listPasswordFindings({ spec, passwords }: RegionContext, facts: Facts): Message[] {
   const stored = Object.values(facts.hosts).flatMap(({ server }) =>
     server.state === 'primary' ? [server.roles] : [],
   )[0];
   return Object.entries(listRolePasswords(spec, passwords)).flatMap(([role, password]): Message[] => {
-    const verifier = getOwn(stored, role);
-    if (
-      verifier === undefined ||
-      matchesVerifier(verifier, password) ||
-      matchesMd5Verifier(verifier, { role, password })
-    )
+    const verifier = getOwn(stored, role) ?? '';
+    if (verifier === '' || matchesVerifier(verifier, password) || matchesMd5Verifier(verifier, { role, password }))
       return [];
     return [{ code: 'ADOPT_PASSWORD', role }];
   });

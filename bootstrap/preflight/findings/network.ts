@@ -1,13 +1,13 @@
 // Findings about the network: names, addresses, ports, virtual IPs, fence devices.
 import { isInNetwork, isLoopback, isSameAddress, findAddressFamily } from '../../../lib/host/network/address.ts';
 import { getOwn } from '../../../lib/own-property.ts';
+import { isVirtualIp } from '../../../lib/pacemaker/layout/region-vips.ts';
 import { listMovingAddresses } from '../../inventory/virtual-ips.ts';
 import { findClusterFacts, type Facts, type HostFacts } from '../../look/facts.ts';
 import type { PortResult } from '../../look/port-test.ts';
 import type { HostProbe } from '../../look/probe.ts';
 import type { RegionContext } from '../../context.ts';
 import type { Message } from '../../messages/messages.ts';
-import { isVirtualIp } from '../../plan/cib/configuration-differences.ts';
 import { listHostsToResolve, type RegionSpec } from '../../region-file/schema.ts';
 import { listDeviceAnswerFindings } from './fencing/devices.ts';
 

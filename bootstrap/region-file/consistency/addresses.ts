@@ -1,5 +1,5 @@
 // Checks that the addresses of nodes and virtual IPs are unique and have the right IP family. Each virtual IP must be in the network of the
-// nodes.
+// nodes, or in the one that its key `network` names.
 import {
   isInNetwork,
   isSameAddress,
@@ -35,7 +35,7 @@ export function findAddressProblems(top: UntypedMapping, nodes: readonly Unvalid
     // with fewer problems counts.
     ...selectShortestProblemList(rings.map((ring) => findVirtualIpProblems('postgres.replication.vip', own, ring))),
     ...(readers['prefix'] === undefined
-      ? findVirtualIpProblems('vip.readers', { ...readers, prefix: vip['prefix'] }, nodes)
+      ? findVirtualIpProblems('vip.readers', { ...readers, prefix: vip['prefix'], network: vip['network'] }, nodes)
       : []),
     // A further address with its own prefix may be in any network, but must not be that of a node.
     ...anywhere.flatMap(([path, one]) => {
@@ -126,15 +126,27 @@ function findVirtualIpProblems(path: string, vip: UntypedMapping, nodes: readonl
   // An invalid address or prefix cannot be compared with the nodes' network. The validation against `regionFileSchema` reports such a
   // value.
   if (own === undefined || !isPrefixLength(prefix)) return [];
-  if (own.family === 'ipv4' && prefix > 30)
-    return [{ path: `${path}.prefix`, given: String(prefix), expected: 'at most 30 for an IPv4 address' }];
-  const net = `/${String(prefix)} network`;
-  const network = `${given}/${String(prefix)}`;
-  const expected = [
-    ...(isNetworkOrBroadcastAddress(given, network) ? [`not the first or last address of its ${net}`] : []),
-    ...listUnmetVirtualIpExpectations({ given, family: own.family, network, net }, nodes),
-  ];
+  const named = toText(vip['network']);
+  const longest = named === undefined ? 30 : 32;
+  if (own.family === 'ipv4' && prefix > longest)
+    return [{ path: `${path}.prefix`, given: String(prefix), expected: `at most ${longest} for an IPv4 address` }];
+  const address = { given, family: own.family, network: `${given}/${prefix}`, net: `/${prefix} network` };
+  const expected = named === undefined ? listExpectations(address, nodes) : listExpectationsIn(named, address, nodes);
   return expected.map((text) => ({ path: `${path}.address`, given: `"${given}"`, expected: text }));
+}
+
+function listExpectations(vip: VirtualAddress, nodes: readonly UnvalidatedNode[]): string[] {
+  return [
+    ...(isNetworkOrBroadcastAddress(vip.given, vip.network) ? [`not the first or last address of its ${vip.net}`] : []),
+    ...listUnmetVirtualIpExpectations(vip, nodes),
+  ];
+}
+
+/** The file lacks the nodes' addresses in a named network. The preflight tests that each node reaches it directly. */
+function listExpectationsIn(network: string, vip: VirtualAddress, nodes: readonly UnvalidatedNode[]): string[] {
+  if (!isInNetwork(vip.given, network)) return [`an address in its network, ${network}`];
+  const twins = nodes.filter(({ address }) => isSameKnownAddress(address, vip.given));
+  return listExpectations({ ...vip, network, net: 'network' }, twins);
 }
 
 /** `given`: the virtual IP. `network`: the address with its prefix. `net`: the network's name in messages, such as `/24 network`. */

@@ -1,5 +1,6 @@
 // Reads the configuration of Corosync, Pacemaker and PostgreSQL on this node, for `cfha init --from-cluster`.
 import { lookup } from 'node:dns/promises';
+import { listOwnNetworks } from '../../../lib/host/network/own-addresses.ts';
 import type { RunningCluster } from './cluster-facts.ts';
 import { readSmallFile } from '../../../lib/host/files/transfer.ts';
 import type { Exec } from '../../../lib/host/processes/exec.ts';
@@ -13,12 +14,13 @@ import { isPostgresAgent } from '../../../meta/agent-names.ts';
 // Queries PostgreSQL's version, its settings in force, and its databases, the largest first. Also queries the client
 // networks in CIDR notation: those from which pg_hba.conf admits the owner of the largest database.
 const serverFactsSql = `WITH databases AS (
-  SELECT datname::text AS name, pg_get_userbyid(datdba)::text AS owner, row_number() OVER (ORDER BY pg_database_size(oid) DESC, oid) AS place
+  SELECT datname::text AS name, pg_get_userbyid(datdba)::text AS owner, row_number() OVER (ORDER BY pg_get_userbyid(datdba) = 'postgres', pg_database_size(oid) DESC, oid) AS place
   FROM pg_database WHERE NOT datistemplate AND datname <> 'postgres')
 SELECT json_build_object(
   'version', current_setting('server_version_num')::int / 10000,
   'settings', (SELECT json_object_agg(name, current_setting(name)) FROM pg_settings),
   'databases', (SELECT json_agg(json_build_object('name', name, 'owner', owner) ORDER BY place) FROM databases),
+  'rolesWithPassword', ARRAY(SELECT rolname FROM pg_authid WHERE rolpassword IS NOT NULL),
   'networks', (SELECT json_agg(DISTINCT network(set_masklen(ip, prefix))::text)
                FROM (SELECT CASE WHEN netmask IS NOT NULL THEN address::inet END AS ip, netmask FROM pg_hba_file_rules, databases
                      WHERE type LIKE 'host%' AND auth_method <> 'reject'
@@ -56,6 +58,7 @@ export async function readRunningCluster(exec: Exec): Promise<RunningCluster | {
     corosync,
     quorumAddress: corosync.device && (await resolveAddress(corosync.device.host)),
     configuration,
+    addresses: listOwnNetworks(),
     server: answer.code === 0 ? parseServerRow(answer.stdout) : undefined,
   };
 }
@@ -86,10 +89,11 @@ export async function resolveAddress(host: string): Promise<string | undefined> 
 function parseServerRow(json: string): RunningCluster['server'] {
   const result = JSON.parse(json) as {
     version: number;
+    rolesWithPassword: string[];
     settings: Record<string, string> | null;
     databases: { name: string; owner: string }[] | null;
     networks: string[] | null;
   };
-  const { version, settings, databases, networks } = result;
-  return { version, settings: settings ?? {}, databases: databases ?? [], networks: networks ?? [] };
+  const { version, rolesWithPassword, settings, databases, networks } = result;
+  return { version, rolesWithPassword, settings: settings ?? {}, databases: databases ?? [], networks: networks ?? [] };
 }

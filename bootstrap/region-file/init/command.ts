@@ -1,6 +1,7 @@
 // The commands `cfha init`, which writes a region file, and `cfha schema`, which prints the JSON Schema of region files.
 import { accessSync, constants } from 'node:fs';
 import { dirname, join } from 'node:path';
+import { findValueAt } from '../../../lib/config-file/yaml-file.ts';
 import { findFileProblems, findS3Problems } from './answer-problems.ts';
 import { buildRegionFile, questions } from './questions.ts';
 import { formatCommentedFile } from './commented-file.ts';
@@ -21,7 +22,7 @@ import {
 } from './interview.ts';
 import { readRunningCluster } from './cluster-reader.ts';
 import { addChoices } from './choices.ts';
-import { createPrivateFile, createSecretFiles, isTaken } from './secret-files.ts';
+import { chooseSecret, createPrivateFile, createSecretFiles, isTaken } from './secret-files.ts';
 import { formatErrorMessage } from '../../../lib/host/system-error.ts';
 
 export type InitOptions = {
@@ -123,20 +124,38 @@ async function initFromCluster(options: InitOptions, terminal: InitTerminal): Pr
     terminal,
   );
   if (code !== 0 || options.output === undefined) return code;
-  writePasswordFiles(made.passwords, dirname(options.output), terminal);
-  terminal.out(`Next: put the passwords into their files, then run cfha adopt ${quoted(options.output)} --plan\n`);
+  const folder = dirname(options.output);
+  writePasswordFiles(made.passwords, { folder, what: 'a password from the CIB' }, terminal);
+  const isMissing = (file: string): boolean => !isTaken(join(folder, file));
+  const chosen = made.unsetPasswords.filter(isMissing).map((file) => ({ file, password: chooseSecret() }));
+  writePasswordFiles(chosen, { folder, what: 'a new password, because the role has none' }, terminal);
+  const missing = listNamedFiles(made.file).filter(isMissing);
+  const first =
+    missing.length === 0 ? '' : `write the present passwords into ${missing.join(', ')}, with mode 0600, then `;
+  terminal.out(`Next: ${first}read the file’s comments, and run cfha adopt ${quoted(options.output)} --plan\n`);
   return 0;
 }
 
-/** Writes the passwords that the CIB contains into the files that the region file names. An existing file is not overwritten. */
-function writePasswordFiles(passwords: readonly PasswordFile[], folder: string, { out, err }: Output): void {
+/** Returns the value of each key `password.file`, at any depth. */
+function listNamedFiles(value: unknown): readonly string[] {
+  if (typeof value !== 'object' || value === null) return [];
+  const file = findValueAt(value, ['password', 'file']);
+  return [...(typeof file === 'string' ? [file] : []), ...Object.values(value).flatMap(listNamedFiles)];
+}
+
+/** An existing file is not overwritten. */
+function writePasswordFiles(
+  passwords: readonly PasswordFile[],
+  { folder, what }: Readonly<Record<'folder' | 'what', string>>,
+  { out, err }: Output,
+): void {
   for (const { file, password } of passwords) {
     const path = join(folder, file);
     try {
       createPrivateFile(path, `${password}\n`);
-      out(`Wrote ${path} with a password from the CIB\n`);
+      out(`Wrote ${path} with ${what}\n`);
     } catch (error) {
-      err(`cfha: ${path} cannot be written: ${error instanceof Error ? error.message : String(error)}\n`);
+      err(`cfha: ${path} cannot be written: ${formatErrorMessage(error)}\n`);
     }
   }
 }

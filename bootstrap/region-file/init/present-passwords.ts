@@ -1,9 +1,9 @@
 // Finds the passwords that are readable in the CIB of a running cluster. The derived region file refers to password files instead of
 // containing these passwords.
+import type { NamedResource } from '../../../lib/pacemaker/cib/configuration.ts';
 import { parseConninfoOrEmpty } from '../../../lib/postgres/client/conninfo.ts';
 import { hiddenValue } from '../../../lib/pacemaker/fencing/agent-call.ts';
 import { singleDeviceName } from '../../inventory/fence-devices.ts';
-import type { NamedResource } from './cluster-facts.ts';
 
 /** A password and the name of its file. The file is written into the directory of the region file. */
 export type PasswordFile = { readonly file: string; readonly password: string };

@@ -1,20 +1,21 @@
 // Derives a region file from a running cluster, for `cfha init --from-cluster`.
-import { findAddressFamily } from '../../../lib/host/network/address.ts';
+import { findRegionVips } from '../../../lib/pacemaker/layout/region-vips.ts';
+import { readEffectiveMeta } from '../../../lib/pacemaker/layout/resources.ts';
 import { derivePreferenceKey, deriveReadersKey } from '../../placement/running-keys.ts';
 import { isReadersVip } from '../../../lib/pacemaker/placement/readers-vip.ts';
 import { getOwn } from '../../../lib/own-property.ts';
-import type { Configuration } from '../../../lib/pacemaker/cib/configuration.ts';
-import { listColocatedWithPrimary } from '../../../lib/pacemaker/cib/region-vip.ts';
+import { listNamedResources, type NamedResource } from '../../../lib/pacemaker/cib/configuration.ts';
 import { parseReaders } from '../../../lib/pacemaker/node-roles.ts';
 import { parameters } from '../../../meta/parameters.ts';
 import { parseScore, parseDurationSeconds } from '../../../lib/pacemaker/cib/values.ts';
 import { defaultTimeoutSeconds, settableParameterNames, operationsWithTimeoutKey } from '../schema/agent.ts';
 import { deriveFailoverKeys } from '../../inventory/corosync-timeouts.ts';
+import { deriveVipKeys } from './running-addresses.ts';
 import { deriveFencingKeys, listFencingNotes } from './running-fencing.ts';
 import { deriveNodeKeys, deriveQuorumKey, listQuorumNotes } from './running-corosync.ts';
 import { findCibPasswords, replicationPasswordFile, type PasswordFile } from './present-passwords.ts';
 import { listSettingNotes, selectSettingsToPreserve } from './present-settings.ts';
-import type { NamedResource, RunningCluster } from './cluster-facts.ts';
+import type { RunningCluster } from './cluster-facts.ts';
 import { isOwnAgent, isPostgresAgent } from '../../../meta/agent-names.ts';
 
 type DerivedFile = {
@@ -22,23 +23,28 @@ type DerivedFile = {
   readonly notes: readonly string[];
   /** Passwords that are readable in the CIB, and the files in which the region file expects them. */
   readonly passwords: readonly PasswordFile[];
+  /** The password files of the roles that have no password yet. */
+  readonly unsetPasswords: readonly string[];
 };
 
 /** Returns the region file for a running cluster, and notes about missing values and about resources that a region file cannot describe. */
 export function deriveRegionFile(running: RunningCluster): DerivedFile | { problem: string } {
-  const resources = Object.entries(running.configuration.resources).flatMap(([id, one]): NamedResource[] =>
-    one === undefined ? [] : [{ id, ...one }],
-  );
+  const resources = listNamedResources(running.configuration);
   const database = resources.find(({ agent }) => isPostgresAgent(agent));
   if (database === undefined) return { problem: 'the cluster has no resource with the agent pgsql or cfpgsql' };
-  const parts = { database, ...findVirtualIps(resources, database, running.configuration) };
+  if (!isReplicating(database))
+    return {
+      problem: `the resource ${database.id} does not replicate: a region needs a promotable clone with rep_mode sync or async`,
+    };
+  const { clients, standbys } = findRegionVips(database, resources, running.configuration.constraints);
+  const parts = { database, vip: clients, replicationVip: standbys };
   const fences = resources.filter(({ agent }) => agent.startsWith('stonith:'));
   return {
     file: {
       region: running.corosync.name,
       nodes: deriveNodeKeys(running, parseReaders(database.meta)),
       ...deriveQuorumKey(running),
-      vip: { ...deriveVipKeys(parts.vip), ...deriveReadersKey(running.configuration) },
+      vip: { ...deriveVipKeys(parts.vip, running, ['address']), ...deriveReadersKey(running.configuration) },
       cluster: deriveClusterKeys(parts, running),
       fencing: deriveFencingKeys(fences, running),
       ...(usesCfhaCa(database) ? { tls: { issue: 'internal' } } : {}),
@@ -50,7 +56,35 @@ export function deriveRegionFile(running: RunningCluster): DerivedFile | { probl
       ...listSettingNotes(running.server?.settings ?? {}, running.corosync.nodes.length),
     ],
     passwords: findCibPasswords(database, fences),
+    unsetPasswords: listUnsetPasswordFiles(database, running),
   };
+}
+
+const isReplicating = ({ clone, attributes }: NamedResource): boolean =>
+  clone !== undefined && ['sync', 'async'].includes(attributes['rep_mode'] ?? '');
+
+const getReplicationUser = ({ attributes }: NamedResource): string =>
+  attributes['repuser'] ?? parameters.repuser.default;
+
+function listUnsetPasswordFiles(database: NamedResource, { server }: RunningCluster): readonly string[] {
+  const { owner, password } = deriveDatabaseKeys(server?.databases[0]);
+  const files = [
+    [getReplicationUser(database), replicationPasswordFile],
+    [owner, password.file],
+  ] as const;
+  return files.flatMap(([role, file]) =>
+    role !== '' && server?.rolesWithPassword?.includes(role) === false ? file : [],
+  );
+}
+
+type Database = Readonly<{ name: string; owner: string }>;
+
+/** The owner may connect from all client networks, so it must not be postgres. */
+function deriveDatabaseKeys(
+  { name, owner: present }: Database = { name: '', owner: '' },
+): Database & { password: { file: string } } {
+  const owner = present === 'postgres' ? `${name.toLowerCase().replaceAll(/\W/g, '_')}_owner` : present;
+  return { name, owner, password: { file: `${owner || 'owner'}.password` } };
 }
 
 type RegionResources = {
@@ -59,19 +93,6 @@ type RegionResources = {
   /** The virtual IP to which standbys connect, if clients use another virtual IP. */
   readonly replicationVip: NamedResource | undefined;
 };
-
-function findVirtualIps(
-  resources: readonly NamedResource[],
-  database: NamedResource,
-  configuration: Configuration,
-): Omit<RegionResources, 'database'> {
-  const databaseIds = [database.id, findCloneId(configuration, database.id) ?? database.id];
-  const withPrimary = configuration.constraints.flatMap((one) => listColocatedWithPrimary(one, databaseIds));
-  const all = resources.filter(({ agent, id }) => agent.endsWith(':IPaddr2') && withPrimary.includes(id));
-  const isForStandbys = (one: NamedResource) => one.attributes['ip'] === database.attributes['master_ip'];
-  const vip = all.find((one) => !isForStandbys(one)) ?? all[0];
-  return { vip, replicationVip: all.find((one) => one !== vip && isForStandbys(one)) };
-}
 
 /** Returns the comment lines for the top of the derived region file: what is missing or left out, and what to do next. */
 function listNotes(
@@ -109,21 +130,23 @@ function listNotes(
   ];
 }
 
-function listDatabaseNotes([first, ...others]: readonly { readonly name: string }[]): string[] {
+function listDatabaseNotes([first, ...others]: readonly Database[]): string[] {
   if (first === undefined)
     return ['PostgreSQL on this node did not answer or has no database. Set postgres.database and postgres.clients.'];
-  return others.length === 0 ? [] : [`Other databases stay as they are: ${others.map(({ name }) => name).join(', ')}.`];
+  const { owner } = deriveDatabaseKeys(first);
+  return [
+    ...(owner === first.owner
+      ? []
+      : [
+          `cfha adopt makes ${owner} the owner of ${first.name}, in place of ${first.owner}. The tables keep their owners.`,
+        ]),
+    ...(others.length === 0 ? [] : [`Other databases stay as they are: ${others.map(({ name }) => name).join(', ')}.`]),
+  ];
 }
 
 /** Whether standbys verify the primary's certificate against the CA certificate that cfha has installed. */
 function usesCfhaCa({ attributes }: NamedResource): boolean {
   return attributes['primary_conninfo_opt']?.includes('/.cfha/ca.pem') === true;
-}
-
-function deriveVipKeys(vip: NamedResource | undefined): { address: string; prefix: number } {
-  const address = vip?.attributes['ip'] ?? '';
-  const usualPrefix = findAddressFamily(address) === 'ipv6' ? 64 : 24;
-  return { address, prefix: Number(vip?.attributes['cidr_netmask'] ?? usualPrefix) };
 }
 
 /** Returns the value of the region-file key `cluster`: the ids of the resources, and how Pacemaker reacts to failures. */
@@ -132,15 +155,16 @@ function deriveClusterKeys(
   { configuration, corosync }: RunningCluster,
 ): object {
   const { resourceDefaults: defaults } = configuration;
-  const clone = findCloneId(configuration, database.id);
-  const meta = (name: string) => getOwn(database.meta, name) ?? getOwn(defaults, name);
+  const clone = database.clone?.id;
+  const meta = (name: string) => getOwn(readEffectiveMeta(database, defaults), name);
+  const threshold = parseScore(meta('migration-threshold'));
   const number = (key: string, value: number | undefined) =>
     value === undefined || value < 0 ? {} : { [key]: Math.min(value, 1_000_000) };
   return {
     ...deriveFailoverKeys(corosync),
     ...derivePreferenceKey(configuration, clone),
     ...number('stickiness', parseScore(defaults['resource-stickiness'])),
-    ...number('migration_threshold', parseScore(meta('migration-threshold'))),
+    ...number('migration_threshold', threshold === 0 ? Infinity : threshold),
     ...number('failure_timeout', parseDurationSeconds(meta('failure-timeout'))),
     resources: {
       postgresql: database.id,
@@ -153,39 +177,36 @@ function deriveClusterKeys(
 
 const noServerFacts = { databases: [], networks: [] };
 
-function derivePostgresKeys(resources: RegionResources, { server = noServerFacts, corosync }: RunningCluster): object {
+function derivePostgresKeys(resources: RegionResources, running: RunningCluster): object {
+  const { server = noServerFacts, corosync } = running;
   const { version, databases, networks, settings: present = {} }: NonNullable<RunningCluster['server']> = server;
-  const { name, owner } = databases[0] ?? { name: '', owner: '' };
   const settings = selectSettingsToPreserve(present, corosync.nodes.length);
   return {
     ...(version === undefined ? {} : { version }),
     ...deriveDataAndPortKeys(resources.database),
-    replication: deriveReplicationKeys(resources),
-    database: { name, owner, password: { file: `${owner === '' ? 'owner' : owner}.password` } },
+    replication: deriveReplicationKeys(resources, running),
+    database: deriveDatabaseKeys(databases[0]),
     clients: networks,
     ...(Object.keys(settings).length === 0 ? {} : { settings }),
   };
 }
 
-function deriveReplicationKeys({ database: { attributes }, replicationVip }: RegionResources): object {
+function deriveReplicationKeys({ database, replicationVip }: RegionResources, running: RunningCluster): object {
+  const { attributes } = database;
   const mode = attributes['rep_mode'] === 'sync' ? 'sync' : 'async';
   const standbys = Number(attributes['synchronous_standbys']);
   return {
     mode,
     ...(mode === 'sync' && standbys > 0 ? { synchronous_standbys: standbys } : {}),
-    user: attributes['repuser'] ?? parameters.repuser.default,
+    user: getReplicationUser(database),
     password: { file: replicationPasswordFile },
-    ...(replicationVip === undefined ? {} : { vip: deriveVipKeys(replicationVip) }),
+    ...(replicationVip === undefined ? {} : { vip: deriveVipKeys(replicationVip, running, ['address', 'second']) }),
   };
 }
 
-function findCloneId({ clones }: Configuration, resource: string): string | undefined {
-  return Object.entries(clones).find(([, one]) => one?.of === resource)?.[0];
-}
-
 function deriveDataAndPortKeys({ attributes }: NamedResource): object {
-  const { pgdata, pgport } = attributes as Readonly<Record<string, string | undefined>>;
-  return { ...(pgdata === undefined ? {} : { data: pgdata }), port: Number(pgport ?? parameters.pgport.default) };
+  const { pgdata = parameters.pgdata.default, pgport = parameters.pgport.default } = attributes;
+  return { data: pgdata.replaceAll(/\/+(?=\/|$)/g, ''), port: Number(pgport) };
 }
 
 function deriveAgentKeys(database: NamedResource): object {

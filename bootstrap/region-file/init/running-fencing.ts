@@ -1,5 +1,6 @@
 // Derives the region-file key `fencing` from the fence devices of a running cluster.
 import { isSecretName } from '../../../lib/host/secrets/names.ts';
+import type { NamedResource } from '../../../lib/pacemaker/cib/configuration.ts';
 import {
   findFixedMachine,
   findHostArgument,
@@ -9,7 +10,7 @@ import {
 } from '../../../lib/pacemaker/fencing/device.ts';
 import { singleDeviceName } from '../../inventory/fence-devices.ts';
 import { fencePasswordFile } from './present-passwords.ts';
-import type { NamedResource, RunningCluster } from './cluster-facts.ts';
+import type { RunningCluster } from './cluster-facts.ts';
 
 /** Matches the options of a fence device that cfha sets itself or does not allow. The region file's `options` must not contain them. */
 const reservedOptionPattern =

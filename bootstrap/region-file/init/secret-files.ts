@@ -15,6 +15,8 @@ const secrets = [
   { key: 'backup.repository.s3.secret_key', what: 'secret of the S3 access key', isChosen: false },
 ] as const;
 
+export const chooseSecret = (): string => randomBytes(24).toString('hex');
+
 /** A link counts, even if it leads nowhere. */
 export const isTaken = (path: string): boolean => lstatSync(path, { throwIfNoEntry: false }) !== undefined;
 
@@ -41,7 +43,7 @@ function provideSecret({ what, isChosen }: (typeof secrets)[number], path: strin
     terminal.out(`Kept ${path} as the ${what}\n`);
     return true;
   }
-  const secret = isChosen ? randomBytes(24).toString('hex') : askForSecret(what, terminal);
+  const secret = isChosen ? chooseSecret() : askForSecret(what, terminal);
   if (secret === '') return false;
   createPrivateFile(path, `${secret}\n`);
   terminal.out(`Wrote ${path} with ${isChosen ? 'a new' : 'the'} ${what}\n`);

@@ -5,11 +5,11 @@ import { accessSchema } from './access.ts';
 import { agentParametersSchema } from './agent.ts';
 import { archiveSchema } from './archive.ts';
 import { backupSourceSchema } from './backup-source.ts';
-import { anyRoleName, databaseName, roleName } from './names.ts';
+import { anyRoleName, databaseName, replicationRoleName, roleName } from './names.ts';
 import { databasesSchema, extensionsKey, rolesSchema } from './roles.ts';
 import { settingsSchema } from './settings.ts';
 import { memorySchema, sizeSchema, walSchema } from './storage.ts';
-import { address, network, virtualIp } from '../../../lib/config-file/network-values.ts';
+import { address, network, vipNetworkKey, virtualIp } from '../../../lib/config-file/network-values.ts';
 import {
   absolutePath,
   flag,
@@ -39,10 +39,10 @@ const replicationSchema = mapping({
     'with `synchronised` (`version` 17 or later) standbys synchronise the logical slots created with the option `failover`, which then survive a failover',
     'logical slots exist on the primary only',
   ),
-  user: key(roleName, 'role that standbys connect with'),
+  user: key(replicationRoleName, 'role that standbys connect with; postgres is meant for an adopted cluster'),
   password: key(passwordSourceSchema, 'password of the role'),
   vip: key(
-    virtualIp.optional(),
+    mapping({ ...virtualIp.shape, network: vipNetworkKey }).optional(),
     'a separate virtual IP for the connections of standbys, for example in a replication network',
     'standbys use `vip.address`',
   ),

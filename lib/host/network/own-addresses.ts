@@ -7,6 +7,11 @@ export function isOwnAddress(address: string): boolean {
   return Object.values(networkInterfaces()).some((list) => list?.some((one) => isSameAddress(one.address, address)));
 }
 
+/** Returns each address with its prefix, such as `10.1.2.3/24`. */
+export function listOwnNetworks(): readonly string[] {
+  return Object.values(networkInterfaces()).flatMap((list = []) => list.flatMap(({ cidr }) => cidr ?? []));
+}
+
 const tentativeFlag = 0x40;
 
 /** True while the kernel looks for a duplicate of this IPv6 address. The host cannot use the address until then. */

@@ -2,8 +2,10 @@
 // the nodes from the same document.
 import { OperationalError } from '../../host/processes/exec.ts';
 import { normalizePropertyNames, normalizeRoleNames } from '../dialect.ts';
-import { child, children, getElementId, readNvpairs, type Element, type Values } from './element.ts';
-import { parseCib, readPrimitive } from './sections.ts';
+import { listConstraints } from '../layout/constraints.ts';
+import { listResources, type Containers, type PlacedResource } from '../layout/resources.ts';
+import { child, children, getElementId, type Values } from './element.ts';
+import { parseCib } from './sections.ts';
 import { streamsFromOtherSite } from './site-role.ts';
 import { parseScore } from './values.ts';
 import { readFenceSetup, type FenceSetup } from '../fencing/setup.ts';
@@ -11,7 +13,7 @@ import { parseNodeChangeId } from '../node-change.ts';
 
 export type ConfiguredOperation = { readonly name: string; readonly interval: string } & Values;
 
-export type ConfiguredResource = {
+export type ConfiguredResource = Containers & {
   /** The name of the agent, such as `stonith:fence_vmware_soap` or `ocf:heartbeat:IPaddr2`. */
   readonly agent: string;
   readonly attributes: Values;
@@ -23,7 +25,7 @@ export type Configuration = {
   readonly resources: Readonly<Record<string, ConfiguredResource | undefined>>;
   /** The clones by their id. `of`: the id of the resource that is cloned. `meta`: the clone's meta attributes. */
   readonly clones: Readonly<Record<string, { readonly of: string; readonly meta: Values } | undefined>>;
-  /** The attributes of each constraint, without its id. */
+  /** The entries of `listConstraints`, with the present names of roles, and with the `kind` of each order. */
   readonly constraints: readonly Values[];
   readonly constraintIds?: readonly string[];
   /** The fencing levels of the nodes. `devices`: the ids of the fence devices, separated by commas. */
@@ -56,28 +58,18 @@ export function parseCibConfiguration(xml: string): Configuration {
   const cib = parseCib(xml);
   const { configuration, resources, constraints, properties, resourceDefaults } = cib;
   if (configuration === undefined) throw new OperationalError('the CIB has no configuration');
-  const clones = children(resources, 'clone');
-  const primitives = [...children(resources, 'primitive'), ...clones.flatMap((clone) => children(clone, 'primitive'))];
+  const primitives = listResources(cib);
   const changingNodes = children(constraints, 'rsc_location').flatMap(
     (one) => parseNodeChangeId(getElementId(one)) ?? [],
   );
   return {
-    resources: Object.fromEntries(
-      primitives.map((primitive) => [getElementId(primitive), readConfiguredResource(primitive)]),
-    ),
+    resources: Object.fromEntries(primitives.map((one) => [one.id, toConfiguredResource(one)])),
     clones: Object.fromEntries(
-      clones.map((clone) => [
-        getElementId(clone),
-        { of: getElementId(child(clone, 'primitive')), meta: readNvpairs(children(clone, 'meta_attributes')) },
-      ]),
+      primitives.flatMap(({ id, clone }) => (clone ? [[clone.id, { of: id, meta: clone.meta }]] : [])),
     ),
-    constraints: (constraints?.children ?? []).map(({ name, attributes }) => {
-      const { id: _, ...rest } = attributes;
-      return {
-        constraint: name.replace('rsc_', ''),
-        ...normalizeRoleNames(name === 'rsc_order' ? normalizeOrderKind(rest) : rest),
-      };
-    }),
+    constraints: listConstraints(cib).map((one) =>
+      normalizeRoleNames(one['constraint'] === 'order' ? normalizeOrderKind(one) : one),
+    ),
     constraintIds: (constraints?.children ?? []).map(getElementId),
     levels: children(child(configuration, 'fencing-topology'), 'fencing-level').map(({ attributes }) => {
       const { target = '', index = '', devices = '' } = attributes;
@@ -101,12 +93,15 @@ function normalizeOrderKind({ score, kind, ...rest }: Values): Values {
   return { ...rest, kind: kind ?? (score !== undefined && parseScore(score) === 0 ? 'Optional' : 'Mandatory') };
 }
 
-function readConfiguredResource(element: Element): ConfiguredResource {
-  const { agent, attributes, meta, operations } = readPrimitive(element);
+function toConfiguredResource({ id: _, operations, ...rest }: PlacedResource): ConfiguredResource {
   return {
-    agent,
-    attributes,
-    meta,
+    ...rest,
     operations: operations.map((operation) => ({ name: '', interval: '0s', ...normalizeRoleNames(operation) })),
   };
+}
+
+export type NamedResource = { readonly id: string } & ConfiguredResource;
+
+export function listNamedResources({ resources }: Configuration): readonly NamedResource[] {
+  return Object.entries(resources).flatMap(([id, one]) => (one === undefined ? [] : { id, ...one }));
 }

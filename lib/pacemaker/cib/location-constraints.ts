@@ -1,5 +1,6 @@
 // Reads the location constraints of PostgreSQL. Pure.
-import { children, descendants, type Element } from './element.ts';
+import { evaluateRule } from '../fencing/rules.ts';
+import { children, descendants, getElementId, type Element, type Values } from './element.ts';
 import { parseRole, parseScore } from './values.ts';
 
 /** A location constraint on the clone of the PostgreSQL resource. */
@@ -50,4 +51,25 @@ function hasExpired(location: Element, now: number): boolean {
     children(rule, 'date_expression').some(({ attributes: { end = '' } }) => Date.parse(end) < now);
   const rules = children(location, 'rule');
   return rules.length > 0 && rules.every(isOver);
+}
+
+/**
+ * Returns an administrator's constraints that test only measured attributes, such as the result of a ping, and apply to no online node now.
+ * A rule about a node's name or about the time is never dormant.
+ */
+export function listDormantConstraintIds(
+  constraints: Element | undefined,
+  clone: string,
+  nodes: readonly Readonly<{ online: boolean; attributes: Values }>[],
+): readonly string[] {
+  const isMeasured = ({ attributes: { attribute = '#' } }: Element): boolean => !attribute.startsWith('#');
+  const isDormant = (rule: Element): boolean =>
+    rule.children.every(isMeasured) &&
+    nodes.every(
+      ({ online, attributes }) => !online || evaluateRule(rule, { attributes, resource: {}, now: 0 }) === false,
+    );
+  return children(constraints, 'rsc_location')
+    .filter((one) => one.attributes['rsc'] === clone && one.children.length > 0 && one.children.every(isDormant))
+    .map(getElementId)
+    .filter((id) => !id.startsWith('cfha-'));
 }

@@ -1,4 +1,6 @@
 // Reads the state of a region for the administrator's commands, from one CIB and for one PostgreSQL resource. The functions do no I/O.
+import { listConstraints } from '../layout/constraints.ts';
+import { listResources, readEffectiveMeta } from '../layout/resources.ts';
 import { isSameNode } from '../node-name.ts';
 import { findReadersVip, type ReadersVip } from '../placement/readers-vip.ts';
 import { buildReaderConstraintId, isReader, type Reader } from '../node-roles.ts';
@@ -6,8 +8,8 @@ import { attributes, type AttributeKey } from '../../../meta/attributes.ts';
 import { asyncmonFailureExplanation } from '../../../meta/watcher.ts';
 import { OperationalError, type Result } from '../../host/processes/exec.ts';
 import { getOwn } from '../../own-property.ts';
-import { children, descendants, getElementId, readNvpairs, type Element, type Values } from './element.ts';
-import { listLocationConstraints, type Constraint } from './location-constraints.ts';
+import { children, getElementId, type Element, type Values } from './element.ts';
+import { listDormantConstraintIds, listLocationConstraints, type Constraint } from './location-constraints.ts';
 import {
   sumFailCounts,
   hasFailed,
@@ -23,7 +25,7 @@ import {
 import { readMaintenance, type Pause } from './pause.ts';
 import { readSchedule, type ScheduledSwitchover } from './schedule.ts';
 import { readSiteRole, type SiteRole } from './site-role.ts';
-import { findClientVip, type VirtualIp } from './region-vip.ts';
+import { findRegionVips, getVipAddress, type VirtualIp } from '../layout/region-vips.ts';
 import { parseCibadminOutput, readPrimitive, type Cib, type Primitive } from './sections.ts';
 import { buildCluster, type ClusterNode } from './state.ts';
 import { isTrue, nameClusterOption } from './values.ts';
@@ -108,7 +110,7 @@ export type View = {
   /** The virtual IP for clients, and the node that has it. */
   readonly vip: (VirtualIp & { readonly on: string | undefined }) | undefined;
   readonly readersVip?: ReadersVip | undefined;
-  /** The location constraints on the resource's clone, for any role. Preferences are included, and those of readers are not. */
+  /** The location constraints on the resource's clone, for any role. Preferences are included, and dormant ones and those of readers are not. */
   readonly bans: readonly Constraint[];
 };
 
@@ -126,25 +128,24 @@ export function parseRegionView(result: Result, resource: string | undefined, no
  */
 export function buildRegionView(cib: Cib, wanted: string | undefined, now = 0): View {
   const { resources, constraints, options, resourceDefaults, status } = cib;
-  const primitives = descendants(resources, 'primitive').map(readPrimitive);
+  const primitives = listResources(cib);
   const postgres = primitives.filter(({ agent }) => isPostgresAgent(agent));
   const candidates = postgres.filter(({ id }) => wanted === undefined || id === wanted);
   const [own] = candidates;
   if (own === undefined || candidates.length > 1) throw new OperationalError(describeMissingResource(wanted, postgres));
   const { id: resource, attributes: parameters } = own;
-  const clone = findEnclosingClone(resources, resource);
-  const cloneId = clone === undefined ? resource : getElementId(clone);
+  const cloneId = own.clone?.id ?? resource;
   const cluster = buildCluster(cib, resource);
   const states = children(status, 'node_state');
   const nodes = Object.values(cluster.nodes).map((node) => buildNodeView(node, states, resource));
   const ofReaders = nodes.filter(isReader).map(({ name }) => buildReaderConstraintId(cloneId, name));
-  const { master_ip: masterIp = '' } = parameters;
-  const vip = findClientVip({ resources, constraints, database: [resource, cloneId], masterIp });
+  const harmless = [...ofReaders, ...listDormantConstraintIds(constraints, cloneId, nodes)];
+  const vip = findRegionVips(own, primitives, listConstraints(cib)).clients;
   return {
     resource,
     clone: cloneId,
     parameters,
-    meta: { ...resourceDefaults, ...readNvpairs(children(clone, 'meta_attributes')), ...own.meta },
+    meta: readEffectiveMeta(own, resourceDefaults),
     nodes,
     featureSet: cib.attributes['crm_feature_set'],
     quorate: cluster.quorate,
@@ -155,9 +156,9 @@ export function buildRegionView(cib: Cib, wanted: string | undefined, now = 0): 
     stonith: cluster.fencing,
     stonithOption: nameClusterOption(cib.properties, 'stonith-enabled'),
     ...readFencing(cib, nodes, now),
-    vip: vip && { ...vip, on: states.find((state) => isResourceRunning(state, vip.id))?.attributes['uname'] },
+    vip: vip && locateVip(vip, states),
     readersVip: findReadersVip(resources, states),
-    bans: listLocationConstraints(constraints, cloneId, now).filter(({ id }) => !ofReaders.includes(id)),
+    bans: listLocationConstraints(constraints, cloneId, now).filter(({ id }) => !harmless.includes(id)),
   };
 }
 
@@ -188,15 +189,14 @@ function findUnprobedAgent(states: readonly Element[], { id, agent }: Primitive)
   return recorded.some((entry) => entry.agent !== '' && entry.agent !== agent) ? agent : undefined;
 }
 
+function locateVip(vip: Primitive, states: readonly Element[]): View['vip'] {
+  const on = states.find((state) => isResourceRunning(state, vip.id))?.attributes['uname'];
+  return { id: vip.id, address: getVipAddress(vip), on };
+}
+
 function describeMissingResource(wanted: string | undefined, postgres: readonly Primitive[]): string {
   const problem = wanted === undefined ? 'name the PostgreSQL resource' : `"${wanted}" is not a PostgreSQL resource`;
   return `${problem} (the cluster has: ${postgres.map(({ id }) => id).join(', ') || 'none'})`;
-}
-
-function findEnclosingClone(resources: Element | undefined, resource: string): Element | undefined {
-  const holds = (clone: Element) =>
-    children(clone, 'primitive').some((primitive) => getElementId(primitive) === resource);
-  return children(resources, 'clone').find(holds);
 }
 
 function buildNodeView(node: ClusterNode, states: readonly Element[], resource: string): NodeView {

@@ -1,9 +1,11 @@
 // Finds the virtual IPs that may run only on the primary's node. Pure.
 import { isAddress, isSameAddress } from '../../host/network/address.ts';
-import { children, descendants, getElementId, readNvpairs, type Element } from '../cib/element.ts';
-import { readPrimitive, type Cib, type Primitive } from '../cib/sections.ts';
+import { children, getElementId, type Element } from '../cib/element.ts';
+import type { Cib, Primitive } from '../cib/sections.ts';
 import { parseScore } from '../cib/values.ts';
 import { isPromotedRole } from '../dialect.ts';
+import { getVipAddress, isVirtualIp } from '../layout/region-vips.ts';
+import { listConstraintTargetIds, listResources, readEffectiveMeta } from '../layout/resources.ts';
 
 /** `group`: the id of its group, if it has one. `meta` includes what the resource inherits. */
 export type PrimaryAddress = Primitive & { readonly address: string; readonly group: string | undefined };
@@ -12,10 +14,8 @@ export type PrimaryAddress = Primitive & { readonly address: string; readonly gr
 export type AddressOwner = { readonly resource: string; readonly masterIp: string };
 
 /** Returns the ids by which a constraint can name PostgreSQL. */
-export function listDatabaseIds({ resources }: Cib, resource: string): readonly string[] {
-  const isClone = (top: Element): boolean =>
-    descendants(top, 'primitive').some((one) => getElementId(one) === resource);
-  return [resource, ...(resources?.children ?? []).filter(isClone).map(getElementId)];
+export function listDatabaseIds(cib: Cib, resource: string): readonly string[] {
+  return listConstraintTargetIds(listResources(cib).find(({ id }) => id === resource) ?? { id: resource });
 }
 
 type Member = { readonly id: string; readonly role: string | undefined };
@@ -39,7 +39,7 @@ function listBoundIds(cib: Cib, database: readonly string[]): ReadonlySet<string
     .filter(({ attributes }) => parseScore(attributes['score'] ?? '') === Infinity && !('node-attribute' in attributes))
     .map(listMembers);
   // A clone runs on other nodes too, so it binds nothing to this one.
-  const single = listSingleResources(cib).map(getElementId);
+  const single = listResources(cib).flatMap((one) => (one.clone ? [] : listConstraintTargetIds(one)));
   const listPartners = (isAnchor: (member: Member) => boolean): readonly string[] =>
     colocations
       .flatMap((all) => (all.some(isAnchor) ? all.map(({ id }) => id) : []))
@@ -49,25 +49,16 @@ function listBoundIds(cib: Cib, database: readonly string[]): ReadonlySet<string
   return bound;
 }
 
-function listSingleResources({ resources }: Cib): readonly Element[] {
-  const groups = children(resources, 'group');
-  return [...groups, ...[resources, ...groups].flatMap((owner) => children(owner, 'primitive'))];
-}
-
 /** Returns the addresses of the primary's clients and standbys. The address for readers is none of them. */
 export function listPrimaryAddresses(cib: Cib, { resource, masterIp }: AddressOwner): readonly PrimaryAddress[] {
   const bound = listBoundIds(cib, listDatabaseIds(cib, resource));
-  return [undefined, ...children(cib.resources, 'group')]
-    .flatMap((group) =>
-      children(group ?? cib.resources, 'primitive')
-        .map(readPrimitive)
-        .map((one) => ({
-          ...one,
-          address: one.attributes['ip'] ?? '',
-          group: group && getElementId(group),
-          meta: { ...cib.resourceDefaults, ...readNvpairs(children(group, 'meta_attributes')), ...one.meta },
-        })),
-    )
-    .filter(({ agent, address }) => /:IPaddr2?$/.test(agent) && isAddress(address))
+  return listResources(cib)
+    .filter((one) => one.clone === undefined && isVirtualIp(one) && isAddress(getVipAddress(one)))
+    .map((one) => ({
+      ...one,
+      address: getVipAddress(one),
+      group: one.group,
+      meta: readEffectiveMeta(one, cib.resourceDefaults),
+    }))
     .filter(({ id, group = id, address }) => bound.has(id) || bound.has(group) || isSameAddress(address, masterIp));
 }

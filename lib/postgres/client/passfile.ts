@@ -40,11 +40,14 @@ function skipMatch(fields: readonly string[], value: string): readonly string[] 
 
 const removeEscapes = (field: string): string => field.replaceAll(/\\([^])/g, '$1');
 
-type PassfileEntry = Partial<Pick<PasswordQuery, 'port' | 'user'>> & { readonly password: string };
+type PassfileEntry = Partial<Pick<PasswordQuery, 'port' | 'user'>> & {
+  readonly host?: string;
+  readonly password: string;
+};
 
-/** Returns a line for all hosts and databases. A missing port or user matches all too. Throws `OperationalError` for a line break. */
-export function formatPassfileLine({ port = '*', user = '*', password }: PassfileEntry): string {
-  const line = ['*', port, '*', user, password].map((field) => field.replaceAll(/[\\:]/g, '\\$&')).join(':');
+/** Returns a line for all databases. A missing host, port or user matches all too. Throws `OperationalError` for a line break. */
+export function formatPassfileLine({ host = '*', port = '*', user = '*', password }: PassfileEntry): string {
+  const line = [host, port, '*', user, password].map((field) => field.replaceAll(/[\\:]/g, '\\$&')).join(':');
   if (/[\n\r\0]/.test(line)) throw new OperationalError('a password file cannot hold a line break or a NUL');
   return `${line}\n`;
 }

@@ -1,7 +1,8 @@
 // Checks of the virtual IP, and of the constraints that bind it to the primary.
 import { isPromotedRole, selectPromotedRoleName } from '../../../lib/pacemaker/dialect.ts';
+import { listConstraintTargetIds } from '../../../lib/pacemaker/layout/resources.ts';
 import type { CibFacts } from '../../facts/cib-facts.ts';
-import { findMasterIp, listConstraintTargetIds, findVip } from '../../facts/cib-queries.ts';
+import { findMasterIp, findVip } from '../../facts/cib-queries.ts';
 import {
   passCheck,
   passIf,
@@ -122,7 +123,7 @@ export const constraintChecks: readonly CibCheck[] = [
     source: 'Pacemaker Explained, migration-threshold; the drill "vip"',
     judge: ({ cib }) =>
       judgeVip(cib, () => {
-        const limit = readMigrationThreshold({ ...cib.defaults, ...findVip(cib)?.meta });
+        const limit = readMigrationThreshold({ ...cib.defaults, ...findVip(cib)?.groupMeta, ...findVip(cib)?.meta });
         return passIf(limit === undefined, `migration-threshold is ${String(limit ?? 'INFINITY')}`);
       }),
     remedy: 'pcs resource meta pgvip migration-threshold=INFINITY',

@@ -80,7 +80,7 @@ function createCloneMetaCheck(
     source: promotableCloneCitation,
     ...rest,
     judge: ({ cib }) => {
-      const value = getOwn(cib.cloneMeta, meta) ?? getOwn(cib.cloneMeta, meta.replace('promoted', 'master'));
+      const value = getOwn(cib.cloneMeta, meta);
       return passIf(isRight(value), `${meta} of ${cib.view.clone} is ${value ?? 'not set'}`);
     },
     remedy: `pcs resource meta CLONE ${meta}=${wanted}`,

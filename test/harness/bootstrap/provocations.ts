@@ -247,6 +247,7 @@ export const ofSbd: readonly string[] = ['SBD_WATCHDOG', 'SBD_DISK', 'SBD_LATE']
 /** Findings of `cfha adopt`: provoked in a cluster that was built by hand (test/suites/migration/adoption.ts). */
 export const ofAdoption = [
   'ADOPT_ACCESS',
+  'ADOPT_CHECK',
   'ADOPT_CONFIG',
   'ADOPT_MAINTENANCE',
   'ADOPT_NO_CLUSTER',
@@ -338,6 +339,8 @@ export const ofNodeChanges = ['NODE_CHANGE_BLOCKED', 'FORMER_ADDRESS_USED'] as c
 /** Notes that need no host: provoked in test/unit/bootstrap/. */
 export const ofUnitTests = [
   'ADOPT_CONSTRAINT',
+  'ADOPT_LAYOUT',
+  'REPLICATION_SUPERUSER',
   'CHAIN_EXPIRES',
   'QUORUM_ODD_NODES',
   'ROUND_TRIP_UNKNOWN',

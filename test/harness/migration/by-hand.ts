@@ -5,13 +5,13 @@ import { vmName } from '../testbed/definition.ts';
 import { addressOf, prefixLength, switchAddress, vipAddress } from '../testbed/layout.ts';
 
 export const tmpdir = '/var/lib/postgresql/pgsql-tmp';
-const archive = '/var/lib/postgresql/wal-archive';
+export const archive = '/var/lib/postgresql/wal-archive';
 
 /** Databases of another application, which the region file does not describe. */
 export const otherDatabases = ['reports', 'billing', 'audit', 'wiki', 'tickets'];
 export const reportingPassword = 'of-reporting';
 
-const asPostgres = (command: string): string => `runuser -u postgres -- env -C / ${command}`;
+export const asPostgres = (command: string): string => `runuser -u postgres -- env -C / ${command}`;
 
 /** Runs a shell script on a node; its output. */
 export function shell(stage: Stage, node: string, script: string): Promise<string> {
@@ -23,7 +23,7 @@ export const mendShellfuncs = `sed -i 's|{HA_SBIN_DIR}/crm_attribute -p \\$@|{HA
   /usr/lib/ocf/lib/heartbeat/ocf-shellfuncs
 grep -q 'crm_attribute -p -l reboot' /usr/lib/ocf/lib/heartbeat/ocf-shellfuncs`;
 
-function prepare({ nodes, paths, testbed }: Stage): string {
+export function prepareByHand({ nodes, paths, testbed }: Stage): string {
   const hosts = nodes.map((node) => `'${addressOf(node)} ${node}'`).join(' ');
   return `${testbed.definition()?.suite === 'bookworm' ? mendShellfuncs : ''}
     printf '%s\\n' '127.0.0.1 localhost' ${hosts} >/etc/hosts
@@ -122,7 +122,7 @@ async function givePassword(stage: Stage, node: string): Promise<void> {
 /** From bare nodes to a healthy region with upstream's agent. */
 export async function buildByHand(stage: Stage, mode: 'async' | 'sync' = 'async'): Promise<void> {
   const [first, second] = stage.nodes;
-  await Promise.all(stage.nodes.map((node) => shell(stage, node, prepare(stage))));
+  await Promise.all(stage.nodes.map((node) => shell(stage, node, prepareByHand(stage))));
   await Promise.all(stage.nodes.map((node) => givePassword(stage, node)));
   await shell(stage, first, makeDatabase(stage));
   await shell(stage, second, copyDatabase(stage, first));

@@ -3,12 +3,9 @@ import { copyFileSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { findNodeLayout } from '../../../bootstrap/inventory/node-layout.ts';
 import { formatSurveyScript, parseSurvey, type Survey } from '../../../bootstrap/inventory/survey.ts';
-import {
-  findCibDifferences,
-  listEditCommands,
-  type CibDifference,
-} from '../../../bootstrap/plan/cib/configuration-differences.ts';
+import { findCibDifferences, listEditCommands } from '../../../bootstrap/plan/cib/configuration-differences.ts';
 import { buildDesiredConfiguration } from '../../../bootstrap/plan/cib/desired-configuration.ts';
+import type { CibDifference } from '../../../bootstrap/plan/cib/difference.ts';
 import type { RegionSpec } from '../../../bootstrap/region-file/schema.ts';
 import { buildEnvArgv, formatCommandLine } from '../../../lib/host/processes/shell.ts';
 import { parseCibConfiguration, type Configuration } from '../../../lib/pacemaker/cib/configuration.ts';

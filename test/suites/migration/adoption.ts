@@ -13,7 +13,7 @@ import type { Step } from '../../harness/suite/chain.ts';
 import { expect } from '../../harness/waiting.ts';
 import { limitTime } from '../../harness/suite/time-limits.ts';
 
-const file = 'adopted.yaml';
+export const file = 'adopted.yaml';
 
 /** Runs cfha with the adopted region file on the administrator's host. Returns its output, and fails with another exit code. */
 export async function run(stage: Stage, expected: number, words: readonly [string, ...string[]]): Promise<string> {

@@ -1,4 +1,5 @@
 // Migrates a region built by hand on a testbed.
+import { buildAfterWiki } from '../../harness/migration/after-wiki.ts';
 import { beginDrill, drill, kills } from '../../harness/migration/drill.ts';
 import { casesOf } from '../../harness/suite/chain.ts';
 import { onTestbed } from '../../harness/suite/on-testbed.ts';
@@ -6,6 +7,7 @@ import { runSuite } from '../../harness/suite/suite.ts';
 import { adoption, beginAdoption } from './adoption.ts';
 import { beginMixed, mixed } from './mixed.ts';
 import { beginWalk, walk } from './walk.ts';
+import { wiki } from './wiki.ts';
 
 await runSuite({
   labels: ['data-safety'],
@@ -13,6 +15,7 @@ await runSuite({
     ...casesOf({ name: 'walk', level: 'release', begin: beginWalk, steps: walk }),
     ...casesOf({ name: 'drill', level: 'full', begin: beginDrill, steps: drill }),
     ...casesOf({ name: 'adopt', level: 'full', begin: beginAdoption, steps: adoption }),
+    ...casesOf({ name: 'wiki', level: 'full', begin: buildAfterWiki, steps: wiki }),
     ...casesOf({ name: 'mixed', level: 'full', begin: beginMixed, steps: mixed }),
     ...casesOf({ name: 'kills', level: 'full', begin: beginDrill, steps: kills }),
   ],

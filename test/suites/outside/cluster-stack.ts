@@ -8,13 +8,13 @@ import {
   listLinkTimers,
 } from '../../../bootstrap/inventory/corosync-timeouts.ts';
 import { buildFirstRingTest, buildSecondRingTest } from '../../../bootstrap/look/port-test.ts';
-import { isVirtualIp } from '../../../bootstrap/plan/cib/configuration-differences.ts';
 import { buildDesiredConfiguration } from '../../../bootstrap/plan/cib/desired-configuration.ts';
 import { children } from '../../../lib/pacemaker/cib/element.ts';
 import { hasFailed } from '../../../lib/pacemaker/cib/operations.ts';
 import { parseCib } from '../../../lib/pacemaker/cib/sections.ts';
 import { parseCluster, parseNodesAttributes, queryCibArgv, queryNodesArgv } from '../../../lib/pacemaker/cib/state.ts';
 import { calculateStallTolerance } from '../../../lib/pacemaker/corosync/stall.ts';
+import { isVirtualIp } from '../../../lib/pacemaker/layout/region-vips.ts';
 import { root as checkout } from '../../harness/checkout.ts';
 import { inEachRelease, type Release } from '../../harness/platforms/in-release.ts';
 import type { Case } from '../../harness/suite/case.ts';

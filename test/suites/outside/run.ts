@@ -1,5 +1,6 @@
 // What cfha assumes about the programs that it drives, against these programs.
 import { end, makeServer, type Server } from '../../harness/bootstrap/server.ts';
+import { guideLayoutCases } from './guide-layouts.ts';
 import { readersVipCases } from './readers-vip.ts';
 import type { Case } from '../../harness/suite/case.ts';
 import { onServers } from '../../harness/suite/on-servers.ts';
@@ -16,6 +17,7 @@ const cases: readonly Case<Server>[] = [
   confinedOutputCase,
   ...clusterStackCases,
   ...fencingCases,
+  ...guideLayoutCases,
   ...readersVipCases,
   ...systemFileCases,
 ];

@@ -55,6 +55,7 @@ describe('the configuration wanted', () => {
     );
     expect(findCibDifferences(wanted, found).flatMap(({ descriptions: says }) => says)).toEqual([
       'resource pgvip: ip is 10.77.0.9, not 10.77.0.100',
+      'the constraint order-postgresql-clone-pgvip-Mandatory contradicts those of a region, which replace it',
       'no constraint order postgresql-clone promote pgvip start false Mandatory',
     ]); // prettier-ignore
   });

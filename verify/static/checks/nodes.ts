@@ -1,6 +1,8 @@
 // Checks of the nodes: versions, clocks, names, addresses and locks.
+import { getVipAddress } from '../../../lib/pacemaker/layout/region-vips.ts';
+import type { CibFacts } from '../../../status/facts/cib-facts.ts';
 import { readParameter } from '../../../status/facts/cib-queries.ts';
-import { isLoopback, isSameAddress } from '../../../lib/host/network/address.ts';
+import { isInNetwork, isLoopback, isSameAddress } from '../../../lib/host/network/address.ts';
 import { getOwn } from '../../../lib/own-property.ts';
 import { isSameNode } from '../../../lib/pacemaker/node-name.ts';
 import type { NodeFacts, RegionCheck } from '../facts.ts';
@@ -34,6 +36,15 @@ function findVipDevice(node: NodeFacts, vip: string): string | undefined {
 export function findOwnNetworkDevice(node: NodeFacts): string | undefined {
   const own = getOwn(node.names, node.node) ?? [];
   return node.addresses.find(({ address }) => own.includes(address.split('/')[0] ?? ''))?.device.replace(/[:@].*$/, '');
+}
+
+/** True if the node has an address of its own in the virtual IP's network, on the same device. */
+function isBesideOwnAddress(node: NodeFacts, vip: string, { primitives }: CibFacts): boolean {
+  return node.addresses.some(({ address: network }) => {
+    const [address = ''] = network.split('/');
+    const isVirtual = primitives.some((one) => isSameAddress(getVipAddress(one), address));
+    return !isVirtual && isInNetwork(vip, network) && findVipDevice(node, address) === findVipDevice(node, vip);
+  });
 }
 
 export const nodeChecks: readonly RegionCheck[] = [
@@ -177,14 +188,14 @@ export const nodeChecks: readonly RegionCheck[] = [
     says: 'the virtual IP is on the network device that has the node’s own address',
     source: 'clients in another subnet must reach the virtual IP',
     judge: ({ nodes, cib }) => {
-      const address = cib.view.vip?.address ?? '';
+      const { address } = cib.view.vip ?? { address: '' };
       const owner = nodes.find((node) => findVipDevice(node, address) !== undefined);
       if (owner === undefined) return createUnknownVerdict('no node that answers has the virtual IP');
-      const [on, own] = [findVipDevice(owner, address), findOwnNetworkDevice(owner)];
+      const [on = '', own] = [findVipDevice(owner, address), findOwnNetworkDevice(owner)];
       if (own === undefined) return createUnknownVerdict(`${owner.node} has no device with its own address`);
-      return on === own
-        ? passCheck(`${owner.node}: ${own}`)
-        : failIfProblems([`${owner.node}: ${address} is on ${on ?? ''}, but the node’s own address is on ${own}`]);
+      return on === own || isBesideOwnAddress(owner, address, cib)
+        ? passCheck(`${owner.node}: ${on}`)
+        : failIfProblems([`${owner.node}: ${address} is on ${on}, but the node’s own address is on ${own}`]);
     },
     remedy: 'pcs resource update pgvip nic= (IPaddr2 then finds the device itself), or nic=DEVICE',
   },

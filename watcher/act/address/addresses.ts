@@ -1,11 +1,18 @@
 // The virtual IPs of a region, and the node on which each one rests. Pure.
 import { isAddress, isSameAddress } from '../../../lib/host/network/address.ts';
-import { children, getElementId, readNvpairs } from '../../../lib/pacemaker/cib/element.ts';
+import { children } from '../../../lib/pacemaker/cib/element.ts';
 import { findPendingOperation, hasFailed, isResourceRunning } from '../../../lib/pacemaker/cib/operations.ts';
 import { findNode, type NodeView, type View } from '../../../lib/pacemaker/cib/region-view.ts';
-import { listColocatedWithPrimary } from '../../../lib/pacemaker/cib/region-vip.ts';
-import { readPrimitive, type Cib, type Primitive } from '../../../lib/pacemaker/cib/sections.ts';
+import { listConstraints } from '../../../lib/pacemaker/layout/constraints.ts';
+import { getVipAddress, listColocatedWithPrimary } from '../../../lib/pacemaker/layout/region-vips.ts';
+import type { Cib, Primitive } from '../../../lib/pacemaker/cib/sections.ts';
 import { isTrue } from '../../../lib/pacemaker/cib/values.ts';
+import {
+  listConstraintTargetIds,
+  listResources,
+  readEffectiveMeta,
+  type PlacedResource,
+} from '../../../lib/pacemaker/layout/resources.ts';
 import { isUnmanaged } from '../../../status/judge/cluster/storage-rules.ts';
 
 export type Region = { readonly cib: Cib; readonly view: View; readonly node: string };
@@ -21,19 +28,15 @@ function isPlainAddress({ agent, address, attributes }: RegionAddress): boolean 
 
 /** Returns the addresses that follow the primary, and the one for readers. A cloned address is none of them. */
 export function listRegionAddresses({ cib, view }: Region): readonly RegionAddress[] {
-  const colocated = children(cib.constraints, 'rsc_colocation').flatMap(({ attributes }) =>
-    listColocatedWithPrimary(attributes, [view.resource, view.clone]),
-  );
+  const colocated = listColocatedWithPrimary(listConstraints(cib), [view.resource, view.clone]);
   const ids = new Set([...colocated, view.readersVip?.id]);
-  return [...children(cib.resources, 'primitive'), ...children(cib.resources, 'group')].flatMap((top) => {
-    const inherited = { ...cib.resourceDefaults, ...readNvpairs(children(top, 'meta_attributes')) };
-    const isOfRegion = ({ id, address }: RegionAddress): boolean =>
-      ids.has(id) || ids.has(getElementId(top)) || isSameAddress(address, view.parameters['master_ip'] ?? '');
-    return (top.name === 'group' ? children(top, 'primitive') : [top])
-      .map(readPrimitive)
-      .map((one) => ({ ...one, address: one.attributes['ip'] ?? '', meta: { ...inherited, ...one.meta } }))
-      .filter((one) => isPlainAddress(one) && isOfRegion(one));
-  });
+  const isOfRegion = (one: PlacedResource): boolean =>
+    listConstraintTargetIds(one).some((id) => ids.has(id)) ||
+    isSameAddress(getVipAddress(one), view.parameters['master_ip'] ?? '');
+  return listResources(cib)
+    .filter((one) => one.clone === undefined && isOfRegion(one))
+    .map((one) => ({ ...one, address: getVipAddress(one), meta: readEffectiveMeta(one, cib.resourceDefaults) }))
+    .filter(isPlainAddress);
 }
 
 /** Returns the resource of `vip.address`. */

@@ -141,6 +141,28 @@ describe('the preflight of cfha adopt', () => {
     ]);
   });
 
+  it.each([{ vip: 'other' }, { clone: 'other' }])(
+    'refuses to create a resource a second time: %j',
+    async (resources) => {
+      const spec = aSpec({ cluster: { resources } });
+      expect(codes((await builtByHand()).facts, { ...adopting, spec })).toContain('ADOPT_LAYOUT');
+    },
+  );
+
+  it.each([{ pghost: 'localhost' }, { repuser: 'postgres' }])('refuses to take trust away from %j', async (more) => {
+    const hosts = await builtByHand();
+    setParameters(hosts, more);
+    expect(codes(hosts.facts)).not.toContain('ADOPT_LAYOUT');
+    hosts.addAccess('db2', 'host all,replication all 0.0.0.0/0 trust\n');
+    expect(codes(hosts.facts)).toContain('ADOPT_LAYOUT');
+  });
+
+  it('says that postgres as the replication role is a superuser', async () => {
+    const replication = { ...aFile.postgres.replication, user: 'postgres' };
+    const spec = aSpec({ postgres: { ...aFile.postgres, replication } });
+    expect(codes((await builtByHand()).facts, { ...adopting, spec })).toContain('REPLICATION_SUPERUSER');
+  });
+
   it('refuses bare hosts, which cfha bootstrap would turn into a region', () => {
     expect(codes(new PretendHosts(context).facts)).toContain('ADOPT_NO_CLUSTER');
   });

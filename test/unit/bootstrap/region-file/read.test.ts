@@ -102,7 +102,7 @@ describe('a bad region file', () => {
     ['postgres.replication.synchronous_standbys', 0, 'postgres.replication.synchronous_standbys'],
     ['agent', { parameters: { synchronous_standbys: '1' } }, 'agent.parameters.synchronous_standbys'],
     ['postgres.replication.logical_slots', 'synchronised', 'postgres.replication.logical_slots'],
-    ['postgres.replication.user', 'postgres', 'postgres.replication.user'],
+    ['postgres.replication.user', 'public', 'postgres.replication.user'],
     ['postgres.replication.user', "a'b", 'postgres.replication.user'],
     ['postgres.database.name', 'template1', 'postgres.database.name'],
     ['postgres.database.owner', 'replicator', 'postgres.database.owner'],

@@ -25,10 +25,16 @@ describe('a configuration', () => {
           meta: {},
           operations: [{ id: 'e', name: 'monitor', interval: '10s' }],
         },
-        pg: { agent: 'ocf:custom:cfpgsql', attributes: {}, meta: {}, operations: [] },
+        pg: {
+          agent: 'ocf:custom:cfpgsql',
+          attributes: {},
+          meta: {},
+          operations: [],
+          clone: { id: 'pg-clone', meta: { notify: 'true' } },
+        },
       },
       clones: { 'pg-clone': { of: 'pg', meta: { notify: 'true' } } },
-      constraints: [{ constraint: 'order', first: 'pg-clone', then: 'vip', kind: 'Mandatory' }],
+      constraints: [{ id: 'h', constraint: 'order', first: 'pg-clone', then: 'vip', kind: 'Mandatory' }],
     });
   });
 
