@@ -1,4 +1,5 @@
 // Finds the required programs that a host lacks, and the packages that contain them.
+import { supportedVersions } from '../../lib/postgres/versions.ts';
 import { getOwn } from '../../lib/own-property.ts';
 import { findPackaging } from '../../lib/postgres/packagings.ts';
 import { needsPolicyRules } from '../files/selinux.ts';
@@ -105,6 +106,18 @@ export function listMissingPackages(lacks: readonly MissingSoftware[]): string[]
   return [...new Set(lacks.filter(isMissingProgram).flatMap(({ from }) => from))];
 }
 
+/** Stands for the version of PostgreSQL that the package sources offer by default. */
+export const defaultVersionWord = 'default';
+
+/** Returns the shell code that replaces that word in `$version` by what `query` prints. */
+const formatDefaultVersion = (query: string): string => `if [ "$version" = ${defaultVersionWord} ]; then
+  version=$(${query} | head -n 1)
+  if [ "\${version:-0}" -lt ${supportedVersions.from} ] || [ "$version" -gt ${supportedVersions.to} ]; then
+    echo "the default version of PostgreSQL in the package sources is \${version:-unknown}. Set postgres.version to one from ${supportedVersions.from} to ${supportedVersions.to}" >&2
+    exit 1
+  fi
+fi`;
+
 // By default Debian's packages start their services and create a PostgreSQL instance. A temporary /usr/sbin/policy-rc.d prevents the start,
 // and a line in createcluster.conf prevents the instance. If the installation is killed and leaves policy-rc.d behind, that file removes
 // itself the next time it runs. The installation waits up to ten minutes for the locks of apt and dpkg. A host that has just booted often
@@ -124,7 +137,6 @@ if [ ! -e "$policy" ] || grep -qF "$mine" "$policy"; then
   printf 'case $1 in postgresql*|corosync*|pacemaker*) exit 101 ;; esac\\n' >>"$policy"
   chmod 0755 "$policy"
 fi
-[ -z "$version" ] || set -- "postgresql-$version" "$@"
 end=$(($(date +%s) + 600))
 run_unlocked() {
   until problem=$(LC_ALL=C "$@" 2>&1); do
@@ -135,12 +147,16 @@ run_unlocked() {
 }
 run_unlocked dpkg --configure -a
 run_unlocked apt-get -q update
+${formatDefaultVersion("apt-cache depends postgresql | sed -n 's/^ *Depends: postgresql-//p' | grep -x '[0-9]*'")}
+[ -z "$version" ] || set -- "postgresql-$version" "$@"
 apt-get -q -y --no-install-recommends -o DPkg::Lock::Timeout=600 -o Dpkg::Options::=--force-confold install "$@"`;
 
 // Red Hat's packages start no services. The script prefers the PGDG packages, which have the PostgreSQL version in their name. Otherwise
 // it takes the distribution's default version, or selects another by its dnf module. Nothing is installed if the version is not offered.
 const dnfScript = `version=$1; shift
-is_offered() { dnf -y -q repoquery --latest-limit=1 --queryformat '%{version}.' postgresql-server | grep -q "^\${version}[.]"; }
+offered() { dnf -y -q repoquery --latest-limit=1 --queryformat '%{version}.' postgresql-server; }
+${formatDefaultVersion("offered | grep -o '^[0-9]*'")}
+is_offered() { offered | grep -q "^\${version}[.]"; }
 if [ -n "$version" ]; then
   if dnf -y -q list --available "postgresql$version-server" >/dev/null 2>&1; then
     set -- "postgresql$version-server" "postgresql$version-contrib" "$@"

@@ -90,13 +90,13 @@ function findRepeatedNodeProblems(nodes: readonly UnvalidatedNode[], key: 'name'
 }
 
 /**
- * Checks that `postgres.version` is set if the file has `packages: install`. Without a fixed version, two runs could install different
- * major versions of PostgreSQL.
+ * Checks that `postgres.version` is set if cfha installs PostgreSQL for existing data, which the distribution's version may not fit.
  */
 function findPackageProblems(top: UntypedMapping): Problem[] {
-  if (top['packages'] !== 'install' || toMapping(top['postgres'])['version'] !== undefined) return [];
+  const { version, source } = toMapping(top['postgres']);
+  if (top['packages'] !== 'install' || version !== undefined || source === undefined) return [];
   return [
-    { path: 'postgres.version', given: 'nothing', expected: 'a major version, which packages: install requires' },
+    { path: 'postgres.version', given: 'nothing', expected: 'a major version, which packages: install requires for postgres.source' },
   ];
 }
 

@@ -94,7 +94,7 @@ export const regionFileSchema = mapping({
   ),
   packages: key(
     oneOf(['present', 'install']).default('present'),
-    'present: the packages are installed already; install: cfha installs missing packages from the package sources of the nodes, PostgreSQL in the version `postgres.version`',
+    'present: the packages are installed already; install: cfha installs missing packages from the package sources of the nodes, PostgreSQL in the version of `postgres.version`, of the other nodes, or of the distribution',
     'present',
   ),
   vip: key(

@@ -21,6 +21,7 @@ function buildSitesFile({ pair, sites, witnesses, database, owner, clients }: Si
     second,
     witnesses: { secret: { file: 'witness.secret' }, hosts: splitWords(witnesses) },
     failover: { failures: 4, interval: 2, rejoin: true },
+    packages: 'install',
     site_login: 'create',
     postgres: {
       replication: { user: 'replicator', password: { file: 'replicator.password' } },

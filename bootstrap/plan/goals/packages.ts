@@ -1,10 +1,12 @@
 // The first goal: all nodes have the required packages. This goal is checked with inventory/survey.ts. The other goals are checked with
 // look/look-script.ts, which needs programs from these packages.
+import { selectServerVersion } from '../../inventory/node-layout.ts';
 import type { Goal } from '../goal.ts';
 import {
+  defaultVersionWord,
+  findMissingSoftware,
   installScripts,
   isMissingProgram,
-  findMissingSoftware,
   listMissingPackages,
 } from '../../inventory/packages.ts';
 import type { RegionSpec } from '../../region-file/schema.ts';
@@ -20,7 +22,7 @@ export function buildPackagesInstalledGoals(spec: RegionSpec): Goal<SurveysByHos
   return [
     {
       id: 'nodes/packages',
-      title: `${software} and PostgreSQL ${String(version ?? '')} are installed on all nodes`,
+      title: `${software} and ${describeServer(String(version ?? defaultVersionWord))} are installed on all nodes`,
       lacks: (surveys) =>
         Object.entries(surveys).flatMap(([host, survey]) =>
           findMissingSoftware(spec, survey).map(({ what }) => `${host}: no ${what}`),
@@ -29,9 +31,9 @@ export function buildPackagesInstalledGoals(spec: RegionSpec): Goal<SurveysByHos
         Object.entries(surveys).flatMap(([host, survey]) => {
           const lacks = findMissingSoftware(spec, survey);
           if (lacks.length === 0 || survey.family === 'other') return [];
-          const server = lacks.some((lack) => !isMissingProgram(lack)) ? String(version) : '';
+          const server = lacks.some((lack) => !isMissingProgram(lack)) ? selectVersionToInstall(spec, surveys) : '';
           const names = listMissingPackages(lacks);
-          const installed = [...(server === '' ? [] : [`PostgreSQL ${server}`]), ...names].join(', ');
+          const installed = [...(server === '' ? [] : [describeServer(server)]), ...names].join(', ');
           return [
             {
               on: host,
@@ -42,4 +44,13 @@ export function buildPackagesInstalledGoals(spec: RegionSpec): Goal<SurveysByHos
         }),
     },
   ];
+}
+
+const describeServer = (version: string): string =>
+  version === defaultVersionWord ? 'PostgreSQL' : `PostgreSQL ${version}`;
+
+/** Without `postgres.version`, a new node gets the version of the others, even if its distribution has moved on. */
+function selectVersionToInstall(spec: RegionSpec, surveys: SurveysByHost): string {
+  const equipped = Object.values(surveys).filter(({ servers }) => Object.keys(servers).length > 0);
+  return String(spec.postgres.version ?? selectServerVersion(spec, equipped) ?? defaultVersionWord);
 }

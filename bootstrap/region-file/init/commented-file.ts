@@ -8,6 +8,7 @@ type Mapping = Readonly<Record<string, unknown>>;
 const maxLineLength = 100;
 
 const remarks: ReadonlyMap<string, string> = new Map([
+  ['packages', 'cfha installs what the nodes lack; present: it only checks'],
   ['vip', 'clients connect here'],
   ['tls', 'bootstrap keeps its CA in a folder beside this file'],
   ['fencing', 'switches off a node that does not answer'],

@@ -48,6 +48,7 @@ export function buildRegionFile(answers: Answers) {
   return {
     region: answers.region,
     nodes: parsePairs(answers.nodes).map(([name, at]) => ({ name, address: at })),
+    packages: 'install',
     vip: { address, prefix: /^\s*\d+$/.test(prefix) ? Number(prefix) : prefix },
     fencing: {
       agent: answers.agent,

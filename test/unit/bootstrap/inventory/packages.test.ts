@@ -133,10 +133,18 @@ describe('packages', () => {
     });
   });
 
-  it('need a version of the server that is the same again and again', () => {
-    expect(findConsistencyProblems({ ...aFile, packages: 'install' })).toEqual([expect.objectContaining({ path: 'postgres.version' })]);
-    expect(findConsistencyProblems({ ...aFile, packages: 'install', postgres: { ...aFile.postgres, version: 15 } })).toEqual([]);
-  }); // prettier-ignore
+  it('need a version of the server only for existing data', () => {
+    const file = { ...aFile, packages: 'install' };
+    expect(findConsistencyProblems(file)).toEqual([]);
+    const postgres = { ...aFile.postgres, source: { tar: '/srv/data.tar' } };
+    expect(findConsistencyProblems({ ...file, postgres })).toMatchObject([{ path: 'postgres.version' }]);
+  });
+
+  it('have the version of the other nodes, or else that of the distribution', () => {
+    const [open] = buildPackagesInstalledGoals(aSpec({ packages: 'install' }));
+    const listVersions = (surveys: SurveysByHost) => open?.commands(surveys).map(({ run }) => run[4]);
+    expect([both(complete, bare), both(bare)].map(listVersions)).toEqual([['15'], ['default', 'default']]);
+  });
 
   it('are asked for by what they are for', () => {
     const more = aSpec({

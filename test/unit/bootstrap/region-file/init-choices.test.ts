@@ -12,9 +12,15 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from '@jest/globals';
 import { parse } from 'yaml';
+import { findMissingSoftware, listMissingPackages } from '../../../../bootstrap/inventory/packages.ts';
+import { buildPackagesInstalledGoals } from '../../../../bootstrap/plan/goals/packages.ts';
+import { findFileProblems } from '../../../../bootstrap/region-file/init/answer-problems.ts';
+import { addChoices, unaskedChoices, type Choices } from '../../../../bootstrap/region-file/init/choices.ts';
 import { initCommand, type InitOptions } from '../../../../bootstrap/region-file/init/command.ts';
 import { buildRegionFile, questions, type Answers } from '../../../../bootstrap/region-file/init/questions.ts';
 import { parseRegionFile } from '../../../../bootstrap/region-file/region-file.ts';
+import { regionFileSchema } from '../../../../bootstrap/region-file/schema.ts';
+import { aSurvey } from '../pretend-hosts.ts';
 
 const answers = Object.fromEntries(Object.entries(questions).map(([name, { example }]) => [name, example])) as Answers;
 const noFlags = {} as Answers;
@@ -86,4 +92,28 @@ describe('the choices of cfha init', () => {
     expect(text).toMatch(cause);
     expect([code, readdirSync(folder)]).toEqual([2, []]);
   });
+});
+
+const kindsOfAnswers = {
+  mode: ['sync', 'async'],
+  tls: ['internal', 'none'],
+  backups: ['s3://bucket', 'filer:/backups', '/mnt/backups', 'none'],
+  monitoring: ['clients', 'none'],
+  memory: ['auto', '1GB', 'none'],
+  wal: ['/dev/sdc', '/srv/wal', 'none'],
+};
+
+it('each combination of answers gives a valid file, which installs each program that it needs', () => {
+  const combinations = Object.entries(kindsOfAnswers).reduce<readonly Choices[]>(
+    (all, [name, kinds]) => all.flatMap((one) => kinds.map((kind) => ({ ...one, [name]: kind }))),
+    [{ ...unaskedChoices, s3 }],
+  );
+  const surveys = { db1: { ...aSurvey, programs: [], servers: {} } };
+  for (const chosen of combinations) {
+    const file = addChoices(buildRegionFile(answers), chosen);
+    expect(findFileProblems(answers, file)).toEqual([]);
+    const spec = regionFileSchema.parse(file);
+    const [command] = buildPackagesInstalledGoals(spec).flatMap((goal) => goal.commands(surveys));
+    expect(command?.run.slice(4)).toEqual(['default', ...listMissingPackages(findMissingSoftware(spec, surveys.db1))]);
+  }
 });
