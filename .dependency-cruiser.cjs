@@ -22,7 +22,8 @@ const doors = [
   '^lib/host/(clock|connections|screen|terminal)\\.ts$',
   '^lib/host/files/(as-owner|bounded-read|directories|disk|file-lock|open-file)\\.ts$',
   '^lib/host/processes/(local|processes|signals|spawn|ssh)\\.ts$',
-  '^lib/host/relay/(caller-end|conversation|node-end)\\.ts$',
+  '^lib/host/relay/(caller-end|conversation|node-end|node-relay)\\.ts$',
+  '^lib/host/ssh/',
   '^lib/host/network/(http|own-addresses|port-probe)\\.ts$',
   '^lib/postgres/client/session\\.ts$',
 ];

@@ -219,7 +219,7 @@ export default tseslint.config(
       'lib/host/files/file-lock.ts',
       'lib/host/log.ts',
       'lib/host/secret-input.ts',
-      'lib/host/processes/ssh.ts',
+      'lib/host/ssh/shared-connections.ts',
       // Where an administrator names the file, with that administrator's rights.
       'bootstrap/region-file/init/secret-files.ts',
       'verify/report-files.ts',

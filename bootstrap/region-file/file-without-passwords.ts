@@ -1,7 +1,8 @@
-// Reads a region file for a command that needs no password. No environment variable is read, and no password prompt appears.
+// Reads a region file for a command that needs no password. No environment variable is needed, and no password prompt appears.
 import { dirname, resolve } from 'node:path';
 import type { Problem } from '../../lib/config-file/yaml-file.ts';
 import { readSmallFile } from '../../lib/host/files/transfer.ts';
+import { withholdSecretVariables } from '../../lib/host/secret-input.ts';
 import type { Output } from '../../lib/host/terminal.ts';
 import { createPrinter } from '../apply/printer.ts';
 import { parseRegionFile, parseRegionSpec, type RegionFile } from './region-file.ts';
@@ -34,7 +35,10 @@ export function readOrPrintProblems<Read extends { readonly spec: unknown }>(
     return undefined;
   }
   const read = parse(text.text);
-  if (!('problems' in read)) return read;
+  if (!('problems' in read)) {
+    withholdSecretVariables(read.spec);
+    return read;
+  }
   createPrinter({ ...output, json: false }).problems(file, read.problems);
   return undefined;
 }

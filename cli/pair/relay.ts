@@ -1,7 +1,6 @@
 // Runs a command from the administrator's host on one host of a pair, with its questions and its Ctrl-C.
-import { buildNodeArgv } from '../../lib/host/connections.ts';
 import { quoted } from '../../lib/host/processes/shell.ts';
-import { openRelay } from '../../lib/host/relay/caller-end.ts';
+import { openNodeRelay } from '../../lib/host/relay/node-relay.ts';
 import { getLocalDialogue, surviveWriteErrors, type Output } from '../../lib/host/terminal.ts';
 import { listPairServers, type DescribedPair } from '../../sites/remote/described-pair.ts';
 import { chooseSiteHost } from '../../sites/remote/host-choice.ts';
@@ -38,8 +37,8 @@ export async function relayToSite(pair: DescribedPair, request: SiteRequest, out
   if (settled !== undefined) return settled;
   const { host, address, server } = chosen;
   // The status has identified the host, so the greeting and its resource do not matter.
-  const argv = buildNodeArgv({ address, ssh: pair.ssh, folder: '/', timeout }, ['cfha', 'answer-relay', 'none']);
-  const relay = openRelay(argv, { ...getLocalDialogue(), output }, timeout);
+  const login = { name: host, address, ssh: pair.ssh, folder: '/', timeout };
+  const relay = openNodeRelay(login, ['cfha', 'answer-relay', 'none'], { ...getLocalDialogue(), output });
   const reply = await relay.reply;
   if ('problem' in reply) {
     relay.close();

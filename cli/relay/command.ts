@@ -4,12 +4,12 @@ import { executablePath } from '../../bootstrap/inventory/paths.ts';
 import { readRegionSpec } from '../../bootstrap/region-file/file-without-passwords.ts';
 import type { RegionSpec } from '../../bootstrap/region-file/schema.ts';
 import { waitAloud } from '../../lib/command/patience.ts';
-import { buildNodeArgv } from '../../lib/host/connections.ts';
 import { OperationalError } from '../../lib/host/processes/exec.ts';
+import { openNodeRelay } from '../../lib/host/relay/node-relay.ts';
 import { getLocalDialogue, surviveWriteErrors, type Output } from '../../lib/host/terminal.ts';
 import { isSameNode } from '../../lib/pacemaker/node-name.ts';
 import type { Command } from '../declaration.ts';
-import { openRelay, type Relay } from '../../lib/host/relay/caller-end.ts';
+import type { Relay } from '../../lib/host/relay/caller-end.ts';
 import { chooseNode, describeChoice } from './node-choice.ts';
 
 type RelayedCall = Readonly<{
@@ -48,12 +48,11 @@ async function runInRegion(call: RelayedCall, spec: RegionSpec, output: Output):
   const args = call.buildArgs(resource);
   const folder = dirname(resolve(file));
   const relays = listCandidates(spec, call.on).map(({ name, address }): NodeRelay => {
-    const argv = buildNodeArgv({ address, ssh: spec.ssh, folder, timeout: call.timeout }, [
-      executablePath,
-      'answer-relay',
-      resource,
-    ]);
-    return { name, ...openRelay(argv, { ...getLocalDialogue(), output }, call.timeout) };
+    const login = { name, address, ssh: spec.ssh, folder, timeout: call.timeout };
+    return {
+      name,
+      ...openNodeRelay(login, [executablePath, 'answer-relay', resource], { ...getLocalDialogue(), output }),
+    };
   });
   const choosing = chooseNode(relays, { region: spec.region, role: command.prefers ?? 'primary' });
   const choice = await waitAloud(choosing, `a node of region ${spec.region}`, output);

@@ -7,17 +7,10 @@ import { startLockHolder } from './processes/long-running.ts';
 import { resolveConfiguredPath } from './files/transfer.ts';
 import { isOwnAddress } from './network/own-addresses.ts';
 import { localExec, type CommandWithInputFile } from './processes/local.ts';
-import {
-  openSshConnections,
-  remoteArgv,
-  sshArgv,
-  stretchSshLimits,
-  type KeepAlive,
-  type SshConnection,
-  type SshSettings,
-  type SshTarget,
-} from './processes/ssh.ts';
+import type { KeepAlive, SshSettings } from './processes/ssh.ts';
 import { regionVariable } from '../region-variable.ts';
+import type { NamedTarget } from './ssh/logins.ts';
+import { openSshConnections, type SshConnection } from './ssh/shared-connections.ts';
 
 /** Hosts as their opener sees them, who locks and closes them. */
 export type Connections = Hosts &
@@ -25,9 +18,9 @@ export type Connections = Hosts &
     readonly close: () => Promise<void>;
   };
 
-type Route = readonly [name: string, target: SshTarget | 'this host'];
+type Route = readonly [name: string, target: NamedTarget | 'this host'];
 
-const localConnection: SshConnection = { exec: localExec, argv: (argv) => argv };
+const localConnection: SshConnection = { exec: localExec, hold: startLockHolder };
 
 /** Returns connections that run each command as it is given. A host is first contacted by its first command. */
 export function openConnections(routes: readonly Route[], alive: KeepAlive): Connections {
@@ -44,7 +37,7 @@ export function openConnections(routes: readonly Route[], alive: KeepAlive): Con
   return {
     names,
     run: (name, command) => to(name).exec(markAsStep(command)),
-    hold: (name, argv, signal) => startLockHolder(to(name).argv(argv), signal),
+    hold: (name, argv, signal) => to(name).hold(argv, signal),
     close: async () => {
       const change = getCurrentChange();
       if (change === undefined) await ssh.close();
@@ -93,7 +86,7 @@ export function connectHosts(
 ): Connections {
   const login = resolveSshFiles(ssh, folder);
   const connections = openConnections(
-    nodes.map(({ name, address }) => [name, isOwnAddress(address) ? 'this host' : { ...login, address }]),
+    nodes.map(({ name, address }) => [name, isOwnAddress(address) ? 'this host' : { ...login, name, address }]),
     mode === 'patient' ? {} : mode === 'impatient' ? { aliveSeconds: 2, aliveCount: 2 } : mode,
   );
   const prefix: Argv = [...usualSettingsArgv, ...(mode === 'patient' ? runLockedArgv : [])];
@@ -106,19 +99,4 @@ export function connectHosts(
 export function resolveSshFiles(ssh: SshSettings, folder: string): SshSettings {
   const path = (file: string | undefined) => (file === undefined ? undefined : resolveConfiguredPath(folder, file));
   return { ...ssh, identity: path(ssh.identity), known_hosts: path(ssh.known_hosts) };
-}
-
-type NodeLogin = Readonly<{ address: string; ssh: SshSettings; folder: string; timeout?: number | undefined }>;
-
-/** Returns the command line that runs a program on a node, over a connection that ends with the program, or after 30 s of silence. */
-export function buildNodeArgv({ address, ssh, folder, timeout }: NodeLogin, argv: Argv): Argv {
-  if (isOwnAddress(address)) return argv;
-  const target = {
-    ...resolveSshFiles(ssh, folder),
-    address,
-    aliveSeconds: 5,
-    aliveCount: 5,
-    ...stretchSshLimits(timeout),
-  };
-  return sshArgv(target, 'none', remoteArgv(ssh.user, { argv }));
 }

@@ -26,6 +26,13 @@ function moveSecretFromEnvironment(name: string): string | undefined {
   return secretsFromEnvironment.get(name);
 }
 
+/** Removes each variable that a key `env` of a parsed file names, so that ssh does not inherit a secret that the command never reads. */
+export function withholdSecretVariables(file: unknown): void {
+  if (typeof file !== 'object' || file === null) return;
+  if ('env' in file && typeof file.env === 'string') moveSecretFromEnvironment(file.env);
+  for (const value of Object.values(file)) withholdSecretVariables(value);
+}
+
 /** Ctrl-C and Ctrl-D. */
 const interruptKeys = ['\u0003', '\u0004'];
 /** Ctrl-U. */

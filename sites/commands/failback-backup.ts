@@ -8,7 +8,7 @@ import { asUserArgv } from '../../lib/host/identity.ts';
 import { localExec } from '../../lib/host/processes/local.ts';
 import { openRegularFile, hashOpenFile } from '../../lib/host/files/open-file.ts';
 import { asServiceUser } from '../../lib/host/files/as-owner.ts';
-import { sshArgv } from '../../lib/host/processes/ssh.ts';
+import { sshCommand } from '../../lib/host/processes/ssh.ts';
 import { buildDataPaths, hasVolumes } from '../../lib/postgres/data/data-directory.ts';
 import { runProgram } from '../site/programs.ts';
 import { findTarProblem, listTarMembersArgv } from './failback-tar-check.ts';
@@ -28,10 +28,10 @@ const daySeconds = 86_400;
 async function runReceiveBackup(site: Site, call: BackupCall, inputHandle?: number): Promise<void> {
   const target = { ...site.spec.ssh, address: site.spec.first.address };
   const remote = siteCallArgv(target.user, call);
-  const argv = sshArgv(target, 'none', remote);
+  const ssh = sshCommand(target, 'none', remote);
   expectSuccess(
     `ssh ${target.user}@${site.spec.first.host}`,
-    await localExec({ argv, timeoutMs: daySeconds * 1000, ...(inputHandle === undefined ? {} : { inputHandle }) }),
+    await localExec({ ...ssh, timeoutMs: daySeconds * 1000, ...(inputHandle === undefined ? {} : { inputHandle }) }),
   );
 }
 

@@ -4,7 +4,7 @@ import { OperationalError, type Result } from '../../lib/host/processes/exec.ts'
 import { execAs } from '../../lib/host/identity.ts';
 import { canConnect } from '../../lib/host/network/port-probe.ts';
 import { localExec } from '../../lib/host/processes/local.ts';
-import { sshArgv } from '../../lib/host/processes/ssh.ts';
+import { sshCommand } from '../../lib/host/processes/ssh.ts';
 import { findShutdownCheckpoint } from '../../lib/postgres/data/controldata.ts';
 import { controlDataArgv } from '../../lib/postgres/data/controldata.ts';
 import {
@@ -61,7 +61,7 @@ export async function runOnOtherSite(site: Site, command: SiteCall, seconds: num
   const { ssh } = site.spec;
   const remote = siteCallArgv(ssh.user, command);
   const target = { ...ssh, address: await findOtherSshAddress(site) };
-  return localExec({ argv: sshArgv(target, 'none', remote), timeoutMs: seconds * 1000 });
+  return localExec({ ...sshCommand(target, 'none', remote), timeoutMs: seconds * 1000 });
 }
 
 function describeRemoteError(site: Site, command: SiteCall, { code, stderr, failure }: Result): string {

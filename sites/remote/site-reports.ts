@@ -14,7 +14,10 @@ import { listPairServers, type DescribedPair } from './described-pair.ts';
 export function connectSites(pair: DescribedPair, timeout?: number): Connections {
   const isLocal = (address: string): boolean => isOwnAddress(address) && getOwnIdentity().uid === 0;
   return openConnections(
-    listPairServers(pair).map(({ host, address }) => [host, isLocal(address) ? 'this host' : { ...pair.ssh, address }]),
+    listPairServers(pair).map(({ host, address }) => [
+      host,
+      isLocal(address) ? 'this host' : { ...pair.ssh, name: host, address },
+    ]),
     stretchSshLimits(timeout) ?? { aliveSeconds: 2, aliveCount: 5 },
   );
 }

@@ -21,8 +21,13 @@ export async function withBothSites<T>(
 ): Promise<T> {
   const local = own !== undefined && getOwnIdentity().uid === 0 ? findOwnHost({ spec, site: own }).host : undefined;
   const hosts = siteNames.flatMap((site) => listSiteHosts(spec[site]));
+  // The key of a site is valid only from its own address, and only for the calls between the sites.
+  const selectName = (host: string): string | undefined => (own === undefined ? host : undefined);
   const connections = openConnections(
-    hosts.map(({ host, address }) => [host, host === local ? 'this host' : { ...spec.ssh, address }]),
+    hosts.map(({ host, address }) => [
+      host,
+      host === local ? 'this host' : { ...spec.ssh, name: selectName(host), address },
+    ]),
     { aliveSeconds: 2, aliveCount: 5 },
   );
   return work(connections).finally(connections.close);

@@ -53,3 +53,6 @@ export class OperationalError extends Error {
 
 /** The PATH of every program that is started. The value is constant, so that the caller's environment has no influence. */
 export const programPath = '/usr/sbin:/usr/bin:/sbin:/bin';
+
+/** A program with its arguments, and the variables that it needs. */
+export type Invocation = Pick<Command, 'argv' | 'env'>;

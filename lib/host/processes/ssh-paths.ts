@@ -1,7 +1,8 @@
 // Writes a path as the value of an ssh option. ssh splits such a value at blanks, and expands `%h` and `${NAME}` in it. ssh_config(5)
 import { spawnSync } from 'node:child_process';
 import { existsSync } from 'node:fs';
-import { OperationalError, programPath } from './exec.ts';
+import { readSshEnvironment } from '../ssh/environment.ts';
+import { OperationalError } from './exec.ts';
 
 type PathOption = 'IdentityFile' | 'UserKnownHostsFile';
 
@@ -18,7 +19,7 @@ const tokenPathPattern = /^([\w/.+@-]|%[%CdhikLlnpru])+$/;
 
 /** Returns the version of this host's ssh, times ten. A program that is not OpenSSH counts as the newest. */
 function readSshVersion(): number {
-  const { stderr } = spawnSync('ssh', ['-V'], { encoding: 'utf8', env: { PATH: programPath }, timeout: 10_000 });
+  const { stderr } = spawnSync('ssh', ['-V'], { encoding: 'utf8', env: readSshEnvironment(), timeout: 10_000 });
   const [, version] = /OpenSSH_(\d+\.\d)/.exec(stderr) ?? [];
   return version === undefined ? Infinity : Math.round(Number(version) * 10);
 }

@@ -1,10 +1,8 @@
-// Runs programs on other hosts with OpenSSH. Each host has one connection, which stays open while cfha runs.
+// Builds the command lines that run programs on other hosts with OpenSSH.
 import { spawnSync } from 'node:child_process';
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
-import { programPath, type Argv } from './exec.ts';
-import { localExec, type CommandWithInputFile, type ExecWithInputFile } from './local.ts';
+import { readSshEnvironment } from '../ssh/environment.ts';
+import type { Argv, Invocation } from './exec.ts';
+import type { CommandWithInputFile } from './local.ts';
 import { formatCommandLine, buildEnvArgv } from './shell.ts';
 import { formatSshPath, listPathVariables } from './ssh-paths.ts';
 
@@ -88,10 +86,14 @@ export function sshArgv(target: SshTarget, controlPath: string, remote: readonly
   ];
 }
 
-/** Returns the words in front of `ssh`. Programs inherit no variables from cfha, but a key with a passphrase needs the caller's ssh-agent. */
+/** Like `sshArgv`, with the environment that ssh needs. */
+export function sshCommand(target: SshTarget, controlPath: string, remote: readonly string[]): Invocation {
+  return { argv: sshArgv(target, controlPath, remote), env: readSshEnvironment() };
+}
+
+/** Returns the words in front of `ssh`. */
 function listVariableWords(values: readonly string[]): readonly [] | Argv {
-  const agent = process.env['SSH_AUTH_SOCK'];
-  const variables = [...listPathVariables(values), ...(agent ? [`SSH_AUTH_SOCK=${agent}`] : [])];
+  const variables = listPathVariables(values);
   return variables.length === 0 ? [] : ['env', ...variables];
 }
 
@@ -118,7 +120,7 @@ function readHostKeyChecking(words: readonly string[]): 'yes' | 'accept-new' {
   const { stdout } = spawnSync('ssh', ['-G', ...words], {
     cwd: '/',
     encoding: 'utf8',
-    env: { PATH: programPath, LC_ALL: 'C' },
+    env: readSshEnvironment(),
     timeout: 10_000,
   });
   return /^stricthostkeychecking (true|yes)$/m.test(stdout) ? 'yes' : 'accept-new';
@@ -137,45 +139,11 @@ export function remoteProgramArgv(user: string, argv: Argv): readonly string[] {
   return buildEnvArgv({ argv: user === 'root' ? argv : ['sh', '-c', sudoProgramScript, ...argv] });
 }
 
-export type SshConnection = {
-  readonly exec: ExecWithInputFile;
-  /** Returns the local command line that runs a program on the host. */
-  readonly argv: (argv: Argv) => Argv;
-};
-
-/**
- * Returns the directory for the folder of the control sockets: TMPDIR, if ssh can use it as it is. The path of a socket has at most 107
- * bytes, of which the folder and ssh's name for the socket take 70.
- */
-function selectControlParent(): string {
-  return /^\/[\w/.-]{0,36}$/.test(tmpdir()) ? tmpdir() : '/tmp';
-}
-
-export function openSshConnections(alive: KeepAlive): {
-  to: (target: SshTarget) => SshConnection;
-  close: () => Promise<void>;
-} {
-  const folder = mkdtempSync(join(selectControlParent(), 'cfha-'));
-  const controlPath = join(folder, '%C');
-  const opened = new Map<string, SshTarget>();
-  return {
-    to: (target) => {
-      opened.set(target.address, target);
-      const line = (command: CommandWithInputFile) =>
-        sshArgv({ ...alive, ...target }, controlPath, remoteArgv(target.user, command));
-      return {
-        exec: ({ env, argv, ...rest }) =>
-          localExec({ ...rest, argv: line({ argv, ...(env === undefined ? {} : { env }) }) }),
-        argv: (argv) => line({ argv }),
-      };
-    },
-    close: async () => {
-      const leave = (target: SshTarget) =>
-        localExec({
-          argv: ['ssh', '-o', `ControlPath=${controlPath}`, '-O', 'exit', ...buildDestinationOptions(target)],
-        });
-      await Promise.all([...opened.values()].map(leave));
-      rmSync(folder, { recursive: true, force: true });
-    },
-  };
+/** Returns ssh's last lines as one. The very last often says only that the connection has ended. */
+export function describeSshErrors(errors: string): string {
+  const lines = errors
+    .split('\n')
+    .map((line) => line.trim())
+    .filter((line) => line !== '');
+  return lines.slice(-3).join(' / ') || 'the connection was closed';
 }

@@ -1,9 +1,9 @@
 // The end of a relay on the administrator's host: a connection to one node, which changes nothing until it gets a command.
 import { describeCaller } from '../../changes/caller.ts';
 import { cleanOutputEnd } from '../foreign-text.ts';
+import type { Invocation } from '../processes/exec.ts';
 import { startConversation, type Conversation } from './conversation.ts';
-import type { Argv } from '../processes/exec.ts';
-import { sshFailureCode } from '../processes/ssh.ts';
+import { describeSshErrors, sshFailureCode } from '../processes/ssh.ts';
 import type { Dialogue } from '../terminal.ts';
 import { formatMessage, parseNodeMessage, type CallerMessage, type Greeting, type NodeMessage } from './messages.ts';
 
@@ -21,8 +21,8 @@ const greetingSeconds = 30;
 /** How long a node may take to end after the second Ctrl-C. */
 const lastWaitMs = 5000;
 
-/** `argv` starts `cfha answer-relay` on the node. */
-export function openRelay(argv: Argv, { output, askForLine }: Dialogue, seconds = greetingSeconds): Relay {
+/** `command` starts `cfha answer-relay` on the node. */
+export function openRelay(command: Invocation, { output, askForLine }: Dialogue, seconds = greetingSeconds): Relay {
   const reply = Promise.withResolvers<Reply>();
   const ended = new AbortController();
   let isRunning = false;
@@ -33,7 +33,7 @@ export function openRelay(argv: Argv, { output, askForLine }: Dialogue, seconds 
     else if ('question' in message)
       void askForLine?.(message.question, ended.signal).then((answer) => send(node, { answer }));
   };
-  const node = startConversation(argv, {
+  const node = startConversation(command, {
     onLine: (line) => {
       const message = parseNodeMessage(line) ?? { err: `${line}\n` };
       if (isRunning) present(message);
@@ -66,7 +66,7 @@ function send(node: Conversation, message: CallerMessage): void {
 
 function describeEarlyEnd(code: number | undefined, errors: string): string {
   if (code === 2) return 'its cfha is too old for commands from another host. Run cfha upgrade, or log in to the node';
-  return /.+$/.exec(errors.trim())?.[0] ?? 'the connection was closed';
+  return describeSshErrors(errors);
 }
 
 async function forwardSignalsUntilEnd(node: Conversation): Promise<number | undefined> {

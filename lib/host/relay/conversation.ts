@@ -1,7 +1,7 @@
 // Exchanges lines with a program that may hang, such as ssh to a host that has lost its power.
 import { spawn } from 'node:child_process';
 import { createInterface } from 'node:readline';
-import { programPath, type Argv } from '../processes/exec.ts';
+import { programPath, type Invocation } from '../processes/exec.ts';
 
 export type Conversation = Readonly<{
   write: (line: string) => void;
@@ -17,8 +17,11 @@ export type Conversation = Readonly<{
 type Listeners = Readonly<{ onLine: (line: string) => void; onErrorOutput: (text: string) => void }>;
 
 /** The program has its own session, so Ctrl-C reaches only cfha. */
-export function startConversation([file, ...args]: Argv, { onLine, onErrorOutput }: Listeners): Conversation {
-  const child = spawn(file, args, { detached: true, cwd: '/', env: { PATH: programPath, LC_ALL: 'C' } });
+export function startConversation(
+  { argv: [file, ...args], env }: Invocation,
+  { onLine, onErrorOutput }: Listeners,
+): Conversation {
+  const child = spawn(file, args, { detached: true, cwd: '/', env: { PATH: programPath, LC_ALL: 'C', ...env } });
   createInterface({ input: child.stdout }).on('line', onLine);
   child.stderr.setEncoding('utf8').on('data', onErrorOutput);
   child.on('error', ({ message }) => onErrorOutput(`${message}\n`));

@@ -10,6 +10,7 @@ import { clusterStackCases } from './cluster-stack.ts';
 import { fencingCases } from './fencing/cases.ts';
 import { confinedOutputCase } from './confined-output.ts';
 import { listSchedulerCases } from './scheduler.ts';
+import { sshConfigCases } from './ssh-config.ts';
 import { systemFileCases } from './system-files/cases.ts';
 
 const cases: readonly Case<Server>[] = [
@@ -19,6 +20,7 @@ const cases: readonly Case<Server>[] = [
   ...fencingCases,
   ...guideLayoutCases,
   ...readersVipCases,
+  ...sshConfigCases,
   ...systemFileCases,
 ];
 

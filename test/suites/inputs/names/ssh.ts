@@ -45,15 +45,15 @@ async function logIn({ root }: Server): Promise<void> {
   }
 }
 
-/** Only an ssh-agent has the key, as for a key with a passphrase. ssh is started as cfha starts it, with an environment of its own. */
+/** Only an ssh-agent has the key, as for a key with a passphrase. ssh is started as cfha starts it. */
 async function logInByAgent({ root }: Server): Promise<void> {
   const [key, knownHosts] = [join(root, 'agent.key'), join(root, 'agent.hosts')];
   const configFile = await configureSshd(root, key);
   writeFileSync(knownHosts, `db1 ${readFileSync(`${key}.pub`, 'utf8')}`);
   const locate = (name: string) => JSON.stringify(import.meta.resolve(`../../../../lib/host/processes/${name}.ts`));
   const target = JSON.stringify({ ...host, configFile, known_hosts: knownHosts });
-  const program = `import { sshArgv } from ${locate('ssh')}; import { localExec } from ${locate('local')};
-const { stdout, stderr } = await localExec({ argv: sshArgv(${target}, 'none', ['sh', '-c', 'echo \${SSH_AUTH_SOCK:-not forwarded}']) });
+  const program = `import { sshCommand } from ${locate('ssh')}; import { localExec } from ${locate('local')};
+const { stdout, stderr } = await localExec(sshCommand(${target}, 'none', ['sh', '-c', 'echo \${SSH_AUTH_SOCK:-not forwarded}']));
 console.log(stdout || stderr);`;
   const withKey = ['ssh-agent', 'sh', '-ec', 'ssh-add -q "$0"; exec "$@"', key] as const;
   const said = await must([...withKey, process.execPath, '--input-type=module', '-e', program]);

@@ -25,7 +25,7 @@ async function connect(argv: Argv, askForLine?: Dialogue['askForLine']) {
     out: (text: string) => started.resolve((printed.out += text)),
     err: (text: string) => void (printed.err += text),
   };
-  const { reply, run } = openRelay(argv, { output, askForLine });
+  const { reply, run } = openRelay({ argv }, { output, askForLine });
   return { reply: await reply, run, printed, started: started.promise };
 }
 

@@ -1,0 +1,55 @@
+// Chooses the login for a host. A name in ssh_config may belong to another region's host, so that host must show the file's address.
+import { monotonicMs } from '../clock.ts';
+import { cleanOutputEnd } from '../foreign-text.ts';
+import { isSameAddress } from '../network/address.ts';
+import { describeSshErrors, remoteArgv, sshCommand, sshFailureCode, type SshTarget } from '../processes/ssh.ts';
+import { startConversation } from '../relay/conversation.ts';
+import { describeLogin, listLogins, type Login, type NamedTarget } from './logins.ts';
+
+export type LoginChoice = SshTarget | Readonly<{ problem: string }>;
+
+/** `locateControl` returns the ControlPath for a login. `signal` ends the attempts. */
+type Attempts = Readonly<{ locateControl: (login: SshTarget) => string; signal: AbortSignal }>;
+
+/** Returns the first login that works. A single possible login is returned untested. */
+export async function chooseLogin(target: NamedTarget, attempts: Attempts): Promise<LoginChoice> {
+  const logins = await listLogins(target);
+  if (logins.length === 1) return target;
+  const problems: string[] = [];
+  const silent = new Set<string>();
+  for (const login of logins) {
+    const place = `${login.address} ${login.port}`;
+    if (silent.has(place) || attempts.signal.aborted) continue;
+    const beganMs = monotonicMs();
+    const problem = await testLogin(login, target.address, attempts);
+    if (problem === undefined) return login;
+    problems.push(`as ${describeLogin(login)}: ${problem}`);
+    // Another user would wait as long in vain.
+    if (monotonicMs() - beganMs >= getConnectMs(login)) silent.add(place);
+  }
+  return { problem: problems.join('; ') };
+}
+
+const getConnectMs = ({ connectSeconds = 10 }: SshTarget): number => connectSeconds * 1000;
+
+/** Returns why a login is of no use; undefined if it gives root's rights on the host with this address. */
+async function testLogin(
+  login: Login,
+  address: string,
+  { locateControl, signal }: Attempts,
+): Promise<string | undefined> {
+  const seen = { hasAddress: false, errors: '' };
+  const remote = remoteArgv(login.user, { argv: ['ip', '-o', 'address'] });
+  const ssh = startConversation(sshCommand(login, locateControl(login), remote), {
+    onLine: (line) => void (seen.hasAddress ||= isSameAddress(/ inet6? ([^ /]+)/.exec(line)?.[1] ?? '', address)),
+    onErrorOutput: (text) => void (seen.errors = cleanOutputEnd(seen.errors + text)),
+  });
+  ssh.endInput();
+  const limit = setTimeout(ssh.abandon, 3 * getConnectMs(login));
+  signal.addEventListener('abort', ssh.abandon);
+  const code = (await ssh.ended) ?? sshFailureCode;
+  clearTimeout(limit);
+  signal.removeEventListener('abort', ssh.abandon);
+  if (seen.hasAddress || (login.isPlain && code !== sshFailureCode)) return undefined;
+  return code === 0 ? `that host does not have the address ${address}` : describeSshErrors(seen.errors);
+}

@@ -1,0 +1,90 @@
+// Runs programs on other hosts. Each host has one ssh connection, which stays open while cfha runs.
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import type { Argv, Invocation } from '../processes/exec.ts';
+import { localExec, type ExecWithInputFile } from '../processes/local.ts';
+import { startLockHolder, type LockHolderStartResult } from '../processes/long-running.ts';
+import { remoteArgv, sshCommand, sshFailureCode, type KeepAlive, type SshTarget } from '../processes/ssh.ts';
+import { readSshEnvironment } from './environment.ts';
+import { chooseLogin, type LoginChoice } from './login-choice.ts';
+import { describeLogin, type NamedTarget } from './logins.ts';
+
+export type SshConnection = {
+  readonly exec: ExecWithInputFile;
+  readonly hold: (argv: Argv, signal?: AbortSignal) => Promise<LockHolderStartResult>;
+};
+
+/**
+ * Returns the directory for the folder of the control sockets: TMPDIR, if ssh can use it as it is. The path of a socket has at most 107
+ * bytes, of which the folder and ssh's name for the socket take at most 70.
+ */
+function selectControlParent(): string {
+  return /^\/[\w/.-]{0,36}$/.test(tmpdir()) ? tmpdir() : '/tmp';
+}
+
+export function openSshConnections(alive: KeepAlive): {
+  to: (target: NamedTarget) => SshConnection;
+  close: () => Promise<void>;
+} {
+  const folder = mkdtempSync(join(selectControlParent(), 'cfha-'));
+  const closed = new AbortController();
+  const sockets = new Map<string, string>();
+  // ssh's own name for a socket, %C, is the same for two hosts that differ only in their proxy.
+  const locateControl = (login: SshTarget): string => {
+    const path = sockets.get(describeLogin(login)) ?? join(folder, String(sockets.size));
+    sockets.set(describeLogin(login), path);
+    return path;
+  };
+  const leave = (socket: string) =>
+    localExec({ argv: ['ssh', '-F', '/dev/null', '-S', socket, '-O', 'exit', 'host'], env: readSshEnvironment() });
+  return {
+    to: (target) =>
+      connect(
+        keepSuccess(() => chooseLogin({ ...alive, ...target }, { locateControl, signal: closed.signal })),
+        (login, command) => sshCommand(login, locateControl(login), remoteArgv(login.user, command)),
+      ),
+    close: async () => {
+      closed.abort();
+      await Promise.all([...sockets.values()].map(leave));
+      rmSync(folder, { recursive: true, force: true });
+    },
+  };
+}
+
+type Chooser = () => Promise<LoginChoice>;
+
+/** A host that was down may have returned at the next command. */
+function keepSuccess(choose: Chooser): Chooser {
+  let choice: Promise<LoginChoice> | undefined;
+  return () =>
+    (choice ??= choose().then((login) => {
+      if ('problem' in login) choice = undefined;
+      return login;
+    }));
+}
+
+function connect(choose: Chooser, wrap: (login: SshTarget, command: Invocation) => Invocation): SshConnection {
+  return {
+    exec: async (command) => {
+      const limit = command.timeoutMs === undefined ? undefined : AbortSignal.timeout(Math.max(0, Math.ceil(command.timeoutMs)));
+      const login = await chooseUntil(choose, limit);
+      if (login === undefined) return { code: undefined, failure: 'timed out', stdout: '', stderr: '' };
+      if ('problem' in login) return { code: sshFailureCode, stdout: '', stderr: login.problem };
+      return localExec({ ...command, ...wrap(login, command) });
+    },
+    hold: async (remote, signal) => {
+      const login = (await chooseUntil(choose, signal)) ?? { problem: 'no login in time' };
+      if ('problem' in login) return { refused: login.problem, code: sshFailureCode };
+      const { argv, env } = wrap(login, { argv: remote });
+      return startLockHolder(argv, signal, env);
+    },
+  };
+}
+
+function chooseUntil(choose: Chooser, signal: AbortSignal | undefined): Promise<LoginChoice | undefined> {
+  const late = Promise.withResolvers<undefined>();
+  const giveUp = (): void => late.resolve(undefined);
+  signal?.addEventListener('abort', giveUp);
+  return Promise.race([choose(), late.promise]).finally(() => signal?.removeEventListener('abort', giveUp));
+}
