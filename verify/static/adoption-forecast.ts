@@ -4,6 +4,7 @@ import type { Hosts } from '../../lib/host/hosts.ts';
 import { isArchiveConfigured } from './archive-settings.ts';
 import { judgeStaticChecks } from './checks.ts';
 import { collectFacts } from './facts-collection.ts';
+import type { NodeFacts } from './facts.ts';
 
 /** The goals of the adoption make these checks hold. */
 const repairedChecks = [
@@ -19,8 +20,21 @@ const repairedChecks = [
   'VIP_COLOCATION',
 ];
 
+/** The same for the problems that `cfha status` reports. */
+const repairedProblems: readonly string[] = ['FENCING_OFF', 'FENCE_DEVICE_MISSING'];
+
+function omitRepairedProblems(node: NodeFacts): NodeFacts {
+  if (node.status?.conditions === undefined) return node;
+  const conditions = node.status.conditions.map((one) => ({
+    ...one,
+    findings: one.findings.filter(({ code }) => !repairedProblems.includes(code)),
+  }));
+  return { ...node, status: { ...node.status, conditions } };
+}
+
 export async function forecastChecks(hosts: Hosts, resource: string): Promise<readonly Message[]> {
-  const facts = { ...(await collectFacts(hosts, resource)), drift: undefined };
+  const found = await collectFacts(hosts, resource);
+  const facts = { ...found, nodes: found.nodes.map(omitRepairedProblems), drift: undefined };
   const archives = facts.nodes.some(({ server }) => server !== undefined && isArchiveConfigured(server.settings));
   return judgeStaticChecks(facts)
     .filter(({ code, severity }) => severity === 'critical' && !repairedChecks.includes(code))
