@@ -1,7 +1,7 @@
 // The hosts on which a command of cfha runs programs: the nodes of a region, the hosts of a pair, or this host alone.
 import type { Result } from './processes/exec.ts';
 import type { CommandWithInputFile } from './processes/local.ts';
-import { describeSshErrors, sshFailureCode } from './processes/ssh.ts';
+import { sshFailureCode } from './processes/ssh.ts';
 
 export type Hosts = {
   readonly names: readonly string[];
@@ -18,7 +18,7 @@ type ScriptInput = { readonly text: string; readonly seconds?: number };
 
 /** Returns why the ssh connection failed; undefined if the command itself has ended, with any exit code. */
 export function findConnectionError({ code, stderr, failure }: Result): string | undefined {
-  if (code !== undefined) return code === sshFailureCode ? describeSshErrors(stderr) : undefined;
+  if (code !== sshFailureCode && code !== undefined) return undefined;
   return findLastLine(stderr) ?? failure ?? 'the connection was closed';
 }
 

@@ -21,23 +21,23 @@ export async function chooseLogin(target: NamedTarget, attempts: Attempts): Prom
     const place = `${login.address} ${login.port}`;
     if (silent.has(place) || attempts.signal.aborted) continue;
     const beganMs = monotonicMs();
-    const problem = await testLogin(login, target.address, attempts);
-    if (problem === undefined) return login;
-    problems.push(`as ${describeLogin(login)}: ${problem}`);
+    const failure = await testLogin(login, target.address, attempts);
+    if (failure === undefined) return login;
+    problems.push(`as ${describeLogin(login)}: ${failure.says}`);
     // Another user would wait as long in vain.
-    if (monotonicMs() - beganMs >= getConnectMs(login)) silent.add(place);
+    if (failure.code === sshFailureCode && monotonicMs() - beganMs >= getConnectMs(login)) silent.add(place);
   }
   return { problem: problems.join('; ') };
 }
 
 const getConnectMs = ({ connectSeconds = 10 }: SshTarget): number => connectSeconds * 1000;
 
-/** Returns why a login is of no use; undefined if it gives root's rights on the host with this address. */
+/** Returns why a login is of no use. A plain one must succeed, and any other must give root's rights on the host with this address. */
 async function testLogin(
   login: Login,
   address: string,
   { locateControl, signal }: Attempts,
-): Promise<string | undefined> {
+): Promise<Readonly<{ code: number; says: string }> | undefined> {
   const seen = { hasAddress: false, errors: '' };
   const remote = remoteArgv(login.user, { argv: ['ip', '-o', 'address'] });
   const ssh = startConversation(sshCommand(login, locateControl(login), remote), {
@@ -51,5 +51,6 @@ async function testLogin(
   clearTimeout(limit);
   signal.removeEventListener('abort', ssh.abandon);
   if (seen.hasAddress || (login.isPlain && code !== sshFailureCode)) return undefined;
-  return code === 0 ? `that host does not have the address ${address}` : describeSshErrors(seen.errors);
+  const says = code === 0 ? `that host does not have the address ${address}` : describeSshErrors(seen.errors);
+  return { code, says };
 }

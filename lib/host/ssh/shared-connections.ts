@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import type { Argv, Invocation } from '../processes/exec.ts';
 import { localExec, type ExecWithInputFile } from '../processes/local.ts';
 import { startLockHolder, type LockHolderStartResult } from '../processes/long-running.ts';
-import { remoteArgv, sshCommand, sshFailureCode, type KeepAlive, type SshTarget } from '../processes/ssh.ts';
+import { describeSshErrors, remoteArgv, sshCommand, sshFailureCode, type KeepAlive, type SshTarget } from '../processes/ssh.ts';
 import { readSshEnvironment } from './environment.ts';
 import { chooseLogin, type LoginChoice } from './login-choice.ts';
 import { describeLogin, type NamedTarget } from './logins.ts';
@@ -71,7 +71,9 @@ function connect(choose: Chooser, wrap: (login: SshTarget, command: Invocation) 
       const login = await chooseUntil(choose, limit);
       if (login === undefined) return { code: undefined, failure: 'timed out', stdout: '', stderr: '' };
       if ('problem' in login) return { code: sshFailureCode, stdout: '', stderr: login.problem };
-      return localExec({ ...command, ...wrap(login, command) });
+      const result = await localExec({ ...command, ...wrap(login, command) });
+      const hasSshFailed = result.code === sshFailureCode && result.stderr !== '';
+      return hasSshFailed ? { ...result, stderr: describeSshErrors(result.stderr) } : result;
     },
     hold: async (remote, signal) => {
       const login = (await chooseUntil(choose, signal)) ?? { problem: 'no login in time' };
