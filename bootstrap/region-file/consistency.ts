@@ -58,7 +58,6 @@ export function findConsistencyProblems(file: unknown): Problem[] {
     }),
     ...findNodeRoleProblems(top),
     ...findTlsProblems(top),
-    ...findPackageProblems(top),
     ...findArchiveProblems(toMapping(top['postgres'])),
     ...findBackupProblems(top),
     ...findRepositoryProblems(top),
@@ -89,16 +88,6 @@ function findRepeatedNodeProblems(nodes: readonly UnvalidatedNode[], key: 'name'
   });
 }
 
-/**
- * Checks that `postgres.version` is set if cfha installs PostgreSQL for existing data, which the distribution's version may not fit.
- */
-function findPackageProblems(top: UntypedMapping): Problem[] {
-  const { version, source } = toMapping(top['postgres']);
-  if (top['packages'] !== 'install' || version !== undefined || source === undefined) return [];
-  return [
-    { path: 'postgres.version', given: 'nothing', expected: 'a major version, which packages: install requires for postgres.source' },
-  ];
-}
 
 /** Checks that `postgres.archive` has either a directory, or archive_command and restore_command. */
 function findArchiveProblems(postgres: UntypedMapping): Problem[] {

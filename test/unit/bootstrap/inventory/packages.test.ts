@@ -133,11 +133,8 @@ describe('packages', () => {
     });
   });
 
-  it('need a version of the server only for existing data', () => {
-    const file = { ...aFile, packages: 'install' };
-    expect(findConsistencyProblems(file)).toEqual([]);
-    const postgres = { ...aFile.postgres, source: { tar: '/srv/data.tar' } };
-    expect(findConsistencyProblems({ ...file, postgres })).toMatchObject([{ path: 'postgres.version' }]);
+  it('need no version of the server', () => {
+    expect(findConsistencyProblems({ ...aFile, packages: 'install' })).toEqual([]);
   });
 
   it('have the version of the other nodes, or else that of the distribution', () => {
