@@ -105,9 +105,9 @@ export const preflightErrors = {
     'the cluster is in maintenance mode, so no failover happens; an interrupted cfha adopt may have left it there',
     `Run ${r.command} on a node: it completes an interrupted change, or prints how to end maintenance mode. Then run this command again.`,
   ],
-  ADOPT_LAYOUT: (r: { because: string; todo: string }): MessageText => [
+  ADOPT_LAYOUT: (r: { because: string; step: string }): MessageText => [
     `the cluster cannot be adopted as it is: ${r.because}`,
-    `${r.todo}. Then run this command again.`,
+    `First ${r.step}. Then run this command again.`,
   ],
   ADOPT_TLS: (r: { sslmode: string }): MessageText => [
     `standbys connect with sslmode=${r.sslmode}, and the region file has no TLS: replication would no longer require encryption`,
@@ -591,9 +591,9 @@ export const preflightNotes = {
     `the constraint ${r.id} is left over from a move or a ban: it can prevent a failover, or move the primary back after one`,
     `The adoption keeps the constraint. Delete it on a node: pcs constraint delete ${r.id}.`,
   ],
-  ADOPT_CHECK: (r: { check: string; found: string; todo: string }): MessageText => [
+  ADOPT_CHECK: (r: { check: string; found: string; step: string }): MessageText => [
     `the critical check ${r.check} of cfha verify may still fail after the adoption: ${r.found}`,
-    `If it does: ${r.todo}.`,
+    `If it does: ${r.step}.`,
   ],
   REPLICATION_SUPERUSER: (_: object): MessageText => [
     'the standbys connect as postgres, so the replication password is that of a superuser',

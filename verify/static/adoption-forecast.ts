@@ -38,12 +38,12 @@ export async function forecastChecks(hosts: Hosts, resource: string): Promise<re
   const archives = facts.nodes.some(({ server }) => server !== undefined && isArchiveConfigured(server.settings));
   return judgeStaticChecks(facts)
     .filter(({ code, severity }) => severity === 'critical' && !repairedChecks.includes(code))
-    .flatMap(({ code: check, verdict, evidence, remedy: todo }): Message[] => {
-      if (verdict === 'broken') return [{ code: 'ADOPT_CHECK', check, found: evidence.join('; '), todo }];
+    .flatMap(({ code: check, verdict, evidence, remedy: step }): Message[] => {
+      if (verdict === 'broken') return [{ code: 'ADOPT_CHECK', check, found: evidence.join('; '), step }];
       // The guides to pgsql give each node an archive of its own, which the check finds only after the next segment.
       const isUntested = check === 'ARCHIVE_READABLE' && archives && verdict !== 'held';
       return isUntested
-        ? [{ code: 'ADOPT_CHECK', check, found: 'no standby has tried to restore a segment', todo }]
+        ? [{ code: 'ADOPT_CHECK', check, found: 'no standby has tried to restore a segment', step }]
         : [];
     });
 }

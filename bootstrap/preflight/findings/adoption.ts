@@ -83,12 +83,12 @@ function listLayoutFindings({ spec, layout }: RegionContext, facts: Facts): Mess
     ...[...misnamed, ...notCloned].map((because): Message => ({
       code: 'ADOPT_LAYOUT',
       because,
-      todo: 'Use the addresses and the ids in cluster.resources that cfha init --from-cluster writes',
+      step: 'use the addresses and the ids in cluster.resources that cfha init --from-cluster writes',
     })),
     ...listSharedObstacles(buildDesiredConfiguration(spec, layout), found).map((id): Message => ({
       code: 'ADOPT_LAYOUT',
       because: `the constraint ${id} contradicts those of a region, and also names other resources`,
-      todo: 'Replace its sets by constraints between two resources each',
+      step: 'replace its sets by constraints between two resources each',
     })),
   ];
 }
@@ -98,21 +98,21 @@ function listTrustFindings(context: RegionContext, { hosts }: Facts, { attribute
   const removed = Object.values(hosts).flatMap((host) => mergeHostAccess(context, host).removed);
   if (!removed.some(({ record: { rule } }) => typeof rule === 'object' && rule.method === 'trust')) return [];
   const { pghost = '', repuser = parameters.repuser.default } = attributes;
-  const refuse = (who: string, todo: string): Message[] => [
-    { code: 'ADOPT_LAYOUT', because: `${who}, and the adoption removes the lines with trust from pg_hba.conf`, todo },
+  const refuse = (who: string, step: string): Message[] => [
+    { code: 'ADOPT_LAYOUT', because: `${who}, and the adoption removes the lines with trust from pg_hba.conf`, step },
   ];
   return [
     ...(/^[^/]/.test(pghost)
       ? refuse(
           `the monitor connects to pghost=${pghost}`,
-          'Remove pghost from the region file and from the resource, which restarts PostgreSQL',
+          'remove pghost from the region file and from the resource, which restarts PostgreSQL',
         )
       : []),
     ...(repuser === context.spec.postgres.replication.user
       ? []
       : refuse(
           `the standbys connect as ${repuser}`,
-          `Set postgres.replication.user to ${repuser}, and change it after the adoption`,
+          `set postgres.replication.user to ${repuser}, which you can change after the adoption`,
         )),
   ];
 }
