@@ -88,7 +88,6 @@ function findRepeatedNodeProblems(nodes: readonly UnvalidatedNode[], key: 'name'
   });
 }
 
-
 /** Checks that `postgres.archive` has either a directory, or archive_command and restore_command. */
 function findArchiveProblems(postgres: UntypedMapping): Problem[] {
   if (postgres['archive'] === undefined) return [];

@@ -24,7 +24,11 @@ export type LockHolderStartResult = LockHolder | LockRefusal;
  * Starts a program that takes a lock, and waits until the program prints the line `held`, which means that it has the lock. After `signal`,
  * this process no longer waits for the program, which ends by itself when it reads the end of its input.
  */
-export async function startLockHolder(argv: Argv, signal?: AbortSignal, variables: Readonly<Record<string, string>> = {}): Promise<LockHolderStartResult> {
+export async function startLockHolder(
+  argv: Argv,
+  signal?: AbortSignal,
+  variables: Readonly<Record<string, string>> = {},
+): Promise<LockHolderStartResult> {
   const waiting = new Map<string, (isPrinted: boolean) => void>();
   let [output, errors] = ['', ''];
   const command = { argv, env: variables };

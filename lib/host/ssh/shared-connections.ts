@@ -5,7 +5,14 @@ import { join } from 'node:path';
 import type { Argv, Invocation } from '../processes/exec.ts';
 import { localExec, type ExecWithInputFile } from '../processes/local.ts';
 import { startLockHolder, type LockHolderStartResult } from '../processes/long-running.ts';
-import { describeSshErrors, remoteArgv, sshCommand, sshFailureCode, type KeepAlive, type SshTarget } from '../processes/ssh.ts';
+import {
+  describeSshErrors,
+  remoteArgv,
+  sshCommand,
+  sshFailureCode,
+  type KeepAlive,
+  type SshTarget,
+} from '../processes/ssh.ts';
 import { readSshEnvironment } from './environment.ts';
 import { chooseLogin, type LoginChoice } from './login-choice.ts';
 import { describeLogin, type NamedTarget } from './logins.ts';
@@ -67,7 +74,8 @@ function keepSuccess(choose: Chooser): Chooser {
 function connect(choose: Chooser, wrap: (login: SshTarget, command: Invocation) => Invocation): SshConnection {
   return {
     exec: async (command) => {
-      const limit = command.timeoutMs === undefined ? undefined : AbortSignal.timeout(Math.max(0, Math.ceil(command.timeoutMs)));
+      const limit =
+        command.timeoutMs === undefined ? undefined : AbortSignal.timeout(Math.max(0, Math.ceil(command.timeoutMs)));
       const login = await chooseUntil(choose, limit);
       if (login === undefined) return { code: undefined, failure: 'timed out', stdout: '', stderr: '' };
       if ('problem' in login) return { code: sshFailureCode, stdout: '', stderr: login.problem };
