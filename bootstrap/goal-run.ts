@@ -103,10 +103,11 @@ async function proposeGoals<F extends Facts>(run: GoalRun<F>, facts: F, review: 
   });
 }
 
-/** Nobody should confirm a run that is interrupted or refused anyway. */
+/** A run that is interrupted or refused anyway asks no question. */
 function stopBeforeQuestion<F extends Facts>(run: GoalRun<F>, facts: F): ExitCode | undefined {
   const { request, context, steps } = run;
-  if (request.shouldStop()) return reportUnfinished(request, context.spec, { ended: 'interrupted', before: 'its goals' });
+  if (request.shouldStop())
+    return reportUnfinished(request, context.spec, { ended: 'interrupted', before: 'its goals' });
   const obstacle = request.isConfirmed ? steps.findObstacle(facts) : undefined;
   return obstacle && refuse(run, [obstacle]);
 }

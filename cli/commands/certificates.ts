@@ -18,10 +18,7 @@ export const certificatesDeclaration = declareCommand({
   },
   examples: [
     ['cfha certificates region.yaml', 'print when each node’s certificate expires'],
-    [
-      'cfha certificates region.yaml --renew && cfha apply region.yaml',
-      'replace the certificates without a restart',
-    ],
+    ['cfha certificates region.yaml --renew && cfha apply region.yaml', 'replace the certificates without a restart'],
   ],
   exitCodes: { 0: 'done', 1: 'openssl failed', 2: 'invalid region file, or nothing to renew' },
   run: async (options, { output }) => {

@@ -12,17 +12,21 @@ export type Activity = Readonly<{
   end: () => void;
 }>;
 
-const isReportDue = (seconds: number): boolean => [20, 60, 120].includes(seconds) || seconds % 300 === 0;
+/** Only the first report of a run comes early, so that slow machines do not fill the output. */
+const isReportDue = (seconds: number, isFirst: boolean): boolean =>
+  (isFirst && seconds === 20) || [60, 120].includes(seconds) || seconds % 300 === 0;
 
 /** A terminal gets one line that changes. A file or a pipe gets a line after a long silence. */
 export function createActivity({ err, showLiveLine }: ActivityOutput): Activity {
   let timer: NodeJS.Timeout | undefined;
-  let [doing, seconds] = ['', 0];
+  let [doing, seconds, isFirst] = ['', 0, true];
   const draw = (): void => showLiveLine?.(`      ${seconds} s: ${doing}`);
   const tick = (): void => {
     seconds += 1;
     draw();
-    if (showLiveLine === undefined && isReportDue(seconds)) err(`      ${doing}: running for ${seconds} s\n`);
+    if (showLiveLine !== undefined || !isReportDue(seconds, isFirst)) return;
+    err(`      ${doing}: running for ${seconds} s\n`);
+    isFirst = false;
   };
   return {
     show: (text) => {

@@ -36,9 +36,7 @@ export function findCommitProblem(result: CommitResult, primary: string): Proble
     case 'refused':
       return doubtWriting(
         `no test commit on ${primary}, because ${result.because}`,
-        act(
-          `admit that login on ${primary} (pg_hba.conf, password); for a region with a file: cfha apply REGION.yaml`,
-        ),
+        act(`admit that login on ${primary} (pg_hba.conf, password); for a region with a file: cfha apply REGION.yaml`),
       );
     case 'untested':
       return describeUntested(result, primary);

@@ -189,7 +189,6 @@ export const replicationChecks: readonly RegionCheck[] = [
     says: 'the region has the defaults of this version of cfha',
     source: 'docs/operate/upgrade.md',
     judge: ({ offers = [] }) => failIfProblems(offers, 'no newer default'),
-    remedy:
-      'the region works as before; cfha apply REGION --plan shows the changes, and whether they need a restart',
+    remedy: 'the region works as before; cfha apply REGION --plan shows the changes, and whether they need a restart',
   },
 ];

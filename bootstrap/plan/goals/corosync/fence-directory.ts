@@ -17,7 +17,7 @@ export function buildFenceDirectoryGoal(context: RegionContext): Goal {
   const file = withSizeAndHash({ path: fenceDirectoryDropInPath, mode: '0644', owner: 'root', content, description });
   return {
     id: 'cluster/fence-directory',
-    title: 'fence agents need no room in /tmp, from the next start of Pacemaker on',
+    title: 'fencing works with a full system disk, from the next start of Pacemaker on',
     ...requireFiles(context, [file], reloadSystemdCommand),
   };
 }

@@ -88,6 +88,7 @@ export class PretendTeam {
 
   private async build(context: RegionContext): Promise<void> {
     const nodes = new PretendHosts(context);
+    for (const host of Object.values(nodes.hosts)) host.runnablePrograms = ['/bin/put', '/bin/get'];
     await reachGoals(listGoals(context), nodes.facts, nodes);
     [this.context, this.facts] = [context, nodes.facts];
   }
@@ -100,7 +101,12 @@ export class PretendTeam {
     const describe = (details: ChangeDetails) =>
       Promise.resolve(void this.entries.push({ ...entry, ...details, outcome: 'done' }));
     setCurrentChange({
-      ...openChange({ command: 'cfha apply', args: [], by: '', isExclusive: true }, () => undefined), id, begin: () => Promise.resolve(), step: () => undefined, describe });
+      ...openChange({ command: 'cfha apply', args: [], by: '', isExclusive: true }, () => undefined),
+      id,
+      begin: () => Promise.resolve(),
+      step: () => undefined,
+      describe,
+    });
   }
 
   private answer(node: string, { argv }: Command): Result {
