@@ -286,10 +286,7 @@ export function usesTls({ tls, nodes }: RegionSpec): boolean {
 }
 
 /** Returns the hosts whose names every node must resolve. corosync-qdevice connects to the quorum device's host by its name. */
-export function listHostsToResolve({
-  nodes,
-  quorum,
-}: RegionSpec): readonly { readonly name: string; readonly address: string }[] {
+export function listHostsToResolve({ nodes, quorum }: RegionSpec): readonly Pick<Node, 'name' | 'address'>[] {
   return quorum === undefined ? nodes : [...nodes, { name: quorum.host, address: quorum.address }];
 }
 
