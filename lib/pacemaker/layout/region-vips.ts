@@ -7,7 +7,7 @@ import { listConstraintTargetIds, type PlacedResource } from './resources.ts';
 export type VirtualIp = { readonly id: string; readonly address: string };
 
 /** On Linux, the agent IPaddr runs IPaddr2. */
-export const isVirtualIp = ({ agent }: { readonly agent: string }): boolean => /:IPaddr2?$/.test(agent);
+export const isVirtualIp = ({ agent }: { readonly agent: string }): boolean => /(^|:)IPaddr2?$/.test(agent);
 
 export const getVipAddress = ({ attributes }: { readonly attributes: Values }): string => attributes['ip'] ?? '';
 

@@ -54,7 +54,7 @@ describe('a second copy of a virtual IP', () => {
   it('is looked for among the addresses of the region only', () => {
     const readersVip = { id: 'readers', address: '192.0.2.2', maxLagSeconds: 1, on: undefined };
     const region = aRegion({ readersVip, parameters: { master_ip: '2001:db8::1' } });
-    expect(listRegionAddresses(region).map(({ id }) => id)).toEqual(['standbys', 'readers', 'vip']);
+    expect(listRegionAddresses(region).map(({ id }) => id)).toEqual(['vip', 'standbys', 'readers']);
   });
 
   it.each<[string, Changes]>([
