@@ -7,7 +7,6 @@ import { resourceOption } from '../options/shared.ts';
 import { declareSwitch, declareText, refuseValue } from '../options/values.ts';
 import { openRegionNodes } from '../region-nodes.ts';
 import { isArchive, printFromReportArchive } from '../report-file.ts';
-import { UsageError } from '../usage-error.ts';
 
 const defaultDays = 30;
 
@@ -42,6 +41,8 @@ export const historyDeclaration = declareCommand({
     ['cfha history --last', 'on a node, as root'],
   ],
   exitCodes: { 0: 'printed', 1: 'no node could be read', 2: 'invalid call or region file' },
+  check: ({ changes, file = '' }) =>
+    !changes || !isArchive(file) || 'a report has its changes in the file changes.txt: unpack it',
   forPair: {
     takes: ['last', 'changes', 'since'],
     run: async (options, pair, { output }) => {
@@ -53,8 +54,6 @@ export const historyDeclaration = declareCommand({
     },
   },
   run: async (options, { output }) => {
-    if (options.changes && isArchive(options.file ?? ''))
-      throw new UsageError('a report has its changes in the file changes.txt: unpack it');
     const saved = await printFromReportArchive('history', options, output);
     if (saved !== undefined) return saved;
     const sinceMs = selectStartMs(options.since);
