@@ -1,4 +1,5 @@
 // Runs a command as a change of its region. Every command that changes one passes through here.
+import { setTimeout as sleep } from 'node:timers/promises';
 import { nameThisHost, openChange, thisHost, type OpenChange } from '../../lib/changes/change.ts';
 import { setCurrentChange, type CurrentChange } from '../../lib/changes/current.ts';
 import type { ChangeEntry } from '../../lib/changes/entry.ts';
@@ -74,9 +75,14 @@ async function addThisHost(change: OpenChange, call: ChangeCall, warn: (text: st
   return change;
 }
 
+/** After this time, a watcher no longer reports a change whose holder was killed. */
+const reportAgeMs = 3000;
+
 async function findConflict(): Promise<string | undefined> {
   const exec = createSpawnExec();
-  const other = findExclusive((await collectWork(await readMeasurements(exec), exec)).running);
+  const findReported = async () => findExclusive((await collectWork(await readMeasurements(exec), exec)).running);
+  const other =
+    findExclusive(listOwnWork()) ?? ((await findReported()) && (await sleep(reportAgeMs).then(findReported)));
   return other && describeRunning(other);
 }
 

@@ -34,12 +34,16 @@ export function openConnections(routes: readonly Route[], alive: KeepAlive): Con
     if (found === undefined) throw new Error(`${name} is none of the hosts ${names.join(', ')}`);
     return found;
   };
+  let hasHolder = false;
   return {
     names,
     run: (name, command) => to(name).exec(markAsStep(command)),
-    hold: (name, argv, signal) => to(name).hold(argv, signal),
+    hold: (name, argv, signal) => {
+      hasHolder = true;
+      return to(name).hold(argv, signal);
+    },
     close: async () => {
-      const change = getCurrentChange();
+      const change = hasHolder ? getCurrentChange() : undefined;
       if (change === undefined) await ssh.close();
       else change.closeAtEnd(ssh.close);
     },

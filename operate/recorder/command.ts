@@ -19,6 +19,7 @@ import {
   type TimelineEnd,
 } from '../../lib/pacemaker/status-record.ts';
 import { collectStatusFacts, readCorosyncConf } from '../../status/collect/facts.ts';
+import { describeOwnWork } from '../../status/collect/work.ts';
 import type { HistoryEntry } from '../history/entry.ts';
 import { buildEntryJson } from '../history/report.ts';
 import { planProblemCodesUpdate, publishProblemCodesArgv } from '../../status/report/node-reports.ts';
@@ -134,7 +135,7 @@ function buildEventFacts({ present, entries }: RecorderState): EventFacts {
       code: 'CLUSTER_SILENT',
       node,
       says: `${node}: ${present.problem}`,
-      todo: `pcs cluster start ${node}`,
+      todo: describeOwnWork() === undefined ? `pcs cluster start ${node}` : 'wait until that command has ended',
     };
     return { ...common, node, reporter: undefined, problems: [problem] };
   }

@@ -1,9 +1,11 @@
 // Collects the facts for `cfha sites status` on one site of the pair.
+import { isStepOfChange } from '../../lib/changes/caller.ts';
 import { timeOfDayMs } from '../../lib/host/clock.ts';
 import { OperationalError } from '../../lib/host/processes/exec.ts';
 import { formatLsn } from '../../lib/postgres/wal/lsn.ts';
 import { exists } from '../../lib/host/files/disk.ts';
 import { asServiceUser } from '../../lib/host/files/as-owner.ts';
+import { reportOwnChanges } from '../../status/collect/work.ts';
 import { adviseRepair } from '../../status/judge/servers/storage.ts';
 import { readArchiveRemedies } from '../archive/records.ts';
 import { readStorageCondition } from '../repair/storage.ts';
@@ -120,6 +122,7 @@ export function createPairStatusReader({
     ]);
     const setup = {
       unit: postgres.service,
+      changes: isStepOfChange() ? null : reportOwnChanges(),
       address: findOwnHost(site).address,
       verifiesCertificates: database.ca !== undefined,
     };

@@ -22,7 +22,11 @@ export function connectSites(pair: DescribedPair, timeout?: number): Connections
   );
 }
 
-export function withSites<T>(pair: DescribedPair, work: (sites: Connections) => Promise<T>, timeout?: number): Promise<T> {
+export function withSites<T>(
+  pair: DescribedPair,
+  work: (sites: Connections) => Promise<T>,
+  timeout?: number,
+): Promise<T> {
   const sites = connectSites(pair, timeout);
   return work(sites).finally(sites.close);
 }

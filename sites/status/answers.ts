@@ -7,6 +7,7 @@ import { describeWritablePlace } from '../../status/judge/servers/application.ts
 import { buildCondition, replaceUndefined } from '../../status/report/condition-json.ts';
 import type { StatusObject } from '../../status/report/status-object.ts';
 import { describeReadyStandbys, wordFinding } from '../../status/report/wording.ts';
+import { listWorkJson } from '../../status/report/work-json.ts';
 import { selectJobRecords } from './judge/jobs.ts';
 import { formatPairAdvice, selectPairRemedy, type PairJudgement } from './judge/judgement.ts';
 import { getSiteHostName, selectLag, type Pair } from './judge/pair.ts';
@@ -29,6 +30,7 @@ export function buildPairAnswers(judgement: PairJudgement) {
     failover_ready: problems.length === 0,
     failover: problems.length === 0 ? [describeReadiness(pair, ready)] : problems.map((one) => wordFinding(one).says),
     brief: abridgeAnswers(judgement, ready, loss.loss_bytes),
+    work: listWorkJson(pair.work),
     ready_standbys: ready,
     problems: problems.map(wordFinding),
     warnings: warnings.map(wordFinding),

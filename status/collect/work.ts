@@ -1,6 +1,7 @@
 // Finds the changes that are under way or unfinished, on any node.
 import { getCurrentChange } from '../../lib/changes/current.ts';
 import { workAttribute } from '../../lib/changes/holder.ts';
+import { openOwnCopy, type OwnCopy } from '../../lib/changes/own-copy.ts';
 import { listOwnWork, readOwnItems } from '../../lib/changes/own-node.ts';
 import { listChanges } from '../../lib/changes/record.ts';
 import { adviseContinuation, describeUnfinished, findUnfinished } from '../../lib/changes/unfinished.ts';
@@ -11,7 +12,7 @@ import type { Exec } from '../../lib/host/processes/exec.ts';
 import { getOwn } from '../../lib/own-property.ts';
 import { readPrivateAttribute } from '../../lib/pacemaker/private-attributes.ts';
 import type { Measurements } from '../facts/topic.ts';
-import { combineWork, listNodeChanges, type WorkFacts } from '../facts/topics/changes.ts';
+import { combineWork, listNodeChanges, type NodeChanges, type WorkFacts } from '../facts/topics/changes.ts';
 
 const isForeign = ({ id }: Work): boolean => id !== getCurrentChange()?.id;
 
@@ -40,4 +41,14 @@ export function describeOwnWork(): string | undefined {
 export function describeOwnUnfinished(): string | undefined {
   const work = listOwnWork().length > 0 ? undefined : findUnfinished(listChanges(readOwnItems()), timeOfDayMs());
   return work && `As far as this node knows, ${describeUnfinished(work)}: ${adviseContinuation(work)}`;
+}
+
+let ownCopy: OwnCopy | undefined;
+
+/** A change may begin or end during the reading, so its holder is looked for before and after. */
+export function reportOwnChanges(copy = (ownCopy ??= openOwnCopy())): NodeChanges {
+  const running = listOwnWork();
+  const { unfinished, ...summary } = copy.summarize();
+  const isHeld = unfinished !== undefined && [...running, ...listOwnWork()].some(({ id }) => id === unfinished.id);
+  return { ...summary, running, unfinished: isHeld ? undefined : unfinished };
 }

@@ -70,13 +70,15 @@ export function diagnoseRegion(facts: VerifyFacts, file: string | undefined, now
   );
   const worst = findings.find((one) => one.todo !== '' && (readAnswer(one) ?? 'unknown') !== 'unknown')?.todo;
   const first = worst ?? steps.find(({ command }) => command !== undefined)?.command;
-  const blocking = findings.find((one) => one.code === 'FENCING_FAILED' && readAnswer(one) === 'no');
+  const blocking =
+    findings.find((one) => one.code === 'FENCING_FAILED' && readAnswer(one) === 'no') ??
+    findings.find(({ remedy }) => remedy?.owner != null);
   return blocking === undefined
     ? { steps, first }
     : { steps: steps.map((step) => deferTo(describeFinding(blocking), step)), first: blocking.todo };
 }
 
-/** While a fencing fails, Pacemaker recovers nothing, and the lost node runs no command. So no other remedy can work yet. */
+/** While a fencing fails, Pacemaker recovers nothing, and the lost node runs no command. And no remedy may disturb a colleague's change. */
 function deferTo({ command }: DiagnosedProblem, step: JudgedStep): JudgedStep {
   return step.verdict === 'broken' ? { ...step, command, found: step.found.map((one) => ({ ...one, command })) } : step;
 }

@@ -2,6 +2,7 @@
 import { storageStates } from '../../../lib/host/storage/storage-condition.ts';
 import type { CommitResult } from '../../../status/facts/commit.ts';
 import { entriesSchema, type Topic } from '../../../status/facts/topic.ts';
+import { changesTopic } from '../../../status/facts/topics/changes.ts';
 import type { Remedy } from '../../../status/judge/finding.ts';
 
 import * as z from 'zod';
@@ -35,6 +36,8 @@ const testsSchema = z.object({
   atMs: z.number().optional(),
   address: text.optional(),
   verifiesCertificates: z.boolean().optional(),
+  /** Null if a change has asked, which wants the remedies and not the advice to wait for itself. */
+  changes: changesTopic.schema.nullish(),
   commit: commitSchema.optional(),
   measurements: entriesSchema.optional(),
   isReplayPaused: z.boolean().optional(),

@@ -1,5 +1,6 @@
 // Judges every condition of a pair, and selects the exit code and the advice. Pure.
 import { unknownWriteCode } from '../../../meta/status-problems.ts';
+import { adviseBesideWork } from '../../../status/judge/advice/work-advice.ts';
 import { judgeCondition, type Effect, type Verdict } from '../../../status/judge/condition.ts';
 import { act, isUnknown, removeRepeatedFindings, type Remedy } from '../../../status/judge/finding.ts';
 import type { StatusExitCode } from '../../../status/report/region-status.ts';
@@ -33,8 +34,16 @@ const obstacleCodes = ['STORAGE_STALLED', 'DISK_FULL', 'DISK_READ_ONLY', 'SITE_P
 function judgeEffect(effect: Effect, pair: Pair): readonly Verdict<PairFinding>[] {
   const settle = (one: PairFinding): PairFinding =>
     ['loss', 'upkeep'].includes(effect) ? { ...one, answer: undefined, isTolerated: true } : one;
+  const advise = (one: PairFinding): PairFinding => {
+    const todo = adviseBesideWork({ work: pair.work, primary: pair.leader, isStopped: false }, one);
+    return todo === undefined ? one : { ...one, todo, isAboutRoles: false };
+  };
   return pairConditions[effect].map((one) =>
-    judgeCondition({ ...one, find: () => removeRepeatedFindings(one.find(pair)).map(settle) }, effect, pair),
+    judgeCondition(
+      { ...one, find: () => removeRepeatedFindings(one.find(pair)).map(settle).map(advise) },
+      effect,
+      pair,
+    ),
   );
 }
 

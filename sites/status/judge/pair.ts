@@ -1,6 +1,7 @@
 // The facts of a pair, from the reports of one or more of its hosts. Pure.
 import type { StorageCondition } from '../../../lib/host/storage/storage-condition.ts';
 import type { CommitResult } from '../../../status/facts/commit.ts';
+import { combineWork, type WorkFacts } from '../../../status/facts/topics/changes.ts';
 import type { AnyFinding } from '../../../status/judge/finding.ts';
 import type { Member, Servers } from '../../../status/judge/servers/members.ts';
 import type { SiteEvidence } from './evidence.ts';
@@ -12,6 +13,7 @@ export type PairFinding = AnyFinding & { readonly isTolerated?: boolean; readonl
 
 export type Pair = Servers & {
   readonly views: readonly SiteView[];
+  readonly work: WorkFacts;
   /** The hosts that were asked in vain. */
   readonly silent: readonly Extract<ReportOf<SiteView>, { silent: string }>[];
   /** The primary's own report. */
@@ -48,6 +50,7 @@ export function derivePair(reports: readonly ReportOf<SiteView>[]): Pair {
     primary,
     leader,
     standbys,
+    work: deriveWork(views),
     now: new Date(Math.max(0, ...views.map(({ evidence }) => evidence?.atMs ?? 0))),
     silent: reports.filter((one) => 'silent' in one),
     ofPrimary: primary?.evidence,
@@ -109,4 +112,9 @@ function deriveServers({
 /** Returns the standby's lag. Only the standby knows it in seconds. */
 export function selectLag(views: readonly SiteView[]): SiteView['lag'] {
   return (views.find(({ lag }) => lag?.seconds !== undefined) ?? views.find(({ lag }) => lag))?.lag;
+}
+
+function deriveWork(views: readonly SiteView[]): WorkFacts {
+  const all = views.map(({ evidence }) => evidence?.changes);
+  return combineWork(all.includes(null) ? [] : all.flatMap((one) => one ?? []), []);
 }

@@ -3,28 +3,38 @@ import { adviseContinuation, isProcedure } from '../../../lib/changes/unfinished
 import type { Work } from '../../../lib/changes/work.ts';
 import { isSameNode } from '../../../lib/pacemaker/node-name.ts';
 import { isDisabled } from '../../../lib/pacemaker/stop-record.ts';
+import type { WorkFacts } from '../../facts/topics/changes.ts';
 import { act, type AnyFinding, type Remedy } from '../finding.ts';
 import type { Region } from '../region.ts';
 
 /** No change causes these, and none gets on while they last. */
 const independentCodes: readonly string[] = ['DISK_FULL', 'DISK_NEARLY_FULL', 'DISK_READ_ONLY', 'STORAGE_STALLED'];
 
-/** Returns the change beside which nobody should act. One that still asks its question has changed nothing. */
-const findWorkAtHand = ({ work }: Region): Work | undefined =>
-  work?.running.find(({ isExclusive, summary }) => isExclusive && summary !== undefined);
+/** A region or a pair. `isStopped`: PostgreSQL is disabled on all nodes. */
+type Situation = Readonly<{
+  work: WorkFacts | undefined;
+  primary: Readonly<{ name: string }> | undefined;
+  isStopped: boolean;
+}>;
 
 /** Returns the finding with the remedy that holds while a change is under way or unfinished. */
-export function respectWork<T extends AnyFinding>(region: Region, finding: T): T {
-  const { code, todo } = finding;
-  if (todo === undefined || independentCodes.includes(code) || region.blockingFencings.length > 0) return finding;
-  const running = findWorkAtHand(region);
+export function respectWork<T extends AnyFinding>({ work, primary, view, blockingFencings }: Region, finding: T): T {
+  if (blockingFencings.length > 0) return finding;
   return {
     ...finding,
-    todo: running ? adviseWaiting(region, running, todo) : (adviseOnUnfinished(region, finding) ?? todo),
+    todo: adviseBesideWork({ work, primary, isStopped: isDisabled(view) }, finding) ?? finding.todo,
   };
 }
 
-function adviseWaiting({ primary }: Region, { command, by }: Work, todo: Remedy): Remedy {
+/** Returns undefined if the finding's own remedy holds. A change that still asks its question has changed nothing. */
+export function adviseBesideWork(situation: Situation, finding: AnyFinding): Remedy | undefined {
+  const { code, todo } = finding;
+  if (todo === undefined || independentCodes.includes(code)) return undefined;
+  const running = situation.work?.running.find(({ isExclusive, summary }) => isExclusive && summary !== undefined);
+  return running ? adviseWaiting(situation, running, todo) : adviseOnUnfinished(situation, finding);
+}
+
+function adviseWaiting({ primary }: Situation, { command, by }: Work, todo: Remedy): Remedy {
   if (todo.kind === 'wait' && todo.besides === undefined) return todo;
   const wait = { kind: 'wait', step: command, owner: by, limit: 0 } as const;
   return primary
@@ -33,10 +43,10 @@ function adviseWaiting({ primary }: Region, { command, by }: Work, todo: Remedy)
 }
 
 /** A procedure may stay unfinished for weeks, so it explains only the node that it has taken out, or the region that it has stopped. */
-function adviseOnUnfinished({ work, view, primary }: Region, { node = '' }: AnyFinding): Remedy | undefined {
+function adviseOnUnfinished({ work, isStopped, primary }: Situation, { node = '' }: AnyFinding): Remedy | undefined {
   const unfinished = work?.unfinished;
   if (unfinished === undefined || !isProcedure(unfinished)) return undefined;
-  const isExplained = primary === undefined ? isDisabled(view) : isTakenOut(unfinished, node, primary.name);
+  const isExplained = primary === undefined ? isStopped : isTakenOut(unfinished, node, primary.name);
   return isExplained ? act(adviseContinuation(unfinished)) : undefined;
 }
 

@@ -197,7 +197,7 @@ function removeRepeatedProblems(problems: readonly ReportedProblem[]): ReportedP
 function buildStatusWithoutCluster(answers: readonly NodeStatus[], writer: NodeStatus | undefined): StatusObject {
   const lags = answers.flatMap(({ server }) => server.lag_bytes ?? []);
   const todo = answers.some((one) => one.cluster_problem !== null)
-    ? 'pcs cluster start --all, on a node'
+    ? 'cfha status, on a node: it tells whether the cluster was stopped on purpose'
     : 'cfha sites status, on a site';
   const [code, says] =
     writer === undefined

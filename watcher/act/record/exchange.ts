@@ -10,7 +10,7 @@ import { OperationalError, type Exec } from '../../../lib/host/processes/exec.ts
 import { parseJson } from '../../../lib/json.ts';
 import { isSameNode } from '../../../lib/pacemaker/node-name.ts';
 import { publishPrivatelyArgv, readPrivateAttribute } from '../../../lib/pacemaker/private-attributes.ts';
-import type { OwnCopy } from './own-copy.ts';
+import type { OwnCopy } from '../../../lib/changes/own-copy.ts';
 
 const name = 'cfha-record';
 

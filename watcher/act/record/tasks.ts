@@ -1,31 +1,24 @@
 // The watcher's part in the record of changes. None of these tasks touches the cluster, so they also run where cfha only measures.
 import { randomBytes } from 'node:crypto';
-import { listOwnWork } from '../../../lib/changes/own-node.ts';
 import { findLastSequence } from '../../../lib/changes/record.ts';
 import { monotonicMs, timeOfDayMs } from '../../../lib/host/clock.ts';
 import { findPrimaryNode, getAttribute } from '../../../lib/pacemaker/cib/region-view.ts';
 import { readOwnExcerpt } from '../../../operate/recorder/saved-history.ts';
 import { readMeasurements } from '../../../status/collect/measurements.ts';
+import { reportOwnChanges } from '../../../status/collect/work.ts';
 import { changesTopic, listNodeChanges, type NodeChanges } from '../../../status/facts/topics/changes.ts';
 import type { Actor } from '../../actor.ts';
 import { describeRoles } from '../../measurer.ts';
 import { endExchange, exchangeItems } from './exchange.ts';
-import { openOwnCopy, type OwnCopy } from './own-copy.ts';
+import { openOwnCopy, type OwnCopy } from '../../../lib/changes/own-copy.ts';
 
 export function createRecordTasks(): readonly Actor[] {
   const copy = openOwnCopy();
   return [createReport(copy), createExchange(copy), createExcerptTask(copy)];
 }
 
-/** A change may begin or end during the reading, so its holder is looked for before and after. */
 function createReport(copy: OwnCopy): Actor<NodeChanges> {
-  const report = (): NodeChanges => {
-    const running = listOwnWork();
-    const { unfinished, ...summary } = copy.summarize();
-    const isHeld = unfinished !== undefined && [...running, ...listOwnWork()].some(({ id }) => id === unfinished.id);
-    return { ...summary, running, unfinished: isHeld ? undefined : unfinished };
-  };
-  return { topic: changesTopic, intervalMs: 900, limitMs: 5000, act: () => Promise.resolve(report()) };
+  return { topic: changesTopic, intervalMs: 900, limitMs: 5000, act: () => Promise.resolve(reportOwnChanges(copy)) };
 }
 
 /** The copies are compared for this time after any news, and otherwise once in `idleMs`. */

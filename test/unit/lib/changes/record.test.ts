@@ -8,7 +8,7 @@ import type { Exec } from '../../../../lib/host/processes/exec.ts';
 import { createSpawnExec } from '../../../../lib/host/processes/spawn.ts';
 import { attributeEntries } from '../../../../operate/history/attribution.ts';
 import { exchangeItems } from '../../../../watcher/act/record/exchange.ts';
-import { openOwnCopy } from '../../../../watcher/act/record/own-copy.ts';
+import { openOwnCopy } from '../../../../lib/changes/own-copy.ts';
 import { aChange } from './entries.ts';
 
 it('merges copies in any order, whatever their clocks say', () => {

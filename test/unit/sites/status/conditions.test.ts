@@ -7,6 +7,7 @@ import { refuseUnfitSite } from '../../../../sites/status/judge/fitness.ts';
 import { combineSiteReports, formatPairReport } from '../../../../sites/status/pair-report.ts';
 import { summarizeSite } from '../../../../sites/status/site-problems.ts';
 import { parseStatus } from '../../../../sites/status/status-json.ts';
+import { aChange } from '../../lib/changes/entries.ts';
 import { allSay, aPrimary, aStandby, aStandbyNode, silent } from '../pretend-sites.ts';
 
 type Seen = Partial<Parameters<typeof summarizePairStatus>[1]>;
@@ -71,6 +72,7 @@ describe('a pair', () => {
     ['REPLICATION_REFUSED', { ...unstreamed, ...ofApplication({ replication: { role: 'r', barrier: 'expired' } }) }, unstreamed, 3, "valid until 'infinity', on db1"],
     ['SERVER_STOPPED', { facts: { other: silent } }, crashed(1), 3, 'wait: the automatic restart of db2'],
     ['SERVER_STOPPED', { facts: { other: silent } }, crashed(3), 3, 'journalctl -u postgresql'],
+    ['SERVER_STOPPED', { facts: { other: silent }, tests: { changes: { digest: '', sequence: 1, running: [aChange(1)] } } }, crashed(3), 3, 'wait: cfha update by anna'],
     ['LOSS_ABOVE_LIMIT', {}, { seen: { lag: 292_403_560n } }, 3, 'repair the link to db2'],
     ['STANDBY_HINDERED', {}, { tests: { isReplayPaused: true } }, 3, 'select pg_wal_replay_resume(), on db2'],
     ['REPLAY_SLOW', {}, { topics: { replay: { replay: 'stopped', bytes: 1 } } }, 3, 'systemctl restart postgresql, on db2'],

@@ -44,6 +44,7 @@ it('is written with one node dead, begins with the verdict, and has none of the 
   const names = spawnSync('tar', ['-tzf', output], { encoding: 'utf8' }).stdout.trim().split('\n');
   expect(names.map((name) => name.replace(/^cfha-report-dc1-\d{8}-\d{4}\//, ''))).toEqual([
     'README.txt',
+    'changes.txt',
     'db2/server.log',
     'db2/status.txt',
     'answers.json',

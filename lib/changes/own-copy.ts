@@ -1,19 +1,18 @@
-// This node's copy of the record, as the watcher reads and extends it.
+// This node's copy of the record, as a service reads and extends it.
 import { hash } from 'node:crypto';
-import type { RecordItem } from '../../../lib/changes/entry.ts';
-import { readOwnItems, readRecordStamp } from '../../../lib/changes/own-node.ts';
-import { findLastSequence, listChanges, mergeItems, nameItem } from '../../../lib/changes/record.ts';
-import { listStoreLines, recordFolder, storeArgv } from '../../../lib/changes/store.ts';
-import { findUnfinished } from '../../../lib/changes/unfinished.ts';
-import { workSchema } from '../../../lib/changes/work.ts';
-import { monotonicMs, timeOfDayMs } from '../../../lib/host/clock.ts';
-import { OperationalError, type Exec } from '../../../lib/host/processes/exec.ts';
-import { unitMs } from '../../../lib/units/duration.ts';
-import type { NodeChanges } from '../../../status/facts/topics/changes.ts';
+import type { RecordItem } from './entry.ts';
+import { readOwnItems, readRecordStamp } from './own-node.ts';
+import { findLastSequence, listChanges, mergeItems, nameItem } from './record.ts';
+import { listStoreLines, recordFolder, storeArgv } from './store.ts';
+import { findUnfinished } from './unfinished.ts';
+import { workSchema, type Work } from './work.ts';
+import { monotonicMs, timeOfDayMs } from '../host/clock.ts';
+import { OperationalError, type Exec } from '../host/processes/exec.ts';
+import { unitMs } from '../units/duration.ts';
 
 export type OwnCopy = Readonly<{
   /** Costs one system call while the copy is unchanged. */
-  summarize: () => Omit<NodeChanges, 'running'>;
+  summarize: () => Readonly<{ digest: string; sequence: number; unfinished: Work | undefined }>;
   listItems: () => readonly RecordItem[];
   /** Another program writes, so that a hanging disk does not stop the watcher. Throws `OperationalError`. */
   add: (items: readonly RecordItem[], exec: Exec) => Promise<void>;
