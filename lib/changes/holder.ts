@@ -18,7 +18,7 @@ export const lockedCode = 75;
 // After a cut connection, the former holder of the same change may still wait for input.
 // sshd notices that its client is gone only when it sends something, so a line is printed every few seconds.
 export const holderScript = `umask 077
-id=$1 holder=$2 record=${recordFolder} work=${workFolder}/$1 pulse=
+holder=$2 record=${recordFolder} work=${workFolder}/$1 pulse=
 ${storeFunction}
 is_held() { pid=$(head -n 1 "$1" 2>/dev/null) && grep -qsF "\${1##*/}" "/proc/$pid/cmdline"; }
 publish() {

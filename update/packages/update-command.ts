@@ -16,7 +16,7 @@ pid=$!
 tail --bytes=+$((size + 1)) --follow --sleep-interval=0.2 --pid=$pid "$1" >&2 &
 wait $pid && code=0 || code=$?
 wait
-exit $code`;
+exit "$code"`;
 
 const listPackagesScript = `if [ -s /var/lib/dpkg/status ]; then dpkg-query --show --showformat='\${binary:Package} \${Version}\\n'
 else rpm --query --all --queryformat '%{NAME} %{VERSION}-%{RELEASE}\\n'; fi`;
