@@ -29,9 +29,9 @@ export function formatStatus(status: StatusObject, { columns, verbose = false }:
   return [...lines, '', ...formatNodeTable(status, width), ''].join('\n');
 }
 
-/** Returns true if the status has no finding, and nothing is scheduled. */
-export function isCalm({ code, problems, warnings, schedule }: StatusObject): boolean {
-  return code === 0 && problems.length + warnings.length === 0 && schedule == null;
+/** Returns true if the status has no finding, and no work is scheduled or under way. */
+export function isCalm({ code, problems, warnings, schedule, work = [] }: StatusObject): boolean {
+  return code === 0 && problems.length + warnings.length + work.length === 0 && schedule == null;
 }
 
 function leaveOutEvidence({ brief, ...status }: StatusObject): StatusObject {
