@@ -4,6 +4,7 @@ import { describeProgramExit } from '../../agent/act/outcome.ts';
 import { createTemporaryDirectory, removeOwnDirectory } from '../../lib/host/files/directories.ts';
 import { getOwnIdentity } from '../../lib/host/identity.ts';
 import { OperationalError, type Exec } from '../../lib/host/processes/exec.ts';
+import { repeatIfDenied } from '../../lib/host/storage/background-file.ts';
 import { formatElement } from '../../lib/markup.ts';
 import { getOwn } from '../../lib/own-property.ts';
 import {
@@ -33,7 +34,7 @@ export function createSimulator(exec: Exec): Simulate {
         timeoutMs: 10_000,
       });
       if (result.code !== 0) throw new OperationalError(`crm_simulate: ${describeProgramExit(result)}`);
-      return parseCib(await readFile(`${directory}/cib.xml`, 'utf8'));
+      return parseCib(await repeatIfDenied(() => readFile(`${directory}/cib.xml`, 'utf8')));
     } finally {
       removeOwnDirectory(directory);
     }

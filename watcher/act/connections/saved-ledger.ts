@@ -3,7 +3,7 @@ import { readFile } from 'node:fs/promises';
 import { setTimeout as sleep } from 'node:timers/promises';
 import * as z from 'zod';
 import { OperationalError } from '../../../lib/host/processes/exec.ts';
-import { replaceFileInBackground } from '../../../lib/host/storage/background-file.ts';
+import { repeatIfDenied, replaceFileInBackground } from '../../../lib/host/storage/background-file.ts';
 import { ignoreMissing } from '../../../lib/host/system-error.ts';
 import { parseJson } from '../../../lib/json.ts';
 import type { Failures } from './failures.ts';
@@ -14,7 +14,7 @@ const minPauseMs = 5000;
 async function load(file: string, ledger: Ledger): Promise<void> {
   const { data } = z
     .array(listSchema)
-    .safeParse(parseJson((await readFile(file, 'utf8').catch(ignoreMissing)) ?? '[]'));
+    .safeParse(parseJson((await repeatIfDenied(() => readFile(file, 'utf8')).catch(ignoreMissing)) ?? '[]'));
   if (data === undefined) throw new OperationalError('the file is damaged, and will be replaced');
   data.forEach(ledger.put);
 }
