@@ -2,7 +2,7 @@
 import { openChange } from '../../lib/changes/change.ts';
 import { getCurrentChange, type HoldingHosts, type NodeRefusal } from '../../lib/changes/current.ts';
 import { lockedCode, testLockArgv } from '../../lib/changes/holder.ts';
-import { describeCaller } from '../../lib/changes/caller.ts';
+import { describeCaller } from '../../lib/host/login/caller.ts';
 import { findLastLine } from '../../lib/host/hosts.ts';
 import type { Message } from '../messages/messages.ts';
 

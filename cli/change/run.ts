@@ -6,9 +6,10 @@ import type { ChangeEntry } from '../../lib/changes/entry.ts';
 import { lockedCode } from '../../lib/changes/holder.ts';
 import { hasHolder, listOwnWork } from '../../lib/changes/own-node.ts';
 import { describeRunning, type Work } from '../../lib/changes/work.ts';
-import { describeCaller, findLoginAddress, isStepOfChange } from '../../lib/changes/caller.ts';
+import { describeCaller, findLoginAddress, isStepOfChange } from '../../lib/host/login/caller.ts';
 import { exists } from '../../lib/host/files/disk.ts';
 import { getRealUid } from '../../lib/host/identity.ts';
+import { callAtExit } from '../../lib/host/processes/signals.ts';
 import { createSpawnExec } from '../../lib/host/processes/spawn.ts';
 import { returnCaller } from '../../lib/pacemaker/placement/preference.ts';
 import { configFile } from '../../sites/config/site-name.ts';
@@ -38,12 +39,12 @@ export async function runAsChange(
   const warn = (text: string): void => context.output.err(`cfha: warning: ${text}\n`);
   const change = openChange(describeCall(call, context), warn);
   setCurrentChange(isForThisHost(call) ? await addThisHost(change, call, warn) : change);
-  process.once('exit', change.interrupt);
+  const cancel = callAtExit(change.interrupt);
   let code = 1;
   try {
     return (code = await run());
   } finally {
-    process.off('exit', change.interrupt);
+    cancel();
     setCurrentChange(undefined);
     await change.end(call.values['plan'] === true ? undefined : (outcomes.get(code) ?? 'failed'));
   }

@@ -46,7 +46,7 @@ async function readWantedPause(
   { terminal, caller }: CommandContext,
 ): Promise<Pause | undefined> {
   const { expectedPauseText, findReasonProblem, parsePauseDuration } = await import('../../operate/time-input.ts');
-  const { describeCaller } = await import('../../lib/changes/caller.ts');
+  const { describeCaller } = await import('../../lib/host/login/caller.ts');
   const ms = parsePauseDuration(length);
   const reasonProblem = findReasonProblem(why);
   const problems = [

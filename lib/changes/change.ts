@@ -4,6 +4,7 @@ import { hostname } from 'node:os';
 import { timeOfDayMs } from '../host/clock.ts';
 import { cleanLine } from '../host/foreign-text.ts';
 import { startLockHolder } from '../host/processes/long-running.ts';
+import { getOwnPid } from '../host/processes/processes.ts';
 import { maskSecretForms } from '../host/secrets/forms.ts';
 import type { CurrentChange, HoldingHosts } from './current.ts';
 import type { ChangeEntry } from './entry.ts';
@@ -30,7 +31,7 @@ const clean = (text: string): string => maskSecretForms(cleanLine(text, 200));
 
 export function openChange(call: Omit<ChangeIdentity, 'id' | 'pid'>, warn: (text: string) => void): OpenChange {
   const { command, by, isExclusive } = call;
-  const [id, { pid }] = [randomBytes(6).toString('hex'), process];
+  const [id, pid] = [randomBytes(6).toString('hex'), getOwnPid()];
   const { links, listItems, write } = createWriter({ ...call, id, pid }, warn);
   const holder = `${command} by ${by}, process ${pid}, since ${new Date(timeOfDayMs()).toISOString()}`;
   const [waitMs, lastWaitMs] = isExclusive ? [10_000, 10_000] : [1000, 3000];

@@ -1,6 +1,6 @@
 // Connects to hosts over ssh. Commands for the host that runs cfha run locally.
 import { getCurrentChange, type HoldingHosts } from '../changes/current.ts';
-import { stepVariable } from '../changes/caller.ts';
+import { stepVariable } from './login/caller.ts';
 import type { Hosts } from './hosts.ts';
 import type { Argv } from './processes/exec.ts';
 import { startLockHolder } from './processes/long-running.ts';

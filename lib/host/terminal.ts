@@ -1,7 +1,7 @@
 // The terminal of cfha: prints output, asks questions, and handles Ctrl-C. readline is imported statically, because import() cannot load
 // anything once cfha is built as a Node.js single executable.
 import { createInterface } from 'node:readline/promises';
-import { describeCaller } from '../changes/caller.ts';
+import { describeCaller } from './login/caller.ts';
 import { cleanLines } from './foreign-text.ts';
 import { OperationalError } from './processes/exec.ts';
 import { formatErrorMessage, getErrorCode } from './system-error.ts';

@@ -1,5 +1,5 @@
 // cfha switchover --at and --cancel: reads the time, and the name of the administrator who schedules the switchover.
-import { describeCaller } from '../../lib/changes/caller.ts';
+import { describeCaller } from '../../lib/host/login/caller.ts';
 import { timeOfDayMs } from '../../lib/host/clock.ts';
 import { OperationalError } from '../../lib/host/processes/exec.ts';
 import { createSpawnExec } from '../../lib/host/processes/spawn.ts';

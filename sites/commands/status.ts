@@ -1,5 +1,5 @@
 // Collects the facts for `cfha sites status` on one site of the pair.
-import { isStepOfChange } from '../../lib/changes/caller.ts';
+import { isStepOfChange } from '../../lib/host/login/caller.ts';
 import { timeOfDayMs } from '../../lib/host/clock.ts';
 import { OperationalError } from '../../lib/host/processes/exec.ts';
 import { formatLsn } from '../../lib/postgres/wal/lsn.ts';

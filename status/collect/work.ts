@@ -6,7 +6,7 @@ import { listOwnWork, readOwnItems } from '../../lib/changes/own-node.ts';
 import { listChanges } from '../../lib/changes/record.ts';
 import { adviseContinuation, describeUnfinished, findUnfinished } from '../../lib/changes/unfinished.ts';
 import { describeRunning, type Work } from '../../lib/changes/work.ts';
-import { isStepOfChange } from '../../lib/changes/caller.ts';
+import { isStepOfChange } from '../../lib/host/login/caller.ts';
 import { timeOfDayMs } from '../../lib/host/clock.ts';
 import type { Exec } from '../../lib/host/processes/exec.ts';
 import { getOwn } from '../../lib/own-property.ts';

@@ -18,3 +18,9 @@ export function createStopSignal(): AbortSignal {
   void waitForStopSignal().then(() => stopped.abort());
   return stopped.signal;
 }
+
+/** Calls `last` if this process exits, as after Ctrl-C. Returns a function that cancels the call. */
+export function callAtExit(last: () => void): () => void {
+  process.once('exit', last);
+  return () => void process.off('exit', last);
+}

@@ -1,10 +1,10 @@
 // Finds out who runs cfha, also behind sudo, su and ssh. The result informs colleagues, and grants no right.
 import { hostname, userInfo } from 'node:os';
-import { getOwn } from '../own-property.ts';
-import { readOrUndefined } from '../host/files/bounded-read.ts';
-import { readText } from '../host/files/disk.ts';
-import { formatCaller, getRealUid } from '../host/identity.ts';
-import { findProcess } from '../host/processes/processes.ts';
+import { getOwn } from '../../own-property.ts';
+import { readOrUndefined } from '../files/bounded-read.ts';
+import { readText } from '../files/disk.ts';
+import { formatCaller, getRealUid } from '../identity.ts';
+import { findProcess } from '../processes/processes.ts';
 
 /** Set for the programs that a change runs on the nodes that it has locked. The value is the caller of that change. */
 export const stepVariable = 'CFHA_STEP_OF';
