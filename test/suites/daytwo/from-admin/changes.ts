@@ -12,7 +12,10 @@ async function changeNothing(stage: Stage, primary: string): Promise<void> {
   for (const line of ['switchover FILE', `standby FILE ${standby}`, 'pause --for 1h --why test']) {
     const { stdout, stderr } = await cfha(stage, `${line} --plan --yes --json`);
     assert.match(stdout, /^\{"event":"plan","plan":.*\}\n$/);
-    assert.equal(stderr.replaceAll(/^cfha: still waiting.*\n/gm, ''), `cfha: on ${primary} of region dc1 (the primary)\n`);
+    assert.equal(
+      stderr.replaceAll(/^cfha: still waiting.*\n/gm, ''),
+      `cfha: on ${primary} of region dc1 (the primary)\n`,
+    );
   }
   assert.match((await cfha(stage, 'switchover', 2)).stderr, /add --yes/);
   assert.match((await cfha(stage, `failover --file FILE --to ${standby} --yes`, 2)).stderr, /is the primary/);
