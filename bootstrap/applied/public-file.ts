@@ -22,7 +22,7 @@ function isSecretValue(path: KeyPath, value: string, known: readonly string[]): 
   if (name === 'url') return !/^https?:\/\/[^/@?#]+\/?$/.test(value);
   if (!['options', 'settings', 'parameters'].includes(parent) && !name.endsWith('command')) return false;
   if (parent === 'settings' && maybeSecret(name, value)) return true;
-  return hideSecretsInSetting(name, value) !== value || maskSecrets(value, known) !== value;
+  return maskSecrets(hideSecretsInSetting(name, value), known) !== value;
 }
 
 export type HiddenValue = Readonly<{ path: KeyPath; value: string }>;
@@ -43,7 +43,7 @@ export function hideSecretValues(
 
 function buildPlaceholder(path: KeyPath): string {
   if (path.at(-1) === 'url') return 'https://(not-shown)';
-  return /^(archive|restore)_command$/.test(String(path.at(-1))) ? `${placeholder} %f %p` : placeholder;
+  return /^(archive|restore)_command$/.test(String(path.at(-1))) ? '/not-shown %f %p' : placeholder;
 }
 
 /** Returns a problem for each value that `cfha applied` has left out, so that no placeholder replaces a secret. */

@@ -9,8 +9,7 @@ const name = 'bootstrap.log';
 
 /** Returns the places for the log, the best one first. */
 export function listLogFiles(isRoot: boolean): readonly string[] {
-  const state = process.env['XDG_STATE_HOME'] ?? '';
-  const own = join(state.startsWith('/') ? state : join(homedir(), '.local/state'), 'cfha', name);
+  const own = join(homedir(), '.local/state/cfha', name);
   const temporary = join(tmpdir(), `cfha-log-${randomUUID()}`, name);
   return [...(isRoot ? [`/var/log/cfha/${name}`] : []), own, temporary];
 }

@@ -38,7 +38,7 @@ export function formatOverview({ subject, changes, differences, effects }: Overv
   return [
     ...(changes.length === 0 ? [] : [`${subject}: ${count(changes.length, 'change')}`]),
     ...changes.map((change) => `  ${formatDifference(change)}`),
-    ...(differences.length === 0 ? [] : [`${subject}: ${count(differences.length, 'difference')} to correct`]),
+    ...(listed.length === 0 ? [] : [`${subject}: ${count(differences.length, 'difference')} to correct`]),
     ...listed.map((line) => `  ${line}`),
     effects.length === 0 ? 'Effect on clients: no restart, and no interruption' : 'Effect on clients:',
     ...effects.map((effect) => `  ${effect}`),
