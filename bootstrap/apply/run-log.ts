@@ -1,17 +1,18 @@
 // Opens the log of a run that changes hosts, and tells the administrator where it is.
 import { randomUUID } from 'node:crypto';
 import { homedir, tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { basename, join } from 'node:path';
 import { discardingLog, openLogFile, type Log } from '../../lib/host/log.ts';
 import type { BootstrapRequest } from '../request.ts';
 
-const name = 'bootstrap.log';
+const rootLogFile = '/var/log/cfha/bootstrap.log';
+const name = basename(rootLogFile);
 
 /** Returns the places for the log, the best one first. */
 export function listLogFiles(isRoot: boolean): readonly string[] {
   const own = join(homedir(), '.local/state/cfha', name);
   const temporary = join(tmpdir(), `cfha-log-${randomUUID()}`, name);
-  return [...(isRoot ? [`/var/log/cfha/${name}`] : []), own, temporary];
+  return [...(isRoot ? [rootLogFile] : []), own, temporary];
 }
 
 export async function openRunLog(
