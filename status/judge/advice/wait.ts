@@ -1,4 +1,5 @@
 // The only source of the advice to wait. Waiting is advised while a named step is within its time, or measurably advances. Pure.
+import type { Work } from '../../../lib/changes/work.ts';
 import { getOwn } from '../../../lib/own-property.ts';
 import type { StepTimes } from '../../facts/topics/steps.ts';
 import { act, type Remedy } from '../finding.ts';
@@ -33,4 +34,13 @@ export function adviseOnStep({ steps }: StepFacts, { key, step, limitSeconds }: 
   if (time === undefined) return { kind: 'act if stalled', step, limit: limitSeconds, action: otherwise };
   const spent = time.advances === true ? { idleSeconds: time.seconds } : { seconds: time.seconds };
   return adviseWait({ step, limitSeconds: time.limit ?? limitSeconds, ...spent }, otherwise);
+}
+
+/** This wait ends with the change's holder, which lives only as long as its command. */
+export function adviseWaitingForWork({ command, by }: Work, todo: Remedy, hasPrimary: boolean): Remedy {
+  if (todo.kind === 'wait' && todo.besides === undefined) return todo;
+  const wait = { kind: 'wait', step: command, owner: by, limit: 0 } as const;
+  return hasPrimary
+    ? wait
+    : { ...wait, besides: 'if this outage is not planned, have that command interrupted, and read the status again' };
 }

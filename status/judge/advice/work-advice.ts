@@ -6,6 +6,7 @@ import { isDisabled } from '../../../lib/pacemaker/stop-record.ts';
 import type { WorkFacts } from '../../facts/topics/changes.ts';
 import { act, type AnyFinding, type Remedy } from '../finding.ts';
 import type { Region } from '../region.ts';
+import { adviseWaitingForWork } from './wait.ts';
 
 /** No change causes these, and none gets on while they last. */
 const independentCodes: readonly string[] = ['DISK_FULL', 'DISK_NEARLY_FULL', 'DISK_READ_ONLY', 'STORAGE_STALLED'];
@@ -31,15 +32,9 @@ export function adviseBesideWork(situation: Situation, finding: AnyFinding): Rem
   const { code, todo } = finding;
   if (todo === undefined || independentCodes.includes(code)) return undefined;
   const running = situation.work?.running.find(({ isExclusive, summary }) => isExclusive && summary !== undefined);
-  return running ? adviseWaiting(situation, running, todo) : adviseOnUnfinished(situation, finding);
-}
-
-function adviseWaiting({ primary }: Situation, { command, by }: Work, todo: Remedy): Remedy {
-  if (todo.kind === 'wait' && todo.besides === undefined) return todo;
-  const wait = { kind: 'wait', step: command, owner: by, limit: 0 } as const;
-  return primary
-    ? wait
-    : { ...wait, besides: 'if this outage is not planned, have that command interrupted, and read the status again' };
+  return running
+    ? adviseWaitingForWork(running, todo, situation.primary !== undefined)
+    : adviseOnUnfinished(situation, finding);
 }
 
 /** A procedure may stay unfinished for weeks, so it explains only the node that it has taken out, or the region that it has stopped. */
