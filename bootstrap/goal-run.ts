@@ -124,7 +124,8 @@ async function reachGoalsUnderLock<F extends Facts>(run: GoalRun<F>, shown: Over
   const review = await reviewFile(run, facts);
   if (review.refusals.length > 0) return refuse(run, review.refusals);
   const overview = summarize(run, facts, review);
-  const obstacle = steps.findObstacle(facts) ?? findUnconfirmedChange(run, shown, overview);
+  const hasAsked = request.isConfirmed && run.changedNodes !== true;
+  const obstacle = steps.findObstacle(facts) ?? (hasAsked ? findUnconfirmedChange(shown, overview) : undefined);
   if (obstacle !== undefined) return refuse(run, [obstacle]);
   const issued = await issueMissingCertificates(run);
   if ('refused' in issued) return refuse(run, [issued.refused]);
@@ -142,13 +143,6 @@ function announceGoals<F extends Facts>({ request, steps, changedNodes }: GoalRu
   if (changedNodes !== true) request.printer.expect(goals.concat(steps.sequel?.id ?? []));
 }
 
-/** A question may stay open for hours. */
-function findUnconfirmedChange(run: BootstrapRunContext, shown: Overview, present: Overview): Message | undefined {
-  if (!run.request.isConfirmed || run.changedNodes === true) return undefined;
-  const isSame = isDeepStrictEqual([shown.changes, shown.effects], [present.changes, present.effects]);
-  return isSame ? undefined : { code: 'PLAN_CHANGED' };
-}
-
 /** Issues missing or expiring certificates if the region file has `tls: { issue: internal }`. Returns the TLS files of all nodes. */
 async function issueMissingCertificates({
   request,
@@ -158,4 +152,10 @@ async function issueMissingCertificates({
   const issued = await issueCertificates(context.spec, request.file.folder);
   if ('failed' in issued) return { refused: { code: 'NOT_ISSUED', because: issued.failed } };
   return { files: listCertificateFiles(context, issued.certificates) };
+}
+
+/** A question may stay open for hours. */
+export function findUnconfirmedChange(shown: Overview, present: Overview): Message | undefined {
+  const isSame = isDeepStrictEqual([shown.changes, shown.effects], [present.changes, present.effects]);
+  return isSame ? undefined : { code: 'PLAN_CHANGED' };
 }

@@ -338,6 +338,8 @@ export const ofNodeChanges = ['NODE_CHANGE_BLOCKED', 'FORMER_ADDRESS_USED'] as c
 
 /** Notes that need no host: provoked in test/unit/bootstrap/. */
 export const ofUnitTests = [
+  'FILE_OUTDATED',
+  'PLAN_CHANGED',
   'ADOPT_CONSTRAINT',
   'ADOPT_LAYOUT',
   'REPLICATION_SUPERUSER',
