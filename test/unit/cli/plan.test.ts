@@ -34,7 +34,7 @@ const { regionChange } = await import('../../../cli/options/shared.ts');
 type Changes = Partial<regionView.View>;
 
 const readers =
-  /^(cibadmin --query$|crm_node --name$|attrd_updater \S+ --query --all$|getent |ping |corosync-cfgtool -[sn]$)/;
+  /^(cibadmin --query$|crm_node --name$|attrd_updater \S+ --query --all$|runuser -u \S+ -- head |getent |ping |corosync-cfgtool -[sn]$)/;
 const stopped = (more: Partial<regionView.NodeView> = {}): Changes => ({
   nodes: [primary('db1'), standby('db2', { role: undefined, ...more })],
 });

@@ -6,9 +6,16 @@ const resolve = () => Promise.resolve();
 const run = jest.fn(resolve);
 const step = { id: 'accept', says: 'a step', run };
 const planProcedure = jest.fn<(...given: unknown[]) => Promise<object>>();
+const holder = {
+  write: jest.fn(),
+  readOutput: () => 'held\n',
+  waitForLine: () => Promise.resolve(true),
+  ended: new Promise(jest.fn()),
+  release: resolve,
+};
 const hosts = {
   run: () => Promise.resolve({ code: 0, stdout: '', stderr: '' }),
-  hold: () => Promise.resolve({ release: resolve }),
+  hold: () => Promise.resolve(holder),
   close: resolve,
 };
 jest.unstable_mockModule('../../../lib/host/connections.ts', () => ({ connectHosts: () => hosts }));

@@ -38,7 +38,7 @@ describe('roles and databases of a region file', () => {
     ['a database twice', { databases: [{ name: 'vmdb_production', owner: 'cloudforms' }] }, [['postgres.databases[0].name', /unique name: postgres.database.name has/]]],
     ['an unknown owner', { roles: [reporting], databases: [{ name: 'a', owner: 'reportin' }] }, [['postgres.databases[0].owner', /a role defined in this file \(did you mean reporting\?\)/]]],
     ['an unknown group', { roles: [{ ...reporting, member_of: ['pg_monitor', 'admins'] }] }, [['postgres.roles[0].member_of[1]', /predefined/]]],
-    ['a password in the file', { roles: [{ name: 'a', password: 'geheim' }] }, [['postgres.roles[0].password', /file, env, prompt/]]],
+    ['a password in the file', { roles: [{ name: 'a', password: 'geheim' }] }, [['postgres.roles[0].password', /file, env, command, prompt/]]],
     ['no place of a password', { roles: [{ name: 'a', password: {} }] }, [['postgres.roles[0].password', /one of file, env, command and prompt/]]],
     ['a second password of the owner', { roles: [{ ...reporting, name: 'cloudforms' }] }, [['postgres.roles[0].password', /nothing/]]],
     ['a locale of another encoding', { databases: [{ name: 'a', owner: 'cloudforms', encoding: 'LATIN1' }] }, [['postgres.databases[0].locale', /LATIN1, or C/]]],
