@@ -31,9 +31,9 @@ export const historyMessageCodes = [...rejoinCodes, ...refusalCodes, 'PROMOTING'
 export const buildMessageKey = ({ node, code, text }: Message): string =>
   [node.toLowerCase(), code, ...(['CLONING', 'REWINDING'].includes(code) ? [text] : [])].join(' ');
 
-function classifyMessage(message: Message, events: readonly LoggedEvent[]): 'rejoin' | 'refusal' | undefined {
-  if (rejoinCodes.includes(message.code)) return 'rejoin';
-  return refusalCodes.includes(message.code) && !hasLostElection(message, events) ? 'refusal' : undefined;
+function classifyMessage(code: string): 'rejoin' | 'refusal' | undefined {
+  if (rejoinCodes.includes(code)) return 'rejoin';
+  return refusalCodes.includes(code) ? 'refusal' : undefined;
 }
 
 /** Returns the history entries for the agent's messages about rejoins and about refused starts or promotions, without repetitions. */
@@ -45,20 +45,11 @@ export function findMessageEntries(events: readonly LoggedEvent[]): readonly His
       return [];
     }
     const { node, code, text: cause, atMs } = event;
-    const kind = classifyMessage(event, events);
+    const kind = classifyMessage(code);
     const isRepeated = atMs - (last.get(buildMessageKey(event))?.atMs ?? -Infinity) < repetitionWindowMs;
     last.set(buildMessageKey(event), event);
     return kind === undefined || isRepeated ? [] : [{ kind, atMs, node, code, cause, by: 'the agent', phases: [] }];
   });
-}
-
-const electionMs = 30_000;
-
-/** A node that lacks WAL also refuses while a better one is being promoted, as at a start. Nothing was to decide then. */
-function hasLostElection({ code, node, atMs }: Message, events: readonly LoggedEvent[]): boolean {
-  if (code !== 'INCOMPLETE') return false;
-  const next = events.find((one) => one.kind === 'promoted' && one.atMs >= atMs);
-  return next?.kind === 'promoted' && !isSameNode(next.node, node) && next.atMs - atMs < electionMs;
 }
 
 /** Returns true if, after this event, a repeated message of the agent on `node` gets a new history entry. */
