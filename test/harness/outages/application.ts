@@ -68,3 +68,15 @@ export function startApplication(stage: Stage, target: Target): Application {
 export async function readOrders(stage: Stage, primary: string): Promise<ReadonlySet<number>> {
   return new Set((await sqlOn(stage, primary, 'select id from orders')).split('\n').map(Number));
 }
+
+/** For a synchronous region. `present`: the keys of the rows at the end. */
+export function judgeRows(attempts: readonly Attempt[], present: ReadonlySet<number>): readonly string[] {
+  const lost = attempts.filter(({ committed, beganMs }) => committed && !present.has(beganMs));
+  return lost.length === 0 ? [] : [`acknowledged rows are lost: ${lost.length}`];
+}
+
+/** True if the application's last attempt has started after that time, and all of it has worked. */
+export function worksSince(attempts: readonly Attempt[], sinceMs: number): boolean {
+  const last = attempts.at(-1);
+  return last !== undefined && last.beganMs > sinceMs && last.error === undefined;
+}

@@ -1,9 +1,9 @@
 // The stage of the team's cases: a synchronous region on db1 and db2, the bare host db3, and two administrators.
+import { selectMembers } from '../../harness/bootstrap/members.ts';
 import { begin, withRegionFile, type Stage } from '../../harness/region/stage.ts';
 import { turnOffThrottling } from '../../harness/region/throttling.ts';
 import type { Case } from '../../harness/suite/case.ts';
 import type { RegionCase } from '../../harness/suite/on-testbed.ts';
-import { selectMembers } from '../life/nodes/members.ts';
 import { createFolder, openFolder, type Folder } from './folder.ts';
 
 export type Team = Readonly<{

@@ -1,6 +1,7 @@
 import { expect, it } from '@jest/globals';
+import { judgeRows } from '../../harness/outages/application.ts';
 import type { Answer } from '../../suites/outages/campaign/answer.ts';
-import { judgeAnswers, judgeRows } from '../../suites/outages/campaign/truth.ts';
+import { judgeAnswers } from '../../suites/outages/campaign/truth.ts';
 import { answerAt, type Said } from './answers.ts';
 
 /** No commit from second 100 to 199. */

@@ -1,6 +1,7 @@
 // One region from its first two nodes to its removal, in synchronous mode, with TLS, slots and the production database.
 import { rmSync } from 'node:fs';
 import { dirname } from 'node:path';
+import { findPrimary } from '../../../harness/bootstrap/members.ts';
 import { locateCa } from '../../../harness/region/kinds/tls.ts';
 import type { Stage } from '../../../harness/region/stage.ts';
 import { sql } from '../../../harness/region/words.ts';
@@ -9,7 +10,7 @@ import { expect, untilFits } from '../../../harness/waiting.ts';
 import { cfha, expectPlainServer } from '../ends/checks.ts';
 import { createProduction } from '../fixture.ts';
 import { dumpProductionData, readersAddress, withMembers } from './region.ts';
-import { findPrimary, killAndResume, tryFailover, underClient, untilWhole } from './trials.ts';
+import { killAndResume, tryFailover, underClient, untilWhole } from './trials.ts';
 import { limitTime } from '../../../harness/suite/time-limits.ts';
 
 /** A gap that is too long does not end the journey, so each chapter returns its problems. */

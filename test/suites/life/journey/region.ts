@@ -1,8 +1,8 @@
 // The journey's region: its file for each set of nodes, and the dump of its production database.
 import { parse, stringify } from 'yaml';
+import { selectMembers } from '../../../harness/bootstrap/members.ts';
 import { withRegionFile, type Stage } from '../../../harness/region/stage.ts';
 import { productionSettings } from '../fixture.ts';
-import { selectMembers } from '../nodes/members.ts';
 
 export const readersAddress = '10.77.0.101';
 

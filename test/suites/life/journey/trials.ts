@@ -1,18 +1,15 @@
 // What the journey does with each change: a kill, a writing client, and a failover afterwards.
+import { findPrimary } from '../../../harness/bootstrap/members.ts';
 import { locateCa } from '../../../harness/region/kinds/tls.ts';
 import { runUntil } from '../../../harness/region/kinds/jobs.ts';
-import { primaryOf } from '../../../harness/region/seen.ts';
 import type { Stage } from '../../../harness/region/stage.ts';
 import { untilMoreRows } from '../../../harness/region/survived.ts';
 import { waitForNextPromotion } from '../../../harness/region/until.ts';
 import { sql } from '../../../harness/region/words.ts';
 import { clientText, withClient } from '../../../harness/testbed/client-process.ts';
 import type { Report } from '../../../harness/testbed/client/gaps.ts';
-import { expect, untilFits, waitUntil } from '../../../harness/waiting.ts';
+import { expect, untilFits } from '../../../harness/waiting.ts';
 import { cfha, countFencings } from '../ends/checks.ts';
-
-export const findPrimary = (stage: Stage): Promise<string> =>
-  waitUntil('a primary', () => stage.look().then((seen) => seen && primaryOf(seen)), 300);
 
 /** Waits until all standbys stream and the status finds nothing to do. Returns the primary. */
 export async function untilWhole(stage: Stage): Promise<string> {

@@ -1,4 +1,5 @@
 // Nodes join, leave and get other addresses while a client writes.
+import { selectMembers } from '../../../harness/bootstrap/members.ts';
 import { runUntil } from '../../../harness/region/kinds/jobs.ts';
 import { prepareQuorumHost, withQuorumDevice } from '../../../harness/region/kinds/quorum-device.ts';
 import { expectBootstrap, withRegionFile, type Stage } from '../../../harness/region/stage.ts';
@@ -7,7 +8,7 @@ import type { RegionCase } from '../../../harness/suite/on-testbed.ts';
 import { offerPackages } from '../../../harness/testbed/disks/packages.ts';
 import { addressOf, prefixLength } from '../../../harness/testbed/layout.ts';
 import { expect, waitUntil } from '../../../harness/waiting.ts';
-import { expectChange, expectForgotten, expectRefusal, expectRetired, expectVotes, selectMembers } from './members.ts';
+import { expectChange, expectForgotten, expectRefusal, expectRetired, expectVotes } from './members.ts';
 import { must } from '../../../harness/testbed/processes.ts';
 
 const removing = (...nodes: readonly string[]): string[] => nodes.flatMap((node) => ['--remove', node]);

@@ -1,30 +1,11 @@
 // A region on some nodes of a testbed, and what must hold after its nodes have changed.
-import { parse, stringify } from 'yaml';
-import { expectBootstrap, untilHealthy, withRegionFile, type Stage } from '../../../harness/region/stage.ts';
+import { expectBootstrap, untilHealthy, type Stage } from '../../../harness/region/stage.ts';
 import { primaryOf } from '../../../harness/region/seen.ts';
 import { untilMoreRows } from '../../../harness/region/survived.ts';
 import { shell, sql } from '../../../harness/region/words.ts';
 import { withClient } from '../../../harness/testbed/client-process.ts';
 import { addressOf } from '../../../harness/testbed/layout.ts';
 import { expect } from '../../../harness/waiting.ts';
-
-type Keys = Readonly<{ fencing: { hosts: Readonly<Record<string, string>> } }>;
-
-/** `all`: the stage of the whole testbed. */
-export function selectMembers(
-  all: Stage,
-  nodes: Stage['nodes'],
-  findAddress: (node: string) => string = addressOf,
-): Stage {
-  const keys = parse(all.region.text) as Keys;
-  const hosts = Object.fromEntries(Object.entries(keys.fencing.hosts).filter(([node]) => nodes.includes(node)));
-  const text = stringify({
-    ...keys,
-    nodes: nodes.map((name) => ({ name, address: findAddress(name) })),
-    fencing: { ...keys.fencing, hosts },
-  });
-  return { ...withRegionFile(all, `${nodes.join('-')}.yaml`, text), nodes };
-}
 
 export async function readPrimary(stage: Stage): Promise<string> {
   const seen = await stage.look();

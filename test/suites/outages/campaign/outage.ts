@@ -1,5 +1,5 @@
 // Plays one outage on a healthy region or pair.
-import { startApplication, type Attempt } from '../../../harness/outages/application.ts';
+import { startApplication, worksSince, type Attempt } from '../../../harness/outages/application.ts';
 import { waitUntil } from '../../../harness/waiting.ts';
 import { askNodes, becomesGreen, takeStep } from './administrator.ts';
 import type { Answer } from './answer.ts';
@@ -8,7 +8,7 @@ import type { Outage, PlacedFault } from './draw.ts';
 import { judgeCommits } from './overlap.ts';
 import type { Subject } from './subject.ts';
 import { holdTrial } from './trial.ts';
-import { judgeAnswers, worksSince } from './truth.ts';
+import { judgeAnswers } from './truth.ts';
 import type { World } from './world.ts';
 
 /** `isClean`: the subject has become healthy, and no fault is left. */

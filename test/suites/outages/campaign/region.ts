@@ -1,5 +1,5 @@
 // The region of the campaign: on data disks, with TLS, and with the application installed.
-import { installApplication, readOrders } from '../../../harness/outages/application.ts';
+import { installApplication, judgeRows, readOrders } from '../../../harness/outages/application.ts';
 import { runWithin } from '../../../harness/outages/fault.ts';
 import { restoreVcenter } from '../../../harness/outages/faults/fencing.ts';
 import { showEvidence } from '../../../harness/region/evidence.ts';
@@ -14,7 +14,6 @@ import { becomesGreen } from './administrator.ts';
 import type { Campaign } from './campaign.ts';
 import { drawOutages, placedFaults, regionKinds, type RegionKind } from './draw.ts';
 import type { Subject } from './subject.ts';
-import { judgeRows } from './truth.ts';
 
 export const regionCampaign: Campaign<RegionKind> = {
   name: 'outages',

@@ -1,9 +1,10 @@
 // The course of an outage after its faults: the region is left alone, its promise of a failover is tested, and the script obeys.
+import { worksSince } from '../../../harness/outages/application.ts';
 import type { Fault } from '../../../harness/outages/fault.ts';
 import { expect } from '../../../harness/waiting.ts';
 import { isHonest, namesFault, readSteps, type Step } from './advice.ts';
 import { advisesWaiting, isGreen, promisesFailover, withoutFigures, type Answer } from './answer.ts';
-import { detectionMs, worksSince } from './truth.ts';
+import { detectionMs } from './truth.ts';
 import { pauseMs, type World } from './world.ts';
 
 /** `standstill` is longer than Pacemaker's failure-timeout. `repetition`: the pause before the script repeats a step. */

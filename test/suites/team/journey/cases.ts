@@ -1,10 +1,13 @@
 // Plays a journey. After each step a client writes and has lost nothing, the status is true, and the plan is empty.
 import { randomBytes } from 'node:crypto';
 import { join } from 'node:path';
+import { findPrimary } from '../../../harness/bootstrap/members.ts';
 import {
   installApplication,
+  judgeRows,
   readOrders,
   startApplication,
+  worksSince,
   type Attempt,
 } from '../../../harness/outages/application.ts';
 import { withDisks, type Disks } from '../../../harness/region/disks.ts';
@@ -15,8 +18,6 @@ import type { RegionCase } from '../../../harness/suite/on-testbed.ts';
 import { offerPackages } from '../../../harness/testbed/disks/packages.ts';
 import { vipAddress } from '../../../harness/testbed/layout.ts';
 import { becomesTrue } from '../../../harness/waiting.ts';
-import { findPrimary } from '../../life/journey/trials.ts';
-import { judgeRows, worksSince } from '../../outages/campaign/truth.ts';
 import { createFolder } from '../folder.ts';
 import { selectTwoNodes } from '../team.ts';
 import { drawJourneys, type Journey } from './draw.ts';

@@ -1,10 +1,10 @@
 // What an administrator does on a journey: changes of the region file, and the commands of day two.
 import { randomBytes } from 'node:crypto';
+import { findPrimary } from '../../../harness/bootstrap/members.ts';
 import { sqlOn } from '../../../harness/region/several.ts';
 import type { Stage } from '../../../harness/region/stage.ts';
 import { waitForNextPromotion } from '../../../harness/region/until.ts';
 import { expect, untilFits } from '../../../harness/waiting.ts';
-import { findPrimary } from '../../life/journey/trials.ts';
 import type { Folder } from '../folder.ts';
 import { listMembers, type Shape } from './shape.ts';
 
