@@ -124,8 +124,7 @@ async function reachGoalsUnderLock<F extends Facts>(run: GoalRun<F>, shown: Over
   const review = await reviewFile(run, facts);
   if (review.refusals.length > 0) return refuse(run, review.refusals);
   const overview = summarize(run, facts, review);
-  const hasAsked = request.isConfirmed && run.changedNodes !== true;
-  const obstacle = steps.findObstacle(facts) ?? (hasAsked ? findUnconfirmedChange(shown, overview) : undefined);
+  const obstacle = steps.findObstacle(facts) ?? (hasAsked(run) ? findUnconfirmedChange(shown, overview) : undefined);
   if (obstacle !== undefined) return refuse(run, [obstacle]);
   const issued = await issueMissingCertificates(run);
   if ('refused' in issued) return refuse(run, [issued.refused]);
@@ -153,6 +152,9 @@ async function issueMissingCertificates({
   if ('failed' in issued) return { refused: { code: 'NOT_ISSUED', because: issued.failed } };
   return { files: listCertificateFiles(context, issued.certificates) };
 }
+
+const hasAsked = ({ request, changedNodes }: BootstrapRunContext): boolean =>
+  request.isConfirmed && changedNodes !== true;
 
 /** A question may stay open for hours. */
 export function findUnconfirmedChange(shown: Overview, present: Overview): Message | undefined {

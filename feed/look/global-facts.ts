@@ -2,6 +2,7 @@
 import * as z from 'zod';
 import { OperationalError } from '../../lib/host/processes/exec.ts';
 import { describeSessionFailure } from '../../lib/postgres/client/failure.ts';
+import { readText } from '../../lib/postgres/client/row.ts';
 import type { Session } from '../../lib/postgres/client/session.ts';
 import { quoteIdentifier, quoteLiteral } from '../../lib/postgres/sql/quoting.ts';
 import { disableStatementLoggingSql } from '../../lib/postgres/sql/secret-statements.ts';
@@ -96,7 +97,7 @@ export async function readSubscriptionConninfo(session: Session, name: string): 
     throw new OperationalError(
       `the subscription ${name} connects through a foreign server, which cfha cannot manage. Use ALTER SUBSCRIPTION … CONNECTION`,
     );
-  return row === undefined ? undefined : String(row['subconninfo']);
+  return row === undefined ? undefined : readText(row, 'subconninfo');
 }
 
 /**

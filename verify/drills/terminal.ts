@@ -101,8 +101,11 @@ export function performUndo(
     `undo what an interrupted drill has left on ${hosts.names.join(', ')}`,
     ...(dropSchema === undefined ? [] : ['drop the schema cfha_verify']),
   ];
-  const run = async (report: Report): Promise<0 | 1> => {
+  const enterRecord = async (): Promise<void> => {
     if ('hold' in hosts) await getCurrentChange()?.join(hosts, hosts.names);
+  };
+  const run = async (report: Report): Promise<0 | 1> => {
+    await enterRecord();
     const results = await Promise.all(
       hosts.names.map(async (host) => ({ host, ...(await runRecordedUndo(hosts, host)) })),
     );
