@@ -107,11 +107,21 @@ export function listNonRecycledSegments(folder: string): readonly string[] {
 export const listOwnSegments = ({ spec, user }: Site): readonly string[] =>
   asServiceUser(user, () => listNonRecycledSegments(`${spec.postgres.data}/pg_wal`));
 
-/** Copies the WAL that this site wrote after the divergence into a directory next to the data directory. Returns the path of the copy. */
-export async function preserveWal(site: Site, { at, timeline, text }: Divergence): Promise<string> {
+/** A repeated attempt continues the copy of its divergence. Copies without one may differ in segments of the same name, so each is new. */
+export function nameKeptFolder(data: string, divergence: Divergence | undefined): string {
+  const prefix = `${buildDataPaths(data).data}.cfha-kept`;
+  if (divergence !== undefined) return `${prefix}-${divergence.timeline}-${divergence.text.replace('/', '_')}`;
+  let number = 1;
+  while (exists(`${prefix}-all-${number}`)) number += 1;
+  return `${prefix}-all-${number}`;
+}
+
+/** Copies the WAL after the divergence, or else all WAL, into a directory next to the data directory. Returns the path of the copy. */
+export async function preserveWal(site: Site, divergence?: Divergence): Promise<string> {
   const { data } = site.spec.postgres;
+  const { at, timeline, text } = divergence ?? { at: 0n, timeline: 0, text: '0/0' };
   const { segmentBytes } = await readControlData(site, data);
-  const folder = `${buildDataPaths(data).data}.cfha-kept-${timeline}-${text.replace('/', '_')}`;
+  const folder = asServiceUser(site.user, () => nameKeptFolder(data, divergence));
   const first = buildSegmentName(timeline, at, segmentBytes);
   if (!asServiceUser(site.user, () => exists(folder))) createUserDirectory(folder, site.user);
   const segments = listOwnSegments(site).filter((one) => one >= first);

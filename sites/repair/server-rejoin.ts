@@ -101,7 +101,7 @@ async function rewindDivergedData(
 async function rewindUncomparedData(site: Site): Promise<boolean> {
   if (await rewindSite(site)) return true;
   if (listOwnSegments(site).length > 0) {
-    const kept = await preserveWal(site, { at: 0n, timeline: 0, text: '0/0' });
+    const kept = await preserveWal(site);
     site.log(['INFO', `All WAL of this site is preserved in ${kept}`]);
   }
   return false;

@@ -1,8 +1,8 @@
 import { describe, expect, it } from '@jest/globals';
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { listNonRecycledSegments, parseRewindDryRun } from '../../../../sites/repair/rewind.ts';
+import { listNonRecycledSegments, nameKeptFolder, parseRewindDryRun } from '../../../../sites/repair/rewind.ts';
 import type { Facts } from '../../../../sites/rules/facts.ts';
 import { findFailoverObstacle, findSwitchoverObstacle, planRejoin } from '../../../../sites/rules/role-change.ts';
 import { segment } from '../../wal/archive-of.ts';
@@ -141,5 +141,14 @@ it('WAL is kept, and not what waits under a later name for WAL to come', () => {
     '000000020000000000000001',
     '000000020000000000000002',
   ]);
+  rmSync(folder, { recursive: true });
+});
+
+it('a second copy of all WAL does not overwrite the first', () => {
+  const folder = mkdtempSync(join(tmpdir(), 'cfha-wal-'));
+  const data = join(folder, 'main');
+  mkdirSync(nameKeptFolder(data, undefined));
+  expect(nameKeptFolder(data, undefined)).toBe(`${data}.cfha-kept-all-2`);
+  expect(nameKeptFolder(data, { at: 0x148n, timeline: 1, text: '0/148' })).toBe(`${data}.cfha-kept-1-0_148`);
   rmSync(folder, { recursive: true });
 });
