@@ -1,12 +1,12 @@
 // Stops the PostgreSQL of a single server. A stop may take any time, as long as it advances.
 import { monotonicMs } from '../../lib/host/clock.ts';
 import { asServiceUser } from '../../lib/host/files/as-owner.ts';
+import { readProcessActivity } from '../../lib/host/processes/activity.ts';
 import type { Argv } from '../../lib/host/processes/exec.ts';
 import {
-  listChildren,
+  listDescendants,
   listServerProcesses,
   readCommandLine,
-  readProcessState,
   readTransferredBytes,
   sendSignal,
   type Process,
@@ -15,6 +15,7 @@ import {
 import { findPostmaster, shutDown } from '../../lib/postgres/server/shutdown.ts';
 import type { Site } from '../config/site.ts';
 import { hasServerUnitFailed } from '../repair/own-condition.ts';
+import { beginStopTrack, trackStop, type WorkerSample } from '../rules/serving/stop.ts';
 import { expectProgramOutput, runProgram } from './programs.ts';
 import { findStartRole } from './site-facts.ts';
 
@@ -24,20 +25,13 @@ const maxStallMs = { standby: 30_000, primary: 90_000 };
 /** The limit for a stop that no signal ends, as with storage that hangs. */
 const giveUpMs = 600_000;
 
-/** The bytes that each process has read and written, by its pid. */
-type Transfers = ReadonlyMap<number, number>;
-
-/** A process that is new is a refused client. */
-export const hasStopAdvanced = (before: Transfers, now: Transfers): boolean =>
-  [...now].some(([pid, bytes]) => bytes > (before.get(pid) ?? bytes));
-
 const identifyServer = ({ spec, user }: Site): ServerIdentity => ({ ...spec.postgres, uid: user.uid });
 
 /** Refused clients keep the postmaster and the logger busy. */
-function listWorkers(postmaster: Process | undefined): readonly Process[] {
-  return postmaster === undefined
-    ? []
-    : listChildren(postmaster).filter((one) => !/: logger\b/.test(readCommandLine(one)));
+export function sampleWorkers(postmaster: Process): readonly WorkerSample[] {
+  return listDescendants(postmaster)
+    .filter((one) => !/: logger\b/.test(readCommandLine(one)))
+    .map((one) => ({ ...readProcessActivity(one), transferredBytes: readTransferredBytes(one.pid) }));
 }
 
 /** The job of systemd outlives a `systemctl stop` that has timed out, and the next call waits for the same job. */
@@ -54,24 +48,24 @@ export async function stopServer(site: Site, unit: string): Promise<void> {
 /** Returns a function that ends a stalled stop by an immediate shutdown, and tells whether to wait longer. */
 function createStopSupervisor(site: Site): () => Promise<boolean> {
   const server = identifyServer(site);
-  let before: Transfers = new Map();
-  let advancedMs = monotonicMs();
+  const startMs = monotonicMs();
+  let track = beginStopTrack(startMs);
   return async () => {
     const postmaster = findPostmaster(server, undefined);
-    const workers = listWorkers(postmaster);
-    const now = new Map(workers.map(({ pid }) => [pid, readTransferredBytes(pid)]));
-    if (hasStopAdvanced(before, now)) advancedMs = monotonicMs();
-    before = now;
-    const stalledMs = monotonicMs() - advancedMs;
-    const waitsForStorage = workers.some((one) => readProcessState(one) === 'D');
-    if (postmaster !== undefined && !waitsForStorage && stalledMs >= selectMaxStallMs(site)) {
+    const nowMs = monotonicMs();
+    track = trackStop(track, postmaster === undefined ? [] : sampleWorkers(postmaster), nowMs);
+    const stalledMs = nowMs - track.busyAtMs;
+    if (track.advancedAtMs === nowMs)
+      site.log(['INFO', `The stop advances, after ${Math.round((nowMs - startMs) / 1000)} s`]);
+    // The role is read from the data directory, which must not be touched while its storage hangs.
+    if (postmaster !== undefined && stalledMs > 0 && stalledMs >= selectMaxStallMs(site)) {
       site.log([
         'WARNING',
         `The stop has not advanced for ${Math.round(stalledMs / 1000)} s: shutting down immediately`,
       ]);
       await shutDown(postmaster, server, { fastMs: 0, killMs: 10_000 });
     }
-    return stalledMs < giveUpMs;
+    return nowMs - track.advancedAtMs < giveUpMs;
   };
 }
 

@@ -76,7 +76,7 @@ function logToSiteAndJobLogs(line: LogLine, site: Site, checks: LookLog): void {
 
 /**
  * How long an iteration of the service's loop may be silent, in ms: PostgreSQL may take ten minutes to stop. After that time, the service
- * stops notifying the systemd watchdog, and systemd restarts the service. A recovery that advances is not silent: it logs its progress.
+ * stops notifying the systemd watchdog, and systemd restarts the service. A recovery or stop that advances is not silent: it logs its progress.
  */
 const maxSilenceMs = 700_000;
 const watchdogIntervalMs = 15_000;

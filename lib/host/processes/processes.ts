@@ -74,6 +74,10 @@ export function listChildren({ pid }: Pick<Process, 'pid'>): readonly Process[] 
     .filter(({ parent }) => parent === pid);
 }
 
+export function listDescendants(process: Process): readonly Process[] {
+  return listChildren(process).flatMap((child) => [child, ...listDescendants(child)]);
+}
+
 /**
  * Returns the command line of a process as text; empty if the process has ended. For PostgreSQL's processes the command line is the process
  * title.

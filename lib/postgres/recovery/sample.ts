@@ -2,7 +2,7 @@
 import type { RecoveryPhase } from '../../../meta/recovery-record.ts';
 import { monotonicMs } from '../../host/clock.ts';
 import { readProcessActivity, type ProcessActivity } from '../../host/processes/activity.ts';
-import { listChildren, readCommandLine, type Process } from '../../host/processes/processes.ts';
+import { listDescendants, readCommandLine, type Process } from '../../host/processes/processes.ts';
 import { findChildByTitle } from '../server/children.ts';
 import { hasWorked, type RecoverySample } from './advance.ts';
 
@@ -24,10 +24,6 @@ export function sampleRecovery(postmaster: Process, isStandby: boolean): Process
     startup: readProcessActivity(startup),
     checkpointer: checkpointer && readProcessActivity(checkpointer),
   };
-}
-
-function listDescendants(process: Process): readonly Process[] {
-  return listChildren(process).flatMap((child) => [child, ...listDescendants(child)]);
 }
 
 function selectPhase(
