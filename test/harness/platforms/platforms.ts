@@ -4,7 +4,7 @@ import type { MajorVersion } from '../postgres/installations.ts';
 import { installVersion } from '../postgres/node-installation.ts';
 import { beginShaped, linkClient, withPackageInstallation, withShape } from '../region/kinds/el-region.ts';
 import { shapes, type Shape } from '../region/kinds/el-shape.ts';
-import { findDebianPaths, type Stage } from '../region/stage.ts';
+import { findDebianPaths, withRegionFile, type Stage } from '../region/stage.ts';
 import { shell } from '../region/words.ts';
 import type { Suite } from '../testbed/disks/rootfs.ts';
 
@@ -70,4 +70,26 @@ export const platforms: readonly Platform[] = [
   defineEl(shapes.el10),
   defineDebian('Debian 11, four nodes', 'bullseye', 4),
   { ...defineLaterVersion('Debian 12, five nodes', 'bookworm', 16), nodes: 5 },
+  defineLaterVersion('Debian 11', 'bullseye', 14),
 ];
+
+// Ubuntu has uutils in the place of GNU's programs, except for cp, mv and rm.
+const imitateUbuntu = `for program in /usr/lib/cargo/bin/coreutils/*; do
+  name=/usr/bin/\${program##*/}
+  case $name in */cp | */mv | */rm) continue ;; esac
+  if grep -qxF "$name" /var/lib/dpkg/info/coreutils.list; then cp -sf "$program" "$name"; fi
+done
+chmod u+s /usr/lib/cargo/bin/sudo; cp -sf /usr/lib/cargo/bin/sudo /usr/bin/sudo
+env --version | grep -q uutils; sudo --version 2>&1 | grep -q sudo-rs
+useradd --create-home --password '*' anna; cp -r /root/.ssh /home/anna; chown -R anna: /home/anna
+echo 'anna ALL=(ALL) NOPASSWD: ALL' >/etc/sudoers.d/anna`;
+
+/** No row of the matrix, because its packages change every day. */
+export const newestPlatform: Platform = {
+  ...defineDebian('Debian unstable', 'sid'),
+  adapt: (stage) => withRegionFile(stage, 'newest.yaml', stage.region.text.replace('user: root', 'user: anna')),
+  beginBare: async (stage) => {
+    await stage.testbed.load('bare');
+    for (const node of stage.nodes) await shell(stage, node, imitateUbuntu);
+  },
+};

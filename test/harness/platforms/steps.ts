@@ -83,7 +83,7 @@ async function migrateRegion(stage: Stage, { platform, buildPackages }: Context)
   for (const step of [forth, back]) await step.play(stage);
 }
 
-const regionSteps: readonly Step[] = [
+export const regionSteps: readonly Step[] = [
   { name: 'bootstrap', isInGate: true, play: bootstrapRegion },
   { name: 'plug', isInGate: true, play: (stage) => replacePrimary(stage, (primary) => cutPower(stage, primary)) },
   {

@@ -163,6 +163,7 @@ export const parts: readonly Part[] = [
   suite('matrix', 'Debian 11 to 13, the shapes of EL 8 to 10, four and five nodes: from bootstrap to migration', {
     testbed: 'own',
   }),
+  suite('newest', 'Debian unstable with the newest PostgreSQL, uutils and sudo-rs', { testbed: 'own' }),
   suite('docs', 'the commands of getting started and of the recovery pages, as printed', { testbed: 'own' }),
   suite('reports', 'what broke other tools: every report played, what happened before and what happens now', {
     testbed: 'test',
