@@ -1,5 +1,5 @@
 // Selects the hosts on which commands run as root, and derives paths and versions from their installed software (inventory/survey.ts).
-import { selectDialect } from '../../lib/pacemaker/dialect.ts';
+import { selectCommonDialect } from '../../lib/pacemaker/dialect.ts';
 import { buildRegionContext, type AdoptionMode, type RegionContext, type CfhaExecutable } from '../context.ts';
 import { buildNoPostgresFinding } from './findings/node-differences.ts';
 import type { SurveyResult } from './findings/hosts.ts';
@@ -68,5 +68,8 @@ export function findLayoutAndDialect(
   const version = usable.length === 0 ? undefined : selectServerVersion(spec, usable);
   const [first] = usable;
   if (first === undefined || version === undefined) return buildNoPostgresFinding(spec, usable);
-  return { layout: findNodeLayout(spec, first, version), dialect: selectDialect(first.versions) };
+  return {
+    layout: findNodeLayout(spec, first, version),
+    dialect: selectCommonDialect(usable.map(({ versions }) => versions)),
+  };
 }

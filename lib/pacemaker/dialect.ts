@@ -21,18 +21,26 @@ export type Dialect = {
   readonly renewsDeviceCertificate: boolean;
 };
 
+const renamingRelease = [3, 0, 2];
+
 type ProgramVersions = Readonly<Record<string, string | undefined>>;
 
 /** Returns the role names, property names and pcs arguments for these versions. Missing versions default to pcs 0.11 and Pacemaker 2.1. */
 export function selectDialect({ pcs = '0.11.5', pacemaker = '2.1' }: ProgramVersions): Dialect {
   const former = isEarlierVersion(pcs, [0, 11]);
-  const renamed = !isEarlierVersion(pacemaker, [3, 0, 2]);
+  const renamed = !isEarlierVersion(pacemaker, renamingRelease);
   return {
     role: (ours) => (former ? (getOwn(legacyRoleNames, ours) ?? ours) : ours),
     property: (ours) => (renamed ? (getOwn(renamedOptions, ours) ?? ours) : ours),
     target: (node) => (former ? [node] : ['target', node]),
     renewsDeviceCertificate: !isEarlierVersion(pcs, [0, 11, 5]),
   };
+}
+
+/** pcs runs on the first node. The oldest Pacemaker coordinates the cluster, and would ignore the new name of a property. */
+export function selectCommonDialect(nodes: readonly ProgramVersions[]): Dialect {
+  const former = nodes.find(({ pacemaker = '2.1' }) => isEarlierVersion(pacemaker, renamingRelease));
+  return selectDialect({ ...nodes[0], ...(former && { pacemaker: former['pacemaker'] }) });
 }
 
 const legacyRoleNames: Values = { Promoted: 'Master', Unpromoted: 'Slave' };

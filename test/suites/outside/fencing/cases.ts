@@ -2,6 +2,7 @@
 import type { Case } from '../../../harness/suite/case.ts';
 import { fenceAgentCases } from './agents.ts';
 import { fencerCases } from './fencer.ts';
+import { mixedReleasesCase } from './mixed-releases.ts';
 import { pcsAdviceCases } from './pcs-advice.ts';
 import { pcsCommandCases } from './pcs-commands.ts';
 
@@ -9,5 +10,6 @@ export const fencingCases: readonly Case<unknown>[] = [
   ...fencerCases,
   ...fenceAgentCases,
   ...pcsCommandCases,
+  mixedReleasesCase,
   ...pcsAdviceCases,
 ];

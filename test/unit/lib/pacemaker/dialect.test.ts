@@ -6,7 +6,7 @@ import { findCibDifferences, listEditCommands } from '../../../../bootstrap/plan
 import { buildDesiredConfiguration } from '../../../../bootstrap/plan/cib/desired-configuration.ts';
 import { regionFileSchema } from '../../../../bootstrap/region-file/schema.ts';
 import { emptyConfiguration, parseCibConfiguration } from '../../../../lib/pacemaker/cib/configuration.ts';
-import { selectDialect } from '../../../../lib/pacemaker/dialect.ts';
+import { selectCommonDialect, selectDialect } from '../../../../lib/pacemaker/dialect.ts';
 import { createCibEditor } from '../../../../lib/pacemaker/pcs.ts';
 import { recordedRegion, spoiled } from '../../../harness/region/kinds/recorded.ts';
 import { aSurvey } from '../../bootstrap/pretend-hosts.ts';
@@ -81,6 +81,11 @@ describe('the dialect', () => {
   ])('yields to the names in the CIB: %s', (stored, removed) => {
     const pairs = { 'stonith-watchdog-timeout': '', 'fence-reaction': '' };
     expect(words(editorOf({ pacemaker: '3.0.2' }).properties(pairs, stored))).toBe(`property set ${removed}`);
+  });
+
+  it('of a mixed cluster is that of the oldest Pacemaker', () => {
+    const { property } = selectCommonDialect([{ pacemaker: '3.0.2' }, { pacemaker: '2.1.5' }]);
+    expect(property('stonith-enabled')).toBe('stonith-enabled');
   });
 
   it('is not seen in what is read', () => {
