@@ -435,7 +435,7 @@ export const preflightWarnings = {
   ],
   SYSTEMS_DIFFER: (r: { found: string }): MessageText => [
     `the nodes have different distributions: ${r.found}`,
-    'Install the same distribution and version on all nodes.',
+    'Install the same distribution and version on all nodes. For a move to a new release, see docs/operate/os-upgrade.md.',
   ],
   VERSIONS_DIFFER: (r: { program: string; found: string }): MessageText => [
     `the nodes have different versions of ${r.program}: ${r.found}`,

@@ -5,7 +5,14 @@ import { readJson } from './host/json-file.ts';
 import { existsSync } from 'node:fs';
 import type { Suite } from './disks/rootfs.ts';
 
-export type Definition = Readonly<{ suite: Suite; rootfs: string; nodes: number; vmPrefix: string }>;
+/** `ownRoots`: the root filesystems of the nodes that have another release. */
+export type Definition = Readonly<{
+  suite: Suite;
+  rootfs: string;
+  ownRoots?: Readonly<Record<string, string>>;
+  nodes: number;
+  vmPrefix: string;
+}>;
 
 export function definitionOf(layout: Layout): Definition | undefined {
   return readJson(layout.definition) as Definition | undefined;

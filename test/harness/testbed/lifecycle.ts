@@ -2,8 +2,8 @@
 import { existsSync, mkdirSync, readdirSync, rmSync } from 'node:fs';
 import { becomesTrue } from '../waiting.ts';
 import { groupsOf, isOccupied, killGroup, removeGroups, removeSharedGroups } from './host/cgroups.ts';
-import { definitionOf, nodesOf, type Definition } from './definition.ts';
-import { createDisk, diskExists, mountDisk, unmountDisk } from './disks/disk.ts';
+import { definitionOf, mustBeUp, nodesOf, type Definition } from './definition.ts';
+import { createDisk, diskExists, mountDisk, replaceDisk, unmountDisk } from './disks/disk.ts';
 import { completeHosts, ensureKey, writeAdminFiles, writeIdentity } from './disks/identity.ts';
 import { writeJson } from './host/json-file.ts';
 import { cacheRoot, mostNodes, nodeFiles, nodeNames, stateRoot, type Layout } from './layout.ts';
@@ -12,7 +12,7 @@ import { deleteNamespace, ensureSwitch, isWired } from './network.ts';
 import { isOn, powerOff, powerOn, waitUntilUp } from './node.ts';
 import { badUsage, Refusal } from './refusal.ts';
 import { ensureRequirements } from './host/requirements.ts';
-import { asSuite, ensureRootfs } from './disks/rootfs.ts';
+import { asSuite, ensureRootfs, type Suite } from './disks/rootfs.ts';
 import { ensureVcenter } from './vcenter/start.ts';
 
 export type UpOptions = Readonly<{
@@ -87,9 +87,22 @@ export async function boot(layout: Layout, node: string, firmwareSeconds = 0): P
   // a node on without a cable is what a killed power off leaves; one that has just been switched on gets it in a moment
   if (isOn(layout, node) && !(await becomesTrue(() => isWired(layout, node), { seconds: 3 })))
     await powerOff(layout, node);
-  await mountDisk(layout, node, definition.rootfs);
+  await mountDisk(layout, node, definition.ownRoots?.[node] ?? definition.rootfs);
   completeHosts(nodeFiles(layout, node).root, nodeNames(definition.nodes));
   await powerOn(layout, node, firmwareSeconds);
+}
+
+/** Gives a node a fresh system of a release, with its former name and keys. The node's saves fit only the release that has made them. */
+export async function reinstall(layout: Layout, node: string, suite: Suite): Promise<void> {
+  const rootfs = await ensureRootfs(suite, silent);
+  await whileLocked(layout.lock, async () => {
+    const definition = mustBeUp(layout);
+    await powerOff(layout, node);
+    await replaceDisk(layout, node, ['1']); // the lowest layer has the identity
+    writeJson(layout.definition, { ...definition, ownRoots: { ...definition.ownRoots, [node]: rootfs } });
+    await boot(layout, node);
+  });
+  await waitUntilUp(layout, node);
 }
 
 /** Stops everything; with `wipe`, nothing of the testbed is left. */

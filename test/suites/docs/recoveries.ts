@@ -10,7 +10,7 @@ import type { RegionCase } from '../../harness/suite/on-testbed.ts';
 import { dataDiskOf } from '../../harness/testbed/disks/data-disk.ts';
 import { switchAddress, vipAddress } from '../../harness/testbed/layout.ts';
 import { expect, untilFits } from '../../harness/waiting.ts';
-import { followRunbook } from './runbook.ts';
+import { followRunbook } from '../../harness/docs/runbook.ts';
 
 const createOrders = `set client_min_messages = warning;
   drop schema if exists sales cascade;

@@ -6,6 +6,7 @@ import { endCases } from './ends/cases.ts';
 import { firstRegion } from './init/first-region.ts';
 import { journey } from './journey/cases.ts';
 import { nodeCases } from './nodes/cases.ts';
+import { newReleaseCase } from './nodes/new-release.ts';
 import { pageDuringFailover } from './page/failover.ts';
 import { roleCases } from './roles/cases.ts';
 import { offSiteCase } from './off-site/case.ts';
@@ -15,6 +16,7 @@ await runSuite({
     journey,
     firstRegion,
     ...nodeCases,
+    newReleaseCase,
     ...roleCases,
     placementCase,
     pageDuringFailover,

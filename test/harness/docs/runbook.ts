@@ -1,11 +1,11 @@
-// Follows a recovery page on a region, section by section. The first line of each code block names the place for the other lines.
+// Follows a page on a region, section by section. The first line of each code block names the place for the other lines.
 import { readFileSync, writeFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { parse, stringify } from 'yaml';
-import { root } from '../../harness/checkout.ts';
-import { listScripts } from '../../harness/docs/blocks.ts';
-import type { Stage } from '../../harness/region/stage.ts';
-import { expect, untilFits } from '../../harness/waiting.ts';
+import { root } from '../checkout.ts';
+import { listScripts } from './blocks.ts';
+import type { Stage } from '../region/stage.ts';
+import { expect, untilFits } from '../waiting.ts';
 
 /** Does what the code blocks below a heading say, and returns the output. */
 export type Follow = (heading: string) => Promise<string>;
@@ -14,6 +14,7 @@ const hostsByComment: ReadonlyMap<string, string> = new Map([
   ["# on the administrator's host", 'admin'],
   ['# on db1', 'db1'],
   ['# on db2', 'db2'],
+  ['# on db3', 'db3'],
 ]);
 
 /** `play` does what the page leaves to the administrator's hands, and must follow each section that has a code block. */
