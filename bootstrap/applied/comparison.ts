@@ -16,7 +16,7 @@ import { toMapping } from '../region-file/consistency/untyped-values.ts';
 import type { BootstrapRequest, BootstrapRunContext } from '../request.ts';
 import { listSecrets } from '../secrets.ts';
 import { compareCertificates } from './certificates.ts';
-import type { Difference } from './difference.ts';
+import type { Difference } from '../../lib/changes/difference.ts';
 import { compareFiles, nameKey, parseContent } from './file-differences.ts';
 import { readPresentFiles, type PresentFile } from './present-files.ts';
 import { hideSecretValues } from './public-file.ts';

@@ -4,7 +4,7 @@ import { findValueAt, parseYaml } from '../../lib/config-file/yaml-file.ts';
 import { addApplicationKeys } from '../region-file/application-keys.ts';
 import { regionFileSchema } from '../region-file/schema.ts';
 import type { KeyPath } from '../region-file/secret-paths.ts';
-import { isListKey, type Difference } from './difference.ts';
+import { isListKey, type Difference } from '../../lib/changes/difference.ts';
 
 /** The keys that describe no state of the region. Secrets and certificates are compared by their content, not by their place. */
 const localKeys =

@@ -1,13 +1,11 @@
 // The applied region file as `cfha applied` prints it, with what a colleague needs beside it.
 import type { ChangeEntry } from '../../lib/changes/entry.ts';
+import { formatWorkTime } from '../../lib/changes/work.ts';
 import { findValueAt, formatKeyPath } from '../../lib/config-file/yaml-file.ts';
 import { cleanLine } from '../../lib/host/foreign-text.ts';
 import { listEntryPaths, listPasswordKeyPaths, repositoryKeyPaths, type KeyPath } from '../region-file/secret-paths.ts';
 import { parseContent } from './file-differences.ts';
 import { findPlaceholders } from './public-file.ts';
-
-export const formatChangeTime = ({ beganMs }: ChangeEntry): string =>
-  `${new Date(beganMs).toISOString().slice(0, 19).replace('T', ' ')} UTC`;
 
 /** A file with this line has seen the change. */
 export const formatOriginLine = ({ id }: ChangeEntry): string => `# cfha change ${id}`;
@@ -15,7 +13,7 @@ export const formatOriginLine = ({ id }: ChangeEntry): string => `# cfha change 
 export function formatAppliedFile(entry: ChangeEntry): string {
   const { by, outcome, regionFile = '' } = entry;
   const comments = [
-    `Applied by ${by} at ${formatChangeTime(entry)}.`,
+    `Applied by ${by} at ${formatWorkTime(entry.beganMs)}.`,
     ...(outcome === 'done' ? [] : ['That run has not finished, so the region may have only a part of this file.']),
     'Adapt the key ssh to your own login. For cfha apply, you also need:',
     ...listNeeds(parseContent(regionFile)).map((need) => `- ${need}`),

@@ -1,13 +1,14 @@
 // Refuses a copy of the folder that would undo a change which it has missed.
 import { statSync } from 'node:fs';
+import { formatWorkTime } from '../../lib/changes/work.ts';
 import type { Message } from '../messages/messages.ts';
 import { parseRemoval } from '../nodes/removal-option.ts';
 import { listSecrets } from '../secrets.ts';
 import type { Comparison, ReviewedRun } from './comparison.ts';
-import { formatDifference, isListKey, type Difference } from './difference.ts';
+import { formatDifference, isListKey, type Difference } from '../../lib/changes/difference.ts';
 import { compareFiles, parseContent } from './file-differences.ts';
 import { readGitVersions } from './git-versions.ts';
-import { formatChangeTime, formatOriginLine } from './printed-file.ts';
+import { formatOriginLine } from './printed-file.ts';
 import { hideSecretValues } from './public-file.ts';
 import { findUndoneSecret, findUndoneStart, findUndoneValue, type Undone } from './undone.ts';
 
@@ -29,7 +30,7 @@ export async function listRefusals(
       code: 'FILE_OUTDATED',
       change: made === undefined ? `the copy is older, and differs in ${wanted.key}` : formatDifference(made),
       by: entry.by,
-      time: formatChangeTime(entry),
+      time: formatWorkTime(entry.beganMs),
     }));
 }
 

@@ -8,7 +8,7 @@ import type { Message } from '../messages/messages.ts';
 import type { RegionSpec } from '../region-file/schema.ts';
 import { authorityKey } from './certificates.ts';
 import { compareWithRegion, type Comparison, type ReviewedRun } from './comparison.ts';
-import type { Difference, ShownDifference } from './difference.ts';
+import type { Difference, ShownDifference } from '../../lib/changes/difference.ts';
 import { listRefusals } from './refusals.ts';
 import type { NamedSecret } from './secrets.ts';
 import { addSettings, compareSettings, type SettingDifference } from './settings.ts';

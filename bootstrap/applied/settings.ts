@@ -13,7 +13,7 @@ import { listSecrets } from '../secrets.ts';
 import type { FormerServer } from '../setting-changes/former-server.ts';
 import { predictNodeSettings } from '../setting-changes/prediction.ts';
 import { askServerArgv, parseServer } from '../setting-changes/server-reader.ts';
-import type { Difference, ShownDifference } from './difference.ts';
+import type { Difference, ShownDifference } from '../../lib/changes/difference.ts';
 import type { PresentFile } from './present-files.ts';
 import { hideSetting } from './public-file.ts';
 

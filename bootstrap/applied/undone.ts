@@ -1,6 +1,6 @@
 // Decides which changes of a region a copy of its folder has missed, and would undo. Pure.
 import type { ChangeEntry } from '../../lib/changes/entry.ts';
-import { isListKey, type Difference } from './difference.ts';
+import { isListKey, type Difference } from '../../lib/changes/difference.ts';
 import type { SecretState } from './secrets.ts';
 
 /** `wanted`: what the run would change. `made`: what the entry has changed; undefined if the record does not tell. */

@@ -1,7 +1,7 @@
 // One change, from its lock to its outcome. See docs/decisions/0069.
 import { randomBytes } from 'node:crypto';
 import { hostname } from 'node:os';
-import { timeOfDayMs } from '../host/clock.ts';
+import { timeOfDayMs, waitAtMost } from '../host/clock.ts';
 import { cleanLine } from '../host/foreign-text.ts';
 import { startLockHolder } from '../host/processes/long-running.ts';
 import { getOwnPid } from '../host/processes/processes.ts';
@@ -9,7 +9,6 @@ import { maskSecretForms } from '../host/secrets/forms.ts';
 import type { CurrentChange, HoldingHosts } from './current.ts';
 import type { ChangeEntry } from './entry.ts';
 import { holderArgv } from './holder.ts';
-import { waitAtMost } from './links.ts';
 import { listChanges } from './record.ts';
 import { findUnfinished } from './unfinished.ts';
 import { createWriter, type ChangeIdentity } from './writer.ts';

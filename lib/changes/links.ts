@@ -1,5 +1,5 @@
 // The nodes of a change. Only a lock is waited for without a limit, so that no hanging disk or node delays a repair for long.
-import { setTimeout as sleep } from 'node:timers/promises';
+import { waitAtMost } from '../host/clock.ts';
 import type { Argv } from '../host/processes/exec.ts';
 import type { HoldingHosts, NodeRefusal } from './current.ts';
 import { openLink, type Link } from './link.ts';
@@ -11,11 +11,6 @@ export type Links = Readonly<{
   /** Ends all holders. */
   close: (waitMs: number) => Promise<void>;
 }>;
-
-/** Returns undefined after that time, while the work continues. */
-export function waitAtMost<T>(ms: number, work: Promise<T>): Promise<T | undefined> {
-  return Promise.race([work, sleep(ms, undefined, { ref: false })]);
-}
 
 /** `onNews` is called when nodes were added, or one has returned. */
 export function createLinks(onNews: () => void): Links {

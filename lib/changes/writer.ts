@@ -1,7 +1,7 @@
 // Keeps the entry of one change, and writes it to the nodes of that change, along with all that their copies lack.
-import { timeOfDayMs } from '../host/clock.ts';
+import { timeOfDayMs, waitAtMost } from '../host/clock.ts';
 import type { ChangeEntry, RecordItem } from './entry.ts';
-import { createLinks, waitAtMost, type Links } from './links.ts';
+import { createLinks, type Links } from './links.ts';
 import { findLastSequence, maxItemBytes, mergeItems } from './record.ts';
 import { workSchema } from './work.ts';
 

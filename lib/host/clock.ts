@@ -1,5 +1,6 @@
 // Reads the monotonic clock and the time of day. Durations and time limits use the monotonic clock, which neither an administrator nor NTP
 // can change.
+import { setTimeout as sleep } from 'node:timers/promises';
 
 /** Returns the milliseconds since a fixed time during this boot, the same for all processes (CLOCK_MONOTONIC). */
 export function monotonicMs(): number {
@@ -9,4 +10,9 @@ export function monotonicMs(): number {
 /** Returns the milliseconds since 1970, for times that are printed, stored, or compared with stored times. This clock may jump. */
 export function timeOfDayMs(): number {
   return Date.now();
+}
+
+/** Returns undefined after that time, while the work continues. */
+export function waitAtMost<T>(ms: number, work: Promise<T>): Promise<T | undefined> {
+  return Promise.race([work, sleep(ms, undefined, { ref: false })]);
 }

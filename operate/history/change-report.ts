@@ -1,14 +1,9 @@
 // The recorded changes in `cfha history`, as text and as JSON.
+import { formatDifference } from '../../lib/changes/difference.ts';
 import type { ChangeEntry } from '../../lib/changes/entry.ts';
 import { describeOwner, describeStep, formatCall } from '../../lib/changes/work.ts';
 import { cleanLine } from '../../lib/host/foreign-text.ts';
 import { formatLocalTime } from '../../status/judge/cluster/pause-text.ts';
-
-type Difference = NonNullable<ChangeEntry['differences']>[number];
-
-function formatDifference({ key, before, after }: Difference): string {
-  return (before ?? after) === undefined ? key : `${key}: ${before ?? '(none)'} -> ${after ?? '(none)'}`;
-}
 
 function describeOutcome({ outcome, step, beganMs, writtenMs }: ChangeEntry): string {
   const place = step === undefined || outcome === 'done' ? '' : `, at ${describeStep(step)}`;

@@ -1,7 +1,7 @@
 // The texts of a run's findings, overview and plan.
 import { hideSecretArguments } from '../../../lib/host/log.ts';
 import { formatCommandLine } from '../../../lib/host/processes/shell.ts';
-import { formatDifference, type ShownDifference } from '../../applied/difference.ts';
+import { formatDifference, type ShownDifference } from '../../../lib/changes/difference.ts';
 import type { Command, Goal } from '../../plan/goal.ts';
 import { formatMessage, isPreflightWarningCode, type Message } from '../../messages/messages.ts';
 import { mergeNodeLines } from '../short-text.ts';

@@ -1,8 +1,7 @@
 // Measures the server of this site with the meters of a region.
-import { setTimeout as sleep } from 'node:timers/promises';
 import type { ActionContext } from '../../../agent/context.ts';
 import { readAgentCall } from '../../../agent/invocation.ts';
-import { monotonicMs } from '../../../lib/host/clock.ts';
+import { monotonicMs, waitAtMost } from '../../../lib/host/clock.ts';
 import { OperationalError } from '../../../lib/host/processes/exec.ts';
 import { formatErrorMessage } from '../../../lib/host/system-error.ts';
 import { siteOutbox } from '../../../lib/pair/site-record.ts';
@@ -153,11 +152,6 @@ export function keepResult<T>(seconds: number, measure: Meter<T>): Meter<T> {
   };
 }
 
-/** Resolves with `instead` if the work takes too long. */
-function limitWork<T>(work: Promise<T>, instead: T): Promise<T> {
-  return Promise.race([work, sleep(limitMs, instead, { ref: false })]);
-}
-
 function scheduleTopic(
   { name }: Topic<unknown>,
   [seconds, applies]: readonly [number, (facts: Facts) => boolean],
@@ -171,7 +165,7 @@ function scheduleTopic(
       (value) => ({ value, within: seconds + limitMs / 1000 }),
       (error: unknown) => ({ failure: formatErrorMessage(error) }),
     );
-    return [name, await limitWork<Entry>(entry, { failure: `no result within ${limitMs / 1000} s` })];
+    return [name, (await waitAtMost(limitMs, entry)) ?? { failure: `no result within ${limitMs / 1000} s` }];
   };
 }
 

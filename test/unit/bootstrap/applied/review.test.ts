@@ -3,7 +3,7 @@ import { chmodSync, cpSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, describe, expect, it } from '@jest/globals';
-import { formatDifference } from '../../../../bootstrap/applied/difference.ts';
+import { formatDifference } from '../../../../lib/changes/difference.ts';
 import { formatAppliedFile } from '../../../../bootstrap/applied/printed-file.ts';
 import { issueCertificates } from '../../../../bootstrap/certificates/authority.ts';
 import { formatMessage } from '../../../../bootstrap/messages/messages.ts';
