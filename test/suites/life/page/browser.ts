@@ -1,5 +1,6 @@
 // Debian's Chromium, and what the tests read from a page. With CFHA_SCREENSHOTS=DIRECTORY they save pictures there.
 import assert from 'node:assert/strict';
+import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { chromium, type Browser, type BrowserContextOptions, type Page } from 'playwright-core';
 
@@ -77,8 +78,14 @@ export async function expectTidy(page: Page, selector: string): Promise<void> {
 
 const largestPicture = { x: 0, y: 0, width: desktop.width, height: 2400 };
 
+const folder = process.env['CFHA_SCREENSHOTS'];
+
+/** Saves a command's output beside the pictures. */
+export function saveOutput(text: string, name: string): void {
+  if (folder !== undefined) writeFileSync(join(folder, `${name}.txt`), text);
+}
+
 export async function saveScreenshot(page: Page, name: string): Promise<void> {
-  const folder = process.env['CFHA_SCREENSHOTS'];
   if (folder !== undefined)
     await page.screenshot({
       path: join(folder, `${name}.png`),

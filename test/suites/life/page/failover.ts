@@ -16,6 +16,7 @@ import {
   launchBrowser,
   openPage,
   phone,
+  saveOutput,
   saveScreenshot,
   untilOutOfDate,
   untilShown,
@@ -59,6 +60,7 @@ async function watchFailover(region: Monitored, browser: Browser): Promise<void>
   );
   for (const one of [page, lost.page]) await untilVerdict(one, 'healthy');
   await saveScreenshot(page, 'failover-after');
+  saveOutput(await must(standby, ['cfha', 'status']), 'failover-after');
   await page.setViewportSize(phone);
   await saveScreenshot(page, 'phone');
 
