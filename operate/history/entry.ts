@@ -26,6 +26,8 @@ export type HistoryEntry = {
   readonly cause: string;
   /** The code of the agent's message, such as `DIVERGED`; set only for the kinds `rejoin` and `refusal`. */
   readonly code?: string | undefined;
+  /** The node that was promoted right after this one had refused for lack of WAL. Nothing was to decide then. */
+  readonly winner?: string | undefined;
   /** Who started the event: `Pacemaker`, `the agent`, a fencing client, an administrator, such as `anna on db1`, or `unknown`. */
   readonly by: string;
   /** True if the former primary has lost its role without a failure. */

@@ -48,8 +48,17 @@ export function findMessageEntries(events: readonly LoggedEvent[]): readonly His
     const kind = classifyMessage(code);
     const isRepeated = atMs - (last.get(buildMessageKey(event))?.atMs ?? -Infinity) < repetitionWindowMs;
     last.set(buildMessageKey(event), event);
-    return kind === undefined || isRepeated ? [] : [{ kind, atMs, node, code, cause, by: 'the agent', phases: [] }];
+    if (kind === undefined || isRepeated) return [];
+    return [{ kind, atMs, node, code, cause, winner: findWinner(event, events), by: 'the agent', phases: [] }];
   });
+}
+
+const electionMs = 30_000;
+
+function findWinner({ code, node, atMs }: Message, events: readonly LoggedEvent[]): string | undefined {
+  if (code !== 'INCOMPLETE') return undefined;
+  const next = events.find((one) => one.kind === 'promoted' && one.atMs >= atMs && one.atMs < atMs + electionMs);
+  return next?.kind === 'promoted' && !isSameNode(next.node, node) ? next.node : undefined;
 }
 
 /** Returns true if, after this event, a repeated message of the agent on `node` gets a new history entry. */

@@ -22,8 +22,13 @@ export function formatHistory(entries: readonly HistoryEntry[]): string {
   return entries.length === 0 ? 'no event is recorded in this period\n' : entries.map(formatEntry).join('\n');
 }
 
+function describeCause({ cause, node, winner }: HistoryEntry): string {
+  return winner === undefined ? cause : `${node} may have lacked WAL, and has left the promotion to ${winner}`;
+}
+
 function formatEntry(entry: HistoryEntry): string {
-  const { kind, atMs, node, from, cause, code, by, phases, loss } = entry;
+  const { kind, atMs, node, from, code, by, phases, loss } = entry;
+  const cause = describeCause(entry);
   const duration = calculateDurationMs(entry);
   const nodes = from === undefined || from === node ? node : `${from} to ${node}`;
   const steps = phases
@@ -45,14 +50,14 @@ export function formatHistoryJson(entries: readonly HistoryEntry[]): string {
 }
 
 export function buildEntryJson(entry: HistoryEntry) {
-  const { kind, atMs, node, from = null, cause, code = null, by, phases, loss } = entry;
+  const { kind, atMs, node, from = null, code = null, by, phases, loss } = entry;
   return {
     event: kind,
     at: new Date(atMs).toISOString(),
     node,
     from,
     code,
-    cause,
+    cause: describeCause(entry),
     by,
     duration_ms: calculateDurationMs(entry) ?? null,
     phases: phases.map(({ phase, atMs: at, tookMs }) => ({ phase, at: new Date(at).toISOString(), took_ms: tookMs })),
