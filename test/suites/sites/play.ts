@@ -40,6 +40,7 @@ export async function play(pair: Pair, one: Case): Promise<Row> {
   const seen = await gates.end();
   const bothMs = overlapMs(seen.db1, seen.db2);
   const ended = wrong.length === 0;
+  if (ended && Object.values(seen).flat().length === 0) wrong.push('the client has written, but no gate was seen open');
   const row = {
     case: one,
     ended,

@@ -3,9 +3,13 @@ import type { ChildProcess } from 'node:child_process';
 import { text } from 'node:stream/consumers';
 import { sites, type Pair, type SiteNode } from '../../harness/sites/pair.ts';
 
-/** Connects again and again from a namespace of the site, every 20 ms, and prints when it could: one line a stretch. */
+/**
+ * Connects again and again from a namespace of the site, every 20 ms, and prints when it could: one line a stretch. The two socket options
+ * replace the last packet of the handshake with a reset. Otherwise PostgreSQL would fork for each probe, and on a busy machine its listen
+ * queue would overflow.
+ */
 const probe = `
-import socket, sys, time, select
+import socket, struct, sys, time, select
 address = sys.argv[1]
 started = None
 last = None
@@ -18,10 +22,14 @@ while True:
     at = time.time()
     s = socket.socket()
     s.settimeout(0.05)
+    s.setsockopt(socket.IPPROTO_TCP, socket.TCP_DEFER_ACCEPT, 1)
+    s.setsockopt(socket.SOL_SOCKET, socket.SO_LINGER, struct.pack("ii", 1, 0))
     try:
         s.connect((address, 5432))
         if started is None:
             started = at
+            # A loss of power would hide this stretch.
+            print(f"{at:.3f} {at:.3f}", flush=True)
         last = at
     except OSError:
         say()
