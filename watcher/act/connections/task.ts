@@ -5,6 +5,8 @@ import { buildRegionView, findNode } from '../../../lib/pacemaker/cib/region-vie
 import { parseCibadminOutput } from '../../../lib/pacemaker/cib/sections.ts';
 import { watcherStateDirectory } from '../../../meta/watcher.ts';
 import { queryCib } from '../../../status/collect/cib-query.ts';
+import { readMeasurements } from '../../../status/collect/measurements.ts';
+import { readTopic } from '../../../status/facts/topic.ts';
 import { connectionResetTopic, type ConnectionReset } from '../../../status/facts/topics/connection-reset.ts';
 import type { Actor } from '../../actor.ts';
 import type { MeasureContext } from '../../measurer.ts';
@@ -17,6 +19,14 @@ import { locatePython } from './tickle.ts';
 const intervalMs = 15_000;
 /** A member whose watcher restarts or starts late is not reported. */
 const maxSilenceMs = 2 * intervalMs;
+
+/** A node that joins is online for minutes before it has a watcher. */
+async function selectListening(names: readonly string[], { view, exec }: MeasureContext): Promise<readonly string[]> {
+  const online = names.flatMap((name) => findNode(view, name) ?? []).filter(({ online }) => online);
+  if (online.length === 0) return [];
+  const measurements = await readMeasurements(exec);
+  return online.filter((one) => 'value' in readTopic(measurements, one, connectionResetTopic)).map(({ name }) => name);
+}
 
 function start({ log, signal, node, view: { resource } }: MeasureContext): Actor<ConnectionReset>['act'] {
   // The context's Exec may answer from memory.
@@ -39,7 +49,7 @@ function start({ log, signal, node, view: { resource } }: MeasureContext): Actor
     service.watch(endpoints);
     if (endpoints.length === 0) return undefined;
     const settings = readSettings();
-    const unheard = (await service.greet(settings)).filter((name) => findNode(region.view, name)?.online === true);
+    const unheard = await selectListening(await service.greet(settings), region);
     silentSince = new Map(unheard.map((name) => [name, silentSince.get(name) ?? monotonicMs()]));
     await failures.attempt('finding Python', locatePython);
     const silent = [...silentSince].filter(([, ms]) => monotonicMs() - ms >= maxSilenceMs).map(([name]) => name);

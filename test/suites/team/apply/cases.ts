@@ -84,7 +84,9 @@ export const applyCases: readonly TeamCase[] = [
     level: 'full',
     play: async ({ alice, bob }) => {
       alice.set(thirdNode);
-      expectShortOutput(await alice.expectExit(0, 'apply region.yaml --yes'), 40);
+      const text = await alice.expectExit(0, 'apply region.yaml --yes');
+      expectShortOutput(text, 40);
+      assert.match(text, /^region dc1: healthy/m);
       assert.match(await bob.expectExit(2, 'apply region.yaml --yes'), /FILE_OUTDATED.*alice.*db3/);
     },
   },
