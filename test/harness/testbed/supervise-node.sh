@@ -26,6 +26,11 @@ plugIn() {
     ip -n "$SWITCH" link set "$NODE" master br0
 }
 
+# From release 258 on, systemd boots only with cgroup2. systemd-nspawn would give the node this machine's hierarchies.
+for library in "$ROOT"/usr/lib/*/systemd/libsystemd-shared-*.so; do
+  if [[ $library =~ shared-([0-9]+) ]] && ((BASH_REMATCH[1] >= 258)); then export SYSTEMD_NSPAWN_UNIFIED_HIERARCHY=1; fi
+done
+
 askedForReboot=133 # what systemd-nspawn --keep-unit exits with then
 while :; do
   wire || exit 1
