@@ -1,6 +1,9 @@
 // What the checks of PostgreSQL share: one verdict over the servers of all nodes.
 import { getOwn } from '../../../lib/own-property.ts';
-import type { NodeFacts, ServerFacts } from '../facts.ts';
+import { findNode } from '../../../lib/pacemaker/cib/region-view.ts';
+import { getReplayDelaySeconds } from '../../../lib/pacemaker/node-roles.ts';
+import { standbyLimitNames } from '../../../lib/postgres/settings/standby-limits.ts';
+import type { NodeFacts, ServerFacts, VerifyFacts } from '../facts.ts';
 import { createUnknownVerdict, failIfProblems, type CheckVerdict } from '../../../status/judge/configuration/check.ts';
 
 export const standbyCitation = 'PostgreSQL manual, 27.2 Log-Shipping Standby Servers, and pg_rewind';
@@ -47,3 +50,14 @@ export const describeReload = (assignment: string): string => `${describeChange(
 /** Returns the remedy for a setting that needs a restart. */
 export const describeRestart = (assignment: string): string =>
   `${describeChange(assignment)} then cfha restart NODE, the standbys first`;
+
+/** A delayed reader needs a former, higher limit for the WAL that it has yet to replay, and keeps it until a later restart. */
+export function keepsHigherLimit({ nodes, cib }: VerifyFacts, { node, server }: NodeWithServer, name: string): boolean {
+  const primary = listNodesWithServer(nodes).find((one) => !one.server.standby);
+  return (
+    primary !== undefined &&
+    standbyLimitNames.some((limit) => limit === name) &&
+    getReplayDelaySeconds(findNode(cib.view, node)) > 0 &&
+    Number(readSetting(server, name)) > Number(readSetting(primary.server, name))
+  );
+}

@@ -15,6 +15,7 @@ import {
   describeReload,
   describeRestart,
   judgeEachServer,
+  keepsHigherLimit,
   listNodesWithServer,
   readSetting,
   standbyCitation,
@@ -136,13 +137,15 @@ export const settingChecks: readonly RegionCheck[] = [
     asks: 'nodes',
     says: 'settings that matter after a failover are the same on all nodes',
     source: 'PostgreSQL manual, 27.4.3 Administrator’s Overview',
-    judge: ({ nodes }) => {
-      const served = listNodesWithServer(nodes);
+    judge: (facts) => {
+      const served = listNodesWithServer(facts.nodes);
       if (served.length < 2) return createUnknownVerdict('fewer than two servers answer');
       const different = settingsEqualOnAllNodes.flatMap((name) => {
         const judged = passIfEqual(
           name,
-          served.map(({ node, server }) => [node, readSetting(server, name)]),
+          served
+            .filter((one) => !keepsHigherLimit(facts, one, name))
+            .map(({ node, server }) => [node, readSetting(server, name)]),
         );
         return judged.verdict === 'broken' ? [`${name}: ${judged.evidence.map(maskSecretForms).join(', ')}`] : [];
       });
@@ -170,14 +173,12 @@ export const settingChecks: readonly RegionCheck[] = [
     asks: 'nodes',
     says: 'every PostgreSQL server runs with the values of its configuration files',
     source: 'SUSE’s cluster checker Trento checks both the file and the running value',
-    judge: ({ nodes }) =>
+    judge: (facts) =>
       judgeEachServer(
-        nodes,
-        ({ pendingRestart, fileErrors }) => {
-          const bad = [
-            ...(pendingRestart.length > 0 ? [`${pendingRestart.join(', ')} need a restart`] : []),
-            ...fileErrors,
-          ];
+        facts.nodes,
+        ({ pendingRestart, fileErrors }, node) => {
+          const pending = pendingRestart.filter((name) => !keepsHigherLimit(facts, node, name));
+          const bad = [...(pending.length > 0 ? [`${pending.join(', ')} need a restart`] : []), ...fileErrors];
           return bad.length === 0 ? undefined : bad.join('; ');
         },
         'running and configured values are the same',

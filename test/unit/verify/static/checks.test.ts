@@ -264,3 +264,16 @@ it('a delayed reader may still have the former password for replication', () => 
   const found = broken({ ...rest, nodes: two({ logins: no('db2') }), cib: { ...cib, view: { ...cib.view, nodes } } });
   expect(found).not.toContain('REPLICATION_LOGIN');
 });
+
+it.each([
+  [60, '500', []],
+  [60, '50', ['SETTINGS_ALIKE', 'SETTINGS_RUNNING']],
+  [0, '500', ['SETTINGS_ALIKE', 'SETTINGS_RUNNING']],
+])('only a delayed reader may keep a limit that was lowered: %d s, %s connections', (delaySeconds, limit, codes) => {
+  const { cib, ...rest } = facts();
+  const nodes = cib.view.nodes.map((node) => (node.name === 'db2' ? { ...node, reader: { delaySeconds } } : node));
+  const settings = { ...aServer().settings, max_connections: limit };
+  const server = aServer({ standby: true, streaming: true, settings, pendingRestart: ['max_connections'] });
+  const found = broken({ ...rest, nodes: two({}, { server }), cib: { ...cib, view: { ...cib.view, nodes } } });
+  expect(found.filter((code) => code.startsWith('SETTINGS_'))).toEqual(codes);
+});
