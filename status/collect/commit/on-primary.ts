@@ -13,12 +13,14 @@ import type { ConnectionTarget } from '../../../lib/postgres/client/session.ts';
 import type { CommitResult } from '../../facts/commit.ts';
 import { findPrimaryStall } from '../../judge/cluster/storage.ts';
 import type { StorageReports } from '../../judge/cluster/storage-rules.ts';
+import { createRefusalMemory } from '../server/refusals.ts';
 import { buildPrimaryTarget } from './primary-target.ts';
 import { testCommit } from './test-commit.ts';
 
-/** PostgreSQL logs each refused login, so a service that asks every few seconds repeats the last refusal for this time. */
-const refusalValidMs = 60_000;
-let refusal = { untilMs: 0, result: undefined as CommitResult | undefined };
+const commitUnlessRefused = createRefusalMemory<CommitResult>(monotonicMs, {
+  isRefused: ({ outcome }) => outcome === 'refused',
+  maxPauseMs: 60_000,
+});
 
 const untested = (because: string): CommitResult => ({ outcome: 'untested', because });
 
@@ -29,13 +31,12 @@ export async function commitOnPrimary(
 ): Promise<CommitResult> {
   const reason = findReasonNotToCommit(view, reports);
   if (reason !== undefined) return untested(reason);
-  if (refusal.result !== undefined && monotonicMs() < refusal.untilMs) return refusal.result;
   if (context === undefined) return untested('this node has no PostgreSQL');
   if (![0, context.user.uid].includes(getOwnIdentity().uid))
     return { outcome: 'untested', because: 'only root can log in as the agent does', todo: 'run cfha status as root' };
-  const result = await commitFromNode(view, context);
-  if (result.outcome === 'refused') refusal = { result, untilMs: monotonicMs() + refusalValidMs };
-  return result;
+  return commitUnlessRefused({ key: 'commit', stamp: findPrimaryNode(view)?.name }, () =>
+    commitFromNode(view, context),
+  );
 }
 
 /** A primary that is about to be replaced gets no commit, because a record that reaches no standby would make a rewind necessary. */

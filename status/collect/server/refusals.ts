@@ -5,9 +5,9 @@ import type { QueryResult } from '../../../lib/postgres/client/session.ts';
 type Answers = readonly QueryResult[];
 /** `key` names the login. `stamp` changes with anything that may have repaired it. */
 type Attempt = { readonly key: string; readonly stamp: string | undefined };
-type Refusal = Attempt & { readonly answers: Answers; readonly sinceMs: number; readonly untilMs: number };
+type Refusal<T> = Attempt & { readonly answers: T; readonly sinceMs: number; readonly untilMs: number };
 
-const maxPauseMs = 300_000;
+type RefusalRule<T> = Readonly<{ isRefused: (answers: T) => boolean; maxPauseMs: number }>;
 
 /** `settings` is left out, because it also stands for any error of a statement. */
 export const isRefusal = ({ lockout }: SessionFailure): boolean => lockout !== undefined && lockout !== 'settings';
@@ -15,11 +15,14 @@ export const isRefusal = ({ lockout }: SessionFailure): boolean => lockout !== u
 export const hasRefusal = (answers: Answers): boolean =>
   answers.some((one) => 'failure' in one && isRefusal(one.failure));
 
+export const refusedQueries: RefusalRule<Answers> = { isRefused: hasRefusal, maxPauseMs: 300_000 };
+
 /** Returns a function that asks the server, or repeats its last refusal. The pause is a quarter of the time for which a refusal has lasted. */
-export function createRefusalMemory(
+export function createRefusalMemory<T>(
   readClockMs: () => number,
-): (attempt: Attempt, ask: () => Promise<Answers>) => Promise<Answers> {
-  const refusals = new Map<string, Refusal>();
+  { isRefused, maxPauseMs }: RefusalRule<T>,
+): (attempt: Attempt, ask: () => Promise<T>) => Promise<T> {
+  const refusals = new Map<string, Refusal<T>>();
   return async (attempt, ask) => {
     const nowMs = readClockMs();
     const known = refusals.get(attempt.key);
@@ -28,7 +31,7 @@ export function createRefusalMemory(
     const answers = await ask();
     const sinceMs = last?.sinceMs ?? nowMs;
     const untilMs = nowMs + Math.min((nowMs - sinceMs) / 4, maxPauseMs);
-    if (hasRefusal(answers)) refusals.set(attempt.key, { ...attempt, answers, sinceMs, untilMs });
+    if (isRefused(answers)) refusals.set(attempt.key, { ...attempt, answers, sinceMs, untilMs });
     else refusals.delete(attempt.key);
     return answers;
   };

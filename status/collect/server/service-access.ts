@@ -10,7 +10,7 @@ import { query, type ConnectionTarget, type QueryResult, type Row } from '../../
 import { parsePidFile } from '../../../lib/postgres/server/pidfile.ts';
 import { readAgentParameters } from '../../facts/agent-parameters.ts';
 import { findNode, getAttribute, type View } from '../../../lib/pacemaker/cib/region-view.ts';
-import { createRefusalMemory, hasRefusal, isRefusal } from './refusals.ts';
+import { createRefusalMemory, hasRefusal, isRefusal, refusedQueries } from './refusals.ts';
 
 export type ScriptAccess = { readonly view: Pick<View, 'parameters'>; readonly exec: Exec };
 type Access = { readonly view: View; readonly exec: Exec; readonly node: string };
@@ -83,7 +83,7 @@ export async function findLocalTarget(access: Access): Promise<LocalTarget | und
   return { ...buildAgentConnectionTarget(context, pidFile, passfile), settings: measuringSettings, monitor, stamp };
 }
 
-const askUnlessRefused = createRefusalMemory(monotonicMs);
+const askUnlessRefused = createRefusalMemory(monotonicMs, refusedQueries);
 
 /** Runs statements until one fails. If the superuser is refused, monitor_user is tried, whose rights suffice for some measurements. */
 export async function queryLocalTarget(

@@ -2,7 +2,7 @@ import { expect, it } from '@jest/globals';
 import { buildRegionView } from '../../../../lib/pacemaker/cib/region-view.ts';
 import { parseCib } from '../../../../lib/pacemaker/cib/sections.ts';
 import { findClusterObstacles } from '../../../../watcher/measure/placement.ts';
-import { createRefusalMemory } from '../../../../status/collect/server/refusals.ts';
+import { createRefusalMemory, refusedQueries } from '../../../../status/collect/server/refusals.ts';
 import { resolveListening } from '../../../../status/collect/fitness/hosts.ts';
 import { digestClientRules, findSettingDefects } from '../../../../status/collect/fitness/settings.ts';
 import { recorded } from '../../verify/pretend-nodes.ts';
@@ -10,7 +10,7 @@ import { aView } from '../../operate/pretend-view.ts';
 
 it('repeats a refused login seldom, but at once after a change', async () => {
   let [nowMs, logins] = [0, 0];
-  const ask = createRefusalMemory(() => nowMs);
+  const ask = createRefusalMemory(() => nowMs, refusedQueries);
   const refuse = () =>
     Promise.resolve([{ failure: { kind: 'refused', message: `${++logins}`, lockout: 'password' } } as const]);
   for (; nowMs < 3_600_000; nowMs += 5000) await ask({ key: 'a', stamp: 'old' }, refuse);
