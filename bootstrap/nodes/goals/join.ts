@@ -19,7 +19,7 @@ import { buildAccessWrittenGoal } from '../../plan/goals/access.ts';
 import {
   buildCorosyncTimeoutsGoal,
   buildNodesAuthenticatedGoal,
-  setHaclusterPasswordCommand,
+  listHaclusterLoginCommands,
 } from '../../plan/goals/cluster.ts';
 import { buildQuorumDevicePresentGoals } from '../../plan/goals/corosync/quorum-device.ts';
 import { listBaseBackupCommands } from '../../plan/goals/data/standby-data.ts';
@@ -152,7 +152,7 @@ function buildMemberGoal(step: StepContext): Goal {
     },
     ...listPurgeCommands(step),
     ...listFencePasswordCopies(step),
-    setHaclusterPasswordCommand(all, node),
+    ...listHaclusterLoginCommands(all, node),
     { on, summary: `authenticate ${node}`, run: hostAuthArgv(nodes), input: `${all.hacluster}\n` },
     // One command raises the expected votes and starts the node. In between, the loss of a node could cost the quorum.
     { on, summary: `add ${node} to the cluster, and start it`, run: uninterruptedArgv(...nodeAddArgv(nodes)) },

@@ -53,8 +53,12 @@ export function isRegionCluster(
   );
 }
 
-export function setHaclusterPasswordCommand({ hacluster }: RegionContext, on: string): Command {
-  return { on, summary: 'set a random password for hacluster', run: ['chpasswd'], input: `hacluster:${hacluster}\n` };
+/** A package that declares hacluster with `u!` (sysusers.d(5)) creates the account as expired, and pcsd then refuses each password. */
+export function listHaclusterLoginCommands({ hacluster }: RegionContext, on: string): readonly Command[] {
+  return [
+    { on, summary: 'set a random password for hacluster', run: ['chpasswd'], input: `hacluster:${hacluster}\n` },
+    { on, summary: 'remove the expiry date of hacluster', run: ['usermod', '--expiredate=-1', 'hacluster'] },
+  ];
 }
 
 export function buildNodesAuthenticatedGoal(context: RegionContext): Goal {
@@ -68,7 +72,7 @@ export function buildNodesAuthenticatedGoal(context: RegionContext): Goal {
         .filter((n) => !getHostFacts(facts, layout.first.name).authenticated.includes(n))
         .map((n) => `${layout.first.name} has no pcs token for ${n}`),
     commands: () => [
-      ...all.map((name) => setHaclusterPasswordCommand(context, name)),
+      ...all.flatMap((name) => listHaclusterLoginCommands(context, name)),
       {
         on: layout.first.name,
         summary: 'authenticate the nodes',

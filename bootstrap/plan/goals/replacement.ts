@@ -5,7 +5,7 @@ import * as pcs from '../../../lib/pacemaker/pcs.ts';
 import type { RegionContext } from '../../context.ts';
 import { getHostFacts } from '../../look/facts.ts';
 import type { Command, Goal } from '../goal.ts';
-import { isRegionCluster, setHaclusterPasswordCommand } from './cluster.ts';
+import { isRegionCluster, listHaclusterLoginCommands } from './cluster.ts';
 import { quorumDeviceUnit } from './corosync/quorum-device.ts';
 import { listLoginRepairs } from './data/replication-login.ts';
 import { listBaseBackupCommands } from './data/standby-data.ts';
@@ -87,7 +87,7 @@ export function buildReplacementJoinedGoal(context: RegionContext, name: string)
       isRegionCluster(context, getHostFacts(facts, name).corosync) ? [] : [`${name}: no cluster "${spec.region}"`],
     commands: (facts) => [
       removeCibCommand(name),
-      setHaclusterPasswordCommand(context, name),
+      ...listHaclusterLoginCommands(context, name),
       // The pcs token of the lost machine is invalid for the new machine. `pcs host auth` also sends the tokens of all hosts to the new
       // machine.
       {

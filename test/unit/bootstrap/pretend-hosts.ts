@@ -328,6 +328,7 @@ export class PretendHosts implements SideEffects {
       return undefined;
     },
     chpasswd: ({ sent }) => (sent.startsWith('hacluster:') ? undefined : 'another user'),
+    usermod: ({ args }) => (args.includes('hacluster') ? undefined : 'another user'),
     cp: () => void (this.edited = this.configuration),
     pcs: ({ host, args, sent }) => this.pcs(host, args, sent),
   } satisfies Record<string, Effect>;
