@@ -37,14 +37,16 @@ export function hideQuotedPiece(message: string): string {
   return message.replace(quotedPiecePattern, '$1 …');
 }
 
-// Below $view, links repeat the directory of postgresql.conf and its parents, so that relative includes lead to the present files. ln fails
-// for the one name in each directory that exists already. The agent writes its included files only before a start, so they are left out.
+// Below $view, links repeat the directory of postgresql.conf and its parents, so that relative includes lead to the present files.
+// The agent writes its included files only before a start, so they are left out.
 const arrangeFilesProgram = `view=$work/view folder=$(dirname -- "\${config:-/.}")
 mkdir -p "$view$folder" "$work/data"
 parent=$config
 while [ -n "$parent" ]; do
   parent=\${parent%/*}
-  if ln -s -t "$view$parent" -- "$parent"/* "$parent"/.[!.]* 2>&1 | grep -av ': File exists' >&2; then exit 1; fi
+  for entry in "$parent"/* "$parent"/.[!.]*; do
+    [ -e "$view$entry" ] || [ -L "$view$entry" ] || printf '%s\\0' "$entry"
+  done | xargs -0r ln -s -t "$view$parent" --
 done
 place() { rm -f -- "$1"; cat >"$1"; }
 main=$view\${config:-/postgresql.conf}
