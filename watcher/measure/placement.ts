@@ -102,10 +102,16 @@ function findMissingPrograms({ agent, attributes }: Primitive): readonly Defect[
   }));
 }
 
+/** Node.js lists the running interfaces that have an address. /sys has the others too, but may show another network namespace. */
+function isInterfaceUp(name: string): boolean {
+  if (Object.hasOwn(networkInterfaces(), name)) return true;
+  return /^(up|unknown)/.test(readText(`/sys/class/net/${name}/operstate`) ?? '');
+}
+
 function findMissingInterface({ attributes: { ip, nic } }: Primitive): readonly Defect[] {
   if (ip === undefined) return [];
   if (nic !== undefined) {
-    const isUp = /^(up|unknown)/.test(readText(`/sys/class/net/${nic.replace(/:.*/, '')}/operstate`) ?? '');
+    const isUp = isInterfaceUp(nic.replace(/:.*/, ''));
     return blockIf(!isUp, `the network interface ${nic} for ${ip} is missing or down`, `bring ${nic} up`);
   }
   const others = Object.values(networkInterfaces()).flatMap((all = []) => all.filter(({ address }) => address !== ip));
