@@ -67,15 +67,19 @@ export function calculateOwnAgeMs(): number {
   return own === undefined ? 0 : calculateAgeMs(own);
 }
 
+const listProcesses = (): readonly Process[] => listPids().flatMap((one) => findProcess(one) ?? []);
+
 /** Returns the running children of a process. */
 export function listChildren({ pid }: Pick<Process, 'pid'>): readonly Process[] {
-  return listPids()
-    .flatMap((one) => findProcess(one) ?? [])
-    .filter(({ parent }) => parent === pid);
+  return listProcesses().filter(({ parent }) => parent === pid);
 }
 
-export function listDescendants(process: Process): readonly Process[] {
-  return listChildren(process).flatMap((child) => [child, ...listDescendants(child)]);
+/** Reads /proc only once, because a postmaster can have thousands of children. */
+export function listDescendants(ancestor: Process): readonly Process[] {
+  const byParent = Map.groupBy(listProcesses(), ({ parent }) => parent);
+  const descend = ({ pid }: Process): readonly Process[] =>
+    (byParent.get(pid) ?? []).flatMap((child) => [child, ...descend(child)]);
+  return descend(ancestor);
 }
 
 /**
