@@ -171,7 +171,7 @@ export const preflightErrors = {
   ],
   QUORUM_CLOSED: (r: HostDetails & { at: string; port: string }): MessageText => [
     `port ${r.port}/tcp of ${r.at}, the host of the quorum device, is closed to this host`,
-    'On that host: install corosync-qnetd and pcs. Run `pcs qdevice setup model net --enable --start` (Debian’s package has set it up already: `pcs qdevice enable net; pcs qdevice start net`). Set a password for hacluster. Open the ports 2224 and 5403.',
+    'On that host: install corosync-qnetd and pcs. Run `pcs qdevice setup model net --enable --start` (Debian’s package has set it up already: `pcs qdevice enable net; pcs qdevice start net`). Set a password for hacluster, and run `usermod --expiredate=-1 hacluster`. Open the ports 2224 and 5403.',
   ],
   RING_DIFFERS: (r: HostDetails & { found: string }): MessageText => [
     `the second Corosync ring differs from the region file; corosync.conf has ${r.found}`,
