@@ -216,11 +216,13 @@ export function parseArchiveIdentity(json: string | undefined): HostFacts['archi
 function parseClusterFacts(xml: string | undefined, resource: string): HostFacts['cluster'] {
   if (xml === undefined) return undefined;
   const status = parseCluster({ code: 0, stdout: xml, stderr: '' }, resource);
-  const states = children(parseCib(xml).status, 'node_state');
+  const cib = parseCib(xml);
+  const states = children(cib.status, 'node_state');
   const unmonitored = states.filter((state) => !isMonitored(listOperations(state, resource)));
   return {
     status,
     configuration: parseCibConfiguration(xml),
+    featureSet: cib.attributes['crm_feature_set'],
     times: listOperationTimes(states, resource),
     unmonitored: unmonitored.map(({ attributes }) => attributes['uname'] ?? ''),
     exitReasons: states.flatMap((state) => {

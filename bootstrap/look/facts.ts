@@ -185,6 +185,8 @@ export type HostFacts = {
     | {
         readonly status: Cluster;
         readonly configuration: Configuration;
+        /** The CIB's `crm_feature_set`. */
+        readonly featureSet?: string | undefined;
         /** How long Pacemaker's last operation on PostgreSQL took, by node. */
         readonly times?: Readonly<Record<string, OperationTime>>;
         /** The nodes on which no recurring monitor of PostgreSQL runs. */

@@ -17,7 +17,6 @@ import { listAgentParameters } from '../region-file/schema.ts';
 import type { BootstrapRunContext } from '../request.ts';
 import { collectFindings } from '../run.ts';
 import { findByName, isPresent, listJoiningNodes, type NodeChange } from './change.ts';
-import { checkFeatureSet } from './feature-set.ts';
 import { pauseOwner } from './goals/node-list.ts';
 import { blockIf, listMixedChanges } from './obstacles.ts';
 
@@ -32,7 +31,7 @@ export async function collectNodeChangeFindings(
   return [
     ...usual.filter((finding) => !isSettledByChange(finding, change)),
     ...(joining.length === 0 ? [] : listMixedChanges(run.context, change, facts)),
-    ...(await checkCluster(run, added)),
+    ...(await checkMaintenance(run)),
     ...(added.length === 0
       ? []
       : [...(await checkCapacity(run, change, added.length)), ...(await compareWithLeavers(run, change))]),
@@ -58,18 +57,14 @@ async function probeNewNodes(
   return { probes, ports: selectInboundPorts(ports, added) };
 }
 
-async function checkCluster({ context, hosts }: BootstrapRunContext, added: readonly string[]): Promise<Message[]> {
+async function checkMaintenance({ context, hosts }: BootstrapRunContext): Promise<Message[]> {
   const cib = parseCibadminOutput(await hosts.run(context.layout.first.name, { argv: queryCibArgv }));
   const { maintenance, pause } = readMaintenance(cib.options, timeOfDayMs());
-  const older = await Promise.all(added.map((node) => checkFeatureSet(hosts, node, cib.attributes['crm_feature_set'])));
-  return [
-    ...blockIf(
-      maintenance && pause?.by !== pauseOwner,
-      'the cluster is in maintenance mode',
-      'End it first: cfha resume.',
-    ),
-    ...older.flat(),
-  ];
+  return blockIf(
+    maintenance && pause?.by !== pauseOwner,
+    'the cluster is in maintenance mode',
+    'End it first: cfha resume.',
+  );
 }
 
 const spareCapacitySql = `SELECT current_setting('max_wal_senders')::int - (SELECT count(*) FROM pg_stat_replication),

@@ -6,6 +6,7 @@ import { getHostFacts, type Facts } from '../look/facts.ts';
 import { inspectSource, probeNodes, runScript, testPorts } from '../look/preflight-scripts.ts';
 import { formatVirtualIpScript, parseProbeOutput } from '../look/probe.ts';
 import type { Message } from '../messages/messages.ts';
+import { checkNewMachines } from '../nodes/feature-set.ts';
 import { isRegionCluster } from '../plan/goals/cluster.ts';
 import type { BootstrapRunContext } from '../request.ts';
 import { collectArchiveFindings } from '../restore/preflight.ts';
@@ -64,6 +65,7 @@ export async function probeAndCheckPorts(
 export async function probeChanges(context: RegionContext, hosts: Hosts, input: PreflightInput): Promise<Message[]> {
   const { facts } = input;
   return [
+    ...(await checkNewMachines(context, hosts, facts)),
     ...(await probeNewVirtualIps(context, hosts, facts)),
     ...(await probeChangedDevices(context, hosts, input)),
     ...(await compareAdoptedSettings({ context, hosts }, facts)),

@@ -1,6 +1,7 @@
 import { describe, expect, it } from '@jest/globals';
 import { calculateClockOffset } from '../../../../bootstrap/look/clocks.ts';
 import { getHostFacts, type Facts, type HostFacts } from '../../../../bootstrap/look/facts.ts';
+import { checkNewMachines } from '../../../../bootstrap/nodes/feature-set.ts';
 import { listGoals } from '../../../../bootstrap/plan/plan.ts';
 import {
   listNodeDifferenceFindings,
@@ -323,6 +324,26 @@ describe('a region', () => {
     const facts = { hosts: { db1: { ...first, cluster }, db2: { ...second, cluster: undefined, ...changes } } };
     const reports = listRegionFindings({ ...context, replaced: 'db2' }, { facts, probes: {}, ports: {} });
     expect(reports.map(({ code }) => code)).toEqual(expected);
+  });
+
+  it.each([
+    [{ stdout: ' Supporting v3.20.0: agent-manpages' }, []],
+    [
+      { stdout: ' Supporting v3.16.2: agent-manpages' },
+      ['db2 has the feature set 3.16.2, and the cluster needs 3.20.0'],
+    ],
+    [{ code: undefined, failure: 'timed out' as const }, ['db2 names no feature set (timed out)']],
+    [{ code: 127, stderr: 'libqb.so.100 is missing\n' }, ['(libqb.so.100 is missing)']],
+  ])('judges a joining machine and a replacement alike, if pacemakerd answers %j', async (answer, causes) => {
+    const built = await made();
+    const first = getHostFacts(built, 'db1');
+    const cluster = first.cluster && { ...first.cluster, featureSet: '3.20.0' };
+    const facts = { hosts: { ...built.hosts, db1: { ...first, cluster } } };
+    const run = () => Promise.resolve({ code: 0, stdout: '', stderr: '', ...answer });
+    for (const change of [{ joining: ['db2'] }, { replaced: 'db2' }])
+      expect(await checkNewMachines({ ...context, ...change }, { run }, facts)).toMatchObject(
+        causes.map((cause) => ({ because: expect.stringContaining(cause) })),
+      );
   });
 
   it('has a new virtual IP tested, even if the fence device has that address', async () => {
