@@ -60,7 +60,7 @@ IFS= read -r PGPASSWORD || :
 export PGPASSWORD PGREQUIREAUTH='!password' PGCLIENTENCODING=UTF8 PGOPTIONS='-c statement_timeout=60s -c search_path=pg_catalog'
 ask() { PGDATABASE=$1 timeout 70 "$bindir/psql" -XAtqw -d "$target" -c "$2" 2>&1 </dev/null | head -c ${maxAnswerBytes}; }
 echo "glibc $(getconf GNU_LIBC_VERSION 2>/dev/null | cut -d ' ' -f 2)"
-answer=$(ask postgres "SELECT 'name ' || translate(encode(textsend(datname::text), 'base64'), chr(10), '') FROM pg_database
+answer=$(ask postgres "SELECT 'name ' || translate(encode(convert_to(datname, 'SQL_ASCII'), 'base64'), chr(10), '') FROM pg_database
   WHERE datallowconn AND datconnlimit <> -2 AND datname <> 'template0' ORDER BY datname")
 names=$(printf '%s\\n' "$answer" | sed -n 's/^name //p')
 [ -n "$names" ] || { echo "database $(printf '%s' "$answer" | base64 -w0)"; exit 0; }

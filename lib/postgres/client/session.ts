@@ -10,6 +10,7 @@ import type { PasswordMethod } from './authentication.ts';
 import { describeSessionFailure, readSqlState, type SessionFailure } from './failure.ts';
 import { GuardedSocket } from './guarded-socket.ts';
 import { formatSessionOptions, messageLanguage, fixedSettings, type SessionSettings } from './session-settings.ts';
+import { dependsOnEncoding, formatStoredNameSql, logInWithStoredName } from './stored-name.ts';
 
 export type ConnectionTarget = {
   /** A host name, an address, or the directory of a Unix socket. */
@@ -17,6 +18,8 @@ export type ConnectionTarget = {
   readonly port: number;
   readonly user: string;
   readonly database: string;
+  /** The bytes of `database` in the catalog. `openSession` looks them up if it needs them. */
+  readonly storedName?: Buffer;
   /** The database to use if the server refuses a session in `database`. */
   readonly otherDatabase?: string | undefined;
   readonly password?: string | undefined;
@@ -88,11 +91,21 @@ export async function openSession(
     try {
       return await connectWithTlsFallback(loadedPg, at, broken);
     } catch (error) {
-      const next = findFallbackTarget(at, readSqlState(error));
+      const state = readSqlState(error);
+      const next = (await addStoredName(at, state)) ?? findFallbackTarget(at, state);
       if (next === undefined) throw error;
       at = next;
     }
   }
+}
+
+/** Returns undefined unless the server knows the database under other bytes. If the lookup fails, the login's error stands. */
+async function addStoredName(target: ConnectionTarget, state = ''): Promise<ConnectionTarget | undefined> {
+  if (state !== '3D000' || target.storedName !== undefined || !dependsOnEncoding(target.database)) return undefined;
+  const lookup = { ...target, database: 'postgres', otherDatabase: undefined, settings: {} };
+  const answers = await query(lookup, ({ length }) => [formatStoredNameSql(target.database)][length]);
+  const [name] = answers.flatMap((answer) => ('rows' in answer ? answer.rows : [])).map((row) => row['name']);
+  return typeof name === 'string' ? { ...target, storedName: Buffer.from(name, 'hex') } : undefined;
 }
 
 /**
@@ -105,7 +118,7 @@ const otherDatabaseSqlStates = ['3D000', '55000', '28000', '42501'];
 function findFallbackTarget(target: ConnectionTarget, state = ''): ConnectionTarget | undefined {
   // A role that is not a superuser may not set lc_messages (42501, insufficient_privilege), so the next attempt omits that setting.
   if (state === '42501' && target.owner === true) return { ...target, owner: false };
-  const { otherDatabase: database, ...rest } = target;
+  const { otherDatabase: database, storedName: _, ...rest } = target;
   return database !== undefined && otherDatabaseSqlStates.includes(state) ? { ...rest, database } : undefined;
 }
 
@@ -176,6 +189,7 @@ async function connectClient(
   });
   client.on('notice', ({ message = '' }) => target.replication?.onWarning(message));
   client.on('notification', () => target.onNotification?.());
+  logInWithStoredName(client.connection, target.storedName);
   closeOnAbort(target, socket);
   closeIfSilent(target, socket);
   client.connection.once('sslconnect', () => socket.guardDecrypted(client.connection.stream));

@@ -25,10 +25,14 @@ export function chooseCombination(seed: number | undefined, demands: Demands): C
     seed === undefined ? ({ features, wal: 'link', ...usualInitdbChoices } as const) : drawCombination(seed);
   const isChosen = (feature: Feature): boolean =>
     demands.with?.includes(feature) === true || (offered.features.includes(feature) && feature !== 'many relations');
+  const chosen = features.filter((feature) => isChosen(feature) && demands.without?.includes(feature) !== true);
+  // pg_restore, and so pg_upgrade, cannot create a database whose name has another encoding than template1. That too needs a demand.
+  const mixesEncodings = offered.locale === 'LATIN1' && chosen.includes('awkward names');
   return {
     ...offered,
+    ...(mixesEncodings && { locale: 'SQL_ASCII' }),
     ...demands.initdb,
-    features: features.filter((feature) => isChosen(feature) && demands.without?.includes(feature) !== true),
+    features: chosen,
     wal: demands.wal ?? offered.wal,
   };
 }

@@ -75,6 +75,12 @@ async function readDatabase(address: Address, database: string): Promise<Entry[]
   return entries.map(([key, value]) => [`${key} in ${database}`, value]);
 }
 
+/** The fixture's names are stored in UTF-8, but a session in LATIN1 converts them once more. */
+async function readStoredName(client: pg.Client, name: string): Promise<string> {
+  const { rows } = await client.query<{ bytes: Buffer }>("SELECT convert_to($1, 'SQL_ASCII') AS bytes", [name]);
+  return String(rows[0]?.bytes);
+}
+
 /** The markers of the backup job belong to cfha. */
 const isOfProduct = ([key]: Entry): boolean => /\bcfha_jobs\b.* in postgres$/.test(key);
 
@@ -87,7 +93,7 @@ export function readContent(address: Address): Promise<Content> {
     for (const [name, isOpen] of await readEntries(client, [databases])) {
       const allow = `ALTER DATABASE ${pg.escapeIdentifier(name)} ALLOW_CONNECTIONS`;
       if (isOpen === 'false') await client.query(`${allow} true`);
-      parts.push(await readDatabase(address, name));
+      parts.push(await readDatabase(address, await readStoredName(client, name)));
       if (isOpen === 'false') await client.query(`${allow} false`);
     }
     return new Map(parts.flat().filter((entry) => !isOfProduct(entry)));

@@ -21,7 +21,7 @@ import { expectRestoredContent, workUntilPoint } from '../../harness/production/
 import { expectContent } from '../../harness/production/content.ts';
 import { runScript, startProduction } from '../../harness/production/database.ts';
 import { features } from '../../harness/production/features.ts';
-import type { InitdbChoices } from '../../harness/production/initdb.ts';
+import { usualInitdbChoices, type InitdbChoices } from '../../harness/production/initdb.ts';
 import { expectNotes, makeMove } from '../../harness/production/source-move.ts';
 import type { ProductionCase, Stage } from '../../harness/production/stage.ts';
 import { findNextStage, planNodeUpgrade } from './upgrade-node.ts';
@@ -40,6 +40,25 @@ async function crashAndRecover(server: Instance): Promise<void> {
     timeoutMs: 600_000,
   });
   expectEqual(note, '', 'the note of the crash recovery');
+}
+
+const withAwkwardNames = {
+  with: ['awkward names'],
+  without: features.filter((one) => one !== 'awkward names'),
+} as const;
+
+/** The fixture's name is stored in UTF-8, and the one that is typed in postgres in LATIN1. */
+async function readForeignNames(stage: Stage): Promise<void> {
+  const server = await startProduction(stage, {
+    ...withAwkwardNames,
+    initdb: { ...usualInitdbChoices, locale: 'LATIN1' },
+  });
+  await take(stage, server);
+  await expectRestoredContent(stage, server, await workUntilPoint(server));
+  await runScript(server, 'CREATE DATABASE "bücher"', 'postgres');
+  await take(stage, server);
+  await expectJob(stage, server, { run: 'backup prove', says: /readable/ });
+  await expectJob(stage, server, { run: 'maintenance --plan', says: /^(?![^]*DATABASE_UNREAD)/ });
 }
 
 async function runEachServer(stage: Stage, initdb: InitdbChoices): Promise<void> {
@@ -111,6 +130,7 @@ const extremes: readonly (InitdbChoices & Pick<ProductionCase, 'versions'>)[] = 
 
 export const secondServerCases: readonly ProductionCase[] = [
   { name: 'second server: a backup with segments of 64 MB is proved', play: proveLargeSegments },
+  { name: 'second server: jobs open each database of an instance in LATIN1', play: readForeignNames },
   {
     name: 'second server: a library elsewhere is found by the settings, or the confinement is named',
     level: 'full',

@@ -27,7 +27,7 @@ SELECT json_agg(json_build_object('database', datname, 'recorded', datcollversio
  * PGDATABASE, because libpq could parse a name given with -d as a connection string.
  */
 export const collationScript = `
-  postgres timeout 10 env "$options" "$bindir/psql" -XAtq \${socket:+-h "$socket"} -p "$port" -d postgres -c 'SELECT datname FROM pg_database WHERE datallowconn ORDER BY 1 LIMIT 50' 2>/dev/null |
+  postgres timeout 10 env "$options" PGCLIENTENCODING=SQL_ASCII "$bindir/psql" -XAtq \${socket:+-h "$socket"} -p "$port" -d postgres -c 'SELECT datname FROM pg_database WHERE datallowconn ORDER BY 1 LIMIT 50' 2>/dev/null |
     while IFS= read -r database; do
       printf '%s' "$collations" | feed_user "$user" env "$options" PGDATABASE="$database" timeout 5 "$bindir/psql" -XAtq \${socket:+-h "$socket"} -p "$port" -f - 2>/dev/null |
         while IFS= read -r line; do [ -n "$line" ] && echo "collation $(printf '%s' "$line" | base64 -w0)"; done
