@@ -7,7 +7,7 @@ import { isOwnAddress } from '../../lib/host/network/own-addresses.ts';
 import { createLogFile } from '../../lib/host/files/open-file.ts';
 import { installUnits, testFiles } from '../../lib/host/system-files/installation.ts';
 import { findOwnArchiveProblem } from '../archive/commands.ts';
-import { isGuardWorking, restartGuard } from '../gate/guard-unit.ts';
+import { isGuardWorking, restartGuard, restartGuardBesideWatch } from '../gate/guard-unit.ts';
 import { isOwnGateOpen } from '../gate/own-gate.ts';
 import { permitExtensions } from '../gate/permit.ts';
 import { writeInitialVoterRecord } from '../lease/voter-service.ts';
@@ -151,7 +151,7 @@ async function withNewGuard(
   if (name === undefined) return restartServices();
   const site = { ...options, site: name, user: await findServiceUser(options.spec, options.exec) };
   if (!isOwnGateOpen()) return restartServices().then(() => restartGuard(site));
-  await restartGuard(site);
+  await restartGuardBesideWatch(site);
   if (!(await waitUntil(() => Promise.resolve(isGuardWorking()), 20)))
     options.out('The guard does not work, so clients may be disconnected now: see journalctl -u cfha-global-guard\n');
   // The watch of an earlier release gives no permit.

@@ -5,7 +5,7 @@ import { deleteFile, exists, readText } from '../../lib/host/files/disk.ts';
 import { buildBlockingRule, changeRuleArgv } from '../../lib/host/network/routing-rules.ts';
 import type { Exec } from '../../lib/host/processes/exec.ts';
 import { findOwnExecutable } from '../../lib/host/processes/own-executable.ts';
-import { formatUnit } from '../../lib/host/system-files/unit-text.ts';
+import { formatUnit, type Directives } from '../../lib/host/system-files/unit-text.ts';
 import { buildSiteManagerSandbox } from '../../lib/host/unit-sandbox.ts';
 import { programCommit, programVersion } from '../../meta/program-version.ts';
 import type { Site } from '../config/site.ts';
@@ -16,6 +16,7 @@ import { buildBarrierRules, listAddressFamilies, removeBarrier } from './barrier
 
 const unitName = 'cfha-global-guard.service';
 const unitFile = `/run/systemd/system/${unitName}`;
+const dropInFile = `${unitFile}.d/stop.conf`;
 /** Has the time of the guard's last successful round (monotonic clock, ms). */
 const roundFile = '/run/cfha-global/guard';
 
@@ -37,10 +38,19 @@ const describeLease = ({ witnesses, failover }: Site['spec']): string =>
     ? 'No lease.'
     : `A lease of ${calculateLeaseMs(failover)} ms from ${witnesses.hosts.join(', ')}.`;
 
-function formatGuardUnit(site: Omit<Site, 'log'>): string {
+function listStopCommands(site: Omit<Site, 'log'>): Directives[] {
   const rules = buildBarrierRules(site);
   const families = site.spec.witnesses === undefined ? [] : listAddressFamilies();
   const raisings = families.map((family) => changeRuleArgv(family, 'add', buildBlockingRule(rules)));
+  return [
+    '# Without a guard, nothing would raise the barrier at the end of a lease.',
+    ...raisings.map((argv) => ({ ExecStopPost: [...unlessRestarting, ...argv] })),
+    { ExecStopPost: ['/bin/rm', '-f', roundFile, restartFile] },
+  ];
+}
+
+function formatGuardUnit(site: Omit<Site, 'log'>): string {
+  const rules = buildBarrierRules(site);
   return formatUnit({
     comment: `Written by cfha ${programVersion} (commit ${programCommit}). The barrier on port ${rules.port} exempts ${rules.always.join(', ')}. ${describeLease(site.spec)}`,
     Unit: [
@@ -50,9 +60,7 @@ function formatGuardUnit(site: Omit<Site, 'log'>): string {
     ],
     Service: [
       { ExecStart: [findOwnExecutable() ?? 'cfha', 'sites', 'guard'], Restart: 'always', RestartSec: '200ms' },
-      '# Without a guard, nothing would raise the barrier at the end of a lease.',
-      ...raisings.map((argv) => ({ ExecStopPost: [...unlessRestarting, ...argv] })),
-      { ExecStopPost: ['/bin/rm', '-f', roundFile, restartFile] },
+      ...listStopCommands(site),
       { WatchdogSec: 20, NotifyAccess: 'all', TimeoutStopSec: 5, Nice: -15, OOMScoreAdjust: -1000 },
       buildSiteManagerSandbox(),
       '# Lets systemd-notify speak for the guard. Before version 246, systemd can miss the message of a process that has ended.',
@@ -75,6 +83,21 @@ export async function ensureGuard(site: Omit<Site, 'log'>): Promise<void> {
 /** Replaces the guard without raising the barrier. */
 export async function restartGuard(site: Omit<Site, 'log'>, options: readonly string[] = []): Promise<void> {
   writePublicFile(unitFile, formatGuardUnit(site));
+  deleteFile(dropInFile);
+  await reloadAndRestart(site, options);
+}
+
+/**
+ * Replaces the guard while the former watch still runs. The watch of 1.1.0 would restore its own unit, whose restart raises the barrier. So
+ * that unit only gets a drop-in, until the new watch replaces both.
+ */
+export async function restartGuardBesideWatch(site: Omit<Site, 'log'>): Promise<void> {
+  if (readText(unitFile)?.includes(restartFile) !== false) return restartGuard(site);
+  writePublicFile(dropInFile, formatUnit({ Service: [{ ExecStopPost: '' }, ...listStopCommands(site)] }));
+  await reloadAndRestart(site, []);
+}
+
+async function reloadAndRestart(site: Omit<Site, 'log'>, options: readonly string[]): Promise<void> {
   await runProgram(site, ['systemctl', 'daemon-reload'], 60);
   writePublicFile(restartFile, '');
   await runProgram(site, ['systemctl', 'restart', ...options, unitName], 20);
@@ -83,6 +106,7 @@ export async function restartGuard(site: Omit<Site, 'log'>, options: readonly st
 /** systemd must forget the unit's `ExecStopPost` before the stop, or it would raise the barrier against the clients of a healthy primary. */
 export async function removeGuardAndBarrier(exec: Exec, remove = deleteFile): Promise<void> {
   remove(unitFile);
+  remove(dropInFile);
   await runProgram({ exec }, ['systemctl', 'daemon-reload'], 60);
   await stopUnitIfKnown(exec, unitName);
   remove(roundFile);

@@ -1,7 +1,7 @@
 // A pair of the previous release gets this version host by host, as docs/operate/upgrade.md describes it, while a client writes.
 import { built, placeExecutable, sites, untilServing, witnesses, type Pair } from '../../harness/sites/pair.ts';
 import { failBack, stopServer } from '../../harness/sites/tell.ts';
-import { waitUntil } from '../../harness/waiting.ts';
+import { expect, waitUntil } from '../../harness/waiting.ts';
 import type { Case } from './cases.ts';
 
 async function untilHealthy(pair: Pair): Promise<void> {
@@ -21,6 +21,18 @@ async function upgradeHost(pair: Pair, node: string): Promise<void> {
   await pair.sh(node, `! ls -l /proc/[0-9]*/exe 2>/dev/null | grep '/usr/sbin/cfha (deleted)'`);
 }
 
+/** The barrier would hold up the clients of the healthy primary. */
+async function upgradePrimary(pair: Pair): Promise<void> {
+  await untilHealthy(pair);
+  await pair.sh('db1', "systemd-run --unit=rule-changes sh -c 'exec ip monitor rule >/run/rule-changes'");
+  await upgradeHost(pair, 'db1');
+  const changes = await pair.sh(
+    'db1',
+    'systemctl -q is-active rule-changes && systemctl stop rule-changes && cat /run/rule-changes',
+  );
+  expect(!changes.includes('blackhole'), `the upgrade has raised the barrier:\n${changes}`);
+}
+
 async function failOverAndBack(pair: Pair): Promise<void> {
   await stopServer(pair, 'db1');
   await untilServing(pair, 'db2');
@@ -29,13 +41,14 @@ async function failOverAndBack(pair: Pair): Promise<void> {
 
 export const upgradeOfPair: Case = {
   name: 'a pair of the last release gets this version host by host, and fails over with mixed versions',
-  level: 'full',
+  level: 'release',
   lossless: true,
   manualSteps: 'install on each host; rejoin and switchover twice',
   play: async (pair) => {
     await upgradeHost(pair, 'db2');
     await failOverAndBack(pair);
-    for (const node of ['db1', ...witnesses]) await upgradeHost(pair, node);
+    await upgradePrimary(pair);
+    for (const node of witnesses) await upgradeHost(pair, node);
     await failOverAndBack(pair);
     await untilHealthy(pair);
   },
