@@ -29,12 +29,14 @@ export function findSettingDefects(
   return [
     ...findInvalidLines(catalog),
     ...findReadOnlyDefault(catalog),
-    ...findLaxDurability(catalog),
-    ...findNamelessCertificate(catalog, view),
     ...findDeafness(listening, view, node),
     ...(hasNoTls ? [unfit('TLS is off', `set ssl = on, ${reload}`, true)] : []),
     ...findMissingReplicationRule(catalog, readAgentParameters(view).repuser),
   ];
+}
+
+export function findWeaknesses(catalog: ServerCatalog, view: ServerSetup): Defect[] {
+  return [...findLaxDurability(catalog), ...findNamelessCertificate(catalog, view)];
 }
 
 function findInvalidLines({ files, pending, rules, settings }: ServerCatalog): readonly Defect[] {

@@ -18,6 +18,9 @@ export const compareDefects: Comparison<{ readonly defects: readonly Defect[] }>
     .filter(({ says, relative }) => relative !== true || !primary.defects.some((one) => one.says === says))
     .map(({ code, says, todo }) => ({ code, node, answer: 'no', says: `on ${node}, ${says}`, todo: act(todo, node) }));
 
+const compareWeaknesses: Comparison<ServerFitness> = ({ node, weaknesses = [] }, primary, remedies) =>
+  compareDefects({ node, defects: weaknesses }, { ...primary, defects: primary.weaknesses ?? weaknesses }, remedies);
+
 /** A clone repairs only what the primary has intact. */
 const compareDatabases: Comparison<ServerFitness> = ({ node, unopenable = [] }, primary, { clone }) =>
   unopenable.map(({ database, error }) => ({
@@ -51,7 +54,9 @@ const compareRules: Comparison<ServerFitness> = ({ node, rules, unloaded }, prim
 };
 
 export const findUnfitStandbys = compareWithPrimary(serverTopic, (...both) =>
-  [compareDefects, compareDatabases, compareSorting, compareRules].flatMap((compare) => compare(...both)),
+  [compareDefects, compareWeaknesses, compareDatabases, compareSorting, compareRules].flatMap((compare) =>
+    compare(...both),
+  ),
 );
 
 /** Returns the defects with which the primary would not return after a stop. */

@@ -35,6 +35,7 @@ describe('a standby, compared with its primary', () => {
     pending: [],
     own: [],
   };
+  const lax = { weaknesses: [{ code: 'SETTINGS_UNFIT', says: 'fsync is off', todo: 'y', relative: true } as const] };
   const lacks = (relative: boolean) => ({
     defects: [{ code: 'SOFTWARE_MISSING', says: 'x', todo: 'y', relative } as const],
   });
@@ -42,6 +43,9 @@ describe('a standby, compared with its primary', () => {
     ['SOFTWARE_MISSING', lacks(true), {}],
     ['', lacks(true), lacks(true)],
     ['SOFTWARE_MISSING', lacks(false), lacks(false)],
+    ['SETTINGS_UNFIT', lax, { weaknesses: [] }],
+    ['', lax, lax],
+    ['', lax, {}],
     ['COLLATIONS_DIFFER', { sorting: { glibc: '2.34' } }, {}],
     ['SETTINGS_UNFIT', { rules: [] }, {}],
     [
