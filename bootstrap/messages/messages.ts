@@ -399,7 +399,7 @@ export const preflightErrors = {
   ],
   UPGRADE_UNHEALTHY: (r: { because: string }): MessageText => [
     `the region is not healthy, so the upgrade could not tell a failure of the new resource agent from the existing problem: ${r.because}`,
-    'Run cfha status on a node, and follow its remedy; cfha cleanup deletes recorded failures. To replace cfha without these checks, run cfha bootstrap REGION.',
+    'Run cfha status on a node, and follow its remedy; cfha cleanup deletes recorded failures. To replace cfha without these checks, run cfha bootstrap REGION, or for a pair cfha sites bootstrap.',
   ],
   UPGRADE_TRIAL_FAILED: (r: HostDetails & { because: string }): MessageText => [
     `a trial run of this cfha has failed on this node, so it would also fail as the resource agent: ${r.because}`,
@@ -783,7 +783,7 @@ export const runFailures = {
   ],
   UPGRADE_STOPPED: (r: HostDetails & { because: string }): MessageText => [
     `the region has a problem after the upgrade of this node, so no further node was changed: ${r.because}`,
-    'Run cfha status on a node, follow its remedy, and run the same command again. To return to the former version, run cfha bootstrap REGION --accept DOWNGRADE with the former cfha.',
+    'Run cfha status on a node, follow its remedy, and run the same command again. To return a region to the former version, run cfha bootstrap REGION --accept DOWNGRADE with the former cfha. For a pair, see docs/operate/upgrade.md#a-pair-of-sites.',
   ],
   NOT_ISSUED: (r: { because: string }): MessageText => [
     `openssl on this host could not issue the certificates of the nodes: ${r.because}`,
