@@ -1,6 +1,6 @@
 // pg_database keeps a name in the encoding of the database in which it was typed, and a login must send exactly these bytes (postinit.c,
 // GetDatabaseTuple). cfha reads the names in the database postgres, converted to UTF-8. They differ if postgres has another encoding.
-import type { Connection } from 'pg';
+import type { Writable } from 'node:stream';
 import { quoteLiteral } from '../sql/quoting.ts';
 
 /** ASCII is the same in each encoding of a server. */
@@ -12,7 +12,7 @@ export const formatStoredNameSql = (name: string): string =>
 const protocolVersion = 0x0003_0000;
 
 /** Replaces pg's StartupMessage, which can only hold UTF-8. */
-export function logInWithStoredName(connection: Connection, database: Buffer | undefined): void {
+export function logInWithStoredName(connection: { readonly stream: Writable }, database: Buffer | undefined): void {
   if (database === undefined) return;
   const startup = (parameters: Readonly<Record<string, string>>): void => {
     const words = [...Object.entries({ ...parameters, database, client_encoding: 'UTF8' }).flat(), ''];
