@@ -1,4 +1,5 @@
 // What a run is about to change, and what clients will notice. Printed before the notes, the question and the progress.
+import type { Difference } from '../../lib/changes/difference.ts';
 import type { Review } from '../applied/review.ts';
 import { predictPendingRestarts } from '../applied/settings.ts';
 import type { RegionContext } from '../context.ts';
@@ -36,9 +37,21 @@ export function buildOverview<F extends Facts>(
     subject: describeRegion(context.spec),
     changes: review.changes,
     differences: mergeNodeLines(lacks.filter((line) => !isShown(line))),
-    effects: mergeNodeLines([...review.effects, ...effects]),
+    effects: mergeNodeLines([...review.changes.flatMap(listHarms), ...review.effects, ...effects]),
     goals: selectOpen(goals).map(({ id }) => id),
   };
+}
+
+/** The settings that need no restart, and still take something from the clients. */
+const harms = [
+  [/^default_transaction_read_only=(on|true|yes|1)$/i, 'clients can no longer write'],
+  [/^synchronous_commit=(off|false|no|0|local)$/i, 'a failure can lose acknowledged commits'],
+  [/^(fsync|full_page_writes)=(off|false|no|0)$/i, 'a power loss can damage the data'],
+] as const;
+
+function listHarms({ key, after = '' }: Difference): readonly string[] {
+  const assignment = `${key.replace('postgres.settings.', '')}=${after}`;
+  return harms.flatMap(([pattern, harm]) => (pattern.test(assignment) ? `with ${assignment}, ${harm}` : []));
 }
 
 function listEffects<F>(goal: Goal<F>, facts: F, mayRestart: boolean): readonly string[] {

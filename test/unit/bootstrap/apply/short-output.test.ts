@@ -1,4 +1,5 @@
 import { describe, expect, it } from '@jest/globals';
+import { compareFiles } from '../../../../bootstrap/applied/file-differences.ts';
 import { reachGoals, type GoalState } from '../../../../bootstrap/apply/goal-loop.ts';
 import { buildOverview, printOverview } from '../../../../bootstrap/apply/overview.ts';
 import { createPrinter, type Printer } from '../../../../bootstrap/apply/printer.ts';
@@ -47,6 +48,18 @@ describe('the short output', () => {
     const planned = { facts: built.facts, goals: listGoals(context), later: [] };
     const { goals, effects } = buildOverview(run, planned, { changes: [], effects: [], settings });
     expect([goals, effects[0]?.endsWith(ending)]).toEqual([['postgres/in-force'], true]);
+  });
+
+  it.each([
+    [{ default_transaction_read_only: 'on' }, ['with default_transaction_read_only=on, clients can no longer write']],
+    [{ synchronous_commit: 'OFF' }, ['with synchronous_commit=OFF, a failure can lose acknowledged commits']],
+    [{ fsync: false }, ['with fsync=false, a power loss can damage the data']],
+    [{ fsync: true, work_mem: '8MB' }, []],
+  ])('names what clients lose by %j', (settings, effects) => {
+    const run = { request: {} as BootstrapRequest, context };
+    const changes = compareFiles(aFile, { ...aFile, postgres: { ...aFile.postgres, settings } });
+    const planned = { facts: built.facts, goals: [], later: [] };
+    expect(buildOverview(run, planned, { changes, effects: [], settings: [] }).effects).toEqual(effects);
   });
 
   it('has one counter for the goals of the plan, and no command', () => {
