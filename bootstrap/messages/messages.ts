@@ -59,7 +59,7 @@ export const preflightErrors = {
   ],
   FILE_OUTDATED: (r: { change: string; by: string; time: string }): MessageText => [
     `this copy has missed a change by ${r.by} at ${r.time}, and would undo it: ${r.change}`,
-    'Get the present region file (git pull, or cfha applied REGION.yaml), secrets and certificates. To undo the change on purpose, add --allow-undo.',
+    'Get the present region file (git pull, or cfha applied REGION.yaml >present.yaml), secrets and certificates. To undo the change on purpose, add --allow-undo.',
   ],
   PLAN_CHANGED: (_: object): MessageText => [
     'the region has changed since the plan was shown',
