@@ -15,7 +15,9 @@ export async function expectWorkingCommand({ shell }: Host, cfha: string): Promi
 
 /** `modules`: the folder node_modules, as a word of the shell. */
 async function expectOnlyCfha({ shell }: Host, modules: string): Promise<void> {
-  const packages = await shell(`cd ${modules}; test ! -L cfha; ls -d cfha/node_modules 2>/dev/null || ls`);
+  const packages = await shell(
+    `export npm_config_loglevel=error; cd ${modules}; test ! -L cfha; ls -d cfha/node_modules 2>/dev/null || ls`,
+  );
   expect(packages === 'cfha\n', `npm has installed more than cfha: ${packages}`);
   await shell(
     `cd ${modules}/cfha; grep -q mbedtls dist/npm/sbom.cdx.json; grep -q mbedtls dist/npm/THIRD-PARTY-NOTICES`,
