@@ -7,16 +7,16 @@ import { onNode, span, tell, type Node, type Role, type World } from '../world.t
 
 export function enqueue(world: World, node: Node, work: { order: Order; done: (outcome: Outcome) => void }): void {
   const { lrm } = node;
+  const done = (outcome: Outcome): void => {
+    lrm.busy = false;
+    work.done(outcome);
+    next(node);
+  };
   lrm.queue.push(() => {
     lrm.busy = true;
-    perform(world, node, {
-      order: work.order,
-      done: (outcome) => {
-        lrm.busy = false;
-        work.done(outcome);
-        next(node);
-      },
-    });
+    // The model orders a pending start again in each new membership. Pacemaker waits for its result, and repeats no failed start.
+    if (work.order.action === 'start' && lrm.failed && lrm.hasFailedStart === true) done({ exit: 'generic' });
+    else perform(world, node, { order: work.order, done });
   });
   next(node);
 }
