@@ -25,7 +25,13 @@ import {
 import { findFollowFailure } from './rejoin/follow-failure.ts';
 import { findOverridingSyncNames } from './settings/overrides.ts';
 import { disqualifyPeers } from './sync/standby-record.ts';
-import { banRoguePrimary, findNoQuorumReason, findPromotedPeer, findRogueReason } from './election/rogue-primary.ts';
+import {
+  banRoguePrimary,
+  findNoQuorumReason,
+  findPromotedPeer,
+  findRogueReason,
+  findSuccessorReason,
+} from './election/rogue-primary.ts';
 import { dropLeftoverSlots, recordLogicalSlots, recordSynchronisedSlots, repairSlots } from './sync/slots.ts';
 import { hasHiddenStandbyStates, recordStandbys, awaitStandbys, type StandbyRecordPlan } from './sync/standbys.ts';
 import { hasUnloadedSyncNames, formatRepModeConf } from './sync/sync-names.ts';
@@ -74,6 +80,8 @@ function rejectOrRecordPrimary(answer: ServerStatus, context: RuleArguments): De
   if (noQuorum !== undefined) return waitOrFail(() => noQuorum)(context.snapshot, context.call);
   const rogue = findRogueReason(answer, context);
   if (rogue !== undefined) return exitAfter('generic', banRoguePrimary(context), rogue);
+  const succeeded = findSuccessorReason(answer, context);
+  if (succeeded !== undefined) return exitAfter('generic', banThisNode(context), succeeded);
   const adoption = adoptRunningPrimary(context);
   if (adoption !== undefined) return adoption;
   // The attribute `timeline` must be set before a standby is marked as up to date. Otherwise the standby would be on a timeline that no

@@ -7,7 +7,7 @@ import type { Reason } from '../../reasons.ts';
 import type { Step } from '../../steps.ts';
 import { isProbeWithoutQuorum } from '../sync/record-proof.ts';
 import { findNode, readAttribute } from '../attributes.ts';
-import { banThisNode } from '../promotion-score.ts';
+import { banThisNode, isElected, isPeerElected } from '../promotion-score.ts';
 import {
   formatTimelineId,
   lockRoguePrimary,
@@ -54,6 +54,19 @@ export function findNoQuorumReason({ snapshot, call }: RuleArguments): Reason | 
   return isProbeWithoutQuorum(snapshot.cluster, call)
     ? { code: 'ROGUE_PRIMARY', why: 'without quorum this node might have missed a later promotion of another node' }
     : undefined;
+}
+
+/**
+ * Returns a reason if a probe finds a primary whose successor has been elected meanwhile. That promotion may have started, although this
+ * node's copy of the CIB does not show it yet. It may also fail, so this server is not locked as a rogue.
+ */
+export function findSuccessorReason({ senders }: ServerStatus, context: RuleArguments): Reason | undefined {
+  const { snapshot, call } = context;
+  if (!call.probe || isElected(context) || senders.length > 0) return undefined;
+  const winner = listPeers(call).find(
+    (peer) => findNode(snapshot, peer)?.online === true && isPeerElected(peer, context),
+  );
+  return winner === undefined ? undefined : { code: 'ROGUE_PRIMARY', why: `${winner} has been elected in its place` };
 }
 
 /**

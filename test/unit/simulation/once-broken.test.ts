@@ -107,3 +107,8 @@ it.each([116, 127, 144])('a running standby follows no other timeline with the n
 
 it('a forced promotion of a rogue sees that the marked servers have stopped (seed 264360177)', () =>
   expect(simulate(scheduleOf(264_360_177)).violation).toBeUndefined());
+
+it.each([
+  ['a primary that a unit has started during a promotion is a rogue', 295_110_110],
+  ['a start that stalls through several memberships fails only once', 295_133_299],
+])('%s (seed %i)', (_, seed) => expect(simulate(scheduleOf(seed)).violation).toBeUndefined());

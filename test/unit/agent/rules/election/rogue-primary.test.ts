@@ -294,3 +294,17 @@ describe('a server that does not answer', () => {
     ['is a rogue beside the promoted node', 'db2 is the primary', [aNode('db1'), aNode('db2', {}, promoted), probe]],
   ])('%s', (_, expected, found) => expect(why(...found)).toEqual(expected && { code: 'ROGUE_PRIMARY', why: expected })); // prettier-ignore
 });
+
+it.each([
+  ['generic', 'async', {}, '1000'],
+  ['generic', 'sync', {}, '1000'],
+  ['promoted', 'async', {}, '100'],
+  ['promoted', 'async', { score: '1000' }, '1000'],
+])(
+  'the probe of the recorded primary ends as %s in mode %s, with %j beside the score %s',
+  async (...[exit, mode, own, score]) => {
+    const db1 = aNode('db1', { dataStatus: 'LATEST', timeline: timelineOf(1), ...own });
+    const db2 = aNode('db2', { dataStatus: 'STREAMING|SYNC', score }, { role: 'Unpromoted' });
+    expect((await watch(seen({ db1, db2, timeline: 1, lock: true }), probe, mode)).end).toMatchObject({ exit });
+  },
+);
