@@ -98,6 +98,8 @@ export type Lrm = {
   failure?: { readonly at: number; readonly count: number } | undefined;
   /** True from a failed start until the stop that follows it. */
   hasFailedStart?: boolean;
+  /** The bit of the DC that awaits a pending start, or 0. */
+  startedBy: number;
   /** An administrator's or the agent's ban. */
   keptOff: boolean;
   /** Could not be stopped: only fencing helps. */
@@ -291,7 +293,16 @@ export function aServer(): Server {
 
 export function aLrm(): Lrm {
   const not = { failed: false, keptOff: false, stuck: false, busy: false, probed: false };
-  return { role: 'stopped', bannedUntil: 0, failure: undefined, hasFailedStart: false, queue: [], watch: 0, ...not };
+  return {
+    role: 'stopped',
+    bannedUntil: 0,
+    failure: undefined,
+    hasFailedStart: false,
+    startedBy: 0,
+    queue: [],
+    watch: 0,
+    ...not,
+  };
 }
 
 type Frame = { readonly schedule: Schedule; readonly variant: Variant; readonly told: boolean };

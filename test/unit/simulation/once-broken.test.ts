@@ -110,5 +110,5 @@ it('a forced promotion of a rogue sees that the marked servers have stopped (see
 
 it.each([
   ['a primary that a unit has started during a promotion is a rogue', 295_110_110],
-  ['a start that stalls through several memberships fails only once', 295_133_299],
+  ['a start that stalls through several memberships is repeated only after the loss of a DC', 295_133_299],
 ])('%s (seed %i)', (_, seed) => expect(simulate(scheduleOf(seed)).violation).toBeUndefined());

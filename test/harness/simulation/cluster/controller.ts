@@ -5,7 +5,7 @@ import type { Outcome } from '../agent/agent.ts';
 import { clearFailure } from '../agent/watcher.ts';
 import { checkPromoted } from '../invariants.ts';
 import { onNode, span, tell, type Node, type World } from '../world.ts';
-import { enqueue, fail, take, unwatch, watch } from './executor.ts';
+import { claimStart, enqueue, fail, take, unwatch, watch } from './executor.ts';
 import { fence, isUnclean } from './fencing.ts';
 import { controllerOf, isQuorate, membersOf } from './membership.ts';
 import { endStack } from './power.ts';
@@ -135,6 +135,7 @@ function operate(world: World, controller: Node, work: Work): void {
   const run = (where: World, node: Node, done: () => void): void => {
     enqueue(where, node, {
       order: { action: operation, alone: isAlone(where, controller, node) },
+      joinsStart: operation === 'start' && !claimStart(controller, node),
       done: (outcome) => {
         concluded(where, node, { operation, outcome });
         done();
@@ -244,6 +245,7 @@ function concluded(world: World, node: Node, { operation, outcome }: Concluded):
   if (!good) recordFailure(world, node, operation);
   switch (operation) {
     case 'start':
+      lrm.startedBy = 0;
       take(world, node, 'started');
       break;
     case 'promote':

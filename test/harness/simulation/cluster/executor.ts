@@ -5,7 +5,10 @@ import { controllerOf } from './membership.ts';
 import { write } from './store.ts';
 import { onNode, span, tell, type Node, type Role, type World } from '../world.ts';
 
-export function enqueue(world: World, node: Node, work: { order: Order; done: (outcome: Outcome) => void }): void {
+/** `joinsStart`: the order stands for the wait for a pending start, and so shares its failure. */
+type Work = Readonly<{ order: Order; joinsStart?: boolean; done: (outcome: Outcome) => void }>;
+
+export function enqueue(world: World, node: Node, work: Work): void {
   const { lrm } = node;
   const done = (outcome: Outcome): void => {
     lrm.busy = false;
@@ -14,11 +17,20 @@ export function enqueue(world: World, node: Node, work: { order: Order; done: (o
   };
   lrm.queue.push(() => {
     lrm.busy = true;
-    // The model orders a pending start again in each new membership. Pacemaker waits for its result, and repeats no failed start.
-    if (work.order.action === 'start' && lrm.failed && lrm.hasFailedStart === true) done({ exit: 'generic' });
+    if (work.joinsStart === true && lrm.failed && lrm.hasFailedStart === true) done({ exit: 'generic' });
     else perform(world, node, { order: work.order, done });
   });
   next(node);
+}
+
+/**
+ * Records that a DC orders a start, and returns false if an earlier DC still awaits one. The model begins again in each membership. In
+ * Pacemaker a DC finishes its transition first, and only the successor of a lost DC orders a pending start again (`create_pending_start`).
+ */
+export function claimStart(controller: Node, { lrm }: Node): boolean {
+  if ((controller.members & lrm.startedBy) !== 0) return false;
+  lrm.startedBy = controller.bit;
+  return true;
 }
 
 function next({ lrm }: Node): void {
