@@ -17,6 +17,8 @@ export function makePrivateDirectory(path: string): string {
   return path;
 }
 
+export const openToRead = (path: string): Promise<FileHandle> => open(path, 'r');
+
 /** Opens a named pipe for reading and writing, so that the call does not wait for another process. */
 export const openPipe = (path: string): Promise<FileHandle> => open(path, 'r+');
 
@@ -48,7 +50,8 @@ export function writePrivateFile(file: string, text: string): void {
 }
 
 /** Writes a file that is needed only while the command runs, and so is not flushed to the disk. */
-export const writeScratchFile = (file: string, bytes: Buffer): Promise<void> => writeFile(file, bytes, { mode: 0o600 });
+export const writeScratchFile = (file: string, bytes: Buffer | AsyncIterable<Buffer>): Promise<void> =>
+  writeFile(file, bytes, { mode: 0o600 });
 
 /** The disk space that must remain free: for the WAL of a recovery, and for a PostgreSQL server on the same file system. */
 const reserveBytes = 2 * 1024 ** 3;

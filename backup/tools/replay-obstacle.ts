@@ -1,5 +1,6 @@
 // Reads WAL segments, and finds what would stop a recovery: a wrong size or header, a damaged record, or a period without complete WAL.
-import { readFileSync, statSync } from 'node:fs';
+import { readSync, statSync } from 'node:fs';
+import { withRegularFile } from '../../lib/host/files/bounded-read.ts';
 import { isExecutableFile } from '../../lib/host/files/disk.ts';
 import { OperationalError } from '../../lib/host/processes/exec.ts';
 import type { Job } from '../../lib/jobs/job.ts';
@@ -29,10 +30,15 @@ const pageBytes = 8192;
 
 /** No checksum covers the timeline in the header of a page. pg_waldump notices a higher one only at the following page. */
 function hasPageOfLaterTimeline({ name, path }: SegmentFile, segmentBytes: number): boolean {
-  const [bytes, start] = [readFileSync(path), findSegmentStart(name, segmentBytes)];
-  for (let at = 0; at < segmentBytes && bytes.readBigUInt64LE(at + 8) === start + BigInt(at); at += pageBytes)
-    if (bytes.readUInt32LE(at + 4) > parseInt(name.slice(0, 8), 16)) return true;
-  return false;
+  const [header, start] = [Buffer.alloc(16), findSegmentStart(name, segmentBytes)];
+  return withRegularFile(path, (file) => {
+    for (let at = 0; at < segmentBytes; at += pageBytes) {
+      readSync(file, header, { position: at });
+      if (header.readBigUInt64LE(8) !== start + BigInt(at)) return false;
+      if (header.readUInt32LE(4) > parseInt(name.slice(0, 8), 16)) return true;
+    }
+    return false;
+  });
 }
 
 /** Reads the records of a run. The segments lie in `directory`, under the names of the run's timeline. */

@@ -1,21 +1,20 @@
 // Reads and adds WAL in Barman's directories. `barman get-wal` exits with 1 after every error, so only the directories show that a file is missing.
-import { readdir } from 'node:fs/promises';
+import { readdir, type FileHandle } from 'node:fs/promises';
 import { hostname } from 'node:os';
 import { basename, join } from 'node:path';
 import { copyFile, isMissing, renameFile } from '../../../lib/host/files/disk.ts';
 import { getOwnIdentity } from '../../../lib/host/identity.ts';
 import { describeError } from '../../../lib/jobs/job.ts';
-import { limits } from '../../../lib/limits.ts';
 import { parseWalHeader } from '../../../lib/postgres/wal/wal-header.ts';
-import type { ToolArchive } from '../external/archive.ts';
-import { decompress } from '../external/compression.ts';
-import { readToolFile, ToolError } from '../external/program.ts';
+import type { ContentReader, ToolArchive } from '../external/archive.ts';
+import { readDecompressed, withContent, type Content } from '../external/compression.ts';
+import { openToolFile, ToolError } from '../external/program.ts';
 import { damagedSuffix, type NewWalFile } from '../tool.ts';
 import type { Barman } from './catalog.ts';
 
 export const openArchive = (getBarman: () => Promise<Barman>): ToolArchive => ({
   list: async () => listFiles(await getBarman()),
-  read: async (name) => readWalFile(await getBarman(), name),
+  read: async (name, take) => readWalFile(await getBarman(), name, take),
 });
 
 /** Delivers a file as archive_command does. Barman passes over a name that begins with a dot, and refuses a file that it has already. */
@@ -37,24 +36,42 @@ async function listFiles(barman: Barman): Promise<readonly string[]> {
   return listings.flat().map((path) => basename(path));
 }
 
-async function readWalFile(barman: Barman, name: string): Promise<Buffer | undefined> {
+/** Barman needs a third of a second to start, so it gets only the files that cfha cannot decompress. */
+async function readWalFile<T>(barman: Barman, name: string, take: ContentReader<T>): Promise<T | undefined> {
+  const file = await openWalFile(barman, name);
+  if (file === undefined) return undefined;
+  try {
+    const start = await readStart(file);
+    if (name.endsWith('.history') && /^\s*\d+\t/.test(start.toString())) return await take(readDecompressed(file));
+    const header = parseWalHeader(start);
+    if (header !== undefined) return await take(requireSize(readDecompressed(file), header.segmentBytes));
+  } finally {
+    await file.close();
+  }
+  return barman.withOutput(['get-wal', barman.server, name], (path) => withContent(path, take));
+}
+
+async function openWalFile(barman: Barman, name: string): Promise<FileHandle | undefined> {
   const archived = join(barman.settings.wals_directory, name.endsWith('.history') ? '' : name.slice(0, 16), name);
   for (const path of [archived, ...listQueues(barman).map((folder) => join(folder, name)), archived]) {
-    const stored = await unlessMissing(readToolFile(path, limits.toolFile));
-    if (stored !== undefined) return decode(barman, name, stored);
+    const file = await unlessMissing(openToolFile(path));
+    if (file !== undefined) return file;
   }
   return undefined;
 }
 
-/** Barman needs a third of a second to start, so it gets only the files that cfha cannot decompress. */
-async function decode(barman: Barman, name: string, stored: Buffer): Promise<Buffer> {
-  const bytes = decompress(stored);
-  if (name.endsWith('.history') && /^\s*\d+\t/.test(bytes.toString())) return bytes;
-  const header = parseWalHeader(bytes);
-  if (header === undefined) return barman.readBytes('get-wal', barman.server, name);
-  if (header.segmentBytes !== bytes.length)
-    throw new ToolError(`the file is damaged (${bytes.length} of ${header.segmentBytes} bytes)`);
-  return bytes;
+async function readStart(file: FileHandle): Promise<Buffer> {
+  for await (const chunk of readDecompressed(file)) return chunk;
+  return Buffer.alloc(0);
+}
+
+async function* requireSize(content: Content, segmentBytes: number): Content {
+  let bytes = 0;
+  for await (const chunk of content) {
+    bytes += chunk.length;
+    yield chunk;
+  }
+  if (bytes !== segmentBytes) throw new ToolError(`the file is damaged (${bytes} of ${segmentBytes} bytes)`);
 }
 
 /** Returns undefined if the file or directory does not exist. Throws `ToolError` after any other error. */

@@ -1,31 +1,40 @@
 // Decompresses the LZ4 frame format. Node.js lacks it, and pgBackRest links the library, so a node need not have the program lz4.
 // https://github.com/lz4/lz4/blob/dev/doc/lz4_Frame_format.md and lz4_Block_format.md
-import { formatLimit, limits } from '../../../lib/limits.ts';
+import type { FileHandle } from 'node:fs/promises';
 
 const flags = { blockChecksum: 0x10, contentSize: 0x08 };
 const storedBlockBit = 2 ** 31;
 const minMatchBytes = 4;
+/** A match reaches back this far at most, also into earlier blocks. */
+const windowBytes = 65_535;
 
-type Output = { bytes: Buffer; length: number };
+type Output = { readonly bytes: Buffer; length: number };
 
-/** Returns the content of one frame. Throws if the frame is cut off or malformed. The caller must verify the content's checksum. */
-export function decompressLz4(frame: Buffer): Buffer {
-  const descriptor = frame.readUInt8(4);
-  const maxBlockBytes = 2 ** (8 + 2 * ((frame.readUInt8(5) >> 4) & 7));
+/** Yields the blocks of one frame. Throws if the frame is cut off or malformed. The caller must verify the content's checksum. */
+export async function* decompressLz4(file: FileHandle): AsyncIterable<Buffer> {
+  const start = await readExactly(file, 0, 6);
+  const descriptor = start.readUInt8(4);
+  const maxBlockBytes = 2 ** (8 + 2 * ((start.readUInt8(5) >> 4) & 7));
   const checksumBytes = descriptor & flags.blockChecksum ? 4 : 0;
-  const output: Output = { bytes: Buffer.alloc(0), length: 0 };
-  let at = descriptor & flags.contentSize ? 15 : 7;
-  for (let header = frame.readUInt32LE(at); header !== 0; header = frame.readUInt32LE(at)) {
-    const block = frame.subarray(at + 4, at + 4 + (header % storedBlockBit));
-    if (output.length + maxBlockBytes > output.bytes.length)
-      output.bytes = Buffer.concat([output.bytes], 2 * (output.length + maxBlockBytes));
+  let window: Buffer = Buffer.alloc(0);
+  for (let at = descriptor & flags.contentSize ? 15 : 7; ;) {
+    const header = (await readExactly(file, at, 4)).readUInt32LE();
+    if (header === 0) return;
+    if (header % storedBlockBit > maxBlockBytes) throw new RangeError('invalid block size in LZ4 data');
+    const block = await readExactly(file, at + 4, header % storedBlockBit);
+    const output: Output = { bytes: Buffer.concat([window], window.length + maxBlockBytes), length: window.length };
     if (header >= storedBlockBit) output.length += block.copy(output.bytes, output.length);
     else appendBlock(block, output);
-    if (output.length > limits.walSegment.max)
-      throw new RangeError(`its content is larger than ${formatLimit(limits.walSegment)}`);
+    yield output.bytes.subarray(window.length, output.length);
+    window = output.bytes.subarray(0, output.length).subarray(-windowBytes);
     at += 4 + block.length + checksumBytes;
   }
-  return output.bytes.subarray(0, output.length);
+}
+
+async function readExactly(file: FileHandle, at: number, length: number): Promise<Buffer> {
+  const { buffer, bytesRead } = await file.read(Buffer.allocUnsafe(length), 0, length, at);
+  if (bytesRead < length) throw new RangeError('unexpected end of LZ4 data');
+  return buffer;
 }
 
 /** A block is a list of sequences: literal bytes, then a match that repeats earlier output. The last sequence has no match. */

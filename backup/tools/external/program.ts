@@ -1,11 +1,11 @@
 // Runs pgBackRest or Barman. Both tools exit with 0 after a warning, so their warnings are printed for the administrator.
-import { readFile, stat } from 'node:fs/promises';
+import { stat, type FileHandle } from 'node:fs/promises';
 import { join } from 'node:path';
 import { OperationalError, type Argv, type Result } from '../../../lib/host/processes/exec.ts';
 import type { Job } from '../../../lib/jobs/job.ts';
 import { formatLastOutputLines, tryProgram } from '../../../lib/jobs/programs.ts';
 import { formatLimit, limits, type Limit } from '../../../lib/limits.ts';
-import { withTemporaryDirectory } from '../../work-directory.ts';
+import { openToRead, withTemporaryDirectory } from '../../work-directory.ts';
 import { forEachLine } from './lines.ts';
 
 /** A tool has failed, or has delivered a damaged file. A check reports this error as damage; a missing or killed program is no damage. */
@@ -16,9 +16,9 @@ export type ToolProgram = {
   readonly attempt: (...words: readonly string[]) => Promise<Result>;
   /** Returns the standard output. Throws `ToolError` for a non-zero exit code. */
   readonly run: (...words: readonly string[]) => Promise<string>;
-  /** Like `run`, for binary output, or for output up to `limits.toolFile`. */
-  readonly readBytes: (...words: readonly string[]) => Promise<Buffer>;
-  /** Like `run`, for a manifest: passes each line to `take`. */
+  /** Like `run`, for a WAL file: calls `use` with the path of a temporary file that has the output. */
+  readonly withOutput: <T>(words: readonly string[], use: (path: string) => Promise<T>) => Promise<T>;
+  /** Like `run`, for a manifest or a listing: passes each line to `take`. */
   readonly readLines: (words: readonly string[], take: (line: string) => void) => Promise<void>;
   /** Prints a warning, unless it has been printed already. */
   readonly warn: (text: string) => void;
@@ -58,7 +58,7 @@ export function openToolProgram(job: Job, command: Argv, handled?: RegExp): Tool
   return {
     attempt: (...words) => attempt([...command, ...words]),
     run: async (...words) => requireSuccess(await attempt([...command, ...words])).stdout,
-    readBytes: (...words) => readOutput(words, limits.toolFile, (file) => readFile(file)),
+    withOutput: (words, use) => readOutput(words, limits.toolFile, use),
     readLines: (words, take) => readOutput(words, limits.toolManifest, (file) => readManifestLines(file, take)),
     warn,
   };
@@ -71,9 +71,9 @@ async function requireFile(path: string, limit: Limit, what = path): Promise<voi
   if (found.size > limit.max) throw new ToolError(`${what} is larger than ${formatLimit(limit)}`);
 }
 
-export async function readToolFile(path: string, limit: Limit): Promise<Buffer> {
-  await requireFile(path, limit);
-  return readFile(path);
+export async function openToolFile(path: string): Promise<FileHandle> {
+  await requireFile(path, limits.toolFile);
+  return openToRead(path);
 }
 
 export async function readManifestLines(path: string, take: (line: string) => void): Promise<void> {

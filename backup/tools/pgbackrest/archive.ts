@@ -3,9 +3,8 @@
 import { createHash } from 'node:crypto';
 import { basename, join } from 'node:path';
 import type { Job } from '../../../lib/jobs/job.ts';
-import { withTemporaryDirectory, writeScratchFile } from '../../work-directory.ts';
-import type { ToolArchive } from '../external/archive.ts';
-import { decompress } from '../external/compression.ts';
+import type { ContentReader, ToolArchive } from '../external/archive.ts';
+import { withContent, type Content } from '../external/compression.ts';
 import { catchToolError, openToolProgram, ToolError } from '../external/program.ts';
 import type { Pgbackrest } from './catalog.ts';
 import type { Repository } from './info.ts';
@@ -27,19 +26,19 @@ export function openArchive(
       listed = Map.groupBy(await listCopies(program, await getRepositories()), ({ name }) => name);
       return [...listed.keys()];
     },
-    read: async (name) => {
+    read: async (name, take) => {
       const copies = listed.get(name) ?? (await listCopies(program, await getRepositories(), name));
       if (new Set(copies.map(({ checksum }) => checksum)).size > 1)
         throw new ToolError('pgBackRest has different files of that name. Do two primaries archive into the stanza?');
       const failures: string[] = [];
       for (const copy of copies) {
-        const bytes = await catchToolError(readCopy(job, program, copy));
-        if (!(bytes instanceof ToolError)) {
+        const result = await catchToolError(readCopy({ job, program }, copy, take));
+        if (!(result instanceof ToolError)) {
           for (const failure of failures)
             program.warn(`${name} comes from repo${copy.repository}, because of ${failure}`);
-          return bytes;
+          return result;
         }
-        failures.push(`repo${copy.repository}: ${bytes.message}`);
+        failures.push(`repo${copy.repository}: ${result.message}`);
       }
       if (failures.length > 0) throw new ToolError(failures.join('; '));
       return undefined;
@@ -51,37 +50,47 @@ export function openArchive(
 async function listCopies(program: Pgbackrest, repositories: readonly Repository[], name?: string): Promise<Copy[]> {
   const subfolder = name === undefined || name.endsWith('.history') ? '' : name.slice(0, 16);
   const selection = name === undefined ? '--recurse' : `--filter=^${name}`;
-  const listings: Copy[][] = [];
+  const copies: Copy[] = [];
   for (const { key, archiveIds } of repositories)
     for (const id of archiveIds) {
       const folder = join('archive', program.stanza, id, subfolder);
-      const listing = await program.readBytes('repo-ls', `--repo=${key}`, selection, folder);
-      const files = listing.toString().split('\n');
-      listings.push(files.flatMap((file) => parseCopy(key, `${folder}/${file}`)));
+      await program.readLines(['repo-ls', `--repo=${key}`, selection, folder], (file) => {
+        const copy = parseCopy(key, `${folder}/${file}`);
+        if (copy !== undefined && (name === undefined || copy.name === name)) copies.push(copy);
+      });
     }
-  return listings.flat().filter((copy) => copy.name === (name ?? copy.name));
+  return copies;
 }
 
-function parseCopy(repository: number, path: string): Copy | [] {
+function parseCopy(repository: number, path: string): Copy | undefined {
   const { name, checksum } = fileNamePattern.exec(basename(path))?.groups ?? {};
-  if (name === undefined) return [];
+  if (name === undefined) return undefined;
   if (name.endsWith('.history')) return { name, repository, path };
-  return checksum === undefined ? [] : { name, repository, path, checksum };
+  return checksum === undefined ? undefined : { name, repository, path, checksum };
 }
+
+type Tools = { readonly job: Job; readonly program: Pgbackrest };
 
 /** `repo-get` decrypts a file, but does not decompress it. */
-async function readCopy(job: Job, program: Pgbackrest, { repository, path, checksum }: Copy): Promise<Buffer> {
-  const stored = await program.readBytes('repo-get', `--repo=${repository}`, path);
-  const bytes = path.endsWith('.bz2') ? await decompressBzip2(job, stored) : decompress(stored);
-  if (checksum !== undefined && createHash('sha1').update(bytes).digest('hex') !== checksum)
-    throw new ToolError('the file is damaged (wrong checksum)');
-  return bytes;
+function readCopy<T>(
+  { job, program }: Tools,
+  { repository, path, checksum }: Copy,
+  take: ContentReader<T>,
+): Promise<T> {
+  const read = (file: string): Promise<T> =>
+    withContent(file, (content) => take(checksum === undefined ? content : requireChecksum(content, checksum)));
+  return program.withOutput(['repo-get', `--repo=${repository}`, path], (stored) =>
+    path.endsWith('.bz2')
+      ? openToolProgram(job, ['bzip2']).withOutput(['--decompress', '--stdout', stored], read)
+      : read(stored),
+  );
 }
 
-function decompressBzip2(job: Job, bytes: Buffer): Promise<Buffer> {
-  return withTemporaryDirectory(async (folder) => {
-    const file = join(folder, 'segment.bz2');
-    await writeScratchFile(file, bytes);
-    return openToolProgram(job, ['bzip2']).readBytes('--decompress', '--stdout', file);
-  });
+async function* requireChecksum(content: Content, checksum: string): Content {
+  const hash = createHash('sha1');
+  for await (const chunk of content) {
+    hash.update(chunk);
+    yield chunk;
+  }
+  if (hash.digest('hex') !== checksum) throw new ToolError('the file is damaged (wrong checksum)');
 }

@@ -7,7 +7,7 @@ import { locateConfiguration, type ToolName } from './releases.ts';
 import { archiveAll, asPostgres, makeFolder, startPrimary, type World } from './servers.ts';
 
 /** `lines`: further lines of the tool's configuration. */
-type Setup = { readonly tool: ToolName; readonly lines?: readonly string[]; readonly settings?: string };
+type Setup = Readonly<{ tool: ToolName; lines?: readonly string[]; settings?: string; segmentMb?: number }>;
 
 export const uncompressed = { pgbackrest: ['compress-type=none'], barman: [] };
 
@@ -52,7 +52,7 @@ export async function startArchivingPrimary(world: World, setup: Setup): Promise
   const command = isBarman
     ? `rsync --fsync --mkpath %p ${store}/dc1/incoming/%f`
     : 'pgbackrest --stanza=dc1 archive-push %p';
-  const primary = await startPrimary(world, `archive_command = '${command}'\n${setup.settings ?? ''}`);
+  const primary = await startPrimary(world, `archive_command = '${command}'\n${setup.settings ?? ''}`, setup.segmentMb);
   configure(world, primary, setup);
   if (!isBarman) pgbackrest('stanza-create');
   await archiveAll(primary);

@@ -25,7 +25,7 @@ it.each([
       stanza: 'dc1',
       call: 'pgbackrest',
       isVersionFrom: (minor) => Promise.resolve(version >= minor),
-      readBytes: () => Promise.reject(new Error('a manifest must not be read at once')),
+      withOutput: () => Promise.reject(new Error('a manifest must not be read at once')),
       readLines: (_, take) => Promise.resolve(manifest.split('\n').forEach(take)),
       attempt: () => Promise.reject(new Error('a restore must not pass over a failure')),
       run: (...given) => {

@@ -1,6 +1,8 @@
 import { mkdtempSync, rmSync, symlinkSync, truncateSync, writeFileSync } from 'node:fs';
+import { readFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { buffer } from 'node:stream/consumers';
 import { afterAll, expect, it, jest } from '@jest/globals';
 import { openArchive } from '../../../backup/tools/barman/archive.ts';
 import type { Barman } from '../../../backup/tools/barman/catalog.ts';
@@ -30,19 +32,21 @@ it('refuses a huge or endless file in Barman’s archive', async () => {
   const archive = openArchive(() => Promise.resolve({ settings } as Barman));
   createHugeFile('00000002.history');
   symlinkSync('/dev/zero', join(folder, '00000003.history'));
-  await expect(archive.read('00000002.history')).rejects.toThrow('is larger than 1.5 GB');
-  await expect(archive.read('00000003.history')).rejects.toThrow('is not a regular file');
-  expect(await archive.read('00000004.history')).toBeUndefined();
+  await expect(archive.read('00000002.history', buffer)).rejects.toThrow('is larger than 1.5 GB');
+  await expect(archive.read('00000003.history', buffer)).rejects.toThrow('is not a regular file');
+  expect(await archive.read('00000004.history', buffer)).toBeUndefined();
 });
 
 it('returns the binary output of a tool, or its failure', async () => {
-  expect(await openToolProgram(job, ['printf']).readBytes('\\377\\0')).toEqual(Buffer.from([255, 0]));
-  await expect(openToolProgram(job, ['false']).readBytes()).rejects.toThrow('false failed');
+  expect(await openToolProgram(job, ['printf']).withOutput(['\\377\\0'], readFile)).toEqual(Buffer.from([255, 0]));
+  await expect(openToolProgram(job, ['false']).withOutput([], readFile)).rejects.toThrow('false failed');
 });
 
 it('ends a tool whose output never ends', async () => {
   const lowered = jest.replaceProperty(limits.toolFile, 'max', 2048);
-  await expect(openToolProgram(job, ['yes']).readBytes()).rejects.toThrow('the output of yes is larger than 2 kB');
+  await expect(openToolProgram(job, ['yes']).withOutput([], readFile)).rejects.toThrow(
+    'the output of yes is larger than 2 kB',
+  );
   lowered.restore();
 });
 

@@ -2,24 +2,7 @@ import { expect, it } from '@jest/globals';
 import { selectCurrentCluster } from '../../../backup/tools/barman/catalog.ts';
 import { backupSchema } from '../../../backup/tools/barman/formats.ts';
 import { parseInfoFile } from '../../../backup/tools/barman/info-file.ts';
-import { decompress } from '../../../backup/tools/external/compression.ts';
 import { parseStanza } from '../../../backup/tools/pgbackrest/info.ts';
-
-/** A frame with the given blocks, in hexadecimal. */
-const buildLz4Frame = (blocks: string): Buffer => Buffer.from(`04224d18604082${blocks}00000000`, 'hex');
-
-it('decompresses LZ4 with stored blocks, long lengths, and matches that overlap or reach into the previous block', () => {
-  const [stored, compressed] = ['020000806162', '070000000f0200ff011063'];
-  expect(decompress(buildLz4Frame(stored + compressed)).toString()).toBe(`${'ab'.repeat(138)}ac`);
-});
-
-it.each([
-  ['is cut off', buildLz4Frame('020000806162').subarray(0, -4)],
-  ['has a match before its start', buildLz4Frame('050000000009001063')],
-  ['has a match with the distance 0', buildLz4Frame('06000000106100001063')],
-])('refuses an LZ4 frame that %s', (_, frame) => {
-  expect(() => decompress(frame)).toThrow('the compressed file is damaged');
-});
 
 /** Returns the output of pgbackrest info. `histories`: the system identifiers that each repository has had. Each has one backup. */
 function formatInfo(...histories: readonly (readonly string[])[]): string {

@@ -151,6 +151,16 @@ async function restoreLateTablespace(world: World, tool: ToolName): Promise<void
   expect(hashFiles([space]) === before, 'a restore has changed the live tablespace');
 }
 
+async function readLargestSegments(world: World, tool: ToolName): Promise<void> {
+  const settings = 'min_wal_size = 2GB\nmax_wal_size = 4GB';
+  const primary = await startArchivingPrimary(world, { tool, lines: compressed[tool], settings, segmentMb: 1024 });
+  const limited = { ...world, cfha: join(world.root, 'cfha-in-1gb') };
+  writeFileSync(limited.cfha, `#!/bin/sh\nexec prlimit --data=${1024 ** 3} ${world.cfha} "$@"\n`, { mode: 0o755 });
+  await expectJob(limited, primary, { run: 'backup take' });
+  await expectRestore(limited, primary, { ...(await addRow(primary)), to: 'latest' });
+  await expectJob(limited, primary, { run: 'backup check', says: /intact/ });
+}
+
 function expectSelfContained(data: string): void {
   expect(lstatSync(join(data, 'pg_wal')).isDirectory(), 'the restored pg_wal is a link');
   expect(realpathSync(findFile(`${data}/pg_tblspc/*`)).startsWith(data), 'the restored tablespace is elsewhere');
@@ -183,6 +193,10 @@ export const commonCases = (['pgbackrest', 'barman'] as const).flatMap((tool) =>
     {
       name: 'without the data directory, a tablespace and a linked pg_wal are restored, and their originals stay unchanged',
       play: (world: World) => restoreLayout(world, tool, compressed[tool]),
+    },
+    {
+      name: 'segments of 1 GB are restored and checked in 1 GB of memory',
+      play: (world: World) => readLargestSegments(world, tool),
     },
   ].flatMap((one) => onReleases({ tool, ...one })),
 );
