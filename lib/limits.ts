@@ -63,7 +63,7 @@ export const limits = {
   },
   archiveTextFile: { of: 'a timeline history or a record of cfha in the WAL archive', max: megabyte, unit: 'bytes' },
   walSegment: {
-    of: 'a WAL segment of pgBackRest or Barman after gzip, Zstandard or LZ4 is unpacked',
+    of: 'a WAL segment of pgBackRest or Barman after it is unpacked',
     max: 1024 * megabyte,
     unit: 'bytes',
   },
@@ -73,8 +73,12 @@ export const limits = {
     max: 1536 * megabyte,
     unit: 'bytes',
   },
-  toolManifest: { of: 'the manifest of a backup of pgBackRest or Barman', max: 500 * megabyte, unit: 'bytes' },
-  manifestLine: { of: 'a line of that manifest', max: 4 * megabyte, unit: 'bytes' },
+  toolManifest: {
+    of: 'the manifest of a backup of pgBackRest or Barman, or pgBackRest’s list of WAL',
+    max: 500 * megabyte,
+    unit: 'bytes',
+  },
+  manifestLine: { of: 'a line of that manifest or list', max: 4 * megabyte, unit: 'bytes' },
   damagedFiles: {
     of: 'the damaged files in that manifest',
     max: 10_000,
@@ -159,13 +163,14 @@ export const limits = {
   },
   queryResult: { of: 'the result of a query', max: 16 * megabyte, unit: 'bytes' },
   healthResult: { of: 'the result of a query of `cfha serve`', max: 256 * kilobyte, unit: 'bytes' },
-  feedRows: { of: 'the rows that `cfha feed verify` reads at once', max: 200 * megabyte, unit: 'bytes' },
+  feedRows: { of: 'the rows that `cfha feed verify` reads at once', max: 100 * megabyte, unit: 'bytes' },
   restoredDefinitions: {
     of: 'a table’s definitions for `cfha backup restore-table`',
     max: 400 * megabyte,
     unit: 'bytes',
   },
-  drillResult: { of: 'the result of a query in a drill', max: 256 * megabyte, unit: 'bytes' },
+  // The numbers of the rows that a drill's client writes in seven hours.
+  drillResult: { of: 'the result of a query in a drill', max: 32 * megabyte, unit: 'bytes' },
   programOutput: { of: 'the output of a program', max: 64 * megabyte, unit: 'bytes', beyond: 'the program is ended' },
 } as const satisfies Readonly<Record<string, Limit>>;
 

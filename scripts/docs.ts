@@ -115,8 +115,10 @@ function formatLimitsPage(): string {
 
 Where cfha refuses an input, the message names the limit. [The region file](region-file.md) has the range of each key.
 
-cfha holds a WAL segment of pgBackRest or Barman, and the result of a query, in memory as a whole. Near their limits, these inputs need more
-than 1 GB.
+The limits keep cfha within 1 GB of memory. Three inputs can need more:
+
+- pgBackRest's list of WAL, with millions of segments, and a table's definitions near their limit. A lower limit would refuse a restore.
+- A [compressed archive](../operate/wal.md) of cfha with segments of 256 MB or more, because each call holds a whole segment.
 
 ${formatTable(['input', 'at most', 'beyond the limit'], [...rows, ...listEntryLimitRows()])}`;
 }

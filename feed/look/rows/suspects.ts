@@ -6,7 +6,9 @@ import type { Side, TablePair } from '../../rules/rows/table-pair.ts';
 import type { ComparedFeed } from '../comparison.ts';
 import { parseRows, streamRows } from './cursor.ts';
 
-const keysAtOnce = 10_000;
+const keysPerFetch = 5000;
+/** A batch is in memory many times: as the parameter of each query, and in each answer. */
+const maxBatch = { keys: 10_000, characters: 8_000_000 };
 
 const blockSchema = z.object({ block: z.int(), checksum: z.string() });
 const keySchema = z.object({ key: z.string(), checksum: z.string() });
@@ -30,12 +32,16 @@ export async function* findSuspects(
       sql: formatKeyChecksumsSql(pair, side, depth),
       values: [blocks],
       schema: keySchema,
-      rowsPerFetch: keysAtOnce,
+      rowsPerFetch: keysPerFetch,
     });
   const batch: string[] = [];
+  let characters = 0;
   for await (const key of mergeKeys(readKeys('region'), readKeys('global'))) {
     batch.push(key);
-    if (batch.length === keysAtOnce) yield batch.splice(0);
+    characters += key.length;
+    if (batch.length < maxBatch.keys && characters < maxBatch.characters) continue;
+    yield batch.splice(0);
+    characters = 0;
   }
   if (batch.length > 0) yield batch;
 }

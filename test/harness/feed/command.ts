@@ -4,17 +4,22 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { ourAgent } from '../agent/programs.ts';
 import { expect } from '../waiting.ts';
 
-type WithFile = Readonly<{ file: string }>;
+/** `memoryBytes`: the limit of the command's private memory. */
+type WithFile = Readonly<{ file: string; memoryBytes?: number }>;
 
 export type Result = { readonly code: number; readonly out: string; readonly err: string };
 
 /** Runs `cfha feed COMMAND FILE` as root. `command`: the words before the file. */
-export function runFeed({ file }: WithFile, command: string, ...options: readonly string[]): Promise<Result> {
+export function runFeed(
+  { file, memoryBytes }: WithFile,
+  command: string,
+  ...options: readonly string[]
+): Promise<Result> {
   const program = ourAgent().replace(/cfpgsql$/, 'cfha');
   return new Promise((resolve) => {
     execFile(
-      program,
-      ['feed', ...command.split(' '), file, ...options],
+      'prlimit',
+      [`--data=${memoryBytes ?? 'unlimited'}`, program, 'feed', ...command.split(' '), file, ...options],
       { timeout: 900_000, maxBuffer: 1 << 26 },
       (error, out, err) => resolve({ code: error === null ? 0 : Number(error.code ?? -1), out, err }),
     );

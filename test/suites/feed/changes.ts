@@ -142,6 +142,22 @@ async function protectGlobalRows(world: World): Promise<void> {
   await expectExit(runFeed(feed, 'repair', '--yes', '--max-deletions', '11020'), 0, '11040 rows repaired');
 }
 
+/** An index takes such keys, because it compresses them. */
+async function compareLongKeys(world: World): Promise<void> {
+  const feed = await startStreaming(world);
+  const create = 'set role cloudforms; create table paths (id bigint, path text, size int, primary key (id, path))';
+  const planAsIfLarge = 'alter database postgres set enable_seqscan = off';
+  for (const server of [feed.global, ...feed.regions]) await sql(server, `${planAsIfLarge}; ${create}`);
+  await sql(
+    feed.first,
+    "insert into paths select 10000000000000 + g, repeat('x', 19000) from generate_series(1, 10000) g",
+  );
+  await mustFeed(feed, 'add-table paths', '--yes');
+  await sql(feed.global, 'update paths set size = 1');
+  const limited = { ...feed, memoryBytes: 1024 ** 3 };
+  await expectExit(runFeed(limited, 'verify'), 3, ' 10000 rows differ');
+}
+
 /** Each of these repairs would find rows of the global database that its source lacks. */
 async function refuseWrongSources(world: World): Promise<void> {
   const feed = await startStreaming(world);
@@ -186,6 +202,11 @@ export const changeCases: readonly Case<World>[] = [
     level: 'full',
     name: 'repair preserves columns that only the global database has, and its refusal opens no gap',
     play: preserveGlobalColumns,
+  },
+  {
+    level: 'full',
+    name: 'rows with 190 MB of keys are compared in 1 GB of memory',
+    play: compareLongKeys,
   },
   { level: 'full', name: 'repair copies a row of an inheriting table only into that table', play: repairInheritedRows },
   {
