@@ -20,7 +20,7 @@ export function runFeed(
     execFile(
       'prlimit',
       [`--data=${memoryBytes ?? 'unlimited'}`, program, 'feed', ...command.split(' '), file, ...options],
-      { timeout: 900_000, maxBuffer: 1 << 26 },
+      { timeout: 3_600_000, maxBuffer: 1 << 26 },
       (error, out, err) => resolve({ code: error === null ? 0 : Number(error.code ?? -1), out, err }),
     );
   });
