@@ -1,8 +1,9 @@
-// The defaults that have changed since release 1.2.0: the unit of the firewall's rules, and the script for firewalld.
+// The defaults that have changed since release 1.2.0: the unit of the firewall's rules, the script for firewalld, and Corosync's delay.
 import { firewallPrograms } from '../files/network/firewall.ts';
 import { formatFirewalldFunctions, listRichRules, zoneRulesFile } from '../files/network/firewalld-policy.ts';
 import { listPortOpenings, type PortOpening } from '../files/network/port-openings.ts';
-import { firewallScriptPath, firewallUnitPath } from '../inventory/paths.ts';
+import { firewallScriptPath, firewallUnitPath, joinDelayDropInPath } from '../inventory/paths.ts';
+import { findStartDelaySeconds } from '../inventory/watchdog-level.ts';
 import type { RegionSpec } from '../region-file/schema.ts';
 import { renewFiles, type EarlierRelease } from './release.ts';
 
@@ -46,12 +47,18 @@ export function toFormerFirewallText(
     .replace('Before=', `PartOf=${firewallPrograms[spec.firewall.program].unit}\n$&`);
 }
 
+const lacksFirewallUnit: EarlierRelease['hasBuilt'] = ({ hosts }, { firewallFiles }) =>
+  firewallFiles
+    .filter(({ path }) => path === firewallUnitPath)
+    .some((unit) => Object.values(hosts).every(({ files }) => files[firewallUnitPath]?.sha256 !== unit.sha256));
+
+const lacksJoinDelay: EarlierRelease['hasBuilt'] = ({ hosts }, { spec }) =>
+  findStartDelaySeconds(spec) !== undefined &&
+  Object.values(hosts).every(({ files }) => files[joinDelayDropInPath] === undefined);
+
 export const release120: EarlierRelease = {
-  hasBuilt: ({ hosts }, { firewallFiles }) =>
-    firewallFiles
-      .filter(({ path }) => path === firewallUnitPath)
-      .some((unit) => Object.values(hosts).every(({ files }) => files[firewallUnitPath]?.sha256 !== unit.sha256)),
-  unknownGoals: [],
+  hasBuilt: (facts, context) => lacksFirewallUnit(facts, context) || lacksJoinDelay(facts, context),
+  unknownGoals: ['fencing/join-delay'],
   changedDefaults: [
     (host, { spec, firewallFiles }) => renewFiles(host, firewallFiles, (file) => toFormerFirewallText(file, spec)),
   ],

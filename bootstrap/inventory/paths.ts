@@ -19,6 +19,7 @@ export const firewallScriptPath = '/etc/cfha/firewall';
 export const firewallUnit = 'cfha-firewall.service';
 export const firewallUnitPath = `/etc/systemd/system/${firewallUnit}`;
 export const fenceDirectoryDropInPath = '/etc/systemd/system/pacemaker.service.d/cfha-fence-agents.conf';
+export const joinDelayDropInPath = '/etc/systemd/system/corosync.service.d/cfha-join-delay.conf';
 /** The file that marks a node which `cfha bootstrap --remove` has taken out of service. */
 export const removalMarkerPath = '/etc/cfha/removed';
 /** The script that adds a node's static routes. */
@@ -51,6 +52,7 @@ export function listComparedFiles(spec: RegionSpec, layout: NodePaths): string[]
     firewallScriptPath,
     firewallUnitPath,
     fenceDirectoryDropInPath,
+    joinDelayDropInPath,
     ...(spec.nodes.some(({ routes }) => routes.length > 0) ? [routesScriptPath, routesUnitPath] : []),
     ...(spec.postgres.log.rotate === 'logrotate' ? [logrotatePath] : []),
     ...(spec.monitoring === undefined ? [] : [monitoringFile]),

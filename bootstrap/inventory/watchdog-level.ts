@@ -1,6 +1,7 @@
 // The times of `fencing.watchdog`. A node without quorum resets itself, and its watchdog resets it if it hangs. So if all fence devices
 // fail, the nodes with quorum only have to wait. See docs/decisions/0044.
 import type { RegionSpec } from '../region-file/schema.ts';
+import { calculateMessageWait } from '../region-file/schema/fencing.ts';
 import { calculateStallTimes } from './corosync-timeouts.ts';
 import { newDeviceTimeouts } from './quorum-device.ts';
 
@@ -38,4 +39,10 @@ export function findWatchdogLevel(spec: RegionSpec): WatchdogLevel | undefined {
     waitSeconds: 2 * resetSeconds,
     startDelaySeconds: Math.min(3 * resetSeconds, maxStartDelaySeconds),
   };
+}
+
+/** Returns how long sbd delays the start of Pacemaker; undefined without sbd. */
+export function findStartDelaySeconds(spec: RegionSpec): number | undefined {
+  const { sbd } = spec.fencing;
+  return sbd === undefined ? findWatchdogLevel(spec)?.startDelaySeconds : calculateMessageWait(sbd);
 }

@@ -30,6 +30,7 @@ import { buildReplacementClonedGoal, buildReplacementJoinedGoal } from './goals/
 import { buildMonitoringRunningGoals } from './goals/monitoring.ts';
 import { buildJobsInstalledGoal } from './goals/jobs.ts';
 import { buildFenceDirectoryGoal } from './goals/corosync/fence-directory.ts';
+import { buildJoinDelayGoal } from './goals/corosync/join-delay.ts';
 
 /** Returns all goals of a region, in the order in which bootstrap reaches them. */
 export function listGoals(context: RegionContext): Goal[] {
@@ -64,6 +65,7 @@ export function listGoals(context: RegionContext): Goal[] {
     ...membership,
     buildSbdGoals,
     buildWatchdogPreparedGoals,
+    buildJoinDelayGoal,
     cluster.buildClusterStartedGoal,
     cluster.buildClusterEnabledGoal,
     cluster.buildNodesOnlineGoal,

@@ -12,6 +12,7 @@ import {
   buildWatchdogLevelGoals,
   buildWatchdogPreparedGoals,
 } from '../../../../bootstrap/plan/goals/corosync/watchdog.ts';
+import { buildJoinDelayGoal } from '../../../../bootstrap/plan/goals/corosync/join-delay.ts';
 import { listGoals } from '../../../../bootstrap/plan/plan.ts';
 import { findConsistencyProblems } from '../../../../bootstrap/region-file/consistency.ts';
 import { aContext, aFile, aSpec, PretendHosts } from '../pretend-hosts.ts';
@@ -142,5 +143,25 @@ describe('the watchdog level of a running region', () => {
   it('is left alone if an administrator has built it', async () => {
     const { facts } = await buildRegion({ active: true, enabled: true });
     expect(buildWatchdogLevelGoals(without).flatMap(({ lacks }) => lacks(facts))).toEqual([]);
+  });
+});
+
+describe('the start of Corosync', () => {
+  const sbd = { disks: ['/dev/disk/by-id/wwn-1'], watchdog_timeout: 7 };
+
+  it.each([
+    ['a watchdog level', context, 30],
+    ['a shared disk', aContext(aSpec({ fencing: { sbd } })), 14],
+  ])('waits as long as sbd with %s', (_, wanted, seconds) => {
+    const commands = buildJoinDelayGoal(wanted).commands(new PretendHosts(wanted).facts);
+    expect(JSON.stringify(commands)).toContain(`ExecStartPre=/bin/sleep ${seconds}\\n`);
+  });
+
+  it('no longer waits after the level has left the region file', async () => {
+    const hosts = await buildRegion({ active: false, enabled: false });
+    expect(buildJoinDelayGoal(without).lacks(hosts.facts)).toEqual([]);
+    await reachGoals([buildJoinDelayGoal(context)], hosts.facts, hosts);
+    const [first] = buildJoinDelayGoal(without).commands(hosts.facts);
+    expect(first?.run.join(' ')).toBe('rm -f -- /etc/systemd/system/corosync.service.d/cfha-join-delay.conf');
   });
 });

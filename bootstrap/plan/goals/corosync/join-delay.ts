@@ -1,0 +1,37 @@
+// The goal that Corosync starts as late as sbd lets Pacemaker start. A fenced node that boots quickly would otherwise be a member without
+// Pacemaker. The cluster waits for the probes of such a "pending" node before it starts the virtual IP or promotes a standby.
+import { formatUnit } from '../../../../lib/host/system-files/unit-text.ts';
+import { withSizeAndHash, type RegionContext } from '../../../context.ts';
+import { joinDelayDropInPath as path } from '../../../inventory/paths.ts';
+import { findStartDelaySeconds } from '../../../inventory/watchdog-level.ts';
+import type { Goal } from '../../goal.ts';
+import { reloadSystemdCommand, requireFiles, requireOnEachNode } from '../nodes.ts';
+
+const id = 'fencing/join-delay';
+
+export function buildJoinDelayGoal(context: RegionContext): Goal {
+  const seconds = findStartDelaySeconds(context.spec);
+  if (seconds === undefined) return buildNoDelayGoal(context);
+  const content = formatUnit({
+    comment: 'Written by cfha: Corosync waits as long as sbd does, so that a fenced node cannot hold up the failover.',
+    Service: { ExecStartPre: `/bin/sleep ${seconds}` },
+  });
+  const file = withSizeAndHash({ path, mode: '0644', owner: 'root', content, description: 'the delay of Corosync' });
+  return {
+    id,
+    title: `a node that boots stays out of the cluster for ${seconds} s, until its fencing has ended`,
+    ...requireFiles(context, [file], reloadSystemdCommand),
+  };
+}
+
+function buildNoDelayGoal(context: RegionContext): Goal {
+  return {
+    id,
+    title: 'without sbd, Corosync starts without a delay',
+    ...requireOnEachNode(
+      context,
+      ({ files }) => (files[path] === undefined ? [] : [`${path} is left over`]),
+      (_, on) => [{ on, summary: `remove ${path}`, run: ['rm', '-f', '--', path] }, reloadSystemdCommand(on)],
+    ),
+  };
+}
