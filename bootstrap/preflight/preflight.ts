@@ -71,7 +71,7 @@ export function listRegionFindings(context: RegionContext, { facts, probes, port
         ...(probe === undefined || isStorageUnmounted(found) || (isBuilt && !isEmptyReplacement(host, found))
           ? []
           : listSpaceFindings(context.spec, host, probe.space)),
-        ...(opensPorts ? [] : listPortCheckFindings(host, getOwn(ports, host))),
+        ...(opensPorts ? [] : listPortFindings(host, getOwn(ports, host))),
       ];
     }),
     ...listReplacementFindings(context, facts),
@@ -126,11 +126,6 @@ function listSourceFindings({ spec, layout }: RegionContext, host: string, becau
   const what = findSourceLocation(spec.postgres.source ?? {});
   if (because === undefined || what === undefined || host !== layout.first.name) return [];
   return [{ code: 'SOURCE_UNUSABLE', host, what, because }];
-}
-
-function listPortCheckFindings(host: string, tried: PreflightInput['ports'][string]): Message[] {
-  if (tried === undefined) return [];
-  return 'untried' in tried ? [{ code: 'PORTS_UNTRIED', host, because: tried.untried }] : listPortFindings(host, tried);
 }
 
 /** Whether the region has been built: its cluster exists and has the PostgreSQL resource. */

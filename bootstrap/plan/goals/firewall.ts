@@ -2,6 +2,7 @@
 import type { RegionContext } from '../../context.ts';
 import { findClusterFacts, type HostFacts } from '../../look/facts.ts';
 import { testPorts } from '../../look/preflight-scripts.ts';
+import { classifyFindings } from '../../preflight/classified-findings.ts';
 import { listPortFindings } from '../../preflight/findings/network.ts';
 import type { Goal } from '../goal.ts';
 import { firewallUnit } from '../../inventory/paths.ts';
@@ -35,7 +36,8 @@ export function buildTestedFirewallGoal(context: RegionContext): Goal {
   const test: Goal['test'] = async (hosts, facts) => {
     if (findClusterFacts(facts) !== undefined) return undefined;
     const tried = Object.entries(await testPorts(context, hosts, context.spec.nodes));
-    return tried.flatMap(([host, results = []]) => ('untried' in results ? [] : listPortFindings(host, results)))[0];
+    const findings = tried.flatMap(([host, results]) => listPortFindings(host, results));
+    return classifyFindings(findings, context.spec.accept).blocking[0];
   };
   return { ...buildFirewallConfiguredGoal(context), test };
 }

@@ -4,7 +4,7 @@ import { getOwn } from '../../../lib/own-property.ts';
 import { isVirtualIp } from '../../../lib/pacemaker/layout/region-vips.ts';
 import { listMovingAddresses } from '../../inventory/virtual-ips.ts';
 import { findClusterFacts, type Facts, type HostFacts } from '../../look/facts.ts';
-import type { PortResult } from '../../look/port-test.ts';
+import type { PortResults } from '../../look/port-test.ts';
 import type { HostProbe } from '../../look/probe.ts';
 import type { RegionContext } from '../../context.ts';
 import type { Message } from '../../messages/messages.ts';
@@ -36,8 +36,9 @@ const closedPortText = {
   silent: 'no answer (a firewall drops the packets, or there is no route between the hosts)',
 } as const;
 
-/** Returns PORT_CLOSED for each port of another node that this host does not reach. */
-export function listPortFindings(host: string, answers: readonly PortResult[]): Message[] {
+/** Returns PORT_CLOSED for each port of another node that this host does not reach, or PORTS_UNTRIED. */
+export function listPortFindings(host: string, answers: PortResults[string] = []): Message[] {
+  if ('untried' in answers) return [{ code: 'PORTS_UNTRIED', host, because: answers.untried }];
   return answers.flatMap(({ to, port: { port, kind, of }, state }): Message[] =>
     state === 'open' || state === 'taken'
       ? []

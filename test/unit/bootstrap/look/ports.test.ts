@@ -7,6 +7,7 @@ import {
   parsePortResults,
 } from '../../../../bootstrap/look/port-test.ts';
 import { testPorts } from '../../../../bootstrap/look/preflight-scripts.ts';
+import { buildTestedFirewallGoal } from '../../../../bootstrap/plan/goals/firewall.ts';
 import { localExec } from '../../../../lib/host/processes/local.ts';
 import { aContext, aFile, aSpec } from '../pretend-hosts.ts';
 
@@ -63,4 +64,13 @@ it('blames no firewall for a node that has listened too late', async () => {
   };
   const results = await testPorts(context, { names: nodes.map(({ name }) => name), run }, nodes);
   expect(Object.values(results).flat()).toMatchObject([{ state: 'open' }, { state: 'open' }]);
+});
+
+it.each([
+  [[], 'PORTS_UNTRIED'],
+  [['PORTS_UNTRIED'], undefined],
+])('the firewall’s goal fails if its ports cannot be tested, unless that is accepted: %j', async (accept, code) => {
+  const run = () => Promise.resolve({ code: 127, stdout: '', stderr: 'python3: not found' });
+  const goal = buildTestedFirewallGoal(aContext(aSpec({ accept })));
+  expect((await goal.test?.({ names: ['db1', 'db2'], run }, { hosts: {} }))?.code).toBe(code);
 });
