@@ -25,8 +25,10 @@ export function createNodeInterface(context: ActionContext, log: WriteLogLine): 
       if (step.do !== 'wait') log('info', `step: ${describeStep(step)}`);
       const outcome = await executeStep(step, context, cache);
       if (step.do !== 'wait') cache.lastStepMs = monotonicMs();
-      if (outcome.info !== undefined) log('info', formatReason(outcome.info));
-      if (outcome.remark !== undefined) log('warning', formatReason(outcome.remark));
+      for (const { info, remark } of [...(outcome.preparations ?? []), outcome]) {
+        if (info !== undefined) log('info', formatReason(info));
+        if (remark !== undefined) log('warning', formatReason(remark));
+      }
       return outcome.failed;
     },
     report: (decision, snapshot) => {

@@ -43,8 +43,7 @@ export async function executeStep(step: Step, context: ActionContext, cache: Act
     case 'start server':
       return (
         (await restoreIncludesForStart(step, context)) ?? {
-          ...(await pauseSummarizerBeforeStart(context)),
-          ...(await tidyPreparedFiles(context)),
+          preparations: [await pauseSummarizerBeforeStart(context), await tidyPreparedFiles(context)],
           ...(await startServer(step, context, cache)),
         }
       );

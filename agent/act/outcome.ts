@@ -5,7 +5,13 @@ import type { Reason } from '../reasons.ts';
 import { describeStep, type Step } from '../steps.ts';
 
 /** The result of a step. Without `failed` the step has succeeded; `remark` is then a warning, and `info` a plain message. */
-export type StepOutcome = { readonly failed?: Reason; readonly remark?: Reason; readonly info?: Reason };
+export type StepOutcome = {
+  readonly failed?: Reason;
+  readonly remark?: Reason;
+  readonly info?: Reason;
+  /** The outcomes of work that precedes the step, and cannot fail it. */
+  readonly preparations?: readonly StepOutcome[];
+};
 
 /** The type of the step with this name, such as `NamedStep<'start server'>`. */
 export type NamedStep<D extends Step['do']> = Extract<Step, { do: D }>;

@@ -84,6 +84,17 @@ export const upkeepActions = {
     record: 'journal',
     off: { safety: 'a promotion waits for the summarizer, and a stuck one retains all WAL' },
   },
+  remove_prepared_files: {
+    by: ['agent', 'watch'],
+    does: 'removes files from `pg_twophase` whose transactions the recovery will find in the WAL',
+    page: 'concepts/rejoin.md#prepared-transactions',
+    trigger: 'the first start of PostgreSQL 17 or later after a rewind or a base backup',
+    guard: '`pg_waldump` shows that the transaction is newer than the recovery’s checkpoint',
+    uses: { sessions: 0, time: '20 s' },
+    remembers: 'nothing: after a failure the server starts, and the journal has a warning',
+    record: 'journal',
+    off: { safety: 'a promotion would lose the prepared transaction' },
+  },
   answer_monitors: {
     by: ['watcher'],
     does: 'answers the monitors of a healthy server in place of the agent',
