@@ -90,11 +90,14 @@ async function listPreparedFiles(region: ConnectedRegion, { primary, from }: Pro
   return (await runAsPostgres(region, primary, ['ls', '-A', `${from.data}/pg_twophase`])).split('\n').filter(Boolean);
 }
 
-/** `stale`: the files of pg_twophase that were there while no transaction was prepared. A rewind of PostgreSQL 17 or 18 can leave such. */
+/**
+ * `stale`: the files of pg_twophase that were there while no transaction was prepared. A rewind of PostgreSQL 17 or 18 can leave such. An
+ * upgrade that continues after its stop does not know them, and leaves the decision to pg_upgrade.
+ */
 async function expectStoppedDataUpgradable(
   region: ConnectedRegion,
   procedure: Procedure,
-  stale: readonly string[],
+  stale: readonly string[] | undefined,
 ): Promise<void> {
   const { primary, successor, from } = procedure;
   refuseIf(
@@ -102,7 +105,7 @@ async function expectStoppedDataUpgradable(
     `${successor} has not replayed all WAL of ${primary}, or one of them has not shut down cleanly`,
   );
   refuseIf(
-    (await listPreparedFiles(region, procedure)).some((name) => !stale.includes(name)),
+    stale !== undefined && (await listPreparedFiles(region, procedure)).some((name) => !stale.includes(name)),
     'pg_upgrade refuses prepared transactions. End those in pg_prepared_xacts',
   );
 }
@@ -123,7 +126,7 @@ async function rollBackAfter(error: unknown, region: ConnectedRegion, procedure:
 export function listMajorUpgradeSteps(region: ConnectedRegion, procedure: Procedure): readonly Step[] {
   const { successor, to, stamp } = procedure;
   const [record, start, ...clones] = listStartAndCloneSteps(region, successor, { ...to, config: procedure.config });
-  let stale: readonly string[] = [];
+  let stale: readonly string[] | undefined;
   return [
     createDryRunStep(region, procedure),
     ...listStoppingSteps(region, procedure, {
