@@ -11,10 +11,10 @@ import {
   logrotatePath,
   routesUnitPath,
 } from '../../../bootstrap/inventory/paths.ts';
+import { listFenceDevices, listFenceSecretPaths } from '../../../bootstrap/inventory/fence-devices.ts';
 import { removalFile, type Removal } from '../../../bootstrap/procedure/removal-record.ts';
 import { withdrawAccessArgv } from '../../../bootstrap/repository/repository.ts';
 import { jobSettingsFile } from '../../../lib/jobs/settings.ts';
-import { hiddenOptionsFolder } from '../../../lib/pacemaker/fencing/agent-call.ts';
 import { monitoringFile, statusStateDirectory } from '../../../lib/pacemaker/status-record.ts';
 import { poolersFile } from '../../../lib/postgres/client/pooler.ts';
 import { findPackaging } from '../../../lib/postgres/packagings.ts';
@@ -46,7 +46,7 @@ export async function removeCluster(region: ReachedRegion): Promise<void> {
   await runOnAll(region, scriptArgv(removeClusterScript));
 }
 
-const removeFilesScript = `rm -rf -- "$@" /etc/cfha/fencing*[.-]password ${hiddenOptionsFolder} /etc/cfha/feed-service.* /etc/cfha/wal.conf ${compressionRecordFile} /var/lib/cfha/cfpgsql ${watcherStateDirectory}
+const removeFilesScript = `rm -rf -- "$@" /etc/cfha/fencing*[.-]password /etc/cfha/feed-service.* /etc/cfha/wal.conf ${compressionRecordFile} /var/lib/cfha/cfpgsql ${watcherStateDirectory}
 rm -f /var/lib/pcsd/known-hosts /var/lib/pcsd/pcs_users.conf
 usermod --password '!' hacluster
 if id cfha_health >/dev/null 2>&1; then userdel cfha_health; fi`;
@@ -67,10 +67,9 @@ export async function removeCfha(region: ReachedRegion, removal: Removal, addRes
   const own = `${findPackaging(removal.bindir, removal.version).home}/.cfha`;
   const standbys = region.present.filter((node) => node !== primary);
   const passwords = [`${own}/replication.pgpass`, `${agentFolder}/recovery.conf`];
-  await runOnAll(
-    region,
-    scriptArgv(removeFilesScript, firewallScriptPath, adoptionFolder, jobSettingsFile, monitoringFile, poolersFile),
-  );
+  const secrets = listFenceDevices(region.spec).flatMap(listFenceSecretPaths);
+  const files = [firewallScriptPath, adoptionFolder, jobSettingsFile, monitoringFile, poolersFile, ...secrets];
+  await runOnAll(region, scriptArgv(removeFilesScript, ...files));
   await runAsPostgres(region, primary, ['rm', '-f', '--', ...passwords]);
   // A standby's certificate is valid for the clients' address too.
   for (const node of standbys) await runAsPostgres(region, node, ['rm', '-f', '--', ...passwords, `${own}/server.pem`]);
