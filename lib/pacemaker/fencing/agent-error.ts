@@ -10,6 +10,8 @@ export function summariseAgentError(stderr: string, secrets: readonly string[]):
   const lines = maskSecrets(stderr, secrets)
     // fence_vmware_soap puts these words before every error of a login, also before a timeout or a wrong password.
     .replaceAll('Server side certificate verification failed: ', '')
+    // The first call of net-snmp on a host prints this line before its error.
+    .replaceAll(/Created directory: \S+\n/g, '')
     .split('\n')
     .map((line) => line.trim())
     .filter((line) => line !== '' && !/\b(DEBUG|INFO):|Please use '-h'/.test(line));
