@@ -29,8 +29,8 @@ Examples:
   scripts/mutants --sample 45
   scripts/mutants --sample all --file agent/rules/sync/record-proof.ts`;
 
-/** The rules: what a wrong sign turns into lost commits or two primaries. */
-const places = ['agent/rules', 'sites/rules', 'sites/lease', 'sites/wal-retention', 'wal', 'lib/postgres/wal/wal-files.ts', 'lib/postgres/wal/timeline-history.ts', 'lib/postgres/wal/lsn.ts', 'lib/postgres/wal/wal-names.ts', 'bootstrap/plan/plan.ts'] as const; // prettier-ignore
+/** The rules: what a wrong sign turns into lost commits, two primaries, a deleted backup or a false "yes". */
+const places = ['agent/rules', 'sites/rules', 'sites/lease', 'sites/wal-retention', 'wal', 'lib/postgres/wal/wal-files.ts', 'lib/postgres/wal/timeline-history.ts', 'lib/postgres/wal/lsn.ts', 'lib/postgres/wal/wal-names.ts', 'bootstrap/plan/plan.ts', 'backup/rules', 'status/judge', 'update'] as const; // prettier-ignore
 
 type Options = ReturnType<typeof read>;
 
