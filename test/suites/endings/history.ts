@@ -96,5 +96,12 @@ export async function playAndCheckHistory(region: Monitored, ending: Ending): Pr
   );
   const difference = Math.max(...promotions.map((one) => one.duration_ms)) / 1000 - gap;
   region.say(`     the longest entry lasts ${difference.toFixed(2)} s more than the client's longest gap`);
-  expect(Math.abs(difference) <= limitTime(0.5), 'the phases do not add up to the gap');
+  expect(Math.max(...promotions.map(sumPhasesWithoutPrimary)) <= gap + 0.5, 'the phases outlast the gap');
+  expect(Math.abs(difference) <= limitTime(0.5), 'the client’s return does not coincide with the last phase');
 }
+
+/** No client can write during these phases, however slow the machine is. Returns seconds. */
+const sumPhasesWithoutPrimary = ({ phases }: Entry): number =>
+  phases
+    .filter(({ phase }) => phase !== 'promoted' && phase !== 'address')
+    .reduce((sum, one) => sum + one.took_ms / 1000, 0);

@@ -4,6 +4,7 @@ import type { Stage } from '../../harness/region/stage.ts';
 import { untilMoreRows } from '../../harness/region/survived.ts';
 import { waitForPower, waitForPrimary } from '../../harness/region/until.ts';
 import { killPostmaster } from '../../harness/region/words.ts';
+import { sleep } from '../../harness/testbed/processes.ts';
 import { expect, waitUntil } from '../../harness/waiting.ts';
 import { partition } from './apart.ts';
 
@@ -78,8 +79,13 @@ export const drills: readonly Ending[] = [
     level: 'full',
     seconds: 180,
     disrupt: async (stage, { standby }) => {
+      const countFencings = () => stage.testbed.fenceLog().filter((one) => one.operation === 'PowerOffVM_Task').length;
+      const before = countFencings();
       await stage.testbed.net('cut', standby);
       await stage.testbed.net('heal', standby);
+      // Corosync's timeouts and the fencing delay have passed by then.
+      await sleep(20_000);
+      expect(countFencings() === before, 'a node was fenced');
     },
   },
   {
