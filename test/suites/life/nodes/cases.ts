@@ -140,5 +140,9 @@ export const nodeCases: readonly RegionCase[] = [
   },
   { name: 'nodes: both get other addresses, with one switchover', play: fromTwoNodes(readdress) },
   { name: 'nodes: a new one takes the place of a dead one, which returns later', play: fromTwoNodes(replaceDeadNode) },
-  { name: 'nodes: one joins and one leaves beside a quorum device', play: changeWithQuorumDevice },
-].map((one) => ({ ...one, level: 'full', from: 'bare', nodes: 5, parameters: { replication_slot_name: 'cfha' } }));
+  {
+    name: 'nodes: one joins and one leaves beside a quorum device',
+    level: 'release' as const,
+    play: changeWithQuorumDevice,
+  },
+].map((one) => ({ level: 'full', ...one, from: 'bare', nodes: 5, parameters: { replication_slot_name: 'cfha' } }));

@@ -15,6 +15,8 @@ export type Campaign<S extends Setup> = Deck<S> &
   Readonly<{
     /** The start of its testbeds' names. */
     name: string;
+    /** True if the release gate plays the seed's first outage. */
+    isGated?: true;
     draw: (seed: number) => readonly Outage<S>[];
     open: (testbed: string, setup: S) => Promise<Stage>;
     describe: (stage: Stage, setup: S) => Subject;
@@ -44,7 +46,7 @@ export function listOutageCases<S extends Setup>(
   const drawn = campaign.draw(seed).map((one, n) => [`outage ${n + 1} of the seed`, one] as const);
   return [...named, ...drawn].map(([name, outage]) => ({
     name: `campaign ${name}`,
-    level: 'full',
+    level: campaign.isGated === true && outage === drawn[0]?.[1] ? 'release' : 'full',
     outage,
     play: (lane, options) => playWithTranscript(lane, { campaign, outage }, options),
   }));

@@ -241,7 +241,7 @@ const plays: Readonly<Record<string, (scene: Scene) => Promise<void>>> = {
 
 export const hungStorageCases: readonly RegionCase[] = Object.entries(plays).map(([name, play]) => ({
   name: `hung storage: ${name}`,
-  level: 'full',
+  level: name === 'a primary with a frozen disk is replaced' ? 'release' : 'full',
   mode: name.startsWith('async') ? 'async' : 'sync',
   from: 'on-data-disks',
   ends: 'as it began',

@@ -8,6 +8,7 @@ import { describePair } from './pair.ts';
 
 const campaign: Campaign<PairKind> = {
   name: 'pairs',
+  isGated: true,
   setups: pairKinds,
   faults: pairFaults,
   draw: drawPairOutages,

@@ -118,8 +118,8 @@ async function disturbWatchers(stage: Stage): Promise<void> {
 const pullPlug: Fault['cause'] = ({ testbed }, node) => testbed.power('off', node);
 
 const faults: Readonly<Record<string, Fault>> = {
-  'the power loss of the readers’ standby': { cause: pullPlug, groups: readers, findNode: findReadersStandby },
   'the primary’s power loss': { cause: pullPlug },
+  'the power loss of the readers’ standby': { cause: pullPlug, groups: readers, findNode: findReadersStandby },
   'a cut of the primary’s cable': { cause: ({ testbed }, node) => testbed.net('cut', node) },
   'a frozen disk': { cause: ({ testbed }, node) => dataDiskOf(testbed, node).freeze() },
   'a switchover': {
@@ -127,7 +127,7 @@ const faults: Readonly<Record<string, Fault>> = {
   },
 };
 
-const common = { level: 'full', chain: 'region' } as const;
+const common = { level: 'release', chain: 'region' } as const;
 
 export const regionCases: readonly RegionCase[] = [
   { ...common, name: 'a region with TLS, a firewall and three addresses is built', from: 'bare', play: build },
@@ -136,8 +136,9 @@ export const regionCases: readonly RegionCase[] = [
     name: 'connections survive restarts of the watchers, and the status names a closed port',
     play: disturbWatchers,
   },
-  ...Object.entries(faults).map(([name, fault]) => ({
+  ...Object.entries(faults).map(([name, fault], n): RegionCase => ({
     ...common,
+    level: n === 0 ? 'release' : 'full',
     name: `no client hangs or meets a read-only server after ${name}`,
     play: (stage: Stage) => playFault(stage, fault),
   })),
