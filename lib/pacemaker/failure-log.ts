@@ -29,11 +29,12 @@ const failurePattern =
 
 /** Returns a resource's last failure from the end of a log file; undefined if there is none, or if the file cannot be read. */
 export function readLastLoggedFailure(resource: string, file: string): string | undefined {
-  const text = readTail(file);
+  const text = readLogTail(file);
   return text === undefined ? undefined : parseLastFailure(text, resource);
 }
 
-function readTail(file: string): string | undefined {
+/** Returns the end of a log file; undefined if it cannot be read. */
+export function readLogTail(file: string): string | undefined {
   let handle: number | undefined;
   try {
     handle = openSync(file, constants.O_RDONLY | constants.O_NONBLOCK | constants.O_NOFOLLOW);

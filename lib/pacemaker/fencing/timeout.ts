@@ -43,6 +43,10 @@ export const countQueries = (device: Device, action: 'off' | 'reboot'): number =
 /** The pause after an order: `power_wait` of fence_ipmilan. */
 const switchSeconds = 2;
 
+/** Returns the seconds of an action without the time in which the power changes. */
+export const estimateOverhead = (device: Device, action: 'off' | 'reboot', querySeconds: number): number =>
+  countQueries(device, action) * querySeconds + (action === 'off' ? 1 : 2) * switchSeconds;
+
 /** Judges the timeout by how long the device has needed to report a machine's state. */
 export function findSlowAnswer(
   device: Device,
@@ -51,6 +55,6 @@ export function findSlowAnswer(
 ): ShortTimeout | undefined {
   const action = device.attributes['pcmk_reboot_action'] === 'off' ? 'off' : 'reboot';
   const allowed = readRebootTimeout(device, clusterSeconds);
-  const needed = Math.ceil(countQueries(device, action) * querySeconds + (action === 'off' ? 1 : 2) * switchSeconds);
+  const needed = Math.ceil(estimateOverhead(device, action, querySeconds));
   return switchesPower(device) && allowed < needed ? { device: device.id, allowed, needed } : undefined;
 }

@@ -10,6 +10,8 @@ const testSchema = z.object({
   within: z.number().optional(),
   /** The seconds that Pacemaker allows for a reboot, and those that it would take, if the answers are too slow for it. */
   slow: z.object({ allowed: z.number(), needed: z.number() }).optional(),
+  /** The seconds in which the device has cut the power in a real fencing, by estimate. */
+  off: z.number().optional(),
   /** The query at which the test has ended. */
   failure: z.object({ node: z.string(), says: z.string() }).optional(),
 });

@@ -1,10 +1,13 @@
 // Judges the fence devices by what the drill `fence` has recorded. Pure.
+import { getOwn } from '../../../lib/own-property.ts';
 import type { View } from '../../../lib/pacemaker/cib/region-view.ts';
 import { parseDurationSeconds } from '../../../lib/pacemaker/cib/values.ts';
 import { listPowerProofs, type PowerProof } from '../../../lib/pacemaker/fencing/power/proofs.ts';
 import { nameMachineOption } from '../../../lib/pacemaker/fencing/power/shape.ts';
 import { readRebootTimeout } from '../../../lib/pacemaker/fencing/timeout.ts';
 import type { CibFacts } from '../../facts/cib-facts.ts';
+import { readTopic, type Measurements } from '../../facts/topic.ts';
+import { deviceTestsTopic } from '../../facts/topics/fencing.ts';
 import { formatLocalTime } from '../cluster/pause-text.ts';
 import { act, type Problem } from '../finding.ts';
 
@@ -66,11 +69,21 @@ export function adviseShorterTimeout(view: View): string | undefined {
   return advice.length === 0 ? undefined : `let a failover pass a dead fence device sooner: ${commands}`;
 }
 
+/** Until the drill has measured a device, the real fencings in the nodes' logs give an estimate. */
+function readLoggedTime({ device }: PowerProof, { nodes }: View, measurements: Measurements | undefined): number {
+  const readings =
+    measurements === undefined ? [] : nodes.map((node) => readTopic(measurements, node, deviceTestsTopic));
+  return Math.max(0, ...readings.map((one) => ('value' in one ? (getOwn(one.value.devices, device.id)?.off ?? 0) : 0)));
+}
+
 /**
  * The node that waits can still order its peer's end until its own power is off. So both die if the delay is shorter than that time.
  * `needed` has a margin. Returns undefined without any delay, which the check FENCING_RACE reports.
  */
-export function findShortDelay({ view, properties }: CibFacts): Readonly<{ says: string; needed: number }> | undefined {
+export function findShortDelay(
+  { view, properties }: CibFacts,
+  measurements?: Measurements,
+): Readonly<{ says: string; needed: number }> | undefined {
   const first = listPowerProofs(view).filter(({ isFirst }) => isFirst);
   const ofDevices = first.flatMap(({ device: { attributes: a } }) => [
     a['pcmk_delay_base'],
@@ -80,15 +93,19 @@ export function findShortDelay({ view, properties }: CibFacts): Readonly<{ says:
   const delay = Math.max(
     ...[properties['priority-fencing-delay'], ...ofDevices].map((one) => parseDurationSeconds(one) ?? 0),
   );
-  const off = Math.max(0, ...first.map(({ record }) => record?.offSeconds ?? 0));
+  const off = Math.max(0, ...first.map((one) => one.record?.offSeconds ?? readLoggedTime(one, view, measurements)));
   if (view.nodes.length !== 2 || delay === 0 || off <= delay) return undefined;
   const says = `the fence device has needed ${off} s to switch a node off, but the fencing delay is ${delay} s: after a partition, the nodes would switch each other off`;
   return { says, needed: 2 * off };
 }
 
 /** Beside a quorum device, only the node with its vote fences. */
-export function findFenceRace(cib: CibFacts | undefined, hasQuorumDevice: boolean): readonly Problem[] {
-  const short = cib === undefined || hasQuorumDevice ? undefined : findShortDelay(cib);
+export function findFenceRace(
+  cib: CibFacts | undefined,
+  hasQuorumDevice: boolean,
+  measurements?: Measurements,
+): readonly Problem[] {
+  const short = cib === undefined || hasQuorumDevice ? undefined : findShortDelay(cib, measurements);
   if (short === undefined) return [];
   const todo = act(
     `set fencing.delay to ${short.needed}, and run cfha apply REGION.yaml; without a region file: pcs property set priority-fencing-delay=${short.needed}s`,

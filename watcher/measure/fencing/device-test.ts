@@ -6,6 +6,8 @@ import { monotonicMs, timeOfDayMs } from '../../../lib/host/clock.ts';
 import { canConnect } from '../../../lib/host/network/port-probe.ts';
 import type { Exec } from '../../../lib/host/processes/exec.ts';
 import { findNode, getNodeName } from '../../../lib/pacemaker/cib/region-view.ts';
+import { defaultLogPath, readLogTail } from '../../../lib/pacemaker/failure-log.ts';
+import { estimateOffSeconds } from '../../../lib/pacemaker/fencing/power/logged-times.ts';
 import type { MeasureContext, Measurer } from '../../measurer.ts';
 import { locateAgent, revealSecrets } from '../../../status/collect/fencing/device-files.ts';
 import { queryPower } from '../../../operate/fencing/power-query.ts';
@@ -54,7 +56,7 @@ export function createDeviceTester(): Measurer<DeviceTests> {
 export function describeTest(last: LastTest, device: Device, { watchdog, timeoutSeconds }: FenceSetup): DeviceTest {
   const short = watchdog ? undefined : findSlowAnswer(device, (last.fastestMs ?? 0) / 1000, timeoutSeconds);
   const slow = short && { allowed: short.allowed, needed: short.needed };
-  return { ...last.result, within: calculateMaxAgeMs(last) / 1000, slow };
+  return { ...last.result, within: calculateMaxAgeMs(last) / 1000, slow, off: last.offSeconds };
 }
 
 async function testIfDue(
@@ -73,8 +75,14 @@ async function testIfDue(
     findLostPath(queries, last, closedPort) ?? (await testDevice(queries, exec, closedPort));
   saveFenceTestResult({ atMs: timeOfDayMs(), longestMs });
   const tally = addToTally(result, longestMs, last);
-  return { result, circumstances, ...tally, wasReachable: closedPort === undefined, endedMs: monotonicMs() };
+  // A fencing changes the circumstances, because its node leaves and returns.
+  const offSeconds = last?.circumstances === circumstances ? last.offSeconds : readOffSeconds(device, tally);
+  const wasReachable = closedPort === undefined;
+  return { result, circumstances, ...tally, offSeconds, wasReachable, endedMs: monotonicMs() };
 }
+
+const readOffSeconds = (device: Device, { fastestMs }: Pick<LastTest, 'fastestMs'>): number | undefined =>
+  fastestMs === undefined ? undefined : estimateOffSeconds(readLogTail(defaultLogPath) ?? '', device, fastestMs / 1000);
 
 type TimedTest = DeviceTest & { readonly longestMs: number };
 

@@ -14,6 +14,8 @@ export type LastTest = {
   /** True if this node is the primary now. No failover depends on its tests, so they are rarer. */
   readonly isPrimary?: boolean;
   readonly wasReachable?: boolean;
+  /** The longest time in which the device has cut the power in a real fencing, by estimate. */
+  readonly offSeconds?: number | undefined;
 };
 
 const minuteMs = 60_000;

@@ -53,7 +53,7 @@ describe('the goals of sbd', () => {
   it('come between the creation and the start of the cluster', () => {
     const ids = listGoals(context).map(({ id }) => id);
     const between = ids.slice(ids.indexOf('cluster/created') + 1, ids.indexOf('cluster/started'));
-    expect(between).toEqual(['fencing/sbd-disks', 'fencing/sbd']);
+    expect(between).toEqual(['fencing/sbd-disks', 'fencing/sbd', 'fencing/join-delay']);
   });
 
   it('write the header on one node only', () =>

@@ -1,0 +1,43 @@
+// Estimates from Pacemaker's log how long a device has needed to cut the power in real fencings. The messages are those of fenced_remote.c
+// and fenced_commands.c in Pacemaker 2.0 to 3.0. Pure.
+import type { Device } from '../device.ts';
+import { estimateOverhead } from '../timeout.ts';
+import { findShape } from './shape.ts';
+
+const requested = /Requesting that \S+ perform '(?:reboot|off)' action targeting (\S+)/;
+const delayed = /Delaying '(?:reboot|off)' action targeting (\S+) (?:using|on) \S+ for (\d+)s/;
+const returned =
+  /Operation '(reboot|off)' \[\d+\] (?:targeting|\(call .*\) for host) '?([^\s']+)'? (?:using|with device) '?([^\s']+)'? returned:? 0\b/;
+
+const daySeconds = 86_400;
+
+function readTimeOfDay(line: string): number {
+  const [, hours, minutes, seconds] = / (\d\d):(\d\d):([\d.]+) /.exec(line) ?? [];
+  return 3600 * Number(hours) + 60 * Number(minutes) + Number(seconds);
+}
+
+type LoggedOrder = Readonly<{ device: string; action: 'reboot' | 'off'; seconds: number }>;
+
+/** Returns the successful orders that this node has both requested and executed, without their delays. */
+function listOrders(log: string): readonly LoggedOrder[] {
+  const starts = new Map<string, number>();
+  const orders: LoggedOrder[] = [];
+  for (const line of log.split('\n').filter((one) => one.includes(' pacemaker-fenced'))) {
+    const [, waiting, delay = 0] = requested.exec(line) ?? delayed.exec(line) ?? [];
+    if (waiting !== undefined) starts.set(waiting, readTimeOfDay(line) + Number(delay));
+    const [, action, target = '', device = ''] = returned.exec(line) ?? [];
+    const seconds = (readTimeOfDay(line) - (starts.get(target) ?? NaN) + daySeconds) % daySeconds;
+    // A longer time comes from a change of the clock.
+    if (starts.delete(target) && seconds < 600)
+      orders.push({ device, action: action === 'off' ? 'off' : 'reboot', seconds });
+  }
+  return orders;
+}
+
+/** Undefined without such a fencing. A hypervisor's reboot says nothing, because most of its time may be the start. */
+export function estimateOffSeconds(log: string, device: Device, querySeconds: number): number | undefined {
+  const times = listOrders(log)
+    .filter((one) => one.device === device.id && (one.action === 'off' || findShape(device) !== 'machines'))
+    .map(({ action, seconds }) => Math.round(seconds - estimateOverhead(device, action, querySeconds)));
+  return times.length === 0 ? undefined : Math.max(0, ...times);
+}
