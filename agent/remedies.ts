@@ -148,6 +148,9 @@ export const remedies: Readonly<Record<keyof typeof reasons, string>> = {
     'Nothing: another standby is promoted. If there is none, see [Only a reader is left](build/node-roles.md#only-a-reader-is-left).',
   OUT_OF_DATE:
     'Nothing while there is a primary. If there is no primary, bring the last primary back: this node may lack acknowledged commits. To use its data and lose the difference: `cfha failover --to NODE --accept-loss all`.',
+  WAL_FETCHED: 'Nothing: the former primary returns without a rewind.',
+  WAL_NOT_FETCHED:
+    '`cfha history` names the loss after the former primary has returned. If the limit has passed, you can raise `cluster.wal_fetch_timeout`.',
   PROMOTING:
     'Nothing: the message states the possible loss. In asynchronous mode the loss in bytes is known only with `maximum_lag_on_failover`, because only then does the primary record its position.',
   SETTLING:

@@ -62,6 +62,14 @@ export type Step =
     }
   /** Fails the action, and reports from the server's log why the server exited soon after its start. */
   | { readonly do: 'report ended server' }
+  /** Appends the WAL of the node `from` to this standby's, which ends at the decimal LSN `end`. A failure does not fail the action. */
+  | {
+      readonly do: 'fetch unsent WAL';
+      readonly from: string;
+      readonly end: string;
+      readonly systemId: string;
+      readonly limitMs: number;
+    }
   /** Like `start server`, this step waits only a few seconds. The next snapshots show the rest of a long recovery. */
   | { readonly do: 'promote server' }
   /** Repeats the request to promote, which a restart would lose, and waits briefly. A failure does not fail the action. */
@@ -176,6 +184,8 @@ export function describeStep(step: Step): string {
       return `${step.do} ${step.name}`;
     case 'preserve diverged WAL':
       return `preserve diverged WAL in kept/${step.folder}`;
+    case 'fetch unsent WAL':
+      return `fetch unsent WAL from ${step.from}`;
     case 'wait':
       return `wait ${step.ms} ms`;
     default:

@@ -146,6 +146,12 @@ export const attributes = {
     means:
       'code of the problem by which this standby could not serve the application as the primary. The watcher writes it, and the agent prefers other standbys',
   },
+  walSources: {
+    name: (r) => `${r}-wal-sources`,
+    lifetime: 'reboot',
+    means:
+      'nodes whose unsent WAL this node can fetch before its promotion, separated by spaces. The watcher writes it',
+  },
   replacement: {
     name: (r) => `${r}-replacement`,
     lifetime: 'reboot',

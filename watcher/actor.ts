@@ -5,7 +5,7 @@ import type { ActionOf } from '../meta/automatic/actions.ts';
 import { listTurnedOff } from '../meta/automatic/turn-off.ts';
 import { startMeasuring, type MeasureContext, type Measurer, type Measuring } from './measurer.ts';
 
-export type Actor<T = unknown> = Pick<Measurer, 'intervalMs' | 'limitMs'> & {
+export type Actor<T = unknown> = Pick<Measurer, 'intervalMs' | 'limitMs' | 'isUrgent'> & {
   /** Where the actor tells the other nodes its result or its failure. */
   readonly topic: Pick<Topic<T>, 'name' | 'perRole'>;
   /** The CIB of the context is some seconds old, and its agent may be another than cfpgsql. So read it again before a change. */

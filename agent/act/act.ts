@@ -19,6 +19,7 @@ import { executeRejoinStep } from './rejoin.ts';
 import { endSessions, killOwnOrphans, executeSlotStep, runCheckpoint, resumeReplay, stopServer } from './server.ts';
 import { tidyPreparedFiles } from './prepared-files.ts';
 import { executeSummarizerStep, pauseSummarizerBeforeStart } from './summarizer.ts';
+import { executeFetchStep } from './unsent-wal.ts';
 import type { ActionCache } from '../look/look.ts';
 import { timeLeftMs, type ActionContext } from '../context.ts';
 import { describeProgramExit, convertExitToOutcome, type StepOutcome, type NamedStep } from './outcome.ts';
@@ -50,6 +51,8 @@ export async function executeStep(step: Step, context: ActionContext, cache: Act
     case 'promote server':
     case 'continue promotion':
       return promoteServer(step, context, cache);
+    case 'fetch unsent WAL':
+      return executeFetchStep(step, context);
     case 'archive first segment':
       return archiveFirstSegment(context);
     case 'await primary':

@@ -16,6 +16,7 @@ import { deleteElectionFiles } from './election/election.ts';
 import { findPromotionRefusal } from './election/eligibility.ts';
 import { deletePublishedPosition, formatWalEnd } from './election/published-wal-end.ts';
 import { awaitDemotionWal } from './election/handover.ts';
+import { fetchUnsentWal } from './election/unsent-wal.ts';
 import { stopPeersOfGivenUpTimelines } from './election/give-up.ts';
 import { deleteGivenUpMark } from './election/given-up-mark.ts';
 import { deleteLaterPromotions, formatTimelineId, isPromotionOrdered } from './election/timeline-record.ts';
@@ -77,6 +78,7 @@ type PromotionCandidate = { readonly answer: ServerStatus; readonly position: st
  */
 function promoteCandidate({ answer, position }: PromotionCandidate, snapshot: Snapshot, call: AgentCall): Decision {
   const first = [
+    ...fetchUnsentWal(answer, { snapshot, call }),
     ...deleteElectionFiles(snapshot),
     ...correctOutdatedAttributes({ answer, position }, { snapshot, call }),
     ...recordPromotionIntent(answer, { snapshot, call }),

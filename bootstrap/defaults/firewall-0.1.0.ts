@@ -1,6 +1,7 @@
 // The firewall script of release 0.1.0, byte for byte. cfha only compares its hash with that of a node's script.
-import { listPortOpenings, type PortOpening } from '../files/network/port-openings.ts';
+import type { PortOpening } from '../files/network/port-openings.ts';
 import type { RegionSpec } from '../region-file/schema.ts';
+import { listFormerPortOpenings } from './release-1.2.0.ts';
 import { formerHeader } from './texts-0.1.0.ts';
 
 const formatters = { nftables: formatNftables, iptables: formatIptables, firewalld: formatFirewalld };
@@ -8,7 +9,7 @@ const formatters = { nftables: formatNftables, iptables: formatIptables, firewal
 export function formatFormerFirewallScript(spec: RegionSpec): string {
   if (spec.firewall === undefined) return '';
   const rank = (source: string): number => (spec.nodes.some(({ address }) => address === source) ? 0 : 1);
-  const openings = listPortOpenings(spec).map((one) => ({
+  const openings = listFormerPortOpenings(spec).map((one) => ({
     ...one,
     from: one.from.toSorted((a, b) => rank(a) - rank(b)),
   }));

@@ -1,5 +1,7 @@
-// The defaults that have changed since release 1.2.0: the unit of the firewall's rules, the script for firewalld, and Corosync's delay.
-import { firewallPrograms } from '../files/network/firewall.ts';
+// The defaults that have changed since release 1.2.0: the unit and the script of the firewall, and Corosync's delay.
+import type { FirewallProgram } from '../../lib/host/network/firewall-openers.ts';
+import { unsentWalPort } from '../../meta/unsent-wal.ts';
+import { firewallPrograms, formatFirewallScript } from '../files/network/firewall.ts';
 import { formatFirewalldFunctions, listRichRules, zoneRulesFile } from '../files/network/firewalld-policy.ts';
 import { listPortOpenings, type PortOpening } from '../files/network/port-openings.ts';
 import { firewallScriptPath, firewallUnitPath, joinDelayDropInPath } from '../inventory/paths.ts';
@@ -33,15 +35,24 @@ check() {
   wanted | cmp -s - ${zoneRulesFile} && wanted | each query
 }`;
 
+/** A pair's own port may have that number, but a pair has no watcher. */
+export const listFormerPortOpenings = (spec: RegionSpec): readonly PortOpening[] =>
+  listPortOpenings(spec).filter(({ ports }) => ports !== String(unsentWalPort) || spec.pair !== undefined);
+
+function formatFormerScript(spec: RegionSpec, program: FirewallProgram): string {
+  const openings = listFormerPortOpenings(spec);
+  const script = formatFirewallScript(spec, program, openings);
+  return script.replace(formatFirewalldFunctions(openings), () => formatZoneFunctions(openings));
+}
+
 /** Returns the text that a file had up to 1.2.0. Only those of the firewall differ. */
 export function toFormerFirewallText(
   { path, content }: Readonly<Record<'path' | 'content', string>>,
   spec: RegionSpec,
 ): string {
-  const openings = listPortOpenings(spec);
-  if (path === firewallScriptPath)
-    return content.replace(formatFirewalldFunctions(openings), () => formatZoneFunctions(openings));
-  if (path !== firewallUnitPath || spec.firewall === undefined) return content;
+  if (spec.firewall === undefined) return content;
+  if (path === firewallScriptPath) return formatFormerScript(spec, spec.firewall.program);
+  if (path !== firewallUnitPath) return content;
   return content
     .replaceAll(/^(PartOf|ReloadPropagatedFrom)=.*\n|^WantedBy=.*\.service\n/gm, '')
     .replace('Before=', `PartOf=${firewallPrograms[spec.firewall.program].unit}\n$&`);

@@ -4,6 +4,7 @@ import type * as z from 'zod';
 import { declareSshKeys } from '../../lib/config-file/ssh-values.ts';
 import { preferredPrimaryKey, readersVipKey, warmStandbyKey } from '../placement/schema.ts';
 import { duration } from '../../lib/config-file/unit-values.ts';
+import { defaultFetchSeconds } from '../../meta/unsent-wal.ts';
 import {
   defaultFailureTimeoutSeconds,
   defaultStorageLimitSeconds,
@@ -160,6 +161,11 @@ export const regionFileSchema = mapping({
           .optional(),
         `seconds without progress of the primary’s storage, after which the watcher of a standby [fences the primary](concepts/storage.md); at least ${minStorageLimitSeconds}; 0: never`,
         String(defaultStorageLimitSeconds),
+      ),
+      wal_fetch_timeout: key(
+        duration('seconds', [1, 3600]).optional(),
+        'seconds for which a promotion may [fetch the unsent WAL](concepts/failover.md#after-a-crash-the-unsent-wal-is-handed-over) of a crashed primary, while clients wait; at most half of `agent.timeouts.promote` takes effect',
+        String(defaultFetchSeconds),
       ),
       warm_standby: warmStandbyKey,
       preferred_primary: preferredPrimaryKey,

@@ -37,6 +37,17 @@ export const failoverActions = {
     record: 'history',
     off: { turn_off: true, key: profile },
   },
+  fetch_unsent_wal: {
+    by: ['agent', 'watcher'],
+    does: 'copies the WAL that a crashed primary has not sent to the standby that is being promoted',
+    page: 'concepts/failover.md#after-a-crash-the-unsent-wal-is-handed-over',
+    trigger: 'a promotion while the last primary’s node is online; the watchers test their connection each minute',
+    guard: 'that WAL begins with the standby’s own last pages',
+    uses: { sessions: 0, time: '`cluster.wal_fetch_timeout`', io: 'the unsent WAL' },
+    remembers: 'one attempt for each promotion; none from a node that has failed the test for 30 s',
+    record: 'journal',
+    off: { turn_off: true, key: '`cluster.watcher: false`' },
+  },
   clear_failure: {
     by: ['watcher'],
     does: 'clears a failure, so that the server starts again',

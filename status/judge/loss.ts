@@ -1,11 +1,16 @@
 // What a failure of the primary would lose now, as a number and as a sentence. Pure.
-import { findNode } from '../../lib/pacemaker/cib/region-view.ts';
+import { getOwn } from '../../lib/own-property.ts';
+import { findNode, findPrimaryNode, getAttribute } from '../../lib/pacemaker/cib/region-view.ts';
+import { isSameNode } from '../../lib/pacemaker/node-name.ts';
 import { formatSize } from '../../lib/units/size.ts';
 import { listStreamingSuccessors, readSyncState } from '../../lib/pacemaker/standbys.ts';
 import { isReader } from '../../lib/pacemaker/node-roles.ts';
+import { parseWalSources, unsentWalPort } from '../../meta/unsent-wal.ts';
+import { walSourcesTopic } from '../facts/topics/wal-sources.ts';
 import type { Region } from './region.ts';
 import { readApplication } from './servers/application.ts';
 import { describeLaxSetting } from './servers/durability.ts';
+import { readValue } from './servers/members.ts';
 
 /** `lossBytes`: the WAL of acknowledged commits that no standby has on disk, at most; missing if that is unknown or has no bound. */
 export type PossibleLoss = {
@@ -32,11 +37,25 @@ export function judgePossibleLoss(region: Region): PossibleLoss {
     };
   const missing = `${formatSize(best.bytes)} that ${best.node} does not have on disk yet`;
   const time = describeTime(best.seconds, local?.silentSeconds);
+  const crash = describeCrash(region, best.node);
   return {
-    loss: `${missing}${time}, and the writes during the failure itself`,
-    briefLoss: describeAsynchronousLoss(best.bytes),
+    loss: `${missing}${time}, and the writes during the failure itself${crash}`,
+    briefLoss: `${describeAsynchronousLoss(best.bytes)}${crash}`,
     lossBytes: best.bytes,
   };
+}
+
+/** Says whether the standby would fetch the unsent WAL; nothing if its watcher does not try that. */
+function describeCrash(region: Region, standby: string): string {
+  const { view, members } = region;
+  const primary = findPrimaryNode(view)?.name.toLowerCase() ?? '';
+  if (parseWalSources(getAttribute(view, findNode(view, standby), 'walSources')).includes(primary))
+    return `; if only PostgreSQL fails, ${standby} fetches that WAL`;
+  const member = members.find(({ name }) => isSameNode(name, standby));
+  const because = member && getOwn(readValue(region, member, walSourcesTopic)?.unreachable, primary);
+  return because === undefined
+    ? ''
+    : `; also if only PostgreSQL fails, because ${standby} cannot fetch WAL from ${primary} at ${unsentWalPort}/tcp (${because})`;
 }
 
 function judgeSynchronousLoss(region: Region, names: string): PossibleLoss {

@@ -13,6 +13,7 @@ import { createReturnTask } from './placement/return-task.ts';
 import { createRecordTasks } from './record/tasks.ts';
 import { createCountersTask } from './takeover/counters-task.ts';
 import { createWarmingTask } from './takeover/warming-task.ts';
+import { createUnsentWalTask } from './unsent-wal/task.ts';
 
 export type ActorOptions = {
   /** True if the watcher neither kills a server nor skips a fencing's delay. */
@@ -33,6 +34,7 @@ export function createActors(
     register(createReadersTask(readRegion), 'move_readers'),
     register(createReturnTask(), 'return_to_preferred'),
     register(fitnessMarker, 'prefer_fit_standby'),
+    register(createUnsentWalTask(), 'fetch_unsent_wal'),
     ...createRecordTasks(),
     register(createBackupTask(), 'start_backup'),
     register(createCountersTask(readRegion), 'restore_counters'),

@@ -25,12 +25,16 @@ export const firewallPrograms: Readonly<Record<FirewallProgram, { readonly progr
   };
 
 /** Returns the content of /etc/cfha/firewall. The script's actions: start, stop, and check, which exits with 0 if the rules are active. */
-export function formatFirewallScript(spec: RegionSpec, program: FirewallProgram): string {
+export function formatFirewallScript(
+  spec: RegionSpec,
+  program: FirewallProgram,
+  openings = listPortOpenings(spec),
+): string {
   return `#!/bin/sh
 # Written by cfha bootstrap: change the region file, not this one.
 set -eu
 PATH=/usr/sbin:/usr/bin:/sbin:/bin
-${formattersByFirewall[program](listPortOpenings(spec), spec)}
+${formattersByFirewall[program](openings, spec)}
 case \${1:-start} in
 start) ${program === 'firewalld' ? '' : 'stop; '}start ;;
 check) check ;;

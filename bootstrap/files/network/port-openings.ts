@@ -1,5 +1,6 @@
 // Lists the ports of a node, each with the addresses that may reach it.
 import { allAddresses, isInNetwork } from '../../../lib/host/network/address.ts';
+import { unsentWalPort } from '../../../meta/unsent-wal.ts';
 import { listNodeSourceAddresses, listSecondRingAddresses } from '../../inventory/virtual-ips.ts';
 import type { RegionSpec } from '../../region-file/schema.ts';
 
@@ -10,7 +11,7 @@ export type PortOpening = {
   readonly from: readonly string[];
 };
 
-/** Returns the ports of pcs, Corosync, PostgreSQL and the health endpoint, each with the addresses that may connect. */
+/** Returns the ports of pcs, Corosync, the watcher, PostgreSQL and the health endpoint, each with the addresses that may connect. */
 export function listPortOpenings(spec: RegionSpec): readonly PortOpening[] {
   const { admittedNodes: nodes = spec.nodes, postgres, firewall, monitoring, pair } = spec;
   if (pair !== undefined) return listSitePortOpenings(spec, pair);
@@ -21,6 +22,7 @@ export function listPortOpenings(spec: RegionSpec): readonly PortOpening[] {
   return [
     { protocol: 'tcp', ports: '2224', from: [...peers, ...(firewall?.administrators ?? [])] },
     { protocol: 'udp', ports: '5404-5412', from: rings },
+    { protocol: 'tcp', ports: String(unsentWalPort), from: peers },
     {
       protocol: 'tcp',
       ports: String(postgres.port),

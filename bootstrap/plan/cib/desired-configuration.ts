@@ -32,6 +32,7 @@ import { listAgentParameters, type RegionSpec } from '../../region-file/schema.t
 import { formatAgentName, ownAgent } from '../../../meta/agent-names.ts';
 import { quoteConninfoValue } from '../../../lib/postgres/client/conninfo.ts';
 import { formatTurnedOff } from '../../../meta/automatic/turn-off.ts';
+import { formatFetchLimit } from '../../../meta/unsent-wal.ts';
 
 export const postgresAgent = formatAgentName(ownAgent);
 
@@ -93,7 +94,11 @@ export function buildDesiredConfiguration(
         notify: 'true',
       },
     },
-    preference: { ...formatPreference(spec.cluster.preferred_primary), ...formatTurnedOff(spec.turn_off) },
+    preference: {
+      ...formatPreference(spec.cluster.preferred_primary),
+      ...formatTurnedOff(spec.turn_off),
+      ...formatFetchLimit(spec.cluster.wal_fetch_timeout),
+    },
     locations: listReadersIps(spec).flatMap(({ id }) => listReadersRules(id, postgresql)),
     constraints: listVirtualIps(spec).flatMap(({ id }) => listVirtualIpConstraints(id, clone)),
     levels: listFencingLevels(spec),

@@ -17,6 +17,7 @@ import { expectCibadminSuccess, parseCibadminOutput, type Cib } from './sections
 import { isFencingEnabled } from './values.ts';
 import { parseReaders, type Reader } from '../node-roles.ts';
 import { listTurnedOff } from '../../../meta/automatic/turn-off.ts';
+import { parseFetchLimit } from '../../../meta/unsent-wal.ts';
 
 export type ClusterNode = {
   /**
@@ -70,6 +71,8 @@ export type Cluster = {
   readonly ignoresQuorum?: true;
   /** The automatic actions that are turned off, if there are any. */
   readonly turnedOff?: readonly string[];
+  /** How long a promotion may fetch unsent WAL, if that is not the default. */
+  readonly fetchSeconds?: number;
 };
 
 /** The command that prints this node’s copy of the whole CIB. Since Pacemaker 2.0 a query without `--node` is answered locally. */
@@ -104,9 +107,9 @@ export function buildCluster({ attributes, nodes, resources, status, properties 
   const owners = [...children(resources, 'clone'), ...children(resources, 'master')].filter((clone) =>
     descendants(clone, 'primitive').some((one) => one === primitive),
   );
-  const turnedOff = [...owners, primitive].flatMap((one) =>
-    listTurnedOff(readNvpairs(children(one, 'meta_attributes'))),
-  );
+  const metas = [...owners, primitive].map((one) => readNvpairs(children(one, 'meta_attributes')));
+  const turnedOff = metas.flatMap(listTurnedOff);
+  const fetchSeconds = metas.map(parseFetchLimit).find((seconds) => seconds !== undefined);
   const states = new Map(
     children(status, 'node_state').map((state) => [state.attributes['uname']?.toLowerCase(), state]),
   );
@@ -122,6 +125,7 @@ export function buildCluster({ attributes, nodes, resources, status, properties 
     fencing: isFencingEnabled(properties),
     ...(properties['no-quorum-policy']?.toLowerCase() === 'ignore' ? { ignoresQuorum: true } : {}),
     ...(turnedOff.length > 0 ? { turnedOff } : {}),
+    ...(fetchSeconds === undefined ? {} : { fetchSeconds }),
   };
 }
 

@@ -68,6 +68,8 @@ export type Schedule = {
   readonly subscriber?: boolean;
   /** True if the nodes run the watcher. */
   readonly watcher?: boolean;
+  /** True if the watchers offer their WAL to each other. */
+  readonly fetchesWal?: boolean;
   /** True if the last node is a reader for the whole time. */
   readonly reader?: boolean;
 };
@@ -297,7 +299,8 @@ export function scheduleOf(seed: number, wanted: Wanted = {}): Schedule {
   faults.push(...drawLockouts(random, nodes, at));
   faults.push(...drawUnseenCut(random, { seed, nodes }, at), ...drawLongCrash(random, { seed, nodes }, at));
   faults.push(...drawUnfitness(random, { seed, nodes }, faults));
-  const options = { subscriber: hasSubscriber(seed, wanted), watcher: seed % 3 !== 0 };
+  const watcher = seed % 3 !== 0;
+  const options = { subscriber: hasSubscriber(seed, wanted), watcher, fetchesWal: watcher && seed % 7 !== 0 };
   const played = wanted.givenUp === true ? drawGivenUpTimeline(random, nodes) : faults;
   const schedule = addReaders({ seed, jitter: drawn.jitter, mode, nodes, faults: played, ...options }, wanted, random);
   const late = [drawSlowReplacements, drawConfigurationWrite].flatMap((draw) => draw(schedule, random));

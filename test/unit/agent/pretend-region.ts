@@ -259,6 +259,7 @@ function after(step: Step, s: Snapshot): Snapshot {
     case 'close addresses':
     case 'open addresses':
     case 'continue promotion':
+    case 'fetch unsent WAL':
     case 'archive first segment':
     case 'await primary':
     case 'end sessions':

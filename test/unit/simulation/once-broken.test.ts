@@ -1,7 +1,10 @@
 // Schedules that once broke a rule: what was found stays found.
 import { expect, it } from '@jest/globals';
-import { scheduleOf } from '../../harness/simulation/schedule.ts';
+import { scheduleOf as drawSchedule } from '../../harness/simulation/schedule.ts';
 import { simulate } from '../../harness/simulation/simulate.ts';
+
+/** The fetch of unsent WAL would shift the events of these seeds. */
+const scheduleOf: typeof drawSchedule = (...given) => ({ ...drawSchedule(...given), fetchesWal: false });
 
 it.each([29_424, 32_296, 33_187, 72_836, 73_246, 294_261])(
   'async, seed %i: a promotion between a cut and its detection is reported to the other half, or does not begin',

@@ -1,12 +1,10 @@
 // What the reset of connections takes from Pacemaker and Corosync.
-import { readFileSync } from 'node:fs';
 import { isSameAddress, normalizeAddress } from '../../../lib/host/network/address.ts';
-import { OperationalError } from '../../../lib/host/processes/exec.ts';
 import { children } from '../../../lib/pacemaker/cib/element.ts';
 import { isResourceRunning } from '../../../lib/pacemaker/cib/operations.ts';
 import { findNode } from '../../../lib/pacemaker/cib/region-view.ts';
-import { parseCorosyncConf, parseTotemOptions, type CorosyncConf } from '../../../lib/pacemaker/corosync/conf.ts';
-import { isSameNode } from '../../../lib/pacemaker/node-name.ts';
+import type { CorosyncConf } from '../../../lib/pacemaker/corosync/conf.ts';
+import { createMembersReader } from '../../../lib/pacemaker/corosync/members.ts';
 import { readAgentParameters } from '../../../status/facts/agent-parameters.ts';
 import { listRegionAddresses, type Region } from '../address/addresses.ts';
 import type { ChannelSettings } from './channel.ts';
@@ -34,29 +32,10 @@ export function selectPort({ lacksKnet, links = {} }: CorosyncConf): number {
   return lacksKnet === true || Object.values(links).some((link) => link?.['mcastport'] === '5404') ? 5412 : 5404;
 }
 
-function parseSettings(text: string, node: string): () => ChannelSettings {
-  const [conf, totem] = [parseCorosyncConf(text), parseTotemOptions(text)];
-  const members = conf.nodes.map(({ name, address, second }) => ({
-    name: name || address,
-    hosts: second === undefined ? [address] : [address, second],
-  }));
-  const own = members.find(({ name }) => isSameNode(name, node));
-  if (own === undefined) throw new OperationalError(`corosync.conf has no node with the name ${node}`);
-  const keyFile = totem.get('keyfile') ?? '/etc/corosync/authkey';
-  const [peers, port] = [members.filter((one) => one !== own), selectPort(conf)];
-  return () => {
-    const secret = readFileSync(keyFile);
-    if (secret.length < 32) throw new OperationalError(`${keyFile} is too short for a key`);
-    return { own, peers, port, secret };
-  };
-}
-
-/** Returns a function that reads Corosync's present nodes and key. */
 export function createSettingsReader(node: string): () => ChannelSettings {
-  let last: { readonly text: string; readonly read: () => ChannelSettings } | undefined;
+  const readMembers = createMembersReader(node);
   return () => {
-    const text = readFileSync('/etc/corosync/corosync.conf', 'utf8');
-    if (last?.text !== text) last = { text, read: parseSettings(text, node) };
-    return last.read();
+    const { conf, ...members } = readMembers();
+    return { ...members, port: selectPort(conf) };
   };
 }

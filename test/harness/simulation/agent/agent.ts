@@ -22,6 +22,7 @@ import { changeAddress, checkOpen, withDueAddress } from './addresses.ts';
 import { countLostReceivers } from './lost-receivers.ts';
 import { shown } from './rules.ts';
 import { askMembers, clusterOf, localOf, sessionOf, withOwnWal } from './snapshots.ts';
+import { withWalSources } from './unsent-wal.ts';
 import { carryOut, type Carried } from './steps.ts';
 
 export type Order = {
@@ -201,7 +202,7 @@ function seen(running: Running, found: Snapshot): void {
 function clusterNow(running: Running): Cluster {
   const { world, node, call, cluster, again } = running;
   const isCached = cluster !== undefined && !again && !isProbeWithoutQuorum(cluster, call);
-  return isCached ? cluster : mergeWithCachedCib(cluster, clusterOf(world, node), running);
+  return isCached ? cluster : mergeWithCachedCib(cluster, withWalSources(clusterOf(world, node), world, node), running);
 }
 
 function confirmed({ world, node }: Running, found: Snapshot): Snapshot {

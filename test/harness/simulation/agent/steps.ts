@@ -15,6 +15,7 @@ import { promote, reload, start, stop } from '../postgres/server.ts';
 import { onNode, span, type Node, type World } from '../world.ts';
 import { checkStandbyStart } from './addresses.ts';
 import type { Variant } from './rules.ts';
+import { fetchUnsentWal } from './unsent-wal.ts';
 
 export type Carried = {
   readonly world: World;
@@ -37,6 +38,8 @@ export function carryOut(step: Step, carried: Carried): void {
       return stop(world, node, () => done(undefined));
     case 'promote server':
       return promoteServer(carried);
+    case 'fetch unsent WAL':
+      return fetchUnsentWal(world, node, { step, done: () => done(undefined) });
     case 'continue promotion':
       return awaitPromotion(carried);
     case 'restore include lines':

@@ -17,6 +17,7 @@ describe('the firewall', () => {
     expect(listPortOpenings(withFirewall('nftables'))).toEqual([
       { protocol: 'tcp', ports: '2224', from: ['10.77.0.11', '10.77.0.12', '192.168.7.0/24'] },
       { protocol: 'udp', ports: '5404-5412', from: ['10.77.0.11', '10.77.0.12'] },
+      { protocol: 'tcp', ports: '5404', from: ['10.77.0.11', '10.77.0.12'] },
       { protocol: 'tcp', ports: '5432', from: ['10.77.0.11', '10.77.0.12', '10.77.0.100', '10.77.0.0/24'] },
     ]);
   });
@@ -29,7 +30,7 @@ describe('the firewall', () => {
     const added = [...formatFirewallScript(spec, 'firewalld').matchAll(/family="(.*?)"><source address="(.*?)".><port port="(.*?)" protocol="(.*?)".><accept/g)];
     expect(added.map((match) => match.slice(1).join(' '))).toEqual([
       'ipv4 10.77.0.100 5432 tcp', 'ipv4 10.77.0.0/24 5432 tcp', 'ipv4 0.0.0.0/0 5432 tcp', 'ipv6 fd00:77::/64 2224 tcp',
-      'ipv6 fd00:77::11 5404-5412 udp', 'ipv6 fd00:77::12 5404-5412 udp', 'ipv6 fd00:77::/64 5432 tcp', 'ipv6 ::/0 5432 tcp',
+      'ipv6 fd00:77::11 5404-5412 udp', 'ipv6 fd00:77::12 5404-5412 udp', 'ipv6 fd00:77::/64 5404 tcp', 'ipv6 fd00:77::/64 5432 tcp', 'ipv6 ::/0 5432 tcp',
     ]);
   }); // prettier-ignore
 

@@ -1,0 +1,43 @@
+// Executes the step that fetches the unsent WAL of the last primary. A failure does not fail the promotion.
+import { asServiceUser } from '../../lib/host/files/as-owner.ts';
+import { OperationalError } from '../../lib/host/processes/exec.ts';
+import { formatErrorMessage } from '../../lib/host/system-error.ts';
+import { createMembersReader } from '../../lib/pacemaker/corosync/members.ts';
+import { isSameNode } from '../../lib/pacemaker/node-name.ts';
+import { readConfiguredValues } from '../../lib/postgres/data/crash-recovery.ts';
+import { requestWal, type WalEndpoint } from '../../lib/postgres/wal/unsent/channel.ts';
+import { appendWal, type Standby } from '../../lib/postgres/wal/unsent/receiver.ts';
+import { unsentWalPort } from '../../meta/unsent-wal.ts';
+import { timeLeftMs, type ActionContext } from '../context.ts';
+import type { NamedStep, StepOutcome } from './outcome.ts';
+
+type FetchStep = NamedStep<'fetch unsent WAL'>;
+
+function findEndpoint({ from }: FetchStep, { call }: ActionContext): WalEndpoint {
+  const { peers, secret } = createMembersReader(call.node)();
+  const peer = peers.find(({ name }) => isSameNode(name, from));
+  if (peer === undefined) throw new OperationalError('corosync.conf lacks that node');
+  return { host: peer.hosts[0], port: unsentWalPort, secret };
+}
+
+function describeStandby({ end, systemId }: FetchStep, { call, user }: ActionContext): Standby {
+  const { pgdata: data, config, start_opt: options } = call.parameters;
+  const archivesAlways = (): boolean =>
+    asServiceUser(user, () => readConfiguredValues({ data, config, options }))['archive_mode'] === 'always';
+  return { data, user, systemId, end: BigInt(end), archivesAlways };
+}
+
+export async function executeFetchStep(step: FetchStep, context: ActionContext): Promise<StepOutcome> {
+  const node = step.from;
+  // The rest of the action's time belongs to the promotion.
+  const limitMs = Math.ceil(Math.min(step.limitMs, timeLeftMs(context) / 2));
+  const signal = AbortSignal.timeout(limitMs);
+  try {
+    const endpoint = findEndpoint(step, context);
+    const bytes = await appendWal(describeStandby(step, context), (request) => requestWal(request, endpoint, signal));
+    return { info: { code: 'WAL_FETCHED', node, bytes } };
+  } catch (error) {
+    const because = signal.aborted ? `the limit of ${limitMs} ms has passed` : formatErrorMessage(error);
+    return { remark: { code: 'WAL_NOT_FETCHED', node, because } };
+  }
+}

@@ -1,0 +1,38 @@
+// Offers this node's WAL to the other nodes. It only reads, so it needs no proof that the server has stopped.
+import { once } from 'node:events';
+import type { Server } from 'node:https';
+import { findUser } from '../../../lib/host/identity.ts';
+import { OperationalError } from '../../../lib/host/processes/exec.ts';
+import type { Members } from '../../../lib/pacemaker/corosync/members.ts';
+import { createWalServer } from '../../../lib/postgres/wal/unsent/channel.ts';
+import { readWalFrom } from '../../../lib/postgres/wal/unsent/source.ts';
+import { unsentWalPort } from '../../../meta/unsent-wal.ts';
+import { readAgentParameters } from '../../../status/facts/agent-parameters.ts';
+import type { MeasureContext } from '../../measurer.ts';
+
+export type WalOffer = {
+  /** Listens at the node's present address, with its present key and data directory. */
+  readonly renew: (members: Members, context: MeasureContext) => Promise<void>;
+  readonly end: () => void;
+};
+
+export function createWalOffer(): WalOffer {
+  let offered: { readonly settings: string; readonly server: Server } | undefined;
+  const end = (): void => {
+    offered?.server.close();
+    offered = undefined;
+  };
+  const renew: WalOffer['renew'] = async ({ own, secret }, { view, exec, log }) => {
+    const { pgdata: data, pgdba } = readAgentParameters(view);
+    const settings = JSON.stringify([own.hosts[0], secret, data, pgdba]);
+    if (offered?.settings === settings) return;
+    end();
+    const user = await findUser(pgdba, exec);
+    if (user === undefined) throw new OperationalError(`the user ${pgdba} does not exist`);
+    const server = createWalServer({ secret, log, read: (request) => readWalFrom(request, { data, user }) }).unref();
+    await once(server.listen(unsentWalPort, own.hosts[0]), 'listening');
+    server.on('error', (error) => log(`the offer of unsent WAL has a failure: ${error.message}`));
+    offered = { settings, server };
+  };
+  return { renew, end };
+}
