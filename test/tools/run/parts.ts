@@ -140,6 +140,9 @@ export const parts: readonly Part[] = [
   suite('devices', 'fencing by IPMI, outlets and libvirt: the manual’s examples, and devices that are wrong or slow', {
     testbed: 'own',
   }),
+  suite('tail', 'a crashed primary hands over its unsent WAL: nothing is lost, and nothing is rewound', {
+    testbed: 'own',
+  }),
   suite('life', 'the life of a region: nodes come and go, readers, backups off site, a stop and an end', {
     testbed: 'test-sync',
     inDefaultRun: 'in turn',

@@ -1,0 +1,20 @@
+// The handover of a crashed primary's unsent WAL.
+import { onTestbed, type RegionCase } from '../../harness/suite/on-testbed.ts';
+import { runSuite } from '../../harness/suite/suite.ts';
+import { cutHandover, loseNothing } from './crashes.ts';
+import { inRegion } from './region.ts';
+
+const cases = ([13, 18] as const).flatMap((version): RegionCase[] => [
+  {
+    name: `PostgreSQL ${version}: twenty crashes lose no commit, and need no rewind`,
+    level: version === 18 ? 'release' : 'full',
+    play: inRegion(version, loseNothing),
+  },
+  {
+    name: `PostgreSQL ${version}: the failover comes although the handover is cut off, at each step`,
+    level: 'full',
+    play: inRegion(version, cutHandover),
+  },
+]);
+
+await runSuite({ cases, labels: ['data-safety'], play: onTestbed({ name: 'tail', from: 'bare' }) });
