@@ -4,12 +4,7 @@ import type * as z from 'zod';
 import { declareSshKeys } from '../../lib/config-file/ssh-values.ts';
 import { preferredPrimaryKey, readersVipKey, warmStandbyKey } from '../placement/schema.ts';
 import { duration } from '../../lib/config-file/unit-values.ts';
-import { defaultFetchSeconds } from '../../meta/unsent-wal.ts';
-import {
-  defaultFailureTimeoutSeconds,
-  defaultStorageLimitSeconds,
-  minStorageLimitSeconds,
-} from '../../meta/watcher.ts';
+import { defaultFailureTimeoutSeconds } from '../../meta/watcher.ts';
 import { acceptableCodes } from '../messages/messages.ts';
 import { isHostNameOrDomain } from './schema/access.ts';
 import { agentSchema } from './schema/agent.ts';
@@ -36,6 +31,7 @@ import {
   valueList,
 } from '../../lib/config-file/values.ts';
 import { postgresSchema } from './schema/postgres.ts';
+import { storageTimeoutKey, walFetchTimeoutKey } from './schema/failover-limits.ts';
 import { resetConnectionsKey, resourcesSchema } from './schema/resources.ts';
 import { routeSchema, storageSchema, type MountKeys } from './schema/storage.ts';
 import { nodeTlsSchema, tlsSchema } from './schema/tls.ts';
@@ -153,20 +149,8 @@ export const regionFileSchema = mapping({
         'true',
       ),
       reset_connections: resetConnectionsKey,
-      storage_timeout: key(
-        duration('seconds', [0, 86_400])
-          .refine((seconds) => seconds === 0 || seconds >= minStorageLimitSeconds, {
-            error: `0, or at least ${minStorageLimitSeconds}`,
-          })
-          .optional(),
-        `seconds without progress of the primary’s storage, after which the watcher of a standby [fences the primary](concepts/storage.md); at least ${minStorageLimitSeconds}; 0: never`,
-        String(defaultStorageLimitSeconds),
-      ),
-      wal_fetch_timeout: key(
-        duration('seconds', [1, 3600]).optional(),
-        'seconds for which a promotion may [fetch the unsent WAL](concepts/failover.md#after-a-crash-the-unsent-wal-is-handed-over) of a crashed primary, while clients wait; at most half of `agent.timeouts.promote` takes effect',
-        String(defaultFetchSeconds),
-      ),
+      storage_timeout: storageTimeoutKey,
+      wal_fetch_timeout: walFetchTimeoutKey,
       warm_standby: warmStandbyKey,
       preferred_primary: preferredPrimaryKey,
       stickiness: key(

@@ -1,6 +1,7 @@
 // Lets a promotion begin with the WAL that the last primary has written and not sent. No commit is then lost, and that node needs no rewind.
 // docs/decisions/0072
 import type { ServerStatus } from '../../../lib/postgres/server/queries.ts';
+import { selectLaterLsn } from '../../../lib/postgres/wal/lsn.ts';
 import { defaultFetchSeconds, parseWalSources } from '../../../meta/unsent-wal.ts';
 import type { RuleArguments } from '../../decision.ts';
 import { listPeers } from '../../invocation.ts';
@@ -24,15 +25,11 @@ function findSource({ snapshot, call }: RuleArguments): string | undefined {
  * The step must precede the records of the promotion. They end the source's `LATEST`, so the step is taken once. Without `received`, the
  * standby has restarted, and does not know the end of its own WAL yet. With restart_on_promote, two histories can have one timeline.
  */
-export function fetchUnsentWal(
-  { received, replayed = 0n, systemIdentifier }: ServerStatus,
-  context: RuleArguments,
-): readonly Step[] {
-  const { snapshot, call } = context;
-  const from = findSource(context);
+export function fetchUnsentWal(answer: ServerStatus, { snapshot, call }: RuleArguments): readonly Step[] {
+  const from = findSource({ snapshot, call });
   const isOff = call.parameters.restart_on_promote || isTurnedOffIn(snapshot, 'fetch_unsent_wal');
-  if (from === undefined || received === undefined || isOff) return [];
+  if (from === undefined || answer.received === undefined || isOff) return [];
   const limitMs = 1000 * (snapshot.cluster?.fetchSeconds ?? defaultFetchSeconds);
-  const end = String(received > replayed ? received : replayed);
-  return [{ do: 'fetch unsent WAL', from, end, systemId: systemIdentifier, limitMs }];
+  const end = String(selectLaterLsn(answer.received, answer.replayed));
+  return [{ do: 'fetch unsent WAL', from, end, systemId: answer.systemIdentifier, limitMs }];
 }

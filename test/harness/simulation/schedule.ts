@@ -299,12 +299,16 @@ export function scheduleOf(seed: number, wanted: Wanted = {}): Schedule {
   faults.push(...drawLockouts(random, nodes, at));
   faults.push(...drawUnseenCut(random, { seed, nodes }, at), ...drawLongCrash(random, { seed, nodes }, at));
   faults.push(...drawUnfitness(random, { seed, nodes }, faults));
-  const watcher = seed % 3 !== 0;
-  const options = { subscriber: hasSubscriber(seed, wanted), watcher, fetchesWal: watcher && seed % 7 !== 0 };
+  const options = { subscriber: hasSubscriber(seed, wanted), ...selectWatcher(seed) };
   const played = wanted.givenUp === true ? drawGivenUpTimeline(random, nodes) : faults;
   const schedule = addReaders({ seed, jitter: drawn.jitter, mode, nodes, faults: played, ...options }, wanted, random);
   const late = [drawSlowReplacements, drawConfigurationWrite].flatMap((draw) => draw(schedule, random));
   return { ...schedule, faults: [...schedule.faults, ...late] };
+}
+
+function selectWatcher(seed: number): Pick<Schedule, 'watcher' | 'fetchesWal'> {
+  const watcher = seed % 3 !== 0;
+  return { watcher, fetchesWal: watcher && seed % 7 !== 0 };
 }
 
 /** The other fault strikes around the promotion. A start by a unit is left out: docs/internals/safety-proof.md states that limit. */

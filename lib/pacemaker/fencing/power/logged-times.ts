@@ -18,18 +18,29 @@ function readTimeOfDay(line: string): number {
 
 type LoggedOrder = Readonly<{ device: string; action: 'reboot' | 'off'; seconds: number }>;
 
+/** `starts`: for each target, when its agent was due to start. */
+function noteStart(line: string, starts: Map<string, number>): void {
+  const [, target, delay = 0] = requested.exec(line) ?? delayed.exec(line) ?? [];
+  if (target !== undefined) starts.set(target, readTimeOfDay(line) + Number(delay));
+}
+
+function readOrder(line: string, starts: Map<string, number>): readonly LoggedOrder[] {
+  const [, action, target = '', device = ''] = returned.exec(line) ?? [];
+  const start = starts.get(target);
+  if (start === undefined) return [];
+  starts.delete(target);
+  const seconds = (readTimeOfDay(line) - start + daySeconds) % daySeconds;
+  // A longer time comes from a change of the clock.
+  return seconds < 600 ? [{ device, action: action === 'off' ? 'off' : 'reboot', seconds }] : [];
+}
+
 /** Returns the successful orders that this node has both requested and executed, without their delays. */
 function listOrders(log: string): readonly LoggedOrder[] {
   const starts = new Map<string, number>();
   const orders: LoggedOrder[] = [];
   for (const line of log.split('\n').filter((one) => one.includes(' pacemaker-fenced'))) {
-    const [, waiting, delay = 0] = requested.exec(line) ?? delayed.exec(line) ?? [];
-    if (waiting !== undefined) starts.set(waiting, readTimeOfDay(line) + Number(delay));
-    const [, action, target = '', device = ''] = returned.exec(line) ?? [];
-    const seconds = (readTimeOfDay(line) - (starts.get(target) ?? NaN) + daySeconds) % daySeconds;
-    // A longer time comes from a change of the clock.
-    if (starts.delete(target) && seconds < 600)
-      orders.push({ device, action: action === 'off' ? 'off' : 'reboot', seconds });
+    noteStart(line, starts);
+    orders.push(...readOrder(line, starts));
   }
   return orders;
 }

@@ -2,7 +2,9 @@
 import { createHmac } from 'node:crypto';
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { Server } from 'node:https';
+import { pipeline } from 'node:stream/promises';
 import { cleanLine } from '../../../host/foreign-text.ts';
+import { loadHttps } from '../../../host/network/https.ts';
 import { OperationalError } from '../../../host/processes/exec.ts';
 import { formatErrorMessage } from '../../../host/system-error.ts';
 import { walPageBytes } from '../lsn.ts';
@@ -10,10 +12,6 @@ import { isSegmentSize } from '../wal-header.ts';
 import type { WalRequest } from './folder.ts';
 
 export type WalEndpoint = Readonly<{ host: string; port: number; secret: Buffer }>;
-
-/** These modules cannot be part of the agent's snapshot. */
-const loadHttps = () => process.getBuiltinModule('node:https');
-const loadStreams = () => process.getBuiltinModule('node:stream/promises');
 
 /** TLS 1.3 would also let a server prove itself by any public certificate. This cipher knows only the shared key. */
 const protocol = { minVersion: 'TLSv1.2', maxVersion: 'TLSv1.2', ciphers: 'ECDHE-PSK-CHACHA20-POLY1305' } as const;
@@ -40,7 +38,7 @@ export type WalService = Readonly<{
 
 async function answer({ url = '' }: IncomingMessage, response: ServerResponse, service: WalService): Promise<void> {
   try {
-    await loadStreams().pipeline(url === '/' ? [] : service.read(parsePath(url)), response);
+    await pipeline(url === '/' ? [] : service.read(parsePath(url)), response);
   } catch (error) {
     service.log(`a request for unsent WAL has failed: ${formatErrorMessage(error)}`);
     if (!response.destroyed) response.writeHead(409).end(formatErrorMessage(error));

@@ -1,10 +1,10 @@
 // Continues the WAL of a standby in its pg_wal, in the way of PostgreSQL's WAL receiver: in place, in order, and flushed. So each prefix of
 // the work leaves valid WAL. The standby checks and replays that WAL before it promotes (WaitForWALToBecomeAvailable in xlogrecovery.c).
-import { closeSync, constants, fstatSync, fsyncSync, openSync, writeFileSync, writeSync } from 'node:fs';
 import { join } from 'node:path';
 import { asServiceUser } from '../../../host/files/as-owner.ts';
 import { readByteRange, readFileSize } from '../../../host/files/bounded-read.ts';
-import { deleteFile, exists, listDirectory, renameFile } from '../../../host/files/disk.ts';
+import { exists, listDirectory, replaceFile } from '../../../host/files/disk.ts';
+import { createZeroedFile, overwriteRange } from '../../../host/files/fixed-size.ts';
 import { OperationalError } from '../../../host/processes/exec.ts';
 import { formatLsn, walPageBytes, type Lsn } from '../lsn.ts';
 import { findNewestWalTimeline, isSegmentName } from '../wal-files.ts';
@@ -17,7 +17,6 @@ export type Standby = WalOwner & Readonly<{ systemId: string; end: Lsn; archives
 /** So much of the standby's last WAL must be equal on the other node. */
 const overlapBytes = 8n * walPageBytes;
 const chunkBytes = 1024 ** 2;
-const { O_WRONLY, O_CREAT, O_EXCL, O_DSYNC, O_NOFOLLOW, O_NONBLOCK, O_NOCTTY } = constants;
 
 /** The server does not report its timeline reliably without a WAL receiver, so the files decide. */
 function prepareRequest({ data, systemId, end }: Standby): { request: WalRequest; overlap: Buffer } {
@@ -33,37 +32,14 @@ function prepareRequest({ data, systemId, end }: Standby): { request: WalRequest
   return { request: { ...stream, from }, overlap };
 }
 
-/** A file with holes could stop the server later, on a full disk. PostgreSQL removes `xlogtemp.*` after a crash. */
-function createSegment({ path }: SegmentPlace, segmentBytes: number): void {
-  const part = join(path, '..', 'xlogtemp.cfha');
-  deleteFile(part);
-  const handle = openSync(part, O_WRONLY | O_CREAT | O_EXCL, 0o600);
-  try {
-    const zeros = Buffer.alloc(chunkBytes);
-    for (let done = 0; done < segmentBytes; done += chunkBytes) writeFileSync(handle, zeros);
-    fsyncSync(handle);
-    renameFile(part, path);
-  } finally {
-    closeSync(handle);
-    deleteFile(part);
-  }
-}
-
-function writeIntoSegment(bytes: Buffer, { path, offset }: SegmentPlace, segmentBytes: number): void {
-  const handle = openSync(path, O_WRONLY | O_DSYNC | O_NOFOLLOW | O_NONBLOCK | O_NOCTTY);
-  try {
-    const found = fstatSync(handle);
-    if (!found.isFile() || found.size !== segmentBytes) throw new OperationalError(`${path} is no WAL segment`);
-    for (let done = 0; done < bytes.length;) done += writeSync(handle, bytes, done, bytes.length - done, offset + done);
-  } finally {
-    closeSync(handle);
-  }
-}
-
 /** Without the mark, both nodes would archive the segment. The former primary does that when it rejoins. */
-function markFinished(place: SegmentPlace, { archivesAlways }: Standby): void {
+function markFinished(place: SegmentPlace, { archivesAlways, user }: Standby): void {
   if (listStatusFiles(place).some(exists)) return;
-  writeFileSync(`${place.status}.${archivesAlways() ? 'ready' : 'done'}`, '', { flag: 'wx', mode: 0o600 });
+  replaceFile(`${place.status}.${archivesAlways() ? 'ready' : 'done'}`, '', {
+    uid: user.uid,
+    gid: user.gid,
+    mode: 0o600,
+  });
 }
 
 function writeWal(bytes: Buffer, at: Lsn, { request, standby }: { request: WalRequest; standby: Standby }): void {
@@ -71,8 +47,10 @@ function writeWal(bytes: Buffer, at: Lsn, { request, standby }: { request: WalRe
   for (let done = 0; done < bytes.length;) {
     const place = locateSegment(standby.data, request, at + BigInt(done));
     const part = bytes.subarray(done, done + segmentBytes - place.offset);
-    if (!exists(place.path)) createSegment(place, segmentBytes);
-    writeIntoSegment(part, place, segmentBytes);
+    const file = { path: place.path, size: segmentBytes };
+    // PostgreSQL removes a leftover with this prefix after a crash.
+    if (!exists(place.path)) createZeroedFile(file, join(standby.data, 'pg_wal', 'xlogtemp.cfha'));
+    overwriteRange(file, place.offset, part);
     if (place.offset + part.length === segmentBytes) markFinished(place, standby);
     done += part.length;
   }
