@@ -284,8 +284,10 @@ const ofCluster: readonly ProvokedState[] = [
       (region) => region.must(region.primary, ['cfha', 'switchover', '--to', region.primary, '--yes']),
       sh('primary', "pkill -STOP -f 'postgres: .*[w]alsender'"),
       sql('primary', 'create table only_here ()'),
-      sh('primary', 'pkill -KILL -x postgres'),
+      // Without its watcher, the node hands no WAL over.
+      sh('primary', 'systemctl stop cfha-watcher; pkill -KILL -x postgres'),
       (region) => waitForPrimary(region, region.standby),
+      sh('primary', 'systemctl start cfha-watcher'),
       cleanup,
       (region) => untilStatus(region, ({ problems }) => problems.some(({ code }) => code === 'FORMER_PRIMARY_LOCKED')),
     ],
