@@ -579,6 +579,10 @@ export const preflightWarnings = {
     `firewall.program is ${r.program}, but firewalld ${r.state}`,
     'Set firewall.program to firewalld where that runs, because it removes or refuses the rules of other programs. To start it: systemctl enable --now firewalld.',
   ],
+  FENCING_SLOW_ANSWER: (r: HostDetails & { device: string; allowed: number; needed: number }): MessageText => [
+    `the fence device ${r.device} answers so slowly that a fencing takes about ${r.needed} s, but Pacemaker gives up after ${r.allowed} s`,
+    'Set a longer pcmk_reboot_timeout in the options of the device. A slow IPMI board may only need the option cipher.',
+  ],
   FENCE_RACE: (_: object): MessageText => [
     'fencing.delay is 0: two nodes that lose their connection fence each other (access.redhat.com/solutions/91653)',
     'Set fencing.delay to a few seconds, such as 5: the primary’s node then survives.',
@@ -759,7 +763,7 @@ export const preflightNotes = {
   ],
   FENCING_SLOW: (r: { device: string; allowed: number; needed: number }): MessageText => [
     `the fence device ${r.device} may need ${r.needed} s for a reboot, but Pacemaker begins the fencing again after ${r.allowed} s`,
-    'Set a longer pcmk_reboot_timeout in the options of the device. A slow IPMI board may only need the option cipher. In a cloud, also raise cluster.token; see docs/build/fence-agents.md.',
+    'Set a longer pcmk_reboot_timeout in the options of the device. In a cloud, also raise cluster.token; see docs/build/fence-agents.md.',
   ],
   FENCING_UNCHECKED_TLS: (_: object): MessageText => [
     'fencing.options has ssl_insecure: the certificate of the fence device is not checked',

@@ -340,6 +340,7 @@ export const ofNodeChanges = ['NODE_CHANGE_BLOCKED', 'FORMER_ADDRESS_USED'] as c
 export const ofUnitTests = [
   'FILE_OUTDATED',
   'FENCING_SHARED',
+  'FENCING_SLOW_ANSWER',
   'FIREWALL_DIFFERS',
   'SELINUX_DENIES_S3',
   'PLAN_CHANGED',

@@ -28,7 +28,9 @@ export async function mistakeBoards(scene: Scene): Promise<void> {
   const { folder, rack } = scene;
   folder.set(placeBoards(1, 1));
   assert.match(await folder.expectExit(2, 'bootstrap region.yaml'), /FENCING_SHARED/);
-  folder.set(placeBoards(2, 1));
+  folder.set({ ...placeBoards(2, 1), 'fencing.devices.0.options.cipher': undefined });
+  assert.match(await folder.expectExit(2, 'bootstrap region.yaml'), /FENCING_SLOW_ANSWER/);
+  folder.set({ 'fencing.devices.0.options.cipher': 3 });
   await bootstrap(scene);
   await awaitStatus(scene, 0);
   assert.match(await drill(scene, 1), /swapped in ip of ipmilan-2/);

@@ -131,7 +131,7 @@ function listSlowAnswers(spec: RegionSpec, host: string, answers: readonly Fence
     .flatMap((device): Message[] => {
       const answer = answers.find((one) => one.device === device.id && one.code === 0 && one.node !== host);
       const short = answer && findSlowAnswer(device, answer.seconds);
-      return short === undefined ? [] : [{ code: 'FENCING_SLOW', ...short }];
+      return short === undefined ? [] : [{ code: 'FENCING_SLOW_ANSWER', host, ...short }];
     });
 }
 

@@ -55,6 +55,6 @@ it('the preflight times the answer of a board', async () => {
   const input = `timeout() { :; }; date() { echo $((began + 14)); }\n${formatFenceProbe(context)}echo end\n`;
   const answers = parseFenceAnswers(parseScriptOutput(await createSpawnExec()({ argv: ['sh', '-s'], input })));
   expect(listDeviceAnswerFindings(context, 'db1', answers)).toEqual([
-    { code: 'FENCING_SLOW', device: 'board', allowed: 60, needed: 74 },
+    { code: 'FENCING_SLOW_ANSWER', host: 'db1', device: 'board', allowed: 60, needed: 74 },
   ]);
 });
