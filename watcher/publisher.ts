@@ -1,7 +1,8 @@
 // Runs the measurements of this node, and publishes their results to all nodes.
 import { monotonicMs } from '../lib/host/clock.ts';
 import { OperationalError, type Exec } from '../lib/host/processes/exec.ts';
-import { repeatTask } from '../lib/host/task-loop.ts';
+import { createAlarm, repeatTask } from '../lib/host/task-loop.ts';
+import { defaultLogPath } from '../lib/pacemaker/failure-log.ts';
 import {
   publishMeasurementsArgv,
   renewMeasurementStamp,
@@ -9,13 +10,17 @@ import {
 } from '../lib/pacemaker/measurement-attribute.ts';
 import type { WatcherContext } from './region.ts';
 import { encodeEntries } from '../status/collect/measurements.ts';
+import { readRequest } from '../status/facts/request.ts';
 import { findReasonNotToMeasure } from '../meta/automatic/actions.ts';
 import { listTurnedOff } from '../meta/automatic/turn-off.ts';
 import { startActing, type DeclaredActor } from './actor.ts';
 import { describeRoles, startMeasuring, type MeasureContext, type Measurer } from './measurer.ts';
+import { noticeRequests } from './request-notice.ts';
 
 /** The time between two looks at the results. A look starts no process unless something is due. */
 const tickMs = 1000;
+/** The same while a command waits for the results. */
+const hurriedTickMs = 100;
 /** The age at which a reading of the CIB is replaced. */
 const steadyMs = 5000;
 /** The same for `unsettledForMs` after a change of roles, because further changes follow. */
@@ -41,12 +46,17 @@ export async function publishMeasurements(
   let readMs = 0;
   let changedMs = monotonicMs();
   let roles = '';
-  const selectMaxAgeMs = (): number => (monotonicMs() - changedMs < unsettledForMs ? unsettledMs : steadyMs);
+  const [toFollow, toPublish] = [createAlarm(), createAlarm()];
+  const notice = noticeRequests(defaultLogPath, toFollow.ring);
+  const isUnsettled = (): boolean => monotonicMs() - changedMs < unsettledForMs;
+  const isAwaited = (): boolean => region !== undefined && readRequest(region.view) !== '' && isUnsettled();
   const follow = async (): Promise<void> => {
     region = { ...context, ...(await context.readRegion()) };
     readMs = monotonicMs();
     if (roles !== describeRoles(region)) changedMs = readMs;
     roles = describeRoles(region);
+    if (isAwaited()) toPublish.ring();
+    notice.renew();
   };
   const publish = async (): Promise<void> => {
     if (region === undefined) return;
@@ -58,7 +68,11 @@ export async function publishMeasurements(
     await send(encodeEntries(Object.fromEntries(topics.map(({ name, readEntry }) => [name, readEntry()]))), roles);
     renewMeasurementStamp(directory);
   };
-  await Promise.all([repeatTask(follow, selectMaxAgeMs, context), repeatTask(publish, () => tickMs, context)]);
+  await Promise.all([
+    repeatTask(follow, () => (isUnsettled() ? unsettledMs : steadyMs), { ...context, alarm: toFollow }),
+    repeatTask(publish, () => (isAwaited() ? hurriedTickMs : tickMs), { ...context, alarm: toPublish }),
+  ]);
+  notice.end();
   await context.exec({ argv: withdrawMeasurementsArgv, timeoutMs: 2000 });
 }
 

@@ -2,6 +2,17 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { formatErrorMessage } from './system-error.ts';
 
+/** `ring` ends the present or the next pause of a loop. `arm` is for the loop. */
+export type Alarm = Readonly<{ ring: () => void; arm: () => AbortSignal }>;
+
+export function createAlarm(): Alarm {
+  let controller = new AbortController();
+  const arm = (): AbortSignal => (controller.signal.aborted ? (controller = new AbortController()) : controller).signal;
+  return { ring: () => controller.abort(), arm };
+}
+
+type LoopContext = Readonly<{ log: (problem: string) => void; signal: AbortSignal; alarm?: Alarm }>;
+
 /**
  * Runs a task again and again until the signal is aborted. An error is logged only if it differs from the error of the previous run. The
  * loop continues after an error, because a full disk must not prevent the task from reporting the full disk.
@@ -9,15 +20,18 @@ import { formatErrorMessage } from './system-error.ts';
 export async function repeatTask(
   task: () => Promise<void>,
   selectPauseMs: () => number,
-  { log, signal }: { readonly log: (problem: string) => void; readonly signal: AbortSignal },
+  { log, signal, alarm = createAlarm() }: LoopContext,
 ): Promise<void> {
+  signal.addEventListener('abort', alarm.ring);
   for (let last = ''; !signal.aborted;) {
+    const rung = alarm.arm();
     const problem = await task().then(
       () => '',
       (error: unknown) => (signal.aborted ? '' : formatErrorMessage(error)),
     );
     if (problem !== '' && problem !== last) log(problem);
     last = problem;
-    await sleep(selectPauseMs(), undefined, { signal }).catch(() => undefined);
+    await sleep(selectPauseMs(), undefined, { signal: rung }).catch(() => undefined);
   }
+  signal.removeEventListener('abort', alarm.ring);
 }

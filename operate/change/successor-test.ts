@@ -30,9 +30,9 @@ export type PreparationWorld = {
   readonly report: (line: string) => void;
 };
 
-/** A watcher reads the CIB every five seconds, and a measurement may take ten. */
+/** A watcher that misses the request in Pacemaker's log reads the CIB after five seconds, and a measurement may take ten. */
 const measuringMs = 25_000;
-const pollMs = 500;
+const pollMs = 100;
 
 /** `says` completes a sentence about the nodes. */
 type NodeTest = { readonly topics: readonly { readonly name: string }[]; readonly says: string };

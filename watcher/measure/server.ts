@@ -1,5 +1,6 @@
 // Repeats the measurement of this server's fitness to be the primary.
 import { monotonicMs } from '../../lib/host/clock.ts';
+import { findNode } from '../../lib/pacemaker/cib/region-view.ts';
 import { createNeedsReader } from '../../status/collect/fitness/catalog.ts';
 import { listNodeHosts } from '../../status/collect/fitness/hosts.ts';
 import { measureFitness } from '../../status/collect/fitness/meter.ts';
@@ -17,8 +18,10 @@ export function createServerMeasurer(): Measurer<ServerFitness> {
   const measure = async (context: MeasureContext): Promise<ServerFitness | undefined> => {
     // A change of roles gets the processor and the server for itself. The end of the change causes a new measurement.
     if (!isSettled(context)) return monotonicMs() - last.atMs < 2 * intervalMs ? last.value : undefined;
-    // A planned change of the primary wants every database read again.
-    if (hasNewRequest(context, request)) [readNeeds, request] = [createNeedsReader(), readRequest(context.view)];
+    // A planned change of the primary wants every database of its successor read again.
+    const isStandby = findNode(context.view, context.node)?.role !== 'Promoted';
+    if (isStandby && hasNewRequest(context, request))
+      [readNeeds, request] = [createNeedsReader(), readRequest(context.view)];
     last = {
       value: await withTarget(context, async (target) =>
         measureFitness({ ...context, hosts: await listNodeHosts() }, target, readNeeds),
