@@ -18,6 +18,17 @@ export const upkeepActions = {
     record: 'journal',
     off: { turn_off: true },
   },
+  finish_checkpoint: {
+    by: ['watcher'],
+    does: 'runs `CHECKPOINT` on a new primary of PostgreSQL 13 or 14',
+    page: 'concepts/rejoin.md',
+    trigger: 'the checkpoint after the promotion still runs, and another node is online',
+    guard: 'no change of roles; no pause',
+    uses: { sessions: 1, time: 'that checkpoint, at most an hour', io: 'the changed buffers, at full speed' },
+    remembers: 'one attempt for each promotion',
+    record: 'journal',
+    off: { turn_off: true },
+  },
   warm_standby: {
     by: ['watcher'],
     does: 'reads the primary’s cached pages on each standby',

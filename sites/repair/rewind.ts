@@ -1,6 +1,7 @@
 // Rewinds the data of a single server, and preserves the WAL that only this site has.
 import { join } from 'node:path';
 import { monotonicMs } from '../../lib/host/clock.ts';
+import { readFirstLine } from '../../lib/host/files/bounded-read.ts';
 import { asServiceUser } from '../../lib/host/files/as-owner.ts';
 import { readByteRange } from '../../lib/host/files/bounded-read.ts';
 import { exists, listDirectory, makeDirectory, readText, replaceFile } from '../../lib/host/files/disk.ts';
@@ -42,10 +43,11 @@ const checkpointWaitMs = 600_000;
 export async function rewindSite(site: Site): Promise<boolean> {
   const { data, programs } = site.spec.postgres;
   const where = { pgctl: `${programs}/pg_ctl`, data };
+  const major = Number(readFirstLine(`${data}/PG_VERSION`, 16) ?? 0);
   await runCrashRecoveryIfNeeded(site);
   const run = (argv: Argv): Promise<Result> => {
     const end = monotonicMs() + checkpointWaitMs;
-    const limits = { psql: `${programs}/psql`, checkpointMs: () => end - monotonicMs(), timeoutMs: () => dayMs };
+    const limits = { psql: `${programs}/psql`, major, checkpointMs: () => end - monotonicMs(), timeoutMs: () => dayMs };
     return withOtherSiteClient(site, (other) => runRewind(other, argv, limits));
   };
   const dry = await run(rewindDryRunArgv(where, 'database'));

@@ -11,6 +11,7 @@ import { fitnessMarker } from './fitness-mark.ts';
 import { createReadersTask } from './placement/readers-task.ts';
 import { createReturnTask } from './placement/return-task.ts';
 import { createRecordTasks } from './record/tasks.ts';
+import { createCheckpointTask } from './takeover/checkpoint-task.ts';
 import { createCountersTask } from './takeover/counters-task.ts';
 import { createWarmingTask } from './takeover/warming-task.ts';
 import { createUnsentWalTask } from './unsent-wal/task.ts';
@@ -37,6 +38,7 @@ export function createActors(
     register(createUnsentWalTask(), 'fetch_unsent_wal'),
     ...createRecordTasks(),
     register(createBackupTask(), 'start_backup'),
+    register(createCheckpointTask(), 'finish_checkpoint'),
     register(createCountersTask(readRegion), 'restore_counters'),
     ...(warmStandby ? [register(createWarmingTask(), 'warm_standby')] : []),
     ...(keepConnections ? [] : [register(createConnectionTask(), 'reset_connections')]),

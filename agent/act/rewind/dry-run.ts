@@ -17,7 +17,7 @@ import {
   rewindDryRunArgv,
   runRewind,
 } from '../../../lib/postgres/data/rewind.ts';
-import { requestCheckpoint } from '../../../lib/postgres/server/promotion-checkpoint.ts';
+import { needsCheckpointForRewind, requestCheckpoint } from '../../../lib/postgres/server/promotion-checkpoint.ts';
 import type { Lsn } from '../../../lib/postgres/wal/lsn.ts';
 import { expandRestoreCommand } from '../../../lib/postgres/wal/restore-command.ts';
 import { shiftSegmentName } from '../../../lib/postgres/wal/wal-files.ts';
@@ -37,6 +37,7 @@ export const runPgRewind = (context: ActionContext, argv: Argv, follow?: (text: 
   withPrimaryClient(context, (primary) =>
     runRewind(primary, argv, {
       psql: context.call.parameters.psql,
+      major: context.call.serverMajor,
       checkpointMs: () => context.deadline - monotonicMs(),
       timeoutMs: () => timeLeftMs(context),
       ...(follow === undefined ? {} : { follow }),
@@ -80,6 +81,7 @@ async function runDry(context: ActionContext): Promise<Result> {
 
 /** Starts the checkpoint that pg_rewind needs on the primary. Returns a note if that has failed: the dry run then tries again. */
 export function hastenPrimaryCheckpoint(context: ActionContext): Promise<string> {
+  if (!needsCheckpointForRewind(context.call.serverMajor)) return Promise.resolve('');
   const options = { psql: context.call.parameters.psql, left: () => Math.min(10_000, timeLeftMs(context)) };
   return withPrimaryClient(context, (primary) => requestCheckpoint(primary, options)).then(
     () => '',

@@ -9,7 +9,7 @@ import { asServiceUser } from '../../host/files/as-owner.ts';
 import { copyFile } from '../../host/files/disk.ts';
 import type { User } from '../../host/identity.ts';
 import { OperationalError, type Argv, type Result } from '../../host/processes/exec.ts';
-import { waitForCheckpoint } from '../server/promotion-checkpoint.ts';
+import { needsCheckpointForRewind, waitForCheckpoint } from '../server/promotion-checkpoint.ts';
 import type { ServiceClient } from '../client/libpq/service-file.ts';
 import { findLackOfRoom } from './disk-space.ts';
 import { extractErrors } from '../client/libpq/stderr.ts';
@@ -88,6 +88,8 @@ export function singleUserArgv({ pgctl, data }: RewindTarget, config: string, se
 
 type RewindOptions = {
   readonly psql: string;
+  /** The major version of PostgreSQL. */
+  readonly major: number | undefined;
   /** Returns how long to wait for a checkpoint of the primary, in ms. */
   readonly checkpointMs: () => number;
   readonly timeoutMs: () => number;
@@ -96,15 +98,15 @@ type RewindOptions = {
 };
 
 /**
- * Waits for the primary's first checkpoint after its promotion, then runs pg_rewind or its dry run. Before that checkpoint, pg_rewind would
+ * Runs pg_rewind or its dry run. Up to version 15, first waits for the primary's checkpoint after its promotion: before that, pg_rewind would
  * read an outdated timeline from the primary (promotion-checkpoint.ts).
  */
 export async function runRewind(
   primary: ServiceClient,
   argv: Argv,
-  { psql, checkpointMs, timeoutMs, follow }: RewindOptions,
+  { psql, major, checkpointMs, timeoutMs, follow }: RewindOptions,
 ): Promise<Result> {
-  await waitForCheckpoint(primary, { psql, left: checkpointMs });
+  if (needsCheckpointForRewind(major)) await waitForCheckpoint(primary, { psql, left: checkpointMs });
   return primary.run(argv, { timeoutMs: timeoutMs(), ...(follow === undefined ? {} : { onErrorOutput: follow }) });
 }
 

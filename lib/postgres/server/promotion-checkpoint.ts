@@ -37,6 +37,9 @@ export function isTimelineInControlFile({ code, stdout, stderr, failure }: Resul
   return Number(recorded) >= Number(written);
 }
 
+/** From version 16 on, pg_rewind also reads the timeline that the promotion itself has recorded. An unknown version needs the checkpoint. */
+export const needsCheckpointForRewind = (major = 0): boolean => major < 16;
+
 type CheckpointWaitOptions = {
   readonly psql: string;
   /** Returns the remaining time in ms. */
