@@ -37,25 +37,27 @@ export function judgePossibleLoss(region: Region): PossibleLoss {
     };
   const missing = `${formatSize(best.bytes)} that ${best.node} does not have on disk yet`;
   const time = describeTime(best.seconds, local?.silentSeconds);
-  const crash = describeCrash(region, best.node);
+  const [crash, briefCrash = crash] = describeCrash(region, best.node);
   return {
     loss: `${missing}${time}, and the writes during the failure itself${crash}`,
-    briefLoss: `${describeAsynchronousLoss(best.bytes)}${crash}`,
+    briefLoss: `${describeAsynchronousLoss(best.bytes)}${briefCrash}`,
     lossBytes: best.bytes,
   };
 }
 
-/** Says whether the standby would fetch the unsent WAL; nothing if its watcher does not try that. */
-function describeCrash(region: Region, standby: string): string {
+/** Says whether the standby would fetch the unsent WAL, in full and briefly; nothing if its watcher does not try that. */
+function describeCrash(region: Region, standby: string): readonly [string, string?] {
   const { view, members } = region;
   const primary = findPrimaryNode(view)?.name.toLowerCase() ?? '';
   if (parseWalSources(getAttribute(view, findNode(view, standby), 'walSources')).includes(primary))
-    return `; if only PostgreSQL fails, ${standby} fetches that WAL`;
+    return [`, if the node is lost; if only PostgreSQL fails, ${standby} fetches that WAL`, ', if the node is lost'];
   const member = members.find(({ name }) => isSameNode(name, standby));
   const because = member && getOwn(readValue(region, member, walSourcesTopic)?.unreachable, primary);
   return because === undefined
-    ? ''
-    : `; also if only PostgreSQL fails, because ${standby} cannot fetch WAL from ${primary} at ${unsentWalPort}/tcp (${because})`;
+    ? ['']
+    : [
+        `; also if only PostgreSQL fails, because ${standby} cannot fetch WAL from ${primary} at ${unsentWalPort}/tcp (${because})`,
+      ];
 }
 
 function judgeSynchronousLoss(region: Region, names: string): PossibleLoss {

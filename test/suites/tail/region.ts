@@ -1,5 +1,6 @@
 // A busy region in mode async, with an archive and backups.
 import assert from 'node:assert/strict';
+import { parseStatusJson } from '../../../status/report/status-object.ts';
 import { createFolder, type Folder } from '../../harness/bootstrap/folder.ts';
 import { findPrimary } from '../../harness/bootstrap/members.ts';
 import type { MajorVersion } from '../../harness/postgres/installations.ts';
@@ -43,8 +44,7 @@ export const inRegion =
     });
 
 export async function awaitLossLine(stage: Stage, node: string, pattern: RegExp): Promise<void> {
-  const readLine = async () =>
-    /^Lost on a failure now:.*/m.exec((await stage.on(node, ['cfha', 'status'])).stdout)?.[0];
+  const readLine = async () => parseStatusJson((await stage.on(node, ['cfha', 'status', '--json'])).stdout)?.loss;
   await untilFits(`the status says ${String(pattern)}`, readLine, (line) => pattern.test(line ?? ''));
 }
 
