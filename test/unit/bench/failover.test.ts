@@ -90,7 +90,16 @@ describe('the summary', () => {
       samples(`${killed}, 1 GB under load: protected again`, 'patroni', 20),
       20,
     ],
-    [`${killed}, 1 GB under load`, samples(killed, 'ours', 2), 3],
+    [
+      `${killed}, 1 GB under load`,
+      [...samples(killed, 'ours', 2), ...samples(`${killed}, 1 GB under load`, 'patroni', 20)],
+      3,
+    ],
+    [
+      `${killed}, 1 GB under load`,
+      [...samples(killed, 'ours', 4), ...samples(`${killed}, 1 GB under load`, 'patroni', 10)],
+      3,
+    ],
   ])('%s is met up to its limit', (name, peers, limit) => {
     const judge = (value: number) => summariseRow(name, [...peers, ...samples(name, 'ours', value)]);
     expect(judge(limit)).toMatchObject({ limit, met: true });
@@ -98,7 +107,11 @@ describe('the summary', () => {
   });
 
   test('a goal without its peer is neither met nor missed', () => {
-    const results = [...samples(planned, 'ours', 1), ...samples(`${planned}: protected again`, 'ours', 4)];
+    const results = [
+      ...samples(planned, 'ours', 1),
+      ...samples(`${planned}: protected again`, 'ours', 4),
+      ...samples(`${planned}: from the command to a streaming standby`, 'ours', 5),
+    ];
     const report = { bench: 'floor', ...summarise(choose({ texts: [planned] }), results) };
     expect(report.figures[0]).toHaveProperty('goal', 'at most patroni');
     expect(report.figures[0]).not.toHaveProperty('met');
@@ -115,6 +128,7 @@ describe('the summary', () => {
     expect(names(figures)).toEqual([killed]);
     expect(unmeasured).toEqual([
       { name: failure.name, reason: 'ours: no standby' },
+      { name: `${killed}: lost commits`, reason: 'ours: not played' },
       { name: 'postmaster frozen', reason: 'ours: not played' },
       { name: 'postmaster frozen: protected again', reason: 'ours: not played' },
     ]);

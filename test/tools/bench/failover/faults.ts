@@ -4,6 +4,7 @@ import { findFailoverPhases, parseJournal, type LogLine } from '../../../../veri
 import { describeError } from '../../../harness/figures.ts';
 import type { Stage } from '../../../harness/region/stage.ts';
 import { shell } from '../../../harness/region/words.ts';
+import { clientDefaults } from '../../../harness/testbed/client-process.ts';
 import { groupsOf } from '../../../harness/testbed/host/cgroups.ts';
 import { whileLocked } from '../../../harness/testbed/host/lock.ts';
 import { boot } from '../../../harness/testbed/lifecycle.ts';
@@ -15,9 +16,9 @@ import { settlingMs } from '../idle.ts';
 import { startClient, type Client } from './client.ts';
 import type { Cluster } from './cluster.ts';
 import { startLoad } from './load.ts';
-import { idleNames, nameProtection, type Cause, type Work } from './rows.ts';
+import { idleNames, nameCommand, nameLoss, nameProtection, type Cause, type Work } from './rows.ts';
 import type { Phases, Result } from './summary.ts';
-import { findTakeover, measureWait, type Takeover } from './writes.ts';
+import { findTakeover, measureWait, type Takeover, type Write } from './writes.ts';
 
 type Scene = Cluster & Readonly<{ name: string; cause: Cause; primary: string }>;
 
@@ -67,7 +68,34 @@ async function measureWithClient(scene: Scene, client: Client): Promise<readonly
   const value = measureWait(writes, brokenMs);
   await caused;
   const phases = subject === 'ours' ? await readPhases(scene, brokenMs, takeover) : {};
-  return [{ name, subject, value, phases }, ...protection];
+  return [{ name, subject, value, phases }, ...protection, ...(await measureCause(scene, client, brokenMs))];
+}
+
+/** Only a subject whose former primary returns has a standby in the end. */
+async function measureCause(scene: Scene, { writes }: Client, brokenMs: number): Promise<readonly Result[]> {
+  const { name, subject, cause, stage } = scene;
+  if (cause === 'crash') return [{ name: nameLoss(name), subject, value: await countLost(stage, [...writes]) }];
+  const streaming = writes.find(({ server, standbys }) => server !== writes[0]?.server && standbys.length > 0);
+  return cause === 'switchover' && streaming !== undefined
+    ? [{ name: nameCommand(name), subject, value: (streaming.atMs - brokenMs) / 1000 }]
+    : [];
+}
+
+async function countLost(stage: Stage, writes: readonly Write[]): Promise<number> {
+  const { host, port, database, user } = clientDefaults;
+  const login = [
+    'env',
+    `PGPASSWORD=${stage.region.passwords.cloudforms.secret}`,
+    'psql',
+    `postgresql://${user}@${host}:${port}/${database}`,
+  ];
+  const stored = await stage.must('admin', [
+    ...login,
+    '-XAtc',
+    `select n from cfha_client where run = '${writes[0]?.run ?? ''}'`,
+  ]);
+  const numbers = new Set(stored.split('\n'));
+  return writes.filter(({ n }) => !numbers.has(String(n))).length;
 }
 
 /** Measures from the last write on the former primary until a standby streams from its successor, and could be promoted. */

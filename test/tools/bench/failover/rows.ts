@@ -60,16 +60,29 @@ export const toldRow: Row = {
 
 export const nameProtection = (fault: string): string => `${fault}: protected again`;
 
+export const nameLoss = (fault: string): string => `${fault}: lost commits`;
+export const nameCommand = (fault: string): string => `${fault}: from the command to a streaming standby`;
+
+const rowsOfCauses: Partial<Record<Work['action'], (fault: string) => Row>> = {
+  crash: (fault) => ({ name: nameLoss(fault), unit: 'commits', goal: fixed(0) }),
+  switchover: (fault) => ({
+    name: nameCommand(fault),
+    unit: 's',
+    ...(fault === planned && { goal: times(1.2, 'patroni') }),
+  }),
+};
+
 type Fault = Omit<Work, 'rows' | 'region'> &
   Pick<Row, 'goal' | 'baseline'> &
   Readonly<{ region?: Region; protection?: Goal }>;
 
-/** A fault has two rows: the clients' wait, and the time until a failover would work again. */
+/** Each fault has two rows: the clients' wait, and the time until a failover would work again. Some causes add one. */
 function defineFault({ name, action, isFast, region = 'pair', subjects, protection, ...wait }: Fault): Work {
   const rows = [
     { name, unit: 's', ...wait },
     { name: nameProtection(name), unit: 's', ...(protection && { goal: protection }) },
     ...(name === plug ? [toldRow] : []),
+    ...[rowsOfCauses[action]?.(name) ?? []].flat(),
   ];
   return { name, action, region, subjects, rows, ...(isFast && { isFast }) };
 }
@@ -119,7 +132,7 @@ function listWorksAtScale(gigabytes: number): readonly Work[] {
         region: gigabytes,
         subjects: action === 'crash' ? ['ours', ...patronis] : ['ours'],
         ...(action === 'crash' && { protection: equalTo('patroni') }),
-        goal: times(1.5, 'idle'),
+        goal: action === 'crash' ? both(times(1.5, 'idle'), times(0.3, 'patroni')) : times(1.5, 'idle'),
         baseline: { peer: 'idle', row: name },
       }),
     );

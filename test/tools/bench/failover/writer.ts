@@ -26,7 +26,7 @@ for (let n = 1; ; n++) {
     continue;
   }
   const standbys = String(row['standbys']).split(' ').filter(Boolean);
-  const write: Write = { atMs: Date.now(), server: String(row['server']), standbys };
+  const write: Write = { run, n, atMs: Date.now(), server: String(row['server']), standbys };
   process.stdout.write(`${JSON.stringify(write)}\n`);
   await sleep(Math.max(0, dueMs - Date.now()));
 }

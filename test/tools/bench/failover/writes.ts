@@ -1,8 +1,8 @@
 // What the acknowledged writes of the bench's client say about an outage.
 import { measureLongestGap } from '../../../../verify/measure/gaps.ts';
 
-/** `server`: the start time of the postmaster that took the write. `standbys`: those that streamed from it at that moment. */
-export type Write = Readonly<{ atMs: number; server: string; standbys: readonly string[] }>;
+/** `run` and `n` identify the row. `server`: the start time of the postmaster that took the write. `standbys`: those that streamed from it at that moment. */
+export type Write = Readonly<{ run: string; n: number; atMs: number; server: string; standbys: readonly string[] }>;
 
 /** The last write on the server that had the fault, and the first one on another server. */
 export type Takeover = Readonly<{ lastWriteMs: number; firstWriteMs: number }>;
