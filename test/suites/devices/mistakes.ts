@@ -95,6 +95,8 @@ export async function changeSecretOption(scene: Scene): Promise<void> {
   assert.match(await folder.expectExit(2, 'apply region.yaml --yes'), /FENCING_FAILED/);
   await renameBoardAccount(stage, 'renamed');
   await apply(scene, {});
+  // The manual's last step, for a monitor that has met the new account with the former name.
+  for (const device of ['ipmilan-1', 'ipmilan-2']) await shell(stage, 'db1', `pcs stonith cleanup ${device}`);
   await awaitStatus(scene, 0);
   await fenceStandby();
   assert.doesNotMatch(await shell(stage, 'db1', 'cibadmin --query'), /renamed/);
