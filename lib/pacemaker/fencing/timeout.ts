@@ -41,11 +41,7 @@ export const countQueries = (device: Device, action: 'off' | 'reboot'): number =
   queriesByAction[action][findShape(device) === 'board' ? 'board' : 'others'];
 
 /** The pause after an order: `power_wait` of fence_ipmilan. */
-const switchSeconds = 2;
-
-/** Returns the seconds of an action without the time in which the power changes. */
-export const estimateOverhead = (device: Device, action: 'off' | 'reboot', querySeconds: number): number =>
-  countQueries(device, action) * querySeconds + (action === 'off' ? 1 : 2) * switchSeconds;
+export const switchSeconds = 2;
 
 /** Judges the timeout by how long the device has needed to report a machine's state. */
 export function findSlowAnswer(
@@ -55,6 +51,6 @@ export function findSlowAnswer(
 ): ShortTimeout | undefined {
   const action = device.attributes['pcmk_reboot_action'] === 'off' ? 'off' : 'reboot';
   const allowed = readRebootTimeout(device, clusterSeconds);
-  const needed = Math.ceil(estimateOverhead(device, action, querySeconds));
+  const needed = Math.ceil(countQueries(device, action) * querySeconds + (action === 'off' ? 1 : 2) * switchSeconds);
   return switchesPower(device) && allowed < needed ? { device: device.id, allowed, needed } : undefined;
 }

@@ -1,7 +1,7 @@
 // Estimates from Pacemaker's log how long a device has needed to cut the power in real fencings. The messages are those of fenced_remote.c
 // and fenced_commands.c in Pacemaker 2.0 to 3.0. Pure.
 import type { Device } from '../device.ts';
-import { estimateOverhead } from '../timeout.ts';
+import { countQueries, switchSeconds } from '../timeout.ts';
 import { findShape } from './shape.ts';
 
 const requested = /Requesting that \S+ perform '(?:reboot|off)' action targeting (\S+)/;
@@ -47,8 +47,10 @@ function listOrders(log: string): readonly LoggedOrder[] {
 
 /** Undefined without such a fencing. A hypervisor's reboot says nothing, because most of its time may be the start. */
 export function estimateOffSeconds(log: string, device: Device, querySeconds: number): number | undefined {
+  // The pause after the order to switch off passes while the power falls, so only the one after the start is deducted.
+  const queries = countQueries(device, 'off') * querySeconds;
   const times = listOrders(log)
     .filter((one) => one.device === device.id && (one.action === 'off' || findShape(device) !== 'machines'))
-    .map(({ action, seconds }) => Math.round(seconds - estimateOverhead(device, action, querySeconds)));
+    .map(({ action, seconds }) => Math.round(seconds - queries - (action === 'off' ? 0 : switchSeconds)));
   return times.length === 0 ? undefined : Math.max(0, ...times);
 }
