@@ -73,7 +73,8 @@ export async function loseNothing({ stage }: Scene): Promise<void> {
         const { lost, log, isRewound } = await crash(stage, { tail, end });
         const bytes = Number(/of which (\d+) bytes had not been sent/.exec(log)?.[1]);
         stage.say(`     ${how} after ${what}: ${bytes} bytes fetched, ${lost} commits lost`);
-        assert(bytes > 0 && lost === 0 && !isRewound, log);
+        // A finished segment may have reached the standby through the archive.
+        assert((tail.endsWith('pg_switch_wal();') ? bytes >= 0 : bytes > 0) && lost === 0 && !isRewound, log);
       }
   });
 }
