@@ -62,11 +62,12 @@ export type Step =
     }
   /** Fails the action, and reports from the server's log why the server exited soon after its start. */
   | { readonly do: 'report ended server' }
-  /** Appends the WAL of the node `from` to this standby's, which ends at the decimal LSN `end`. A failure does not fail the action. */
+  /** Appends the WAL of the node `from` to this standby's, whose positions are decimal LSNs. A failure does not fail the action. */
   | {
       readonly do: 'fetch unsent WAL';
       readonly from: string;
-      readonly end: string;
+      readonly received: string;
+      readonly replayed: string;
       readonly systemId: string;
       readonly limitMs: number;
     }

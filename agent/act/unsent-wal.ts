@@ -7,9 +7,11 @@ import { isSameNode } from '../../lib/pacemaker/node-name.ts';
 import { readConfiguredValues } from '../../lib/postgres/data/crash-recovery.ts';
 import { requestWal, type WalEndpoint } from '../../lib/postgres/wal/unsent/channel.ts';
 import { appendWal, type Standby } from '../../lib/postgres/wal/unsent/receiver.ts';
+import { replayPastEnd } from '../../lib/postgres/wal/unsent/replay.ts';
 import { unsentWalPort } from '../../meta/unsent-wal.ts';
 import { timeLeftMs, type ActionContext } from '../context.ts';
 import type { NamedStep, StepOutcome } from './outcome.ts';
+import { buildSuperuserTarget } from './server.ts';
 
 type FetchStep = NamedStep<'fetch unsent WAL'>;
 
@@ -20,11 +22,11 @@ function findEndpoint({ from }: FetchStep, { call }: ActionContext): WalEndpoint
   return { host: peer.hosts[0], port: unsentWalPort, secret };
 }
 
-function describeStandby({ end, systemId }: FetchStep, { call, user }: ActionContext): Standby {
+function describeStandby({ received, replayed, systemId }: FetchStep, { call, user }: ActionContext): Standby {
   const { pgdata: data, config, start_opt: options } = call.parameters;
   const archivesAlways = (): boolean =>
     asServiceUser(user, () => readConfiguredValues({ data, config, options }))['archive_mode'] === 'always';
-  return { data, user, systemId, end: BigInt(end), archivesAlways };
+  return { data, user, systemId, received: BigInt(received), replayed: BigInt(replayed), archivesAlways };
 }
 
 export async function executeFetchStep(step: FetchStep, context: ActionContext): Promise<StepOutcome> {
@@ -34,7 +36,10 @@ export async function executeFetchStep(step: FetchStep, context: ActionContext):
   const signal = AbortSignal.timeout(limitMs);
   try {
     const endpoint = findEndpoint(step, context);
-    const bytes = await appendWal(describeStandby(step, context), (request) => requestWal(request, endpoint, signal));
+    const standby = describeStandby(step, context);
+    const bytes = await appendWal(standby, (request) => requestWal(request, endpoint, signal));
+    if (bytes > 0 && standby.replayed < standby.received)
+      await replayPastEnd(buildSuperuserTarget(context), standby.received, signal);
     return { info: { code: 'WAL_FETCHED', node, bytes } };
   } catch (error) {
     const because = signal.aborted ? `the limit of ${limitMs} ms has passed` : formatErrorMessage(error);

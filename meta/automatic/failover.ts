@@ -43,7 +43,11 @@ export const failoverActions = {
     page: 'concepts/failover.md#after-a-crash-the-unsent-wal-is-handed-over',
     trigger: 'a promotion while the last primary’s node is online; the watchers test their connection each minute',
     guard: 'that WAL begins with the standby’s own last pages',
-    uses: { sessions: 0, time: '`cluster.wal_fetch_timeout`', io: 'the unsent WAL' },
+    uses: {
+      sessions: 1,
+      time: '`cluster.wal_fetch_timeout`',
+      io: 'the unsent WAL; room for three more segments stays free',
+    },
     remembers: 'one attempt for each promotion; none from a node that has failed the test for 30 s',
     record: 'journal',
     off: { turn_off: true, key: '`cluster.watcher: false`' },

@@ -1,7 +1,6 @@
 // Lets a promotion begin with the WAL that the last primary has written and not sent. No commit is then lost, and that node needs no rewind.
 // docs/decisions/0072
 import type { ServerStatus } from '../../../lib/postgres/server/queries.ts';
-import { selectLaterLsn } from '../../../lib/postgres/wal/lsn.ts';
 import { defaultFetchSeconds, parseWalSources } from '../../../meta/unsent-wal.ts';
 import type { RuleArguments } from '../../decision.ts';
 import { listPeers } from '../../invocation.ts';
@@ -9,8 +8,12 @@ import { isTurnedOffIn } from '../../snapshot.ts';
 import type { Step } from '../../steps.ts';
 import { findNode, readAttribute } from '../attributes.ts';
 
-/** A primary that has published its `handover` has shut down cleanly, and so has sent everything. */
+/**
+ * A primary that has published its `handover` has shut down cleanly, and so has sent everything. With restart_on_promote, two histories can
+ * have one timeline.
+ */
 function findSource({ snapshot, call }: RuleArguments): string | undefined {
+  if (call.parameters.restart_on_promote || isTurnedOffIn(snapshot, 'fetch_unsent_wal')) return undefined;
   const reachable = parseWalSources(readAttribute(snapshot, call, { node: call.node, key: 'walSources' }));
   return listPeers(call).find(
     (node) =>
@@ -23,13 +26,12 @@ function findSource({ snapshot, call }: RuleArguments): string | undefined {
 
 /**
  * The step must precede the records of the promotion. They end the source's `LATEST`, so the step is taken once. Without `received`, the
- * standby has restarted, and does not know the end of its own WAL yet. With restart_on_promote, two histories can have one timeline.
+ * standby has restarted, and does not know the end of its own WAL yet.
  */
 export function fetchUnsentWal(answer: ServerStatus, { snapshot, call }: RuleArguments): readonly Step[] {
   const from = findSource({ snapshot, call });
-  const isOff = call.parameters.restart_on_promote || isTurnedOffIn(snapshot, 'fetch_unsent_wal');
-  if (from === undefined || answer.received === undefined || isOff) return [];
+  if (from === undefined || answer.received === undefined) return [];
   const limitMs = 1000 * (snapshot.cluster?.fetchSeconds ?? defaultFetchSeconds);
-  const end = String(selectLaterLsn(answer.received, answer.replayed));
-  return [{ do: 'fetch unsent WAL', from, end, systemId: answer.systemIdentifier, limitMs }];
+  const positions = { received: String(answer.received), replayed: String(answer.replayed ?? 0n) };
+  return [{ do: 'fetch unsent WAL', from, ...positions, systemId: answer.systemIdentifier, limitMs }];
 }

@@ -9,6 +9,7 @@ import { preparedCases } from './prepared.ts';
 import { sitePromotionCases } from './site-promotion.ts';
 import { pauseCase } from './summarizer-pause.ts';
 import { transactionCase } from './transactions.ts';
+import { unsentWalCases } from './unsent-wal.ts';
 import { warmingCase } from './warming.ts';
 
 await runSuite({
@@ -21,6 +22,7 @@ await runSuite({
     ...sitePromotionCases,
     pauseCase,
     ...preparedCases,
+    ...unsentWalCases,
   ],
   play: onServers({ prefix: '/var/tmp/cft-', jobs: 2, open: makeWorld, close: stopWorld }),
 });

@@ -1,5 +1,15 @@
 import { once } from 'node:events';
-import { existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import {
+  chmodSync,
+  statSync,
+  existsSync,
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  writeFileSync,
+} from 'node:fs';
 import { tmpdir, userInfo } from 'node:os';
 import { join } from 'node:path';
 import { buffer } from 'node:stream/consumers';
@@ -19,6 +29,7 @@ function buildWal(end: number, { filler = 7, systemId = 42n } = {}): Buffer {
   const wal = Buffer.alloc(4 * segment, filler);
   for (let at = 0; at < wal.length; at += page) {
     wal.writeUInt32LE(0x0002_d110, at);
+    wal.writeUInt32LE(1, at + 4);
     wal.writeBigUInt64LE(BigInt(at < end ? at : at + 16 * segment), at + 8);
     wal.writeBigUInt64LE(systemId, at + 24);
     wal.writeUInt32LE(segment, at + 32);
@@ -64,7 +75,8 @@ const standbyAt = (end: number, always = false) => ({
   data: join(root, 'standby'),
   user,
   systemId: '42',
-  end: BigInt(end),
+  received: BigInt(end),
+  replayed: BigInt(end),
   archivesAlways: () => always,
 });
 
@@ -96,6 +108,34 @@ describe('the unsent WAL', () => {
     await fetchInto(segment + 100, true);
     expect(load('standby').equals(wal)).toBe(true);
     expect(listMarks()).toEqual(['1.ready']);
+  });
+
+  it('continues within the zeros of a switch whose record the standby has replayed', async () => {
+    const wal = buildWal(2 * segment + 500).fill(0, segment + 9000, 2 * segment);
+    store('primary', wal);
+    store('standby', Buffer.concat([wal.subarray(0, 1.5 * segment), buildWal(0).subarray(1.5 * segment)]));
+    const standby = { ...standbyAt(1.5 * segment), replayed: BigInt(2 * segment) };
+    await appendWal(standby, (request) => requestWal(request, endpoint, signal));
+    expect(load('standby').equals(wal)).toBe(true);
+  });
+
+  it.each([2 * segment, segment + 2 * page])(
+    'ends at byte %i, where pages of an earlier timeline follow',
+    async (end) => {
+      const wal = buildWal(3 * segment);
+      for (let at = end; at < wal.length; at += page) wal.writeUInt32LE(0, at + 4);
+      store('primary', wal);
+      store('standby', buildWal(segment + 100));
+      expect(await fetchInto(segment + 100)).toBe(end - segment - 100);
+    },
+  );
+
+  it('gets the group’s rights of the data directory', async () => {
+    store('primary', buildWal(2 * segment + 100));
+    store('standby', buildWal(segment + 100), 2);
+    chmodSync(join(root, 'standby'), 0o750);
+    await fetchInto(segment + 100);
+    expect(statSync(locate('standby', 2)).mode & 0o777).toBe(0o640);
   });
 
   it.each([
