@@ -102,7 +102,7 @@ export const failoverConditions: readonly Condition<Region, Problem>[] = [
   { name: drillConditionName, find: ({ view }) => findFailedDrills(view) },
   {
     name: 'fencing_delay_suffices',
-    find: ({ cib, corosync, measurements }) => findFenceRace(cib, corosync?.device !== undefined, measurements),
+    find: ({ cib, corosync }) => findFenceRace(cib, corosync?.device !== undefined),
     needs: ['cib'],
   },
   { name: 'standbys_can_return', find: findProblemsOfServers, topic: serverTopic },

@@ -18,7 +18,7 @@ import { selectAdvice } from './advice.ts';
 import { getNodeName, type View } from '../../lib/pacemaker/cib/region-view.ts';
 import { judgePossibleLoss, type PossibleLoss } from '../judge/loss.ts';
 import { describeReadyStandbys, wordFinding, type Worded } from './wording.ts';
-import { adviseProof, adviseShorterTimeout } from '../judge/fencing/drills.ts';
+import { adviseLongerDelay, adviseProof, adviseShorterTimeout } from '../judge/fencing/drills.ts';
 
 /** Exit code of `cfha status`. 0: healthy; 3: writable, but there is a warning, or a failover would fail or lose data; 4: not writable. */
 export type StatusExitCode = 0 | 3 | 4;
@@ -86,13 +86,15 @@ function listByUrgency(region: Region, { notWritable, problems, warnings }: Judg
       ];
 }
 
-const adviseOnFencing = (view: Region['view']): string => adviseProof(view) ?? adviseShorterTimeout(view) ?? 'nothing';
+const adviseOnFencing = (region: Region): string =>
+  adviseLongerDelay(region) ?? adviseProof(region.view) ?? adviseShorterTimeout(region.view) ?? 'nothing';
 
 /** The lack of a measurement is often an effect of another finding, so it counts last. */
-function adviseOnFindings({ work, view }: Region, findings: readonly (Problem | Warning)[]): string {
+function adviseOnFindings(region: Region, findings: readonly (Problem | Warning)[]): string {
+  const { work } = region;
   const unfinished = work?.unfinished;
   if (findings.length === 0)
-    return unfinished && isProcedure(unfinished) ? adviseContinuation(unfinished) : adviseOnFencing(view);
+    return unfinished && isProcedure(unfinished) ? adviseContinuation(unfinished) : adviseOnFencing(region);
   const worded = findings.map(wordFinding);
   return (
     selectAdvice(worded.filter((one) => !isUnknown(one))) ??

@@ -10,6 +10,7 @@ import { readTopic, type Measurements } from '../../facts/topic.ts';
 import { deviceTestsTopic } from '../../facts/topics/fencing.ts';
 import { formatLocalTime } from '../cluster/pause-text.ts';
 import { act, type Problem } from '../finding.ts';
+import type { Region } from '../region.ts';
 
 const drillCommand = 'cfha verify REGION.yaml --only fence';
 
@@ -99,16 +100,23 @@ export function findShortDelay(
   return { says, needed: 2 * off };
 }
 
+const adviseDelay = (seconds: number): string =>
+  `set fencing.delay to ${seconds}, and run cfha apply REGION.yaml; without a region file: pcs property set priority-fencing-delay=${seconds}s`;
+
 /** Beside a quorum device, only the node with its vote fences. */
-export function findFenceRace(
-  cib: CibFacts | undefined,
-  hasQuorumDevice: boolean,
-  measurements?: Measurements,
-): readonly Problem[] {
-  const short = cib === undefined || hasQuorumDevice ? undefined : findShortDelay(cib, measurements);
+export function findFenceRace(cib: CibFacts | undefined, hasQuorumDevice: boolean): readonly Problem[] {
+  const short = cib === undefined || hasQuorumDevice ? undefined : findShortDelay(cib);
   if (short === undefined) return [];
-  const todo = act(
-    `set fencing.delay to ${short.needed}, and run cfha apply REGION.yaml; without a region file: pcs property set priority-fencing-delay=${short.needed}s`,
-  );
-  return [{ code: 'CONFIGURATION_UNSAFE', answer: 'unsure', says: `${short.says} (check FENCING_RACE)`, todo }];
+  const says = `${short.says} (check FENCING_RACE)`;
+  return [{ code: 'CONFIGURATION_UNSAFE', answer: 'unsure', says, todo: act(adviseDelay(short.needed)) }];
+}
+
+/** The load of a node can inflate an estimate from its log, so that is no finding until the drill confirms it. */
+export function adviseLongerDelay({
+  cib,
+  corosync,
+  measurements,
+}: Pick<Region, 'cib' | 'corosync' | 'measurements'>): string | undefined {
+  const short = cib === undefined || corosync?.device !== undefined ? undefined : findShortDelay(cib, measurements);
+  return short && `${adviseDelay(short.needed)}. Warning, by Pacemaker’s log: ${short.says}`;
 }

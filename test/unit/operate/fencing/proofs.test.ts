@@ -2,6 +2,7 @@
 import { expect, it } from '@jest/globals';
 import { parseCibFacts } from '../../../../status/facts/cib-facts.ts';
 import {
+  adviseLongerDelay,
   adviseProof,
   adviseShorterTimeout,
   describeProofs,
@@ -84,4 +85,12 @@ it.each([
 ])('a switch of 8 s, a delay of %s, a quorum device: %s', (delay, hasQuorumDevice, count) => {
   const cib = readCib([...twoLevels(), ...play(), (xml) => xml.replace(/(?<=fencing-delay" value=")5s/, delay)]);
   expect(findFenceRace(cib, hasQuorumDevice)).toHaveLength(count);
+});
+
+it('a slow fencing in the log brings advice, until the drill has measured the device', () => {
+  const measurements = { db1: { fence: { value: { unit: 'cfha-watcher', devices: { kvm: { on: [], off: 20 } } } } } };
+  const advise = (...edits: Edit[]) =>
+    adviseLongerDelay({ cib: readCib([...twoLevels(), ...edits]), corosync: undefined, measurements });
+  expect(advise()).toMatch(/^set fencing.delay to 40, .*Warning/);
+  expect(advise(...play(), (xml) => xml.replace(/(?<=fencing-delay" value=")5s/, '16s'))).toBeUndefined();
 });
