@@ -136,7 +136,8 @@ describe('the summary', () => {
 });
 
 describe('the writes', () => {
-  const on = (server: string, ...times: number[]) => times.map((atMs) => ({ atMs, server, standbys: [] }));
+  const on = (server: string, ...times: number[]) =>
+    times.map((atMs) => ({ run: '', n: atMs, atMs, server, standbys: [] }));
 
   test('a pause of the same server is no takeover', () => {
     expect(findTakeover(on('a', 0, 5000), 'a')).toBeUndefined();

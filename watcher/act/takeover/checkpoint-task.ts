@@ -2,7 +2,12 @@
 // that checkpoint over minutes. Meanwhile no node can be rewound, and in version 13 no standby can become synchronous.
 import { findNode, isPrimary } from '../../../lib/pacemaker/cib/region-view.ts';
 import { query } from '../../../lib/postgres/client/session.ts';
-import { findLocalTarget, queryRows, requireRows } from '../../../status/collect/server/service-access.ts';
+import {
+  findLocalTarget,
+  queryRows,
+  requireRows,
+  type LocalTarget,
+} from '../../../status/collect/server/service-access.ts';
 import type { Actor } from '../../actor.ts';
 import { isSettled, type MeasureContext } from '../../measurer.ts';
 
@@ -18,6 +23,14 @@ function hasReturningPeer(context: MeasureContext): boolean {
   return isSettled(context) && isPrimary(view, own) && hasPeer && !view.maintenance;
 }
 
+async function finishCheckpoint(target: LocalTarget, log: MeasureContext['log']): Promise<void> {
+  const [due = []] = await queryRows(target, [dueSql]);
+  if (due.length === 0) return;
+  log('the first checkpoint after the promotion is finished at full speed, so that a standby can return');
+  const answers = await query({ ...target, timeoutMs: hourMs }, (done) => ['checkpoint'][done.length]);
+  for (const answer of answers) requireRows(answer, target);
+}
+
 export function createCheckpointTask(): Actor {
   let isTried = false;
   const act = async (context: MeasureContext): Promise<undefined> => {
@@ -25,11 +38,7 @@ export function createCheckpointTask(): Actor {
     const target = !isTried && hasReturningPeer(context) ? await findLocalTarget(context) : undefined;
     if (target === undefined) return;
     isTried = true;
-    const [due = []] = await queryRows(target, [dueSql]);
-    if (due.length === 0) return;
-    context.log('the first checkpoint after the promotion is finished at full speed, so that a standby can return');
-    const answers = await query({ ...target, timeoutMs: hourMs }, (done) => ['checkpoint'][done.length]);
-    for (const answer of answers) requireRows(answer, target);
+    await finishCheckpoint(target, context.log);
   };
   return { topic: { name: 'checkpoint' }, intervalMs: 2000, limitMs: hourMs, act };
 }
