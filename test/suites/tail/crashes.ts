@@ -23,7 +23,7 @@ const tails: Readonly<Record<string, string>> = {
 
 const ends: Readonly<Record<string, string>> = {
   'the postmaster is killed': 'kill -KILL $postmaster',
-  'all processes are killed': 'kill -KILL $postmaster $(pgrep -P $postmaster)',
+  'all processes are killed': 'pkill -KILL -x postgres',
   'the postmaster quits': 'kill -QUIT $postmaster',
   'the postmaster freezes': 'kill -STOP $postmaster',
 };
