@@ -17,9 +17,9 @@ import { archiveFirstSegment, findStartFailure, promoteServer, startServer } fro
 import { executeRejoinJobStep } from './rejoin-job.ts';
 import { executeRejoinStep } from './rejoin.ts';
 import { endSessions, killOwnOrphans, executeSlotStep, runCheckpoint, resumeReplay, stopServer } from './server.ts';
-import { tidyPreparedFiles } from './prepared-files.ts';
-import { executeSummarizerStep, pauseSummarizerBeforeStart } from './summarizer.ts';
-import { executeFetchStep } from './unsent-wal.ts';
+import { tidyPreparedFiles } from './recovery/prepared-files.ts';
+import { executeSummarizerStep, pauseSummarizerBeforeStart } from './recovery/summarizer.ts';
+import { executeFetchStep } from './recovery/unsent-wal.ts';
 import type { ActionCache } from '../look/look.ts';
 import { timeLeftMs, type ActionContext } from '../context.ts';
 import { describeProgramExit, convertExitToOutcome, type StepOutcome, type NamedStep } from './outcome.ts';

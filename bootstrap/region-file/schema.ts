@@ -31,8 +31,7 @@ import {
   valueList,
 } from '../../lib/config-file/values.ts';
 import { postgresSchema } from './schema/postgres.ts';
-import { storageTimeoutKey, walFetchTimeoutKey } from './schema/failover-limits.ts';
-import { resetConnectionsKey, resourcesSchema } from './schema/resources.ts';
+import { resetConnectionsKey, resourcesSchema, storageTimeoutKey, walFetchTimeoutKey } from './schema/cluster.ts';
 import { routeSchema, storageSchema, type MountKeys } from './schema/storage.ts';
 import { nodeTlsSchema, tlsSchema } from './schema/tls.ts';
 import { monitoringSchema } from './schema/monitoring.ts';

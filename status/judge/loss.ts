@@ -5,7 +5,7 @@ import { isSameNode } from '../../lib/pacemaker/node-name.ts';
 import { formatSize } from '../../lib/units/size.ts';
 import { listStreamingSuccessors, readSyncState } from '../../lib/pacemaker/standbys.ts';
 import { isReader } from '../../lib/pacemaker/node-roles.ts';
-import { parseWalSources, unsentWalPort } from '../../meta/unsent-wal.ts';
+import { parseWalSources, unsentWalPort } from '../../meta/wal/unsent.ts';
 import { walSourcesTopic } from '../facts/topics/wal-sources.ts';
 import type { Region } from './region.ts';
 import { readApplication } from './servers/application.ts';

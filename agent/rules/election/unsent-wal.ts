@@ -1,7 +1,7 @@
 // Lets a promotion begin with the WAL that the last primary has written and not sent. No commit is then lost, and that node needs no rewind.
 // docs/decisions/0072
 import type { ServerStatus } from '../../../lib/postgres/server/queries.ts';
-import { defaultFetchSeconds, parseWalSources } from '../../../meta/unsent-wal.ts';
+import { defaultFetchSeconds, parseWalSources } from '../../../meta/wal/unsent.ts';
 import type { RuleArguments } from '../../decision.ts';
 import { listPeers } from '../../invocation.ts';
 import { isTurnedOffIn } from '../../snapshot.ts';

@@ -1,6 +1,6 @@
 // Lists the ports of a node, each with the addresses that may reach it.
 import { allAddresses, isInNetwork } from '../../../lib/host/network/address.ts';
-import { unsentWalPort } from '../../../meta/unsent-wal.ts';
+import { unsentWalPort } from '../../../meta/wal/unsent.ts';
 import { listNodeSourceAddresses, listSecondRingAddresses } from '../../inventory/virtual-ips.ts';
 import type { RegionSpec } from '../../region-file/schema.ts';
 

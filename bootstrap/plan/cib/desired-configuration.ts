@@ -32,7 +32,7 @@ import { listAgentParameters, type RegionSpec } from '../../region-file/schema.t
 import { formatAgentName, ownAgent } from '../../../meta/agent-names.ts';
 import { quoteConninfoValue } from '../../../lib/postgres/client/conninfo.ts';
 import { formatTurnedOff } from '../../../meta/automatic/turn-off.ts';
-import { formatFetchLimit } from '../../../meta/unsent-wal.ts';
+import { formatFetchLimit } from '../../../meta/wal/unsent.ts';
 
 export const postgresAgent = formatAgentName(ownAgent);
 

@@ -17,7 +17,7 @@ import { expectCibadminSuccess, parseCibadminOutput, type Cib } from './sections
 import { isFencingEnabled } from './values.ts';
 import { parseReaders, type Reader } from '../node-roles.ts';
 import { listTurnedOff } from '../../../meta/automatic/turn-off.ts';
-import { parseFetchLimit } from '../../../meta/unsent-wal.ts';
+import { parseFetchLimit } from '../../../meta/wal/unsent.ts';
 
 export type ClusterNode = {
   /**

@@ -6,7 +6,7 @@ import { OperationalError } from '../../../lib/host/processes/exec.ts';
 import type { Members } from '../../../lib/pacemaker/corosync/members.ts';
 import { createWalServer } from '../../../lib/postgres/wal/unsent/channel.ts';
 import { readWalFrom } from '../../../lib/postgres/wal/unsent/source.ts';
-import { unsentWalPort } from '../../../meta/unsent-wal.ts';
+import { unsentWalPort } from '../../../meta/wal/unsent.ts';
 import { readAgentParameters } from '../../../status/facts/agent-parameters.ts';
 import type { MeasureContext } from '../../measurer.ts';
 

@@ -5,7 +5,7 @@ import { findNode, getAttribute } from '../../../lib/pacemaker/cib/region-view.t
 import { createMembersReader, type Members } from '../../../lib/pacemaker/corosync/members.ts';
 import { greetWalServer } from '../../../lib/postgres/wal/unsent/channel.ts';
 import { attributes } from '../../../meta/attributes.ts';
-import { parseWalSources, unsentWalPort } from '../../../meta/unsent-wal.ts';
+import { parseWalSources, unsentWalPort } from '../../../meta/wal/unsent.ts';
 import { writeAttribute } from '../../../operate/change/programs.ts';
 import { walSourcesTopic, type WalSources } from '../../../status/facts/topics/wal-sources.ts';
 import type { Actor } from '../../actor.ts';

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { asServiceUser } from '../../../host/files/as-owner.ts';
 import { readByteRange, readFileSize } from '../../../host/files/bounded-read.ts';
 import { exists, listDirectory, replaceFile } from '../../../host/files/disk.ts';
-import { createZeroedFile, overwriteRange, type SizedFile } from '../../../host/files/fixed-size.ts';
+import { createZeroedFile, overwriteRange, type SizedFile } from '../../../host/storage/fixed-size-file.ts';
 import { OperationalError } from '../../../host/processes/exec.ts';
 import { findLackOfRoom } from '../../data/disk-space.ts';
 import { formatLsn, walPageBytes, type Lsn } from '../lsn.ts';

@@ -1,11 +1,11 @@
 // Executes the steps that pause and resume the WAL summarizer. A failure does not fail the action.
-import type { Process } from '../../lib/host/processes/processes.ts';
-import { findChildByTitle } from '../../lib/postgres/server/children.ts';
-import { listStepsBeforeStart, takeSummarizerStep } from '../../lib/postgres/summarizer/pause.ts';
-import { pauseCauses, type SummarizerStep } from '../../lib/postgres/summarizer/rule.ts';
-import type { ActionContext } from '../context.ts';
-import { findOwnPostmaster, readLostIncludes, readOwnPidFile } from '../look/files.ts';
-import type { StepOutcome } from './outcome.ts';
+import type { Process } from '../../../lib/host/processes/processes.ts';
+import { findChildByTitle } from '../../../lib/postgres/server/children.ts';
+import { listStepsBeforeStart, takeSummarizerStep } from '../../../lib/postgres/summarizer/pause.ts';
+import { pauseCauses, type SummarizerStep } from '../../../lib/postgres/summarizer/rule.ts';
+import type { ActionContext } from '../../context.ts';
+import { findOwnPostmaster, readLostIncludes, readOwnPidFile } from '../../look/files.ts';
+import type { StepOutcome } from '../outcome.ts';
 
 export async function executeSummarizerStep(step: SummarizerStep, context: ActionContext): Promise<StepOutcome> {
   const directory = { data: context.call.parameters.pgdata, user: context.user };

@@ -1,17 +1,17 @@
 // Executes the step that fetches the unsent WAL of the last primary. A failure does not fail the promotion.
-import { asServiceUser } from '../../lib/host/files/as-owner.ts';
-import { OperationalError } from '../../lib/host/processes/exec.ts';
-import { formatErrorMessage } from '../../lib/host/system-error.ts';
-import { createMembersReader } from '../../lib/pacemaker/corosync/members.ts';
-import { isSameNode } from '../../lib/pacemaker/node-name.ts';
-import { readConfiguredValues } from '../../lib/postgres/data/crash-recovery.ts';
-import { requestWal, type WalEndpoint } from '../../lib/postgres/wal/unsent/channel.ts';
-import { appendWal, type Standby } from '../../lib/postgres/wal/unsent/receiver.ts';
-import { replayPastEnd } from '../../lib/postgres/wal/unsent/replay.ts';
-import { unsentWalPort } from '../../meta/unsent-wal.ts';
-import { timeLeftMs, type ActionContext } from '../context.ts';
-import type { NamedStep, StepOutcome } from './outcome.ts';
-import { buildSuperuserTarget } from './server.ts';
+import { asServiceUser } from '../../../lib/host/files/as-owner.ts';
+import { OperationalError } from '../../../lib/host/processes/exec.ts';
+import { formatErrorMessage } from '../../../lib/host/system-error.ts';
+import { createMembersReader } from '../../../lib/pacemaker/corosync/members.ts';
+import { isSameNode } from '../../../lib/pacemaker/node-name.ts';
+import { readConfiguredValues } from '../../../lib/postgres/data/crash-recovery.ts';
+import { requestWal, type WalEndpoint } from '../../../lib/postgres/wal/unsent/channel.ts';
+import { appendWal, type Standby } from '../../../lib/postgres/wal/unsent/receiver.ts';
+import { replayPastEnd } from '../../../lib/postgres/wal/unsent/replay.ts';
+import { unsentWalPort } from '../../../meta/wal/unsent.ts';
+import { timeLeftMs, type ActionContext } from '../../context.ts';
+import type { NamedStep, StepOutcome } from '../outcome.ts';
+import { buildSuperuserTarget } from '../server.ts';
 
 type FetchStep = NamedStep<'fetch unsent WAL'>;
 

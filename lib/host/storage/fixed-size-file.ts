@@ -1,7 +1,7 @@
 // Creates and changes files of a fixed size, such as WAL segments. In another user's directory, call these functions within asServiceUser.
 import { closeSync, constants, fchmodSync, fstatSync, fsyncSync, openSync, writeFileSync, writeSync } from 'node:fs';
 import { OperationalError } from '../processes/exec.ts';
-import { deleteFile, renameFile } from './disk.ts';
+import { deleteFile, renameFile } from '../files/disk.ts';
 
 const { O_WRONLY, O_CREAT, O_EXCL, O_DSYNC, O_NOFOLLOW, O_NONBLOCK, O_NOCTTY } = constants;
 
