@@ -49,10 +49,15 @@ export function judgePossibleLoss(region: Region): PossibleLoss {
 function describeCrash(region: Region, standby: string): readonly [string, string?] {
   const { view, members } = region;
   const primary = findPrimaryNode(view)?.name.toLowerCase() ?? '';
-  if (parseWalSources(getAttribute(view, findNode(view, standby), 'walSources')).includes(primary))
+  const readSources = (node: string) => {
+    const member = members.find(({ name }) => isSameNode(name, node));
+    return member && readValue(region, member, walSourcesTopic);
+  };
+  const isListed = parseWalSources(getAttribute(view, findNode(view, standby), 'walSources')).includes(primary);
+  // The attribute outlives a watcher that has ended.
+  if (isListed && readSources(primary) !== undefined)
     return [`, if the node is lost; if only PostgreSQL fails, ${standby} fetches that WAL`, ', if the node is lost'];
-  const member = members.find(({ name }) => isSameNode(name, standby));
-  const because = member && getOwn(readValue(region, member, walSourcesTopic)?.unreachable, primary);
+  const because = getOwn(readSources(standby)?.unreachable, primary);
   return because === undefined
     ? ['']
     : [

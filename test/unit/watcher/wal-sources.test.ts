@@ -1,5 +1,7 @@
 import { expect, it } from '@jest/globals';
+import { judgePossibleLoss } from '../../../status/judge/loss.ts';
 import { judgeSources } from '../../../watcher/act/unsent-wal/sources.ts';
+import { aRegion, aView, primary, standby } from '../operate/pretend-view.ts';
 
 it('a node is a source from its first answer until it has failed for 30 s, and stays one while it is offline', () => {
   let state = judgeSources({ sources: [], failures: new Map() }, new Map([['db1', 'refused']]), 0);
@@ -12,4 +14,17 @@ it('a node is a source from its first answer until it has failed for 30 s, and s
   expect(after(70)).toEqual([['db1'], {}]);
   expect(after(130, ['db1', 'no answer'])).toEqual([['db1'], {}]);
   expect(after(160, ['db1', 'no answer'])).toEqual([[], { db1: 'no answer' }]);
+});
+
+const offers = { fetch: { value: { unreachable: {} } } };
+const isShutOut = { fetch: { value: { unreachable: { db1: 'no answer' } } } };
+
+it.each([
+  ['both watchers work', 'db1', { db1: offers, db2: offers }, /itself, if the node is lost$/],
+  ['the primary’s watcher has ended', 'db1', { db2: offers }, /itself$/],
+  ['the port is closed', '', { db1: offers, db2: isShutOut }, /cannot fetch WAL from db1 at 5404\/tcp \(no answer\)$/],
+])('the loss in mode async, if %s', (_, ...[sources, measurements, says]) => {
+  const attributes = { ...standby('db2').attributes, 'pg-wal-sources': sources };
+  const region = aRegion(aView({ nodes: [primary('db1'), standby('db2', { attributes })] }), { measurements });
+  expect(judgePossibleLoss({ ...region, lags: [{ node: 'db2', bytes: 80, seconds: 0 }] }).briefLoss).toMatch(says);
 });
