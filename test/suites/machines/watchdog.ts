@@ -99,5 +99,6 @@ const cases = [
 
 export const watchdogCases: readonly RegionCase[] = cases.map(([setting, name, fault]) => ({
   ...buildFaultCase(setting, { name, primary: machine, disrupt: fault }),
+  level: fault === cutOff ? 'release' : 'full',
   nodes: 3,
 }));

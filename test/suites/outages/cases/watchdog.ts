@@ -137,7 +137,6 @@ export const watchdogCases: readonly RegionCase[] = [
   },
   {
     name: 'watchdog: two nodes with a quorum device and no fence device survive a power loss, a cut and the drills',
-    level: 'release' as const,
     play: playWithoutDevice,
   },
-].map((one) => ({ level: 'full', ...one, nodes: 3, from: 'bare' }));
+].map((one) => ({ ...one, level: 'full', nodes: 3, from: 'bare' }));
