@@ -1,4 +1,5 @@
 import { expect, it } from '@jest/globals';
+import type { Measurements } from '../../../status/facts/topic.ts';
 import { judgePossibleLoss } from '../../../status/judge/loss.ts';
 import { judgeSources } from '../../../watcher/act/unsent-wal/sources.ts';
 import { aRegion, aView, primary, standby } from '../operate/pretend-view.ts';
@@ -19,7 +20,7 @@ it('a node is a source from its first answer until it has failed for 30 s, and s
 const offers = { fetch: { value: { unreachable: {} } } };
 const isShutOut = { fetch: { value: { unreachable: { db1: 'no answer' } } } };
 
-it.each([
+it.each<[string, string, Measurements, RegExp]>([
   ['both watchers work', 'db1', { db1: offers, db2: offers }, /itself, if the node is lost$/],
   ['the primary’s watcher has ended', 'db1', { db2: offers }, /itself$/],
   ['the port is closed', '', { db1: offers, db2: isShutOut }, /cannot fetch WAL from db1 at 5404\/tcp \(no answer\)$/],
