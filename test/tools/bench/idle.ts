@@ -66,15 +66,18 @@ function readTimes(top: string): Values {
     const ms = readGroupMs(group) - sum(own.map(({ ownMs }) => ownMs));
     return own.length === 0 ? [] : [[`programs that ${basename(group, '.service')} starts`, ms] as const];
   });
-  const executors = processes.filter(({ title }) => title.endsWith('/pacemaker-execd'));
-  return new Map([
-    ['whole node', readGroupMs(top)],
+  const sumChildren = (daemon: string): number =>
+    sum(processes.filter(({ title }) => title.endsWith(daemon)).map(({ endedMs }) => endedMs));
+  const parts = new Map([
     [peer, sum(processes.filter(isDaemon).map(({ ownMs }) => ownMs))],
-    ['monitors of all resources', sum(executors.map(({ endedMs }) => endedMs))],
+    ['monitors of all resources', sumChildren('/pacemaker-execd')],
+    ['monitors of the fence devices', sumChildren('/pacemaker-fenced')],
     ['PostgreSQL', sum(processes.filter(isPostgres).map(({ ownMs, endedMs }) => ownMs + endedMs))],
     ...services.map((one) => [nameService(one), one.ownMs] as const),
     ...ofPrograms,
   ]);
+  const whole = readGroupMs(top);
+  return new Map([['whole node', whole], ...parts, ['everything else', whole - sum([...parts.values()])]]);
 }
 
 /** In megabytes. PSS has a share of the pages that several processes map. `private` has no pages of files, which the kernel can drop. */

@@ -29,9 +29,10 @@ describe('the choice of works', () => {
     expect(atScale).toMatchObject({ name: `${plug}, 10 GB under load`, region: 10 });
   });
 
-  test('the fast timeouts come after every other fault of the pair', () => {
-    const isFast = (planRound(choose({}), 0)[0]?.works ?? []).map((work) => work.isFast === true);
-    expect(isFast).toEqual([false, false, false, false, false, true, true]);
+  test('the fast timeouts come after every other fault of the pair, and the many databases last', () => {
+    const works = planRound(choose({}), 0)[0]?.works ?? [];
+    const kinds = works.map(({ isFast = false, databases }) => databases ?? isFast);
+    expect(kinds).toEqual([false, false, false, false, false, true, true, 300]);
   });
 
   test('cfha and the peer of a goal repeat a fault', () => {

@@ -109,7 +109,12 @@ async function playUntilBroken(cluster: Cluster, left: Work[], run: Run): Promis
     if (!run.hasTime()) return;
     left.shift();
     const isMeasured = await tryWork(cluster, work, run);
-    if (!isMeasured || (cluster.subject === 'pgsql' && work.action !== 'idle')) return;
+    if (
+      !isMeasured ||
+      (work.isFast && left[0]?.isFast !== true) ||
+      (cluster.subject === 'pgsql' && work.action !== 'idle')
+    )
+      return;
   }
 }
 

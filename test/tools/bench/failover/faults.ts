@@ -15,8 +15,8 @@ import { withWaitingClients } from '../waiting-clients.ts';
 import { settlingMs } from '../idle.ts';
 import { startClient, type Client } from './client.ts';
 import type { Cluster } from './cluster.ts';
-import { startLoad } from './load.ts';
-import { idleNames, nameCommand, nameLoss, nameProtection, type Cause, type Work } from './rows.ts';
+import { createDatabases, startLoad } from './load.ts';
+import { nameCommand, nameLoss, nameProtection, type Cause, type Work } from './rows.ts';
 import type { Phases, Result } from './summary.ts';
 import { findTakeover, measureWait, type Takeover, type Write } from './writes.ts';
 
@@ -33,7 +33,7 @@ const causes: Readonly<Record<Cause, (scene: Scene) => Promise<unknown>>> = {
 export async function playWork(cluster: Cluster, work: Work): Promise<readonly Result[]> {
   const { name, action, region } = work;
   const primary = await cluster.prepare(work);
-  if (action === 'idle') return measureIdleLoad(cluster, primary);
+  if (action === 'idle') return measureIdleLoad(cluster, work, primary);
   const scene = { ...cluster, name, cause: action, primary };
   if (cluster.subject === 'floor') return [await measureInJournals(scene)];
   await using stack = new AsyncDisposableStack();
@@ -161,7 +161,12 @@ async function waitForVip(stage: Stage, node: string, sinceMs: number): Promise<
 }
 
 /** Measures the use of the processors by each whole node, in percent of one. */
-async function measureIdleLoad({ stage, subject, idleMs }: Cluster, primary: string): Promise<readonly Result[]> {
+async function measureIdleLoad(
+  { stage, subject, idleMs }: Cluster,
+  { rows, databases }: Work,
+  primary: string,
+): Promise<readonly Result[]> {
+  if (databases !== undefined && subject !== 'floor') await createDatabases(stage, primary, databases);
   const read = (): readonly number[] =>
     [primary, stage.otherThan(primary)].map((node) => {
       const text = readFileSync(`${groupsOf(stage.testbed.layout, node)[0]}/cpu.stat`, 'utf8');
@@ -171,5 +176,5 @@ async function measureIdleLoad({ stage, subject, idleMs }: Cluster, primary: str
   const before = read();
   await sleep(idleMs);
   const after = read();
-  return idleNames.map((name, n) => ({ name, subject, value: ((after[n] ?? NaN) - (before[n] ?? NaN)) / 10 / idleMs }));
+  return rows.map(({ name }, n) => ({ name, subject, value: ((after[n] ?? NaN) - (before[n] ?? NaN)) / 10 / idleMs }));
 }

@@ -46,6 +46,21 @@ export async function ensureData(stage: Stage, primary: string, gigabytes: numbe
   await sql(stage, primary, 'checkpoint');
 }
 
+/** Each database gets one session, because autovacuum skips a database that nobody has used. */
+export async function createDatabases(stage: Stage, primary: string, count: number): Promise<void> {
+  const names = Array.from({ length: count }, (_, n) => `idle_${n}`);
+  const lines = names.map((name) => `create database ${name} strategy file_copy;\n\\connect ${name}\n`);
+  const psql = ['runuser', '-u', 'postgres', '--', `${bin}/psql`, '-Xq', '-v', 'ON_ERROR_STOP=1'];
+  await stage.must(primary, psql, { input: lines.join(''), timeoutMs: 600_000 });
+  await awaitReplay(stage, primary);
+}
+
+async function awaitReplay(stage: Stage, primary: string): Promise<void> {
+  const end = (await sql(stage, primary, 'select pg_current_wal_lsn()')).trim();
+  const replayed = `select bool_and(replay_lsn >= '${end}') from pg_stat_replication`;
+  await waitUntil('the standby has replayed it', async () => (await sql(stage, primary, replayed)).trim() === 't', 180);
+}
+
 /** Changes a row in each page of half the data, up to 1 GB. A sequential scan would write the pages out at once. */
 async function dirtyBuffers(stage: Stage, primary: string, gigabytes: number): Promise<void> {
   const rows = Math.round(Math.min(gigabytes / 2, 1) * pagesInGigabyte) * rowsInPage;
@@ -55,9 +70,7 @@ async function dirtyBuffers(stage: Stage, primary: string, gigabytes: number): P
     stage,
     `set enable_seqscan = off; update pgbench_accounts set abalance = abalance + 1 where aid = any(${keys})`,
   );
-  const end = (await sql(stage, primary, 'select pg_current_wal_lsn()')).trim();
-  const replayed = `select bool_and(replay_lsn >= '${end}') from pg_stat_replication`;
-  await waitUntil('the standby has replayed it', async () => (await sql(stage, primary, replayed)).trim() === 't', 180);
+  await awaitReplay(stage, primary);
 }
 
 const describeLoad = `select pg_size_pretty(pg_database_size('${clientDefaults.database}')) || ', '

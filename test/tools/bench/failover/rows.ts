@@ -23,12 +23,16 @@ export type Row = Readonly<{
   baseline?: Readonly<{ peer: string; row: string }>;
 }>;
 
-/** One thing that a booted subject does. `isFast`: with the timeouts of `failover: fast`. `sample`: how often it has done so before. */
+/**
+ * One thing that a booted subject does. `isFast`: with the timeouts of `failover: fast`. `sample`: how often it has done so before.
+ * `databases`: how many it creates first.
+ */
 export type Work = Readonly<{
   name: string;
   action: Cause | 'idle';
   isFast?: true;
   sample?: number;
+  databases?: number;
   region: Region;
   subjects: readonly Subject[];
   rows: readonly Row[];
@@ -87,8 +91,6 @@ function defineFault({ name, action, isFast, region = 'pair', subjects, protecti
   return { name, action, region, subjects, rows, ...(isFast && { isFast }) };
 }
 
-export const idleNames = ['idle primary', 'idle standby'] as const;
-
 /** Each boot of the plain pair under Pacemaker is a sample. */
 export const startRow: Row = { name: 'cluster start', unit: 's', goal: times(0.3, 'pgsql') };
 
@@ -96,7 +98,7 @@ const onPacemaker = ['ours', 'floor', 'pgsql'] as const;
 
 const [killed, planned, plug] = ['postmaster killed', 'planned switchover', 'plug pulled, normal'];
 
-/** In the order of play. The fast timeouts stay until the next boot, so their faults come last. */
+/** In the order of play. The fast timeouts and the many databases stay until the next boot, so they come last. */
 const smallWorks: readonly Work[] = [
   {
     name: 'idle',
@@ -104,8 +106,8 @@ const smallWorks: readonly Work[] = [
     region: 'pair',
     subjects,
     rows: [
-      { name: idleNames[0], unit: '%', goal: plus('floor', 2) },
-      { name: idleNames[1], unit: '%', goal: plus('floor', 3) },
+      { name: 'idle primary', unit: '%', goal: plus('floor', 2) },
+      { name: 'idle standby', unit: '%', goal: plus('floor', 3) },
     ],
   },
   // prettier-ignore
@@ -120,6 +122,17 @@ const smallWorks: readonly Work[] = [
     { name: 'plug pulled, fast', action: 'plug', isFast: true, subjects: onPacemaker, goal: both(plus('floor', 1), fixed(5)) },
     { name: 'plug pulled, fast, three nodes', action: 'plug', region: 'three nodes', subjects: ['ours'], goal: fixed(7) },
   ] satisfies Fault[]).map(defineFault),
+  {
+    name: 'idle, 300 databases',
+    action: 'idle',
+    databases: 300,
+    region: 'pair',
+    subjects: ['ours', 'floor', 'patroni'],
+    rows: [
+      { name: 'idle primary, 300 databases', unit: '%', goal: plus('floor', 3) },
+      { name: 'idle standby, 300 databases', unit: '%' },
+    ],
+  },
 ];
 
 function listWorksAtScale(gigabytes: number): readonly Work[] {
