@@ -1,5 +1,6 @@
 // Reads the state of a region on one of its nodes: the CIB, the local server, and what the other nodes have published.
 import type { Exec } from '../lib/host/processes/exec.ts';
+import { wakeNodes } from './collect/attention.ts';
 import { collectStatusFacts } from './collect/facts.ts';
 import { readMeasurements } from './collect/measurements.ts';
 import { deriveRegion, type Region } from './judge/region.ts';
@@ -14,6 +15,7 @@ export async function readRegionState(
   exec: Exec,
   warningsOf: 'this node' | 'all nodes',
 ): Promise<RegionState> {
+  await wakeNodes(exec);
   const { view, facts: own } = await collectStatusFacts(resource, exec);
   return buildRegionState(view, warningsOf === 'this node' ? own : addPeerProblemWarnings(view, own, own.node ?? ''));
 }

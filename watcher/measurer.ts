@@ -2,7 +2,8 @@
 import { findNode, findPrimaryNode, getAttribute } from '../lib/pacemaker/cib/region-view.ts';
 import { readRequest } from '../status/facts/request.ts';
 import type { WatcherContext } from './region.ts';
-import type { Entry, Topic } from '../status/facts/topic.ts';
+import { countTurns, type Entry, type Topic } from '../status/facts/topic.ts';
+import { restMs } from '../status/facts/topics/pace.ts';
 import { formatErrorMessage } from '../lib/host/system-error.ts';
 
 export type MeasureContext = Pick<WatcherContext, 'exec' | 'log' | 'signal'> &
@@ -18,13 +19,17 @@ export type Measurer<T = unknown> = {
   readonly measure: (context: MeasureContext) => Promise<T | undefined>;
   /** True after a fault, whose repair should show sooner than after the usual pause. */
   readonly isUrgent?: () => boolean;
+  /** True if no action waits for the result. The pause is then `restMs` while nobody asks for the status. */
+  readonly rests?: boolean;
 };
 
 export type Measuring = {
   readonly name: string;
   /** Starts a measurement if one is due, and does not wait for it. */
-  readonly advance: (context: MeasureContext) => void;
-  readonly readEntry: () => Entry;
+  readonly advance: (context: MeasureContext, isResting?: boolean) => void;
+  /** True if the present value is older than `intervalMs` allows, because of a rest. */
+  readonly isBehind: () => boolean;
+  readonly readEntry: (isResting?: boolean) => Entry;
 };
 
 const retryMs = 5000;
@@ -43,47 +48,49 @@ export function describeRoles(context: Pick<MeasureContext, 'view'>): string {
 export const hasNewRequest = ({ view }: Pick<MeasureContext, 'view'>, known = ''): boolean =>
   !['', known].includes(readRequest(view));
 
-export function startMeasuring(
-  {
-    topic,
-    intervalMs,
-    limitMs,
-    measure,
-    isUrgent,
-  }: Omit<Measurer, 'topic'> & { readonly topic: Pick<Topic<unknown>, 'name' | 'perRole'> },
-  readClockMs: () => number,
-): Measuring {
+type Schedule = Omit<Measurer, 'topic'> & { readonly topic: Pick<Topic<unknown>, 'name' | 'perRole'> };
+
+export function startMeasuring(schedule: Schedule, readClockMs: () => number): Measuring {
+  const { topic, intervalMs, limitMs, measure, isUrgent, rests = false } = schedule;
   let entry: Entry = {};
   let startedMs: number | undefined;
-  let dueMs = 0;
+  /** A resting node may put the next measurement off until `latestMs`. */
+  let [dueMs, latestMs] = [0, 0];
+  let [measuredSinceRest, turns] = [Infinity, 1];
   let roles = '';
   let request: string | undefined;
   const run = async (context: MeasureContext): Promise<void> => {
-    startedMs = readClockMs();
-    roles = describeNodes(context);
+    [startedMs, roles, request] = [readClockMs(), describeNodes(context), readRequest(context.view) || undefined];
     const role = topic.perRole === true ? findNode(context.view, context.node)?.role : undefined;
-    request = readRequest(context.view) || undefined;
-    try {
-      const value = await measure(context);
-      entry = { value, role, request, within: Math.ceil((intervalMs + limitMs) / 1000) };
-      dueMs = readClockMs() + (isUrgent?.() === true ? retryMs : intervalMs);
-    } catch (error) {
-      entry = { failure: formatErrorMessage(error), request };
-      dueMs = readClockMs() + Math.min(intervalMs, retryMs);
-    }
+    entry = await Promise.try(measure, context).then(
+      (value) => ({ value, role, request }),
+      (error: unknown) => ({ failure: formatErrorMessage(error), request }),
+    );
+    const isRetry = entry.failure !== undefined || isUrgent?.() === true;
+    dueMs = readClockMs() + (isRetry ? Math.min(intervalMs, retryMs) : intervalMs);
+    latestMs = rests && !isRetry ? readClockMs() + restMs : dueMs;
+    [measuredSinceRest, turns] = [measuredSinceRest + 1, countTurns(entry.value)];
     startedMs = undefined;
   };
+  const isOverdue = (): boolean => readClockMs() - (startedMs ?? Infinity) > limitMs;
   return {
     name: topic.name,
-    advance: (context) => {
+    advance: (context, isResting = false) => {
       if (startedMs !== undefined) return;
+      const nowMs = readClockMs();
       // After a time without measurements, as in a suspended process, the last result says nothing about the present.
-      if (readClockMs() > dueMs + limitMs + retryMs) entry = {};
-      if (readClockMs() >= dueMs || roles !== describeNodes(context) || hasNewRequest(context, request))
-        void run(context);
+      if (nowMs > dueMs + limitMs + retryMs) [entry, latestMs] = [{}, 0];
+      const hasNews = roles !== describeNodes(context) || hasNewRequest(context, request);
+      if (hasNews || nowMs >= (isResting ? latestMs : dueMs)) void run(context);
+      else if (nowMs >= dueMs) [dueMs, measuredSinceRest] = [nowMs, 0];
     },
-    readEntry: () =>
-      readClockMs() - (startedMs ?? Infinity) > limitMs ? { failure: `no result within ${limitMs / 1000} s` } : entry,
+    isBehind: () => measuredSinceRest === 0 && !isOverdue(),
+    readEntry: (isResting = false) => {
+      if (isOverdue()) return { failure: `no result within ${limitMs / 1000} s` };
+      if (!('value' in entry)) return entry;
+      const hasRested = rests && (isResting || measuredSinceRest < turns);
+      return { ...entry, within: Math.ceil(((hasRested ? restMs : intervalMs) + limitMs) / 1000) };
+    },
   };
 }
 

@@ -10,11 +10,14 @@ import {
 } from '../lib/pacemaker/measurement-attribute.ts';
 import type { WatcherContext } from './region.ts';
 import { encodeEntries } from '../status/collect/measurements.ts';
-import { readRequest } from '../status/facts/request.ts';
+import { readAskedTimes } from '../status/collect/attention.ts';
+import type { Entry } from '../status/facts/topic.ts';
+import { paceTopic } from '../status/facts/topics/pace.ts';
 import { findReasonNotToMeasure } from '../meta/automatic/actions.ts';
 import { listTurnedOff } from '../meta/automatic/turn-off.ts';
 import { startActing, type DeclaredActor } from './actor.ts';
-import { describeRoles, startMeasuring, type MeasureContext, type Measurer } from './measurer.ts';
+import { createAttention } from './attention.ts';
+import { describeRoles, startMeasuring, type MeasureContext, type Measurer, type Measuring } from './measurer.ts';
 import { noticeRequests } from './request-notice.ts';
 
 /** The time between two looks at the results. A look starts no process unless something is due. */
@@ -23,9 +26,8 @@ const tickMs = 1000;
 const hurriedTickMs = 100;
 /** The age at which a reading of the CIB is replaced. */
 const steadyMs = 5000;
-/** The same for `unsettledForMs` after a change of roles, because further changes follow. */
+/** The same soon after a change of roles. */
 const unsettledMs = 2000;
-const unsettledForMs = 15_000;
 /** The time after which an unchanged value is sent again, because a restart of Pacemaker loses it. */
 const resendMs = 30_000;
 /** Measurements use the last CIB for this time, if Pacemaker gives no newer one. */
@@ -41,21 +43,18 @@ export async function publishMeasurements(
     ...measurers.map((one) => startMeasuring(obeyTurnOff(one), monotonicMs)),
     ...actors.map((one) => startActing(one, monotonicMs)),
   ];
-  const send = createSender(context.exec);
-  let region: MeasureContext | undefined;
-  let readMs = 0;
-  let changedMs = monotonicMs();
-  let roles = '';
+  const [send, attention] = [createSender(context.exec), createAttention(monotonicMs)];
+  let [region, readMs, roles] = [undefined as MeasureContext | undefined, 0, ''];
   const [toFollow, toPublish] = [createAlarm(), createAlarm()];
   const notice = noticeRequests(defaultLogPath, toFollow.ring);
-  const isUnsettled = (): boolean => monotonicMs() - changedMs < unsettledForMs;
-  const isAwaited = (): boolean => region !== undefined && readRequest(region.view) !== '' && isUnsettled();
+  const isWaking = (): boolean => !attention.mayRest() && topics.some((one) => one.isBehind());
+  const isAwaited = (): boolean => region !== undefined && (attention.isRequested() || isWaking());
   const follow = async (): Promise<void> => {
-    region = { ...context, ...(await context.readRegion()) };
-    readMs = monotonicMs();
-    if (roles !== describeRoles(region)) changedMs = readMs;
-    roles = describeRoles(region);
-    if (isAwaited()) toPublish.ring();
+    const wasResting = attention.mayRest();
+    const [read, askedTimes] = await Promise.all([context.readRegion(), readAskedTimes(context.exec)]);
+    [region, readMs, roles] = [{ ...context, ...read }, monotonicMs(), describeRoles(read)];
+    attention.follow(read.view, askedTimes);
+    if (isAwaited() || wasResting !== attention.mayRest()) toPublish.ring();
     notice.renew();
   };
   const publish = async (): Promise<void> => {
@@ -64,16 +63,24 @@ export async function publishMeasurements(
       region = undefined;
       return send(encodeEntries({}), roles);
     }
-    for (const { advance } of topics) advance(region);
-    await send(encodeEntries(Object.fromEntries(topics.map(({ name, readEntry }) => [name, readEntry()]))), roles);
+    for (const { advance } of topics) advance(region, attention.mayRest());
+    await send(encodeEntries(listEntries(topics, attention.mayRest() || isWaking())), roles);
     renewMeasurementStamp(directory);
   };
   await Promise.all([
-    repeatTask(follow, () => (isUnsettled() ? unsettledMs : steadyMs), { ...context, alarm: toFollow }),
+    repeatTask(follow, () => (attention.isUnsettled() ? unsettledMs : steadyMs), { ...context, alarm: toFollow }),
     repeatTask(publish, () => (isAwaited() ? hurriedTickMs : tickMs), { ...context, alarm: toPublish }),
   ]);
   notice.end();
   await context.exec({ argv: withdrawMeasurementsArgv, timeoutMs: 2000 });
+}
+
+/** All topics change their stated age together, because Pacemaker logs each change. */
+function listEntries(topics: readonly Measuring[], isResting: boolean): Readonly<Record<string, Entry>> {
+  return {
+    ...Object.fromEntries(topics.map(({ name, readEntry }) => [name, readEntry(isResting)])),
+    [paceTopic.name]: { value: isResting ? 'resting' : 'attentive' },
+  };
 }
 
 /** A measurement that is turned off fails, so that its topic is unknown. */

@@ -3,9 +3,10 @@
 import { watch, type FSWatcher } from 'node:fs';
 import { readByteRange, readFileSize } from '../lib/host/files/bounded-read.ts';
 import { requestAttribute } from '../status/facts/request.ts';
+import { askedAttribute } from '../status/facts/topics/pace.ts';
 
 /** The attribute manager logs `NAME[node]`, and then the CIB manager `name="NAME"`. */
-const marks = ['[', '"'].map((end) => requestAttribute.name + end);
+const marks = [`${askedAttribute}[`, `${requestAttribute.name}[`, `${requestAttribute.name}"`];
 const maxReadBytes = 256 * 1024;
 
 export type RequestNotice = Readonly<{

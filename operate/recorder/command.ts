@@ -18,6 +18,7 @@ import {
   type RegionRecord,
   type TimelineEnd,
 } from '../../lib/pacemaker/status-record.ts';
+import { wakeNodes } from '../../status/collect/attention.ts';
 import { collectStatusFacts, readCorosyncConf } from '../../status/collect/facts.ts';
 import { describeOwnWork } from '../../status/collect/work.ts';
 import type { HistoryEntry } from '../history/entry.ts';
@@ -107,6 +108,7 @@ async function observeRegion(
   last: RecorderState['present'],
 ): Promise<RecorderState['present']> {
   try {
+    await wakeNodes(exec);
     const { view, facts } = await collectStatusFacts(resource, exec, 'node' in last ? last.node : undefined);
     const regionState = buildRegionState(view, facts);
     const { node, server: state } = regionState.own;

@@ -30,9 +30,11 @@ export const turnsSchema = z.number().optional();
 
 const renewedInPartsSchema = z.object({ turns: turnsSchema });
 
+export const countTurns = (value: unknown): number => renewedInPartsSchema.safeParse(value).data?.turns ?? 1;
+
 /** Returns the greatest age of any part of the value, in seconds. */
 export function findMaxAgeSeconds({ value, within }: Entry): number | undefined {
-  return within && within * (renewedInPartsSchema.safeParse(value).data?.turns ?? 1);
+  return within && within * countTurns(value);
 }
 
 /** The entries by node and topic. A node that publishes nothing is absent. */

@@ -16,5 +16,5 @@ export function createApplicationMeasurer(session: StandingSession): Measurer<Ap
       measureApplication({ ...target, via: selectQueryRunner(session, context) }, readAgentParameters(context.view)),
     );
   };
-  return { topic: applicationTopic, intervalMs: 6500, limitMs: 10_000, measure };
+  return { topic: applicationTopic, intervalMs: 6500, limitMs: 10_000, rests: true, measure };
 }

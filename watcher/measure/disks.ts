@@ -27,5 +27,5 @@ export function createDisksMeasurer(): Measurer<Shortage[]> {
       listed = { directories: await listNeededDirectories(context, systemDirectories), roles, atMs: monotonicMs() };
     return measureShortages(context, listed.directories);
   };
-  return { topic: disksTopic, intervalMs: 1500, limitMs: 10_000, measure };
+  return { topic: disksTopic, intervalMs: 1500, limitMs: 10_000, rests: true, measure };
 }

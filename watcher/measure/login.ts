@@ -20,5 +20,12 @@ export function createLoginMeasurer(): Measurer<ReplicationLogin> {
     failure = await testLogin(asAgent, log);
     return { primary, failure };
   };
-  return { topic: loginTopic, intervalMs: 25_000, limitMs: 15_000, measure, isUrgent: () => failure !== undefined };
+  return {
+    topic: loginTopic,
+    intervalMs: 25_000,
+    limitMs: 15_000,
+    rests: true,
+    measure,
+    isUrgent: () => failure !== undefined,
+  };
 }

@@ -52,6 +52,7 @@ export function createPacketLossMeasurer(): Measurer<string[]> {
     topic: lossyLinksTopic,
     intervalMs: 3500,
     limitMs: 10_000,
+    rests: true,
     measure: async ({ exec }) => {
       const { code, stdout, stderr, failure } = await exec({
         argv: ['corosync-cmapctl', '-m', 'stats', 'stats.knet.node'],

@@ -127,6 +127,7 @@ export const placementMeasurer: Measurer<Placement> = {
   topic: placementTopic,
   intervalMs: 4000,
   limitMs: 5000,
+  rests: true,
   measure: (context) => {
     const ofHost = listNeededResources(context).flatMap((one) => [
       ...findMissingPrograms(one),

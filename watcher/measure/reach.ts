@@ -65,5 +65,5 @@ export function createReachMeasurer(): Measurer<Reach> {
     const [servers, address] = await Promise.all([probeServers(context), probeAddress(context)]);
     return { ...servers, address };
   };
-  return { topic: reachTopic, intervalMs: 5000, limitMs: 2 * probeLimitMs, measure };
+  return { topic: reachTopic, intervalMs: 5000, limitMs: 2 * probeLimitMs, rests: true, measure };
 }

@@ -40,6 +40,7 @@ export function createSavedCibMeasurer(): Measurer<boolean> {
     topic: savedCibTopic,
     intervalMs: 5000,
     limitMs: 5000,
+    rests: true,
     measure: ({ cib }) => Promise.resolve(judge(readTextIfSmall(savedCibFile, maxFileBytes) ?? '', cib, monotonicMs())),
   };
 }

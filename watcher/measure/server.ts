@@ -30,5 +30,5 @@ export function createServerMeasurer(): Measurer<ServerFitness> {
     };
     return last.value;
   };
-  return { topic: serverTopic, intervalMs, limitMs: 10_000, measure };
+  return { topic: serverTopic, intervalMs, limitMs: 10_000, rests: true, measure };
 }

@@ -1,0 +1,38 @@
+// Decides whether this node may rest: measure rarely what only feeds the status. docs/concepts/readiness.md
+import type { View } from '../lib/pacemaker/cib/region-view.ts';
+import { listPromotableNodes } from '../lib/pacemaker/standbys.ts';
+import { readRequest } from '../status/facts/request.ts';
+import { attentionMs } from '../status/facts/topics/pace.ts';
+import { describeRoles } from './measurer.ts';
+
+/** Further changes follow a change of roles within this time. */
+const unsettledForMs = 15_000;
+
+export type Attention = Readonly<{
+  /** Takes each reading of the CIB, with the times at which somebody has asked for the status. */
+  follow: (view: View, askedTimes: readonly number[]) => void;
+  isUnsettled: () => boolean;
+  /** True while a change of the primary waits for fresh measurements. */
+  isRequested: () => boolean;
+  mayRest: () => boolean;
+}>;
+
+export function createAttention(readClockMs: () => number): Attention {
+  let [roles, changedMs] = ['', readClockMs()];
+  let [known, askedMs] = [[] as readonly number[], -Infinity];
+  let [hasRequest, hasRivals] = [false, false];
+  const isUnsettled = (): boolean => readClockMs() - changedMs < unsettledForMs;
+  return {
+    follow: (view, askedTimes) => {
+      if (roles !== describeRoles({ view })) [roles, changedMs] = [describeRoles({ view }), readClockMs()];
+      if (askedTimes.some((ms) => !known.includes(ms))) askedMs = readClockMs();
+      known = askedTimes;
+      hasRequest = readRequest(view) !== '';
+      // Of several standbys, the measurements decide which one the agents prefer.
+      hasRivals = listPromotableNodes(view).length > 2;
+    },
+    isUnsettled,
+    isRequested: () => hasRequest && isUnsettled(),
+    mayRest: () => !hasRivals && !isUnsettled() && readClockMs() - askedMs >= attentionMs,
+  };
+}
