@@ -35,6 +35,10 @@ const isQuery = (argv: Argv): boolean =>
   argv.includes('--query') &&
   (argv[0] === 'attrd_updater' || (argv[0] === 'cibadmin' && !argv.some((word) => word.startsWith('--node='))));
 
+/** For an attribute that no node has, attrd_updater exits with 105, and in Pacemaker 2.1.5 with 78. */
+const isAnswer = ([program]: Argv, { code }: Result): boolean =>
+  code === 0 || (program === 'attrd_updater' && (code === 105 || code === 78));
+
 /** The log is trusted once it has grown, and until it has missed a change. */
 export function createClusterMemory(
   file: string | undefined,
@@ -60,7 +64,7 @@ export function createClusterMemory(
     answers.delete(key);
     const logEnd = readLogEnd(file);
     const result = await exec(command);
-    if (result.code !== 0) return result;
+    if (!isAnswer(command.argv, result)) return result;
     compare(known, result);
     answers.set(key, { result, logEnd, atMs });
     return result;

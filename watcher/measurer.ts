@@ -1,9 +1,8 @@
 // Repeats the measurement of one topic, and lets its result expire.
-import { findNode, findPrimaryNode, getAttribute } from '../lib/pacemaker/cib/region-view.ts';
+import { findNode, findPrimaryNode, getAttribute, type NodeView, type View } from '../lib/pacemaker/cib/region-view.ts';
 import { readRequest } from '../status/facts/request.ts';
 import type { WatcherContext } from './region.ts';
 import { countTurns, type Entry, type Topic } from '../status/facts/topic.ts';
-import { restMs } from '../status/facts/topics/pace.ts';
 import { formatErrorMessage } from '../lib/host/system-error.ts';
 
 export type MeasureContext = Pick<WatcherContext, 'exec' | 'log' | 'signal'> &
@@ -19,8 +18,8 @@ export type Measurer<T = unknown> = {
   readonly measure: (context: MeasureContext) => Promise<T | undefined>;
   /** True after a fault, whose repair should show sooner than after the usual pause. */
   readonly isUrgent?: () => boolean;
-  /** True if no action waits for the result. The pause is then `restMs` while nobody asks for the status. */
-  readonly rests?: boolean;
+  /** The pause while nobody asks for the status; only for a result for which no action waits. */
+  readonly restMs?: number;
 };
 
 export type Measuring = {
@@ -32,12 +31,22 @@ export type Measuring = {
   readonly readEntry: (isResting?: boolean) => Entry;
 };
 
+export const longRestMs = 300_000;
 const retryMs = 5000;
 
+/** Each topic asks for this text at each tick. */
+const descriptions = new WeakMap<View, string>();
+
 function describeNodes({ view }: Pick<MeasureContext, 'view'>): string {
-  return view.nodes
-    .map((node) => [node.online, node.role, node.pendingOperation, getAttribute(view, node, 'recovery') === undefined])
-    .join();
+  const describe = (node: NodeView) => [
+    node.online,
+    node.role,
+    node.pendingOperation,
+    getAttribute(view, node, 'recovery') === undefined,
+  ];
+  const text = descriptions.get(view) ?? view.nodes.map(describe).join();
+  descriptions.set(view, text);
+  return text;
 }
 
 export function describeRoles(context: Pick<MeasureContext, 'view'>): string {
@@ -51,7 +60,7 @@ export const hasNewRequest = ({ view }: Pick<MeasureContext, 'view'>, known = ''
 type Schedule = Omit<Measurer, 'topic'> & { readonly topic: Pick<Topic<unknown>, 'name' | 'perRole'> };
 
 export function startMeasuring(schedule: Schedule, readClockMs: () => number): Measuring {
-  const { topic, intervalMs, limitMs, measure, isUrgent, rests = false } = schedule;
+  const { topic, intervalMs, limitMs, measure, isUrgent, restMs = intervalMs } = schedule;
   let entry: Entry = {};
   let startedMs: number | undefined;
   /** A resting node may put the next measurement off until `latestMs`. */
@@ -68,7 +77,7 @@ export function startMeasuring(schedule: Schedule, readClockMs: () => number): M
     );
     const isRetry = entry.failure !== undefined || isUrgent?.() === true;
     dueMs = readClockMs() + (isRetry ? Math.min(intervalMs, retryMs) : intervalMs);
-    latestMs = rests && !isRetry ? readClockMs() + restMs : dueMs;
+    latestMs = isRetry ? dueMs : dueMs + restMs - intervalMs;
     [measuredSinceRest, turns] = [measuredSinceRest + 1, countTurns(entry.value)];
     startedMs = undefined;
   };
@@ -88,7 +97,7 @@ export function startMeasuring(schedule: Schedule, readClockMs: () => number): M
     readEntry: (isResting = false) => {
       if (isOverdue()) return { failure: `no result within ${limitMs / 1000} s` };
       if (!('value' in entry)) return entry;
-      const hasRested = rests && (isResting || measuredSinceRest < turns);
+      const hasRested = isResting || measuredSinceRest < turns;
       return { ...entry, within: Math.ceil(((hasRested ? restMs : intervalMs) + limitMs) / 1000) };
     },
   };

@@ -11,7 +11,7 @@ import {
 import type { WatcherContext } from './region.ts';
 import { encodeEntries } from '../status/collect/measurements.ts';
 import { readAskedTimes } from '../status/collect/attention.ts';
-import type { Entry } from '../status/facts/topic.ts';
+import type { Measurements } from '../status/facts/topic.ts';
 import { paceTopic } from '../status/facts/topics/pace.ts';
 import { findReasonNotToMeasure } from '../meta/automatic/actions.ts';
 import { listTurnedOff } from '../meta/automatic/turn-off.ts';
@@ -61,10 +61,10 @@ export async function publishMeasurements(
     if (region === undefined) return;
     if (monotonicMs() - readMs > maxRegionAgeMs) {
       region = undefined;
-      return send(encodeEntries({}), roles);
+      return send({}, roles);
     }
     for (const { advance } of topics) advance(region, attention.mayRest());
-    await send(encodeEntries(listEntries(topics, attention.mayRest() || isWaking())), roles);
+    await send(listEntries(topics, attention.mayRest() || isWaking()), roles);
     renewMeasurementStamp(directory);
   };
   await Promise.all([
@@ -76,7 +76,7 @@ export async function publishMeasurements(
 }
 
 /** All topics change their stated age together, because Pacemaker logs each change. */
-function listEntries(topics: readonly Measuring[], isResting: boolean): Readonly<Record<string, Entry>> {
+function listEntries(topics: readonly Measuring[], isResting: boolean): Measurements[string] {
   return {
     ...Object.fromEntries(topics.map(({ name, readEntry }) => [name, readEntry(isResting)])),
     [paceTopic.name]: { value: isResting ? 'resting' : 'attentive' },
@@ -93,11 +93,15 @@ export function obeyTurnOff(measurer: Measurer): Measurer {
 }
 
 /** Returns a function that publishes a value if it or the roles have changed, or after `resendMs`. That function throws on a failure. */
-function createSender(exec: Exec): (value: string, roles: string) => Promise<void> {
+function createSender(exec: Exec): (entries: Measurements[string], roles: string) => Promise<void> {
   let sent = { value: '', roles: '', atMs: 0 };
-  return async (value, roles) => {
+  return async (entries, roles) => {
+    const value = JSON.stringify(entries);
     if (value === sent.value && roles === sent.roles && monotonicMs() - sent.atMs < resendMs) return;
-    const { code, failure, stderr } = await exec({ argv: publishMeasurementsArgv(value), timeoutMs: 3000 });
+    const { code, failure, stderr } = await exec({
+      argv: publishMeasurementsArgv(encodeEntries(entries)),
+      timeoutMs: 3000,
+    });
     if (code !== 0) throw new OperationalError(`the measurements are not published: ${failure ?? stderr.trim()}`);
     sent = { value, roles, atMs: monotonicMs() };
   };

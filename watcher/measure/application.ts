@@ -16,5 +16,6 @@ export function createApplicationMeasurer(session: StandingSession): Measurer<Ap
       measureApplication({ ...target, via: selectQueryRunner(session, context) }, readAgentParameters(context.view)),
     );
   };
-  return { topic: applicationTopic, intervalMs: 6500, limitMs: 10_000, rests: true, measure };
+  // The history needs the settings that were in force at a failover, and the logins in use are learned from samples.
+  return { topic: applicationTopic, intervalMs: 6500, limitMs: 10_000, restMs: 40_000, measure };
 }

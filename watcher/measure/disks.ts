@@ -2,7 +2,7 @@
 import { monotonicMs } from '../../lib/host/clock.ts';
 import { listNeededDirectories, measureShortages, type NeededDirectory } from '../../status/collect/disks.ts';
 import { disksTopic, type Shortage } from '../../status/facts/topics/disks.ts';
-import { describeRoles, type MeasureContext, type Measurer } from '../measurer.ts';
+import { describeRoles, longRestMs, type MeasureContext, type Measurer } from '../measurer.ts';
 
 /** Fence agents need /tmp, and the cluster's daemons talk through /dev/shm. The directories of the logs differ between distributions. */
 const systemDirectories = [
@@ -27,5 +27,5 @@ export function createDisksMeasurer(): Measurer<Shortage[]> {
       listed = { directories: await listNeededDirectories(context, systemDirectories), roles, atMs: monotonicMs() };
     return measureShortages(context, listed.directories);
   };
-  return { topic: disksTopic, intervalMs: 1500, limitMs: 10_000, rests: true, measure };
+  return { topic: disksTopic, intervalMs: 1500, limitMs: 10_000, restMs: longRestMs, measure };
 }

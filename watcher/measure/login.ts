@@ -5,7 +5,7 @@ import { isSameNode } from '../../lib/pacemaker/node-name.ts';
 import { createMonitorContext } from '../../status/collect/server/local-query.ts';
 import { createLoginTester } from '../../status/collect/server/replication-login.ts';
 import { loginTopic, type ReplicationLogin } from '../../status/facts/topics/network.ts';
-import { isSettled, type MeasureContext, type Measurer } from '../measurer.ts';
+import { isSettled, longRestMs, type MeasureContext, type Measurer } from '../measurer.ts';
 
 export function createLoginMeasurer(): Measurer<ReplicationLogin> {
   const testLogin = createLoginTester();
@@ -24,7 +24,7 @@ export function createLoginMeasurer(): Measurer<ReplicationLogin> {
     topic: loginTopic,
     intervalMs: 25_000,
     limitMs: 15_000,
-    rests: true,
+    restMs: longRestMs,
     measure,
     isUrgent: () => failure !== undefined,
   };

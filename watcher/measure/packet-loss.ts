@@ -2,7 +2,7 @@
 // Corosync's links ping each other all the time, so their counters show the loss without further traffic. cmap_keys(7)
 import { OperationalError } from '../../lib/host/processes/exec.ts';
 import { lossyLinksTopic } from '../../status/facts/topics/network.ts';
-import type { Measurer } from '../measurer.ts';
+import { longRestMs, type Measurer } from '../measurer.ts';
 
 type Pings = { readonly sent: number; readonly answered: number };
 
@@ -52,7 +52,7 @@ export function createPacketLossMeasurer(): Measurer<string[]> {
     topic: lossyLinksTopic,
     intervalMs: 3500,
     limitMs: 10_000,
-    rests: true,
+    restMs: longRestMs,
     measure: async ({ exec }) => {
       const { code, stdout, stderr, failure } = await exec({
         argv: ['corosync-cmapctl', '-m', 'stats', 'stats.knet.node'],

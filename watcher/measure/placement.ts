@@ -12,7 +12,7 @@ import { isTrue, parseScore } from '../../lib/pacemaker/cib/values.ts';
 import { isPromotedRole } from '../../lib/pacemaker/dialect.ts';
 import { findBan, listAncestries } from '../../lib/pacemaker/fencing/placement.ts';
 import { placementTopic, type Placement } from '../../status/facts/topics/cluster.ts';
-import type { MeasureContext, Measurer } from '../measurer.ts';
+import { longRestMs, type MeasureContext, type Measurer } from '../measurer.ts';
 import type { Defect } from '../../status/facts/topics/server.ts';
 
 type Region = Pick<MeasureContext, 'cib' | 'view' | 'node'>;
@@ -127,7 +127,7 @@ export const placementMeasurer: Measurer<Placement> = {
   topic: placementTopic,
   intervalMs: 4000,
   limitMs: 5000,
-  rests: true,
+  restMs: longRestMs,
   measure: (context) => {
     const ofHost = listNeededResources(context).flatMap((one) => [
       ...findMissingPrograms(one),

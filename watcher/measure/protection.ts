@@ -27,5 +27,5 @@ export function createProtectionMeasurer(): Measurer<boolean> {
     noted = note;
     return lax === '';
   };
-  return { topic, intervalMs: 15_000, limitMs: 10_000, rests: true, measure };
+  return { topic, intervalMs: 15_000, limitMs: 10_000, measure };
 }

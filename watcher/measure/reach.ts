@@ -7,7 +7,7 @@ import { isSameNode } from '../../lib/pacemaker/node-name.ts';
 import { probePostmaster } from '../../lib/postgres/client/ssl-probe.ts';
 import type { ParameterValues } from '../../meta/parameters.ts';
 import { reachTopic, type Reach } from '../../status/facts/topics/network.ts';
-import type { MeasureContext, Measurer } from '../measurer.ts';
+import { longRestMs, type MeasureContext, type Measurer } from '../measurer.ts';
 import { readAgentParameters } from '../../status/facts/agent-parameters.ts';
 
 /** Leaves time to repeat a lost packet twice. */
@@ -65,5 +65,5 @@ export function createReachMeasurer(): Measurer<Reach> {
     const [servers, address] = await Promise.all([probeServers(context), probeAddress(context)]);
     return { ...servers, address };
   };
-  return { topic: reachTopic, intervalMs: 5000, limitMs: 2 * probeLimitMs, rests: true, measure };
+  return { topic: reachTopic, intervalMs: 5000, limitMs: 2 * probeLimitMs, restMs: longRestMs, measure };
 }

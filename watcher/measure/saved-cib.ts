@@ -6,7 +6,7 @@ import { readTextIfSmall } from '../../lib/host/files/bounded-read.ts';
 import { OperationalError } from '../../lib/host/processes/exec.ts';
 import { parseCib, type Cib } from '../../lib/pacemaker/cib/sections.ts';
 import { savedCibFile, savedCibTopic } from '../../status/facts/topics/cluster.ts';
-import type { Measurer } from '../measurer.ts';
+import { longRestMs, type Measurer } from '../measurer.ts';
 
 /** The time that Pacemaker gets to save a change. */
 const savingMs = 20_000;
@@ -40,7 +40,7 @@ export function createSavedCibMeasurer(): Measurer<boolean> {
     topic: savedCibTopic,
     intervalMs: 5000,
     limitMs: 5000,
-    rests: true,
+    restMs: longRestMs,
     measure: ({ cib }) => Promise.resolve(judge(readTextIfSmall(savedCibFile, maxFileBytes) ?? '', cib, monotonicMs())),
   };
 }

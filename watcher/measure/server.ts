@@ -7,7 +7,7 @@ import { measureFitness } from '../../status/collect/fitness/meter.ts';
 import { keepLocalTarget } from '../../status/collect/server/service-access.ts';
 import { readRequest } from '../../status/facts/request.ts';
 import { serverTopic, type ServerFitness } from '../../status/facts/topics/server.ts';
-import { hasNewRequest, isSettled, type MeasureContext, type Measurer } from '../measurer.ts';
+import { hasNewRequest, isSettled, longRestMs, type MeasureContext, type Measurer } from '../measurer.ts';
 
 const intervalMs = 20_000;
 
@@ -30,5 +30,5 @@ export function createServerMeasurer(): Measurer<ServerFitness> {
     };
     return last.value;
   };
-  return { topic: serverTopic, intervalMs, limitMs: 10_000, rests: true, measure };
+  return { topic: serverTopic, intervalMs, limitMs: 10_000, restMs: longRestMs, measure };
 }

@@ -14,6 +14,3 @@ export const askedAttribute = 'cfha-asked';
 
 /** The nodes stay attentive for this time after a change of that attribute. */
 export const attentionMs = 300_000;
-
-/** The pause between two measurements of a topic that only feeds the status, on a node that rests. */
-export const restMs = 60_000;

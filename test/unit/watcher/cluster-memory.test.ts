@@ -85,4 +85,12 @@ describe('the memory of the cluster', () => {
     await ask(argv);
     expect(cluster.calls).toBe(2);
   });
+
+  it.each([78, 105])('remembers that no node has an attribute: exit code %d', async (code) => {
+    const { cluster, change, ask } = aCluster();
+    change('a');
+    cluster.code = code;
+    for (let n = 0; n < 2; n++) await ask(['attrd_updater', '--name=a', '--query', '--all']);
+    expect(cluster.calls).toBe(1);
+  });
 });

@@ -10,12 +10,12 @@ import { startMeasuring, type MeasureContext } from '../../../watcher/measurer.t
 import { aView, primary, standby } from '../operate/pretend-view.ts';
 
 describe('a topic that rests', () => {
-  function start(measure: () => Promise<unknown>, rests = true) {
+  function start(measure: () => Promise<unknown>, restMs = 60_000) {
     let nowMs = 0;
     const times: number[] = [];
     const topic = { name: 't', subject: 'it', schema: z.unknown() };
     const noted = () => (times.push(nowMs / 1000), measure());
-    const measuring = startMeasuring({ topic, intervalMs: 5000, limitMs: 10_000, rests, measure: noted }, () => nowMs);
+    const measuring = startMeasuring({ topic, intervalMs: 5000, limitMs: 10_000, restMs, measure: noted }, () => nowMs);
     const pass = async (seconds: number, isResting: boolean) => {
       for (let n = 0; n < seconds; n++, nowMs += 1000) {
         measuring.advance({ view: aView(), node: 'db2' } as MeasureContext, isResting);
@@ -35,7 +35,7 @@ describe('a topic that rests', () => {
   });
 
   it('keeps the short interval if it triggers an action, or has failed', async () => {
-    for (const one of [start(() => Promise.resolve(1), false), start(() => Promise.reject(new Error('EIO')))]) {
+    for (const one of [start(() => Promise.resolve(1), 5000), start(() => Promise.reject(new Error('EIO')))]) {
       await one.pass(11, true);
       expect([one.times, one.isBehind()]).toEqual([[0, 5, 10], false]);
     }
