@@ -85,21 +85,23 @@ export async function testNodes(
   const able = nodes.filter((node) =>
     Object.values(readEntries(before, node) ?? {}).some(({ within }) => within !== undefined),
   );
-  if (able.length > 0) await measureAgain(able, candidates.length > 0 ? moveTest : restartTest, world);
-  const { view: present, facts } = await collectStatusFacts(view.resource, world.exec);
+  const [measurements, { view: present, facts }] = await Promise.all([
+    able.length > 0 ? measureAgain(able, candidates.length > 0 ? moveTest : restartTest, world) : before,
+    collectStatusFacts(view.resource, world.exec),
+  ]);
   for (const node of candidates) {
-    const reading = readTopic(facts.measurements, node, serverTopic);
+    const reading = readTopic(measurements, node, serverTopic);
     if ('unknown' in reading)
       world.report(`whether ${node.name} can serve the application is unknown: ${reading.unknown}`);
   }
-  return refuseUnfitNodes(deriveRegion(present, facts), preparation);
+  return refuseUnfitNodes(deriveRegion(present, { ...facts, measurements }), preparation);
 }
 
 async function measureAgain(
   nodes: readonly NodeView[],
   { topics, says }: NodeTest,
   { exec, stopping, report }: PreparationWorld,
-): Promise<void> {
+): Promise<Measurements> {
   const id = String(timeOfDayMs());
   const request = (value: string | undefined) =>
     writeAttribute({ ...requestAttribute, node: getNodeName(nodes[0]), value }, exec);
@@ -115,4 +117,5 @@ async function measureAgain(
   }
   await request(undefined);
   for (const { name } of waiting) report(`${name} has not measured again, so its last measurement counts`);
+  return readMeasurements(exec);
 }
