@@ -8,6 +8,7 @@ import { cleanupDeclaration } from './commands/cleanup.ts';
 import { diagnoseDeclaration } from './commands/diagnose.ts';
 import { explainDeclaration } from './commands/explain.ts';
 import { exportDeclaration } from './commands/export.ts';
+import { confirmLossDeclaration } from './commands/confirm-loss.ts';
 import { confirmOffDeclaration } from './commands/confirm-off.ts';
 import { failoverDeclaration } from './commands/failover.ts';
 import { feedFamily } from './commands/feed/index.ts';
@@ -62,6 +63,7 @@ export const program: CommandNode = buildCommandTree({
     switchoverDeclaration,
     failoverDeclaration,
     confirmOffDeclaration,
+    confirmLossDeclaration,
     rejoinDeclaration,
     unlockDeclaration,
     cleanupDeclaration,

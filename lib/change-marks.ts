@@ -4,6 +4,9 @@
 export const regionLockFile = '/run/cfha-region.lock';
 export const regionLockHolderFile = '/run/cfha-region.holder';
 
+/** This node's copy of the region's record. Only root can enter this folder. */
+export const recordFolder = '/var/lib/cfha/changes';
+
 /** The record of an unfinished update or restore, on one node. */
 export const procedureFile = '/var/lib/cfha/procedure.json';
 

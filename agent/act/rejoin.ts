@@ -1,5 +1,7 @@
 // Executes the steps that make a former primary a standby again, by pg_rewind or a base backup. docs/decisions/0008.
-import { join } from 'node:path';
+import { basename, dirname, join } from 'node:path';
+import { recordFolder } from '../../lib/change-marks.ts';
+import { recordKeptWal, summarizeKeptWal } from '../../lib/loss/kept-wal.ts';
 import { hasSameBytes } from '../../lib/host/files/bounded-read.ts';
 import { copyFile, makeDirectory, listDirectory, deleteFile, replaceFile } from '../../lib/host/files/disk.ts';
 import { OperationalError, type Argv } from '../../lib/host/processes/exec.ts';
@@ -170,7 +172,8 @@ async function preserveDivergedWal(
   const segments = selectSegments(names, { from: at, to, segmentBytes: control.segmentBytes });
   copySegments(segments, { from: join(pgdata, 'pg_wal'), to: folder, user: context.user });
   const record = { systemId: control.systemId, timeline, fork, end };
-  const { incomplete, transactions } = await listCommittedTransactions({ timeline, from, to }, control, context);
+  const commitList = await listCommittedTransactions({ timeline, from, to }, control, context);
+  const { incomplete, transactions } = commitList;
   const list = { ...record, complete: incomplete === undefined, incomplete, transactions };
   // Only administrators read this file.
   asServiceUser(context.user, () => {
@@ -184,7 +187,14 @@ async function preserveDivergedWal(
   const file = `${folder}/record.json`;
   const gap = incomplete === undefined ? '' : `${file} does not list all lost transactions (${incomplete})`;
   const commits = `${transactions.length}${gap === '' ? '' : ' or more'}`;
-  return { ...joinNotes([unarchived, gap]), info: { code: 'WAL_PRESERVED', commits, file } };
+  const unrecorded = recordLoss(folder, commitList, context);
+  return { ...joinNotes([unarchived, gap, unrecorded]), info: { code: 'WAL_PRESERVED', commits, file } };
+}
+
+function recordLoss(folder: string, list: CommitList, { call, user }: ActionContext): string {
+  const isSynchronous = call.parameters.rep_mode === 'sync';
+  const record = join(dirname(call.stateFolder), basename(recordFolder));
+  return recordKeptWal(summarizeKeptWal({ node: call.node, folder, isSynchronous, list }), user, record);
 }
 
 async function listCommittedTransactions(

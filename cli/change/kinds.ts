@@ -12,6 +12,7 @@ const unrecorded = ['certificates', 'maintenance', 'backup take', 'backup prove'
 const concurrent = [
   'failover',
   'confirm-off',
+  'confirm-loss',
   'rejoin',
   'unlock',
   'cleanup',

@@ -7,7 +7,7 @@ groups:
         for: 15s
         labels: { severity: critical }
         annotations:
-          summary: "{{ $labels.region }} {{ $labels.instance }}: no server of the region accepts writes"
+          summary: "{{ $labels.region }}{{ if $labels.instance }}{{ range printf \"max by (node) (last_over_time(cfha_node_info{instance=%q}[1d]))\" $labels.instance | query }} {{ .Labels.node }}{{ end }} {{ $labels.instance }}{{ end }}: no server of the region accepts writes"
           description: "Run cfha status on a node of the region. The remedy: cfha explain PRIMARY_MISSING"
           runbook: docs/messages.md#PRIMARY_MISSING
       - alert: CfhaTwoPrimaries
@@ -15,15 +15,39 @@ groups:
         for: 5s
         labels: { severity: critical }
         annotations:
-          summary: "{{ $labels.region }} {{ $labels.instance }}: two servers of the region accept writes"
+          summary: "{{ $labels.region }}{{ if $labels.instance }}{{ range printf \"max by (node) (last_over_time(cfha_node_info{instance=%q}[1d]))\" $labels.instance | query }} {{ .Labels.node }}{{ end }} {{ $labels.instance }}{{ end }}: two servers of the region accept writes"
           description: "Run cfha status on a node of the region. The remedy: cfha explain PRIMARIES_SEVERAL"
           runbook: docs/messages.md#PRIMARIES_SEVERAL
+      - alert: CfhaRegionSilent
+        expr: "max by (region) (up{job=\"cfha\"}) == 0"
+        for: 30s
+        labels: { severity: critical }
+        annotations:
+          summary: "{{ $labels.region }}{{ if $labels.instance }}{{ range printf \"max by (node) (last_over_time(cfha_node_info{instance=%q}[1d]))\" $labels.instance | query }} {{ .Labels.node }}{{ end }} {{ $labels.instance }}{{ end }}: no server of the region answers"
+          description: "Run cfha status on a node of the region. The remedy: cfha explain ENDPOINT_SILENT"
+          runbook: docs/messages.md#ENDPOINT_SILENT
+      - alert: CfhaFailover
+        expr: "time() - max by (region) (cfha_failover_last_timestamp_seconds) < 600"
+        for: 0s
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.region }}{{ if $labels.instance }}{{ range printf \"max by (node) (last_over_time(cfha_node_info{instance=%q}[1d]))\" $labels.instance | query }} {{ .Labels.node }}{{ end }} {{ $labels.instance }}{{ end }}: a failover has happened within the last ten minutes"
+          description: "Run cfha status and cfha history, with the region file or the sites file"
+          runbook: docs/troubleshoot/after-a-failover.md
+      - alert: CfhaCommitsDiscarded
+        expr: "max by (region, loss) (cfha_discarded_commits)"
+        for: 0s
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.region }}{{ if $labels.instance }}{{ range printf \"max by (node) (last_over_time(cfha_node_info{instance=%q}[1d]))\" $labels.instance | query }} {{ .Labels.node }}{{ end }} {{ $labels.instance }}{{ end }}: a failover has discarded commits: {{ $labels.loss }}"
+          description: "Run cfha status and cfha history, with the region file or the sites file"
+          runbook: docs/troubleshoot/after-a-failover.md
       - alert: CfhaEndpointSilent
         expr: "up{job=\"cfha\"} == 0"
         for: 30s
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.region }} {{ $labels.instance }}: cfha serve does not answer"
+          summary: "{{ $labels.region }}{{ if $labels.instance }}{{ range printf \"max by (node) (last_over_time(cfha_node_info{instance=%q}[1d]))\" $labels.instance | query }} {{ .Labels.node }}{{ end }} {{ $labels.instance }}{{ end }}: cfha serve does not answer"
           description: "Run cfha status on a node of the region. The remedy: cfha explain ENDPOINT_SILENT"
           runbook: docs/messages.md#ENDPOINT_SILENT
       - alert: CfhaServerSilent
@@ -31,7 +55,7 @@ groups:
         for: 30s
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.region }} {{ $labels.instance }}: PostgreSQL does not answer"
+          summary: "{{ $labels.region }}{{ if $labels.instance }}{{ range printf \"max by (node) (last_over_time(cfha_node_info{instance=%q}[1d]))\" $labels.instance | query }} {{ .Labels.node }}{{ end }} {{ $labels.instance }}{{ end }}: PostgreSQL does not answer"
           description: "Run cfha status on a node of the region. The remedy: cfha explain SERVER_SILENT"
           runbook: docs/messages.md#SERVER_SILENT
       - alert: CfhaClusterSilent
@@ -39,7 +63,7 @@ groups:
         for: 30s
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.region }} {{ $labels.instance }}: Pacemaker does not answer"
+          summary: "{{ $labels.region }}{{ if $labels.instance }}{{ range printf \"max by (node) (last_over_time(cfha_node_info{instance=%q}[1d]))\" $labels.instance | query }} {{ .Labels.node }}{{ end }} {{ $labels.instance }}{{ end }}: Pacemaker does not answer"
           description: "Run cfha status on a node of the region. The remedy: cfha explain CLUSTER_SILENT"
           runbook: docs/messages.md#CLUSTER_SILENT
       - alert: CfhaStandbyLagging
@@ -47,7 +71,7 @@ groups:
         for: 60s
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.region }} {{ $labels.instance }}: a standby has more than 256 MB of WAL to replay"
+          summary: "{{ $labels.region }}{{ if $labels.instance }}{{ range printf \"max by (node) (last_over_time(cfha_node_info{instance=%q}[1d]))\" $labels.instance | query }} {{ .Labels.node }}{{ end }} {{ $labels.instance }}{{ end }}: a standby has more than 256 MB of WAL to replay"
           description: "Run cfha status on a node of the region. The remedy: cfha explain STANDBY_LAGGING"
           runbook: docs/messages.md#STANDBY_LAGGING
       - alert: CfhaStandbyNotStreaming
@@ -55,7 +79,7 @@ groups:
         for: 30s
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.region }} {{ $labels.instance }}: a standby does not stream from a primary"
+          summary: "{{ $labels.region }}{{ if $labels.instance }}{{ range printf \"max by (node) (last_over_time(cfha_node_info{instance=%q}[1d]))\" $labels.instance | query }} {{ .Labels.node }}{{ end }} {{ $labels.instance }}{{ end }}: a standby does not stream from a primary"
           description: "Run cfha status on a node of the region. The remedy: cfha explain STANDBY_DISCONNECTED"
           runbook: docs/messages.md#STANDBY_DISCONNECTED
       - alert: CfhaSlotLost
@@ -63,7 +87,7 @@ groups:
         for: 0s
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.region }} {{ $labels.instance }}: a replication slot is lost: WAL that its client needs has been removed"
+          summary: "{{ $labels.region }}{{ if $labels.instance }}{{ range printf \"max by (node) (last_over_time(cfha_node_info{instance=%q}[1d]))\" $labels.instance | query }} {{ .Labels.node }}{{ end }} {{ $labels.instance }}{{ end }}: a replication slot is lost: WAL that its client needs has been removed"
           description: "Run cfha status on a node of the region. The remedy: cfha explain SLOT_LOST"
           runbook: docs/messages.md#SLOT_LOST
       - alert: CfhaSlotNearlyLost
@@ -71,7 +95,7 @@ groups:
         for: 60s
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.region }} {{ $labels.instance }}: a replication slot will be lost within the next 512 MB of WAL"
+          summary: "{{ $labels.region }}{{ if $labels.instance }}{{ range printf \"max by (node) (last_over_time(cfha_node_info{instance=%q}[1d]))\" $labels.instance | query }} {{ .Labels.node }}{{ end }} {{ $labels.instance }}{{ end }}: a replication slot will be lost within the next 512 MB of WAL"
           description: "Run cfha status on a node of the region. The remedy: cfha explain SLOT_NEARLY_LOST"
           runbook: docs/messages.md#SLOT_NEARLY_LOST
       - alert: CfhaArchiveFailing
@@ -79,7 +103,7 @@ groups:
         for: 60s
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.region }} {{ $labels.instance }}: WAL is not archived, and fills the disk of the primary"
+          summary: "{{ $labels.region }}{{ if $labels.instance }}{{ range printf \"max by (node) (last_over_time(cfha_node_info{instance=%q}[1d]))\" $labels.instance | query }} {{ .Labels.node }}{{ end }} {{ $labels.instance }}{{ end }}: WAL is not archived, and fills the disk of the primary"
           description: "Run cfha status on a node of the region. The remedy: cfha explain ARCHIVE_FAILING"
           runbook: docs/messages.md#ARCHIVE_FAILING
       - alert: CfhaFeedStopped
@@ -87,7 +111,7 @@ groups:
         for: 60s
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.region }} {{ $labels.instance }}: no subscriber reads a logical slot of the primary"
+          summary: "{{ $labels.region }}{{ if $labels.instance }}{{ range printf \"max by (node) (last_over_time(cfha_node_info{instance=%q}[1d]))\" $labels.instance | query }} {{ .Labels.node }}{{ end }} {{ $labels.instance }}{{ end }}: no subscriber reads a logical slot of the primary"
           description: "Run cfha status on a node of the region. The remedy: cfha explain FEED_STOPPED"
           runbook: docs/messages.md#FEED_STOPPED
       - alert: CfhaFeedRepairStopped
@@ -95,7 +119,7 @@ groups:
         for: 15s
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.region }} {{ $labels.instance }}: the repair service of a node does not run, or hangs"
+          summary: "{{ $labels.region }}{{ if $labels.instance }}{{ range printf \"max by (node) (last_over_time(cfha_node_info{instance=%q}[1d]))\" $labels.instance | query }} {{ .Labels.node }}{{ end }} {{ $labels.instance }}{{ end }}: the repair service of a node does not run, or hangs"
           description: "Run cfha status on a node of the region. The remedy: cfha explain FEED_REPAIR_STOPPED"
           runbook: docs/messages.md#FEED_REPAIR_STOPPED
       - alert: CfhaFeedRepairFailing
@@ -103,7 +127,7 @@ groups:
         for: 15s
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.region }} {{ $labels.instance }}: the repair service of a node cannot check or repair a feed"
+          summary: "{{ $labels.region }}{{ if $labels.instance }}{{ range printf \"max by (node) (last_over_time(cfha_node_info{instance=%q}[1d]))\" $labels.instance | query }} {{ .Labels.node }}{{ end }} {{ $labels.instance }}{{ end }}: the repair service of a node cannot check or repair a feed"
           description: "Run cfha status on a node of the region. The remedy: cfha explain FEED_REPAIR_FAILING"
           runbook: docs/messages.md#FEED_REPAIR_FAILING
       - alert: CfhaBackupOld
@@ -111,7 +135,7 @@ groups:
         for: 15s
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.region }} {{ $labels.instance }}: the last backup has failed or is too old"
+          summary: "{{ $labels.region }}{{ if $labels.instance }}{{ range printf \"max by (node) (last_over_time(cfha_node_info{instance=%q}[1d]))\" $labels.instance | query }} {{ .Labels.node }}{{ end }} {{ $labels.instance }}{{ end }}: the last backup has failed or is too old"
           description: "Run cfha status on a node of the region. The remedy: cfha explain BACKUP_OLD"
           runbook: docs/messages.md#BACKUP_OLD
       - alert: CfhaBackupDamaged
@@ -119,7 +143,7 @@ groups:
         for: 15s
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.region }} {{ $labels.instance }}: a backup or its WAL is damaged"
+          summary: "{{ $labels.region }}{{ if $labels.instance }}{{ range printf \"max by (node) (last_over_time(cfha_node_info{instance=%q}[1d]))\" $labels.instance | query }} {{ .Labels.node }}{{ end }} {{ $labels.instance }}{{ end }}: a backup or its WAL is damaged"
           description: "Run cfha status on a node of the region. The remedy: cfha explain BACKUP_DAMAGED"
           runbook: docs/messages.md#BACKUP_DAMAGED
       - alert: CfhaRestoreUnproven
@@ -127,7 +151,7 @@ groups:
         for: 15s
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.region }} {{ $labels.instance }}: the last trial restore (restore proof) has failed or is too old"
+          summary: "{{ $labels.region }}{{ if $labels.instance }}{{ range printf \"max by (node) (last_over_time(cfha_node_info{instance=%q}[1d]))\" $labels.instance | query }} {{ .Labels.node }}{{ end }} {{ $labels.instance }}{{ end }}: the last trial restore (restore proof) has failed or is too old"
           description: "Run cfha status on a node of the region. The remedy: cfha explain RESTORE_UNPROVEN"
           runbook: docs/messages.md#RESTORE_UNPROVEN
       - alert: CfhaDiskNearlyFull
@@ -135,7 +159,7 @@ groups:
         for: 60s
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.region }} {{ $labels.instance }}: a disk that a failover needs is nearly full"
+          summary: "{{ $labels.region }}{{ if $labels.instance }}{{ range printf \"max by (node) (last_over_time(cfha_node_info{instance=%q}[1d]))\" $labels.instance | query }} {{ .Labels.node }}{{ end }} {{ $labels.instance }}{{ end }}: a disk that a failover needs is nearly full"
           description: "Run cfha status on a node of the region. The remedy: cfha explain DISK_NEARLY_FULL"
           runbook: docs/messages.md#DISK_NEARLY_FULL
       - alert: CfhaSettingsDrift
@@ -143,7 +167,7 @@ groups:
         for: 15s
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.region }} {{ $labels.instance }}: another file overrides settings of the region file"
+          summary: "{{ $labels.region }}{{ if $labels.instance }}{{ range printf \"max by (node) (last_over_time(cfha_node_info{instance=%q}[1d]))\" $labels.instance | query }} {{ .Labels.node }}{{ end }} {{ $labels.instance }}{{ end }}: another file overrides settings of the region file"
           description: "Run cfha status on a node of the region. The remedy: cfha explain SETTINGS_DRIFT"
           runbook: docs/messages.md#SETTINGS_DRIFT
       - alert: CfhaCommitsUnprotected
@@ -151,7 +175,7 @@ groups:
         for: 60s
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.region }} {{ $labels.instance }}: `synchronous_commit`, `fsync` or `full_page_writes` lets a failure lose acknowledged commits"
+          summary: "{{ $labels.region }}{{ if $labels.instance }}{{ range printf \"max by (node) (last_over_time(cfha_node_info{instance=%q}[1d]))\" $labels.instance | query }} {{ .Labels.node }}{{ end }} {{ $labels.instance }}{{ end }}: `synchronous_commit`, `fsync` or `full_page_writes` lets a failure lose acknowledged commits"
           description: "Run cfha status on a node of the region. The remedy: cfha explain COMMITS_UNPROTECTED"
           runbook: docs/messages.md#COMMITS_UNPROTECTED
       - alert: CfhaWraparoundNear
@@ -159,7 +183,7 @@ groups:
         for: 60s
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.region }} {{ $labels.instance }}: a database has used over a billion transaction IDs, and all writes stop shortly before their wraparound"
+          summary: "{{ $labels.region }}{{ if $labels.instance }}{{ range printf \"max by (node) (last_over_time(cfha_node_info{instance=%q}[1d]))\" $labels.instance | query }} {{ .Labels.node }}{{ end }} {{ $labels.instance }}{{ end }}: a database has used over a billion transaction IDs, and all writes stop shortly before their wraparound"
           description: "Run cfha status on a node of the region. The remedy: cfha explain WRAPAROUND_NEAR"
           runbook: docs/messages.md#WRAPAROUND_NEAR
       - alert: CfhaSequenceEnds
@@ -167,7 +191,7 @@ groups:
         for: 60s
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.region }} {{ $labels.instance }}: a sequence has used 90 % of the values of `integer` or `smallint`"
+          summary: "{{ $labels.region }}{{ if $labels.instance }}{{ range printf \"max by (node) (last_over_time(cfha_node_info{instance=%q}[1d]))\" $labels.instance | query }} {{ .Labels.node }}{{ end }} {{ $labels.instance }}{{ end }}: a sequence has used 90 % of the values of `integer` or `smallint`"
           description: "Run cfha status on a node of the region. The remedy: cfha explain SEQUENCE_ENDS"
           runbook: docs/messages.md#SEQUENCE_ENDS
       - alert: CfhaTableSkipped
@@ -175,7 +199,7 @@ groups:
         for: 60s
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.region }} {{ $labels.instance }}: a statement of cfha that restores autovacuum’s counters or removes bloat has failed, or the server has ended during it; cfha does not repeat it"
+          summary: "{{ $labels.region }}{{ if $labels.instance }}{{ range printf \"max by (node) (last_over_time(cfha_node_info{instance=%q}[1d]))\" $labels.instance | query }} {{ .Labels.node }}{{ end }} {{ $labels.instance }}{{ end }}: a statement of cfha that restores autovacuum’s counters or removes bloat has failed, or the server has ended during it; cfha does not repeat it"
           description: "Run cfha status on a node of the region. The remedy: cfha explain TABLE_SKIPPED"
           runbook: docs/messages.md#TABLE_SKIPPED
       - alert: CfhaPasswordExpires
@@ -183,7 +207,7 @@ groups:
         for: 60s
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.region }} {{ $labels.instance }}: the password of the replication role or of a database’s owner expires within 14 days"
+          summary: "{{ $labels.region }}{{ if $labels.instance }}{{ range printf \"max by (node) (last_over_time(cfha_node_info{instance=%q}[1d]))\" $labels.instance | query }} {{ .Labels.node }}{{ end }} {{ $labels.instance }}{{ end }}: the password of the replication role or of a database’s owner expires within 14 days"
           description: "Run cfha status on a node of the region. The remedy: cfha explain PASSWORD_EXPIRES"
           runbook: docs/messages.md#PASSWORD_EXPIRES
       - alert: CfhaCertificateExpires
@@ -191,7 +215,7 @@ groups:
         for: 0s
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.region }} {{ $labels.instance }}: the TLS certificate of a server expires within 30 days"
+          summary: "{{ $labels.region }}{{ if $labels.instance }}{{ range printf \"max by (node) (last_over_time(cfha_node_info{instance=%q}[1d]))\" $labels.instance | query }} {{ .Labels.node }}{{ end }} {{ $labels.instance }}{{ end }}: the TLS certificate of a server expires within 30 days"
           description: "Run cfha status on a node of the region. The remedy: cfha explain CERTIFICATE_EXPIRES"
           runbook: docs/messages.md#CERTIFICATE_EXPIRES
       - alert: CfhaProblemChangeUnderWay
@@ -199,7 +223,7 @@ groups:
         for: 300s
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.region }} {{ $labels.instance }}: Pacemaker is handling a failure or a request: a failover, a promotion or a restart is not finished"
+          summary: "{{ $labels.region }}{{ range printf \"max by (node) (cfha_node_problem{region=%q,code='CHANGE_UNDER_WAY'})\" $labels.region | query }} {{ .Labels.node }}{{ end }}: Pacemaker is handling a failure or a request: a failover, a promotion or a restart is not finished"
           description: "Run cfha status on a node of the region. The remedy: cfha explain CHANGE_UNDER_WAY"
           runbook: docs/messages.md#CHANGE_UNDER_WAY
       - alert: CfhaProblemQuorumLost
@@ -207,7 +231,7 @@ groups:
         for: 15s
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.region }} {{ $labels.instance }}: this node is in a partition of the cluster without quorum, so Pacemaker promotes and starts nothing"
+          summary: "{{ $labels.region }}{{ range printf \"max by (node) (cfha_node_problem{region=%q,code='QUORUM_LOST'})\" $labels.region | query }} {{ .Labels.node }}{{ end }}: this node is in a partition of the cluster without quorum, so Pacemaker promotes and starts nothing"
           description: "Run cfha status on a node of the region. The remedy: cfha explain QUORUM_LOST"
           runbook: docs/messages.md#QUORUM_LOST
       - alert: CfhaProblemPromotedByHand
@@ -215,7 +239,7 @@ groups:
         for: 15s
         labels: { severity: critical }
         annotations:
-          summary: "{{ $labels.region }} {{ $labels.instance }}: a server runs as a primary that Pacemaker has not promoted; Pacemaker stops it when the region leaves maintenance mode"
+          summary: "{{ $labels.region }}{{ range printf \"max by (node) (cfha_node_problem{region=%q,code='PROMOTED_BY_HAND'})\" $labels.region | query }} {{ .Labels.node }}{{ end }}: a server runs as a primary that Pacemaker has not promoted; Pacemaker stops it when the region leaves maintenance mode"
           description: "Run cfha status on a node of the region. The remedy: cfha explain PROMOTED_BY_HAND"
           runbook: docs/messages.md#PROMOTED_BY_HAND
       - alert: CfhaProblemMaintenance
@@ -223,7 +247,7 @@ groups:
         for: 3600s
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.region }} {{ $labels.instance }}: the region is paused or in maintenance mode, so Pacemaker does not react to failures"
+          summary: "{{ $labels.region }}{{ range printf \"max by (node) (cfha_node_problem{region=%q,code='MAINTENANCE'})\" $labels.region | query }} {{ .Labels.node }}{{ end }}: the region is paused or in maintenance mode, so Pacemaker does not react to failures"
           description: "Run cfha status on a node of the region. The remedy: cfha explain MAINTENANCE"
           runbook: docs/messages.md#MAINTENANCE
       - alert: CfhaProblemPrimaryMissing
@@ -231,7 +255,7 @@ groups:
         for: 60s
         labels: { severity: critical }
         annotations:
-          summary: "{{ $labels.region }} {{ $labels.instance }}: no node is promoted, so clients cannot write"
+          summary: "{{ $labels.region }}{{ range printf \"max by (node) (cfha_node_problem{region=%q,code='PRIMARY_MISSING'})\" $labels.region | query }} {{ .Labels.node }}{{ end }}: no node is promoted, so clients cannot write"
           description: "Run cfha status on a node of the region. The remedy: cfha explain PRIMARY_MISSING"
           runbook: docs/messages.md#PRIMARY_MISSING
       - alert: CfhaProblemPrimariesSeveral
@@ -239,7 +263,7 @@ groups:
         for: 15s
         labels: { severity: critical }
         annotations:
-          summary: "{{ $labels.region }} {{ $labels.instance }}: Pacemaker reports more than one node as promoted"
+          summary: "{{ $labels.region }}{{ range printf \"max by (node) (cfha_node_problem{region=%q,code='PRIMARIES_SEVERAL'})\" $labels.region | query }} {{ .Labels.node }}{{ end }}: Pacemaker reports more than one node as promoted"
           description: "Run cfha status on a node of the region. The remedy: cfha explain PRIMARIES_SEVERAL"
           runbook: docs/messages.md#PRIMARIES_SEVERAL
       - alert: CfhaProblemPrimaryFailed
@@ -247,7 +271,7 @@ groups:
         for: 60s
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.region }} {{ $labels.instance }}: the last operation on the primary has failed, although Pacemaker still reports the node as promoted"
+          summary: "{{ $labels.region }}{{ range printf \"max by (node) (cfha_node_problem{region=%q,code='PRIMARY_FAILED'})\" $labels.region | query }} {{ .Labels.node }}{{ end }}: the last operation on the primary has failed, although Pacemaker still reports the node as promoted"
           description: "Run cfha status on a node of the region. The remedy: cfha explain PRIMARY_FAILED"
           runbook: docs/messages.md#PRIMARY_FAILED
       - alert: CfhaProblemPrimaryNotReady
@@ -255,7 +279,7 @@ groups:
         for: 60s
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.region }} {{ $labels.instance }}: the promoted node has not marked its server as the primary in its node attributes yet"
+          summary: "{{ $labels.region }}{{ range printf \"max by (node) (cfha_node_problem{region=%q,code='PRIMARY_NOT_READY'})\" $labels.region | query }} {{ .Labels.node }}{{ end }}: the promoted node has not marked its server as the primary in its node attributes yet"
           description: "Run cfha status on a node of the region. The remedy: cfha explain PRIMARY_NOT_READY"
           runbook: docs/messages.md#PRIMARY_NOT_READY
       - alert: CfhaProblemPrimaryReadOnly
@@ -263,7 +287,7 @@ groups:
         for: 15s
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.region }} {{ $labels.instance }}: the primary refuses writes, because `default_transaction_read_only` is on"
+          summary: "{{ $labels.region }}{{ range printf \"max by (node) (cfha_node_problem{region=%q,code='PRIMARY_READ_ONLY'})\" $labels.region | query }} {{ .Labels.node }}{{ end }}: the primary refuses writes, because `default_transaction_read_only` is on"
           description: "Run cfha status on a node of the region. The remedy: cfha explain PRIMARY_READ_ONLY"
           runbook: docs/messages.md#PRIMARY_READ_ONLY
       - alert: CfhaProblemCommitsWait
@@ -271,7 +295,7 @@ groups:
         for: 30s
         labels: { severity: critical }
         annotations:
-          summary: "{{ $labels.region }} {{ $labels.instance }}: commits wait for a synchronous standby that does not acknowledge them"
+          summary: "{{ $labels.region }}{{ range printf \"max by (node) (cfha_node_problem{region=%q,code='COMMITS_WAIT'})\" $labels.region | query }} {{ .Labels.node }}{{ end }}: commits wait for a synchronous standby that does not acknowledge them"
           description: "Run cfha status on a node of the region. The remedy: cfha explain COMMITS_WAIT"
           runbook: docs/messages.md#COMMITS_WAIT
       - alert: CfhaProblemCommitFails
@@ -279,7 +303,7 @@ groups:
         for: 30s
         labels: { severity: critical }
         annotations:
-          summary: "{{ $labels.region }} {{ $labels.instance }}: a test commit on the primary has failed, or has waited for more than five seconds"
+          summary: "{{ $labels.region }}{{ range printf \"max by (node) (cfha_node_problem{region=%q,code='COMMIT_FAILS'})\" $labels.region | query }} {{ .Labels.node }}{{ end }}: a test commit on the primary has failed, or has waited for more than five seconds"
           description: "Run cfha status on a node of the region. The remedy: cfha explain COMMIT_FAILS"
           runbook: docs/messages.md#COMMIT_FAILS
       - alert: CfhaProblemConnectionsFull
@@ -287,7 +311,7 @@ groups:
         for: 60s
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.region }} {{ $labels.instance }}: the primary refuses new clients, because all connections are in use"
+          summary: "{{ $labels.region }}{{ range printf \"max by (node) (cfha_node_problem{region=%q,code='CONNECTIONS_FULL'})\" $labels.region | query }} {{ .Labels.node }}{{ end }}: the primary refuses new clients, because all connections are in use"
           description: "Run cfha status on a node of the region. The remedy: cfha explain CONNECTIONS_FULL"
           runbook: docs/messages.md#CONNECTIONS_FULL
       - alert: CfhaProblemWriteUntested
@@ -295,7 +319,7 @@ groups:
         for: 300s
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.region }} {{ $labels.instance }}: it is unknown whether clients can write, because this node could not make a test commit"
+          summary: "{{ $labels.region }}{{ range printf \"max by (node) (cfha_node_problem{region=%q,code='WRITE_UNTESTED'})\" $labels.region | query }} {{ .Labels.node }}{{ end }}: it is unknown whether clients can write, because this node could not make a test commit"
           description: "Run cfha status on a node of the region. The remedy: cfha explain WRITE_UNTESTED"
           runbook: docs/messages.md#WRITE_UNTESTED
       - alert: CfhaProblemStorageStalled
@@ -303,7 +327,7 @@ groups:
         for: 15s
         labels: { severity: critical }
         annotations:
-          summary: "{{ $labels.region }} {{ $labels.instance }}: a write to the data directory, `pg_wal` or a tablespace of the node does not complete"
+          summary: "{{ $labels.region }}{{ range printf \"max by (node) (cfha_node_problem{region=%q,code='STORAGE_STALLED'})\" $labels.region | query }} {{ .Labels.node }}{{ end }}: a write to the data directory, `pg_wal` or a tablespace of the node does not complete"
           description: "Run cfha status on a node of the region. The remedy: cfha explain STORAGE_STALLED"
           runbook: docs/messages.md#STORAGE_STALLED
       - alert: CfhaProblemVipElsewhere
@@ -311,7 +335,7 @@ groups:
         for: 30s
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.region }} {{ $labels.instance }}: the virtual IP of the clients is not on the node of the primary"
+          summary: "{{ $labels.region }}{{ range printf \"max by (node) (cfha_node_problem{region=%q,code='VIP_ELSEWHERE'})\" $labels.region | query }} {{ .Labels.node }}{{ end }}: the virtual IP of the clients is not on the node of the primary"
           description: "Run cfha status on a node of the region. The remedy: cfha explain VIP_ELSEWHERE"
           runbook: docs/messages.md#VIP_ELSEWHERE
       - alert: CfhaProblemServerSilent
@@ -319,7 +343,7 @@ groups:
         for: 30s
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.region }} {{ $labels.instance }}: PostgreSQL or the whole node does not answer on its port, although Pacemaker reports the server as running"
+          summary: "{{ $labels.region }}{{ range printf \"max by (node) (cfha_node_problem{region=%q,code='SERVER_SILENT'})\" $labels.region | query }} {{ .Labels.node }}{{ end }}: PostgreSQL or the whole node does not answer on its port, although Pacemaker reports the server as running"
           description: "Run cfha status on a node of the region. The remedy: cfha explain SERVER_SILENT"
           runbook: docs/messages.md#SERVER_SILENT
       - alert: CfhaProblemNodeOffline
@@ -327,7 +351,7 @@ groups:
         for: 60s
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.region }} {{ $labels.instance }}: the node is not in the cluster, so a failover to it is impossible"
+          summary: "{{ $labels.region }}{{ range printf \"max by (node) (cfha_node_problem{region=%q,code='NODE_OFFLINE'})\" $labels.region | query }} {{ .Labels.node }}{{ end }}: the node is not in the cluster, so a failover to it is impossible"
           description: "Run cfha status on a node of the region. The remedy: cfha explain NODE_OFFLINE"
           runbook: docs/messages.md#NODE_OFFLINE
       - alert: CfhaProblemNodeInStandby
@@ -335,7 +359,7 @@ groups:
         for: 3600s
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.region }} {{ $labels.instance }}: the node is in standby and runs no resources"
+          summary: "{{ $labels.region }}{{ range printf \"max by (node) (cfha_node_problem{region=%q,code='NODE_IN_STANDBY'})\" $labels.region | query }} {{ .Labels.node }}{{ end }}: the node is in standby and runs no resources"
           description: "Run cfha status on a node of the region. The remedy: cfha explain NODE_IN_STANDBY"
           runbook: docs/messages.md#NODE_IN_STANDBY
       - alert: CfhaProblemNodeRejoining
@@ -343,7 +367,7 @@ groups:
         for: 3600s
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.region }} {{ $labels.instance }}: the node is being rewound or cloned"
+          summary: "{{ $labels.region }}{{ range printf \"max by (node) (cfha_node_problem{region=%q,code='NODE_REJOINING'})\" $labels.region | query }} {{ .Labels.node }}{{ end }}: the node is being rewound or cloned"
           description: "Run cfha status on a node of the region. The remedy: cfha explain NODE_REJOINING"
           runbook: docs/messages.md#NODE_REJOINING
       - alert: CfhaProblemFormerPrimaryLocked
@@ -351,7 +375,7 @@ groups:
         for: 60s
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.region }} {{ $labels.instance }}: the node was the primary, and the agent cannot prove that the current primary has all its WAL"
+          summary: "{{ $labels.region }}{{ range printf \"max by (node) (cfha_node_problem{region=%q,code='FORMER_PRIMARY_LOCKED'})\" $labels.region | query }} {{ .Labels.node }}{{ end }}: the node was the primary, and the agent cannot prove that the current primary has all its WAL"
           description: "Run cfha status on a node of the region. The remedy: cfha explain FORMER_PRIMARY_LOCKED"
           runbook: docs/messages.md#FORMER_PRIMARY_LOCKED
       - alert: CfhaProblemServerFailed
@@ -359,7 +383,7 @@ groups:
         for: 60s
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.region }} {{ $labels.instance }}: PostgreSQL has failed on the node, and Pacemaker does not run it there now"
+          summary: "{{ $labels.region }}{{ range printf \"max by (node) (cfha_node_problem{region=%q,code='SERVER_FAILED'})\" $labels.region | query }} {{ .Labels.node }}{{ end }}: PostgreSQL has failed on the node, and Pacemaker does not run it there now"
           description: "Run cfha status on a node of the region. The remedy: cfha explain SERVER_FAILED"
           runbook: docs/messages.md#SERVER_FAILED
       - alert: CfhaProblemServerStopped
@@ -367,7 +391,7 @@ groups:
         for: 60s
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.region }} {{ $labels.instance }}: PostgreSQL does not run on the node, because the configuration of the cluster prevents it"
+          summary: "{{ $labels.region }}{{ range printf \"max by (node) (cfha_node_problem{region=%q,code='SERVER_STOPPED'})\" $labels.region | query }} {{ .Labels.node }}{{ end }}: PostgreSQL does not run on the node, because the configuration of the cluster prevents it"
           description: "Run cfha status on a node of the region. The remedy: cfha explain SERVER_STOPPED"
           runbook: docs/messages.md#SERVER_STOPPED
       - alert: CfhaProblemAgentLockedOut
@@ -375,7 +399,7 @@ groups:
         for: 60s
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.region }} {{ $labels.instance }}: the server runs, but gives the agent no session: such a standby is not promoted, and such a primary admits no standby"
+          summary: "{{ $labels.region }}{{ range printf \"max by (node) (cfha_node_problem{region=%q,code='AGENT_LOCKED_OUT'})\" $labels.region | query }} {{ .Labels.node }}{{ end }}: the server runs, but gives the agent no session: such a standby is not promoted, and such a primary admits no standby"
           description: "Run cfha status on a node of the region. The remedy: cfha explain AGENT_LOCKED_OUT"
           runbook: docs/messages.md#AGENT_LOCKED_OUT
       - alert: CfhaProblemNetworkLossy
@@ -383,7 +407,7 @@ groups:
         for: 300s
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.region }} {{ $labels.instance }}: a link of Corosync keeps losing packets, so a failover may take minutes"
+          summary: "{{ $labels.region }}{{ range printf \"max by (node) (cfha_node_problem{region=%q,code='NETWORK_LOSSY'})\" $labels.region | query }} {{ .Labels.node }}{{ end }}: a link of Corosync keeps losing packets, so a failover may take minutes"
           description: "Run cfha status on a node of the region. The remedy: cfha explain NETWORK_LOSSY"
           runbook: docs/messages.md#NETWORK_LOSSY
       - alert: CfhaProblemReplaySlow
@@ -391,7 +415,7 @@ groups:
         for: 300s
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.region }} {{ $labels.instance }}: at its measured rate, the standby needs more than 30 s to replay its WAL, and a failover would take that long"
+          summary: "{{ $labels.region }}{{ range printf \"max by (node) (cfha_node_problem{region=%q,code='REPLAY_SLOW'})\" $labels.region | query }} {{ .Labels.node }}{{ end }}: at its measured rate, the standby needs more than 30 s to replay its WAL, and a failover would take that long"
           description: "Run cfha status on a node of the region. The remedy: cfha explain REPLAY_SLOW"
           runbook: docs/messages.md#REPLAY_SLOW
       - alert: CfhaProblemStandbyHindered
@@ -399,7 +423,7 @@ groups:
         for: 60s
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.region }} {{ $labels.instance }}: the standby runs but cannot be promoted: its replay is paused, or a configured setting overrides the agent’s value"
+          summary: "{{ $labels.region }}{{ range printf \"max by (node) (cfha_node_problem{region=%q,code='STANDBY_HINDERED'})\" $labels.region | query }} {{ .Labels.node }}{{ end }}: the standby runs but cannot be promoted: its replay is paused, or a configured setting overrides the agent’s value"
           description: "Run cfha status on a node of the region. The remedy: cfha explain STANDBY_HINDERED"
           runbook: docs/messages.md#STANDBY_HINDERED
       - alert: CfhaProblemStandbyDisconnected
@@ -407,7 +431,7 @@ groups:
         for: 60s
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.region }} {{ $labels.instance }}: the standby does not stream from the primary, so a failover would lose data"
+          summary: "{{ $labels.region }}{{ range printf \"max by (node) (cfha_node_problem{region=%q,code='STANDBY_DISCONNECTED'})\" $labels.region | query }} {{ .Labels.node }}{{ end }}: the standby does not stream from the primary, so a failover would lose data"
           description: "Run cfha status on a node of the region. The remedy: cfha explain STANDBY_DISCONNECTED"
           runbook: docs/messages.md#STANDBY_DISCONNECTED
       - alert: CfhaProblemDataDamaged
@@ -415,7 +439,7 @@ groups:
         for: 15s
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.region }} {{ $labels.instance }}: `cfha scan` has found a damaged page, index or WAL file on the node; a failover would serve the damage to clients"
+          summary: "{{ $labels.region }}{{ range printf \"max by (node) (cfha_node_problem{region=%q,code='DATA_DAMAGED'})\" $labels.region | query }} {{ .Labels.node }}{{ end }}: `cfha scan` has found a damaged page, index or WAL file on the node; a failover would serve the damage to clients"
           description: "Run cfha status on a node of the region. The remedy: cfha explain DATA_DAMAGED"
           runbook: docs/messages.md#DATA_DAMAGED
       - alert: CfhaProblemFencingOff
@@ -423,7 +447,7 @@ groups:
         for: 15s
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.region }} {{ $labels.instance }}: fencing is disabled: a failover risks two primaries"
+          summary: "{{ $labels.region }}{{ range printf \"max by (node) (cfha_node_problem{region=%q,code='FENCING_OFF'})\" $labels.region | query }} {{ .Labels.node }}{{ end }}: fencing is disabled: a failover risks two primaries"
           description: "Run cfha status on a node of the region. The remedy: cfha explain FENCING_OFF"
           runbook: docs/messages.md#FENCING_OFF
       - alert: CfhaProblemFenceDeviceMissing
@@ -431,7 +455,7 @@ groups:
         for: 15s
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.region }} {{ $labels.instance }}: the cluster has no fence device"
+          summary: "{{ $labels.region }}{{ range printf \"max by (node) (cfha_node_problem{region=%q,code='FENCE_DEVICE_MISSING'})\" $labels.region | query }} {{ .Labels.node }}{{ end }}: the cluster has no fence device"
           description: "Run cfha status on a node of the region. The remedy: cfha explain FENCE_DEVICE_MISSING"
           runbook: docs/messages.md#FENCE_DEVICE_MISSING
       - alert: CfhaProblemFenceDeviceFailed
@@ -439,7 +463,7 @@ groups:
         for: 15s
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.region }} {{ $labels.instance }}: a fence device does not answer, so a lost node cannot be fenced and nothing is promoted"
+          summary: "{{ $labels.region }}{{ range printf \"max by (node) (cfha_node_problem{region=%q,code='FENCE_DEVICE_FAILED'})\" $labels.region | query }} {{ .Labels.node }}{{ end }}: a fence device does not answer, so a lost node cannot be fenced and nothing is promoted"
           description: "Run cfha status on a node of the region. The remedy: cfha explain FENCE_DEVICE_FAILED"
           runbook: docs/messages.md#FENCE_DEVICE_FAILED
       - alert: CfhaProblemFenceDeviceUnusable
@@ -447,7 +471,7 @@ groups:
         for: 15s
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.region }} {{ $labels.instance }}: no other node can fence a node: its device is disabled, is banned from the other nodes, or does not know the node"
+          summary: "{{ $labels.region }}{{ range printf \"max by (node) (cfha_node_problem{region=%q,code='FENCE_DEVICE_UNUSABLE'})\" $labels.region | query }} {{ .Labels.node }}{{ end }}: no other node can fence a node: its device is disabled, is banned from the other nodes, or does not know the node"
           description: "Run cfha status on a node of the region. The remedy: cfha explain FENCE_DEVICE_UNUSABLE"
           runbook: docs/messages.md#FENCE_DEVICE_UNUSABLE
       - alert: CfhaProblemFenceProofFailed
@@ -455,7 +479,7 @@ groups:
         for: 15s
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.region }} {{ $labels.instance }}: a node’s test of fencing has failed: a fence device does not report a running node as on, or too slowly for Pacemaker’s timeout"
+          summary: "{{ $labels.region }}{{ range printf \"max by (node) (cfha_node_problem{region=%q,code='FENCE_PROOF_FAILED'})\" $labels.region | query }} {{ .Labels.node }}{{ end }}: a node’s test of fencing has failed: a fence device does not report a running node as on, or too slowly for Pacemaker’s timeout"
           description: "Run cfha status on a node of the region. The remedy: cfha explain FENCE_PROOF_FAILED"
           runbook: docs/messages.md#FENCE_PROOF_FAILED
       - alert: CfhaProblemFenceDrillFailed
@@ -463,7 +487,7 @@ groups:
         for: 15s
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.region }} {{ $labels.instance }}: in the last drill `fence`, a fence device with its present options has not switched the right node off and on"
+          summary: "{{ $labels.region }}{{ range printf \"max by (node) (cfha_node_problem{region=%q,code='FENCE_DRILL_FAILED'})\" $labels.region | query }} {{ .Labels.node }}{{ end }}: in the last drill `fence`, a fence device with its present options has not switched the right node off and on"
           description: "Run cfha status on a node of the region. The remedy: cfha explain FENCE_DRILL_FAILED"
           runbook: docs/messages.md#FENCE_DRILL_FAILED
       - alert: CfhaProblemFencingFailed
@@ -471,7 +495,7 @@ groups:
         for: 15s
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.region }} {{ $labels.instance }}: the last fencing of a node has failed; while that node is lost, the cluster promotes nothing"
+          summary: "{{ $labels.region }}{{ range printf \"max by (node) (cfha_node_problem{region=%q,code='FENCING_FAILED'})\" $labels.region | query }} {{ .Labels.node }}{{ end }}: the last fencing of a node has failed; while that node is lost, the cluster promotes nothing"
           description: "Run cfha status on a node of the region. The remedy: cfha explain FENCING_FAILED"
           runbook: docs/messages.md#FENCING_FAILED
       - alert: CfhaProblemCertificateExpires
@@ -479,7 +503,7 @@ groups:
         for: 15s
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.region }} {{ $labels.instance }}: the TLS certificate of the server, or its CA, expires within 30 days; after expiry, standbys cannot verify the server"
+          summary: "{{ $labels.region }}{{ range printf \"max by (node) (cfha_node_problem{region=%q,code='CERTIFICATE_EXPIRES'})\" $labels.region | query }} {{ .Labels.node }}{{ end }}: the TLS certificate of the server, or its CA, expires within 30 days; after expiry, standbys cannot verify the server"
           description: "Run cfha status on a node of the region. The remedy: cfha explain CERTIFICATE_EXPIRES"
           runbook: docs/messages.md#CERTIFICATE_EXPIRES
       - alert: CfhaProblemSlotsUnlimited
@@ -487,7 +511,7 @@ groups:
         for: 15s
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.region }} {{ $labels.instance }}: replication slots retain WAL without a limit, so an absent standby can fill the disk of the primary"
+          summary: "{{ $labels.region }}{{ range printf \"max by (node) (cfha_node_problem{region=%q,code='SLOTS_UNLIMITED'})\" $labels.region | query }} {{ .Labels.node }}{{ end }}: replication slots retain WAL without a limit, so an absent standby can fill the disk of the primary"
           description: "Run cfha status on a node of the region. The remedy: cfha explain SLOTS_UNLIMITED"
           runbook: docs/messages.md#SLOTS_UNLIMITED
       - alert: CfhaProblemSlotsUnused
@@ -495,7 +519,7 @@ groups:
         for: 3600s
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.region }} {{ $labels.instance }}: logical slots of a former primary retain WAL on a standby"
+          summary: "{{ $labels.region }}{{ range printf \"max by (node) (cfha_node_problem{region=%q,code='SLOTS_UNUSED'})\" $labels.region | query }} {{ .Labels.node }}{{ end }}: logical slots of a former primary retain WAL on a standby"
           description: "Run cfha status on a node of the region. The remedy: cfha explain SLOTS_UNUSED"
           runbook: docs/messages.md#SLOTS_UNUSED
       - alert: CfhaProblemCloneImpossible
@@ -503,7 +527,7 @@ groups:
         for: 15s
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.region }} {{ $labels.instance }}: the node cannot be cloned, although the parameter `rejoin` allows it"
+          summary: "{{ $labels.region }}{{ range printf \"max by (node) (cfha_node_problem{region=%q,code='CLONE_IMPOSSIBLE'})\" $labels.region | query }} {{ .Labels.node }}{{ end }}: the node cannot be cloned, although the parameter `rejoin` allows it"
           description: "Run cfha status on a node of the region. The remedy: cfha explain CLONE_IMPOSSIBLE"
           runbook: docs/messages.md#CLONE_IMPOSSIBLE
       - alert: CfhaProblemDiskFull
@@ -511,7 +535,7 @@ groups:
         for: 15s
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.region }} {{ $labels.instance }}: a disk that PostgreSQL or the cluster needs has no free space or no free inodes"
+          summary: "{{ $labels.region }}{{ range printf \"max by (node) (cfha_node_problem{region=%q,code='DISK_FULL'})\" $labels.region | query }} {{ .Labels.node }}{{ end }}: a disk that PostgreSQL or the cluster needs has no free space or no free inodes"
           description: "Run cfha status on a node of the region. The remedy: cfha explain DISK_FULL"
           runbook: docs/messages.md#DISK_FULL
       - alert: CfhaProblemDiskReadOnly
@@ -519,7 +543,7 @@ groups:
         for: 15s
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.region }} {{ $labels.instance }}: a file system that PostgreSQL or the cluster needs is read-only"
+          summary: "{{ $labels.region }}{{ range printf \"max by (node) (cfha_node_problem{region=%q,code='DISK_READ_ONLY'})\" $labels.region | query }} {{ .Labels.node }}{{ end }}: a file system that PostgreSQL or the cluster needs is read-only"
           description: "Run cfha status on a node of the region. The remedy: cfha explain DISK_READ_ONLY"
           runbook: docs/messages.md#DISK_READ_ONLY
       - alert: CfhaProblemSoftwareMissing
@@ -527,7 +551,7 @@ groups:
         for: 60s
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.region }} {{ $labels.instance }}: a standby lacks a library, an extension, a locale, a text-search file or a program that it needs as the primary"
+          summary: "{{ $labels.region }}{{ range printf \"max by (node) (cfha_node_problem{region=%q,code='SOFTWARE_MISSING'})\" $labels.region | query }} {{ .Labels.node }}{{ end }}: a standby lacks a library, an extension, a locale, a text-search file or a program that it needs as the primary"
           description: "Run cfha status on a node of the region. The remedy: cfha explain SOFTWARE_MISSING"
           runbook: docs/messages.md#SOFTWARE_MISSING
       - alert: CfhaProblemCollationsDiffer
@@ -535,7 +559,7 @@ groups:
         for: 60s
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.region }} {{ $labels.instance }}: a standby sorts text with another version of glibc or ICU than the primary, so its indexes may miss rows"
+          summary: "{{ $labels.region }}{{ range printf \"max by (node) (cfha_node_problem{region=%q,code='COLLATIONS_DIFFER'})\" $labels.region | query }} {{ .Labels.node }}{{ end }}: a standby sorts text with another version of glibc or ICU than the primary, so its indexes may miss rows"
           description: "Run cfha status on a node of the region. The remedy: cfha explain COLLATIONS_DIFFER"
           runbook: docs/messages.md#COLLATIONS_DIFFER
       - alert: CfhaProblemSettingsUnfit
@@ -543,7 +567,7 @@ groups:
         for: 60s
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.region }} {{ $labels.instance }}: with its settings or its pg_hba.conf, a standby would not start again, or would not serve the clients of the primary"
+          summary: "{{ $labels.region }}{{ range printf \"max by (node) (cfha_node_problem{region=%q,code='SETTINGS_UNFIT'})\" $labels.region | query }} {{ .Labels.node }}{{ end }}: with its settings or its pg_hba.conf, a standby would not start again, or would not serve the clients of the primary"
           description: "Run cfha status on a node of the region. The remedy: cfha explain SETTINGS_UNFIT"
           runbook: docs/messages.md#SETTINGS_UNFIT
       - alert: CfhaProblemPromotionBlocked
@@ -551,7 +575,7 @@ groups:
         for: 60s
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.region }} {{ $labels.instance }}: Pacemaker would not promote a standby, or could not start the virtual IP there"
+          summary: "{{ $labels.region }}{{ range printf \"max by (node) (cfha_node_problem{region=%q,code='PROMOTION_BLOCKED'})\" $labels.region | query }} {{ .Labels.node }}{{ end }}: Pacemaker would not promote a standby, or could not start the virtual IP there"
           description: "Run cfha status on a node of the region. The remedy: cfha explain PROMOTION_BLOCKED"
           runbook: docs/messages.md#PROMOTION_BLOCKED
       - alert: CfhaProblemConfigurationUnsafe
@@ -559,7 +583,7 @@ groups:
         for: 300s
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.region }} {{ $labels.instance }}: a critical check of the cluster’s configuration fails, so a failover may go wrong"
+          summary: "{{ $labels.region }}{{ range printf \"max by (node) (cfha_node_problem{region=%q,code='CONFIGURATION_UNSAFE'})\" $labels.region | query }} {{ .Labels.node }}{{ end }}: a critical check of the cluster’s configuration fails, so a failover may go wrong"
           description: "Run cfha status on a node of the region. The remedy: cfha explain CONFIGURATION_UNSAFE"
           runbook: docs/messages.md#CONFIGURATION_UNSAFE
       - alert: CfhaProblemQuorumFragile
@@ -567,7 +591,7 @@ groups:
         for: 60s
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.region }} {{ $labels.instance }}: the quorum device gives no vote, or the loss of one node would end the quorum and stop PostgreSQL"
+          summary: "{{ $labels.region }}{{ range printf \"max by (node) (cfha_node_problem{region=%q,code='QUORUM_FRAGILE'})\" $labels.region | query }} {{ .Labels.node }}{{ end }}: the quorum device gives no vote, or the loss of one node would end the quorum and stop PostgreSQL"
           description: "Run cfha status on a node of the region. The remedy: cfha explain QUORUM_FRAGILE"
           runbook: docs/messages.md#QUORUM_FRAGILE
       - alert: CfhaProblemVipDuplicated
@@ -575,7 +599,7 @@ groups:
         for: 15s
         labels: { severity: critical }
         annotations:
-          summary: "{{ $labels.region }} {{ $labels.instance }}: a second node has the virtual IP, so clients may reach a standby"
+          summary: "{{ $labels.region }}{{ range printf \"max by (node) (cfha_node_problem{region=%q,code='VIP_DUPLICATED'})\" $labels.region | query }} {{ .Labels.node }}{{ end }}: a second node has the virtual IP, so clients may reach a standby"
           description: "Run cfha status on a node of the region. The remedy: cfha explain VIP_DUPLICATED"
           runbook: docs/messages.md#VIP_DUPLICATED
       - alert: CfhaProblemDatabaseUnusable
@@ -583,7 +607,7 @@ groups:
         for: 15s
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.region }} {{ $labels.instance }}: every login to a database fails on the node, as after the loss of a file"
+          summary: "{{ $labels.region }}{{ range printf \"max by (node) (cfha_node_problem{region=%q,code='DATABASE_UNUSABLE'})\" $labels.region | query }} {{ .Labels.node }}{{ end }}: every login to a database fails on the node, as after the loss of a file"
           description: "Run cfha status on a node of the region. The remedy: cfha explain DATABASE_UNUSABLE"
           runbook: docs/messages.md#DATABASE_UNUSABLE
       - alert: CfhaProblemApplicationLockedOut
@@ -591,7 +615,7 @@ groups:
         for: 15s
         labels: { severity: critical }
         annotations:
-          summary: "{{ $labels.region }} {{ $labels.instance }}: a role of the application cannot log in or write: because of its password, a limit, a privilege, a setting or `pg_hba.conf`"
+          summary: "{{ $labels.region }}{{ range printf \"max by (node) (cfha_node_problem{region=%q,code='APPLICATION_LOCKED_OUT'})\" $labels.region | query }} {{ .Labels.node }}{{ end }}: a role of the application cannot log in or write: because of its password, a limit, a privilege, a setting or `pg_hba.conf`"
           description: "Run cfha status on a node of the region. The remedy: cfha explain APPLICATION_LOCKED_OUT"
           runbook: docs/messages.md#APPLICATION_LOCKED_OUT
       - alert: CfhaProblemReplicationRefused
@@ -599,7 +623,7 @@ groups:
         for: 60s
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.region }} {{ $labels.instance }}: a new replication login fails, so no standby could reconnect or follow a new primary"
+          summary: "{{ $labels.region }}{{ range printf \"max by (node) (cfha_node_problem{region=%q,code='REPLICATION_REFUSED'})\" $labels.region | query }} {{ .Labels.node }}{{ end }}: a new replication login fails, so no standby could reconnect or follow a new primary"
           description: "Run cfha status on a node of the region. The remedy: cfha explain REPLICATION_REFUSED"
           runbook: docs/messages.md#REPLICATION_REFUSED
       - alert: CfhaProblemNotMeasured
@@ -607,7 +631,7 @@ groups:
         for: 300s
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.region }} {{ $labels.instance }}: a node has not measured something that a failover needs, so it is unknown whether a failover works"
+          summary: "{{ $labels.region }}{{ range printf \"max by (node) (cfha_node_problem{region=%q,code='NOT_MEASURED'})\" $labels.region | query }} {{ .Labels.node }}{{ end }}: a node has not measured something that a failover needs, so it is unknown whether a failover works"
           description: "Run cfha status on a node of the region. The remedy: cfha explain NOT_MEASURED"
           runbook: docs/messages.md#NOT_MEASURED
       - alert: CfhaProblemLeftoverInCib
@@ -615,7 +639,7 @@ groups:
         for: 3600s
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.region }} {{ $labels.instance }}: Pacemaker keeps the record of a failed start, or the attribute of a killed command, which would act later"
+          summary: "{{ $labels.region }}{{ range printf \"max by (node) (cfha_node_problem{region=%q,code='LEFTOVER_IN_CIB'})\" $labels.region | query }} {{ .Labels.node }}{{ end }}: Pacemaker keeps the record of a failed start, or the attribute of a killed command, which would act later"
           description: "Run cfha status on a node of the region. The remedy: cfha explain LEFTOVER_IN_CIB"
           runbook: docs/messages.md#LEFTOVER_IN_CIB
       - alert: CfhaProblemConstraintsLeft
@@ -623,7 +647,7 @@ groups:
         for: 3600s
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.region }} {{ $labels.instance }}: location constraints keep PostgreSQL or its promotion away from a node"
+          summary: "{{ $labels.region }}{{ range printf \"max by (node) (cfha_node_problem{region=%q,code='CONSTRAINTS_LEFT'})\" $labels.region | query }} {{ .Labels.node }}{{ end }}: location constraints keep PostgreSQL or its promotion away from a node"
           description: "Run cfha status on a node of the region. The remedy: cfha explain CONSTRAINTS_LEFT"
           runbook: docs/messages.md#CONSTRAINTS_LEFT
       - alert: CfhaProblemGateClosed
@@ -631,7 +655,7 @@ groups:
         for: 30s
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.region }} {{ $labels.instance }}: a site runs a primary, but its packet filter (gate) is closed, so clients cannot reach that server"
+          summary: "{{ $labels.region }}{{ if $labels.instance }}{{ range printf \"max by (node) (last_over_time(cfha_node_info{instance=%q}[1d]))\" $labels.instance | query }} {{ .Labels.node }}{{ end }} {{ $labels.instance }}{{ end }}: a site runs a primary, but its packet filter (gate) is closed, so clients cannot reach that server"
           description: "Run cfha sites status. The remedy: cfha explain GATE_CLOSED"
           runbook: docs/messages.md#GATE_CLOSED
       - alert: CfhaProblemPortUnreachable
@@ -639,7 +663,7 @@ groups:
         for: 30s
         labels: { severity: critical }
         annotations:
-          summary: "{{ $labels.region }} {{ $labels.instance }}: the packet filter (gate) of a site admits clients, but no witness reaches the port of PostgreSQL"
+          summary: "{{ $labels.region }}{{ if $labels.instance }}{{ range printf \"max by (node) (last_over_time(cfha_node_info{instance=%q}[1d]))\" $labels.instance | query }} {{ .Labels.node }}{{ end }} {{ $labels.instance }}{{ end }}: the packet filter (gate) of a site admits clients, but no witness reaches the port of PostgreSQL"
           description: "Run cfha sites status. The remedy: cfha explain PORT_UNREACHABLE"
           runbook: docs/messages.md#PORT_UNREACHABLE
       - alert: CfhaProblemOtherSiteSilent
@@ -647,7 +671,7 @@ groups:
         for: 30s
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.region }} {{ $labels.instance }}: a site gets no answer from PostgreSQL on the other site"
+          summary: "{{ $labels.region }}{{ if $labels.instance }}{{ range printf \"max by (node) (last_over_time(cfha_node_info{instance=%q}[1d]))\" $labels.instance | query }} {{ .Labels.node }}{{ end }} {{ $labels.instance }}{{ end }}: a site gets no answer from PostgreSQL on the other site"
           description: "Run cfha sites status. The remedy: cfha explain OTHER_SITE_SILENT"
           runbook: docs/messages.md#OTHER_SITE_SILENT
       - alert: CfhaProblemWatchStopped
@@ -655,7 +679,7 @@ groups:
         for: 30s
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.region }} {{ $labels.instance }}: the service cfha-global-watch does not run on a site, so that site neither takes over nor renews its right to accept clients (lease)"
+          summary: "{{ $labels.region }}{{ if $labels.instance }}{{ range printf \"max by (node) (last_over_time(cfha_node_info{instance=%q}[1d]))\" $labels.instance | query }} {{ .Labels.node }}{{ end }} {{ $labels.instance }}{{ end }}: the service cfha-global-watch does not run on a site, so that site neither takes over nor renews its right to accept clients (lease)"
           description: "Run cfha sites status. The remedy: cfha explain WATCH_STOPPED"
           runbook: docs/messages.md#WATCH_STOPPED
       - alert: CfhaProblemVotersTooFew
@@ -663,7 +687,7 @@ groups:
         for: 30s
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.region }} {{ $labels.instance }}: a site cannot take over, because the service that votes on a takeover does not answer on that site, or answers on too few witnesses"
+          summary: "{{ $labels.region }}{{ if $labels.instance }}{{ range printf \"max by (node) (last_over_time(cfha_node_info{instance=%q}[1d]))\" $labels.instance | query }} {{ .Labels.node }}{{ end }} {{ $labels.instance }}{{ end }}: a site cannot take over, because the service that votes on a takeover does not answer on that site, or answers on too few witnesses"
           description: "Run cfha sites status. The remedy: cfha explain VOTERS_TOO_FEW"
           runbook: docs/messages.md#VOTERS_TOO_FEW
       - alert: CfhaProblemWitnessSilent
@@ -671,7 +695,7 @@ groups:
         for: 60s
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.region }} {{ $labels.instance }}: a witness does not answer a site, so the pair tolerates fewer failures"
+          summary: "{{ $labels.region }}{{ if $labels.instance }}{{ range printf \"max by (node) (last_over_time(cfha_node_info{instance=%q}[1d]))\" $labels.instance | query }} {{ .Labels.node }}{{ end }} {{ $labels.instance }}{{ end }}: a witness does not answer a site, so the pair tolerates fewer failures"
           description: "Run cfha sites status. The remedy: cfha explain WITNESS_SILENT"
           runbook: docs/messages.md#WITNESS_SILENT
       - alert: CfhaProblemVoterCannotRecord
@@ -679,7 +703,7 @@ groups:
         for: 60s
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.region }} {{ $labels.instance }}: the voting service of a site or a witness answers, but cannot write to its disk, so it would not vote for a takeover"
+          summary: "{{ $labels.region }}{{ if $labels.instance }}{{ range printf \"max by (node) (last_over_time(cfha_node_info{instance=%q}[1d]))\" $labels.instance | query }} {{ .Labels.node }}{{ end }} {{ $labels.instance }}{{ end }}: the voting service of a site or a witness answers, but cannot write to its disk, so it would not vote for a takeover"
           description: "Run cfha sites status. The remedy: cfha explain VOTER_CANNOT_RECORD"
           runbook: docs/messages.md#VOTER_CANNOT_RECORD
       - alert: CfhaProblemGateUnusable
@@ -687,7 +711,7 @@ groups:
         for: 30s
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.region }} {{ $labels.instance }}: a site could not admit its clients after a takeover, because nft or the service cfha-global-guard does not work there"
+          summary: "{{ $labels.region }}{{ if $labels.instance }}{{ range printf \"max by (node) (last_over_time(cfha_node_info{instance=%q}[1d]))\" $labels.instance | query }} {{ .Labels.node }}{{ end }} {{ $labels.instance }}{{ end }}: a site could not admit its clients after a takeover, because nft or the service cfha-global-guard does not work there"
           description: "Run cfha sites status. The remedy: cfha explain GATE_UNUSABLE"
           runbook: docs/messages.md#GATE_UNUSABLE
       - alert: CfhaProblemSitePaused
@@ -695,7 +719,7 @@ groups:
         for: 3600s
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.region }} {{ $labels.instance }}: a site is paused, so it neither takes over nor repairs its server"
+          summary: "{{ $labels.region }}{{ if $labels.instance }}{{ range printf \"max by (node) (last_over_time(cfha_node_info{instance=%q}[1d]))\" $labels.instance | query }} {{ .Labels.node }}{{ end }} {{ $labels.instance }}{{ end }}: a site is paused, so it neither takes over nor repairs its server"
           description: "Run cfha sites status. The remedy: cfha explain SITE_PAUSED"
           runbook: docs/messages.md#SITE_PAUSED
       - alert: CfhaProblemLossAboveLimit
@@ -703,7 +727,7 @@ groups:
         for: 60s
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.region }} {{ $labels.instance }}: the standby site would not take over, because it may lack more commits than `failover.max_loss` or `failover.max_loss_mb` allows"
+          summary: "{{ $labels.region }}{{ if $labels.instance }}{{ range printf \"max by (node) (last_over_time(cfha_node_info{instance=%q}[1d]))\" $labels.instance | query }} {{ .Labels.node }}{{ end }} {{ $labels.instance }}{{ end }}: the standby site would not take over, because it may lack more commits than `failover.max_loss` or `failover.max_loss_mb` allows"
           description: "Run cfha sites status. The remedy: cfha explain LOSS_ABOVE_LIMIT"
           runbook: docs/messages.md#LOSS_ABOVE_LIMIT
       - alert: CfhaProblemFailbackPending
@@ -711,7 +735,7 @@ groups:
         for: 60s
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.region }} {{ $labels.instance }}: the second site is the primary, and without `failover.rejoin` the first site is never promoted automatically"
+          summary: "{{ $labels.region }}{{ if $labels.instance }}{{ range printf \"max by (node) (last_over_time(cfha_node_info{instance=%q}[1d]))\" $labels.instance | query }} {{ .Labels.node }}{{ end }} {{ $labels.instance }}{{ end }}: the second site is the primary, and without `failover.rejoin` the first site is never promoted automatically"
           description: "Run cfha sites status. The remedy: cfha explain FAILBACK_PENDING"
           runbook: docs/messages.md#FAILBACK_PENDING
       - alert: CfhaProblemSiteArchive
@@ -719,7 +743,7 @@ groups:
         for: 60s
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.region }} {{ $labels.instance }}: the WAL archive of a site, or its copy on the other site, needs repair"
+          summary: "{{ $labels.region }}{{ if $labels.instance }}{{ range printf \"max by (node) (last_over_time(cfha_node_info{instance=%q}[1d]))\" $labels.instance | query }} {{ .Labels.node }}{{ end }} {{ $labels.instance }}{{ end }}: the WAL archive of a site, or its copy on the other site, needs repair"
           description: "Run cfha sites status. The remedy: cfha explain SITE_ARCHIVE"
           runbook: docs/messages.md#SITE_ARCHIVE
       - alert: CfhaProblemSiteStatusMissing
@@ -727,6 +751,6 @@ groups:
         for: 30s
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.region }} {{ $labels.instance }}: the HTTP health endpoint of a site gets no status of the pair"
+          summary: "{{ $labels.region }}{{ if $labels.instance }}{{ range printf \"max by (node) (last_over_time(cfha_node_info{instance=%q}[1d]))\" $labels.instance | query }} {{ .Labels.node }}{{ end }} {{ $labels.instance }}{{ end }}: the HTTP health endpoint of a site gets no status of the pair"
           description: "Run cfha sites status. The remedy: cfha explain SITE_STATUS_MISSING"
           runbook: docs/messages.md#SITE_STATUS_MISSING

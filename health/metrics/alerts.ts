@@ -16,8 +16,8 @@ export type AlertDeclaration = {
   /** How long the condition must hold, in seconds. */
   readonly seconds: number;
   readonly says: string;
-  /** The code under which `cfha status` reports the same problem. docs/messages.md has the remedy for each code. */
-  readonly code: ProblemCode | WarningCode | SiteProblemCode;
+  /** The code under which `cfha status` reports the same problem, and docs/messages.md has its remedy. An event has no code. */
+  readonly code?: ProblemCode | WarningCode | SiteProblemCode;
   /** How to trigger the alert in a test region. */
   readonly drill: string;
 };
@@ -50,6 +50,28 @@ const metricAlerts: Readonly<Record<string, AlertDeclaration>> = {
     when: 'sum by (region) (cfha_server_writable * cfha_gate_open) > 1',
     says: 'two servers of the region accept writes',
     drill: 'turn off fencing, then promote the standby with pg_ctl promote',
+  },
+  CfhaRegionSilent: {
+    code: 'ENDPOINT_SILENT',
+    severity: 'critical',
+    seconds: 30,
+    when: 'max by (region) (up{job="cfha"}) == 0',
+    says: 'no server of the region answers',
+    drill: 'cut the power of all servers',
+  },
+  CfhaFailover: {
+    severity: 'warning',
+    seconds: 0,
+    when: 'time() - max by (region) (cfha_failover_last_timestamp_seconds) < 600',
+    says: 'a failover has happened within the last ten minutes',
+    drill: 'cut the power of the primary',
+  },
+  CfhaCommitsDiscarded: {
+    severity: 'warning',
+    seconds: 0,
+    when: 'max by (region, loss) (cfha_discarded_commits)',
+    says: 'a failover has discarded commits',
+    drill: 'in mode async, block the replication, write, cut the power of the primary, and start it again',
   },
   CfhaEndpointSilent: {
     code: 'ENDPOINT_SILENT',

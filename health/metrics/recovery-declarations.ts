@@ -1,6 +1,20 @@
 // Declares the metrics about fence tests, failovers and rejoins. Pure.
 import { selectRegion } from '../../lib/pacemaker/status-record.ts';
-import { createRegionReader, createSample, findLastFailover, listSamples, type MetricDeclaration } from './samples.ts';
+import { selectSite } from '../../lib/pair/site-record.ts';
+import type { HealthCheckResult } from '../answer.ts';
+import {
+  createRegionReader,
+  createSample,
+  findLastFailover,
+  listSamples,
+  selectStatus,
+  type MetricDeclaration,
+} from './samples.ts';
+
+function findLastFailoverMs(checkResult: HealthCheckResult): number {
+  const ofSite = selectSite(checkResult.siteRecord)?.events?.findLast(({ kind }) => kind === 'failover');
+  return ofSite?.atMs ?? Date.parse(findLastFailover(checkResult)?.at ?? '');
+}
 
 export const recoveryMetrics = {
   cfha_fence_proof_timestamp_seconds: {
@@ -16,7 +30,13 @@ export const recoveryMetrics = {
   cfha_failover_last_timestamp_seconds: {
     type: 'gauge',
     help: 'When the last failover in the logs of this node began, in seconds since 1970',
-    read: (checkResult) => createSample(Date.parse(findLastFailover(checkResult)?.at ?? '') / 1000 || undefined),
+    read: (checkResult) => createSample(findLastFailoverMs(checkResult) / 1000 || undefined),
+  },
+  cfha_discarded_commits: {
+    type: 'gauge',
+    help: 'Commits that a rejoin has discarded, until cfha confirm-loss; the label has their times and the place of their WAL',
+    label: 'loss',
+    read: (checkResult) => listSamples(selectStatus(checkResult)?.discarded, 'loss', (one) => [one.says, one.commits]),
   },
   cfha_failover_last_phase_seconds: {
     type: 'gauge',

@@ -3,6 +3,7 @@ import { selectRegion, type RegionRecord } from '../../lib/pacemaker/status-reco
 import { selectSite, type SiteSummary } from '../../lib/pair/site-record.ts';
 import type { HealthState } from '../../lib/postgres/server/health-state.ts';
 import { unknownWriteCode } from '../../meta/status-problems.ts';
+import type { StatusObject } from '../../status/report/status-object.ts';
 import type { HealthCheckResult } from '../answer.ts';
 
 export type Sample = { readonly value: number; readonly labels?: Readonly<Record<string, string>> };
@@ -74,3 +75,8 @@ export function listSamples<T>(
 
 export const findLastFailover = ({ record }: HealthCheckResult) =>
   record?.events?.findLast(({ event }) => event === 'failover');
+
+/** Returns the recorded status of the region or of the pair; undefined if there is none. */
+export function selectStatus({ record, siteRecord }: HealthCheckResult): Partial<StatusObject> | undefined {
+  return (selectRegion(record) ?? selectSite(siteRecord))?.status as Partial<StatusObject> | undefined;
+}

@@ -1,10 +1,10 @@
 // The program that stands for a change on one node. It holds the lock, shows the present step, and writes the record. Its input is a pipe
 // from the command, so it lives exactly as long as the command does, however slow that is.
-import { regionLockFile, regionLockHolderFile } from '../change-marks.ts';
+import { regionLockFile, regionLockHolderFile, recordFolder } from '../change-marks.ts';
 import type { Argv } from '../host/processes/exec.ts';
 import type { RecordItem } from './entry.ts';
 import { parseItems } from './record.ts';
-import { printItemsScript, recordFolder, storeFunction } from './store.ts';
+import { printItemsScript, storeFunction } from './store.ts';
 
 /** Has a file for each holder, named by the change's id: the holder's pid in the first line, and the work in the second. */
 export const workFolder = '/run/cfha-work';

@@ -3,16 +3,23 @@ import { hash } from 'node:crypto';
 import type { RecordItem } from './entry.ts';
 import { readOwnItems, readRecordStamp } from './own-node.ts';
 import { findLastSequence, listChanges, mergeItems, nameItem } from './record.ts';
-import { listStoreLines, recordFolder, storeArgv } from './store.ts';
+import { recordFolder } from '../change-marks.ts';
+import { listStoreLines, storeArgv } from './store.ts';
 import { findUnfinished } from './unfinished.ts';
 import { workSchema, type Work } from './work.ts';
 import { monotonicMs, timeOfDayMs } from '../host/clock.ts';
 import { OperationalError, type Exec } from '../host/processes/exec.ts';
+import { reportLosses, type LossReport } from '../loss/report.ts';
 import { unitMs } from '../units/duration.ts';
 
 export type OwnCopy = Readonly<{
   /** Costs one system call while the copy is unchanged. */
-  summarize: () => Readonly<{ digest: string; sequence: number; unfinished: Work | undefined }>;
+  summarize: () => Readonly<{
+    digest: string;
+    sequence: number;
+    unfinished: Work | undefined;
+    losses: LossReport | undefined;
+  }>;
   listItems: () => readonly RecordItem[];
   /** Another program writes, so that a hanging disk does not stop the watcher. Throws `OperationalError`. */
   add: (items: readonly RecordItem[], exec: Exec) => Promise<void>;
@@ -24,6 +31,7 @@ function summarizeItems(items: readonly RecordItem[]): ReturnType<OwnCopy['summa
     digest: hash('sha256', items.map(nameItem).join()).slice(0, 12),
     sequence: findLastSequence(entries),
     unfinished: workSchema.safeParse(findUnfinished(entries, timeOfDayMs())).data,
+    losses: reportLosses(items, entries),
   };
 }
 

@@ -1,17 +1,22 @@
 // The record of a region: a set of items, of which each node has a copy. Copies merge to the same result in any order. Pure.
 import { parseJson } from '../json.ts';
+import { isLossItem } from '../loss/item.ts';
 import { entrySchema, itemSchema, type ChangeEntry, type RecordItem } from './entry.ts';
 
 export const maxItemBytes = 256 * 1024;
 
 /** Each kind has its own room, so that no number of switchovers pushes the applied file out. */
-const quotas: readonly (readonly [most: number, holds: (entry: ChangeEntry | undefined) => boolean])[] = [
+const quotas: readonly (readonly [
+  most: number,
+  holds: (entry: ChangeEntry | undefined, item: RecordItem) => boolean,
+])[] = [
   [200, (entry) => entry !== undefined],
   [100, (entry) => (entry?.differences ?? []).length > 0],
   [1, (entry) => entry?.regionFile !== undefined],
   [1, (entry) => entry?.regionFile !== undefined && entry.outcome === 'done'],
+  [100, (_, item) => isLossItem(item)],
   // Excerpts of the nodes' logs, and whatever a later cfha adds.
-  [60, (entry) => entry === undefined],
+  [60, (entry, item) => entry === undefined && !isLossItem(item)],
 ];
 
 /** The name of an item's file. A file never changes, so two writers cannot undo each other's work. */
@@ -32,7 +37,9 @@ export function mergeItems(items: readonly RecordItem[]): readonly RecordItem[] 
   const ordered = [...latest.values()]
     .toSorted((a, b) => a.sequence - b.sequence || (a.id < b.id ? -1 : 1))
     .map((item) => ({ item, entry: entrySchema.safeParse(item).data }));
-  const kept = new Set(quotas.flatMap(([most, holds]) => ordered.filter(({ entry }) => holds(entry)).slice(-most)));
+  const kept = new Set(
+    quotas.flatMap(([most, holds]) => ordered.filter(({ entry, item }) => holds(entry, item)).slice(-most)),
+  );
   return ordered.filter((one) => kept.has(one)).map(({ item }) => item);
 }
 

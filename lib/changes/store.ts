@@ -1,11 +1,9 @@
 // Reads and writes a node's copy of the record. This is shell, because a node may have an older cfha, or none yet.
+import { recordFolder } from '../change-marks.ts';
 import { findLastLine, type Hosts } from '../host/hosts.ts';
 import type { Argv } from '../host/processes/exec.ts';
 import type { ChangeEntry, RecordItem } from './entry.ts';
 import { formatItem, listChanges, maxItemBytes, nameItem, parseItems } from './record.ts';
-
-/** Only root can enter this folder. */
-export const recordFolder = '/var/lib/cfha/changes';
 
 /** Prints the items in the folder `$record`. A file may be replaced meanwhile, so a failure leads to a second reading. */
 export const printItemsScript = `print_items() {

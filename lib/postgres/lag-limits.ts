@@ -26,3 +26,6 @@ export const lagLimits = {
   /** The default of `failover.max_loss_mb`: no site takes over by itself if it is known to lack more. */
   siteLoss: 16 * megabyte,
 } as const;
+
+/** `STANDBY_LAGGING`: a failover would lose the commits of this time, however few bytes they have. */
+export const maxLagSeconds = 30;

@@ -68,7 +68,7 @@ export const statusWarnings = {
     'Install a release of cfha that supports this version, and run its `cfha upgrade`.',
   ],
   STANDBY_LAGGING: [
-    'a standby has much WAL to replay, so its promotion takes long',
+    'a standby has much WAL to replay, so its promotion takes long; or it lacks the WAL of over 30 s, which a failover would lose',
     'Look for long queries, a slow disk or a slow network on that standby.',
   ],
   READER_UNFIT: [

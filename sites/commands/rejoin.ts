@@ -1,5 +1,10 @@
 // `cfha sites rejoin`: makes this site a standby of the other site again.
 import { gatherDivergenceEvidence, readLocalHistory } from '../../agent/look/divergence.ts';
+import { readOwnItems } from '../../lib/changes/own-node.ts';
+import { timeOfDayMs } from '../../lib/host/clock.ts';
+import { listLossItems } from '../../lib/loss/item.ts';
+import { describeDiscardedWal, isSettled } from '../../lib/loss/rules.ts';
+import type { SiteEvent } from '../../lib/pair/site-history.ts';
 import { OperationalError } from '../../lib/host/processes/exec.ts';
 import type { TimelineHistory } from '../../lib/postgres/wal/timeline-history.ts';
 import {
@@ -84,14 +89,22 @@ export async function rejoinSite(site: Site, request: RejoinRequest): Promise<0 
   const { clone } = request;
   const decision = await decideRejoin(site, clone);
   if ('way' in decision) {
+    const beganMs = timeOfDayMs();
     const code = await (decision.facts.region === undefined
       ? rejoinServer(site, { ...request, clone: decision.way === 'clone' })
       : rejoinAllNodes(site, clone));
-    if (code === 0) recordSiteEvent(site, { kind: 'rejoin', cause: 'the site did not follow the primary' });
+    if (code === 0)
+      recordSiteEvent(site, { kind: 'rejoin', cause: 'the site did not follow the primary', loss: findLoss(beganMs) });
     return code;
   }
   site.log(formatNoSteps(decision));
   return 'refused' in decision ? 2 : 0;
+}
+
+function findLoss(sinceMs: number): SiteEvent['loss'] {
+  const last = listLossItems(readOwnItems()).at(-1);
+  if (last === undefined || last.discarded.savedMs < sinceMs || isSettled(last)) return undefined;
+  return { says: `discarded ${describeDiscardedWal(last.discarded)}` };
 }
 
 /** The rejoin that the watch has started. An administrator may have been faster, or have paused the site. */

@@ -5,6 +5,9 @@ import { readFirstLine } from '../../lib/host/files/bounded-read.ts';
 import { asServiceUser } from '../../lib/host/files/as-owner.ts';
 import { readByteRange } from '../../lib/host/files/bounded-read.ts';
 import { exists, listDirectory, makeDirectory, readText, replaceFile } from '../../lib/host/files/disk.ts';
+import { execAs } from '../../lib/host/identity.ts';
+import { recordKeptWal, summarizeKeptWal } from '../../lib/loss/kept-wal.ts';
+import { describeDiscardedWal } from '../../lib/loss/rules.ts';
 import { OperationalError, type Argv, type Result } from '../../lib/host/processes/exec.ts';
 import { expectSuccess } from '../../lib/postgres/client/libpq/stderr.ts';
 import { recoverInSingleUserMode } from '../../lib/postgres/data/crash-recovery.ts';
@@ -19,16 +22,23 @@ import {
 import { parseLsn, type Lsn } from '../../lib/postgres/wal/lsn.ts';
 import { buildSegmentName } from '../../lib/postgres/wal/timeline-history.ts';
 import { isSegmentName, matchesSegmentName } from '../../lib/postgres/wal/wal-files.ts';
+import {
+  parseOpenCommitList,
+  printTransactionsArgv,
+  runWaldump,
+  type CommitList,
+} from '../../lib/postgres/wal/waldump.ts';
 import { walHeaderBytes } from '../../lib/postgres/wal/wal-header.ts';
 import { buildDataReplacement, readControlData, withOtherSiteClient } from '../commands/base-backup.ts';
 import { createUserDirectory } from '../commands/data-folders.ts';
 import { writeStandbyFiles } from '../commands/standby-files.ts';
-import type { Site } from '../config/site.ts';
+import { findOwnHost, type Site } from '../config/site.ts';
 import { rewindMarkFile, stateFolder } from '../paths.ts';
 import { takeSteps } from '../site/steps.ts';
 import { removeRewindMarks } from './rewind-mark.ts';
 
 const dayMs = 86_400_000;
+const listingMs = 300_000;
 
 /**
  * How long a rewind waits for the new primary's first checkpoint, in ms. Until that checkpoint, pg_rewind may not see the new timeline. The
@@ -133,5 +143,19 @@ export async function preserveWal(site: Site, divergence?: Divergence): Promise<
     throw new OperationalError(
       `${data}/pg_wal has no WAL after ${text}, so the WAL that a rewind would discard cannot be preserved: the data are unchanged. cfha sites rejoin --clone gives that WAL up`,
     );
+  const list = await listCommits(site, divergence, segmentBytes);
+  const discarded = summarizeKeptWal({ node: findOwnHost(site).host, folder, isSynchronous: false, list });
+  const warning = recordKeptWal(discarded, site.user);
+  if (warning !== '') site.log(['WARNING', warning]);
+  site.log(['INFO', `The rejoin discards ${describeDiscardedWal(discarded)}`]);
   return folder;
+}
+
+async function listCommits(site: Site, divergence: Divergence | undefined, segmentBytes: number): Promise<CommitList> {
+  if (divergence === undefined) return { transactions: [], incomplete: 'the divergence is unknown' };
+  const { data, programs } = site.spec.postgres;
+  const { timeline, at: from } = divergence;
+  const run = (argv: Argv): Promise<Result> => execAs(site.user, site.exec)({ argv, timeoutMs: listingMs });
+  const argv = printTransactionsArgv({ pgctl: `${programs}/pg_ctl`, data }, { timeline, from });
+  return parseOpenCommitList(await runWaldump(run, argv, () => [buildSegmentName(timeline, from, segmentBytes)]));
 }

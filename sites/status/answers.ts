@@ -5,6 +5,7 @@ import { maxReplaySeconds } from '../../status/judge/nodes/backlog.ts';
 import { describeBackups, listBackupResults } from '../../status/judge/nodes/job-findings.ts';
 import { describeWritablePlace } from '../../status/judge/servers/application.ts';
 import { buildCondition, replaceUndefined } from '../../status/report/condition-json.ts';
+import { adviseOnLoss, listLossesJson } from '../../status/report/losses.ts';
 import type { StatusObject } from '../../status/report/status-object.ts';
 import { describeReadyStandbys, wordFinding } from '../../status/report/wording.ts';
 import { listWorkJson } from '../../status/report/work-json.ts';
@@ -18,7 +19,7 @@ export type PairAnswers = Readonly<ReturnType<typeof buildPairAnswers>>;
 export function buildPairAnswers(judgement: PairJudgement) {
   const { pair, code, notWritable, problems, warnings, verdicts } = judgement;
   const ready = problems.length === 0 ? pair.standbys.map(({ here }) => here.host) : [];
-  const loss = judgeSiteLoss(pair);
+  const [loss, discarded] = [judgeSiteLoss(pair), listLossesJson(pair)];
   return replaceUndefined({
     code,
     primary: pair.leader?.name,
@@ -31,6 +32,7 @@ export function buildPairAnswers(judgement: PairJudgement) {
     failover: problems.length === 0 ? [describeReadiness(pair, ready)] : problems.map((one) => wordFinding(one).says),
     brief: abridgeAnswers(judgement, ready, loss.loss_bytes),
     work: listWorkJson(pair.work),
+    discarded,
     ready_standbys: ready,
     problems: problems.map(wordFinding),
     warnings: warnings.map(wordFinding),
@@ -38,7 +40,7 @@ export function buildPairAnswers(judgement: PairJudgement) {
     nodes: listSiteNodes(pair),
     backups: listBackupResults(selectJobRecords(pair), pair.now),
     last_backup: describeBackups(selectJobRecords(pair))[0],
-    advice: formatPairAdvice(judgement),
+    advice: code === 0 && discarded[0] ? adviseOnLoss(discarded[0].node) : formatPairAdvice(judgement),
     remedy: selectPairRemedy(judgement),
   });
 }

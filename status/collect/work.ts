@@ -27,8 +27,8 @@ export async function collectWork(measurements: Measurements, exec: Exec): Promi
     ...one,
     running: one.running.filter(({ id }) => getOwn(held, one.node)?.includes(id) ?? true),
   }));
-  const { running, unfinished } = combineWork(present, listOwnWork());
-  return { running: running.filter(isForeign), unfinished };
+  const work = combineWork(present, listOwnWork());
+  return { ...work, running: work.running.filter(isForeign) };
 }
 
 /** For a node whose cluster does not answer; undefined if no change is at work there. */

@@ -30,8 +30,8 @@ export function formatStatus(status: StatusObject, { columns, verbose = false }:
 }
 
 /** Returns true if the status has no finding, and no work is scheduled or under way. */
-export function isCalm({ code, problems, warnings, schedule, work = [] }: StatusObject): boolean {
-  return code === 0 && problems.length + warnings.length + work.length === 0 && schedule == null;
+export function isCalm({ code, problems, warnings, schedule, work = [], discarded = [] }: StatusObject): boolean {
+  return code === 0 && problems.length + warnings.length + work.length + discarded.length === 0 && schedule == null;
 }
 
 function leaveOutEvidence({ brief, ...status }: StatusObject): StatusObject {
@@ -59,6 +59,7 @@ export function listAnswers(status: StatusObject): readonly StatusLine[] {
     ...answer('Writable', addCode(status.write ?? describeWritability(status), status.not_writable)),
     ...answer('Lost on a failure now', status.loss ?? describeLoss(status)),
     ...answer('Failover works', ...describeFailover(status)),
+    ...answer('Discarded', ...(status.discarded ?? []).map(({ says }) => says)),
     ...answer('Fencing', status.fencing_proof),
     ...answer('Last failure', ...status.nodes.map(describeLastFailure)),
     ...answer('Leftover', ...status.nodes.map(describeLeftFailure)),

@@ -14,6 +14,7 @@ import { maxReplaySeconds } from '../judge/nodes/backlog.ts';
 import { listReadyStandbys } from '../judge/cluster/candidates.ts';
 import { deriveRegion, type Region } from '../judge/region.ts';
 import { describeWritablePlace } from '../judge/servers/application.ts';
+import { adviseOnLoss, listLossesJson } from './losses.ts';
 import { selectAdvice } from './advice.ts';
 import { getNodeName, type View } from '../../lib/pacemaker/cib/region-view.ts';
 import { judgePossibleLoss, type PossibleLoss } from '../judge/loss.ts';
@@ -86,15 +87,17 @@ function listByUrgency(region: Region, { notWritable, problems, warnings }: Judg
       ];
 }
 
-const adviseOnFencing = (region: Region): string =>
-  adviseLongerDelay(region) ?? adviseProof(region.view) ?? adviseShorterTimeout(region.view) ?? 'nothing';
+/** None of this changes the exit code. */
+function adviseHealthyRegion(region: Region): string {
+  const unfinished = region.work?.unfinished;
+  if (unfinished && isProcedure(unfinished)) return adviseContinuation(unfinished);
+  if (listLossesJson(region).length > 0) return adviseOnLoss();
+  return adviseLongerDelay(region) ?? adviseProof(region.view) ?? adviseShorterTimeout(region.view) ?? 'nothing';
+}
 
 /** The lack of a measurement is often an effect of another finding, so it counts last. */
 function adviseOnFindings(region: Region, findings: readonly (Problem | Warning)[]): string {
-  const { work } = region;
-  const unfinished = work?.unfinished;
-  if (findings.length === 0)
-    return unfinished && isProcedure(unfinished) ? adviseContinuation(unfinished) : adviseOnFencing(region);
+  if (findings.length === 0) return adviseHealthyRegion(region);
   const worded = findings.map(wordFinding);
   return (
     selectAdvice(worded.filter((one) => !isUnknown(one))) ??

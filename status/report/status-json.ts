@@ -13,6 +13,7 @@ import type { RegionStatus, StatusExitCode } from './region-status.ts';
 import { listRejoins } from '../facts/rejoin-progress.ts';
 import { buildNodeState, buildQuorumHost } from './nodes.ts';
 import { describeReadyStandbys } from './wording.ts';
+import { listLossesJson } from './losses.ts';
 import { listWorkJson } from './work-json.ts';
 import { listPowerProofs } from '../../lib/pacemaker/fencing/power/proofs.ts';
 import { describeProofs } from '../judge/fencing/drills.ts';
@@ -35,6 +36,7 @@ export function buildStatusJson(facts: Region, status: RegionStatus) {
     loss_bytes: status.lossBytes,
     change: change && { phase: change.phase, node: change.node, says: change.says },
     work: listWorkJson(facts.work),
+    discarded: listLossesJson(facts),
     problems,
     warnings,
     conditions: status.judgement.verdicts.map(buildCondition),

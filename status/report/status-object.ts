@@ -49,6 +49,16 @@ const nodeSchema = z.looseObject({
   left_failure: z.boolean().optional(),
 });
 
+const lossSchema = z.looseObject({
+  node: z.string(),
+  commits: z.number(),
+  complete: z.boolean(),
+  first_commit: text,
+  last_commit: text,
+  folder: z.string(),
+  says: z.string(),
+});
+
 export const statusSchema = z.looseObject({
   code: z.literal([0, 3, 4]),
   writable: z.boolean(),
@@ -60,6 +70,7 @@ export const statusSchema = z.looseObject({
   loss_bytes: z.number().nullable(),
   change: z.object({ phase: z.string(), node: z.string(), says: z.string().optional() }).nullable(),
   work: z.array(z.looseObject({ state: z.string(), command: z.string(), by: z.string(), says: z.string() })).optional(),
+  discarded: z.array(lossSchema).optional(),
   problems: z.array(problemSchema),
   warnings: z.array(problemSchema).default([]),
   nodes: z.array(nodeSchema),
@@ -84,6 +95,7 @@ export const statusSchema = z.looseObject({
 export type StatusObject = z.infer<typeof statusSchema>;
 export type ReportedCondition = z.infer<typeof conditionSchema>;
 export type QuorumHost = NonNullable<StatusObject['quorum_host']>;
+export type ReportedLoss = z.infer<typeof lossSchema>;
 export type ReportedNode = z.infer<typeof nodeSchema>;
 export type ReportedProblem = z.infer<typeof problemSchema>;
 

@@ -1,5 +1,5 @@
 // Takes a removed node out of service. The data, the certificate and the firewall rules stay.
-import { recordFolder } from '../../../lib/changes/store.ts';
+import { recordFolder } from '../../../lib/change-marks.ts';
 import type { RegionContext } from '../../context.ts';
 import { jobFilePaths } from '../../files/jobs.ts';
 import { firewallUnit, removalMarkerPath, routesUnit } from '../../inventory/paths.ts';

@@ -101,9 +101,13 @@ export function calculateRecordEnd(start: Lsn, length: number, { segmentBytes, b
   return ((at + left + 7n) / 8n) * 8n;
 }
 
-/** Returns the command that prints the commits and rollbacks in a range of WAL. */
-export function printTransactionsArgv(wal: WalSource, { timeline, from, to }: WalSpan): Argv {
-  const range = [`--timeline=${timeline}`, `--start=${formatLsn(from)}`, `--end=${formatLsn(to)}`];
+/** Returns the command that prints the commits and rollbacks in a range of WAL; without `to`, up to its end. */
+export function printTransactionsArgv(wal: WalSource, { timeline, from, to }: ScanStart & Partial<WalSpan>): Argv {
+  const range = [
+    `--timeline=${timeline}`,
+    `--start=${formatLsn(from)}`,
+    ...(to === undefined ? [] : [`--end=${formatLsn(to)}`]),
+  ];
   return [...buildWaldumpArgv(wal), '--rmgr=Transaction', ...range];
 }
 
@@ -133,4 +137,15 @@ export function parseCommitList(result: Result): CommitList {
     transactions: parseCommits({ ...result, stdout }),
     incomplete: `pg_waldump: ${result.failure ?? extractErrors(result.stderr)}`,
   };
+}
+
+/** For a range without an end, where pg_waldump stops with an error at the end of the WAL. */
+export function parseOpenCommitList(result: Result): CommitList {
+  try {
+    parseScanResult(result);
+    return { transactions: parseCommits(result) };
+  } catch (error) {
+    if (!(error instanceof OperationalError)) throw error;
+    return parseCommitList(result);
+  }
 }

@@ -1,6 +1,7 @@
 // What a node knows about the changes of its region. Pure.
 import * as z from 'zod';
 import { workSchema, type Work } from '../../../lib/changes/work.ts';
+import { combineLosses, lossReportSchema, type Loss } from '../../../lib/loss/report.ts';
 import { getOwn } from '../../../lib/own-property.ts';
 import type { Measurements, Topic } from '../topic.ts';
 
@@ -12,13 +13,14 @@ const schema = z.object({
   /** The changes that have a holder on this node. */
   running: z.array(workSchema).readonly(),
   unfinished: workSchema.optional(),
+  losses: lossReportSchema.optional(),
 });
 
 export type NodeChanges = Readonly<z.infer<typeof schema>>;
 
 export const changesTopic: Topic<NodeChanges> = { name: 'changes', subject: 'the record of changes', schema };
 
-export type WorkFacts = Readonly<{ running: readonly Work[]; unfinished: Work | undefined }>;
+export type WorkFacts = Readonly<{ running: readonly Work[]; unfinished: Work | undefined; losses?: readonly Loss[] }>;
 
 /** A node with an older cfha is left out. */
 export function listNodeChanges(measurements: Measurements): readonly (NodeChanges & { readonly node: string })[] {
@@ -37,5 +39,6 @@ export function combineWork(nodes: readonly NodeChanges[], own: readonly Work[])
   return {
     running: [...latest.values()].filter(({ outcome }) => outcome === undefined),
     unfinished: nodes.flatMap(({ unfinished }) => unfinished ?? []).find(isAgreed),
+    losses: combineLosses(nodes.flatMap(({ losses }) => losses ?? [])),
   };
 }

@@ -7,7 +7,7 @@ import {
   unknownVersionRemedy,
 } from '../../../lib/postgres/versions.ts';
 import { formatSize } from '../../../lib/units/size.ts';
-import { lagLimits } from '../../../lib/postgres/lag-limits.ts';
+import { lagLimits, maxLagSeconds } from '../../../lib/postgres/lag-limits.ts';
 import type { HealthState, SlotState } from '../../../lib/postgres/server/health-state.ts';
 import { minSlotSafeBytes } from '../../../meta/status/warnings.ts';
 import { act, type Warning } from '../finding.ts';
@@ -28,6 +28,7 @@ export function findServerWarnings(state: HealthState, node: string): readonly W
       { name: node, lagBytes: state.replayDelay?.state === 'waiting' ? 0 : state.lagBytes },
       ...state.standbys,
     ].flatMap(({ name, lagBytes }) => findLagWarning(name ?? '', lagBytes ?? 0) ?? []),
+    ...state.standbys.flatMap((one) => findDelayWarning(one) ?? []),
   ];
 }
 
@@ -68,5 +69,22 @@ function findLagWarning(node: string, bytes: number): Warning | undefined {
     node,
     says: `${node} has ${formatSize(bytes)} of WAL to replay`,
     todo: act(`cfha explain --on ${node}`),
+  };
+}
+
+/** Only the primary knows for how long its WAL travels. A lag above the limit in bytes has its own warning. */
+function findDelayWarning({
+  name,
+  lagBytes,
+  missingBytes,
+  flushSeconds,
+}: HealthState['standbys'][number]): Warning | undefined {
+  const seconds = missingBytes === null || missingBytes === 0 ? 0 : (flushSeconds ?? 0);
+  if (name === null || seconds <= maxLagSeconds || (lagBytes ?? 0) > lagLimits.statusWarning) return undefined;
+  return {
+    code: 'STANDBY_LAGGING',
+    node: name,
+    says: `${name} lacks the WAL of the last ${seconds.toFixed(0)} s`,
+    todo: act(`check the network to ${name} and its disk, or reduce the writes`),
   };
 }

@@ -13,6 +13,7 @@ import {
 } from '../../report/status-object.ts';
 import { adviseOnSilentServer } from '../../judge/advice/step-advice.ts';
 import { selectAdvice } from '../../report/advice.ts';
+import { adviseOnLoss } from '../../report/losses.ts';
 import { formatRemedy } from '../../report/wording.ts';
 
 /** The answer of `cfha serve` to GET /status. `region`: the output of `cfha status --json` for that node's cluster, if available. */
@@ -235,11 +236,15 @@ function addSiteVerdicts(base: StatusObject, answers: readonly NodeStatus[]): St
     ...answers.flatMap(({ site }) => site?.status?.problems ?? []).filter(({ todo }) => todo !== ''),
     ...base.problems,
   ];
+  const losses = answers.flatMap(({ site }) => site?.status?.discarded ?? []);
+  const discarded = [...new Map(losses.map((one) => [one.says, one])).values()];
   const own = answers.find(({ node }) => node === base.primary)?.site?.status;
-  if (own === undefined || own.writable) return { ...base, problems };
+  const todo = base.problems.length === 0 && discarded[0] ? adviseOnLoss(discarded[0].node) : base.todo;
+  if (own === undefined || own.writable) return { ...base, problems, discarded, todo };
   return {
     ...base,
     problems,
+    discarded,
     writable: false,
     not_writable: own.not_writable,
     conditions: own.conditions,

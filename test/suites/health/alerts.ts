@@ -1,8 +1,9 @@
 // The alerts, evaluated by Prometheus' own promtool: each fires in its state and no other does, and none fires in a healthy region.
 // https://prometheus.io/docs/prometheus/latest/configuration/unit_testing_rules/
 import { spawnSync } from 'node:child_process';
-import { writeFileSync } from 'node:fs';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { parse } from 'yaml';
 import type { HealthCheckResult } from '../../../health/answer.ts';
 import { alerts } from '../../../health/metrics/alerts.ts';
 import { formatMetrics } from '../../../health/metrics/text.ts';
@@ -33,10 +34,16 @@ function onPairWith(...codes: readonly SiteProblemCode[]): Findings {
   ];
 }
 
+const failover = { event: 'failover', at: new Date(1000).toISOString(), lost_bytes: null, phases: [] };
+const loss = '7 commits that only db2 had; the WAL is in /kept on db2';
+
 const states: Readonly<Record<string, Findings>> = {
   CfhaNotWritable: [{ ...db1, written: false }, db2],
   CfhaTwoPrimaries: [db1, db1],
   CfhaEndpointSilent: [db1, undefined],
+  CfhaRegionSilent: [undefined, undefined],
+  CfhaFailover: [{ ...db1, record: { ...inRegion().record, events: [failover] } }, db2],
+  CfhaCommitsDiscarded: [{ ...db1, ...inRegion({ status: { discarded: [{ commits: 7, says: loss }] } }) }, db2],
   CfhaServerSilent: [db1, { ...db2, ...absent }],
   CfhaClusterSilent: [db1, { ...db2, record: { at: 0, problem: 'the cluster does not answer' } }],
   CfhaStandbyLagging: [db1, { ...db2, state: { ...standbyState, lagBytes: 300 * 1024 ** 2 } }],
@@ -83,7 +90,7 @@ function findAlertOf(code: string): string {
 
 type Series = Readonly<{ series: string; values: string }>;
 
-const used = Object.values(alerts).flatMap(({ when }) => when.match(/cfha_\w+/g) ?? []);
+const used = readFileSync(rules, 'utf8').match(/cfha_\w+/g) ?? ([] as string[]);
 
 /** The series that Prometheus has after it scrapes these endpoints, of the metrics that alerts use. */
 function listSeries(findings: Findings): readonly Series[] {
@@ -115,7 +122,8 @@ const selectInterval = (seconds: number): 60 | 5 => (seconds >= 300 ? 60 : 5);
 function buildTest(name: string, findings: Findings): RuleTest {
   const seconds = alerts[name]?.seconds ?? 0;
   const interval = selectInterval(seconds);
-  const exp_samples = [{ labels: `{alertname="${name}"}`, value: 1 }];
+  const besides = name === 'CfhaRegionSilent' ? [{ labels: '{alertname="CfhaEndpointSilent"}', value: 2 }] : [];
+  const exp_samples = [{ labels: `{alertname="${name}"}`, value: 1 }, ...besides];
   const early = seconds < 15 ? [] : [{ expr: firing, eval_time: `${seconds - 2 * interval}s`, exp_samples: [] }];
   return {
     name,
@@ -123,6 +131,41 @@ function buildTest(name: string, findings: Findings): RuleTest {
     input_series: listSeries(findings),
     promql_expr_test: [...early, { expr: firing, eval_time: `${seconds + 3 * interval}s`, exp_samples }],
   };
+}
+
+type RuleFile = { groups: { rules: { alert: string; labels: object; annotations: object }[] }[] };
+
+function buildSummaryTest(name: string, findings: Findings, [labels, summary]: readonly [object, string]) {
+  const rule = (parse(readFileSync(rules, 'utf8')) as RuleFile).groups[0]?.rules.find(({ alert }) => alert === name);
+  const exp_labels = { region: 'region1', ...rule?.labels, ...labels };
+  const exp_alerts = [{ exp_labels, exp_annotations: { ...rule?.annotations, summary } }];
+  return {
+    name: `the summary of ${name}`,
+    interval: '5s',
+    input_series: listSeries(findings),
+    alert_rule_test: [{ alertname: name, eval_time: '200s', exp_alerts }],
+  };
+}
+
+function listSummaryTests() {
+  const offline = inRegion({ problems: [{ code: 'NODE_OFFLINE', node: 'db2', says: 'no', todo: 'start it' }] });
+  const ofEndpoint = { job: 'cfha', instance: 'db1:8008' };
+  return [
+    buildSummaryTest(
+      'CfhaProblemNodeOffline',
+      [{ ...db1, ...offline }, undefined],
+      [{}, `region1 db2: ${statusProblems.NODE_OFFLINE[0]}`],
+    ),
+    buildSummaryTest(
+      'CfhaServerSilent',
+      [{ ...db1, ...absent }, db2],
+      [ofEndpoint, 'region1 db1 db1:8008: PostgreSQL does not answer'],
+    ),
+    buildSummaryTest('CfhaCommitsDiscarded', states['CfhaCommitsDiscarded'] ?? [db1, db2], [
+      { loss },
+      `region1: a failover has discarded commits: ${loss}`,
+    ]),
+  ];
 }
 
 export const alerting: Case<Site> = {
@@ -140,7 +183,12 @@ export const alerting: Case<Site> = {
       { ...healthy, input_series: listSeries(onPairWith()) },
       buildTest('CfhaNotWritable', [{ ...db1, gateOpen: false }, db2]),
     ];
-    const tests = [healthy, ...ofPair, ...Object.entries(states).map(([name, findings]) => buildTest(name, findings))];
+    const tests = [
+      healthy,
+      ...ofPair,
+      ...listSummaryTests(),
+      ...Object.entries(states).map(([name, findings]) => buildTest(name, findings)),
+    ];
     const evaluate = (interval: '5s' | '60s') => {
       const file = join(root, `alerts-${interval}.json`);
       const some = tests.filter((one) => one.interval === interval);

@@ -3,6 +3,7 @@ import { onTestbed, type RegionCase } from '../../harness/suite/on-testbed.ts';
 import { runSuite } from '../../harness/suite/suite.ts';
 import { cutHandover, loseNothing } from './crashes.ts';
 import { inRegion } from './region.ts';
+import { tellLoss } from './told-loss.ts';
 
 const cases = ([13, 18] as const).flatMap((version): RegionCase[] => [
   {
@@ -17,4 +18,15 @@ const cases = ([13, 18] as const).flatMap((version): RegionCase[] => [
   },
 ]);
 
-await runSuite({ cases, labels: ['data-safety'], play: onTestbed({ name: 'tail', from: 'bare' }) });
+const toldLoss: RegionCase = {
+  name: 'a power loss discards commits: both nodes tell that until it is confirmed',
+  level: 'release',
+  covers: ['confirm-loss', 'confirm-loss --plan'],
+  play: inRegion(15, tellLoss),
+};
+
+await runSuite({
+  cases: [...cases, toldLoss],
+  labels: ['data-safety'],
+  play: onTestbed({ name: 'tail', from: 'bare' }),
+});

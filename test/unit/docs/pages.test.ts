@@ -32,11 +32,13 @@ test('the times in the README are those of performance.md', () => {
   for (const row of compared) expect(measured).toContainEqual(row);
 });
 
-test('every alert links to the remedy of a message', () => {
+test('every alert links to the remedy of a message, or to the page about failovers', () => {
   const codes = documentedMessages.map(({ code }) => code);
   const rows = listRows('docs/reference/metrics.md').filter(([name = '']) => name.includes('`Cfha'));
   expect(rows).toHaveLength(Object.keys(alerts).length);
-  for (const [, , meaning = ''] of rows) expect(codes).toContain(/\]\(\.\.\/messages\.md#(\w+)\)/.exec(meaning)?.[1]);
+  const ofProblems = rows.filter(([, , meaning = '']) => !meaning.includes('troubleshoot/after-a-failover.md'));
+  for (const [, , meaning = ''] of ofProblems)
+    expect(codes).toContain(/\]\(\.\.\/messages\.md#(\w+)\)/.exec(meaning)?.[1]);
 });
 
 /** Returns the paths that a page names: code spans that start with a folder of the project, without a placeholder. */

@@ -27,8 +27,8 @@ describe('/metrics', () => {
   it('has a value for everything that a healthy region knows', () => {
     const all = [primaryState, standbyState].map((state) => formatMetrics(findingWith(state, { record }))).join('');
     const missing = Object.keys(metrics).filter((name) => !all.includes(`# TYPE ${name} `));
-    // This region has no past, no feed, no backup and no certificate, and is no site.
-    expect(missing.filter((name) => !/^cfha_(feed|backup|fencing_last|fence_proof|failover_last|rejoin|certificate|site)_/.test(name))).toEqual([]);
+    // This region has no past, no problem, no feed, no backup and no certificate, and is no site.
+    expect(missing.filter((name) => !/^cfha_(feed|backup|discarded|fencing_last|fence_proof|failover_last|rejoin|certificate|site)_|^cfha_node_problem$/.test(name))).toEqual([]);
   });
 
   it('has no label whose value changes at a failover', () => {

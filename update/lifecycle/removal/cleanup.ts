@@ -1,5 +1,5 @@
 // Removes the cluster and cfha from the nodes. Files are removed by name, because an administrator may keep others in the same folders.
-import { recordFolder } from '../../../lib/changes/store.ts';
+import { recordFolder } from '../../../lib/change-marks.ts';
 import { compressionRecordFile } from '../../../meta/wal/archive.ts';
 import { watcherStateDirectory } from '../../../meta/watcher.ts';
 import {

@@ -1,0 +1,48 @@
+// A power loss discards acknowledged commits. The page for the morning after is followed as printed.
+import assert from 'node:assert/strict';
+import { parseStatusJson } from '../../../status/report/status-object.ts';
+import { findPrimary } from '../../harness/bootstrap/members.ts';
+import { followRunbook } from '../../harness/docs/runbook.ts';
+import { sqlOn } from '../../harness/region/several.ts';
+import { untilHealthy, type Stage } from '../../harness/region/stage.ts';
+import { waitForPower, waitForPrimary } from '../../harness/region/until.ts';
+import { shell } from '../../harness/region/words.ts';
+import { untilFits } from '../../harness/waiting.ts';
+import type { Scene } from './region.ts';
+
+async function awaitTold(stage: Stage, commits: readonly number[]): Promise<void> {
+  for (const node of stage.nodes) {
+    const read = async () => parseStatusJson((await stage.on(node, ['cfha', 'status', '--json'])).stdout);
+    const { todo } = (await untilFits(
+      `${node} tells the losses [${commits.join()}]`,
+      read,
+      (status) => status?.code === 0 && status.discarded?.map((one) => one.commits).join() === commits.join(),
+    )) ?? { todo: '' };
+    assert.equal(todo.includes('cfha confirm-loss'), commits.length > 0, todo);
+  }
+}
+
+export async function tellLoss({ stage }: Scene): Promise<void> {
+  if ((await findPrimary(stage)) !== 'db1') await stage.must('db2', ['cfha', 'switchover', '--yes']);
+  // Autovacuum and cfha commit too, but rarely.
+  await sqlOn(stage, 'db1', 'vacuum analyze');
+  await untilHealthy(stage, 120);
+  await shell(stage, 'db1', `kill -STOP ${await sqlOn(stage, 'db1', 'select pid from pg_stat_replication')}`);
+  for (let n = 0; n < 5; n++) await sqlOn(stage, 'db1', 'insert into marks default values');
+  await stage.testbed.power('off', 'db1');
+  await waitForPrimary(stage, 'db2');
+  await waitForPower(stage);
+  await stage.testbed.power('on', 'db1');
+  await untilHealthy(stage, 400);
+  assert.equal(await sqlOn(stage, 'db2', 'select count(*) from marks'), '0');
+  await followRunbook(stage, 'docs/troubleshoot/after-a-failover.md', async (follow) => {
+    const told = Number(
+      /Discarded: +(\d+) commits that only db1 had/.exec(await follow('1. Read the status and the history'))?.[1],
+    );
+    assert(told >= 5, `five acknowledged commits are lost, but the status tells ${told}`);
+    await awaitTold(stage, [told]);
+    assert.match(await follow('2. See which tables were changed'), /^marks\|5$/m);
+    await follow('3. Confirm the loss');
+  });
+  await awaitTold(stage, []);
+}
