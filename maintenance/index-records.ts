@@ -104,7 +104,11 @@ export async function dropLeftoverIndexes(
   for (const { database, name, rebuilding, spared } of await listUnfinishedRebuilds(data))
     try {
       // The record of a closed database stays, because the database may be opened again.
-      const [found] = await queryServer(data, 'select datallowconn from pg_database where datname = $1', [database]);
+      const [found] = await queryServer(
+        data,
+        'select datallowconn from pg_database where datname = $1 and datconnlimit <> -2',
+        [database],
+      );
       if (failures.has(database) || found?.['datallowconn'] === false) continue;
       if (found !== undefined)
         await withSession({ data, database, settings: { lock_timeout: lockTimeout } }, async (session) => {

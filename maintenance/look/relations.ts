@@ -92,6 +92,7 @@ export async function measureRelations(
 }
 
 const agedObjectsSql = `select 'database' as kind, datname::text as name, datname::text as database, greatest(age(datfrozenxid), mxid_age(datminmxid))::float8 as age from pg_database
+  where datconnlimit <> -2
  union all select 'transaction', pid::text, datname, extract(epoch from now() - xact_start) from pg_stat_activity
   where backend_type = 'client backend' and xact_start is not null and coalesce(backend_xmin, backend_xid) is not null
  union all select 'prepared', gid, database, extract(epoch from now() - prepared) from pg_prepared_xacts

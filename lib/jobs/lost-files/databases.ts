@@ -57,7 +57,8 @@ export async function wasDropped(job: Job, { oid, name }: DatabaseState): Promis
   await withSession({ data, database: name }, () => Promise.resolve()).catch((error: unknown) =>
     job.progress(describeError(error)),
   );
-  return (await queryServer(data, 'select from pg_database where oid = $1', [oid])).length === 0;
+  // On a standby it does not wait, and finds the database marked as invalid.
+  return (await queryServer(data, 'select from pg_database where oid = $1 and datconnlimit <> -2', [oid])).length === 0;
 }
 
 /**

@@ -20,7 +20,7 @@ const awaitsReplaySql = `exists (select from pg_db_role_setting, unnest(setconfi
 // prevent. Only a superuser can take a reserved connection, and so has to count the others; cfha's momentary sessions are left out.
 const conditionsSql = `with databases as (select datname, exists (select from pg_db_role_setting, unnest(setconfig) one
    where setdatabase = d.oid and setrole = 0 and one ~* '^default_transaction_read_only=(on|t|y|1)') as read_only
-  from pg_database d where datallowconn and not datistemplate and datname <> 'postgres')
+  from pg_database d where datallowconn and datconnlimit <> -2 and not datistemplate and datname <> 'postgres')
  select json_build_object(
   'isStandby', pg_is_in_recovery(),
   'mayCommit', (select bool_and(has_function_privilege(oid, 'execute')) from pg_proc where proname = 'pg_logical_emit_message'),
