@@ -81,6 +81,8 @@ export function startMeasuring(schedule: Schedule, readClockMs: () => number): M
     [measuredSinceRest, turns] = [measuredSinceRest + 1, countTurns(entry.value)];
     startedMs = undefined;
   };
+  const hasNews = (context: MeasureContext): boolean =>
+    roles !== describeNodes(context) || hasNewRequest(context, request);
   const isOverdue = (): boolean => readClockMs() - (startedMs ?? Infinity) > limitMs;
   return {
     name: topic.name,
@@ -89,8 +91,7 @@ export function startMeasuring(schedule: Schedule, readClockMs: () => number): M
       const nowMs = readClockMs();
       // After a time without measurements, as in a suspended process, the last result says nothing about the present.
       if (nowMs > dueMs + limitMs + retryMs) [entry, latestMs] = [{}, 0];
-      const hasNews = roles !== describeNodes(context) || hasNewRequest(context, request);
-      if (hasNews || nowMs >= (isResting ? latestMs : dueMs)) void run(context);
+      if (hasNews(context) || nowMs >= (isResting ? latestMs : dueMs)) void run(context);
       else if (nowMs >= dueMs) [dueMs, measuredSinceRest] = [nowMs, 0];
     },
     isBehind: () => measuredSinceRest === 0 && !isOverdue(),

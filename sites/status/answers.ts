@@ -6,7 +6,7 @@ import { describeBackups, listBackupResults } from '../../status/judge/nodes/job
 import { describeWritablePlace } from '../../status/judge/servers/application.ts';
 import { buildCondition, replaceUndefined } from '../../status/report/condition-json.ts';
 import { adviseOnLoss, listLossesJson } from '../../status/report/losses.ts';
-import type { StatusObject } from '../../status/report/status-object.ts';
+import type { ReportedLoss, StatusObject } from '../../status/report/status-object.ts';
 import { describeReadyStandbys, wordFinding } from '../../status/report/wording.ts';
 import { listWorkJson } from '../../status/report/work-json.ts';
 import { selectJobRecords } from './judge/jobs.ts';
@@ -40,9 +40,13 @@ export function buildPairAnswers(judgement: PairJudgement) {
     nodes: listSiteNodes(pair),
     backups: listBackupResults(selectJobRecords(pair), pair.now),
     last_backup: describeBackups(selectJobRecords(pair))[0],
-    advice: code === 0 && discarded[0] ? adviseOnLoss(discarded[0].node) : formatPairAdvice(judgement),
+    advice: selectAdvice(judgement, discarded),
     remedy: selectPairRemedy(judgement),
   });
+}
+
+function selectAdvice(judgement: PairJudgement, [loss]: readonly ReportedLoss[]): string {
+  return judgement.code === 0 && loss !== undefined ? adviseOnLoss(loss.node) : formatPairAdvice(judgement);
 }
 
 const hasWitnesses = ({ views }: Pair): boolean => views.some(({ witnesses }) => witnesses);

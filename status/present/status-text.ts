@@ -59,7 +59,7 @@ export function listAnswers(status: StatusObject): readonly StatusLine[] {
     ...answer('Writable', addCode(status.write ?? describeWritability(status), status.not_writable)),
     ...answer('Lost on a failure now', status.loss ?? describeLoss(status)),
     ...answer('Failover works', ...describeFailover(status)),
-    ...answer('Discarded', ...(status.discarded ?? []).map(({ says }) => says)),
+    ...answer('Discarded', ...listLosses(status)),
     ...answer('Fencing', status.fencing_proof),
     ...answer('Last failure', ...status.nodes.map(describeLastFailure)),
     ...answer('Leftover', ...status.nodes.map(describeLeftFailure)),
@@ -75,6 +75,8 @@ export function listAnswers(status: StatusObject): readonly StatusLine[] {
 
 const listWork = ({ work = [] }: StatusObject, wanted: string): readonly string[] =>
   work.filter(({ state }) => state === wanted).map(({ says }) => says);
+
+const listLosses = ({ discarded = [] }: StatusObject): readonly string[] => discarded.map(({ says }) => says);
 
 const addCode = (line: string, code: string | null): string => (code === null ? line : `${line} [${code}]`);
 

@@ -103,18 +103,16 @@ async function playOnPair(open: () => Promise<Stage>, { subject, works }: Turn, 
   }
 }
 
+const needsBoot = (subject: Subject, done: Work, next: Work | undefined): boolean =>
+  (subject === 'pgsql' && done.action !== 'idle') || (done.isFast === true && next?.isFast !== true);
+
 /** Takes the works that it plays from `left`. */
 async function playUntilBroken(cluster: Cluster, left: Work[], run: Run): Promise<void> {
   for (const work of [...left]) {
     if (!run.hasTime()) return;
     left.shift();
     const isMeasured = await tryWork(cluster, work, run);
-    if (
-      !isMeasured ||
-      (work.isFast && left[0]?.isFast !== true) ||
-      (cluster.subject === 'pgsql' && work.action !== 'idle')
-    )
-      return;
+    if (!isMeasured || needsBoot(cluster.subject, work, left[0])) return;
   }
 }
 
