@@ -16,7 +16,7 @@ const quotas: readonly (readonly [
   [1, (entry) => entry?.regionFile !== undefined && entry.outcome === 'done'],
   [100, (_, item) => isLossItem(item)],
   // Excerpts of the nodes' logs, and whatever a later cfha adds.
-  [60, (entry, item) => entry === undefined && !isLossItem(item)],
+  [150, (entry, item) => entry === undefined && !isLossItem(item)],
 ];
 
 /** The name of an item's file. A file never changes, so two writers cannot undo each other's work. */

@@ -119,9 +119,9 @@ export const upkeepActions = {
   },
   share_record: {
     by: ['watcher'],
-    does: 'copies the record of changes between the nodes, with the log lines of each promotion',
+    does: 'copies the record of changes between the nodes, with the log lines of each event',
     page: 'operate/team.md',
-    trigger: 'the copies differ, or a node was promoted',
+    trigger: 'the copies differ, or a node has changed its state',
     guard: 'no command holds all nodes',
     uses: { sessions: 0, time: 'five minutes to read the logs', io: '48 kB in a message' },
     remembers: 'the record has a quota for each kind of entry',

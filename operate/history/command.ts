@@ -112,15 +112,14 @@ export async function readRegionHistory(
   if (found[0] === undefined) return { entries: [], changes: [], missing, cib: undefined };
   const { offsetMs } = found[0];
   const record = await readChanges({ ...hosts, names: found.map(({ node }) => node) });
-  // A node alone cannot compare the clocks, so it reads only its own lines.
-  const logs = hosts.names.length > 1 ? addRecordedLines(found, record, offsetMs) : found;
+  const logs = addRecordedLines(found, record, offsetMs);
   const entries = attributeEntries(buildEntriesFromLogs(logs, options), record.entries, offsetMs).filter(
     ({ atMs }) => atMs >= options.sinceMs,
   );
   return { entries, changes: selectChanges(record, options.sinceMs), missing, cib: findCibText(found) };
 }
 
-/** Adds the lines of nodes that are off, were replaced, or have rotated their logs. `offsetMs` stands in for the clock of a silent node. */
+/** Adds the lines of nodes that are not asked, are off, or have rotated their logs. `offsetMs` stands in for the clock of such a node. */
 function addRecordedLines(
   found: readonly NodeWithLogs[],
   { items }: RegionChanges,

@@ -50,7 +50,7 @@ async function readOwnRecords(sinceMs: number, exec: Exec): Promise<NodeRecords>
   return records;
 }
 
-const maxExcerptLines = 100;
+const maxExcerptLines = 300;
 
 /** Returns the last lines since `sinceMs` that the history needs. Throws `OperationalError` if the logs cannot be read. */
 export async function readOwnExcerpt(

@@ -19,7 +19,7 @@ const cases = ([13, 18] as const).flatMap((version): RegionCase[] => [
 ]);
 
 const toldLoss: RegionCase = {
-  name: 'a power loss discards commits: both nodes tell that until it is confirmed',
+  name: 'a power loss discards commits: both nodes tell that until it is confirmed, and print one history',
   level: 'release',
   covers: ['confirm-loss', 'confirm-loss --plan'],
   play: inRegion(15, tellLoss),

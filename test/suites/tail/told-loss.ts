@@ -22,6 +22,12 @@ async function awaitTold(stage: Stage, commits: readonly number[]): Promise<void
   }
 }
 
+async function awaitOneHistory(stage: Stage): Promise<void> {
+  const read = () => Promise.all(stage.nodes.map((node) => stage.must(node, ['cfha', 'history', '--json'])));
+  const [history = ''] = await untilFits('both nodes print one history', read, ([first, second]) => first === second);
+  assert.match(history, /"event":"failover".*"node":"db2","from":"db1".*"loss":"\d+ bytes .* with \d+ commits/);
+}
+
 export async function tellLoss({ stage }: Scene): Promise<void> {
   if ((await findPrimary(stage)) !== 'db1') await stage.must('db2', ['cfha', 'switchover', '--yes']);
   // Autovacuum and cfha commit too, but rarely.
@@ -45,4 +51,5 @@ export async function tellLoss({ stage }: Scene): Promise<void> {
     await follow('3. Confirm the loss');
   });
   await awaitTold(stage, []);
+  await awaitOneHistory(stage);
 }

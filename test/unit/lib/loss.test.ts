@@ -53,8 +53,8 @@ describe('discarded WAL', () => {
 
   it('is not pushed out of the record by the excerpts of later promotions', () => {
     const item = { id: '000000000001', revision: 0, sequence: 0, discarded: aLoss() };
-    const excerpts = Array.from({ length: 99 }, (_, n) => ({ id: `${1e11 + n}`, revision: 0, sequence: n + 1 }));
-    expect(mergeItems([item, ...excerpts])).toEqual([item, ...excerpts.slice(-60)]);
+    const excerpts = Array.from({ length: 199 }, (_, n) => ({ id: `${1e11 + n}`, revision: 0, sequence: n + 1 }));
+    expect(mergeItems([item, ...excerpts])).toEqual([item, ...excerpts.slice(-150)]);
   });
 
   it('is told by a region that works, and changes no exit code', () => {

@@ -1,14 +1,11 @@
 // The watcher's part in the record of changes. None of these tasks touches the cluster, so they also run where cfha only measures.
-import { randomBytes } from 'node:crypto';
-import { findLastSequence } from '../../../lib/changes/record.ts';
 import { monotonicMs, timeOfDayMs } from '../../../lib/host/clock.ts';
-import { findPrimaryNode, getAttribute } from '../../../lib/pacemaker/cib/region-view.ts';
-import { readOwnExcerpt } from '../../../operate/recorder/saved-history.ts';
 import { readMeasurements } from '../../../status/collect/measurements.ts';
 import { reportOwnChanges } from '../../../status/collect/work.ts';
 import { changesTopic, listNodeChanges, type NodeChanges } from '../../../status/facts/topics/changes.ts';
 import type { Actor, DeclaredActor } from '../../actor.ts';
 import { describeRoles } from '../../measurer.ts';
+import { createExcerptTask } from './excerpts.ts';
 import { endExchange, exchangeItems } from './exchange.ts';
 import { openOwnCopy, type OwnCopy } from '../../../lib/changes/own-copy.ts';
 
@@ -28,17 +25,17 @@ function createReport(copy: OwnCopy): Actor<NodeChanges> {
 const [alertMs, idleMs] = [30_000, 600_000];
 
 function createExchange(copy: OwnCopy): Actor {
-  let [news, digests, newsMs, isOffering] = ['', '', 0, false];
+  let [news, newsMs, isOffering] = ['', 0, false];
   const act: Actor['act'] = async (context) => {
     const { cib, node, exec } = context;
     const { digest } = copy.summarize();
+    const nodes = listNodeChanges(await readMeasurements(exec));
+    const digests = nodes.map((one) => one.digest);
     // All nodes look in the same period of the day, because an exchange needs both sides.
     const period = Math.floor(timeOfDayMs() / idleMs);
     const present = [digest, digests, period, cib.attributes['epoch'], describeRoles(context)].join();
     if (present !== news) [news, newsMs] = [present, monotonicMs()];
     if (monotonicMs() - newsMs > alertMs) return;
-    const nodes = listNodeChanges(await readMeasurements(exec));
-    digests = nodes.map((one) => one.digest).join();
     const holders = nodes.filter(({ running }) => running.length > 0).length;
     if (holders > 0) newsMs = monotonicMs();
     // A command that holds all nodes writes to all of them.
@@ -47,28 +44,5 @@ function createExchange(copy: OwnCopy): Actor {
     else if (isOffering) await endExchange(exec);
     isOffering = differs;
   };
-  return { topic: { name: 'exchange' }, intervalMs: 2000, limitMs: 90_000, act };
-}
-
-/** The time for the last log lines of a promotion, and how far an excerpt reaches back. */
-const [settleMs, excerptMs] = [30_000, 900_000];
-
-/** Adds this node's log lines about each promotion to the record, so that the history survives the loss of this node. */
-function createExcerptTask(copy: OwnCopy): Actor {
-  let promotion: string | undefined;
-  let dueMs = Infinity;
-  const act: Actor['act'] = async ({ view, node, exec }) => {
-    const primary = findPrimaryNode(view);
-    if (primary === undefined) return void (promotion = '');
-    const present = [primary.name, getAttribute(view, primary, 'timeline')].join();
-    if (present !== (promotion ?? present)) dueMs = monotonicMs() + settleMs;
-    promotion = present;
-    if (monotonicMs() < dueMs) return;
-    dueMs = Infinity;
-    const lines = await readOwnExcerpt(view, timeOfDayMs() - excerptMs, exec);
-    const sequence = findLastSequence(copy.listItems()) + 1;
-    const excerpt = { id: randomBytes(6).toString('hex'), revision: 0, sequence, node, lines };
-    await copy.add([excerpt], exec);
-  };
-  return { topic: { name: 'excerpt' }, intervalMs: 5000, limitMs: 400_000, act };
+  return { topic: { name: 'exchange' }, intervalMs: 3000, limitMs: 90_000, act };
 }
