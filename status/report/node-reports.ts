@@ -1,13 +1,15 @@
-// Some problems are visible only on one node, such as a failing archive on the primary. On that node, cfha-status.service publishes the
-// codes of these problems in a node attribute. Without that attribute, `cfha status` on the other nodes would report a healthy region.
-// Pure.
+// Some problems are visible only on one node, such as a failing archive on the primary. That node's watcher publishes the codes of its
+// server's warnings, and cfha-status.service those of all such problems. So `cfha status` on another node reports no healthy region. Pure.
 import type { Argv } from '../../lib/host/processes/exec.ts';
 import { writeAttributeArgv } from '../../lib/pacemaker/attributes.ts';
-import { findNode, type View } from '../../lib/pacemaker/cib/region-view.ts';
+import { findNode, type NodeView, type View } from '../../lib/pacemaker/cib/region-view.ts';
 import { isSameNode } from '../../lib/pacemaker/node-name.ts';
 import type { StatusFacts } from '../facts/facts.ts';
+import { readTopic } from '../facts/topic.ts';
+import { serverTopic } from '../facts/topics/server.ts';
 import { act, type Warning } from '../judge/finding.ts';
 import { judgeConditions, type Judgement } from '../judge/judgement.ts';
+import { isIntendedLag } from '../judge/nodes/reader-findings.ts';
 import { deriveRegion } from '../judge/region.ts';
 
 const problemCodesAttribute = 'cfha-reports';
@@ -54,12 +56,21 @@ function selectSharedFacts(facts: StatusFacts, node: string): StatusFacts {
  */
 export function addPeerProblemWarnings(view: View, facts: StatusFacts, ownNode: string): StatusFacts {
   const known = listProblemCodes(judgeConditions(deriveRegion(view, facts)));
-  const reports = view.nodes.flatMap(({ name: node, online, attributes }): Warning | [] => {
-    const published = attributes[problemCodesAttribute]?.match(/[A-Z_]{1,40}/g) ?? [];
-    const codes = published.filter((code) => !known.includes(code)).slice(0, 10);
+  const reports = view.nodes.flatMap((peer): Warning | [] => {
+    const { name: node, online } = peer;
+    const codes = listPublishedCodes(view, peer, facts)
+      .filter((code) => !known.includes(code))
+      .slice(0, 10);
     return online && codes.length > 0 && !isSameNode(node, ownNode)
       ? { code: 'NODE_REPORTS', node, says: `${node} reports ${codes.join(', ')}`, todo: act('cfha status', node) }
       : [];
   });
   return { ...facts, warnings: [...(facts.warnings ?? []), ...reports] };
+}
+
+function listPublishedCodes(view: View, peer: NodeView, { measurements }: StatusFacts): readonly string[] {
+  const reading = readTopic(measurements, peer, serverTopic);
+  const measured = 'value' in reading ? (reading.value.warnings ?? []) : [];
+  const codes = measured.filter((one) => !isIntendedLag(view, one)).map(({ code }) => code);
+  return [...new Set([peer.attributes[problemCodesAttribute], ...codes].join(' ').match(/[A-Z_]{1,40}/g))];
 }

@@ -10,6 +10,7 @@ import { breaksRestart, digestClientRules, findSettingDefects, findWeaknesses, t
 import { listDatabaseNeeds, listDefects, listLoginNeeds, listStartNeeds, needsScript, type Need } from './needs.ts';
 import { ownProblemsSchema, type Defect, type ServerFitness } from '../../facts/topics/server.ts';
 import { findOwnServerProblems } from '../../judge/servers/own-server.ts';
+import { findServerWarnings } from '../../judge/servers/warnings.ts';
 import { resolveListening } from './hosts.ts';
 import { readHealthState } from '../../../lib/postgres/server/health-state.ts';
 import { readCertificateExpiry } from '../server/certificate.ts';
@@ -40,6 +41,7 @@ export async function measureFitness(
   );
   const settingDefects = findSettingDefects(catalog, context, await resolveListening(catalog));
   const certificateExpiry = readCertificateExpiry(catalog.replication ?? {});
+  const local = readHealthState(catalog.replication);
   return {
     unopenable: [...unopenable],
     turns,
@@ -51,11 +53,14 @@ export async function measureFitness(
     own: ownProblemsSchema.parse(
       findOwnServerProblems({
         ...describeReplication(context.view),
-        local: readHealthState(catalog.replication),
+        local,
         certificateExpiry,
         now: new Date(),
       }).map(wordFinding),
     ),
+    warnings: findServerWarnings(local, context.node)
+      .slice(0, maxDefects)
+      .map(({ code, node }) => ({ code, node })),
     unloaded: catalog.unloaded,
     pending: catalog.pending.filter(({ moot }) => !moot).map(({ name }) => name),
   };

@@ -35,6 +35,8 @@ const schema = z.object({
       todo: z.string(),
     }),
   ),
+  /** The warnings that only a query on this node shows, without their changing figures. `node`: the server that one is about. */
+  warnings: z.array(z.object({ code: z.string(), node: z.string().optional() })).optional(),
   /** The settings that wait for a restart. */
   pending: z.array(z.string()),
   unopenable: z.array(unopenableSchema).optional(),

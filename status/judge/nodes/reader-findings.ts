@@ -64,6 +64,9 @@ function findMissingDelays(view: View): readonly Warning[] {
     }));
 }
 
-export function isIntendedLag(view: View, { code, node = '' }: Warning): boolean {
+export function isIntendedLag(
+  view: View,
+  { code, node = '' }: Readonly<{ code: string; node?: string | undefined }>,
+): boolean {
   return code === 'STANDBY_LAGGING' && isReplayOnTime(view, findNode(view, node));
 }
