@@ -34,6 +34,11 @@ function onPairWith(...codes: readonly SiteProblemCode[]): Findings {
   ];
 }
 
+const withBroken = (name: string): Findings => [
+  { ...db1, ...inRegion({ conditions: [{ name, state: 'broken' }] }) },
+  db2,
+];
+
 const failover = { event: 'failover', at: new Date(1000).toISOString(), lost_bytes: null, phases: [] };
 const loss = '7 commits that only db2 had; the WAL is in /kept on db2';
 
@@ -65,6 +70,11 @@ const states: Readonly<Record<string, Findings>> = {
   CfhaRestoreUnproven: [{ ...db1, ...inRegion({ backups: [{ job: 'proof', succeeded_at: 0, failed: true }] }) }, db2],
   CfhaDiskNearlyFull: [{ ...db1, ...inRegion({ disksNearlyFull: 1 }) }, db2],
   CfhaSettingsDrift: [{ ...db1, ...inRegion({ drift: 1 }) }, db2],
+  CfhaCommitsUnprotected: withBroken('commits_protected'),
+  CfhaWraparoundNear: withBroken('transaction_ids_last'),
+  CfhaSequenceEnds: withBroken('sequences_last'),
+  CfhaTableSkipped: withBroken('no_table_skipped'),
+  CfhaPasswordExpires: withBroken('passwords_last'),
   // The time of these evaluations starts at 1970.
   CfhaCertificateExpires: [{ ...db1, ...inRegion({ certificateExpiry: 29 * 86_400 }) }, db2],
   ...Object.fromEntries(

@@ -50,6 +50,7 @@ const otherAdvice = [
 
 const placeholders: readonly (readonly [string | RegExp, string])[] = [
   ['create DEVICE AGENT OPTION=VALUE', 'create board fence_ipmilan ip=127.0.0.1'],
+  ['OPTION=VALUE', 'power_timeout=30'],
   ['create pgvip', 'create other'],
   ['ip=ADDRESS', 'ip=127.0.0.9'],
   ['NAME=VALUE', 'pgport=5433'],
