@@ -9,7 +9,7 @@ import { describeRoles } from './measurer.ts';
 const unsettledForMs = 15_000;
 
 export type Attention = Readonly<{
-  /** Takes each reading of the CIB, with the times at which somebody has asked for the status. */
+  /** Takes each reading of the CIB, with the times at which a command has asked for the status. */
   follow: (view: View, askedTimes: readonly number[]) => void;
   isUnsettled: () => boolean;
   /** True while a change of the primary waits for fresh measurements. */

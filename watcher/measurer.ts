@@ -18,7 +18,7 @@ export type Measurer<T = unknown> = {
   readonly measure: (context: MeasureContext) => Promise<T | undefined>;
   /** True after a fault, whose repair should show sooner than after the usual pause. */
   readonly isUrgent?: () => boolean;
-  /** The pause while nobody asks for the status; only for a result for which no action waits. */
+  /** The pause while no command asks for the status; only for a result for which no action waits. */
   readonly restMs?: number;
 };
 

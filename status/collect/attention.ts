@@ -7,7 +7,7 @@ import { publishPrivatelyArgv, readPrivateAttribute } from '../../lib/pacemaker/
 import { askedAttribute, attentionMs, paceTopic } from '../facts/topics/pace.ts';
 import { readMeasurements } from './measurements.ts';
 
-/** Pacemaker logs each change of the attribute, so somebody who keeps asking renews it only after this time. */
+/** Pacemaker logs each change of the attribute, so a program that keeps asking renews it only after this time. */
 const renewalMs = attentionMs - 60_000;
 /** After this time the status uses a node's older measurements, and states their age. */
 const maxWaitMs = 2000;

@@ -1,4 +1,4 @@
-// The discarded commits that nobody has confirmed, as `cfha status --json` has them. Pure.
+// The discarded commits that no administrator has confirmed, as `cfha status --json` has them. Pure.
 import { describeDiscardedWal } from '../../lib/loss/rules.ts';
 import type { WorkFacts } from '../facts/topics/changes.ts';
 import { readApplication } from '../judge/servers/application.ts';

@@ -1,4 +1,4 @@
-// A node measures rarely while nobody asks for the status. Pure.
+// A node measures rarely while no command asks for the status. Pure.
 import * as z from 'zod';
 import type { Topic } from '../topic.ts';
 
@@ -9,7 +9,7 @@ export const paceTopic: Topic<'attentive' | 'resting'> = {
   schema: z.enum(['attentive', 'resting']),
 };
 
-/** The private node attribute with the time of day at which somebody has last asked on that node. It causes no transition. */
+/** The private node attribute with the time of day at which a command has last asked on that node. It causes no transition. */
 export const askedAttribute = 'cfha-asked';
 
 /** The nodes stay attentive for this time after a change of that attribute. */

@@ -57,7 +57,7 @@ describe('discarded WAL', () => {
     expect(mergeItems([item, ...excerpts])).toEqual([item, ...excerpts.slice(-150)]);
   });
 
-  it('is told by a region that works, and changes no exit code', () => {
+  it('is reported by a region that works, and changes no exit code', () => {
     const report = (isAcknowledged: boolean) => {
       const work = { running: [], unfinished: undefined, losses: [{ ...aLoss(), id: '1', isAcknowledged }] };
       const region = deriveRegion(aView(), { local: undefined, fencing: [], now: new Date(), work });

@@ -25,7 +25,7 @@ describe('a topic that rests', () => {
     return { ...measuring, times, pass, suspend: (seconds: number) => (nowMs += seconds * 1000) };
   }
 
-  it('is measured once a minute, at once when somebody asks, and states its age', async () => {
+  it('is measured once a minute, at once when a status asks, and states its age', async () => {
     const { times, pass, readEntry, isBehind } = start(() => Promise.resolve(1));
     await pass(100, true);
     expect([readEntry(true), isBehind()]).toEqual([{ value: 1, within: 70 }, true]);
@@ -50,7 +50,7 @@ describe('a topic that rests', () => {
     expect(findMaxAgeSeconds(readEntry())).toBe(45);
   });
 
-  it('is measured again after a suspension, and keeps nobody waiting while it hangs', async () => {
+  it('is measured again after a suspension, and keeps no status waiting while it hangs', async () => {
     let calls = 0;
     const one = start(() => (++calls === 1 ? Promise.resolve(1) : new Promise(() => undefined)));
     await one.pass(10, true);
@@ -97,7 +97,7 @@ describe('the status', () => {
 
   it.each<[string, (string | undefined)[], number | undefined, number, number]>([
     ['waits until a resting node has measured', ['resting', 'resting', 'attentive'], 1000, 1, 3],
-    ['does not wait long for a node that stays at rest', ['resting'], undefined, 1, 5],
+    ['does not wait long for a node that keeps resting', ['resting'], undefined, 1, 5],
     ['writes nothing soon after a question', ['attentive'], 60_000, 0, 1],
     ['renews the question before the nodes rest again', ['attentive'], 250_000, 1, 1],
     ['trusts no question from the future', ['attentive'], -3_600_000, 1, 1],

@@ -46,7 +46,7 @@ export async function ensureData(stage: Stage, primary: string, gigabytes: numbe
   await sql(stage, primary, 'checkpoint');
 }
 
-/** Each database gets one session, because autovacuum skips a database that nobody has used. */
+/** Each database gets one session, because autovacuum skips a database that no session has used. */
 export async function createDatabases(stage: Stage, primary: string, count: number): Promise<void> {
   const names = Array.from({ length: count }, (_, n) => `idle_${n}`);
   const lines = names.map((name) => `create database ${name} strategy file_copy;\n\\connect ${name}\n`);
