@@ -77,6 +77,10 @@ export const applyDeclaration = declareCommand({
     3: 'done, but a change waits for --restart',
     130: 'interrupted',
   },
+  forPair: {
+    takes: ['remove-foreign', 'verbose', 'accept', 'allow-undo'],
+    run: (options, _, context) => runOnPair({ ...options, check: false, confirmation: { yes: options.yes } }, context),
+  },
   run: (options, context) => runOnRegion({ ...options, check: false, confirmation: { yes: options.yes } }, context),
 });
 
@@ -84,6 +88,12 @@ async function runOnRegion(options: BootstrapOptions, { terminal }: CommandConte
   const { bootstrapCommand } = await import('../../bootstrap/command.ts');
   const { changeNodes } = await import('../../bootstrap/nodes/run.ts');
   return bootstrapCommand({ ...options, changeNodes }, terminal());
+}
+
+async function runOnPair(options: BootstrapOptions, { terminal }: CommandContext): Promise<number> {
+  const { bootstrapCommand } = await import('../../bootstrap/command.ts');
+  const { bootstrapPair } = await import('../../sites/bootstrap/run.ts');
+  return bootstrapCommand(options, terminal(), bootstrapPair);
 }
 
 export const appliedDeclaration = declareCommand({
@@ -127,10 +137,6 @@ export const sitesBootstrapDeclaration = declareCommand({
     3: 'the pair differs from its file: --check has found a difference, or a setting waits for a restart',
     130: 'interrupted',
   },
-  run: async ({ file, plan, check, removeForeign, json, verbose, accept }, { terminal }) => {
-    const { bootstrapCommand } = await import('../../bootstrap/command.ts');
-    const { bootstrapPair } = await import('../../sites/bootstrap/run.ts');
-    const options = { file, plan, check, restart: false, removeForeign, json, verbose, accept };
-    return bootstrapCommand(options, terminal(), bootstrapPair);
-  },
+  run: ({ file, plan, check, removeForeign, json, verbose, accept }, context) =>
+    runOnPair({ file, plan, check, restart: false, removeForeign, json, verbose, accept }, context),
 });

@@ -16,12 +16,24 @@ export const confirmOffDeclaration = declareCommand({
     plan: declareSwitch('Look for signs of life, show the plan, and change nothing'),
     'ignore-device': declareSwitch('Continue although a fence device reports the node as on'),
     'without-quorum': declareSwitch('Confirm even without quorum, as cfha start does before it grants the quorum'),
+    'accept-loss': declareSwitch('For a pair: promote the other site even if it may lack more than failover.max_loss'),
   },
   examples: [
     ['cfha confirm-off db1 --plan', 'on db2: show whether db1 still answers'],
     ['cfha confirm-off db1', 'on db2, after you have made sure that db1 is off'],
   ],
-  run: async (options, { terminal }) => {
+  forPair: {
+    takes: ['accept-loss'],
+    run: async ({ node, acceptLoss, ...options }, pair, { output }) => {
+      const { confirmSiteOff } = await import('../pair/roles.ts');
+      return confirmSiteOff(pair, { ...options, lost: node, acceptLoss }, output);
+    },
+  },
+  run: async ({ acceptLoss, ...options }, { terminal }) => {
+    if (acceptLoss) {
+      terminal().err('cfha: --accept-loss is for a pair of sites. A region has cfha failover --accept-loss\n');
+      return 2;
+    }
     const { confirmOffCommand } = await import('../../operate/fencing/confirm-off.ts');
     return confirmOffCommand(options, terminal());
   },

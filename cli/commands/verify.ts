@@ -2,7 +2,7 @@
 import type { DrillTerminal } from '../../verify/drills/terminal.ts';
 import { declareCommand } from '../declaration.ts';
 import { resourceOption } from '../options/shared.ts';
-import { drillOptions, staticAndReportOptions } from '../options/verify.ts';
+import { drillOptions, readDrillChoice, staticAndReportOptions } from '../options/verify.ts';
 import { printFromReportArchive } from '../report-file.ts';
 import { declareText } from '../options/values.ts';
 
@@ -40,6 +40,14 @@ export const verifyDeclaration = declareCommand({
   },
   note: 'All drills: docs/operate/verify.md; all checks: docs/reference/checks.md',
   needsRegion: ({ cib }) => cib === undefined,
+  forPair: {
+    takes: Object.keys({ ...staticAndReportOptions, ...drillOptions }),
+    run: async (options, pair, { terminal }) => {
+      const { verifyDescribedPair } = await import('../pair/verify.ts');
+      const ofPair = { config: pair.file, passfile: undefined, ...readDrillChoice(options) };
+      return verifyDescribedPair(pair, { ...options, ...ofPair }, terminal());
+    },
+  },
   run: async (options, { terminal, output }) =>
     (await printFromReportArchive('verify', options, output)) ?? (await runVerify(options, terminal())),
 });
@@ -65,7 +73,7 @@ async function runVerify(options: VerifyOptions, terminal: DrillTerminal): Promi
   return staticChecksCommand(options, terminal);
 }
 
-async function runDrills({ maxGap, file, ...options }: VerifyOptions, terminal: DrillTerminal): Promise<number> {
+async function runDrills({ file, ...options }: VerifyOptions, terminal: DrillTerminal): Promise<number> {
   if (file === undefined) {
     terminal.err(
       'cfha: drills need the region file: cfha verify FILE. For checks without a region file: cfha verify --static\n',
@@ -73,6 +81,5 @@ async function runDrills({ maxGap, file, ...options }: VerifyOptions, terminal: 
     return 2;
   }
   const { runDrillsCommand } = await import('../../verify/region/command.ts');
-  const only = options.only.split(',').filter((name) => name !== '');
-  return runDrillsCommand({ ...options, file, only, maxGapSeconds: maxGap, noLoss: !options.loss }, terminal);
+  return runDrillsCommand({ ...options, file, ...readDrillChoice(options) }, terminal);
 }

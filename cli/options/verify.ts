@@ -31,3 +31,11 @@ export const drillOptions = {
     describe: '--no-loss: fail a drill that loses an acknowledged write, even in asynchronous mode',
   },
 } as const;
+
+export function readDrillChoice({
+  only,
+  maxGap,
+  loss,
+}: Readonly<{ only: string; maxGap: number | undefined; loss: boolean }>) {
+  return { only: only.split(',').filter((name) => name !== ''), noLoss: !loss, maxGapSeconds: maxGap };
+}

@@ -38,8 +38,6 @@ function describeUnserved({ name, word }: CommandNode, file: string): string {
     const isServed = find(`cfha ${word}`)?.forPair !== undefined;
     return `${file} is a sites file, but --config of ${name} takes the global.yaml of its host${isServed ? `: use cfha ${word}` : ''}`;
   }
-  if (name === 'cfha apply')
-    return `${file} describes a pair of sites, and ${name} does not serve pairs: run cfha sites bootstrap`;
   const sibling = name.replace('cfha', 'cfha sites');
   return `${file} describes a pair of sites, and ${name} does not serve pairs${find(sibling) === undefined ? '' : `: see ${sibling} --help`}`;
 }

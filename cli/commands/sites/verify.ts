@@ -1,6 +1,6 @@
 // cfha sites verify
 import { declareCommand } from '../../declaration.ts';
-import { drillOptions, staticAndReportOptions } from '../../options/verify.ts';
+import { drillOptions, readDrillChoice, staticAndReportOptions } from '../../options/verify.ts';
 import { declareText } from '../../options/values.ts';
 import { configOption } from './config-option.ts';
 
@@ -43,11 +43,3 @@ export const verifyDeclaration = declareCommand({
     return verifyPairCommand({ ...options, ...readDrillChoice(options) }, terminal());
   },
 });
-
-function readDrillChoice({
-  only,
-  maxGap,
-  loss,
-}: Readonly<{ only: string; maxGap: number | undefined; loss: boolean }>) {
-  return { only: only.split(',').filter((name) => name !== ''), noLoss: !loss, maxGapSeconds: maxGap };
-}

@@ -73,6 +73,8 @@ it.each([
   ['switchover --plan', undefined, 'sites switchover --plan'],
   ['switchover --to db2 --wait-for-transactions 1min', 'db2', 'sites switchover --wait-for-transactions=60s'],
   ['failover --to db1 --accept-loss all --yes', 'db1', 'sites failover --accept-loss --yes'],
+  ['confirm-off db1 --accept-loss --yes', 'db2', 'sites confirm-off db1 --accept-loss --yes'],
+  ['confirm-off db2 --plan', 'db1', 'sites confirm-off db2 --plan'],
   ['rejoin db1 --clone --json --yes=false', 'db1', 'sites rejoin --clone --json'],
 ])('cfha %s asks %s for cfha %s', async (line, name, sent) => {
   expect(await call(line)).toMatchObject({ code: 0 });
@@ -87,7 +89,9 @@ it.each([
   ['failover --to db2 --accept-loss 100', 'only "all"'],
   ['lb haproxy', 'does not serve pairs'],
   ['bootstrap', 'cfha sites bootstrap'],
-  ['apply', 'cfha sites bootstrap'],
+  ['apply --switchover', 'has no --switchover'],
+  ['verify --resource db', 'has no --resource'],
+  ['confirm-off db3', 'has no site "db3"'],
 ])('a pair refuses cfha %s', async (line, says) => {
   expect(await call(line)).toEqual({ code: 2, text: expect.stringContaining(says) });
 });
