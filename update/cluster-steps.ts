@@ -1,6 +1,8 @@
 // The steps that stop a region, and start it again from the data of one node.
+import { dirname } from 'node:path';
 import { timeOfDayMs } from '../lib/host/clock.ts';
 import { OperationalError, type Argv } from '../lib/host/processes/exec.ts';
+import { findExternalTool } from '../lib/jobs/external-tools.ts';
 import { getOwn } from '../lib/own-property.ts';
 import { writeAttributeArgv } from '../lib/pacemaker/attributes.ts';
 import { findNode, isPrimary, findPrimaryNode, getAttribute, type View } from '../lib/pacemaker/cib/region-view.ts';
@@ -12,6 +14,7 @@ import {
   enableCloneArgv,
 } from '../lib/pacemaker/clone-resource.ts';
 import { attributes, type AttributeKey } from '../meta/attributes.ts';
+import { backupTimerInstallAttribute, buildJobAttributeName } from '../meta/job-results.ts';
 import { findFailedStart, joinIfAllFailed } from '../operate/failed-step.ts';
 import { readAgentParameters } from '../status/facts/agent-parameters.ts';
 import { formatRejoinProgress, listRejoins } from '../status/facts/rejoin-progress.ts';
@@ -118,6 +121,7 @@ export function listStartAndCloneSteps(
         // agent would later move that outdated backup into place, so it is removed.
         for (const node of listNodes(region))
           await runAsPostgres(region, node, ['rm', '-rf', '--', `${installation.data}.cfpgsql-new`]);
+        if (dirname(readAgentParameters(view).pgctl) !== installation.bindir) await forgetBackups(region);
         await setResourcePaths(region, view, { ...installation, on: first });
         for (const argv of listCleanupCommands(view)) await runOn(region, first, argv);
       },
@@ -166,6 +170,22 @@ async function resetAgentState(
   await runOn(region, node, setAttributeArgv(view, node, ['dataStatus', isFirst ? 'LATEST' : 'DISCONNECT']));
   await runAsPostgres(region, node, ['rm', '-f', '--', `${readAgentParameters(view).tmpdir}/PGSQL.lock`]);
   if (isFirst) await runOn(region, node, setStandbyModeArgv(node, undefined));
+}
+
+/**
+ * The backups of another major version cannot restore these data. Without their results the status asks for a backup, and cfha apply takes
+ * it. The time until the first trial restore is due starts again.
+ */
+async function forgetBackups(region: ConnectedRegion): Promise<void> {
+  // An external tool needs new settings before its next backup, so cfha apply must not start one.
+  if (region.spec.backup === undefined || findExternalTool(region.spec.backup) !== undefined) return;
+  const values = [
+    ...(['backup', 'check', 'proof'] as const).map((job) => [buildJobAttributeName(job), undefined] as const),
+    [backupTimerInstallAttribute, String(Math.floor(timeOfDayMs() / 1000))] as const,
+  ];
+  for (const node of listNodes(region))
+    for (const [name, value] of values)
+      await runOn(region, node, writeAttributeArgv({ node, name, lifetime: 'forever', value }));
 }
 
 /** Sets the resource's parameters to the paths of this data directory and bindir. `on`: the node that runs the commands. */

@@ -39,7 +39,10 @@ async function upgradeMajor(scene: Scene): Promise<Region> {
     'the upgrade has not refused the prepared transaction',
   );
   expect(await commitPayment(scene, primary), 'the refused upgrade has lost the prepared transaction');
-  await type('update FILE --yes', 'apply FILE --yes', 'backup take FILE', 'update FILE --accept --yes')(scene);
+  await type('update FILE --yes')(scene);
+  const { text } = await folder.cfha('status region.yaml');
+  expect(/^Backups: +none taken yet/m.test(text), `the status counts a backup of the former version:\n${text}`);
+  await type('apply FILE --yes', 'update FILE --accept --yes')(scene);
   const region = withVersion(scene, shape.to);
   const next = await findPrimary(region.stage);
   const version = await sqlOn(region.stage, next, 'show server_version');
