@@ -175,12 +175,17 @@ async function fetchNodeLogs(
   const askedMs = timeOfDayMs();
   const clock = await run(node, { argv: ['date', '+%s.%N'], timeoutMs: commandTimeoutMs });
   if (clock.code !== 0) return { node, problem: describeProgramExit(clock) };
-  const offsetMs = Number(clock.stdout) * 1000 - (askedMs + timeOfDayMs()) / 2;
+  const offsetMs = estimateOffsetMs(Number(clock.stdout) * 1000, askedMs, timeOfDayMs());
   const script = buildHistoryScript(Math.floor(sinceMs / 1000));
   const result = await run(node, { argv: ['sh', '-s'], input: script, timeoutMs: logReadTimeoutMs });
   const records = result.code === 0 ? parseNodeRecords(result.stdout) : undefined;
   if (records === undefined || Number.isNaN(offsetMs)) return { node, problem: describeProgramExit(result) };
   return { node, records, offsetMs };
+}
+
+/** A time within the call shows no difference of the clocks. So hosts whose clocks agree print the same times. */
+function estimateOffsetMs(nodeMs: number, askedMs: number, answeredMs: number): number {
+  return nodeMs >= askedMs && nodeMs <= answeredMs + 1 ? 0 : nodeMs - (askedMs + answeredMs) / 2;
 }
 
 function buildEntriesFromLogs(

@@ -24,10 +24,10 @@ it('each line enters the record once: after the start, and after the first and t
   write('before the boot');
   await passUntil(100);
   write('lost');
-  await passUntil(120, aView({ nodes: [standby('db1'), standby('db2')] }));
+  await passUntil(110, aView({ nodes: [standby('db1'), standby('db2')] }));
   write('promoted');
   await passUntil(400, aView({ nodes: [standby('db1'), primary('db2')] }));
-  expect(readings).toEqual([30, 130, 150]);
+  expect(readings).toEqual([15, 115, 125]);
   const texts = listRecordedLines(items).map(({ lines }) => lines.map(({ text }) => text));
   expect(texts).toEqual([['before the boot'], ['lost', 'promoted']]);
 });
