@@ -5,7 +5,7 @@ export type Answer = Readonly<{ node: string; beganMs: number; endedMs: number; 
 /** Returns the text after a label, with its continuation lines; empty if the answer lacks the label. */
 export function readField(
   { text }: Answer,
-  label: 'Writable' | 'Lost on a failure now' | 'Failover works' | 'To do',
+  label: 'Writable' | 'Lost on a failure now' | 'Failover works' | 'Discarded' | 'To do',
 ): string {
   return new RegExp(`^${label}: +(.*(?:\\n {8,}.*)*)`, 'm').exec(text)?.[1] ?? '';
 }

@@ -69,14 +69,19 @@ export async function readOrders(stage: Stage, primary: string): Promise<Readonl
   return new Set((await sqlOn(stage, primary, 'select id from orders')).split('\n').map(Number));
 }
 
-/** For a synchronous region. `present`: the keys of the rows at the end. */
-export function judgeRows(attempts: readonly Attempt[], present: ReadonlySet<number>): readonly string[] {
-  const lost = attempts.filter(({ committed, beganMs }) => committed && !present.has(beganMs));
-  return lost.length === 0 ? [] : [`acknowledged rows are lost: ${lost.length}`];
+/** `present`: the keys of the rows at the end. */
+export function countLostRows(attempts: readonly Attempt[], present: ReadonlySet<number>): number {
+  return attempts.filter(({ committed, beganMs }) => committed && !present.has(beganMs)).length;
 }
 
 /** True if the application's last attempt has started after that time, and all of it has worked. */
 export function worksSince(attempts: readonly Attempt[], sinceMs: number): boolean {
   const last = attempts.at(-1);
   return last !== undefined && last.beganMs > sinceMs && last.error === undefined;
+}
+
+/** For a synchronous region. */
+export function judgeRows(attempts: readonly Attempt[], present: ReadonlySet<number>): readonly string[] {
+  const lost = countLostRows(attempts, present);
+  return lost === 0 ? [] : [`acknowledged rows are lost: ${lost}`];
 }

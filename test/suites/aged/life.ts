@@ -1,6 +1,7 @@
 // Plays the life of a region: its youth, which sets the standard, then each event under the workload, then the restore.
 import { findPrimary } from '../../harness/bootstrap/members.ts';
 import type { Answer } from '../../harness/outages/answer.ts';
+import { judgeStory } from '../../harness/outages/story.ts';
 import { sqlOn } from '../../harness/region/several.ts';
 import { say } from '../../harness/suite/case.ts';
 import { withClient } from '../../harness/testbed/client-process.ts';
@@ -55,6 +56,7 @@ async function playEvent(before: State, event: Event, number: number): Promise<O
   const rows = await countRows(state.region, state.primary);
   const gone = before.rows + report.acknowledged - report.missing - rows;
   problems.push(...judgeLoss(event, report, before.answers), ...(gone > 0 ? [`${gone} older rows are lost`] : []));
+  problems.push(...(await judgeStory(state.region.stage, { lostRows: report.missing })));
   return { state: { ...state, rows }, report, problems, obeyed };
 }
 

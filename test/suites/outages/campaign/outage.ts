@@ -1,5 +1,12 @@
 // Plays one outage on a healthy region or pair.
-import { startApplication, worksSince, type Attempt } from '../../../harness/outages/application.ts';
+import {
+  countLostRows,
+  readOrders,
+  startApplication,
+  worksSince,
+  type Attempt,
+} from '../../../harness/outages/application.ts';
+import { judgeStory } from '../../../harness/outages/story.ts';
 import { waitUntil } from '../../../harness/waiting.ts';
 import { takeStep } from '../../../harness/outages/administrator.ts';
 import { askNodes, becomesGreen } from './rounds.ts';
@@ -44,8 +51,12 @@ async function breakAndRecover(subject: Subject, { faults }: Outage, { answers, 
   stage.say('HEALTHY');
   const harmless = await world.listDamage();
   for (const damage of harmless.toReversed()) await world.repair(damage);
-  const problems = (await subject.judgeRows?.([...attempts])) ?? [];
+  const lostRows = countLostRows([...attempts], await readOrders(stage, (await subject.findPlaces()).primary[0]));
   const isSettled = harmless.length === 0 || (await becomesGreen(subject, 60));
+  const problems = [
+    ...(subject.isSynchronous === true && lostRows > 0 ? [`acknowledged rows are lost: ${lostRows}`] : []),
+    ...(isSettled ? await judgeStory(stage, { lostRows, isPair: subject.target.addresses.length > 1 }) : []),
+  ];
   return { problems, isClean: isSettled && (await world.listDamage()).length === 0 };
 }
 

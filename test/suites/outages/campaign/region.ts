@@ -1,5 +1,5 @@
 // The region of the campaign: on data disks, with TLS, and with the application installed.
-import { installApplication, judgeRows, readOrders } from '../../../harness/outages/application.ts';
+import { installApplication } from '../../../harness/outages/application.ts';
 import { runWithin } from '../../../harness/outages/fault.ts';
 import { restoreVcenter } from '../../../harness/outages/faults/fencing.ts';
 import { showEvidence } from '../../../harness/region/evidence.ts';
@@ -35,9 +35,7 @@ function describeRegion(stage: Stage, { mode }: RegionKind): Subject {
       return { primary: [primary], standby: [stage.otherThan(primary)], all: stage.nodes };
     },
     withoutPrimary: (work) => withoutPrimary(stage, work),
-    ...(mode !== 'async' && {
-      judgeRows: async (attempts) => judgeRows(attempts, await readOrders(stage, await findPrimary(stage))),
-    }),
+    isSynchronous: mode !== 'async',
     showEvidence: () => showEvidence(stage),
   };
   return subject;

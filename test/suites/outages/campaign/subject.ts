@@ -1,5 +1,5 @@
 // What the campaign needs to know of its subject, which is a region or a pair of sites.
-import type { Attempt, Target } from '../../../harness/outages/application.ts';
+import type { Target } from '../../../harness/outages/application.ts';
 import type { Place } from '../../../harness/outages/fault.ts';
 import type { Stage } from '../../../harness/region/stage.ts';
 
@@ -15,7 +15,7 @@ export type Subject = Readonly<{
   findPlaces: () => Promise<Places>;
   /** Causes the loss that "Failover works: yes" promises to survive. */
   withoutPrimary: (work: () => Promise<void>) => Promise<void>;
-  /** Only if the subject promises to lose no commit. */
-  judgeRows?: (attempts: readonly Attempt[]) => Promise<readonly string[]>;
+  /** True if the subject promises to lose no commit. */
+  isSynchronous?: boolean;
   showEvidence: () => Promise<void>;
 }>;

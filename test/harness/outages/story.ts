@@ -1,0 +1,51 @@
+// After an incident, all nodes tell one story, and that story has every commit that a client has lost.
+import type { Stage } from '../region/stage.ts';
+import { becomesTrue } from '../waiting.ts';
+import { askNode, takeStep } from './administrator.ts';
+import { readField, withoutFigures, type Answer } from './answer.ts';
+
+/** `lostRows`: the acknowledged rows, each of its own commit, that are missing. The sites of a pair share no record by themselves. */
+export type Incident = Readonly<{ lostRows: number; isPair?: boolean }>;
+
+/** The watchers give each other their log lines some time after an event. */
+const patience = { seconds: 120, everyMs: 2000 };
+
+const listLosses = (answer: Answer): readonly string[] => readField(answer, 'Discarded').split(/\n +/).filter(Boolean);
+
+const countTold = (answers: readonly Answer[]): number =>
+  [...new Set(answers.flatMap(listLosses))].reduce((sum, line) => sum + Number.parseInt(line), 0);
+
+const summarize = (answer: Answer): string =>
+  [
+    `exit code ${answer.code}`,
+    ...(['Writable', 'Failover works', 'To do'] as const).map((label) => withoutFigures(readField(answer, label))),
+    ...listLosses(answer),
+  ].join('\n');
+
+function describeDifference(what: string, answers: readonly Answer[], read: (answer: Answer) => string): string[] {
+  const texts = answers.map((answer) => read(answer).split('\n'));
+  const own = texts.map((lines) => lines.filter((line) => texts.some((others) => !others.includes(line))));
+  const lines = answers.flatMap(({ node }, n) => (own[n] ?? []).map((line) => `${node}: ${line}`));
+  return lines.length === 0 ? [] : [`the nodes differ in their ${what}:\n${lines.join('\n')}`];
+}
+
+/** Call this on a healthy region or pair. Returns the problems, and confirms the losses for the next incident. */
+export async function judgeStory(stage: Stage, { lostRows, isPair = false }: Incident): Promise<readonly string[]> {
+  const askAll = (...call: readonly string[]) =>
+    Promise.all(stage.nodes.map((node) => askNode(stage, node, ['cfha', ...call])));
+  let [statuses, problems] = [[] as readonly Answer[], [] as readonly string[]];
+  await becomesTrue(async () => {
+    statuses = await askAll('status');
+    const told = countTold(statuses);
+    problems = [
+      ...(told < lostRows ? [`${lostRows} acknowledged rows are lost, but the status tells ${told} commits`] : []),
+      ...(isPair ? [] : describeDifference('status', statuses, summarize)),
+      ...(isPair ? [] : describeDifference('history', await askAll('history', '--json'), ({ text }) => text)),
+    ];
+    return problems.length === 0;
+  }, patience);
+  stage.say(`STORY: ${lostRows} rows are lost, and ${countTold(statuses)} commits are told`);
+  for (const { node } of statuses.filter((answer) => listLosses(answer).length > 0))
+    await takeStep(stage, { kind: 'command', node, text: 'cfha confirm-loss' });
+  return problems;
+}
