@@ -25,13 +25,15 @@ async function proposeConfirmation(copies: Copies, by: string): Promise<Proposal
   const unread = missing.map(({ node, problem }) => `the record of ${node} cannot be read: ${problem}`);
   const names = copies.names.filter((name) => !missing.some(({ node }) => node === name));
   if (names.length === 0) return { refused: unread.join('; '), todo: 'run the command as root, on a node that works' };
-  const open = listLossItems(mergeItems(items)).filter((item) => !isSettled(item));
-  if (open.length === 0) return { nothing: ['no loss waits for a confirmation', ...unread].join('; ') };
+  const all = listLossItems(mergeItems(items));
+  const open = all.filter((item) => !isSettled(item));
+  const notes = [...describeSettledFolders(all), ...unread];
+  if (open.length === 0) return { nothing: ['no loss waits for a confirmation', ...notes].join('; ') };
   return {
     plan: open.map(({ discarded }) => `confirm the loss of ${describeDiscardedWal(discarded)}`),
     warnings: [
       `A later rejoin may then remove that WAL: a node keeps its ${keptFolders} newest folders. Copy what you need for longer.`,
-      ...unread,
+      ...notes,
     ],
     run: async (report) => {
       const confirmed = open.map((item) => ({
@@ -45,6 +47,13 @@ async function proposeConfirmation(copies: Copies, by: string): Promise<Proposal
       return 0;
     },
   };
+}
+
+function describeSettledFolders(items: readonly LossItem[]): readonly string[] {
+  return [...Map.groupBy(items, ({ discarded }) => discarded.node)].flatMap(([node, own]) => {
+    const folders = own.slice(-keptFolders).flatMap((item) => (isSettled(item) ? item.discarded.folder : []));
+    return folders.length === 0 ? [] : `${node} has saved earlier WAL in ${folders.join(', ')}`;
+  });
 }
 
 async function store(items: readonly LossItem[], name: string, { run, record = recordFolder }: Copies): Promise<void> {

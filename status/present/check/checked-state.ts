@@ -7,7 +7,7 @@ type CheckedNode = ReportedNode & Pick<Status['nodes'][number], 'failures' | 'la
 
 export type CheckedState = Readonly<{
   /** A pair has no `fencing`. */
-  status: Pick<StatusObject, 'writable' | 'not_writable' | 'primary' | 'problems' | 'warnings'> &
+  status: Pick<StatusObject, 'writable' | 'not_writable' | 'primary' | 'problems' | 'warnings' | 'discarded'> &
     Pick<Status, 'write' | 'failover'> &
     Partial<Pick<Status, 'fencing'>> &
     Readonly<{ conditions: readonly ReportedCondition[]; nodes: readonly CheckedNode[] }>;

@@ -67,6 +67,17 @@ export const services = {
             createFigure('warnings', warnings.length),
           ),
   },
+  discarded: {
+    says: 'no failover has discarded commits since the last cfha confirm-loss',
+    warning: '0',
+    rights: clusterReaders,
+    measure: ({ status: { discarded = [] } }) =>
+      createMeasurement(
+        'ok',
+        discarded.map(({ says }) => says).join('; ') || 'none',
+        createFigure('losses', discarded.length),
+      ),
+  },
   disks: {
     says: 'every disk that a failover needs has free space and inodes, on all nodes',
     rights: clusterReaders,

@@ -109,7 +109,7 @@ describe('a node’s record of its kept WAL', () => {
     expect(combineLosses([readReport()])).toHaveLength(1);
     await confirm(false);
     expect(combineLosses([older, readReport()])).toEqual([]);
-    expect(await confirm(false)).toMatch(/^no loss waits/);
+    expect(await confirm(false)).toMatch(/^no loss waits .*; db1 has saved earlier WAL in \S+\/kept\/1;/);
   });
 
   it('bounds the folders, but keeps the ten newest, the unconfirmed and the unknown', async () => {
