@@ -120,3 +120,14 @@ test('the page of a node names each unit of the product, and no unit or path tha
   const names = [...listUnits(page)].map((unit) => unit.replace(/^cfha-global-(?=check)/, ''));
   expect([...paths, ...names].filter((name) => !code.includes(name))).toEqual([]);
 });
+
+test('no single value of the dashboard outlasts its series, and each line names its server', () => {
+  type Panel = { type: string; targets: { instant?: boolean; legendFormat: string }[]; fieldConfig: object };
+  const { panels } = JSON.parse(read('docs/monitoring/cfha-dashboard.json')) as { panels: Panel[] };
+  const { stat = [], timeseries = [] } = Object.groupBy(panels, ({ type }) => type);
+  expect([stat.length, stat.length + timeseries.length]).toEqual([4, panels.length]);
+  for (const panel of stat)
+    expect(panel).toMatchObject({ targets: [{ instant: true }], fieldConfig: { defaults: { noValue: 'unknown' } } });
+  for (const { legendFormat } of timeseries.flatMap(({ targets }) => targets))
+    expect(legendFormat).toContain('{{instance}}');
+});
