@@ -44,7 +44,7 @@ export async function judgeStory(stage: Stage, { lostRows, isPair = false }: Inc
     ];
     return problems.length === 0;
   }, patience);
-  stage.say(`STORY: ${lostRows} rows are lost, and ${countTold(statuses)} commits are told`);
+  stage.say(`STORY: ${lostRows} rows are lost, and ${countTold(statuses)} commits are reported`);
   for (const { node } of statuses.filter((answer) => listLosses(answer).length > 0))
     await takeStep(stage, { kind: 'command', node, text: 'cfha confirm-loss' });
   return problems;
