@@ -68,14 +68,14 @@ export type RegionCommand = {
   readonly next: (view: View, progress: CommandProgress) => CommandStep;
   /** Returns true if the command replaces a running primary. The plan then also names the unlogged tables that are emptied. */
   readonly movesPrimary?: (view: View) => boolean;
-  /** Returns true if the command shuts the primary down now. The plan then names the long transactions. */
+  /** Returns true if the command shuts the primary down now. The plan then names the long transactions, and the poolers pause. */
   readonly stopsPrimary?: (view: View) => boolean;
   /** Returns undefined if there is nothing to prepare for a shutdown. */
   readonly preparation?: (view: View) => Preparation | undefined;
   /** The node whose standby may replay WAL for a long time before it streams. */
   readonly awaitsStandby?: string;
-  /** Returns true if the connection poolers must be paused during the next step. */
-  readonly pausesPoolers?: (view: View, progress: CommandProgress) => boolean;
+  /** Returns true once the former primary may serve again: it has restarted, or the command was cancelled. The poolers then resume. */
+  readonly isStopOver?: (view: View, progress: CommandProgress) => boolean;
 };
 
 export function buildRefusal(refused: string, todo: string): CommandPlan {

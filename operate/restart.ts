@@ -44,6 +44,7 @@ export function restartPostgres(name: string, id: number): RegionCommand {
     plan: (view) => planRestart(view, findNode(view, name), name),
     stopsPrimary,
     preparation: (view) => ({ restarted: findNode(view, name) }),
+    isStopOver: (view) => getAttribute(view, findNode(view, name), 'restart') === `${id} done`,
     next: (view, progress) => nextRestartStep(view, progress, { name, id: String(id) }),
   };
 }

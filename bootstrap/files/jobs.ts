@@ -167,10 +167,16 @@ export function listWatcherFiles(
     : [];
 }
 
-/** Returns the file that lists the PgBouncer instances which a switchover pauses, with their password; none without `poolers`. */
+/** Returns the file that lists the PgBouncer instances which a planned stop pauses, with their password; none without `poolers`. */
 export function listPoolerFiles({ poolers, postgres }: RegionSpec, password: string) {
   if (poolers === undefined) return [];
-  const content: Poolers = { ...poolers, password, databases: poolers.databases ?? [postgres.database.name] };
+  const others = poolers.databases === undefined ? postgres.databases.map(({ name }) => name) : [];
+  const content: Poolers = {
+    ...poolers,
+    password,
+    databases: poolers.databases ?? [postgres.database.name],
+    otherDatabases: others.length === 0 ? undefined : others,
+  };
   return [
     {
       ...buildRootOwnedFile(poolersFile, `${JSON.stringify(content)}\n`, 'the poolers and their password'),

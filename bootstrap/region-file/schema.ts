@@ -227,7 +227,7 @@ export const regionFileSchema = mapping({
   ),
   poolers: key(
     poolersSchema.optional(),
-    'instances of PgBouncer that a switchover pauses ([clients](build/clients.md#a-switchover-without-errors))',
+    'instances of PgBouncer that a switchover, a restart or `cfha standby` of the primary pauses ([clients](build/clients.md#a-switchover-without-errors))',
     'a switchover disconnects all clients',
   ),
   turn_off: declareTurnOffKey('watcher', 'agent'),

@@ -72,6 +72,7 @@ async function printConfiguration(options: BalancerArguments, output: Output): P
     ...getHealthCheckSettings(read.spec, options.healthPort),
     databases: [postgres.database.name, ...postgres.databases.map((database) => database.name)],
     appliances: options.appliance,
+    ...getPoolerSettings(read.spec),
   };
   const refusal = await findConfigurationProblem(options, region);
   if (refusal !== undefined) return refuse(refusal, output);
@@ -107,6 +108,21 @@ function getHealthCheckSettings(
   return {
     healthPort: port ?? monitoring?.port ?? 8008,
     healthTls: tls === undefined ? 'none' : tls.client_ca === undefined ? 'server' : 'both',
+  };
+}
+
+function getPoolerSettings({
+  tls,
+  nodes,
+  postgres,
+  poolers,
+}: RegionSpec): Pick<LoadBalancerRegion, 'sslmode' | 'connections' | 'poolers'> {
+  // Only a certificate that cfha has issued is sure to name the virtual IP.
+  const withOwnCa = nodes.some((node) => node.tls !== undefined) ? 'verify-ca' : undefined;
+  return {
+    sslmode: tls === undefined ? withOwnCa : 'verify-full',
+    connections: Number(postgres.settings['max_connections'] ?? 100),
+    poolers: poolers && { port: poolers.port, user: poolers.user, keepsSessions: postgres.application === 'manageiq' },
   };
 }
 

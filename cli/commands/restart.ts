@@ -1,6 +1,6 @@
 // cfha restart
 import { declareCommand } from '../declaration.ts';
-import { regionChange, transactionOptions } from '../options/shared.ts';
+import { nodeStopOptions, regionChange } from '../options/shared.ts';
 
 export const restartDeclaration = declareCommand({
   ...regionChange,
@@ -8,7 +8,7 @@ export const restartDeclaration = declareCommand({
   summary: 'Restart PostgreSQL in place, for settings that need it; a primary stays the primary',
   group: 'upkeep',
   positionals: { node: { type: 'string', demandOption: true, describe: 'Node on which PostgreSQL restarts' } },
-  options: { ...regionChange.options, ...transactionOptions },
+  options: { ...regionChange.options, ...nodeStopOptions },
   examples: [['cfha restart db2', 'show the plan, and ask for confirmation']],
   run: async ({ node, ...options }, { terminal }) => {
     const { timeOfDayMs } = await import('../../lib/host/clock.ts');

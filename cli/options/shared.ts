@@ -90,6 +90,15 @@ export const transactionOptions = {
   },
 } as const;
 
+/** The options of `cfha restart` and `cfha standby`, which stop the primary if it runs on their node. */
+export const nodeStopOptions = {
+  ...transactionOptions,
+  pause: {
+    type: 'boolean',
+    describe: 'Pause connection poolers while the primary is stopped (default); --no-pause disconnects their clients',
+  },
+} as const;
+
 /** The options of `cfha update` and `cfha backup restore-region`. */
 export const procedureOptions = {
   back: {

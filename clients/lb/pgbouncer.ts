@@ -2,19 +2,19 @@
 import type { LoadBalancerRegion } from './region.ts';
 
 /** Returns the whole pgbouncer.ini. PgBouncer connects to the virtual IP, which is always on the primary's node. */
-export function formatPgbouncerConfiguration({ name, vip, port, databases }: LoadBalancerRegion): string {
+export function formatPgbouncerConfiguration(region: LoadBalancerRegion): string {
+  const { name, vip, port, databases, poolers } = region;
   return `; Clients of region ${name}, printed by cfha lb pgbouncer.
 [databases]
 ${databases.map((database) => `${database} = host=${vip} port=${port}`).join('\n')}
 
 [pgbouncer]
 listen_addr = *
-listen_port = 6432
+listen_port = ${poolers?.port ?? 6432}
 ; One line for each role: "ROLE" "VERIFIER", with the verifier of: select rolname, rolpassword from pg_authid
 auth_type = scram-sha-256
 auth_file = /etc/pgbouncer/userlist.txt
-; Applications with prepared statements, advisory locks or LISTEN, such as ManageIQ, need whole sessions.
-pool_mode = session
+${[...listAdminLines(region), ...listTlsLines(region), ...listPoolLines(region)].join('\n')}
 ignore_startup_parameters = extra_float_digits
 ; After a failover: a dead connection ends after 5 s, and a new one is tried every second. Clients wait meanwhile.
 tcp_keepalive = 1
@@ -26,4 +26,39 @@ server_connect_timeout = 2
 server_login_retry = 1
 server_check_delay = 1
 `;
+}
+
+function listAdminLines({ poolers }: LoadBalancerRegion): readonly string[] {
+  if (poolers === undefined) return [];
+  return [
+    `; cfha pauses this pooler as ${poolers.user}. That user needs a line in auth_file, with the password of poolers.password.`,
+    `admin_users = ${poolers.user}`,
+  ];
+}
+
+function listTlsLines({ sslmode }: LoadBalancerRegion): readonly string[] {
+  if (sslmode === undefined) return [];
+  return [
+    '; Copy the certificate of the region’s CA to this file. To encrypt the clients’ side too, set client_tls_sslmode.',
+    'server_tls_ca_file = /etc/pgbouncer/ca.crt',
+    `server_tls_sslmode = ${sslmode}`,
+  ];
+}
+
+function listPoolLines({ poolers, connections = 100 }: LoadBalancerRegion): readonly string[] {
+  const clients = `max_client_conn = ${Math.max(connections, 100)}`;
+  if (poolers?.keepsSessions === false)
+    return [
+      '; A pause needs transaction pooling, in which LISTEN, SET and advisory locks of a session do not work. Prepared statements need',
+      '; max_prepared_statements (PgBouncer 1.21), or must be off in the application: in Rails with prepared_statements: false.',
+      'pool_mode = transaction',
+      clients,
+    ];
+  return [
+    '; Applications with prepared statements, advisory locks or LISTEN, such as ManageIQ, need whole sessions.',
+    '; Each client then keeps a connection to the server, so a pool is as large as the server’s max_connections.',
+    'pool_mode = session',
+    `default_pool_size = ${connections}`,
+    clients,
+  ];
 }

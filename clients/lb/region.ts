@@ -13,4 +13,10 @@ export type LoadBalancerRegion = {
   readonly databases: readonly string[];
   /** The addresses of the ManageIQ appliances that serve the web interface; empty if there are none. */
   readonly appliances: readonly string[];
+  /** How a pooler verifies the server. Unset: the region has no TLS. */
+  readonly sslmode?: 'verify-ca' | 'verify-full' | undefined;
+  /** The server's `max_connections`. */
+  readonly connections?: number | undefined;
+  /** The region file's `poolers`. `keepsSessions`: the application cannot work with transaction pooling. */
+  readonly poolers?: { readonly port: number; readonly user: string; readonly keepsSessions: boolean } | undefined;
 };

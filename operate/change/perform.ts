@@ -19,11 +19,11 @@ import { monotonicMs, timeOfDayMs } from '../../lib/host/clock.ts';
 import type { Exec } from '../../lib/host/processes/exec.ts';
 import type { Terminal } from '../../lib/host/terminal.ts';
 import { createSpawnExec } from '../../lib/host/processes/spawn.ts';
-import type { CommandPlan, RegionCommand } from '../region-command.ts';
-import type { View } from '../../lib/pacemaker/cib/region-view.ts';
+import type { CommandPlan, CommandProgress, RegionCommand } from '../region-command.ts';
+import { findPrimaryNode, getAttribute, type View } from '../../lib/pacemaker/cib/region-view.ts';
 import { readPoolers, type Poolers } from '../../lib/postgres/client/pooler.ts';
 import { isPromotionPlan } from '../history/signs.ts';
-import { checkpointBeforePause, createPoolerPauseToggle } from '../switchover/pooler-pause.ts';
+import { checkpointBeforePause, createPoolerPauseToggle, describePause } from '../switchover/pooler-pause.ts';
 import { findUnloggedLoss, warnAboutUnloggedTables } from '../switchover/unlogged-query.ts';
 import { prepareShutdown } from './preparation.ts';
 import { refuseUnfitNodes, testNodes } from './successor-test.ts';
@@ -31,7 +31,7 @@ import { refuseUnfitNodes, testNodes } from './successor-test.ts';
 export type RegionCommandOptions = ChangeOptions &
   TransactionOptions & {
     readonly resource: string | undefined;
-    /** If false, a switchover does not pause the connection poolers. */
+    /** If false, the command does not pause the connection poolers. */
     readonly pause?: boolean | undefined;
   };
 
@@ -72,7 +72,6 @@ export function performRegionCommand(
   let unlogged: readonly string[] | undefined;
   const propose = async (): Promise<Proposal> => {
     const created = typeof wanted === 'function' ? await wanted(await read(), exec) : wanted;
-    const poolers = pause === false || created.pausesPoolers === undefined ? undefined : readPoolers();
     // The search is slow and its sizes keep changing, so it is made once, and before the reading on which the plan rests.
     unlogged ??= await findUnloggedLoss(created, read, exec);
     const command = warnAboutUnloggedTables(created, unlogged);
@@ -81,11 +80,12 @@ export function performRegionCommand(
     if (!('plan' in plan)) return plan;
     const refused = await askVersionRefusal(exec, locateData(view));
     if (refused !== undefined) return { refused };
+    const poolers = pause !== false && command.stopsPrimary?.(view) === true ? readPoolers() : undefined;
     const printer = createStepPrinter(json, terminal);
     const context = { read, exec, stopping, printer, terminal, json, poolers, waitForTransactions };
     return {
       ...plan,
-      ...(await noteTransactions(command, view, context)),
+      ...(await noteEffectOnClients(command, view, context)),
       identity: plan,
       summary: plan.plan.find(isPromotionPlan),
       run: () => prepareAndPerformSteps(command, view, context),
@@ -94,10 +94,11 @@ export function performRegionCommand(
   return performChange({ plan: propose, stopping }, options, terminal);
 }
 
-async function noteTransactions(command: RegionCommand, view: View, context: RunContext): Promise<TransactionNotes> {
-  return command.stopsPrimary?.(view) === true
-    ? noteLongTransactions(createPrimaryQuery(view, context.exec), context)
-    : {};
+async function noteEffectOnClients(command: RegionCommand, view: View, context: RunContext): Promise<TransactionNotes> {
+  if (command.stopsPrimary?.(view) !== true) return {};
+  const notes = await noteLongTransactions(createPrimaryQuery(view, context.exec), context);
+  if (context.poolers === undefined) return notes;
+  return { ...notes, warnings: [...(notes.warnings ?? []), ...(await describePause(context.poolers))] };
 }
 
 /** For `--plan`, which may not even ask the nodes to measure again. */
@@ -164,18 +165,25 @@ async function performStepsAfter(
     : performStepsWithPoolerPause(command, present, { ...context, preparedMs: monotonicMs() - startedMs });
 }
 
+/** The poolers stay paused until a primary has the virtual IP, and that primary is another one or will not be stopped any more. */
+export function mustStayPaused(command: RegionCommand, view: View, progress: CommandProgress): boolean {
+  const primary = findPrimaryNode(view);
+  if (primary === undefined || getAttribute(view, primary, 'recovery') !== undefined) return true;
+  if (view.vip !== undefined && view.vip.on !== primary.name) return true;
+  return primary.name === findPrimaryNode(progress.before)?.name && command.isStopOver?.(view, progress) !== true;
+}
+
 /** Runs the steps of a command. The connection poolers are paused at most once, and are resumed at the end, even after an error. */
 async function performStepsWithPoolerPause(command: RegionCommand, before: View, context: RunContext): Promise<number> {
-  const { pausesPoolers } = command;
   const { poolers } = context;
-  if (pausesPoolers === undefined || poolers === undefined) return performSteps(command, before, context);
+  if (poolers === undefined) return performSteps(command, before, context);
   await checkpointBeforePause(before, context.exec, context.printer.poolers);
   const present = await readIfPlanUnchanged(command, before, context);
   if (present === undefined) return 2;
   const setPaused = createPoolerPauseToggle(poolers, context.exec, context.printer.poolers);
   let isPaused = !context.stopping();
   const beforeStep: StepContext['beforeStep'] = async (view, progress) => {
-    await setPaused((isPaused &&= pausesPoolers(view, progress)));
+    await setPaused((isPaused &&= mustStayPaused(command, view, progress)));
     return isPaused ? pausedPollIntervalMs : pollIntervalMs;
   };
   return performSteps(command, present, { ...context, beforeStep }).finally(() => setPaused(false));

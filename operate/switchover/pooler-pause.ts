@@ -1,4 +1,4 @@
-// Pauses the connection poolers (PgBouncer) of a region during a switchover, so that their clients wait and see no error. If a pooler
+// Pauses the connection poolers (PgBouncer) during a planned stop of the primary, so that their clients wait and see no error. If a pooler
 // stayed paused, its clients could not reach the database. So the systemd unit cfha-resume-poolers.service (`guardUnit`) starts before the
 // pause. That unit waits for a file lock that this process holds, and then resumes the poolers. The kernel releases the lock when this
 // process ends, so the poolers are resumed even if this process is killed.
@@ -43,6 +43,28 @@ export async function checkpointBeforePause(view: View, exec: Exec, report: (lin
   await runCheckpoint({ ...context, deadline: monotonicMs() + checkpointDeadlineMs });
 }
 
+/** For the plan: returns what the poolers' clients will notice. Throws `OperationalError` if a pooler cannot be paused. */
+export async function describePause(poolers: Poolers): Promise<readonly string[]> {
+  const held: string[] = [];
+  const problems = await callEachPoolerDatabase(poolers, async (session, name, host) => {
+    await expectNotPaused(session, name);
+    const count = await countHeldSessions(session, name);
+    if (count > 0) held.push(`${count} to ${name} at ${host}`);
+  });
+  throwOnPoolerProblems(problems, 'cannot be paused');
+  return [
+    held.length === 0
+      ? `Clients of the poolers at ${poolers.addresses.join(', ')} only wait, and stay connected.`
+      : `A pool with pool_mode = session cannot pause while its clients are connected (${held.toSorted().join('; ')}). Unless they disconnect within ${poolers.wait} s, the command is cancelled. To disconnect them instead, add --no-pause.`,
+  ];
+}
+
+async function countHeldSessions({ query }: Session, name: string): Promise<number> {
+  return (await query('SHOW POOLS'))
+    .filter((row) => row['database'] === name && row['pool_mode'] === 'session')
+    .reduce((sum, row) => sum + Number(row['sv_active']), 0);
+}
+
 /**
  * Returns a function that pauses or resumes the poolers. The function throws `OperationalError` if a pause fails; the caller must then
  * resume the poolers.
@@ -79,13 +101,13 @@ export function createPoolerPauseToggle(
 function throwOnPoolerProblems(problems: readonly string[], says: string): void {
   if (problems.length > 0)
     throw new OperationalError(
-      `a pooler ${says} (${problems.join('; ')}), so the roles were not changed. To disconnect its clients instead: cfha switchover --no-pause`,
+      `a pooler ${says} (${problems.join('; ')}), so the primary was not stopped. To disconnect its clients instead, run cfha switchover, restart or standby with --no-pause`,
     );
 }
 
 /** Takes the file lock, and starts the systemd unit that resumes the poolers when the lock is released. Returns the lock. */
 async function startResumeGuard(exec: Exec): Promise<{ readonly release: () => void }> {
-  const lock = await takeFileLock(lockFile, 'cfha switchover');
+  const lock = await takeFileLock(lockFile, 'cfha');
   if ('holder' in lock)
     throw new OperationalError(`${lock.holder} has paused the poolers. Wait until that command has finished`);
   const script = `flock --wait ${maxPauseSeconds} ${lockFile} true; exec "$0" switchover --resume-poolers`;
@@ -95,18 +117,22 @@ async function startResumeGuard(exec: Exec): Promise<{ readonly release: () => v
     timeoutMs: 10_000,
   });
   if (code !== 0)
-    throw new OperationalError(`${guardUnit} does not start, so the roles were not changed: ${stderr.trim()}`);
+    throw new OperationalError(`${guardUnit} does not start, so the primary was not stopped: ${stderr.trim()}`);
   return lock;
 }
 
 /** Calls `work` for each database of each pooler at the same time, and returns the errors. */
 async function callEachPoolerDatabase(
   poolers: Poolers,
-  work: (session: Session, database: string) => Promise<unknown>,
+  work: (session: Session, database: string, host: string) => Promise<unknown>,
 ): Promise<readonly string[]> {
-  const calls = poolers.addresses.flatMap((host) =>
-    poolers.databases.map((name) =>
-      withPoolerConsole(poolers, host, (session) => work(session, name)).then(
+  const { addresses, databases, otherDatabases = [] } = poolers;
+  const calls = addresses.flatMap((host) =>
+    [...databases, ...otherDatabases].map((name) =>
+      withPoolerConsole(poolers, host, async (session) => {
+        if (databases.includes(name) || (await findDatabase(session, name)) !== undefined)
+          await work(session, name, host);
+      }).then(
         () => [],
         (error: unknown) => cleanLine(`${name} at ${host}: ${describeSessionFailure(error).message}`),
       ),
@@ -115,10 +141,13 @@ async function callEachPoolerDatabase(
   return (await Promise.all(calls)).flat();
 }
 
-const isPaused = async ({ query }: Session, name: string): Promise<boolean> =>
-  (await query('SHOW DATABASES')).some((row) => row['name'] === name && row['paused'] === 1);
+const findDatabase = async ({ query }: Session, name: string) =>
+  (await query('SHOW DATABASES')).find((row) => row['name'] === name);
 
-/** Throws if the database is paused already. The switchover would otherwise resume a database that an administrator has paused. */
+const isPaused = async (session: Session, name: string): Promise<boolean> =>
+  (await findDatabase(session, name))?.['paused'] === 1;
+
+/** Throws if the database is paused already. cfha would otherwise resume a database that an administrator has paused. */
 async function expectNotPaused(session: Session, name: string): Promise<void> {
   if (await isPaused(session, name)) throw new Error('paused already');
 }

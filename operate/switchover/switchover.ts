@@ -75,18 +75,8 @@ export function createSwitchoverCommand(
     },
     next: (view, progress) =>
       nextSwitchoverStep(view, progress, { to, until: new Date(until.getTime() + (progress.preparedMs ?? 0)) }),
-    // The poolers stay paused until another primary has the virtual IP, or until a cancelled switchover leaves the old primary reachable.
-    pausesPoolers: (view, { before, done }) => {
-      const primary = findPrimaryNode(view)?.name;
-      return !isPrimaryReachable(view) || (primary === findPrimaryNode(before)?.name && !done.includes('end'));
-    },
+    isStopOver: (_view, { done }) => done.includes('end'),
   };
-}
-
-function isPrimaryReachable(view: View): boolean {
-  const primary = findPrimaryNode(view);
-  if (primary === undefined || getAttribute(view, primary, 'recovery') !== undefined) return false;
-  return view.vip === undefined || view.vip.on === primary.name;
 }
 
 /** Refuses a plan if `cfha scan` has found damaged data on the node to promote. */

@@ -1,4 +1,4 @@
-// Declares the region-file key `poolers`: the instances of PgBouncer that a switchover pauses.
+// Declares the region-file key `poolers`: the instances of PgBouncer that a planned stop of the primary pauses.
 import { address } from '../../../lib/config-file/network-values.ts';
 import { duration } from '../../../lib/config-file/unit-values.ts';
 import { integer, key, mapping, passwordSourceSchema, text, valueList } from '../../../lib/config-file/values.ts';
@@ -13,11 +13,11 @@ export const poolersSchema = mapping({
   databases: key(
     valueList(poolerName, 'a list of names', [1, 20]).optional(),
     'PgBouncer’s names for the databases of this region',
-    '`postgres.database.name`',
+    '`postgres.database.name`, and those of `postgres.databases` that the pooler serves',
   ),
   wait: key(
     duration('seconds', [1, 60]).default(5),
-    'seconds to wait for open transactions to finish; after that the switchover is cancelled',
+    'seconds to wait for open transactions to finish; after that the command is cancelled',
     '5',
   ),
 });

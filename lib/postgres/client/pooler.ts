@@ -16,6 +16,8 @@ const poolersSchema = z.object({
   user: z.string(),
   password: z.string(),
   databases: z.array(z.string()),
+  /** Paused only by a pooler that serves them. */
+  otherDatabases: z.array(z.string()).optional(),
   wait: z.number(),
 });
 
