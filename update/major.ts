@@ -123,6 +123,13 @@ async function rollBackAfter(error: unknown, region: ConnectedRegion, procedure:
   });
 }
 
+/** From 18 on, pg_upgrade keeps most statistics. The first stages of vacuumdb would replace them by coarse ones. */
+async function collectStatistics(region: ConnectedRegion, { successor, to }: Procedure): Promise<void> {
+  const version = Number(await runAsPostgres(region, successor, ['head', '-c', '3', `${to.data}/PG_VERSION`]));
+  const options = ['--all', '--analyze-in-stages', ...(version >= 18 ? ['--missing-stats-only'] : [])];
+  await runAsPostgres(region, successor, ['timeout', '1h', ...clientArgv(to, 'vacuumdb', ...options)]);
+}
+
 export function listMajorUpgradeSteps(region: ConnectedRegion, procedure: Procedure): readonly Step[] {
   const { successor, to, stamp } = procedure;
   const [record, start, ...clones] = listStartAndCloneSteps(region, successor, { ...to, config: procedure.config });
@@ -157,11 +164,7 @@ export function listMajorUpgradeSteps(region: ConnectedRegion, procedure: Proced
     record,
     start,
     createStep('analyze', 'collect the statistics of the planner', () =>
-      runAsPostgres(region, successor, [
-        'timeout',
-        '1h',
-        ...clientArgv(to, 'vacuumdb', '--all', '--analyze-in-stages'),
-      ]).catch(
+      collectStatistics(region, procedure).catch(
         // A failure of vacuumdb must not stop the upgrade, because the region has no standby until the next steps have cloned the other
         // nodes.
         (error: unknown) =>
