@@ -86,14 +86,29 @@ async function initFromAnswers(options: InitOptions, terminal: InitTerminal): Pr
   return wrong === undefined ? writeNewRegion(file, options, dialogue) : refuse(wrong, terminal);
 }
 
+/** Without the questions, a file gets the defaults of the region file, which are less safe than the proposed answers. */
+function listUnaskedRisks({ mode, tls }: CommandLineChoices): readonly string[] {
+  return [
+    ...(mode === undefined
+      ? ['Replication is async, so a lost host can take its last commits with it. To prevent that, use --mode sync']
+      : []),
+    ...(tls === undefined ? ['Connections to PostgreSQL are not encrypted. To encrypt them, use --tls internal'] : []),
+  ];
+}
+
 /** Writes the region file and, unless that goes to standard output, the password files beside it. */
 function writeNewRegion(file: Readonly<Record<string, unknown>>, options: InitOptions, terminal: InitTerminal): number {
-  const text = formatCommentedFile(file, ['Each password is alone in a file with mode 0600, beside this one.']);
+  const risks = terminal.line === undefined ? listUnaskedRisks(options.choices ?? {}) : [];
+  const text = formatCommentedFile(file, [
+    'Each password is alone in a file with mode 0600, beside this one.',
+    ...(options.output === undefined ? risks.map((risk) => `${risk}.`) : []),
+  ]);
   const code = writeRegionFile(text, options, terminal);
   if (code !== 0 || options.output === undefined) return code;
   try {
     const steps = [
       ...createSecretFiles(file, dirname(options.output), terminal),
+      ...risks,
       ...('backup' in file ? [] : ['Before production, add the key backup: this region takes no backups']),
       `Run cfha bootstrap ${quoted(options.output)} --plan`,
     ];

@@ -68,6 +68,16 @@ describe('cfha init without a fence device', () => {
 });
 
 describe('the choices of cfha init', () => {
+  it.each([
+    [{}, ['--mode sync', '--tls internal']],
+    [{ output: undefined }, ['--mode sync', '--tls internal']],
+    [{ choices: { mode: 'async' } }, ['--tls internal']],
+    [{ choices: { mode: 'sync', tls: 'none' } }, []],
+  ])('are named if flags leave them unsafe: %j', async (options, flags) => {
+    const { text } = await init(options as Partial<InitOptions>);
+    expect(text.match(/--mode sync|--tls internal/g) ?? []).toEqual(flags);
+  });
+
   it('lead to a file that bootstrap reads, with private and distinct secrets', async () => {
     const typed = [...Object.values(answers), 'snyc', '', '', 's3://bucket/a/b', s3, '', '', '/dev/sdc'];
     const { text } = await init({ answers: noFlags }, typed);
