@@ -1,7 +1,7 @@
 // Reads the files of the server and the agent for a snapshot. These files belong to the service user, so the agent reads them as that
 // user.
 import { dirname } from 'node:path';
-import { exists, isMissing, realPath } from '../../lib/host/files/disk.ts';
+import { exists, isMissing, readChangeTimeMs, realPath } from '../../lib/host/files/disk.ts';
 import { readTextIfSmall } from '../../lib/host/files/bounded-read.ts';
 import type { Process, ServerIdentity } from '../../lib/host/processes/processes.ts';
 import { asPathOwner, asServiceUser } from '../../lib/host/files/as-owner.ts';
@@ -25,20 +25,21 @@ const maxElectionFiles = 1000;
 type TmpdirFiles = Pick<Snapshot, 'lock' | 'rogueLock' | 'ranAsStandby' | 'notes' | 'syncNames' | 'logicalWait'>;
 
 export type ServerFiles = TmpdirFiles &
-  Pick<Snapshot, 'standbySignal' | 'lostIncludes' | 'isConfigSettled'> & {
+  Pick<Snapshot, 'standbySignal' | 'lostIncludes' | 'isConfigSettled' | 'configChangedAtMs'> & {
     readonly pidFile: PidFile | undefined;
     /** The text of the password file. */
     readonly passfile: string;
   };
 
 export function readServerFiles(context: ActionContext): ServerFiles {
-  const { pgdata } = context.call.parameters;
+  const { pgdata, config, rep_mode: mode } = context.call.parameters;
   const inTmpdir = readAgentFiles(context);
   return {
     ...asServiceUser(context.user, () => ({
       pidFile: readPidFileFrom(pgdata),
       standbySignal: exists(`${pgdata}/standby.signal`),
       passfile: readPassfile(context),
+      ...(mode === 'sync' ? { configChangedAtMs: readChangeTimeMs(config) } : {}),
     })),
     ...inTmpdir,
     ...(restoresIncludes(context.action, context.call) ? findLostIncludes(context, inTmpdir) : {}),

@@ -56,6 +56,7 @@ import { isSynchronousNode, recordStandby, countSynchronousAfterChange } from '.
 import {
   hasExternalStandbys,
   canAddSyncName,
+  hasChangedSinceReload,
   hasSyncNamesInForce,
   getSyncNames,
   countNeededConfirmations,
@@ -303,6 +304,8 @@ function awaitCatchUp(
   { snapshot, call, answer }: PrimaryContext,
 ): readonly Step[] | undefined {
   if (!hasSyncNamesInForce(answer, { snapshot, call })) return [];
+  if (hasChangedSinceReload(answer, snapshot))
+    return [...deleteSyncPoint(peer, { snapshot, call }), { do: 'reload server' }];
   return awaitSyncPoint(peer, positions, { snapshot, call, answer });
 }
 

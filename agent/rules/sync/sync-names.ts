@@ -57,6 +57,21 @@ export function hasSyncNamesInForce(answer: ServerStatus, { snapshot, call }: Ru
   return !hasUnloadedSyncNames(answer, snapshot, call) && answer.checkpointerIdle;
 }
 
+/** A file's time comes from a coarse clock, and a server notes the time of a reload only after it has read the files. */
+const clockSlackMs = 50;
+
+/**
+ * Returns true if the configuration file has changed since the postmaster read it. The checkpointer reads the file later, and may have
+ * found it half written. It then lets commits pass, although the postmaster has the names. A time in the future is no such change.
+ */
+export function hasChangedSinceReload(
+  { configLoadedAtMs }: ServerStatus,
+  { configChangedAtMs, nowMs }: Snapshot,
+): boolean {
+  if (configChangedAtMs === undefined || configLoadedAtMs === undefined) return false;
+  return configChangedAtMs > configLoadedAtMs - clockSlackMs && configChangedAtMs <= nowMs + clockSlackMs;
+}
+
 /**
  * Returns true if another standby may be added to synchronous_standby_names. As with the pgsql agent, the setting has at most one name,
  * unless the parameter synchronous_standbys is set.

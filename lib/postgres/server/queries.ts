@@ -8,6 +8,7 @@ import {
   readBoolean,
   readList,
   readOptionalLsn,
+  readOptionalNumber,
   readText,
   throwInvalidColumn,
   type Row,
@@ -69,6 +70,8 @@ export type ServerStatus = {
    * synchronous_standby_names counts as in force only when the checkpointer is idle.
    */
   readonly checkpointerIdle: boolean;
+  /** When the postmaster last read the configuration, in ms since 1970. */
+  readonly configLoadedAtMs?: number | undefined;
   /**
    * This standby's values of max_connections and the other `StandbyLimits`; undefined unless replay is paused. PostgreSQL pauses replay if
    * one of these values is lower than the primary's.
@@ -107,7 +110,7 @@ const statusColumns = `pg_is_in_recovery() as in_recovery,
  (select system_identifier::text from pg_control_system()) as system_identifier,
  case when pg_is_in_recovery() or current_setting('synchronous_standby_names') = '' then false else exists
  (select from pg_stat_get_activity(null) where backend_type = 'checkpointer' and wait_event in ('CheckpointerMain', 'CheckpointWriteDelay'))
- end as checkpointer_idle,
+ end as checkpointer_idle, 1000 * date_part('epoch', pg_conf_load_time()) as config_loaded_at,
  case when pg_is_in_recovery() then case when pg_is_wal_replay_paused() then ${limitsSql} end end as paused_with,
  case when pg_is_in_recovery() and receiver.pid is null then (select max(wait_event) from pg_stat_get_activity(null)
  where backend_type = 'startup' and wait_event_type <> 'Activity') end as startup_wait,
@@ -149,6 +152,7 @@ export function readServerStatus(answer: Row | undefined): ServerStatus {
     timeline: readServerTimeline(row),
     systemIdentifier: readText(row, 'system_identifier'),
     checkpointerIdle: readBoolean(row, 'checkpointer_idle'),
+    configLoadedAtMs: readOptionalNumber(row, 'config_loaded_at'),
     ...readPausedLimits(row),
     ...readReplayDelay(row),
     ...(typeof row['startup_wait'] === 'string' ? { startupWait: row['startup_wait'] } : {}),

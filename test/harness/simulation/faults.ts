@@ -64,7 +64,7 @@ function strike(world: World, fault: Fault): void {
       node.files.included = false;
       return reload(world, node);
     case 'configuration written':
-      return during(world, fault.ms, (on) => writeConfiguration(node, on));
+      return during(world, fault.ms, (on) => writeConfiguration(world, node, on));
     case 'unfit':
       return during(world, fault.ms, (on) => markUnfit(world, node, on));
     case 'switched over to':
@@ -150,7 +150,8 @@ function hamper(world: World, node: Node, fault: Hampering): void {
 }
 
 /** The include lines come last. */
-function writeConfiguration({ files }: Node, isUnderWay: boolean): void {
+function writeConfiguration({ now }: World, { files }: Node, isUnderWay: boolean): void {
+  files.writtenAt = now;
   files.isBeingWritten = isUnderWay;
   files.included = !isUnderWay;
 }

@@ -46,6 +46,9 @@ export type Server = {
   /** synchronous_standby_names as backends and walsenders have it, and as the checkpointer has it. */
   names: string;
   checked: string;
+  /** When the postmaster last read the configuration, and when the checkpointer will have read it too. */
+  loadedAt?: number;
+  checkedAt?: number;
   upstream: number | undefined;
   senders: Sender[];
   /** synchronized_standby_slots, and by node what its standby has confirmed, which its slot remembers. */
@@ -85,6 +88,7 @@ export type Files = {
   included: boolean;
   /** A program has the configuration file open for writing. */
   isBeingWritten?: boolean;
+  writtenAt?: number;
   /** The slots in logical_wait.conf. */
   logicalWait?: readonly string[] | undefined;
 };

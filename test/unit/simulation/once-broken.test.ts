@@ -115,3 +115,13 @@ it.each([
   ['a primary that a unit has started during a promotion is a rogue', 295_110_110],
   ['a start that stalls through several memberships is repeated only after the loss of a DC', 295_133_299],
 ])('%s (seed %i)', (_, seed) => expect(simulate(scheduleOf(seed)).violation).toBeUndefined());
+
+it('sync: a checkpointer that has read a half-written configuration lets no commit pass a recorded standby', () => {
+  const faults = [
+    { at: 10_283, kind: 'configuration written', node: 'the primary', ms: 15_069 },
+    { at: 89_000, kind: 'replication cut', node: 'the primary', how: 'both ways', ms: 5000 },
+    { at: 90_000, kind: 'power lost', node: 'the primary', ms: 30_000 },
+  ] as const;
+  const schedule = { seed: 270_157_622, jitter: 835_704_649, mode: 'sync', nodes: 3, watcher: true, faults } as const;
+  expect(simulate(schedule).violation).toBeUndefined();
+});

@@ -52,7 +52,10 @@ function answerOf(world: World, node: Node): ServerStatus {
     strayLogicalSlots: [],
     timeline: server.timeline,
     systemIdentifier: systemId,
-    checkpointerIdle: !recovery && server.names !== '' && server.checked === server.names,
+    // A checkpointer that has read a half-written file is idle too.
+    checkpointerIdle:
+      !recovery && server.names !== '' && (server.checked === server.names || world.now > (server.checkedAt ?? 0)),
+    configLoadedAtMs: epochMs + (server.loadedAt ?? 0) + node.clockSkew,
     ...describeSlots(world, node),
   };
 }
@@ -95,6 +98,7 @@ export function localOf(world: World, node: Node, remainingMs: number): Local {
     notes: files.notes,
     syncNames: files.names,
     lostIncludes: files.included || files.names === undefined ? [] : ['rep_mode.conf'],
+    configChangedAtMs: files.writtenAt === undefined ? undefined : epochMs + files.writtenAt + node.clockSkew,
     areIncludesLoaded: showsSyncNames(node),
     logicalWait: files.logicalWait,
     nowMs: epochMs + world.now + node.clockSkew,

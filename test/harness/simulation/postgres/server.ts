@@ -123,6 +123,7 @@ export function start(world: World, node: Node, done: (ready: boolean) => void):
   server.recovery = files.standbySignal;
   server.isolated = !files.hasPrimary;
   server.cleanShutdown = false;
+  server.loadedAt = server.checkedAt = world.now;
   server.names = server.checked = files.included ? settingIn(files.repMode) : '';
   server.awaited = (files.logicalWait ?? []).join(', ');
   recover(world, node, {
@@ -173,6 +174,7 @@ export function reload(world: World, node: Node): void {
   onServer(world, node, {
     ms: postmaster,
     run: () => {
+      server.loadedAt = world.now;
       server.names = configured();
       server.awaited = (node.files.logicalWait ?? []).join(', ');
       release(world, node);
@@ -180,10 +182,9 @@ export function reload(world: World, node: Node): void {
   });
   const checkpointer = node.slowCheckpointer ? span(world, 3000, 20_000) : span(world, 1, 200);
   // The postmaster reads the files first, and then signals its children (postmaster.c, process_pm_reload_request).
-  onServer(world, node, {
-    ms: Math.max(checkpointer, postmaster + 1),
-    run: () => takeNames(world, node, configured()),
-  });
+  const ms = Math.max(checkpointer, postmaster + 1);
+  server.checkedAt = Math.max(server.checkedAt ?? 0, world.now + ms);
+  onServer(world, node, { ms, run: () => takeNames(world, node, configured()) });
 }
 
 function takeNames(world: World, node: Node, names: string): void {

@@ -84,7 +84,9 @@ function listAwaited(world: World, { awaited }: Server): readonly Node[] {
  * Whether the agent has to leave a standby in synchronized_standby_slots. That holds while attributes are lost, commits wait for the same
  * proof, the checkpointer lacks the present synchronous_standby_names, or the agent has no session (docs/troubleshoot/operations.md).
  */
-function mustWait({ server, attributesLost, lockedOut = false, full = false }: Node): boolean {
+function mustWait({ server, files, attributesLost, lockedOut = false, full = false }: Node): boolean {
+  // The agent never reloads a half-written configuration.
+  if (files.isBeingWritten === true) return true;
   return attributesLost || lockedOut || full || server.waiting.length > 0 || server.checked !== server.names;
 }
 

@@ -3,6 +3,7 @@ import { describe, expect, it } from '@jest/globals';
 import type { RuleArguments } from '../../../../../agent/decision.ts';
 import {
   hasExternalStandbys,
+  hasChangedSinceReload,
   hasSyncNamesInForce,
   hasUnloadedSyncNames,
   listKnownStandbys,
@@ -108,4 +109,14 @@ describe('standbys outside the cluster', () => {
 
   it('change no names where none are configured', () =>
     expect(setSyncNamesToKnownStandbys([sender('db2')], [], aContext([]))).toEqual([]));
+});
+
+it.each([
+  ['long before the reload', 9000, false],
+  ['while the postmaster read it', 9990, true],
+  ['after the reload', 15_000, true],
+  ['by a clock that was set back since', 90_000, false],
+])('a configuration that has changed %s', (_, configChangedAtMs, needsReload) => {
+  const snapshot = { ...aContext(['db2']).snapshot, configChangedAtMs, nowMs: 20_000 };
+  expect(hasChangedSinceReload({ ...aPrimary(), configLoadedAtMs: 10_000 }, snapshot)).toBe(needsReload);
 });
