@@ -53,7 +53,7 @@ export const changedPlanMessage =
 /** Returns the exit code. 0: done, nothing to do, or `--plan`; 1: failed; 2: refused or not confirmed; 130: interrupted. */
 export function performChange(change: Change, options: ChangeOptions, terminal: ChangeTerminal): Promise<number> {
   return runReportingErrors(terminal, async () => {
-    const shown = await planUnlessBusy(change);
+    const shown = await (options.plan ? planWithWarning(change, terminal) : planUnlessBusy(change));
     printProposal(shown, options, terminal);
     if (!('run' in shown)) return getExitCode(shown);
     if (options.plan) return 0;
@@ -72,6 +72,13 @@ const refuseBeside = (other: string): NoSteps => ({
 async function planUnlessBusy({ plan }: Change): Promise<Proposal> {
   const other = await getCurrentChange()?.findConflict?.();
   return other === undefined ? plan() : refuseBeside(other);
+}
+
+/** `--plan` changes nothing, so another change is no reason to refuse it. */
+async function planWithWarning({ plan }: Change, { err }: Output): Promise<Proposal> {
+  const other = await getCurrentChange()?.findConflict?.();
+  if (other !== undefined) err(`cfha: warning: another change is under way: ${other}\n`);
+  return plan();
 }
 
 function printProposal(proposal: Proposal, { json }: ChangeOptions, output: Output): void {

@@ -47,14 +47,15 @@ async function playUpdate(team: Team): Promise<void> {
     );
   assert.doesNotMatch((await bob.cfha('status region.yaml --json')).text, /pcs cluster start|cfha unstandby/);
   for (const line of [
-    'switchover region.yaml --plan',
+    'switchover region.yaml --yes',
     'update region.yaml --yes',
     'stop region.yaml --yes',
     'bootstrap region.yaml',
     'verify region.yaml --yes',
   ])
     assert.match(await bob.expectExit(2, line), /another change is under way: cfha update by alice/);
-  assert.match((await bob.cfha('cleanup region.yaml --plan')).text, /warning: another change is under way/);
+  for (const command of ['cleanup', 'switchover'])
+    assert.match((await bob.cfha(`${command} region.yaml --plan`)).text, /warning: another change is under way/);
   await shell(stage, 'admin', `kill -9 "$(cat ${alice.path}/pid)"`);
   await first;
   await untilPrinted(

@@ -1,4 +1,5 @@
-import { describe, expect, it } from '@jest/globals';
+import { afterEach, beforeEach, describe, expect, it } from '@jest/globals';
+import { setCurrentChange, type CurrentChange } from '../../../../lib/changes/current.ts';
 import { performChange, type Change, type ChangeOptions, type Proposal } from '../../../../lib/command/change.ts';
 import { OperationalError } from '../../../../lib/host/processes/exec.ts';
 
@@ -28,6 +29,22 @@ async function perform(proposals: Proposal[], { typed, plan = false, yes = false
 const ran = 42;
 const stop = { plan: ['db2 stops'], wait: 'no', run: () => Promise.resolve(ran) };
 const byName = { prompt: 'Type r1: ', answer: 'r1' };
+
+describe('performChange during another change', () => {
+  const busy = { findConflict: () => Promise.resolve('cfha update by alice') } as CurrentChange;
+  beforeEach(() => setCurrentChange(busy));
+  afterEach(() => setCurrentChange(undefined));
+
+  it('refuses the change', async () =>
+    expect(await perform([stop], { yes: true })).toMatchObject({ code: 2, out: '' }));
+
+  it('shows its plan, with a warning', async () =>
+    expect(await perform([stop], { plan: true })).toMatchObject({
+      code: 0,
+      out: expect.stringContaining('db2 stops'),
+      err: 'cfha: warning: another change is under way: cfha update by alice\n',
+    }));
+});
 
 describe('performChange', () => {
   it.each<[Call, number]>([
