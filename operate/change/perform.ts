@@ -80,7 +80,7 @@ export function performRegionCommand(
     if (!('plan' in plan)) return plan;
     const refused = await askVersionRefusal(exec, locateData(view));
     if (refused !== undefined) return { refused };
-    const poolers = pause !== false && command.stopsPrimary?.(view) === true ? readPoolers() : undefined;
+    const poolers = pause === false ? undefined : findPoolersToPause(command, view);
     const printer = createStepPrinter(json, terminal);
     const context = { read, exec, stopping, printer, terminal, json, poolers, waitForTransactions };
     return {
@@ -92,6 +92,10 @@ export function performRegionCommand(
     };
   };
   return performChange({ plan: propose, stopping }, options, terminal);
+}
+
+function findPoolersToPause(command: RegionCommand, view: View): Poolers | undefined {
+  return command.stopsPrimary?.(view) === true ? readPoolers() : undefined;
 }
 
 async function noteEffectOnClients(command: RegionCommand, view: View, context: RunContext): Promise<TransactionNotes> {

@@ -36,6 +36,10 @@ function senderRows(world: World, server: Server): readonly SenderRow[] {
   }));
 }
 
+/** A checkpointer that has read a half-written file is idle too. */
+const isCheckpointerIdle = ({ now }: World, { checked, names, checkedAt = 0 }: Node['server']): boolean =>
+  checked === names || now > checkedAt;
+
 function answerOf(world: World, node: Node): ServerStatus {
   const { server } = node;
   const { recovery } = server;
@@ -52,9 +56,7 @@ function answerOf(world: World, node: Node): ServerStatus {
     strayLogicalSlots: [],
     timeline: server.timeline,
     systemIdentifier: systemId,
-    // A checkpointer that has read a half-written file is idle too.
-    checkpointerIdle:
-      !recovery && server.names !== '' && (server.checked === server.names || world.now > (server.checkedAt ?? 0)),
+    checkpointerIdle: !recovery && server.names !== '' && isCheckpointerIdle(world, server),
     configLoadedAtMs: epochMs + (server.loadedAt ?? 0) + node.clockSkew,
     ...describeSlots(world, node),
   };

@@ -74,7 +74,7 @@ describe('the choices of cfha init', () => {
     [{ choices: { mode: 'async' } }, ['--tls internal']],
     [{ choices: { mode: 'sync', tls: 'none' } }, []],
   ])('are named if flags leave them unsafe: %j', async (options, flags) => {
-    const { text } = await init(options as Partial<InitOptions>);
+    const { text } = await init(options);
     expect(text.match(/--mode sync|--tls internal/g) ?? []).toEqual(flags);
   });
 
