@@ -32,6 +32,7 @@ import { createJobLog } from './log.ts';
 import { becomeUser, getOwnIdentity } from '../lib/host/identity.ts';
 import { exists } from '../lib/host/files/disk.ts';
 import { listPossibleHostFiles } from './rules/host-files.ts';
+import { hasStartCheck } from './start-at-boot.ts';
 
 export async function jobCommand(
   name: string,
@@ -95,12 +96,15 @@ export async function removeCommand(options: SiteChangeOptions, terminal: SiteTe
     };
     const region = findOwnRegion({ ...found, exec });
     const ofRegion = region === undefined ? [] : await removeTicketRequirement(region);
+    const hadStartCheck = hasStartCheck();
     const removed = await removeInstallation({ service, cfha, exec, dropSlot });
     const [gone, left] = [removed.gone, [...removed.left, ...ofRegion]];
     out(gone.length === 0 ? 'Nothing to do.\n' : gone.map((what) => `${what}\n`).join(''));
     out(
       `${configFile} is not removed: cfha serve answers 503 as long as this file exists. /var/lib/cfha, which records which site was the primary last, is not removed either.\n`,
     );
+    if (hadStartCheck)
+      out(`Nothing starts PostgreSQL at boot now. If this host is to keep it: systemctl enable ${service}\n`);
     if (found.spec.gate.firewall !== 'nftables')
       out(`${found.spec.gate.firewall} still allows connections to the PostgreSQL port.\n`);
     for (const what of left) terminal.err(`cfha: not removed: ${what}\n`);

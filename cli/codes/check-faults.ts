@@ -138,7 +138,7 @@ export const pairCheckFaults: FaultsByCode = {
   EPOCHS: 'the witnesses and the primary disagree on the epoch, the number that rises with each change of the primary',
   OUTSIDE: 'the witnesses cannot reach the primary’s port, so clients may not reach it either',
   WATCH: 'the failover service cfha-global-watch is stopped on a site, or does not start at boot',
-  BOOT: 'the first site’s PostgreSQL starts at boot, even if the second site has taken over',
+  BOOT: 'a site’s PostgreSQL starts at boot, even if the other site has taken over',
   PASSFILE: 'the password file is missing, or has the wrong owner or mode',
   ARCHIVE: 'the primary has not archived its last complete WAL segment',
   ARCHIVE_READ: 'a site cannot read the first site’s WAL archive',

@@ -6,7 +6,9 @@ import type { Command, Goal } from '../../bootstrap/plan/goal.ts';
 import { listProblemsOnNodes, listNodeNames } from '../../bootstrap/plan/goals/nodes.ts';
 import { describePendingSettings } from '../../bootstrap/plan/goals/server.ts';
 import { rootScriptArgv } from '../../lib/host/files/owner-script.ts';
+import { siteNames } from '../config/site-name.ts';
 import { lockFile } from '../paths.ts';
+import { startsThroughCheck } from '../rules/host-files.ts';
 import type { PairContext } from './context.ts';
 import { getMember, lacksData, listPrimaries, type PairFacts } from './facts.ts';
 import { serviceUnit } from './paths.ts';
@@ -107,23 +109,22 @@ export function buildStandbyRunningGoal(context: PairContext): Goal<PairFacts> {
   };
 }
 
-/**
- * Returns the goal that PostgreSQL's unit is disabled at boot on the first site, and enabled on the second. On the first site,
- * `cfha sites check-start` starts PostgreSQL instead, unless the second site has been promoted meanwhile.
- */
-export function buildStartAtBootGoal({ config: { first, second } }: PairContext): Goal<PairFacts> {
-  const listChanges = (facts: PairFacts) => {
-    const isEnabled = (name: string) => getMember(facts, name).units[serviceUnit]?.enabled === true;
-    // A stopped second site is not enabled, because `cfha sites watch` may have stopped and disabled it as a former primary.
-    const mustEnable = !isEnabled(second.host) && getMember(facts, second.host).server.state !== 'stopped';
-    return [
-      ...(isEnabled(first.host) ? [[first.host, 'disable'] as const] : []),
-      ...(mustEnable ? [[second.host, 'enable'] as const] : []),
-    ];
-  };
+/** Returns the goal that PostgreSQL's unit is disabled wherever `cfha sites check-start` starts it at boot, and enabled elsewhere. */
+export function buildStartAtBootGoal({ config }: PairContext): Goal<PairFacts> {
+  const { first, second, witnesses } = config;
+  const listChanges = (facts: PairFacts) =>
+    siteNames.flatMap((site): (readonly [string, 'enable' | 'disable'])[] => {
+      const { host } = config[site];
+      const { units, server } = getMember(facts, host);
+      const isEnabled = units[serviceUnit]?.enabled === true;
+      if (startsThroughCheck(site, witnesses !== undefined)) return isEnabled ? [[host, 'disable']] : [];
+      // A stopped site is not enabled, because it may be a former primary.
+      return isEnabled || server.state === 'stopped' ? [] : [[host, 'enable']];
+    });
+  const others = witnesses === undefined ? `, and systemd starts it on ${second.host}` : ` and ${second.host}`;
   return {
     id: 'pair/boot',
-    title: `at boot, the job check-start starts PostgreSQL on ${first.host}, and systemd starts it on ${second.host}`,
+    title: `at boot, the job check-start starts PostgreSQL on ${first.host}${others}`,
     lacks: (facts) => listChanges(facts).map(([name, verb]) => `${name}: ${serviceUnit} is not ${verb}d`),
     commands: (facts) => listChanges(facts).map(([name, verb]) => systemctlCommand(name, verb)),
   };

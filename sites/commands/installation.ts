@@ -20,11 +20,13 @@ import { readPassfilePrivacy } from '../config/passfile.ts';
 import { findOldScriptProblems, findUnfinishedMigration } from '../migration/reference-files.ts';
 import { waitUntil } from '../site/programs.ts';
 import { readState } from '../site/saved-state.ts';
+import { hasStartCheck, readBootState, setStartAtBoot } from '../start-at-boot.ts';
 import { removeHostFiles } from './removal.ts';
 import { calculateLeaseMs } from '../lease/majority.ts';
 import {
   listObsoleteHostFiles,
   listHostFiles,
+  startCheckUnitName,
   type HostRole,
   type HostFile,
   type HostFileOptions,
@@ -69,6 +71,8 @@ export async function proposeInstallation(options: InstallOptions): Promise<Inst
     ...listChangedPaths(listHostFiles(wanted)).map((path) => `write ${path}`),
     ...listObsoleteHostFiles(wanted).flatMap(({ path }) => (exists(path) ? `remove ${path}` : [])),
   ];
+  if (listHostFiles(wanted).some(({ enable }) => enable === startCheckUnitName))
+    plan.push('let only the job check-start start PostgreSQL at boot');
   if (wanted.isRegionNode === true) plan.push('let Pacemaker promote a node only with the ticket of this site');
   if (host !== 'witness') plan.push('admit clients to the port of PostgreSQL only while this host is the primary');
   return { plan, run: () => installOnHost(options, wanted) };
@@ -84,8 +88,10 @@ async function installOnHost(options: InstallOptions, wanted: HostFileOptions): 
   await testFiles(listHostFiles(wanted), options.exec);
   const region = findOwnRegion(options);
   if (region !== undefined) await addTicketConstraint(region);
+  const hadStartCheck = hasStartCheck();
   const changed = await writeHostFiles(options, wanted);
-  if (host === 'first' && region === undefined) await warnIfPostgresStartsAtBoot(options);
+  if (hasStartCheck()) await leaveStartToCheck(options);
+  else if (hadStartCheck && host === 'second' && region === undefined) await setStartAtBoot(options, true);
   options.out(`${changed.join('\n') || 'Nothing to do.'}\n`);
   return host === 'witness' ? 0 : openHostFirewall(options);
 }
@@ -173,20 +179,20 @@ the address of this witness. Put the output into witnesses.secret.file here, the
 const cronOnFirstSiteText =
   '--cron is for the second site. This site still runs cfha sites watch: nothing else opens its port to clients.';
 
-/**
- * Prints how to disable PostgreSQL's unit, if the unit is enabled. On the first site, only `cfha sites check-start` may start PostgreSQL at
- * boot, because the second site may have been promoted meanwhile.
- */
-async function warnIfPostgresStartsAtBoot({ spec: { postgres }, exec, out }: InstallOptions): Promise<void> {
-  const { service } = postgres;
-  const { stdout } = await exec({ argv: ['systemctl', 'is-enabled', `${service}.service`], timeoutMs: 20_000 });
-  if (!stdout.startsWith('enabled')) return;
-  out(
-    `${service} starts at boot, but on this site only the job check-start is allowed to start PostgreSQL: run systemctl disable ${service}\n`,
-  );
+/** Disables PostgreSQL's service, which would start a replaced primary without asking. Debian's start.conf is left to the administrator. */
+async function leaveStartToCheck(options: InstallOptions): Promise<void> {
+  const { service } = options.spec.postgres;
+  if ((await readBootState(options)) === 'enabled') {
+    await setStartAtBoot(options, false);
+    options.out(`${service} is disabled now: at boot, the job check-start starts PostgreSQL\n`);
+  }
+  if (!(await readBootState(options)).startsWith('enabled')) return;
   const [, version, cluster] = /^postgresql@(\d+)-(.+)$/.exec(service) ?? [];
   const startConf = `/etc/postgresql/${version ?? ''}/${cluster ?? ''}/start.conf`;
-  if (exists(startConf)) out(`  Also run: echo manual > ${startConf}\n`);
+  const remedy = exists(startConf) ? `echo manual > ${startConf}` : `systemctl disable --runtime ${service}`;
+  options.out(
+    `${service} starts at boot, but only the job check-start is allowed to start PostgreSQL: run ${remedy}\n`,
+  );
 }
 
 /**

@@ -82,7 +82,7 @@ const postgresSection = mapping({
     text(serviceNameDescription, /^[A-Za-z0-9_.@:\\-]{1,200}$/).refine((name) => !name.endsWith('.service'), {
       error: serviceNameDescription,
     }),
-    'systemd service of PostgreSQL; on the first site it must not start at boot; a region ignores this key',
+    'systemd service of PostgreSQL; cfha sites install decides whether it is enabled at boot; a region ignores this key',
   ),
 });
 

@@ -3,6 +3,7 @@
 // neither can promote the second site while the first site is being changed.
 import * as z from 'zod';
 import { siteNames, type SiteName } from '../config/site-name.ts';
+import { startsThroughCheck } from '../rules/host-files.ts';
 
 const lines = z.array(z.string()).readonly();
 
@@ -22,8 +23,9 @@ export const surveySchema = z.object({
    * yet, or the standby cannot take over yet.
    */
   cfha: z.enum(['absent', 'started', 'ready']),
-  /** Whether the start at boot must change. cfha needs PostgreSQL's service disabled on the first site, and enabled on the second. */
+  /** Whether PostgreSQL's service is enabled although the job `check-start` starts it here, or the reverse. */
   hasWrongBootState: z.boolean(),
+  hasWitnesses: z.boolean().optional(),
   /** `problems` prevent only a migration. `conflicts` also prevent `--release`. */
   problems: lines,
   conflicts: lines,
@@ -50,7 +52,6 @@ const installChanges = {
     'wait until cfha sites watch has recognised the first site as the primary',
   ],
 } as const;
-const bootChanges = { first: 'disable PostgreSQL at boot', second: 'enable PostgreSQL at boot' } as const;
 const removeChanges = ['remove the units, the links, the gate, the firewall rule and the replication slot of cfha'];
 
 /** Returns the steps from the scripts to cfha; none if the pair is migrated. After an interruption, returns the remaining steps. */
@@ -70,8 +71,10 @@ export function planMigration(surveys: Surveys): MigrationPlan {
 
 const noScriptsText = 'neither site has Red Hat’s pgsql-* scripts, so nothing can be migrated: run cfha sites install';
 
-function planInstall(site: SiteName, { cfha, toRetire, hasWrongBootState }: Survey): MigrationStep {
-  const changes = [...(hasWrongBootState ? [bootChanges[site]] : []), ...installChanges[site]];
+function planInstall(site: SiteName, survey: Survey): MigrationStep {
+  const { cfha, toRetire, hasWrongBootState, hasWitnesses = false } = survey;
+  const bootChange = `${startsThroughCheck(site, hasWitnesses) ? 'disable' : 'enable'} PostgreSQL at boot`;
+  const changes = [...(hasWrongBootState ? [bootChange] : []), ...installChanges[site]];
   return { site, step: 'install', changes: cfha === 'ready' && toRetire.length === 0 ? [] : changes };
 }
 

@@ -11,11 +11,11 @@ import { createOpenGate, readGateState } from '../gate/gate.ts';
 import { watchUnitName } from '../rules/host-files.ts';
 import { lookAtSite } from '../site/site-facts.ts';
 import { runProgram, waitUntil } from '../site/programs.ts';
-import { takeStep } from '../site/steps.ts';
+import { setStartAtBoot } from '../start-at-boot.ts';
 import { dropRetentionSlot } from '../wal-retention/slot.ts';
 import type { StepName } from './plan.ts';
 import { listReferenceChanges, restoreReferenceScripts, disableReferenceScripts } from './reference-files.ts';
-import { hasWrongBootState, isInstalledWithCron, listRunningScripts, readCfhaState } from './survey.ts';
+import { isInstalledWithCron, listRunningScripts, needsStartCheck, readCfhaState } from './survey.ts';
 
 /** A site, and in `cfha` the path of the cfha executable there. */
 export type MigratingSite = Site & { readonly cfha: string };
@@ -71,7 +71,7 @@ async function installServices(site: MigratingSite): Promise<void> {
 
 async function installCfha(site: MigratingSite): Promise<void> {
   if (site.site === 'first') await keepPortOpen(site);
-  if (await hasWrongBootState(site)) await takeStep({ do: 'start at boot', enabled: site.site === 'second' }, site);
+  if (!needsStartCheck(site)) await setStartAtBoot(site, true);
   await installServices(site);
   if (await waitUntil(async () => (await readCfhaState(site, await lookAtSite(site))) === 'ready', waitSeconds)) return;
   const missing =
@@ -99,6 +99,8 @@ async function removeCfha(site: MigratingSite): Promise<void> {
   await closeFirewallPort(site);
   const dropSlot = () => dropRetentionSlot(site);
   const { left } = await removeInstallation({ service: spec.postgres.service, cfha, exec, dropSlot });
+  // Red Hat's scripts leave the start of the second site to systemd.
+  if (site.site === 'second') await setStartAtBoot(site, true);
   if (left.length > 0) throw new OperationalError(`not removed: ${left.join('; ')}`);
 }
 

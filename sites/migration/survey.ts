@@ -17,8 +17,9 @@ import { gateRecordFile, isGateLeased } from '../gate/record.ts';
 import { hasEnoughWitnessAnswers } from '../lease/majority.ts';
 import { jobsByScriptName } from '../paths.ts';
 import type { Facts } from '../rules/facts.ts';
-import { watchUnitName } from '../rules/host-files.ts';
+import { startsThroughCheck, watchUnitName } from '../rules/host-files.ts';
 import { lookAtSite } from '../site/site-facts.ts';
+import { readBootState } from '../start-at-boot.ts';
 import { queryRow } from '../wal-retention/slot.ts';
 import { findSettingProblems, type ScriptSettings } from './host-problems.ts';
 import type { Survey } from './plan.ts';
@@ -39,6 +40,7 @@ export async function surveySite(site: Site, cfha: string): Promise<Survey> {
     toRestore,
     cfha: state,
     hasWrongBootState: await hasWrongBootState(site),
+    hasWitnesses: witnesses !== undefined,
     problems: [
       ...tangledCalls,
       ...(await findSiteProblems(site)),
@@ -78,20 +80,21 @@ function isControlledByWatch({ server, gate, reports, state, needsConfirmation }
   return isGateLeased(readText(gateRecordFile), monotonicMs());
 }
 
-/** Whether PostgreSQL's service is enabled at boot on the first site, or disabled on the second. cfha needs the opposite. */
-export async function hasWrongBootState(site: Site): Promise<boolean> {
-  const state = await readOutput(site, ['systemctl', 'is-enabled', `${site.spec.postgres.service}.service`]);
-  return state === (site.site === 'first' ? 'enabled' : 'disabled');
-}
+export const needsStartCheck = ({ site, spec }: Site): boolean =>
+  startsThroughCheck(site, spec.witnesses !== undefined);
+
+const hasWrongBootState = async (site: Site): Promise<boolean> =>
+  (await readBootState(site)) === (needsStartCheck(site) ? 'enabled' : 'disabled');
 
 /**
- * Returns a problem if Debian would start the first site's PostgreSQL at boot. Debian's systemd generator enables an instance at each boot,
+ * Returns a problem if Debian would start PostgreSQL at boot, past the job `check-start`. Debian's systemd generator enables an instance at each boot,
  * unless start.conf forbids it. `systemctl disable` does not change that.
  */
-function findStartConfProblems({ site, spec: { postgres } }: Site): readonly string[] {
+function findStartConfProblems(site: Site): readonly string[] {
+  const { postgres } = site.spec;
   const isGenerated = exists(`/run/systemd/generator/postgresql.service.wants/${postgres.service}.service`);
   const problem = `Debian starts ${postgres.service} at boot, without the job check-start: write manual into its start.conf below /etc/postgresql, then run systemctl daemon-reload`;
-  return site === 'first' && isGenerated ? [problem] : [];
+  return needsStartCheck(site) && isGenerated ? [problem] : [];
 }
 
 async function readOutput({ exec }: Site, argv: readonly [string, ...string[]]): Promise<string> {

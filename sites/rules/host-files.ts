@@ -12,6 +12,12 @@ import { stateFolder, witnessFile } from '../paths.ts';
 
 export type HostRole = SiteName | 'witness';
 
+/**
+ * Whether the job `check-start`, and not systemd, starts this site's PostgreSQL at boot. Without witnesses, the second site has no host to
+ * ask: the first site may answer as a primary although it was replaced.
+ */
+export const startsThroughCheck = (site: SiteName, hasWitnesses: boolean): boolean => site === 'first' || hasWitnesses;
+
 export type HostFileOptions = {
   readonly host: HostRole;
   readonly cfha: string;
@@ -148,6 +154,8 @@ const buildWatchUnit = ({ cfha }: HostFileOptions): HostFile =>
     }),
   );
 
+export const startCheckUnitName = 'cfha-global-check-start.service';
+
 const buildBootJobUnit = ({ cfha, service }: HostFileOptions, job: 'check-start' | 'check-access'): HostFile =>
   buildUnitFile(
     `cfha-global-${job}.service`,
@@ -155,7 +163,7 @@ const buildBootJobUnit = ({ cfha, service }: HostFileOptions, job: 'check-start'
       Unit: {
         Description: `The pair of sites: ${job} at boot`,
         Wants: 'network-online.target',
-        After: `network-online.target remote-fs.target cfha-global-gate.service cfha-global-keeper.service${job === 'check-access' ? ` ${service}.service` : ''}`,
+        After: `network-online.target remote-fs.target cfha-global-gate.service cfha-global-keeper.service${job === 'check-access' ? ` ${service}.service ${startCheckUnitName}` : ''}`,
       },
       Service: [
         { Type: 'oneshot', ExecStart: [cfha, 'global', job] },
@@ -251,7 +259,8 @@ export function listHostFiles(wanted: HostFileOptions): readonly HostFile[] {
     buildGateUnit(wanted),
     ...(wanted.hasWitnesses ? [buildVoterUnit(wanted)] : []),
     usesCronForPromotionCheck(wanted) ? buildCronFile(wanted) : buildWatchUnit(wanted),
-    buildBootJobUnit(wanted, wanted.host === 'first' ? 'check-start' : 'check-access'),
+    ...(startsThroughCheck(wanted.host, wanted.hasWitnesses) ? [buildBootJobUnit(wanted, 'check-start')] : []),
+    ...(wanted.host === 'second' ? [buildBootJobUnit(wanted, 'check-access')] : []),
     ...buildPruneUnits(wanted),
     logrotateFile,
   ];

@@ -11,6 +11,7 @@ import {
   type Facts,
   type LogLine,
 } from './facts.ts';
+import { startsThroughCheck } from './host-files.ts';
 import { decideSiteSteps } from './situations.ts';
 import { isEpochSuperseded } from '../lease/majority.ts';
 
@@ -30,9 +31,10 @@ function guardWithPassfileCheck(facts: Facts, passfile: string, rule: (facts: Fa
   return rule(facts);
 }
 
-/** Decides `check-start`, which runs at boot of the first site: whether PostgreSQL starts, and in which role. */
+/** Decides `check-start`, which runs at boot: whether PostgreSQL starts, and in which role. */
 export function decideCheckStart(facts: Facts, passfile: string): Decision {
-  if (facts.site !== 'first') return createRefusal(['INFO', `Not on ${facts.hosts.first}, exiting`]);
+  if (!startsThroughCheck(facts.site, facts.reports !== undefined))
+    return createRefusal(['INFO', `Not on ${facts.hosts.first}, exiting`]);
   return guardWithPassfileCheck(facts, passfile, () => {
     if (facts.server !== 'stopped') return createRefusal(['WARNING', 'PostgreSQL is already running locally, exiting']);
     if (facts.startsAs === 'nothing')

@@ -12,12 +12,13 @@ import type { LogLine, Step } from '../rules/facts.ts';
 import type { Site } from '../config/site.ts';
 import { isRegion } from '../config/site-hosts.ts';
 import { promoteRegion, runClusterProgram, startRegion, stopRegion } from '../region/cluster.ts';
-import { expectProgramOutput, runProgram } from './programs.ts';
+import { expectProgramOutput } from './programs.ts';
 import { promoteServer } from './promotion.ts';
 import { waitForRecovery } from './recovery.ts';
 import { killServer, requireNoOrphans, stopServer } from './server-stop.ts';
 import { removeFuturePreparedFiles } from '../../lib/postgres/recovery/prepared-files.ts';
 import { pauseSummarizerBeforeStart } from './summarizer.ts';
+import { setStartAtBoot } from '../start-at-boot.ts';
 import { saveState } from './saved-state.ts';
 import { resetClientConnections } from '../gate/clients.ts';
 import { recordPromotion } from './promotion-record.ts';
@@ -70,12 +71,11 @@ type DatabaseStep = Extract<
 
 async function takeServerStep(step: DatabaseStep, site: Site): Promise<void> {
   const unit = `${site.spec.postgres.service}.service`;
-  const systemctl = (...words: string[]) => runProgram(site, ['systemctl', ...words, unit], serverTimeoutSeconds);
   if (step.do === 'promote')
     await promoteServer(site, () => stopServer(site, unit).then(() => startServer(site, unit)));
   else if (step.do === 'start server') await startServer(site, unit);
   else if (step.do === 'stop server') await stopServer(site, unit);
-  else if (step.do === 'start at boot') await systemctl(step.enabled ? 'enable' : 'disable', '--quiet');
+  else if (step.do === 'start at boot') await setStartAtBoot(site, step.enabled);
 }
 
 /**

@@ -177,11 +177,15 @@ export const pairChecks: readonly PairCheck[] = [
   {
     code: 'BOOT',
     severity: 'critical',
-    says: 'the first site’s PostgreSQL does not start at boot: cfha sites check-start decides whether it is safe to start',
+    says: 'systemd does not start PostgreSQL at boot on the first site, nor with witnesses on the second: cfha sites check-start decides whether it is safe to start',
     source: 'CloudForms reference architecture, Appendix E',
-    remedy: 'run systemctl disable SERVICE; on Debian also: echo manual > /etc/postgresql/VERSION/CLUSTER/start.conf',
-    judge: createBothSitesJudge(({ answers }) =>
-      passIf(!(answers['boot'] ?? '').startsWith('enabled'), `the service is ${answers['boot'] ?? ''}`),
+    remedy: 'run cfha sites install; on Debian also: echo manual > /etc/postgresql/VERSION/CLUSTER/start.conf',
+    judge: createBothSitesJudge((a, b) =>
+      judgeEachSite(
+        b.status.witnesses === undefined ? [a] : [a, b],
+        ({ answers: { boot = '' } }) => (boot.startsWith('enabled') ? `the service is ${boot}` : undefined),
+        'only the job check-start starts it',
+      ),
     ),
   },
   {

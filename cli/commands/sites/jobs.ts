@@ -5,7 +5,8 @@ import { declareCommand, type Command } from '../../declaration.ts';
 import { configOption, siteChangeOptions } from './config-option.ts';
 
 const jobs = {
-  'check-start': 'Start PostgreSQL at boot of the first site, unless the second site is the primary',
+  'check-start':
+    'Start PostgreSQL at boot, unless the other site has taken over; without witnesses, only on the first site',
   'check-access': 'Open PostgreSQL’s port to clients at boot of the second site, if it is the primary',
   'check-promote': 'Check the first site from the second; after too many failed checks, promote the second site',
   'standby-initialize': 'Replace the data of the second site by a base backup of the first site, and start replication',

@@ -31,6 +31,18 @@ export async function thereAndBack(pair: Pair): Promise<void> {
 export const serverStopped = (pair: Pair, node: SiteNode) =>
   waitUntil(`${node} has stopped by itself`, async () => (await statusOf(pair, node))?.here.server === 'stopped', 30);
 
+/** Waits until the job `check-start` of this boot has left a replaced primary stopped. Throws if anything has started it. */
+export async function untilBootCheckRefuses(pair: Pair, node: SiteNode): Promise<void> {
+  const readTime = async (unit: string, event: string) =>
+    Number(await pair.sh(node, `systemctl show -p ${event}TimestampMonotonic --value ${unit}`));
+  await waitUntil(
+    'check-start has ended',
+    async () => (await readTime('cfha-global-check-start', 'ExecMainExit')) > 0,
+    90,
+  );
+  expect((await readTime(pair.service, 'InactiveExit')) === 0, `PostgreSQL has started on ${node}`);
+}
+
 export const stopServer = (pair: Pair, node: SiteNode) => pair.sh(node, `systemctl stop ${pair.service}`);
 
 /** Everything that listens stays as it is, and nothing answers any more. */

@@ -8,7 +8,7 @@ import {
   type Pair,
   type SiteNode,
 } from '../../harness/sites/pair.ts';
-import { backToFirst, cfha, failBack, freeze, servesWhileCut, serverStopped, serves, stopServer, thaw, thereAndBack } from '../../harness/sites/tell.ts'; // prettier-ignore
+import { backToFirst, cfha, failBack, freeze, servesWhileCut, serverStopped, serves, stopServer, thaw, thereAndBack, untilBootCheckRefuses } from '../../harness/sites/tell.ts'; // prettier-ignore
 import type { Level } from '../../harness/suite/entry.ts';
 import { addressOf } from '../../harness/testbed/layout.ts';
 import { sleep } from '../../harness/testbed/processes.ts';
@@ -51,12 +51,6 @@ const aWreck = (name: string, check: Check): Case => ({
     await failBack(pair);
   },
 });
-
-/** How often the second site has stopped by itself, as it says: at boot it is the job, or the watch, that comes first. */
-const gaveWay = async (pair: Pair): Promise<number> =>
-  (
-    await pair.sh('db2', 'cat /var/log/cfha-global.log /var/log/pgsql-standby-check-access.log 2>/dev/null || true')
-  ).split('Stopping the local database').length;
 
 export const cases: readonly Case[] = [
   {
@@ -180,16 +174,13 @@ export const cases: readonly Case[] = [
       await untilServing(pair, 'db2');
       pair.say(await cfha(pair, 'db1', 'rejoin --yes'));
       await untilStandby(pair, 'db1');
-      const before = await gaveWay(pair);
       await pair.testbed.power('off', 'db2');
       await waitUntil('the first site names the remedy', async () => (await statusOf(pair, 'db1'))?.todo.includes('cfha sites failover here') === true, 30); // prettier-ignore
       await staysWhile('the first site is not promoted by itself', async () => (await statusOf(pair, 'db1'))?.here.server === 'standby', () => sleep(8000)); // prettier-ignore
       pair.say(await cfha(pair, 'db1', 'failover --yes'));
       await untilServing(pair, 'db1');
       await pair.testbed.power('on', 'db2');
-      await waitUntil('the second gives way', async () => (await gaveWay(pair)) > before, 90).catch(async (error: unknown) => {
-        throw new Error(`${String(error)}\n${await pair.sh('db2', `cfha global status || true; systemctl status --no-pager ${pair.service} cfha-global-gate cfha-global-watch || true; tail -20 /var/log/cfha-global.log`)}`);
-      }); // prettier-ignore
+      await untilBootCheckRefuses(pair, 'db2');
       await serverStopped(pair, 'db2');
       pair.say(await cfha(pair, 'db2', 'rejoin --yes'));
       await untilStandby(pair, 'db2');

@@ -104,7 +104,7 @@ export const faults: readonly Case[] = [
       await refused('db2', 'pgsql-standby-release', 'db1 is the primary: there is nothing to release');
       await refused('db2', 'pgsql-primary-initialize', 'Not on db1, exiting');
       await refused('db1', 'pgsql-primary-initialize', 'Run pgsql-standby-release on db2 first');
-      await refused('db2', 'pgsql-primary-check-start', 'Not on db1, exiting');
+      await refused('db2', 'pgsql-primary-check-start', 'already running locally');
       await refused('db2', 'pgsql-standby-initialize', 'The local database is still running.');
       await isRefused(pair, { node: 'db1', call: 'cfha global rejoin --yes', code: 2, says: 'db2 is a standby, so there is no primary to follow' }); // prettier-ignore
       await isRefused(pair, { node: 'db1', call: 'cfha global switchover --yes', code: 2, says: 'db1 is the primary already' }); // prettier-ignore

@@ -1,6 +1,6 @@
 // Witnesses with one file, a pair without witnesses, and an administrator who confirms that a site is off.
 import { gtm, put, statusOf, untilServing, untilStandby, type Pair, type SiteNode } from '../../harness/sites/pair.ts';
-import { cfha, cutLine, failBack, freeze, isRefused, mendLine, serverStopped, serves, stopServer, thaw, thereAndBack } from '../../harness/sites/tell.ts'; // prettier-ignore
+import { cfha, cutLine, failBack, freeze, isRefused, mendLine, serverStopped, serves, stopServer, thaw, thereAndBack, untilBootCheckRefuses } from '../../harness/sites/tell.ts'; // prettier-ignore
 import { addressOf } from '../../harness/testbed/layout.ts';
 import { sleep } from '../../harness/testbed/processes.ts';
 import { expect, staysWhile, waitUntil } from '../../harness/waiting.ts';
@@ -84,8 +84,7 @@ const withWitnesses: Case = {
     await staysWhile('no site serves while the lease expires', isClosed, () => sleep(3000));
     await confirmOff(pair, 'db1', 'db2');
     await pair.testbed.power('on', 'db2');
-    const isDisabled = async () => (await pair.on('db2', ['systemctl', '-q', 'is-enabled', pair.service])).code !== 0;
-    await waitUntil('db2 gives way', isDisabled, 90);
+    await untilBootCheckRefuses(pair, 'db2');
     pair.say(await cfha(pair, 'db2', 'rejoin --yes'));
     await untilStandby(pair, 'db2');
   },

@@ -81,6 +81,7 @@ describe('what starts with a host', () => {
   it('is what that host is for', () => {
     expect(names('witness')).toEqual(['cfha-global-keeper.service', 'cfha-global']);
     expect(names('first')).toContain('cfha-global-check-start.service');
+    expect(names('second')).toContain('cfha-global-check-start.service');
     expect(names('second')).toContain('cfha-global-check-access.service');
     expect(names('second', { hasWitnesses: false, cron: true })).not.toContain('cfha-global-watch.service');
     // Nothing but the watch opens the gate of the first site.
@@ -92,7 +93,7 @@ describe('what starts with a host', () => {
   it('goes when it is not wanted any more', () => {
     const obsolete = (more: object) =>
       listObsoleteHostFiles({ ...wanted, host: 'second', ...more }).map(({ path }) => path.split('/').at(-1));
-    expect(obsolete({})).toEqual(['cfha-global-check-start.service', 'cfha-global']);
+    expect(obsolete({})).toEqual(['cfha-global']);
     expect(obsolete({ cron: true, hasWitnesses: false }).toSorted()).toEqual(['cfha-global-check-start.service', 'cfha-global-keeper.service', 'cfha-global-watch.service']); // prettier-ignore
     expect(listPossibleHostFiles(wanted).length).toBe(
       new Set(listPossibleHostFiles(wanted).map(({ path }) => path)).size,

@@ -135,9 +135,9 @@ async function reviveWitness(pair: Pair): Promise<void> {
 async function raiseLimit(pair: Pair, keys: Keys): Promise<void> {
   writeSitesFile(pair, { ...keys, witnesses, postgres: { settings: { max_connections: 120 } } });
   await expectRun(pair, { code: 3, says: 'max_connections is 100, and 120 after a restart' });
-  await pair.sh('db2', 'systemctl disable --now cfha-postgresql');
+  await pair.sh('db2', 'systemctl enable cfha-postgresql; systemctl stop cfha-postgresql');
   await expectRun(pair, { code: 3, says: 'db2: start cfha-postgresql.service' }, '--verbose');
-  await pair.sh('db2', 'systemctl is-enabled cfha-postgresql');
+  await pair.sh('db2', 'test $(systemctl is-enabled cfha-postgresql) = disabled');
   pair.say(await cfha(pair, 'db2', 'switchover --yes'));
   await expectRun(pair, { code: 0, says: 'nothing was executed. db2 is the primary' });
 }

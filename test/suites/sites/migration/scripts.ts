@@ -107,6 +107,7 @@ export async function replaceCfhaWithScripts(pair: Pair): Promise<void> {
     for (const [path, text] of Object.entries(settings)) put(pair, { node, path, text });
     await pair.sh(node, `systemctl reload ${pair.service}`);
   }
+  await pair.sh('db2', `systemctl --quiet enable ${pair.service}`);
   put(pair, { node: 'db2', path: '/usr/local/lib/cron.sh', text: cron });
   await pair.sh('db2', 'systemd-run -q --collect --unit test-cron sh /usr/local/lib/cron.sh');
   await untilScriptsCheck(pair);

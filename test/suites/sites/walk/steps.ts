@@ -3,7 +3,7 @@ import { passfilePath } from '../../../../sites/bootstrap/paths.ts';
 import { expectPlanOnHosts } from '../../../harness/region/node-contents.ts';
 import { archive, home, mirror } from '../../../harness/sites/mirror.ts';
 import { clientPassfile, data, gtm, sites, trust, type Pair, type SiteNode } from '../../../harness/sites/pair.ts';
-import { stopServer } from '../../../harness/sites/tell.ts';
+import { stopServer, untilBootCheckRefuses } from '../../../harness/sites/tell.ts';
 import type { Step } from '../../../harness/suite/chain.ts';
 import { addressOf } from '../../../harness/testbed/layout.ts';
 import { expect, untilFits } from '../../../harness/waiting.ts';
@@ -214,7 +214,7 @@ const confirmOff: Step<Pair> = {
     await untilSucceeds(pair, 'db1', 'cfha sites confirm-off db2 --yes');
     await addRow(pair, 'db1');
     await pair.testbed.power('on', 'db2');
-    await untilSucceeds(pair, 'db2', `systemctl is-enabled ${pair.service} | grep disabled`);
+    await untilBootCheckRefuses(pair, 'db2');
     await untilStopped(pair, 'db2');
     await rewind(pair, 'db2');
     await expectPrimary(pair, 'db1');

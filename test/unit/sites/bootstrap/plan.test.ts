@@ -57,6 +57,14 @@ describe('the goals of a pair', () => {
     expect(listActingHosts('pair/primary', builtFacts(context, { db1: stopped }))).toEqual([]);
   });
 
+  it.each(['db1', 'db2'])('leave the start at boot of %s to check-start', (host) => {
+    const units = { 'cfha-postgresql.service': { active: true, enabled: true } };
+    expect(findOpenGoal('pair/boot', builtFacts(context))).toBeUndefined();
+    expect(findOpenGoal('pair/boot', builtFacts(context, { [host]: { units } }))?.lacks).toEqual([
+      `${host}: cfha-postgresql.service is not disabled`,
+    ]);
+  });
+
   it('start a stopped standby, but not a former primary', () => {
     expect(listActingHosts('pair/standby', builtFacts(context, { db2: stopped }))).toEqual(['db2']);
     expect(listActingHosts('pair/standby', builtFacts(context, { db1: stopped, db2: asPrimary }))).toEqual([]);

@@ -164,7 +164,7 @@ describe('the jobs', () => {
   const blocking: LogLine = ['INFO', 'Blocking incoming connections'];
 
   it.each<[string, () => Decision, Decision]>([
-    ['check-start on the second site', () => decideCheckStart({ ...stopped, site: 'second' }, '/p'), refused(['INFO', 'Not on db1, exiting'])],
+    ['check-start on the second site without witnesses', () => decideCheckStart({ ...stopped, site: 'second', reports: undefined }, '/p'), refused(['INFO', 'Not on db1, exiting'])],
     ['check-start without a password file', () => decideCheckStart({ ...stopped, passfile: 'missing' }, '/p'), refused(['ERROR', 'Please create /p'])],
     ['check-start with an open password file', () => decideCheckStart({ ...stopped, passfile: 'open to others' }, '/p'), refused(['ERROR', expect.stringMatching(/^\/p must belong .*\(chmod 600\)$/) as unknown as string])],
     ['check-start of a running server', () => decideCheckStart(aPrimary, '/p'), refused(['WARNING', 'PostgreSQL is already running locally, exiting'])],

@@ -20,7 +20,7 @@ const primaryThere: Facts['other'] = { answers: true, inRecovery: false, timelin
 
 describe('check-start', () => {
   it.each<[Partial<Facts>, readonly unknown[]]>([
-    [{ site: 'second' }, [1, 'Not on db1, exiting']],
+    [{ site: 'second', reports: undefined }, [1, 'Not on db1, exiting']],
     [{ passfile: 'missing' }, [1, `Please create ${pgpass}`]],
     [{ server: 'primary' }, [1, 'PostgreSQL is already running locally, exiting']],
     [

@@ -55,6 +55,16 @@ it.each([true, false])(
   },
 );
 
+it.each(['first', 'second'] as const)('with witnesses, the %s site starts only if it was not replaced', (site) => {
+  const listSteps = (last: Facts['site'], epoch: number) =>
+    decideCheckStart(
+      { ...aPrimary, site, server: 'stopped', reports: allSay({ epoch, holder: last, waitMs: 0 }) },
+      '/p',
+    ).steps;
+  expect(listSteps(site, 1)).toEqual([{ do: 'start server' }]);
+  expect(listSteps(site === 'first' ? 'second' : 'first', 2)).toEqual([]);
+});
+
 describe('at boot of the first site', () => {
   const atBoot: Facts = { ...holder, server: 'stopped' };
   const starts = (facts: Facts) => decideCheckStart(facts, '/p').steps.some((step) => step.do === 'start server');
