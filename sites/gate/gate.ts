@@ -16,7 +16,7 @@ import { calculateLeaseMs } from '../lease/majority.ts';
 import { waitUntil } from '../site/programs.ts';
 import { isBarrierRaised, raiseBarrier } from './barrier.ts';
 import { buildGateRules } from './clients.ts';
-import { ensureGuard } from './guard-unit.ts';
+import { ensureGuard, takeNoticeOfGuardEnd } from './guard-unit.ts';
 import { explainEndOfLease } from './permit.ts';
 import { gateRecordFile } from './record.ts';
 import { exists } from '../../lib/host/files/disk.ts';
@@ -167,6 +167,11 @@ async function restoreClosedGate(site: Site, found: GateState): Promise<void> {
 
 /** Restores the gate, and starts its guard. The caller must hold the site's lock. */
 export async function maintainGate(site: Site): Promise<GateState> {
+  if (takeNoticeOfGuardEnd() && readOpenUntilMs() > 0)
+    site.log([
+      'WARNING',
+      'The gate is closed: the service cfha-global-guard was stopped or has died, so the barrier shuts clients out until it runs again',
+    ]);
   const state = await restoreGate(site);
   await logBarrierFailure(site, ensureGuard(site));
   return state;

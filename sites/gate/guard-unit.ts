@@ -14,8 +14,8 @@ import { runProgram, stopUnitIfKnown } from '../site/programs.ts';
 import { writePublicFile } from '../site/public-file.ts';
 import { buildBarrierRules, listAddressFamilies, removeBarrier } from './barrier.ts';
 
-const unitName = 'cfha-global-guard.service';
-const unitFile = `/run/systemd/system/${unitName}`;
+export const guardUnitName = 'cfha-global-guard.service';
+const unitFile = `/run/systemd/system/${guardUnitName}`;
 const dropInFile = `${unitFile}.d/stop.conf`;
 /** Has the time of the guard's last successful round (monotonic clock, ms). */
 const roundFile = '/run/cfha-global/guard';
@@ -24,7 +24,18 @@ const roundFile = '/run/cfha-global/guard';
 const restartFile = '/run/cfha-global/guard-restart';
 const unlessRestarting = ['-/bin/sh', '-c', 'test -e "$0" || exec "$@"', restartFile] as const;
 
+export const announceGuardRestart = (): void => writePublicFile(restartFile, '');
 export const forgetGuardRestart = (): void => deleteFile(restartFile);
+
+/** systemd creates this file when it raises the barrier for a guard that has ended. A guard that was killed cannot log that. */
+const endFile = '/run/cfha-global/guard-ended';
+
+/** Returns true once after each time that systemd has raised the barrier. */
+export function takeNoticeOfGuardEnd(): boolean {
+  if (!exists(endFile)) return false;
+  deleteFile(endFile);
+  return true;
+}
 
 /** The guard compares the routing rules with the gate's record this often, and whenever the gate opens or closes. */
 export const guardRoundMs = 2000;
@@ -39,9 +50,11 @@ const describeLease = ({ witnesses, failover }: Site['spec']): string =>
     : `A lease of ${calculateLeaseMs(failover)} ms from ${witnesses.hosts.join(', ')}.`;
 
 function listStopCommands(site: Omit<Site, 'log'>): Directives[] {
-  const rules = buildBarrierRules(site);
-  const families = site.spec.witnesses === undefined ? [] : listAddressFamilies();
-  const raisings = families.map((family) => changeRuleArgv(family, 'add', buildBlockingRule(rules)));
+  const rule = buildBlockingRule(buildBarrierRules(site));
+  const raisings =
+    site.spec.witnesses === undefined
+      ? []
+      : [...listAddressFamilies().map((family) => changeRuleArgv(family, 'add', rule)), ['/bin/touch', endFile]];
   return [
     '# Without a guard, nothing would raise the barrier at the end of a lease.',
     ...raisings.map((argv) => ({ ExecStopPost: [...unlessRestarting, ...argv] })),
@@ -61,7 +74,7 @@ function formatGuardUnit(site: Omit<Site, 'log'>): string {
     Service: [
       { ExecStart: [findOwnExecutable() ?? 'cfha', 'sites', 'guard'], Restart: 'always', RestartSec: '200ms' },
       ...listStopCommands(site),
-      { TimeoutStopSec: 5, Nice: -15, OOMScoreAdjust: -1000 },
+      { TimeoutStopSec: 10, Nice: -15, OOMScoreAdjust: -1000 },
       buildSiteManagerSandbox(),
       buildWatchdogDirectives(20),
     ],
@@ -75,7 +88,7 @@ let hasSeenOwnUnit = false;
 export async function ensureGuard(site: Omit<Site, 'log'>): Promise<void> {
   const isCurrent = hasSeenOwnUnit ? exists(unitFile) : readText(unitFile) === formatGuardUnit(site);
   if (!isCurrent) await restartGuard(site, ['--no-block']);
-  else if (!isGuardWorking()) await runProgram(site, ['systemctl', 'start', '--no-block', unitName], 20);
+  else if (!isGuardWorking()) await runProgram(site, ['systemctl', 'start', '--no-block', guardUnitName], 20);
   hasSeenOwnUnit = true;
 }
 
@@ -98,8 +111,9 @@ export async function restartGuardBesideWatch(site: Omit<Site, 'log'>): Promise<
 
 async function reloadAndRestart(site: Omit<Site, 'log'>, options: readonly string[]): Promise<void> {
   await runProgram(site, ['systemctl', 'daemon-reload'], 60);
-  writePublicFile(restartFile, '');
-  await runProgram(site, ['systemctl', 'restart', ...options, unitName], 20);
+  // The guard of cfha 1.2.0 and before does not recognise a restart by itself.
+  announceGuardRestart();
+  await runProgram(site, ['systemctl', 'restart', ...options, guardUnitName], 20);
 }
 
 /** systemd must forget the unit's `ExecStopPost` before the stop, or it would raise the barrier against the clients of a healthy primary. */
@@ -107,7 +121,8 @@ export async function removeGuardAndBarrier(exec: Exec, remove = deleteFile): Pr
   remove(unitFile);
   remove(dropInFile);
   await runProgram({ exec }, ['systemctl', 'daemon-reload'], 60);
-  await stopUnitIfKnown(exec, unitName);
+  await stopUnitIfKnown(exec, guardUnitName);
   remove(roundFile);
+  remove(endFile);
   await removeBarrier(exec);
 }

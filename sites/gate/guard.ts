@@ -8,16 +8,32 @@ import type { Site } from '../config/site.ts';
 import { liftBarrier, raiseBarrier } from './barrier.ts';
 import { isRecordedOpen } from './deadline.ts';
 import { startExtensions } from './extension.ts';
-import { forgetGuardRestart, guardRoundMs, recordGuardRound } from './guard-unit.ts';
+import { awaitSafeRestart, buildRestartSigns } from './guard-restart.ts';
+import { announceGuardRestart, forgetGuardRestart, guardRoundMs, recordGuardRound } from './guard-unit.ts';
 import { terminateClientBackends } from './clients.ts';
 
 const pollMs = 50;
 
 export async function guardSite(site: Site, stopping: () => boolean): Promise<0> {
-  let lastProblem: string | undefined;
-  let mayHaveClients = true;
   const extending = startExtensions(site);
   forgetGuardRestart();
+  await keepBarrier(site, stopping);
+  // The barrier is kept while a restart waits.
+  let mayEnd = false;
+  await Promise.all([keepBarrier(site, () => mayEnd), prepareEnd(site).finally(() => (mayEnd = true))]);
+  clearInterval(extending);
+  return 0;
+}
+
+/** Returns when the guard may end. If systemd does not answer, the end counts as a stop. */
+async function prepareEnd(site: Site): Promise<void> {
+  const isLeased = (): boolean => site.spec.witnesses !== undefined && isRecordedOpen();
+  if (await awaitSafeRestart(buildRestartSigns(site, isLeased))) announceGuardRestart();
+}
+
+async function keepBarrier(site: Site, stopping: () => boolean): Promise<void> {
+  let lastProblem: string | undefined;
+  let mayHaveClients = true;
   while (!stopping()) {
     const wasOpen = isRecordedOpen();
     const problem: string | undefined = await enforceRecord(site, wasOpen, mayHaveClients);
@@ -30,8 +46,6 @@ export async function guardSite(site: Site, stopping: () => boolean): Promise<0>
       problem === undefined ? guardRoundMs : 10 * pollMs,
     );
   }
-  clearInterval(extending);
-  return 0;
 }
 
 async function sleepWhile(holds: () => boolean, longestMs: number): Promise<void> {

@@ -56,12 +56,16 @@ const buildGateUnit = ({ cfha, service }: HostFileOptions): HostFile =>
   buildUnitFile(
     gateUnitName,
     formatUnit({
-      Unit: {
-        Description: "The gate before PostgreSQL's port, closed",
-        Wants: 'network-pre.target',
-        Before: `network-pre.target ${service}.service`,
-        After: 'nftables.service firewalld.service iptables.service netfilter-persistent.service',
-      },
+      Unit: [
+        {
+          Description: "The gate before PostgreSQL's port, closed",
+          Wants: 'network-pre.target',
+          Before: `network-pre.target ${service}.service`,
+          After: 'nftables.service firewalld.service iptables.service netfilter-persistent.service',
+        },
+        '# This unit has no process. Its stop or restart would only stop the database, which requires it.',
+        { RefuseManualStop: 'yes' },
+      ],
       Service: [
         { Type: 'oneshot', RemainAfterExit: 'yes', ExecStart: [cfha, 'global', 'gate', 'make'] },
         buildSiteManagerSandbox(),

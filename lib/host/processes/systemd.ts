@@ -96,4 +96,11 @@ export function runInOwnUnitArgv(argv: Argv, seconds: number): Argv {
   return ['bash', '--norc', '-euc', ownUnitScript, 'unit', String(seconds), ...argv];
 }
 
+export const listJobsArgv: Argv = ['systemctl', 'list-jobs', '--no-legend', '--full'];
+
+/** Returns the job of each unit that has one, such as `start`, `stop` or `restart`. A restart becomes a start once the unit has stopped. */
+export function parseUnitJobs(listing: string): ReadonlyMap<string, string> {
+  return new Map([...listing.matchAll(/^\s*\d+ +(\S+) +(\S+)/gm)].map(([, unit = '', job = '']) => [unit, job]));
+}
+
 export const unitFilePath = (name: string): string => `/etc/systemd/system/${name}`;

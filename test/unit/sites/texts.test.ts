@@ -103,6 +103,7 @@ describe('what starts with a host', () => {
     const gate = listHostFiles({ ...wanted, host: 'first' })[0]?.text;
     expect(gate).toContain('Before=network-pre.target postgresql@15-main.service');
     expect(gate).toContain('RequiredBy=postgresql@15-main.service');
+    expect(gate).toContain('RefuseManualStop=yes');
   });
 });
 
