@@ -5,6 +5,8 @@ import { findSharedSpan, type TimelineHistory } from '../lib/postgres/wal/timeli
 import { findOtherSite } from './config/site-name.ts';
 import type { Facts, LogLine } from './rules/facts.ts';
 import { findFailoverObstacle, type FailoverOptions } from './rules/role-change.ts';
+import { describeLaterEpoch, isStrandedPrimary } from './rules/serving/stranded.ts';
+import { isRogue } from './rules/step-down.ts';
 import { describeLoss } from './rules/loss/bound.ts';
 import { keepCommitsPage } from './rules/loss/rejoin-warning.ts';
 
@@ -15,13 +17,7 @@ export function describeFailover(facts: Facts, options: FailoverOptions): Plan &
   const { hosts, site, other, timeline, reports } = facts;
   const [here, there] = [hosts[site], hosts[findOtherSite(site)]];
   const accepted = findFailoverObstacle(facts, { ...options, acceptLoss: false });
-  const warnings = [
-    describeWalEnd(here, options.received, timeline),
-    other.answers ? describeWalEnd(there, other.position, other.timeline) : `${there} does not answer.`,
-    `Changes that only ${there} has are lost.`,
-  ];
-  if (!other.answers && facts.server === 'standby')
-    warnings.push(`The promotion may lose ${describeLoss(facts.loss)}.`);
+  const warnings = [...describeLostChanges(facts, options)];
   if (accepted !== undefined) warnings.push(`--accept-loss overrides this refusal: ${accepted}`);
   if (options.isConfirmedOff === true)
     warnings.push(
@@ -29,8 +25,30 @@ export function describeFailover(facts: Facts, options: FailoverOptions): Plan &
     );
   else if (reports === undefined)
     warnings.push(`First make sure that ${there} is off. If it still runs, both sites will be primaries.`);
-  const plan = [`make ${here} the primary instead of ${there}`, `open the port of ${here} to clients`];
+  const plan = [
+    `make ${here} the primary instead of ${there}`,
+    ...(facts.server === 'stopped' ? [`start PostgreSQL on ${here}`] : []),
+    `open the port of ${here} to clients`,
+  ];
   return { plan, warnings, identity: [accepted !== undefined, other.answers, timeline] };
+}
+
+function describeLostChanges(facts: Facts, { received }: FailoverOptions): readonly string[] {
+  const { hosts, site, server, other, timeline } = facts;
+  const there = hosts[findOtherSite(site)];
+  return [
+    ...(server === 'stopped' ? [] : [describeWalEnd(hosts[site], received, timeline)]),
+    other.answers ? describeWalEnd(there, other.position, other.timeline) : `${there} does not answer.`,
+    `Changes that only ${there} has are lost.`,
+    ...(other.answers ? [] : describeUnseenCommits(facts)),
+  ];
+}
+
+function describeUnseenCommits(facts: Facts): readonly string[] {
+  if (facts.server === 'standby') return [`The promotion may lose ${describeLoss(facts.loss)}.`];
+  return isStrandedPrimary(facts) && !isRogue(facts)
+    ? [`${describeLaterEpoch(facts)}. All its commits since then are lost.`]
+    : [];
 }
 
 function describeWalEnd(host: string, end: bigint | undefined, timeline: number | undefined): string {

@@ -1,4 +1,4 @@
-// `cfha sites failover`: an administrator promotes this standby, because the primary is lost and no site is promoted automatically.
+// `cfha sites failover`: an administrator makes this standby or former primary the primary, because the other site is lost.
 // `cfha sites confirm-off` does the same, but refuses if it finds a sign that the other site still runs.
 import { setTimeout as sleep } from 'node:timers/promises';
 import { monotonicMs } from '../../lib/host/clock.ts';
@@ -50,7 +50,7 @@ export async function planFailover(site: Site, request: FailoverRequest): Promis
   return describeFailover(await lookAtSite(site), options);
 }
 
-/** Promotes this standby. Returns the exit code. 0: this site is the primary; 1: too few voters agreed; 2: refused; 130: interrupted. */
+/** Makes this site the primary. Returns the exit code. 0: this site is the primary; 1: too few voters agreed; 2: refused; 130: interrupted. */
 export async function failOverToSite(site: Site, request: FailoverRequest, stopping: () => boolean): Promise<number> {
   if (request.offHost !== undefined) {
     const refused = await findContradiction(site, request.offHost);

@@ -15,7 +15,7 @@ import {
 import { askForValue, type AskPrimary } from '../../lib/postgres/transactions/open.ts';
 import { formatLsn, parseLsn, type Lsn } from '../../lib/postgres/wal/lsn.ts';
 import { query } from '../../lib/postgres/client/session.ts';
-import { planEpochAcquisition } from '../rules/steps/shared.ts';
+import { planEpochAcquisition, planPrimaryRole } from '../rules/steps/shared.ts';
 import { takeStep, takeSteps } from '../site/steps.ts';
 import {
   buildHostTarget,
@@ -248,8 +248,8 @@ async function promoteNodeAndOpenGate(site: Site, { epoch, loss }: AcquiredEpoch
 }
 
 async function promoteAndOpenGate(site: Site, { epoch, server, loss }: AcquiredEpoch): Promise<void> {
-  if (server === 'standby') await takeStep({ do: 'promote', loss }, site);
-  else recordPromotion(site, loss);
+  if (server !== 'standby') recordPromotion(site, loss);
+  await takeSteps(planPrimaryRole({ server, loss }), site);
   const obstacle = site.spec.failover.automatic === false ? findGateOpeningObstacle(await lookAtSite(site)) : undefined;
   if (obstacle !== undefined) throw new OperationalError(obstacle);
   // If this command is interrupted after the promotion and before the step below, `cfha sites watch` opens the port to clients instead.

@@ -147,11 +147,25 @@ export function findRenewedEpoch({ own, witnesses }: VoterReports, site: SiteNam
   return Math.max(renewed(own), agreed ?? 0);
 }
 
+const allowsRenewal = (report: VoterReport, site: SiteName, epoch: number): boolean =>
+  report.epoch < epoch || (report.epoch === epoch && report.holder === site);
+
 /** Whether this site can no longer renew its lease, because the voters have granted a later epoch to the other site. */
 export function isRenewalBlocked({ other, witnesses }: VoterReports, site: SiteName, epoch: number): boolean {
   const allows = (report: VoterReport | undefined): boolean =>
-    report === undefined || report.epoch < epoch || (report.epoch === epoch && report.holder === site);
+    report === undefined || allowsRenewal(report, site, epoch);
   return !allows(other) && !isMajority(witnesses.filter(allows).length, witnesses.length);
+}
+
+/**
+ * Whether the voters that answer would grant this site a new epoch, but no renewal of `epoch`. Unlike `isRenewalBlocked`, this does not
+ * count on a silent voter, whose host may be lost for good.
+ */
+export function isRenewalRefused(reports: VoterReports, site: SiteName, epoch: number): boolean {
+  const allows = (report: VoterReport | undefined): boolean =>
+    report !== undefined && allowsRenewal(report, site, epoch);
+  const votes = { own: false, other: allows(reports.other), witnesses: reports.witnesses.map(allows) };
+  return hasEnoughWitnessAnswers(reports) && !isRenewalGranted(votes);
 }
 
 /**

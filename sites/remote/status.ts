@@ -13,7 +13,7 @@ export function openRemotePair(
 ): RemoteRegion & Pick<Connections, 'close'> {
   const sites = connectSites(pair, question.timeout);
   const query = async (json: boolean): Promise<RemoteAnswer> => {
-    const report = combineSiteReports(await querySiteReports(pair, sites, question));
+    const report = combineSiteReports(await querySiteReports(pair, sites, question), pair.file);
     const node = report.sites.flatMap((site) => ('status' in site ? site.host : [])).join();
     return {
       code: report.code,
@@ -46,6 +46,7 @@ export async function printDescribedPair(
 ): Promise<number> {
   const report = combineSiteReports(
     await withSites(pair, (sites) => querySiteReports(pair, sites, question), question.timeout),
+    pair.file,
   );
   out(json ? `${JSON.stringify(report)}\n` : formatPairReport(report, question.verbose));
   return report.code;

@@ -2,10 +2,11 @@
 import { lagLimits } from '../../lib/postgres/lag-limits.ts';
 import { findOtherSite } from '../config/site-name.ts';
 import { answersAsPrimary, answersAsStandby, passesCheck, refusesCheck, type Facts } from './facts.ts';
+import { describeLaterEpoch, isStrandedPrimary } from './serving/stranded.ts';
 import { holdsLastEpoch, isRogue } from './step-down.ts';
 import { isSiteEligible } from './classification.ts';
 import { canFollowOtherSite, isStandbyWithinRegion, needsNewEpoch } from './region.ts';
-import { findAgreedEpoch, calculateEpochWaitMs, isHolderByMajority } from '../lease/majority.ts';
+import { findAgreedEpoch, calculateEpochWaitMs, isEpochSuperseded, isHolderByMajority } from '../lease/majority.ts';
 import { describeExcessiveLoss, needsAcceptedLoss } from './loss/bound.ts';
 import { warnOfRejoin } from './loss/rejoin-warning.ts';
 
@@ -120,7 +121,7 @@ export type FailoverOptions = {
   readonly isConfirmedOff?: boolean;
 };
 
-/** Returns why `cfha sites failover` must not promote this standby; undefined if nothing forbids the promotion. */
+/** Returns why `cfha sites failover` must not make this site the primary; undefined if nothing forbids that. */
 export function findFailoverObstacle(facts: Facts, options: FailoverOptions): string | undefined {
   return findPermanentObstacle(facts, options) ?? findTemporaryObstacle(facts, options);
 }
@@ -141,16 +142,24 @@ export function findPermanentObstacle(facts: Facts, options: FailoverOptions): s
  * outside cfha, or whose lease the witnesses do not renew. There it asks the witnesses for a new epoch.
  */
 const isLegitimatePrimary = (facts: Facts): boolean =>
-  facts.server === 'primary' && !isRogue(facts) && !needsNewEpoch(facts);
+  facts.server === 'primary' && !isRogue(facts) && !needsNewEpoch(facts) && !isStrandedPrimary(facts);
+
+/** Whether the other site has taken over from this former primary, and answers. */
+function isReplacedPrimary(facts: Facts): boolean {
+  const { other, reports, site, startsAs, state } = facts;
+  const isSuperseded = reports !== undefined && isEpochSuperseded(reports, site, state.epoch);
+  return isSuperseded && startsAs === 'primary' && answersAsPrimary(other);
+}
 
 function findRoleOrWalObstacle(facts: Facts, { received = 0n, acceptLoss }: FailoverOptions): string | undefined {
   const { other, server, hosts, site, timeline } = facts;
   const [here, there] = [hosts[site], hosts[findOtherSite(site)]];
   return findFirstObstacle([
+    [isReplacedPrimary(facts), warnOfRejoin(`${there} has taken over, and answers: run cfha sites rejoin on ${here}`)],
     [isLegitimatePrimary(facts), `${here} is the primary already`],
     ...listRegionObstacles(facts),
     [
-      server !== 'standby' && server !== 'primary',
+      server !== 'standby' && server !== 'primary' && !isStrandedPrimary(facts),
       `the database of ${here} does not run as a standby (${server}): start it first`,
     ],
     [answersAsPrimary(other) && passesCheck(facts), `${there} is the primary, and answers: run cfha sites switchover`],
@@ -255,6 +264,7 @@ function findTemporaryObstacle(facts: Facts, { acceptLoss }: FailoverOptions): s
     : `Start ${there} again; if ${there} is lost permanently, use --accept-loss, which gives up the commits that only ${there} has`;
   return findFirstObstacle([
     [reports !== undefined && calculateEpochWaitMs(reports, site) === undefined, tooFewVotersText],
+    [!acceptLoss && isStrandedPrimary(facts) && !isRogue(facts), `${describeLaterEpoch(facts)}. ${remedy}`],
     [
       !acceptLoss && !hasStreamedFromLastPrimary(facts),
       `${here} may lack changes: it has not streamed from the last primary, or the witnesses do not agree which site that was. ${remedy}`,

@@ -16,7 +16,8 @@ import type { SiteView } from './judge/site-view.ts';
 
 export type PairAnswers = Readonly<ReturnType<typeof buildPairAnswers>>;
 
-export function buildPairAnswers(judgement: PairJudgement) {
+/** `file`: as for `formatPairAdvice`. */
+export function buildPairAnswers(judgement: PairJudgement, file?: string) {
   const { pair, code, notWritable, problems, warnings, verdicts } = judgement;
   const ready = problems.length === 0 ? pair.standbys.map(({ here }) => here.host) : [];
   const [loss, discarded] = [judgeSiteLoss(pair), listLossesJson(pair)];
@@ -40,13 +41,13 @@ export function buildPairAnswers(judgement: PairJudgement) {
     nodes: listSiteNodes(pair),
     backups: listBackupResults(selectJobRecords(pair), pair.now),
     last_backup: describeBackups(selectJobRecords(pair))[0],
-    advice: selectAdvice(judgement, discarded),
+    advice: selectAdvice(judgement, discarded, file),
     remedy: selectPairRemedy(judgement),
   });
 }
 
-function selectAdvice(judgement: PairJudgement, [loss]: readonly ReportedLoss[]): string {
-  return judgement.code === 0 && loss !== undefined ? adviseOnLoss(loss.node) : formatPairAdvice(judgement);
+function selectAdvice(judgement: PairJudgement, [loss]: readonly ReportedLoss[], file: string | undefined): string {
+  return judgement.code === 0 && loss !== undefined ? adviseOnLoss(loss.node) : formatPairAdvice(judgement, file);
 }
 
 const hasWitnesses = ({ views }: Pair): boolean => views.some(({ witnesses }) => witnesses);

@@ -32,10 +32,11 @@ export type PairReport = Omit<PairAnswers, 'code' | 'problems'> & {
 const listStatuses = (sites: readonly SiteReport[]): readonly PairStatus[] =>
   sites.flatMap((site) => ('status' in site ? [site.status] : []));
 
-export function combineSiteReports(sites: readonly SiteReport[]): PairReport {
+/** `file`: the sites file, if the advice is to be typed on the administrator's host. */
+export function combineSiteReports(sites: readonly SiteReport[], file?: string): PairReport {
   const statuses = listStatuses(sites);
   const judgement = judgePair(derivePair(sites));
-  const answers = buildPairAnswers(judgement);
+  const answers = buildPairAnswers(judgement, file);
   const serving = statuses.filter(isServing).map(({ here }) => here.host);
   const isUnseen = serving.length === 0 && judgement.pair.silent.some((site) => mayAcceptClients(site, statuses));
   const code = serving.length > 0 ? answers.code : isUnseen ? 1 : 4;

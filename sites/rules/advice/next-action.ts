@@ -1,7 +1,6 @@
 // Selects the line `to do` of `cfha sites status`: the one thing that an administrator should do next. The first hint that applies wins.
 // The hints that only a region needs are in region.ts.
 import { act, type Remedy } from '../../../status/judge/finding.ts';
-import { findOtherSite } from '../../config/site-name.ts';
 import { hasEnoughWitnessAnswers, isRenewalBlocked } from '../../lease/majority.ts';
 import { isWaitingForConfirmation, isWaitingForOtherRole } from '../classification.ts';
 import {
@@ -32,9 +31,11 @@ import {
   adviseWatchStart,
   describeCost,
   getOwnHostName,
+  hintAtRemedy,
   holdsOtherSiteLease,
   type ActionHint,
 } from './hint.ts';
+import { adviseFailover, hintAtStrandedPrimary } from './lost-site.ts';
 import { listRegionHints } from './region.ts';
 import { listStoppedServerHints } from './stopped-server.ts';
 
@@ -98,17 +99,31 @@ function listRefusedCheckHints(facts: Facts): readonly ActionHint[] {
   ];
 }
 
-/** Returns what an administrator should do if this site is a standby and the primary does not answer. */
-function selectActionWithoutPrimary(facts: Facts): string {
-  const { hosts, site } = facts;
-  const there = hosts[findOtherSite(site)];
-  if (hasWitnessesForFailover(facts) && !hasStreamedFromLastPrimary(facts))
-    return `bring ${there} back: this site has no record of streaming from ${there}, and is not promoted. If ${there} is lost, run cfha sites failover --accept-loss, ${describeCost(there)}`;
-  if (needsAcceptedLoss(facts) && !holdsOtherSiteLease(facts))
-    return `bring ${there} back: ${describeExcessiveLoss(facts)}. If ${there} is lost, run cfha sites failover --accept-loss, ${describeCost(there)}`;
-  return takesOverByItself(facts)
-    ? selectActionBeforePromotion(facts)
-    : `bring ${there} back; if it is lost, run cfha sites failover here, ${describeCost(there)}: without failover.rejoin, the first site is never promoted automatically`;
+/** Returns what an administrator should do if this site is a primary and the other site does not answer. */
+function selectActionWithoutStandby(facts: Facts): string {
+  const there = getOtherHostName(facts);
+  if (facts.gate !== 'open' && !hasWitnessesForFailover(facts))
+    return `repair the network, or bring the witnesses or ${there} back: without their votes, this primary gets no lease`;
+  return facts.rejoins === true
+    ? `find out why ${there} does not answer: after a crash or a reboot, it rejoins by itself`
+    : warnOfRejoin(`find out why ${there} does not answer, then run cfha sites rejoin there`);
+}
+
+/** For a standby whose primary does not answer. */
+function hintWithoutPrimary(facts: Facts): ActionHint {
+  const applies = facts.server === 'standby' && !facts.other.answers;
+  const cause = holdsOtherSiteLease(facts) ? undefined : explainMissingTakeover(facts);
+  return cause === undefined
+    ? [applies, selectActionBeforePromotion(facts), waitForTakeover(facts)]
+    : hintAtRemedy(applies, adviseFailover(facts, cause));
+}
+
+/** Returns why this standby waits for an administrator; undefined if it does not. */
+function explainMissingTakeover(facts: Facts): string | undefined {
+  const here = facts.hosts[facts.site];
+  if (!hasStreamedFromLastPrimary(facts)) return `${here} has no record of streaming from it, and is not promoted`;
+  if (needsAcceptedLoss(facts)) return describeExcessiveLoss(facts);
+  return takesOverByItself(facts) ? undefined : `without failover.rejoin, ${here} is never promoted automatically`;
 }
 
 /** Advises waiting only while the failed checks are still being counted. */
@@ -116,7 +131,7 @@ function selectActionBeforePromotion(facts: Facts): string {
   const { state, limit } = facts;
   const there = getOtherHostName(facts);
   const log = '/var/log/pgsql-standby-check-promote.log';
-  if (state.failures < limit)
+  if (state.failures < limit && takesOverByItself(facts) && hasStreamedFromLastPrimary(facts))
     return `wait for the promotion here, or bring ${there} back: ${state.failures} of ${limit} checks have failed. If that count stands still, see ${log}`;
   return holdsOtherSiteLease(facts)
     ? `find out why ${there} does not answer this site: ${there} still holds the lease, so this site is not promoted`
@@ -161,6 +176,7 @@ export function selectNextAction(
     ...listRepairHints(facts, seen.work, seen.unit),
     ...(seen.watch === 'stopped' || seen.guard === 'stopped' ? [] : listRegionHints(facts)),
     ...listRecoveryHints(seen.recovery),
+    hintAtStrandedPrimary(facts),
     ...listStoppedServerHints(facts, seen.unit),
     ...listPromotionHints(facts),
     ...listRunningServerHints(facts, seen),
@@ -170,15 +186,9 @@ export function selectNextAction(
 }
 
 function listPromotionHints(facts: Facts): readonly ActionHint[] {
-  const { other, hosts, site } = facts;
+  const { hosts, site } = facts;
   const there = getOtherHostName(facts);
   return [
-    [
-      isRogue(facts) && !other.answers,
-      warnOfRejoin(
-        `bring ${there} back, then run cfha sites rejoin here: the database here was promoted outside cfha; if ${there} is lost, run cfha sites failover here, ${describeCost(there)}`,
-      ),
-    ],
     [
       isRogue(facts),
       warnOfRejoin(
@@ -213,12 +223,7 @@ function listRunningServerHints(facts: Facts, { lag, outside, watch, guard }: Sy
     [guard === 'stopped', guardAdvice],
     ...listRefusedCheckHints(facts),
     [isWaitingForConfirmation(facts), describeConfirmationAdvice(facts)],
-    [
-      server === 'primary' && !other.answers,
-      facts.rejoins === true
-        ? `find out why ${there} does not answer: after a crash or a reboot, it rejoins by itself`
-        : warnOfRejoin(`find out why ${there} does not answer, then run cfha sites rejoin there`),
-    ],
+    [server === 'primary' && !other.answers, selectActionWithoutStandby(facts)],
     [
       hasTwoPrimariesWithoutLease(facts),
       warnOfRejoin(
@@ -241,7 +246,7 @@ function listRunningServerHints(facts: Facts, { lag, outside, watch, guard }: Sy
       'the port of the primary is closed to clients: journalctl -u cfha-global-watch shows why',
     ],
     hintAtOwnPromotion(facts),
-    [server === 'standby' && !other.answers, selectActionWithoutPrimary(facts), waitForTakeover(facts)],
+    hintWithoutPrimary(facts),
     hintAtShutPrimary(facts),
     [
       server === 'standby' && answersAsStandby(other),

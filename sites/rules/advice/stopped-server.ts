@@ -1,17 +1,18 @@
 // The advice for a site whose server does not run.
 import { quoted } from '../../../lib/host/processes/shell.ts';
 import { act, actIfLasting } from '../../../status/judge/finding.ts';
-import { findOtherSite, type SiteName } from '../../config/site-name.ts';
+import { findOtherSite, siteNames, type SiteName } from '../../config/site-name.ts';
 import { isEpochSuperseded } from '../../lease/majority.ts';
 import { answersAsStandby, getOtherHostName, type Facts } from '../facts.ts';
+import { startsThroughCheck } from '../host-files.ts';
 import { warnOfRejoin } from '../loss/rejoin-warning.ts';
 import { standstillSeconds } from '../recovery-wait.ts';
 import { isOtherSiteRogue } from '../step-down.ts';
 import { adviseRejoin, describeCost, getOwnHostName, holdsOtherSiteLease, type ActionHint } from './hint.ts';
 
-/** `unit`: PostgreSQL's systemd service, which the first site may start only through its job. */
-const selectStartCommand = (site: SiteName, unit: string): string =>
-  site === 'first' ? 'cfha sites check-start' : `systemctl start ${quoted(unit)}`;
+/** `unit`: PostgreSQL's systemd service. */
+const selectStartCommand = ({ reports }: Facts, site: SiteName, unit: string): string =>
+  startsThroughCheck(site, reports !== undefined) ? 'cfha sites check-start' : `systemctl start ${quoted(unit)}`;
 
 /**
  * For a stopped site beside a standby, as after an interrupted switchover. A start loses nothing. Unlike a failover, it also works if the
@@ -34,18 +35,27 @@ function hintBesideStandby(facts: Facts, start: string): ActionHint {
 }
 
 /** If neither site answers, only witnesses can show which site was the primary last. */
-function hintWithoutServers({ hosts, site, reports, state, isOtherRegion }: Facts, unit: string): ActionHint {
+function hintWithoutServers(facts: Facts, unit: string): ActionHint {
+  const { hosts, site, reports, state, startsAs, isRewindInterrupted, isOtherRegion } = facts;
+  const [here, there, start] = [hosts[site], getOtherHostName(facts), selectStartCommand(facts, site, unit)];
+  const describeStart = (name: SiteName): string => `${hosts[name]}: ${selectStartCommand(facts, name, unit)}`;
+  if (startsAs === 'nothing' || isRewindInterrupted === true)
+    return [true, `bring ${there} back: ${here} has no usable data`];
   if (reports === undefined)
     return [
       true,
-      `start the database of the site that was the primary last (${hosts.first}: ${selectStartCommand('first', unit)})`,
+      `start the database of the site that was the primary last (${siteNames.map(describeStart).join('; ')})`,
     ];
-  const last = isEpochSuperseded(reports, site, state.epoch) ? findOtherSite(site) : site;
-  const sentence = `start the database on ${hosts[last]}, because the witnesses report no later primary`;
-  const start = selectStartCommand(last, unit);
-  return last !== site && isOtherRegion === true
-    ? [true, `${sentence} (cfha status there)`]
-    : [true, `${sentence} (${hosts[last]}: ${start})`, act(start, hosts[last])];
+  const cause = 'because the witnesses report no later primary';
+  if (!isEpochSuperseded(reports, site, state.epoch))
+    return [true, `start the database on ${here}, ${cause} (${describeStart(site)})`, act(start, here)];
+  const how = isOtherRegion === true ? 'cfha status there' : describeStart(findOtherSite(site));
+  return [
+    true,
+    `start the database on ${there}, ${cause} (${how}). If ${there} is lost, start the standby here (${describeStart(site)})`,
+    // A host that runs reports by itself whether its server can start.
+    reports.other === undefined ? act(start, here) : undefined,
+  ];
 }
 
 /** Without witnesses, a former primary could admit clients again. */
@@ -76,7 +86,7 @@ export function listStoppedServerHints(facts: Facts, unit = 'postgresql'): reado
         mayRestartByHand(facts) ? actIfLasting(`systemctl restart ${quoted(unit)}`, hosts[site]) : undefined,
       ],
     ];
-  const start = selectStartCommand(site, unit);
+  const start = selectStartCommand(facts, site, unit);
   return [
     hintBesideStandby(facts, start),
     [

@@ -28,6 +28,12 @@ export function planPromotion({ reports, region, loss }: Facts, epoch: number): 
   ];
 }
 
+/** Returns the steps that make a single server a running primary, after a command has acquired the epoch. */
+export function planPrimaryRole({ server, loss }: Pick<Facts, 'server' | 'loss'>): readonly Step[] {
+  if (server === 'standby') return [{ do: 'promote', loss }];
+  return server === 'stopped' ? [{ do: 'start server' }] : [];
+}
+
 export function planGateClosing(facts: Facts): readonly Step[] {
   return facts.gate === 'open' ? planClientCutOff(closingReasons[facts.server]) : [];
 }

@@ -9,7 +9,12 @@ import * as z from 'zod';
 
 const text = z.string();
 const texts = z.array(text).readonly();
-const action = { action: text, node: text.optional(), lossy: z.literal(true).exactOptional() };
+const action = {
+  action: text,
+  node: text.optional(),
+  lossy: z.literal(true).exactOptional(),
+  successor: text.exactOptional(),
+};
 const step = { step: text, limit: z.number() };
 
 const remedySchema: z.ZodType<Remedy> = z.union([

@@ -8,6 +8,7 @@ import { formatRemedy } from '../../../status/report/wording.ts';
 import { warnOfRejoin } from '../../rules/loss/rejoin-warning.ts';
 import { pairConditions } from './conditions.ts';
 import type { Pair, PairFinding } from './pair.ts';
+import { addressToPair } from './remedies.ts';
 import type { SiteView } from './site-view.ts';
 
 export type PairJudgement = {
@@ -82,10 +83,13 @@ export function selectPairRemedy({ urgent, pair }: PairJudgement): Remedy | unde
   return urgent && (urgent.todo ?? act('read the PostgreSQL log', urgent.node ?? pair.leader?.name));
 }
 
-export function formatPairAdvice(judgement: PairJudgement): string {
+/** `file`: the sites file, if the reader is on the administrator's host. */
+export function formatPairAdvice(judgement: PairJudgement, file?: string): string {
   const remedy = selectPairRemedy(judgement);
   if (remedy === undefined) return 'nothing';
-  return 'lossy' in remedy ? warnOfRejoin(formatRemedy(remedy)) : formatRemedy(remedy);
+  const format = (one: Remedy): string => formatRemedy(file === undefined ? one : addressToPair(one, file));
+  const isRejoin = 'lossy' in remedy && remedy.successor === undefined;
+  return isRejoin ? warnOfRejoin(format(remedy)) : format(remedy);
 }
 
 /** Returns the line `to do`, which has no remedy for a mere warning. About the roles it keeps the site's own sentence, which scripts read. */

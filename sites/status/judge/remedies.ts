@@ -26,6 +26,27 @@ export function buildPairRemedies(views: readonly SiteView[]): ManagerRemedies {
   };
 }
 
+/** The commands of a site, and their form with a sites file. Both arguments are quoted. */
+const commandsWithFile: readonly (readonly [string, (file: string, node: string) => string])[] = [
+  ['cfha sites failover', (file, node) => `cfha failover ${file} --to ${node}`],
+  ['cfha sites failover --accept-loss', (file, node) => `cfha failover ${file} --to ${node} --accept-loss all`],
+  ['cfha sites switchover', (file, node) => `cfha switchover ${file} --to ${node}`],
+  ['cfha sites rejoin', (file, node) => `cfha rejoin ${file} ${node}`],
+  ['cfha sites rejoin --clone', (file, node) => `cfha rejoin ${file} ${node} --clone`],
+  ...['take', 'check', 'prove'].map(
+    (verb) => [`cfha backup ${verb}`, (file: string) => `cfha backup ${verb} ${file}`] as const,
+  ),
+];
+
+/** Words a remedy for the administrator's host. An action ends with its command. One that needs a login on its node stays as it is. */
+export function addressToPair(remedy: Remedy, file: string): Remedy {
+  if (remedy.kind === 'wait') return remedy;
+  const { action, node = '' } = remedy;
+  const [command, format] = commandsWithFile.find(([one]) => action.endsWith(one)) ?? [];
+  if (command === undefined || format === undefined || (node === '' && command.startsWith('cfha sites'))) return remedy;
+  return { ...remedy, action: action.slice(0, -command.length) + format(quoted(file), quoted(node)), node: undefined };
+}
+
 /** While one site may serve, a silent other site needs only its power and its network. Its own status tells the rest. */
 function adviseOnLostSite(views: readonly SiteView[]): Remedy | undefined {
   const view = views.find(

@@ -9,7 +9,7 @@ export type Machines = Readonly<{ nodes: readonly string[]; off: readonly string
 export const filePattern = /(REGION|SITES)\.yaml/;
 
 /** No site of the campaign is lost for good, and a drill repairs nothing. */
-const needless = /^if .*, run cfha sites failover|^prove the fencing/i;
+const needless = /^if .*, run cfha sites failover|^if \S+ is lost|^prove the fencing/i;
 
 const commandPattern =
   /(?<![\w/-])(?:cfha|pcs|pkill|systemctl|crm_\w+|stonith_admin|(select|alter)) .*?(?=[,:] | \(| on db\d| or | shows |$)/;

@@ -124,7 +124,7 @@ const cases: readonly Omit<Case<undefined>, 'level'>[] = [
 
 await runSuite({
   cases: [
-    ...[[], ['--regions'], ['--commits']].flatMap((options) => [
+    ...[[], ['--regions'], ['--commits'], ['--losses']].flatMap((options) => [
       holdsForSites('default', 20, options),
       holdsForSites('release', 300, options),
     ]),

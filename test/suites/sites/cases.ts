@@ -175,7 +175,7 @@ export const cases: readonly Case[] = [
       pair.say(await cfha(pair, 'db1', 'rejoin --yes'));
       await untilStandby(pair, 'db1');
       await pair.testbed.power('off', 'db2');
-      await waitUntil('the first site names the remedy', async () => (await statusOf(pair, 'db1'))?.todo.includes('cfha sites failover here') === true, 30); // prettier-ignore
+      await waitUntil('the first site names the remedy', async () => (await statusOf(pair, 'db1'))?.todo.includes('cfha sites failover, on db1') === true, 30); // prettier-ignore
       await staysWhile('the first site is not promoted by itself', async () => (await statusOf(pair, 'db1'))?.here.server === 'standby', () => sleep(8000)); // prettier-ignore
       pair.say(await cfha(pair, 'db1', 'failover --yes'));
       await untilServing(pair, 'db1');

@@ -2,7 +2,16 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { data, gtm, statusOf, untilServing, untilStandby, type Pair } from '../../harness/sites/pair.ts';
-import { cfha, cutLine, failBack, isRefused, mendLine, serverStopped, stopServer } from '../../harness/sites/tell.ts';
+import {
+  cfha,
+  cutLine,
+  failBack,
+  isRefused,
+  mendLine,
+  serverStopped,
+  stopServer,
+  untilBootCheckRefuses,
+} from '../../harness/sites/tell.ts';
 import { addressOf } from '../../harness/testbed/layout.ts';
 import { expect, untilFits } from '../../harness/waiting.ts';
 import { ask } from './bootstrap/stage.ts';
@@ -104,6 +113,49 @@ const fullPrimary: Case = {
   },
 };
 
+const restartedUnits: Case = {
+  name: 'a restart of the units ends no session, and the death of the guard is logged',
+  level: 'full',
+  lossless: true,
+  manualSteps: '',
+  play: async (pair) => {
+    const commits = await openSession(pair);
+    await pair.sh('db1', `: >${log}; systemctl restart cfha-global-guard`);
+    await pair.sh('db1', 'systemctl restart cfha-global-guard cfha-global-keeper cfha-global-watch cfha-site-status');
+    await pair.sh('db1', '! systemctl restart cfha-global-gate');
+    await untilSucceeds(pair, 'db1', 'cfha sites status');
+    expect(await commits(), 'the session has ended');
+    await pair.sh('db1', `! grep 'The gate is closed' ${log}`);
+    await pair.sh('db1', 'systemctl kill -s KILL cfha-global-guard');
+    await untilSucceeds(pair, 'db1', `grep 'The gate is closed: the service cfha-global-guard' ${log}`);
+    await untilServing(pair, 'db1');
+  },
+};
+
+const lastSurvivor: Case = {
+  name: 'a former primary that is the only survivor serves after --accept-loss, and its successor rejoins',
+  level: 'full',
+  lossless: false,
+  manualSteps: 'failover --accept-loss, rejoin',
+  play: async (pair) => {
+    await stopServer(pair, 'db1');
+    await untilServing(pair, 'db2');
+    await pair.testbed.power('off', 'db2');
+    await untilSucceeds(
+      pair,
+      'db1',
+      "cfha sites status | grep '^To do: .*taken over in epoch .*--accept-loss, on db1'",
+    );
+    await isRefused(pair, { node: 'db1', call: 'cfha sites failover --yes', code: 2, says: 'db2 has taken over' });
+    pair.say(await cfha(pair, 'db1', 'failover --accept-loss --yes'));
+    await untilServing(pair, 'db1');
+    await pair.testbed.power('on', 'db2');
+    await untilBootCheckRefuses(pair, 'db2');
+    pair.say(await cfha(pair, 'db2', 'rejoin --yes'));
+    await untilStandby(pair, 'db2');
+  },
+};
+
 export const safeguardCases: readonly Case[] = [
   flushWithoutWatch('its watch hangs', 'systemctl kill -s STOP cfha-global-watch'),
   flushWithoutWatch(
@@ -113,5 +165,7 @@ export const safeguardCases: readonly Case[] = [
   flushWithoutWatch('its watch and its guard are stopped', 'systemctl stop cfha-global-watch cfha-global-guard'),
   fullPrimary,
   healthyFlush,
+  lastSurvivor,
+  restartedUnits,
   staleStandby,
 ];

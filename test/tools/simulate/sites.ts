@@ -4,15 +4,16 @@ import { playRegions } from '../../unit/sites/region/simulated-regions.ts';
 import { play } from '../../unit/sites/simulated-pair.ts';
 import { rules, variants } from '../../unit/sites/simulated-terms.ts';
 import { playCommits } from '../../unit/sites/simulated-commits.ts';
+import { playLosses } from '../../unit/sites/simulated-losses.ts';
 import { playUnattended } from '../../unit/sites/simulated-unattended.ts';
 
-const usage = `node test/tools/simulate/sites.ts [--histories N] [--from SEED] [--seconds N] [--rules NAME] [--regions | --commits | --unattended] [--first]
+const usage = `node test/tools/simulate/sites.ts [--histories N] [--from SEED] [--seconds N] [--rules NAME] [--regions | --commits | --unattended | --losses] [--first]
 
 Plays the rules of the pair of sites against faults and lies; ends with 1 if a rule was broken, or if no site serves at the end.
 --first ends at the first broken rule.
 --regions: one or both sites are regions; these histories last 120 s, and use our rules.
 --commits: clients commit, while rule sets are flushed, the stream fails and the primary refuses checks; with our rules.
-
+--losses: a site and perhaps witnesses never return, and the administrator follows the survivor's status; with our rules.
 --unattended: a pair with failover.rejoin heals without an administrator; with our rules.
 ${Object.entries(variants)
   .map(([name, { what }]) => `  --rules ${name.padEnd(20)}${what}`)
@@ -27,6 +28,7 @@ const options = {
   regions: { type: 'boolean', default: false },
   commits: { type: 'boolean', default: false },
   unattended: { type: 'boolean', default: false },
+  losses: { type: 'boolean', default: false },
   first: { type: 'boolean', default: false },
   help: { type: 'boolean', default: false },
 } as const;
@@ -57,8 +59,8 @@ if (values.help || wrong || !Object.hasOwn(variants, values.rules)) {
 } else {
   const startMs = performance.now();
   const used = { ...rules, ...variants[values.rules]?.rules };
-  const worlds = { regions: playRegions, commits: playCommits, unattended: playUnattended };
-  const world = (['regions', 'commits', 'unattended'] as const).find((name) => values[name]);
+  const worlds = { regions: playRegions, commits: playCommits, unattended: playUnattended, losses: playLosses };
+  const world = (['regions', 'commits', 'unattended', 'losses'] as const).find((name) => values[name]);
   const playHistory: PlayHistory = world === undefined ? (seed) => play(seed, seconds ?? 120, used) : worlds[world];
   const found = playAll(playHistory, {
     from: from ?? 1,

@@ -4,6 +4,7 @@ import type { Facts } from '../../../sites/rules/facts.ts';
 import { decideCheckStart } from '../../../sites/rules/job-rules.ts';
 import { summarizePairStatus, type PairStatus } from '../../../sites/rules/pair-status.ts';
 import { findFailoverObstacle, findSwitchoverObstacle } from '../../../sites/rules/role-change.ts';
+import { planPrimaryRole } from '../../../sites/rules/steps/shared.ts';
 import { ServedWorld } from './simulated-services.ts';
 import type { Site } from './simulated-terms.ts';
 
@@ -41,7 +42,7 @@ export class AdvisedWorld extends ServedWorld {
     }
   }
 
-  private *status(site: Site): Process<PairStatus> {
+  protected *status(site: Site): Process<PairStatus> {
     const facts = yield* this.look(site);
     return summarizePairStatus(facts, { here: undefined, there: undefined, lag: 0n, seconds: undefined });
   }
@@ -68,9 +69,11 @@ export class AdvisedWorld extends ServedWorld {
     while (site.working) yield 10;
   }
 
-  private start(site: Site, facts: Facts): void {
-    const starts = site.name === 'second' || decideCheckStart(facts, '').steps.length > 0;
+  /** Returns whether `cfha sites check-start` has agreed. */
+  protected start(site: Site, facts: Facts): boolean {
+    const starts = decideCheckStart(facts, '').steps.length > 0;
     if (starts && site.server === 'stopped') site.server = site.asStandby ? 'standby' : 'primary';
+    return starts;
   }
 
   private *switchOver(from: Site, to: Site): Process {
@@ -100,10 +103,7 @@ export class AdvisedWorld extends ServedWorld {
     const facts = yield* this.look(site);
     if (!permits(facts)) return false;
     const epoch = this.used.nextEpoch(facts);
-    yield* this.actAll(
-      [...this.used.begins(epoch), { do: 'promote', loss: facts.loss }, { do: 'renew lease', epoch }],
-      site,
-    );
+    yield* this.actAll([...this.used.begins(epoch), ...planPrimaryRole(facts), { do: 'renew lease', epoch }], site);
     return true;
   }
 }

@@ -17,7 +17,7 @@ export function play(seed: number, seconds: number, used: Rules = rules): End {
   return { violation: world.violation, served: world.isServing(), tally: world.tally };
 }
 
-class History extends AdvisedWorld {
+export class History extends AdvisedWorld {
   /** Until then faults begin; each ends after a while. */
   faults(seconds: number): void {
     for (let at = 5000; at < seconds * 1000; at += between(this.random, 200, 9000)) this.at(at, () => this.fault(at, seconds * 1000)); // prettier-ignore
@@ -27,10 +27,15 @@ class History extends AdvisedWorld {
       this.cut.clear();
       this.deaf.clear();
       this.lies.end();
-      for (const name of siteNames) this.powerOn(this.sites[name]);
-      this.go(this.sites.first, this.followAdvice());
+      this.recover();
     });
     for (let at = 2000; at < seconds * 1000; at += 1000) this.at(at, () => this.restoreSites());
+  }
+
+  /** What happens when the faults are over. */
+  protected recover(): void {
+    for (const name of siteNames) this.powerOn(this.sites[name]);
+    this.go(this.sites.first, this.followAdvice());
   }
 
   private fault(at: number, end: number): void {
@@ -75,7 +80,7 @@ class History extends AdvisedWorld {
     site.asStandby = false;
   }
 
-  private lieAsWitness(until: number): void {
+  protected lieAsWitness(until: number): void {
     this.lies.lying = true;
     this.at(until, () => (this.lies.lying = false));
     for (let at = this.now + 50; at < until; at += between(this.random, 50, 1500)) this.at(at, () => this.forge());
@@ -159,7 +164,7 @@ class History extends AdvisedWorld {
     this.at(until, () => (this.loss = Math.min(this.loss, 0.02)));
   }
 
-  private crash(name: SiteName, until: number): void {
+  protected crash(name: SiteName, until: number): void {
     const site = this.sites[name];
     if (!site.on) return;
     this.tally.crashes += 1;
@@ -169,7 +174,7 @@ class History extends AdvisedWorld {
     this.at(until, () => this.powerOn(site));
   }
 
-  private powerOn(site: Site): void {
+  protected powerOn(site: Site): void {
     if (site.on) return;
     const voter = this.voters.get(site.name);
     if (voter !== undefined) this.voters.set(site.name, this.used.started(voter.record, this.clock(site.name)));
@@ -208,7 +213,7 @@ class History extends AdvisedWorld {
   }
 
   /** If no site serves, an administrator promotes a standby, which may be the first site. */
-  private maybeFailOver(): void {
+  protected maybeFailOver(): void {
     if (this.isServing()) return;
     for (const name of siteNames) {
       const site = this.sites[name];

@@ -282,6 +282,9 @@ export class World {
       case 'wait':
         yield this.truly(site.name, step.ms);
         return true;
+      case 'start server':
+        if (site.server === 'stopped') site.server = site.asStandby ? 'standby' : 'primary';
+        return true;
       case 'stop server':
         site.server = 'stopped';
         return true;

@@ -4,6 +4,7 @@ import { isMajority } from '../../../sites/lease/majority.ts';
 import { play } from './simulated-pair.ts';
 import { rules, variants, type Rules } from './simulated-terms.ts';
 import { playCommits } from './simulated-commits.ts';
+import { playLosses } from './simulated-losses.ts';
 import { playUnattended } from './simulated-unattended.ts';
 
 const histories = 60;
@@ -121,6 +122,13 @@ describe('a pair without an administrator', () => {
   it('needs failover.rejoin', () => expect(list('rejoin')).toContain('no standby after no votes'));
   it('needs the guard’s extensions', () =>
     expect(list('extensions')).toContain('a healthy primary has dropped its clients'));
+});
+
+it('the last site serves after its own advice, which cfha never refuses', () => {
+  const ends = Array.from({ length: histories }, (_, n) => ({ seed: n + 1, ...playLosses(n + 1) }));
+  expect(ends.filter(({ violation, served }) => violation !== undefined || !served)).toEqual([]);
+  for (const key of ['strandedRunning', 'strandedStopped', 'rashFailovers', 'hopeless'] as const)
+    expect([key, ends.some(({ tally }) => tally[key] > 0)]).toEqual([key, true]);
 });
 
 it('one seed is one history', () => {

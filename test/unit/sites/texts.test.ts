@@ -129,18 +129,23 @@ describe('status', () => {
     ],
     [{ ...aStandby, other: silent }, { ...seen, lag: undefined }, 4, 'nowhere', 'wait for the promotion here'],
     [
-      { ...aStandby, other: silent, state: { ...aStandby.state, followed: 0 } },
+      {
+        ...aStandby,
+        other: silent,
+        reports: allSay({ epoch: 1, holder: 'first', waitMs: 0 }),
+        state: { ...aStandby.state, followed: 0 },
+      },
       { ...seen, lag: undefined },
       4,
       'nowhere',
-      'bring db1 back: this site has no record of streaming from db1',
+      'bring db1 back: db2 has no record of streaming from it',
     ],
     [
       { ...aStandby, site: 'first' as const, other: silent, reports: undefined },
       { ...seen, lag: undefined },
       4,
       'nowhere',
-      'cfha sites failover here',
+      'cfha sites failover, on db1',
     ],
     [{ ...aStandby, other: aPrimary.other }, { ...seen, lag: undefined }, 4, 'nowhere', 'neither site is the primary'],
     [{ ...aPrimary, server: 'stopped' as const, other: { ...aStandby.other, inRecovery: false }, reports: allSay({ epoch: 2, holder: 'second', waitMs: 9 }) } as Facts, { ...seen, lag: undefined }, 3, 'there', 'cfha sites rejoin on db1'], // prettier-ignore

@@ -93,7 +93,7 @@ describe('failover, by an administrator', () => {
   it('makes one of two standbys the primary', () =>
     expect(findFailoverObstacle({ ...atFirst, other: aPrimary.other }, word)).toBeUndefined());
   it.each<[Partial<Facts>, Partial<typeof word>, string]>([
-    [{ server: 'primary', state: { ...aStandby.state, epoch: 2 } }, {}, 'db1 is the primary already'],
+    [{ server: 'primary', state: { ...aStandby.state, epoch: 3 } }, {}, 'db1 is the primary already'],
     [{ server: 'stopped' }, {}, 'does not run as a standby (stopped)'],
     [{ other: aStandby.other }, {}, 'db2 is the primary, and answers: run cfha sites switchover'],
     [{ other: aPrimary.other }, { received: 99n }, 'db2 has WAL that db1 lacks'],

@@ -146,13 +146,14 @@ describe('to do', () => {
   const rogue: Facts = { ...aStandby, server: 'primary', streams: false };
   const blocked = { ...aPrimary, reports: later };
   const away: Facts = { ...aStandby, other: silent };
+  const expired = allSay({ ...lent, waitMs: 0 });
   const by = 'db1: cfha sites check-start';
 
   it.each<[string, Facts, Partial<Parameters<typeof summarizePairStatus>[1]>]>([
     ['the database here is starting or stopping: if that lasts for 60 s, check its log', { ...aPrimary, server: 'starting' }, {}],
     ['the database here runs, but does not answer: check its log', { ...aPrimary, server: 'hung' }, {}],
     [`start the database here (${by}), because db2 is a standby; if it cannot start, run cfha sites failover on db2, which gives up the commits that only this site has`, stopped, {}],
-    ['start the database here (db2: systemctl start postgresql), because db1 is a standby; if it cannot start, run cfha sites failover on db1, which gives up the commits that only this site has', { ...stopped, site: 'second' }, {}],
+    ['start the database here (db2: cfha sites check-start), because db1 is a standby; if it cannot start, run cfha sites failover on db1, which gives up the commits that only this site has', { ...stopped, site: 'second' }, {}],
     ['cfha sites failover on db2: it is a standby, and this site cannot be the primary', { ...stopped, reports: later }, {}],
     ['cfha sites failover on db2: it is a standby, and this site cannot be the primary', { ...stopped, startsAs: 'nothing' }, {}],
     [`both sites run as primaries: run cfha sites rejoin on the site with the lower epoch (cfha sites status --both), or on the second site if the epochs are equal. ${rejoinWarning}`, { ...aPrimary, gate: 'closed', other: promoted, reports: allSay(undefined) }, {}],
@@ -165,10 +166,10 @@ describe('to do', () => {
     ['the voter of this site does not answer: systemctl status cfha-global-keeper', { ...aStandby, reports: { ...later, own: undefined } }, {}],
     [`start the database here, because the witnesses name this site as the primary (${by}); then run cfha sites rejoin on db2, which was promoted outside cfha. ${rejoinWarning}`, { ...stopped, other: promoted }, {}],
     [`cfha sites rejoin on db1. ${rejoinWarning}`, { ...stopped, other: promoted, reports: later }, {}],
-    [`start the database of the site that was the primary last (${by})`, { ...stopped, other: silent, reports: undefined }, {}],
+    [`start the database of the site that was the primary last (${by}; db2: systemctl start postgresql)`, { ...stopped, other: silent, reports: undefined }, {}],
     [`start the database on db1, because the witnesses report no later primary (${by})`, { ...stopped, other: silent }, {}],
-    ['start the database on db2, because the witnesses report no later primary (cfha status there)', { ...stopped, other: silent, reports: later, isOtherRegion: true }, {}],
-    [`bring db1 back, then run cfha sites rejoin here: the database here was promoted outside cfha; if db1 is lost, run cfha sites failover here, which gives up the commits that only db1 has. ${rejoinWarning}`, { ...rogue, other: silent }, {}],
+    [`start the database on db2, because the witnesses report no later primary (cfha status there). If db2 is lost, start the standby here (${by})`, { ...stopped, startsAs: 'standby', other: silent, reports: later, isOtherRegion: true }, {}],
+    ['bring db1 back: db2 was promoted outside cfha. If db1 is lost, give up the commits that only db1 has: cfha sites failover, on db2', { ...rogue, other: silent, reports: expired }, {}],
     [`cfha sites rejoin on db2: its database was promoted outside cfha, and the witnesses name db1 as the primary. ${rejoinWarning}`, rogue, {}],
     [`cfha sites rejoin on db2: its database was promoted outside cfha, and the witnesses name db1 as the primary. ${rejoinWarning}`, { ...aPrimary, other: promoted }, {}],
     ['cfha sites switchover on db2: it has acquired the last epoch (turn as the primary) without being promoted, so db1 cannot renew its lease', { ...aStandby, reports: later, state: { ...aStandby.state, epoch: 2 } }, {}],
@@ -180,8 +181,8 @@ describe('to do', () => {
     ['find out why the witnesses do not answer: no failover is possible without them', { ...aPrimary, reports: allSay(undefined) }, {}],
     ['the port of the primary is closed to clients: journalctl -u cfha-global-watch shows why', { ...aPrimary, gate: 'closed' }, { outside: { reached: 0, tried: 3 } }],
     ['wait for the promotion here, or bring db1 back: 0 of 2 checks have failed. If that count stands still, see /var/log/pgsql-standby-check-promote.log', away, {}],
-    ['bring db1 back: this site has no record of streaming from db1, and is not promoted. If db1 is lost, run cfha sites failover --accept-loss, which gives up the commits that only db1 has', { ...away, state: { ...away.state, followed: 0 } }, {}],
-    ['bring db2 back; if it is lost, run cfha sites failover here, which gives up the commits that only db2 has: without failover.rejoin, the first site is never promoted automatically', { ...away, site: 'first', reports: undefined }, {}],
+    ['bring db1 back: db2 has no record of streaming from it, and is not promoted. If db1 is lost, give up the commits that only db1 has: cfha sites failover --accept-loss, on db2', { ...away, reports: expired, state: { ...away.state, followed: 0 } }, {}],
+    ['bring db2 back: without failover.rejoin, db1 is never promoted automatically. If db2 is lost, give up the commits that only db2 has: cfha sites failover, on db1', { ...away, site: 'first', reports: undefined }, {}],
     ['neither site is the primary: run cfha sites failover on the site with the newer WAL (db2 or db1)', { ...aStandby, other: aPrimary.other }, {}],
     ['find out why the standby does not stream: check its log', aStandby, { lag: undefined }],
     ['nothing', aStandby, {}],

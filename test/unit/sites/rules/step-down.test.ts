@@ -31,7 +31,9 @@ describe('a standby that was promoted by hand', () => {
       `cfha sites rejoin on db2: its database was promoted outside cfha, and the witnesses name db1 as the primary. ${rejoinWarning}`,
     );
     expect(todo(rogue)).toContain('cfha sites rejoin on db2');
-    expect(todo({ ...rogue, other: silent })).toContain('if db1 is lost, run cfha sites failover here');
+    expect(todo({ ...rogue, other: silent })).toContain(
+      'repair the link to db1, which holds the lease: db2 was promoted outside cfha',
+    );
   });
   it('does not replace the data of the holder', () => {
     const wish = { clone: false };
@@ -42,7 +44,7 @@ describe('a standby that was promoted by hand', () => {
   it('becomes the primary by an administrator, where the holder is lost', () => {
     const alone: Facts = { ...rogue, other: silent, reports: allSay({ epoch: 1, holder: 'first', waitMs: 0 }) };
     expect(findFailoverObstacle(alone, { received: 100n, acceptLoss: false })).toBeUndefined();
-    expect(findFailoverObstacle({ ...alone, state: { ...alone.state, epoch: 1 } }, { received: 100n, acceptLoss: false })).toContain('is the primary already'); // prettier-ignore
+    expect(findFailoverObstacle({ ...alone, state: { ...alone.state, epoch: 2 } }, { received: 100n, acceptLoss: false })).toContain('is the primary already'); // prettier-ignore
   });
 });
 

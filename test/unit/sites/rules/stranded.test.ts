@@ -1,0 +1,73 @@
+// A former primary whose successor does not answer.
+import { describe, expect, it } from '@jest/globals';
+import { describeFailover } from '../../../../sites/role-plans.ts';
+import type { Facts } from '../../../../sites/rules/facts.ts';
+import { summarizePairStatus } from '../../../../sites/rules/pair-status.ts';
+import { findFailoverObstacle } from '../../../../sites/rules/role-change.ts';
+import { combineSiteReports } from '../../../../sites/status/pair-report.ts';
+import { allSay, aPrimary, aStandby, silent } from '../pretend-sites.ts';
+
+const unseen = { here: undefined, there: undefined, lag: undefined, seconds: undefined };
+const report = (epoch: number, more = {}) => ({
+  ...allSay({ epoch, holder: 'second', waitMs: 0, ...more }),
+  other: undefined,
+});
+const refuse = (facts: Facts, acceptLoss: boolean) => findFailoverObstacle(facts, { received: 0n, acceptLoss });
+const advise = (facts: Facts): string => summarizePairStatus(facts, unseen).todo;
+
+describe.each(['primary', 'stopped'] as const)('the only survivor, whose server is %s', (server) => {
+  const survivor: Facts = { ...aPrimary, server, gate: 'closed', other: silent, reports: report(7) };
+
+  it('serves only after a consent that names the loss', () => {
+    expect(refuse(survivor, false)).toMatch(/^db2 has taken over in epoch 7\..*--accept-loss/);
+    expect(describeFailover(survivor, { received: 0n, acceptLoss: true })).toMatchObject({
+      plan: expect.arrayContaining(server === 'stopped' ? ['start PostgreSQL on db1'] : []),
+      warnings: expect.arrayContaining(['db2 has taken over in epoch 7. All its commits since then are lost.']),
+    });
+  });
+
+  it('names the epoch, and the command in the form for its reader', () => {
+    const lead = 'bring db2 back: db2 has taken over in epoch 7. If db2 is lost, give up the commits that only db2 has';
+    const sites = [
+      { host: 'db1', status: summarizePairStatus(survivor, unseen) },
+      { host: 'db2', silent: 'timed out' },
+    ];
+    expect(advise(survivor)).toBe(`${lead}: cfha sites failover --accept-loss, on db1`);
+    expect(combineSiteReports(sites, 'my sites.yaml').advice).toBe(
+      `${lead}: cfha failover 'my sites.yaml' --to db1 --accept-loss all`,
+    );
+  });
+
+  it('has the same way out after an epoch that was granted, but never renewed', () => {
+    const blocked = { ...survivor, reports: report(7, { renewed: false }) };
+    expect(advise(blocked)).toMatch(/db2 may have taken over in epoch 7.*--accept-loss, on db1$/);
+    expect(refuse(blocked, true)).toBeUndefined();
+  });
+
+  it('is not advised to replace a site that holds the lease', () =>
+    expect(advise({ ...survivor, reports: report(7, { waitMs: 900 }) })).toBe(
+      'repair the link to db2, which holds the lease: db2 has taken over in epoch 7',
+    ));
+
+  it('is not advised a failover for which the witnesses are too few', () => {
+    const { witnesses, ...reports } = report(7);
+    const advice = advise({ ...survivor, reports: { ...reports, witnesses: witnesses.with(0, undefined) } });
+    expect(advice).toContain('too few witnesses answer');
+    expect(advice).not.toContain('cfha sites failover');
+  });
+
+  it('must rejoin a successor that answers', () =>
+    expect(refuse({ ...survivor, other: aStandby.other }, true)).toContain('run cfha sites rejoin on db1'));
+});
+
+it('the data of an interrupted rewind never serve', () => {
+  const damaged: Facts = {
+    ...aPrimary,
+    server: 'stopped',
+    other: silent,
+    reports: report(7),
+    isRewindInterrupted: true,
+  };
+  expect(refuse(damaged, true)).toBeDefined();
+  expect(advise(damaged)).toBe('bring db2 back: db1 has no usable data');
+});
