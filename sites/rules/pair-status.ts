@@ -69,6 +69,15 @@ export function summarizePairStatus(facts: Facts, seen: Measurements): JudgedSit
 const selectServingPlace = ({ writable }: SiteView): SiteView['writable'] =>
   writable === 'nowhere' ? 'there, if its gate is open' : writable;
 
+/** A lag needs the positions of both servers, so a stream may flow without one. A receiver outlives a lost primary for a while. */
+function judgeStream(facts: Facts, lag: bigint | undefined): NonNullable<SiteEvidence['stream']> {
+  const { server, timeline, streams, other } = facts;
+  if (lag !== undefined) return 'flows';
+  if (timeline === undefined) return server === 'stopped' ? 'broken' : 'unknown';
+  if (!streams || other.answers || !canFollowOtherSite(facts)) return 'broken';
+  return refusesCheck(other) ? 'flows' : 'unknown';
+}
+
 function gatherEvidence(facts: Facts, seen: Measurements): SiteEvidence {
   const { lag = 0n } = seen;
   const asStandby = { ...facts, loss: { ...facts.loss, ms: undefined, bytes: Number(lag) } };
@@ -82,6 +91,7 @@ function gatherEvidence(facts: Facts, seen: Measurements): SiteEvidence {
     isRegionPaused: facts.region?.isPaused === true,
     isOtherShut: facts.isOtherShut === true,
     isOtherSilent: !facts.other.answers && !refusesCheck(facts.other),
+    stream: judgeStream(facts, seen.lag),
     isEligible: hasStreamedFromLastPrimary(facts),
     excessiveLoss: isTooFarBehind(facts) ? describeExcessiveLoss(facts) : ofPrimary,
     storage: facts.storage,

@@ -11,7 +11,7 @@ import { describeReadyStandbys, wordFinding } from '../../status/report/wording.
 import { listWorkJson } from '../../status/report/work-json.ts';
 import { selectJobRecords } from './judge/jobs.ts';
 import { formatPairAdvice, selectPairRemedy, type PairJudgement } from './judge/judgement.ts';
-import { getSiteHostName, selectLag, type Pair } from './judge/pair.ts';
+import { getSiteHostName, isStreamFlowing, selectLag, type Pair } from './judge/pair.ts';
 import type { SiteView } from './judge/site-view.ts';
 
 export type PairAnswers = Readonly<ReturnType<typeof buildPairAnswers>>;
@@ -71,7 +71,8 @@ function abridgeAnswers(
   };
 }
 
-function judgeSiteLoss({ leader, views, primary, standbys }: Pair): { loss: string; loss_bytes: number | undefined } {
+function judgeSiteLoss(pair: Pair): { loss: string; loss_bytes: number | undefined } {
+  const { leader, views, primary, standbys } = pair;
   if (leader === undefined) return { loss: 'unknown: no primary answers', loss_bytes: undefined };
   const lags = views.flatMap(({ lag }) => (lag?.bytes === undefined ? [] : Number(lag.bytes)));
   if (lags.length > 0) {
@@ -81,19 +82,21 @@ function judgeSiteLoss({ leader, views, primary, standbys }: Pair): { loss: stri
       loss_bytes: bytes,
     };
   }
-  const isMeasured = primary !== undefined || standbys.length > 0;
+  const isBroken = isStreamFlowing([...(primary === undefined ? [] : [primary]), ...standbys]) === false;
   return {
-    loss: isMeasured
+    loss: isBroken
       ? 'everything written since the other site last streamed'
-      : 'unknown: this node does not see the stream',
+      : 'unknown: this node cannot measure the stream',
     loss_bytes: undefined,
   };
 }
 
+type Stream = { readonly streams?: boolean | undefined; readonly lag?: SiteView['lag'] };
+
 function buildSiteNode(
   name: string,
   { server, timeline }: Pick<SiteView['here'], 'timeline'> & { readonly server: string },
-  lag: SiteView['lag'],
+  { streams, lag }: Stream,
 ) {
   const role = ['primary', 'standby'].find((one) => one === server);
   const own = role === 'standby' ? lag : undefined;
@@ -107,20 +110,40 @@ function buildSiteNode(
     status: null,
     data_status: null,
     failures: 0,
+    streams: role === 'standby' ? streams : false,
     lag_bytes: own && Number(own.bytes),
     lag_seconds: own?.seconds,
   };
 }
 
+/** What a standby cannot see of its stream, the primary adds. */
+function readStream(view: SiteView, { primary }: Pair): Stream {
+  const own = isStreamFlowing([view]);
+  const ends = view.lag !== undefined || own === false || primary === undefined ? [view] : [view, primary];
+  return { streams: own ?? isStreamFlowing(ends), lag: selectLag(ends) };
+}
+
+/** A server that fails the check, but takes this primary's WAL, is its standby. */
+function buildUnseenNode(view: SiteView, pair: Pair) {
+  const { there, lag, evidence } = view;
+  const isFollower = view === pair.primary && lag !== undefined && evidence?.isOtherSilent === false;
+  const stream = { streams: isStreamFlowing([view]), lag: selectLag(pair.views) };
+  return buildSiteNode(there.host, isFollower && there.timeline === undefined ? { server: 'standby' } : there, stream);
+}
+
 /** A standby within the primary's region is left to that region's status. */
-function listSiteNodes({ views, silent, primary, standbys }: Pair) {
+function listSiteNodes(pair: Pair) {
+  const { views, silent, primary, standbys } = pair;
   const unseen = views.filter(({ there }) => !views.some((one) => getSiteHostName(one) === there.host));
   const nodes = [
     ...views
       .filter((one) => one === primary || standbys.includes(one))
-      .map(({ here, lag, evidence }) => ({ ...buildSiteNode(here.host, here, lag), address: evidence?.address })),
-    ...unseen.map(({ there }) => buildSiteNode(there.host, there, selectLag(views))),
-    ...silent.map(({ host }) => buildSiteNode(host, { server: 'silent' }, undefined)),
+      .map((view) => ({
+        ...buildSiteNode(view.here.host, view.here, readStream(view, pair)),
+        address: view.evidence?.address,
+      })),
+    ...unseen.map((view) => buildUnseenNode(view, pair)),
+    ...silent.map(({ host }) => buildSiteNode(host, { server: 'silent' }, {})),
   ];
   return nodes.filter(({ name }, n) => nodes.findIndex((one) => one.name === name) === n);
 }

@@ -6,7 +6,7 @@ import { formatPairPromises } from '../rules/pair-promises.ts';
 import type { PairStatus } from '../rules/pair-status.ts';
 import { buildPairAnswers, toStatusObject, type PairAnswers } from './answers.ts';
 import { formatPairAdvice, isInDoubt, judgePair, type PairJudgement } from './judge/judgement.ts';
-import { derivePair, isServing, selectLag } from './judge/pair.ts';
+import { derivePair, isServing } from './judge/pair.ts';
 import type { ReportOf } from './judge/site-view.ts';
 import { mayAcceptClients } from './judge/writing.ts';
 import { listSiteProblems } from './site-problems.ts';
@@ -92,7 +92,7 @@ export function formatPairDetails({ writable, serving, problems, todo, sites }: 
   const lines = [
     `writable   ${writable === true ? serving.join(' and ') : nowhere}`,
     ...sites.map(formatSite),
-    ...(statuses.length > 0 ? [`lag   ${formatLag(selectLag(statuses))}`] : []),
+    ...(statuses.length > 0 ? [`lag   ${formatLag(statuses)}`] : []),
     ...statuses.flatMap(formatPromotion),
     ...formatPairPromises(statuses[0]?.promises),
     ...problems.map(({ code, says, todo: remedy }) => `problem   [${code}] ${says}${remedy && `. Remedy: ${remedy}`}`),

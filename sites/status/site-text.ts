@@ -4,6 +4,7 @@ import { describeLoss } from '../rules/loss/bound.ts';
 import { formatPairPromises } from '../rules/pair-promises.ts';
 import type { JudgedSiteStatus, PairStatus } from '../rules/pair-status.ts';
 import { formatRetention } from '../wal-retention/policy.ts';
+import { isStreamFlowing, selectLag } from './judge/pair.ts';
 
 const formatWalPosition = (timeline: number | undefined, position: string | undefined): string =>
   `${timeline === undefined ? '' : `, timeline ${timeline}`}${position === undefined ? '' : ` at ${position}`}`;
@@ -14,8 +15,9 @@ const formatRegion = (region: PairStatus['here']['region']): string =>
 export const formatOwnSite = ({ server, timeline, position, gate, epoch, region }: PairStatus['here']): string =>
   `${server}${formatWalPosition(timeline, position)}, gate ${gate}, epoch ${epoch}${formatRegion(region)}`;
 
-export function formatLag(lag: PairStatus['lag']): string {
-  if (lag?.bytes === undefined) return 'unknown: no standby streams';
+export function formatLag(statuses: readonly PairStatus[]): string {
+  const lag = selectLag(statuses);
+  if (lag?.bytes === undefined) return isStreamFlowing(statuses) === false ? 'unknown: no standby streams' : 'unknown';
   return `${lag.bytes} bytes${lag.seconds === undefined ? '' : `, ${lag.seconds.toFixed(1)} s`}`;
 }
 
@@ -30,12 +32,12 @@ export const formatArchiveFindings = ({ archive = [] }: PairStatus): readonly st
   archive.map((what) => `WAL archive: ${what}`);
 
 export function formatPairStatus(status: JudgedSiteStatus): string {
-  const { here, there, lag, witnesses, lease, outside, kept, promises } = status;
+  const { here, there, witnesses, lease, outside, kept, promises } = status;
   const lines = [
     `writable   ${describeWritableSite(status)}`,
     `${here.host} (here)   ${formatOwnSite(here)}`,
     `${there.host}   ${there.server}${formatWalPosition(there.timeline, there.position)}`,
-    `lag   ${formatLag(lag)}`,
+    `lag   ${formatLag([status])}`,
     ...(witnesses === undefined
       ? ['witnesses   none', ...formatPairPromises(promises)]
       : [

@@ -67,9 +67,14 @@ function describeState(node: ReportedNode): string {
   return node.replay_on_time === true ? 'replays on time' : describeStreaming(node);
 }
 
-/** Without a cluster there is no `data_status`, and only a standby that streams has a lag. */
+/** Without a cluster there is no `data_status`. A pair has `streams` instead, or in earlier releases only the lag. */
 function describeStreaming(node: ReportedNode): string {
-  if (node.data_status === null && node.lag_bytes !== null) return 'streams';
+  const { streams = node.data_status === null && node.lag_bytes !== null } = node;
+  if (streams === false) return describeDataStatus(node);
+  return streams === null ? 'runs; its stream is unknown' : 'streams';
+}
+
+function describeDataStatus(node: ReportedNode): string {
   if (isSynchronous(node)) return 'streams, synchronous';
   if (node.data_status?.startsWith('STREAMING|') === true) return 'streams, asynchronous';
   return node.lag_bytes === null ? 'does not stream' : 'catches up';

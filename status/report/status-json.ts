@@ -66,8 +66,11 @@ export function buildStatusJson(facts: Region, status: RegionStatus) {
     fencing_proof: describeProofs(view),
     rejoins: listRejoins(view, facts.now),
     todo: status.todo,
-  }) satisfies Required<StatusObject> & { nodes: Required<ReportedNode>[] };
+  }) satisfies Required<StatusObject> & { nodes: RegionNode[] };
 }
+
+/** Only a pair of sites has `streams`. */
+type RegionNode = Required<{ [Key in keyof ReportedNode as Exclude<Key, 'streams'>]: ReportedNode[Key] }>;
 
 /** The code is never 0 while a monitoring alert would fire. */
 const countWarningsIn = ({ code, warnings }: RegionStatus): StatusExitCode =>

@@ -42,6 +42,8 @@ const nodeSchema = z.looseObject({
   status: text,
   data_status: text,
   timeline: z.number().nullish(),
+  /** Only in a pair of sites; null if unknown. */
+  streams: z.boolean().nullish(),
   lag_bytes: z.number().nullable(),
   lag_seconds: z.number().nullish(),
   failures: z.number().or(z.string()),

@@ -138,6 +138,16 @@ function selectActionBeforePromotion(facts: Facts): string {
     : `bring ${there} back, or see in ${log} why this site is not promoted yet`;
 }
 
+function hintWithoutLag(facts: Facts): ActionHint {
+  if (facts.timeline === undefined)
+    return [
+      true,
+      'the database here admits no session of cfha, so the stream is unknown: free a connection, or check its log',
+    ];
+  const rejoin = facts.server === 'standby' ? adviseRejoin(getOwnHostName(facts), 'act if lasting') : undefined;
+  return [true, selectActionWithoutStream(facts), rejoin];
+}
+
 function listRecoveryHints(recovery: RecoveryReport | undefined): readonly ActionHint[] {
   if (recovery === undefined) return [];
   return [
@@ -252,11 +262,7 @@ function listRunningServerHints(facts: Facts, { lag, outside, watch, guard }: Sy
       server === 'standby' && answersAsStandby(other),
       `neither site is the primary: run cfha sites failover on the site with the newer WAL (${hosts[site]} or ${there})`,
     ],
-    [
-      lag === undefined,
-      selectActionWithoutStream(facts),
-      server === 'standby' ? adviseRejoin(getOwnHostName(facts), 'act if lasting') : undefined,
-    ],
+    ...(lag === undefined ? [hintWithoutLag(facts)] : []),
     [
       isTooFarBehind(facts),
       `find out why this standby lags, because it would not take over: ${describeExcessiveLoss(facts)}`,

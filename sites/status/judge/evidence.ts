@@ -65,6 +65,8 @@ export const evidenceSchema = testsSchema.extend({
   isOtherShut: z.boolean(),
   /** Whether the other server gives no sign of life. */
   isOtherSilent: z.boolean().optional(),
+  /** Whether WAL flows between the sites, as far as this host sees. Missing in the reports of cfha 1.2.0 and before. */
+  stream: z.enum(['flows', 'broken', 'unknown']).optional(),
   /** Whether the watch has recorded that this standby streams from the present primary. */
   isEligible: z.boolean(),
   excessiveLoss: text.optional(),

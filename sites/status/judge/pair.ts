@@ -114,6 +114,18 @@ export function selectLag(views: readonly SiteView[]): SiteView['lag'] {
   return (views.find(({ lag }) => lag?.seconds !== undefined) ?? views.find(({ lag }) => lag))?.lag;
 }
 
+/** Whether the standby streams; undefined if no host can tell. A standby knows best that it does not: its primary notices that late. */
+export function isStreamFlowing(views: readonly SiteView[]): boolean | undefined {
+  const read = ({ evidence, lag }: SiteView) => evidence?.stream ?? (lag === undefined ? 'broken' : 'flows');
+  const streams = views.map(read);
+  if (streams.includes('broken')) return false;
+  return streams.includes('flows') ? true : undefined;
+}
+
+/** The reports of the hosts at the two ends of the stream. The standbys within the primary's region cannot see it. */
+export const listStreamEnds = ({ views, primary, standbys }: Pair): readonly SiteView[] =>
+  views.filter((one) => one === primary || (standbys.includes(one) && one.here.server === 'standby'));
+
 function deriveWork(views: readonly SiteView[]): WorkFacts {
   const all = views.map(({ evidence }) => evidence?.changes);
   return combineWork(all.includes(null) ? [] : all.flatMap((one) => one ?? []), []);

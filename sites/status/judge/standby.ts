@@ -7,7 +7,7 @@ import { findPrimaryMember, listStandbyMembers, readValue } from '../../../statu
 import { findCertificateExpiry } from '../../../status/judge/servers/own-server.ts';
 import { getRemedies } from '../../../status/judge/servers/remedies.ts';
 import { aboutRoles, describeBlindSpot, findIf, findOnHosts } from './finding.ts';
-import { isServing, type Pair, type PairFinding } from './pair.ts';
+import { isServing, isStreamFlowing, listStreamEnds, type Pair, type PairFinding } from './pair.ts';
 
 export function findTwoServing({ views }: Pair): readonly PairFinding[] {
   const names = views.filter(isServing).map(({ here }) => here.host);
@@ -46,10 +46,13 @@ export const findAbsentStandbys = findOnHosts('views', (view, pair) => {
 const areBothRunning = ({ views, standbys }: Pair): boolean =>
   views.some(isServing) && standbys.some(({ here }) => here.server === 'standby');
 
-export const findSilentSites = findOnHosts('views', ({ here, there }, pair) =>
+export const findSilentSites = findOnHosts('views', ({ here, there, evidence }, pair) =>
   findIf(there.timeline === undefined, {
     code: 'OTHER_SITE_SILENT',
-    says: `${here.host} gets no answer from PostgreSQL on ${there.host}`,
+    says:
+      evidence?.isOtherSilent === false
+        ? `PostgreSQL on ${there.host} runs, but fails the check of ${here.host}`
+        : `${here.host} gets no answer from PostgreSQL on ${there.host}`,
     ...aboutRoles(pair),
     ...(areBothRunning(pair) && {
       todo: act(
@@ -59,17 +62,25 @@ export const findSilentSites = findOnHosts('views', ({ here, there }, pair) =>
   }),
 );
 
-/** The standbys within the primary's region cannot measure the other site's lag. */
 export const findBrokenStreams = findOnHosts('views', (view, pair) => {
-  const { here, there, lag } = view;
-  const isMeasuring = view === pair.primary || (pair.standbys.includes(view) && here.server === 'standby');
+  const { here, there } = view;
+  const ends = listStreamEnds(pair);
+  if (!ends.includes(view) || there.timeline === undefined) return [];
   const node = view === pair.primary ? there.host : here.host;
-  return findIf(isMeasuring && there.timeline !== undefined && lag === undefined, {
-    code: 'STANDBY_DISCONNECTED',
-    node,
-    says: `${node} does not stream from the other site`,
-    ...aboutRoles(pair),
-  });
+  return [
+    ...findIf(isStreamFlowing([view]) === false, {
+      code: 'STANDBY_DISCONNECTED',
+      node,
+      says: `${node} does not stream from the other site`,
+      ...aboutRoles(pair),
+    }),
+    ...findIf(isStreamFlowing(ends) === undefined, {
+      code: 'NOT_MEASURED',
+      answer: 'unknown',
+      says: `PostgreSQL on ${here.host} does not tell whether ${node} streams`,
+      ...aboutRoles(pair),
+    }),
+  ];
 });
 
 /** A standby's own bound is the better one. */

@@ -57,7 +57,7 @@ to do   nothing
     expect(formatPairStatus(status)).toBe(`writable   nowhere
 db2 (here)   standby, gate closed, epoch 0
 db1   does not answer (connect ETIMEDOUT)
-lag   unknown: no standby streams
+lag   unknown
 witnesses   none
 promised   the second site takes over when the first site gives no sign of life, and the loss is within failover.max_loss
 promised   when two primaries reach each other, the one with the older timeline stops
