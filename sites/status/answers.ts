@@ -2,15 +2,14 @@
 import { formatSize } from '../../lib/units/size.ts';
 import { describeAsynchronousLoss } from '../../status/judge/loss.ts';
 import { maxReplaySeconds } from '../../status/judge/nodes/backlog.ts';
-import { describeBackups, listBackupResults } from '../../status/judge/nodes/job-findings.ts';
 import { describeWritablePlace } from '../../status/judge/servers/application.ts';
 import { buildCondition, replaceUndefined } from '../../status/report/condition-json.ts';
 import { adviseOnLoss, listLossesJson } from '../../status/report/losses.ts';
 import type { ReportedLoss, StatusObject } from '../../status/report/status-object.ts';
 import { describeReadyStandbys, wordFinding } from '../../status/report/wording.ts';
 import { listWorkJson } from '../../status/report/work-json.ts';
-import { selectJobRecords } from './judge/jobs.ts';
-import { formatPairAdvice, selectPairRemedy, type PairJudgement } from './judge/judgement.ts';
+import { describePairBackups, listPairBackupResults } from './judge/jobs.ts';
+import { addStandingAdvice, formatPairAdvice, selectPairRemedy, type PairJudgement } from './judge/judgement.ts';
 import { getSiteHostName, isStreamFlowing, selectLag, type Pair } from './judge/pair.ts';
 import type { SiteView } from './judge/site-view.ts';
 
@@ -39,15 +38,16 @@ export function buildPairAnswers(judgement: PairJudgement, file?: string) {
     warnings: warnings.map(wordFinding),
     conditions: verdicts.map(buildCondition),
     nodes: listSiteNodes(pair),
-    backups: listBackupResults(selectJobRecords(pair), pair.now),
-    last_backup: describeBackups(selectJobRecords(pair))[0],
+    backups: listPairBackupResults(pair),
+    last_backup: describePairBackups(pair),
     advice: selectAdvice(judgement, discarded, file),
     remedy: selectPairRemedy(judgement),
   });
 }
 
 function selectAdvice(judgement: PairJudgement, [loss]: readonly ReportedLoss[], file: string | undefined): string {
-  return judgement.code === 0 && loss !== undefined ? adviseOnLoss(loss.node) : formatPairAdvice(judgement, file);
+  if (judgement.code !== 0 || loss === undefined) return formatPairAdvice(judgement, file);
+  return addStandingAdvice(adviseOnLoss(loss.node), judgement.warnings, file);
 }
 
 const hasWitnesses = ({ views }: Pair): boolean => views.some(({ witnesses }) => witnesses);

@@ -7,10 +7,16 @@ import { openSession, type ConnectionTarget } from '../../../lib/postgres/client
 import { backupTimerInstallAttribute, type NodeAttributes } from '../../../meta/job-results.ts';
 import { isRegion } from '../../config/site-hosts.ts';
 import type { Site } from '../../config/site.ts';
+import type { Facts } from '../../rules/facts.ts';
+
+const statBackupTimer = () => statSync(unitFilePath('cfha-backup.timer'), { throwIfNoEntry: false });
+
+export const hasScheduledBackups = ({ region }: Facts): boolean =>
+  region === undefined && statBackupTimer() !== undefined;
 
 /** Returns nothing unless bootstrap has scheduled backups on this site. A region reports its own. */
 export async function readSiteJobs({ spec, site }: Site, target: ConnectionTarget): Promise<readonly NodeAttributes[]> {
-  const timer = statSync(unitFilePath('cfha-backup.timer'), { throwIfNoEntry: false });
+  const timer = statBackupTimer();
   if (timer === undefined || isRegion(spec[site])) return [];
   const since = {
     name: spec[site].host,

@@ -42,9 +42,10 @@ import { hasOtherPrimaryNoLease } from '../../rules/serving/other-site.ts';
 import { isStorageStalled } from '../../rules/serving/own-storage.ts';
 import { buildLocalConnectionTarget, readLivePidFile } from '../../site/local-server.ts';
 import { warningsTopic } from '../judge/evidence.ts';
-import { jobsTopic } from '../judge/jobs.ts';
+import { jobsTopic, restorableTopic } from '../judge/jobs.ts';
 import { findReasonNotToMeasure } from '../../../meta/automatic/actions.ts';
-import { readSiteJobs } from './jobs.ts';
+import { hasScheduledBackups, readSiteJobs } from './jobs.ts';
+import { readRestorable } from './restorable.ts';
 
 const limitMs = 10_000;
 
@@ -178,6 +179,10 @@ const hasPrimaryToFollow = (facts: Facts): boolean =>
   !isStandbyWithinRegion(facts) &&
   (answersAsPrimary(facts.other) || refusesCheck(facts.other));
 
+/** A standby's archives count only once it has no primary. */
+const mayHaveToRestore = (facts: Facts): boolean =>
+  runs(facts) && !hasPrimaryToFollow(facts) && hasScheduledBackups(facts);
+
 export function createSiteServerMeter(): Meter<Measurements[string]> {
   const [measureApplication, measureBacklog, readNeeds] = [
     createApplicationMeter(),
@@ -199,6 +204,7 @@ export function createSiteServerMeter(): Meter<Measurements[string]> {
     scheduleTopic(serverTopic, [60, runs], (site) => measureSiteFitness(site, readNeeds)),
     scheduleTopic(warningsTopic, [60, runs], readSiteWarnings),
     scheduleTopic(jobsTopic, [30, runs], (site) => readSiteJobs(site, requireLocalTarget(site))),
+    scheduleTopic(restorableTopic, [30, mayHaveToRestore], readRestorable),
     scheduleTopic(backlogTopic, [12, ({ streams }) => streams], (site) => measureBacklog(requireLocalTarget(site))),
     scheduleTopic(loginTopic, [30, hasPrimaryToFollow], createSiteLoginMeter()),
   ];

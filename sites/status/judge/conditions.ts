@@ -6,7 +6,6 @@ import { serverTopic } from '../../../status/facts/topics/server.ts';
 import { addDoubts, type Condition, type Effect } from '../../../status/judge/condition.ts';
 import { act } from '../../../status/judge/finding.ts';
 import { backlogTopic } from '../../../status/judge/nodes/backlog.ts';
-import { findBackupWarnings } from '../../../status/judge/nodes/job-findings.ts';
 import { serverConditions } from '../../../status/judge/server-conditions.ts';
 import {
   doubtFailedTopic,
@@ -16,7 +15,7 @@ import {
 } from '../../../status/judge/servers/members.ts';
 import { warningsTopic } from './evidence.ts';
 import { findIf, findOnHosts } from './finding.ts';
-import { jobsTopic, selectJobRecords } from './jobs.ts';
+import { findPairBackupWarnings, jobsTopic } from './jobs.ts';
 import type { Pair, PairFinding } from './pair.ts';
 import {
   findAbsentStandbys,
@@ -141,11 +140,7 @@ export const pairConditions: Readonly<Record<Effect, readonly Condition<Pair, Pa
     shared.primaryFit,
     shared.settingsApplied,
     shared.primaryHasAllRules,
-    {
-      name: 'no_backup_overdue',
-      find: (pair) => findBackupWarnings(selectJobRecords(pair), pair.now),
-      topic: jobsTopic,
-    },
+    { name: 'no_backup_overdue', find: findPairBackupWarnings, topic: jobsTopic },
     { name: 'archives_in_order', find: findArchiveFaults, needs: ['leader'] },
   ],
 };

@@ -85,11 +85,22 @@ export function selectPairRemedy({ urgent, pair }: PairJudgement): Remedy | unde
 
 /** `file`: the sites file, if the reader is on the administrator's host. */
 export function formatPairAdvice(judgement: PairJudgement, file?: string): string {
+  const { urgent, warnings, code } = judgement;
   const remedy = selectPairRemedy(judgement);
   if (remedy === undefined) return 'nothing';
-  const format = (one: Remedy): string => formatRemedy(file === undefined ? one : addressToPair(one, file));
+  const advice = formatRemedyFor(remedy, file);
   const isRejoin = 'lossy' in remedy && remedy.successor === undefined;
-  return isRejoin ? warnOfRejoin(format(remedy)) : format(remedy);
+  const others = code === 4 ? [] : warnings.filter((one) => one !== urgent);
+  return addStandingAdvice(isRejoin ? warnOfRejoin(advice) : advice, others, file);
+}
+
+const formatRemedyFor = (remedy: Remedy, file: string | undefined): string =>
+  formatRemedy(file === undefined ? remedy : addressToPair(remedy, file));
+
+/** Appends the remedies that must not wait for `advice`. */
+export function addStandingAdvice(advice: string, warnings: readonly PairFinding[], file: string | undefined): string {
+  const remedies = warnings.flatMap(({ isAlwaysAdvised, todo = [] }) => (isAlwaysAdvised === true ? todo : []));
+  return [advice, ...remedies.map((one) => formatRemedyFor(one, file))].join('. Besides: ');
 }
 
 /** Returns the line `to do`, which has no remedy for a mere warning. About the roles it keeps the site's own sentence, which scripts read. */

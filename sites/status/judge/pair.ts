@@ -8,8 +8,14 @@ import type { SiteEvidence } from './evidence.ts';
 import { buildPairRemedies } from './remedies.ts';
 import type { ReportOf, SiteView } from './site-view.ts';
 
-/** `isTolerated`: the finding changes an answer, but not the exit code. `isAboutRoles`: the sites' sentences of advice cover it. */
-export type PairFinding = AnyFinding & { readonly isTolerated?: boolean; readonly isAboutRoles?: boolean };
+export type PairFinding = AnyFinding & {
+  /** The finding changes an answer, but not the exit code. */
+  readonly isTolerated?: boolean;
+  /** The sites' sentences of advice cover it. */
+  readonly isAboutRoles?: boolean;
+  /** Its remedy must not wait until a more urgent one has worked. */
+  readonly isAlwaysAdvised?: boolean;
+};
 
 export type Pair = Servers & {
   readonly views: readonly SiteView[];
