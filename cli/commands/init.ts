@@ -82,6 +82,8 @@ export const sitesInitDeclaration = declareCommand({
     clients: declareRequiredList(questions.clients.asks),
     database: { ...declareText(questions.database.asks), default: questions.database.usual },
     owner: { ...declareText(questions.owner.asks), default: questions.owner.usual },
+    archive: declareText('Directory of each site’s WAL archive; also schedules a daily backup'),
+    monitoring: { ...commaListOption, describe: 'Networks that may read the health endpoint and the metrics' },
     ...fileOptions,
   },
   examples: [

@@ -58,10 +58,16 @@ export function buildArchiveReport(facts: ArchiveFacts): ArchiveReport {
     todo: [
       ...listOwnRemedies(facts),
       ...listMirrorRemedies(facts),
-      ...(isNewestBackupCut ? ['run cfha backup take: both archives lack WAL after the newest backup'] : []),
+      ...(isNewestBackupCut && needsAllWal(facts)
+        ? ['run cfha backup take: both archives lack WAL after the newest backup']
+        : []),
     ],
   };
 }
+
+/** A standby without a mirror lacks the primary's WAL by design, and no backup on the primary would change that. */
+const needsAllWal = ({ server, own, mirror }: ArchiveFacts): boolean =>
+  server?.inRecovery !== true || (!('problem' in mirror) && mirror.directory !== own.directory);
 
 function summarizeArchive(archive: ArchiveContents | UnreadableArchive): ArchiveSummary | UnreadableArchive {
   if ('problem' in archive) return archive;

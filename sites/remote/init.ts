@@ -11,7 +11,9 @@ import { printRefusal } from '../site-command.ts';
 import { parseSitesKeys } from './described-pair.ts';
 
 type SitesAnswers = Readonly<Record<'pair' | 'sites' | 'witnesses' | 'database' | 'owner' | 'clients', string>>;
-type SitesInitOptions = SitesAnswers & Pick<InitOptions, 'ssh' | 'output'>;
+/** `archive`: the directory of each site's WAL archive. `monitoring`: the networks that may read the endpoint. */
+type SitesChoices = Readonly<Partial<Record<'archive' | 'monitoring', string | undefined>>>;
+type SitesInitOptions = SitesAnswers & SitesChoices & Pick<InitOptions, 'ssh' | 'output'>;
 
 function buildSitesFile({ pair, sites, witnesses, database, owner, clients }: SitesAnswers) {
   const [first, second] = parsePairs(sites).map(([host, address]) => ({ host, address }));
@@ -31,11 +33,16 @@ function buildSitesFile({ pair, sites, witnesses, database, owner, clients }: Si
   };
 }
 
+const buildChosenKeys = ({ archive, monitoring }: SitesChoices) => ({
+  ...(archive !== undefined && { archive: { write: archive }, backup: {} }),
+  ...(monitoring !== undefined && { monitoring: { allow: splitWords(monitoring) } }),
+});
+
 /** Returns 2 for an invalid answer, or if the file exists. */
 export function initSitesCommand(options: SitesInitOptions, terminal: InitTerminal): number {
   if (parsePairs(options.sites).length !== 2)
     return printRefusal(terminal, '--sites needs two hosts, each as NAME=ADDRESS');
-  const file = { ...buildSitesFile(options), ...selectSshKeys(options) };
+  const file = { ...buildSitesFile(options), ...buildChosenKeys(options), ...selectSshKeys(options) };
   const text = `# Sites file of cfha sites bootstrap. docs/sites/sites-bootstrap.md has all keys.\n${formatYaml(file)}`;
   const parsed = parseSitesKeys(text);
   if ('problems' in parsed)
@@ -46,8 +53,8 @@ export function initSitesCommand(options: SitesInitOptions, terminal: InitTermin
   const code = writeRegionFile(text, options, terminal);
   if (code !== 0 || options.output === undefined) return code;
   createSecretFiles(file, dirname(options.output), terminal);
-  terminal.out(
-    `\nNext:\n- Before production, add the keys archive and backup\n- Run cfha sites bootstrap ${quoted(options.output)} --plan\n`,
-  );
+  const missing = ['archive', 'backup', 'monitoring'].filter((key) => !Object.hasOwn(file, key));
+  const hint = missing.length === 0 ? '' : `- Before production, add these keys: ${missing.join(', ')}\n`;
+  terminal.out(`\nNext:\n${hint}- Run cfha sites bootstrap ${quoted(options.output)} --plan\n`);
   return 0;
 }

@@ -2,7 +2,7 @@
 import type { Connections } from '../../lib/host/connections.ts';
 import type { Output } from '../../lib/host/terminal.ts';
 import type { RemoteAnswer, RemoteRegion, StatusQuestion } from '../../status/present/remote/remote-status.ts';
-import { formatStatus, isCalm } from '../../status/present/status-text.ts';
+import { formatStatus } from '../../status/present/status-text.ts';
 import { combineSiteReports, formatPairReport, toPairStatusObject, type PairReport } from '../status/pair-report.ts';
 import type { DescribedPair } from './described-pair.ts';
 import { connectSites, querySiteReports, withSites } from './site-reports.ts';
@@ -24,10 +24,9 @@ export function openRemotePair(
   return { name: pair.name, query, close: sites.close };
 }
 
-/** The details of a healthy pair are evidence. */
+/** The lines about each site repeat the answers, so they count as evidence. */
 function formatAsRegion(report: PairReport, { verbose = false }: StatusQuestion): string {
-  const status = toPairStatusObject(report);
-  return isCalm(status) && !verbose ? formatStatus(status) : formatPairReport(report, verbose);
+  return verbose ? formatPairReport(report, verbose) : formatStatus(toPairStatusObject(report));
 }
 
 /** A program that reads the status of regions finds the same keys, and the report of each site too. */

@@ -96,7 +96,7 @@ async function renewLeaseAndOpenGate(epoch: number, site: Site): Promise<boolean
   if (untilMs !== undefined) return openGate(site, untilMs);
   const because: LogLine = [
     'WARNING',
-    'Neither the other site nor a majority of the witnesses renews the lease: the gate closes',
+    'Neither the other site nor a majority of the witnesses renews the lease: trying again. Clients stay only until it ends',
   ];
   site.log(because);
   return false;

@@ -173,5 +173,5 @@ export function describeLoss({ ms, bytes }: Pick<PossibleLoss, 'ms' | 'bytes'>):
 }
 
 export function describeExcessiveLoss({ loss, lossLimit: { ms, bytes } }: Facts): string {
-  return `a promotion may lose ${describeLoss(loss)}; the limits are ${Math.ceil(ms / 1000)} s and ${formatSize(bytes)} (failover.max_loss, failover.max_loss_mb)`;
+  return `a promotion may lose ${describeLoss(loss)}; the limits are ${Math.ceil(ms / 1000)} s (failover.max_loss, plus the time of the failed checks) and ${formatSize(bytes)} (failover.max_loss_mb)`;
 }

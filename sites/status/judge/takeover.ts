@@ -90,14 +90,20 @@ export function findManualTakeover({ views, leader, standbys }: Pair): readonly 
 const listFailingVoters = ({ evidence }: SiteView): readonly string[] => evidence?.voters?.failing ?? [];
 const adviseVoterDisk = (host: string): Remedy => act(`free space in ${stateFolder}, or repair its file system`, host);
 
+const nameSilentWitnesses = (addresses: readonly string[]): string =>
+  addresses.length > 1 ? `each silent witness (${addresses.join(', ')})` : 'the silent witness';
+
 /** A witness that answers another host runs. A host that hears from no other is probably cut off itself. */
 function adviseOnWitnesses({ here, witnesses, evidence }: SiteView, { views }: Pair): Remedy {
   const { silent = ['the witnesses'], answer, of = 0 } = { ...witnesses };
-  const stopped = silent.find((address) => views.every((one) => one.witnesses?.silent?.includes(address) !== false));
+  const stopped = silent.filter((address) => views.every((one) => one.witnesses?.silent?.includes(address) !== false));
   const isCutOff = answer === 0 && of > 1 && evidence?.isOtherSilent === true;
-  return stopped === undefined || isCutOff
+  return stopped.length === 0 || isCutOff
     ? act(`repair the network from ${here.host} to witnesses.port of ${silent.join(', ')}`)
-    : act('power the silent witness on if it is off, then: systemctl restart cfha-global-keeper', stopped);
+    : act(
+        `power ${nameSilentWitnesses(stopped)} on if it is off, then: systemctl restart cfha-global-keeper`,
+        stopped[0],
+      );
 }
 
 export const findTooFewVoters = findOnHosts('views', (view, pair) => {
@@ -119,7 +125,7 @@ export const findTooFewVoters = findOnHosts('views', (view, pair) => {
   if (answer < needed)
     return findIf(true, {
       ...found,
-      says: `${host} cannot take over: ${needed} witnesses must answer`,
+      says: `a takeover needs ${needed} witnesses, and ${host} reaches ${answer}`,
       todo: adviseOnWitnesses(view, pair),
     });
   const failing = listFailingVoters(view);

@@ -14,6 +14,7 @@ const healthy: ArchiveFacts = {
   freeBytes: 1e9,
 };
 const absent = { directory: '/mirror', problem: 'not mounted' };
+const gapped = anArchive([...segmentsOf(1, 1, 2), ...segmentsOf(2, 5, 9)], [aBackup(1, 1)]);
 const lateMirror = anArchive(segmentsOf(1, 1, 2), [aBackup(1, 1)]);
 
 it.each<[string, Partial<ArchiveFacts>, string | undefined]>([
@@ -31,6 +32,8 @@ it.each<[string, Partial<ArchiveFacts>, string | undefined]>([
   ['a full archive that receives nothing', { freeBytes: 0, nowMs: 99 * day }, 'full in less than a day'],
   ['a mirror that lacks WAL after the backup', { mirror: lateMirror }, 'run cfha backup take'],
   ['a backup after that gap', { mirror: lateMirror, own: anArchive(segmentsOf(2, 5, 9), [aBackup(2, 6)]) }, undefined],
+  ['a standby without a mirror', { server: { ...aPrimary, inRecovery: true }, own: gapped, mirror: gapped }, undefined],
+  ['a primary without a mirror', { own: gapped, mirror: gapped }, 'run cfha backup take'],
   ['a gap that only abandoned WAL fills', { own: anArchive(segmentsOf(2, 7, 9)) }, 'run cfha backup take'],
 ])('the report of %s', (_, facts, remedy) => {
   const { todo } = buildArchiveReport({ ...healthy, ...facts });

@@ -68,6 +68,17 @@ it.each([
   expect(readSitePause(join(folder, 'pause')) !== undefined).toBe(isPaused);
 });
 
+it('cfha sites init writes the archive, the backups and the monitoring on request', () => {
+  const output = join(folder, 'complete.yaml');
+  const hosts = { sites: 'db1=192.0.2.1 db2=192.0.2.2', witnesses: '192.0.2.3', clients: '192.0.2.0/24' };
+  const choices = { archive: '/srv/wal', monitoring: '192.0.2.9/32' };
+  const options = { ...hosts, ...choices, pair: 'global', database: 'app', owner: 'app', output };
+  expect(initSitesCommand(options, { out: () => undefined, err: () => undefined, line: undefined })).toBe(0);
+  expect(parseSitesFile(readFileSync(output, 'utf8'), folder)).toMatchObject({
+    spec: { keys: { archive: { write: '/srv/wal' }, backup: {}, monitoring: { allow: ['192.0.2.9/32'] } } },
+  });
+});
+
 it('cfha sites init writes a file that bootstrap accepts, with failover.rejoin, and replaces none', () => {
   const output = join(folder, 'sites.yaml');
   const hosts = { sites: 'db1=192.0.2.1 db2=192.0.2.2', witnesses: '192.0.2.3', clients: '192.0.2.0/24' };

@@ -175,7 +175,7 @@ describe('a pair', () => {
       'repair the network to it',
       { server: 'stopped', gate: 'closed', other: silent, reports: allSay({ ...lent, epoch: 2, holder: 'second' }) },
     ],
-    ['power the silent witness on if it is off', { reports: hearing(lent, undefined, undefined) }],
+    ['power each silent witness (b, c) on if it is off', { reports: hearing(lent, undefined, undefined) }],
     [
       'repair the network from db1',
       { other: silent, gate: 'closed', reports: hearing(undefined, undefined, undefined) },
