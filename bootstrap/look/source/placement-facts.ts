@@ -1,10 +1,14 @@
 // Parses the output of placement-script.ts. The source is not trusted, so control characters in its texts are replaced.
+import { isAddress, isLoopback } from '../../../lib/host/network/address.ts';
 import type { Result } from '../../../lib/host/processes/exec.ts';
 import type { Tablespace } from '../../../lib/postgres/data/layout.ts';
 import { decodeBase64, parseScriptOutput } from '../../inventory/script-output.ts';
 
 /** `location` is that at the source, and `chosen` that in the region. */
 type PlacedTablespace = Tablespace & { readonly bytes: number; readonly chosen: string };
+
+/** A role that is connected to a database of the source, or owns it. `address`: that of its session, unless it is unknown or the source's own. */
+export type SourceLogin = { readonly role: string; readonly database: string; readonly address: string | undefined };
 
 export type SourcePlacement = {
   /** The size of the data directory; 0 if it is unknown. */
@@ -14,6 +18,7 @@ export type SourcePlacement = {
   readonly obstacles: readonly string[];
   /** For each database: the number of its tables, and the size of the server's lock table. */
   readonly locks: readonly { readonly tables: number; readonly capacity: number; readonly database: string }[];
+  readonly logins: readonly SourceLogin[];
   /** The whole output, with the remarks and the `may` lines of an inventory. */
   readonly stdout: string;
 };
@@ -41,6 +46,11 @@ export function parseSourcePlacement(result: Result): SourcePlacement {
       tables: toCount(tables),
       capacity: toCount(capacity),
       database: name.join(' '),
+    })),
+    logins: listFields('login').map(([role, database, address = '']) => ({
+      role: decode(role),
+      database: decode(database),
+      address: isAddress(address) && !isLoopback(address) ? address : undefined,
     })),
     stdout: result.stdout,
   };

@@ -19,7 +19,7 @@ export const rolesSchema = valueList(
     password: key(
       passwordSourceSchema.optional(),
       'password of the role; the server gets a SCRAM verifier',
-      'the role has no password',
+      'unchanged; a new role has no password',
     ),
     login: key(trueOrFalse.default(true), 'whether the role may log in', 'true'),
     superuser: key(

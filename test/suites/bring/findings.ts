@@ -1,6 +1,7 @@
 // What the preflight and the run report about the content of a real source: extensions, libraries, locales, settings and collations.
 import { appendFileSync, mkdirSync, renameSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import pg from 'pg';
 import {
   bring,
   dumped,
@@ -53,6 +54,29 @@ export async function findMissingParts(move: Move): Promise<void> {
   expectMessages(await errors({ dump_file: file }), ['SOURCE_EXTENSION_MISSING: …installed: adminpack. …']);
   await stopSource(move);
   expectMessages(await errors(upgraded(move)), [library]);
+}
+
+/** `root` and `zabbix` own databases, and `reader` only has a session. */
+export async function findRefusedLogins(move: Move): Promise<void> {
+  await createSource(move);
+  await ask(
+    move.from,
+    'postgres',
+    "CREATE ROLE zabbix LOGIN; CREATE DATABASE zabbix OWNER zabbix; ALTER ROLE reader PASSWORD 'r'",
+  );
+  const session = new pg.Client({
+    host: '127.0.0.1',
+    port: move.from.port,
+    user: 'reader',
+    password: 'r',
+    database: 'zabbix',
+  });
+  await session.connect();
+  const notes = (await inspect(move, dumped(move)).finally(() => session.end())).filter((one) =>
+    one.includes('will refuse'),
+  );
+  const names = /will refuse them: (.*?)\. If/.exec(notes.join())?.[1]?.split(', ');
+  expectEqual(names?.toSorted(), ['reader to zabbix', 'root to vmdb_production', 'zabbix to zabbix'], notes.join());
 }
 
 const sorted = `CREATE DATABASE "it's sorted" TEMPLATE template0 LOCALE '${germanLocale}';

@@ -19,7 +19,13 @@ import type { Case } from '../../harness/suite/case.ts';
 import type { Level } from '../../harness/suite/entry.ts';
 import { onServers } from '../../harness/suite/on-servers.ts';
 import { runSuite } from '../../harness/suite/suite.ts';
-import { findCollationsOfCopy, findCollationsOfUpgrade, findMissingParts, physicalCopies } from './findings.ts';
+import {
+  findCollationsOfCopy,
+  findCollationsOfUpgrade,
+  findMissingParts,
+  findRefusedLogins,
+  physicalCopies,
+} from './findings.ts';
 import { interrupt, interruptAfterEachCommand } from './interruptions.ts';
 import { bringLargeDatabase } from './large.ts';
 import { byDumpOfOldServer, byFileOfOldProgram, byUpgradeOfOldData } from './old-versions.ts';
@@ -103,6 +109,7 @@ await runSuite<BringCase>({
     bringCase('9.5: old data are upgraded, and their hash indexes are valid', 'full', byUpgradeOfOldData),
     bringCase('9.5: a file of the old pg_dump is restored', 'full', byFileOfOldProgram),
     bringCase('missing extensions, libraries and locales are reported before the downtime', 'full', findMissingParts),
+    bringCase('the plan names the applications that the region would refuse', 'full', findRefusedLogins),
     bringCase('upgrade: indexes of another glibc are named with their command', 'full', findCollationsOfUpgrade),
     ...awkwardMoves.map(({ way, play }) => bringCase(`${way}: awkward paths stay whole`, 'full', play)),
     ...Object.entries(physicalCopies).map(([way, prepare]) =>

@@ -7,6 +7,7 @@ import type { Place, SourcePlacement } from '../../../look/source/placement-fact
 import { findPlacedWay, type PlacedWay } from '../../../look/source/placement-script.ts';
 import type { Message } from '../../../messages/messages.ts';
 import { findSourceLocation } from '../../../region-file/schema.ts';
+import { listRefusedLoginNotes } from './logins.ts';
 import { listMoveNotes } from './move-notes.ts';
 
 /** `places`: for each node, the result of `parsePlaces`. */
@@ -52,6 +53,7 @@ export function listPlacementFindings(context: RegionContext, { source, places }
       listPlaceFindings(host, source, isFlat ? found.map(() => found[0]) : found),
     ),
     ...(way === 'dump' ? listLockFindings(source) : []),
+    ...listRefusedLoginNotes(context.spec, source.logins),
     ...listMoveNotes({ stdout }),
   ];
 }
