@@ -21,7 +21,7 @@ export const historyDeclaration = declareCommand({
     file: {
       type: 'string',
       isRegionFile: true,
-      describe: 'Region file, or an archive of cfha report; without a file, only the logs of this node are read',
+      describe: 'Region file, or an archive of cfha report; without a file, the history is read on this node',
     },
   },
   options: {
@@ -57,11 +57,13 @@ export const historyDeclaration = declareCommand({
     const saved = await printFromReportArchive('history', options, output);
     if (saved !== undefined) return saved;
     const sinceMs = selectStartMs(options.since);
+    const { historyCommand } = await import('../../operate/history/command.ts');
+    const { isSingleServerSite, withKnownSites } = await import('../../sites/status/own-site.ts');
+    if (options.file === undefined && isSingleServerSite())
+      return withKnownSites((sites) => historyCommand({ ...options, sinceMs, isPair: true }, sites, output));
     const nodes = await openRegionNodes(options.file, output);
     if (nodes === undefined) return 2;
-    const { historyCommand } = await import('../../operate/history/command.ts');
-    const isPair = options.file === undefined && (await import('../../sites/status/own-site.ts')).isSingleServerSite();
-    return historyCommand({ ...options, sinceMs, isPair }, nodes, output).finally(nodes.close);
+    return historyCommand({ ...options, sinceMs }, nodes, output).finally(nodes.close);
   },
 });
 

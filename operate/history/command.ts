@@ -9,7 +9,6 @@ import { OperationalError } from '../../lib/host/processes/exec.ts';
 import type { Output } from '../../lib/host/terminal.ts';
 import { buildRegionView } from '../../lib/pacemaker/cib/region-view.ts';
 import { parseCib } from '../../lib/pacemaker/cib/sections.ts';
-import { parseSiteEvents, siteHistoryFile } from '../../lib/pair/site-history.ts';
 import { attributeEntries } from './attribution.ts';
 import { formatChange, formatChanges } from './change-report.ts';
 import { findHistoryEntries } from './entries.ts';
@@ -21,6 +20,7 @@ import {
   removeRepeatedLines,
   type NodeRecords,
 } from './node-script.ts';
+import { readPairRecords } from './pair-records.ts';
 import { formatHistory, formatHistoryJson } from './report.ts';
 import { parseLoggedEvents, type RegionResources } from './signs.ts';
 import { buildSiteEntries } from './site-entries.ts';
@@ -62,11 +62,11 @@ export async function historyCommand(options: HistoryOptions, hosts: Hosts, { ou
 type Reader = (options: HistoryOptions, hosts: Hosts) => Promise<Omit<RegionHistory, 'cib'>>;
 
 function selectReader({ changes, isPair }: HistoryOptions): Reader {
-  if (changes === true) return readChangesAlone;
-  return isPair === true ? readPairHistory : readRegionHistory;
+  if (isPair === true) return readPairHistory;
+  return changes === true ? readChangesAlone : readRegionHistory;
 }
 
-const selectChanges = ({ entries }: RegionChanges, sinceMs: number): readonly ChangeEntry[] =>
+const selectChanges = ({ entries }: Pick<RegionChanges, 'entries'>, sinceMs: number): readonly ChangeEntry[] =>
   entries.filter(({ writtenMs }) => writtenMs >= sinceMs);
 
 const readChangesAlone: Reader = async ({ sinceMs }, hosts) => {
@@ -136,24 +136,10 @@ function addRecordedLines(
   return [...nodes.values()];
 }
 
-async function readPairHistory(
-  { sinceMs }: HistoryOptions,
-  { names, run }: Hosts,
-): Promise<Omit<RegionHistory, 'cib'>> {
-  const argv = ['sh', '-c', '[ ! -e "$0" ] || tail -n 1000 "$0"', siteHistoryFile] as const;
-  const answers = await Promise.all(
-    names.map(async (node) => ({ node, ...(await run(node, { argv, timeoutMs: logReadTimeoutMs })) })),
-  );
-  const reached = answers.filter(({ code }) => code === 0).map(({ node }) => node);
-  return {
-    changes: selectChanges(await readChanges({ names: reached, run }), sinceMs),
-    missing: answers
-      .filter(({ code }) => code !== 0)
-      .map((one) => ({ node: one.node, problem: describeProgramExit(one) })),
-    entries: buildSiteEntries(answers.flatMap(({ stdout }) => parseSiteEvents(stdout))).filter(
-      ({ atMs }) => atMs >= sinceMs,
-    ),
-  };
+async function readPairHistory({ sinceMs }: HistoryOptions, hosts: Hosts): Promise<Omit<RegionHistory, 'cib'>> {
+  const { events, changes, missing } = await readPairRecords(hosts);
+  const entries = buildSiteEntries(events).filter(({ atMs }) => atMs >= sinceMs);
+  return { entries, changes: selectChanges({ entries: changes }, sinceMs), missing };
 }
 
 type NodeWithLogs = {

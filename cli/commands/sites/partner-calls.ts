@@ -26,7 +26,8 @@ export const partnerCallDeclarations: readonly Command[] = [
     run: async ({ call }, { output }) => {
       const { answerCommand } = await import('../../../sites/login/answer.ts');
       const { listFactScripts } = await import('../../../verify/sites/pair-facts.ts');
-      return answerCommand(call, listFactScripts, output);
+      const { pairRecordsScript } = await import('../../../operate/history/pair-records.ts');
+      return answerCommand(call, (pair) => [...listFactScripts(pair), pairRecordsScript], output);
     },
   }),
   declareCommand({

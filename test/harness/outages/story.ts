@@ -4,8 +4,8 @@ import { becomesTrue } from '../waiting.ts';
 import { askNode, takeStep } from './administrator.ts';
 import { readField, withoutFigures, type Answer } from './answer.ts';
 
-/** `lostRows`: the acknowledged rows, each of its own commit, that are missing. The sites of a pair share no record by themselves. */
-export type Incident = Readonly<{ lostRows: number; isPair?: boolean }>;
+/** `lostRows`: the acknowledged rows, each of its own commit, that are missing. */
+export type Incident = Readonly<{ lostRows: number; statusCall?: readonly string[] }>;
 
 /** The watchers give each other their log lines some time after an event. */
 const patience = { seconds: 120, everyMs: 2000 };
@@ -30,17 +30,23 @@ function describeDifference(what: string, answers: readonly Answer[], read: (ans
 }
 
 /** Call this on a healthy region or pair. Returns the problems, and confirms the losses for the next incident. */
-export async function judgeStory(stage: Stage, { lostRows, isPair = false }: Incident): Promise<readonly string[]> {
-  const askAll = (...call: readonly string[]) =>
-    Promise.all(stage.nodes.map((node) => askNode(stage, node, ['cfha', ...call])));
+export async function judgeStory(
+  stage: Stage,
+  { lostRows, statusCall = ['cfha', 'status'] }: Incident,
+): Promise<readonly string[]> {
+  const ask = (nodes: readonly string[], call: readonly string[]) =>
+    Promise.all(nodes.map((node) => askNode(stage, node, call)));
+  // On a region that is a site, the history is that region's.
+  const isInRegion = await ask(stage.nodes, ['systemctl', 'is-active', 'pacemaker']);
+  const peers = stage.nodes.filter((_, n) => isInRegion[n]?.code === isInRegion[0]?.code);
   let [statuses, problems] = [[] as readonly Answer[], [] as readonly string[]];
   await becomesTrue(async () => {
-    statuses = await askAll('status');
+    statuses = await ask(stage.nodes, statusCall);
     const told = countTold(statuses);
     problems = [
       ...(told < lostRows ? [`${lostRows} acknowledged rows are lost, but the status tells ${told} commits`] : []),
-      ...(isPair ? [] : describeDifference('status', statuses, summarize)),
-      ...(isPair ? [] : describeDifference('history', await askAll('history', '--json'), ({ text }) => text)),
+      ...describeDifference('status', statuses, summarize),
+      ...describeDifference('history', await ask(peers, ['cfha', 'history', '--json']), ({ text }) => text),
     ];
     return problems.length === 0;
   }, patience);

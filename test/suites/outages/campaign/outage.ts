@@ -55,7 +55,7 @@ async function breakAndRecover(subject: Subject, { faults }: Outage, { answers, 
   const isSettled = harmless.length === 0 || (await becomesGreen(subject, 60));
   const problems = [
     ...(subject.isSynchronous === true && lostRows > 0 ? [`acknowledged rows are lost: ${lostRows}`] : []),
-    ...(isSettled ? await judgeStory(stage, { lostRows, isPair: subject.target.addresses.length > 1 }) : []),
+    ...(isSettled ? await judgeStory(stage, { lostRows, statusCall: subject.statusCall }) : []),
   ];
   return { problems, isClean: isSettled && (await world.listDamage()).length === 0 };
 }
