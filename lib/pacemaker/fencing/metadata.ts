@@ -2,7 +2,7 @@
 // https://github.com/ClusterLabs/fence-agents/blob/main/doc/FenceAgentAPI.md
 import { getOwn } from '../../own-property.ts';
 import { child, descendants, type Element } from '../cib/element.ts';
-import { parseXmlIgnoringText } from '../cib/xml-parser.ts';
+import { parseXmlDocument } from '../cib/xml-parser.ts';
 
 export type FenceOption = {
   readonly name: string;
@@ -22,7 +22,7 @@ export type FenceMetadata = { readonly options: readonly FenceOption[] };
 /** Returns the options in the output of `AGENT -o metadata`; none if the output is not well-formed XML. */
 export function parseFenceMetadata(xml: string): FenceMetadata {
   try {
-    const parameters = descendants(parseXmlIgnoringText(xml), 'parameter');
+    const parameters = descendants(parseXmlDocument(xml), 'parameter');
     return { options: parameters.map(readFenceOption).filter(({ name }) => name !== '') };
   } catch {
     return { options: [] };

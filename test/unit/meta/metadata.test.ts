@@ -1,15 +1,15 @@
 import { describe, expect, it } from '@jest/globals';
-import { parseXml } from '../parse-xml.ts';
+import { parseXmlDocument } from '../../../lib/pacemaker/cib/xml-parser.ts';
 import { actionNames } from '../../../meta/actions.ts';
 import { exitCodes } from '../../../meta/exit-codes.ts';
 import { parametersUnknownToPgsql, parameters } from '../../../meta/parameters.ts';
 import { formatMetadata } from '../../../meta/metadata-xml.ts';
 
 describe('the metadata', () => {
-  it('has every parameter and every action once', async () => {
-    const root = await parseXml(formatMetadata());
+  it('has every parameter and every action once', () => {
+    const root = parseXmlDocument(formatMetadata());
     const names = (group: string) =>
-      root?.children.find((child) => child.name === group)?.children.map((child) => child.attributes['name']);
+      root.children.find((child) => child.name === group)?.children.map((child) => child.attributes['name']);
     expect(names('parameters')).toEqual(Object.keys(parameters));
     expect(names('parameters')).toHaveLength(33 + parametersUnknownToPgsql.length);
     expect([...new Set(names('actions'))]).toEqual(actionNames);

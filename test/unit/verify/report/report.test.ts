@@ -1,7 +1,7 @@
 import { describe, expect, it } from '@jest/globals';
 import { judgeStaticChecks } from '../../../../verify/static/checks.ts';
 import type { DrillMeasurements } from '../../../../verify/drills/result.ts';
-import { parseXml } from '../../parse-xml.ts';
+import { parseXmlDocument } from '../../../../lib/pacemaker/cib/xml-parser.ts';
 import { formatHtmlReport, createRegionPage } from '../../../../verify/report/html.ts';
 import { formatJunitReport } from '../../../../verify/report/junit.ts';
 import { formatVerificationResult, formatDrillResult, judgeVerification } from '../../../../verify/report/text.ts';
@@ -56,8 +56,8 @@ describe('the report for a terminal', () => {
 
 describe('the JUnit report', () => {
   const xml = formatJunitReport(someFindings({ drills: [crash, broken, refused, notPlayed], changed: ['new: lock'] }));
-  it('is valid XML with a test case for each check and drill', async () => {
-    const [checks, drills] = (await parseXml(xml))?.children ?? [];
+  it('is valid XML with a test case for each check and drill', () => {
+    const [checks, drills] = parseXmlDocument(xml).children;
     expect(checks?.attributes).toMatchObject({ failures: '0', tests: String(judgeStaticChecks(facts()).length) });
     expect(drills?.attributes).toMatchObject({ tests: '5', failures: '3', skipped: '1' });
     expect(drills?.children.map(({ children }) => children[0]?.name)).toEqual([
@@ -95,13 +95,13 @@ describe('the HTML report', () => {
 
 describe('the timeline of a drill', () => {
   const svg = drawTimeline(played, ['db1', 'db2']);
-  const classed = async (name: string) =>
-    ((await parseXml(svg))?.children ?? []).filter(({ attributes }) => attributes['class'] === name).length;
-  it('has a bar for each second with writes, and a gap for each one without', async () => {
-    expect([await classed('writes'), await classed('gap')]).toEqual([5, 4]);
+  const classed = (name: string) =>
+    parseXmlDocument(svg).children.filter(({ attributes }) => attributes['class'] === name).length;
+  it('has a bar for each second with writes, and a gap for each one without', () => {
+    expect([classed('writes'), classed('gap')]).toEqual([5, 4]);
   });
-  it('has the failure, the phases and the writable servers', async () => {
-    expect([await classed('broken'), await classed('phase'), await classed('writable')]).toEqual([1, 4, 2]);
+  it('has the failure, the phases and the writable servers', () => {
+    expect([classed('broken'), classed('phase'), classed('writable')]).toEqual([1, 4, 2]);
   });
   it('stays within its frame', () => {
     const xs = [...svg.matchAll(/ x="(-?[\d.]+)"/g)].map(([, x]) => Number(x));

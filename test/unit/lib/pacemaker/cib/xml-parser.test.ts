@@ -6,7 +6,6 @@ import { OperationalError } from '../../../../../lib/host/processes/exec.ts';
 import { limits } from '../../../../../lib/limits.ts';
 import { parseXmlDocument } from '../../../../../lib/pacemaker/cib/xml-parser.ts';
 import type { Element } from '../../../../../lib/pacemaker/cib/element.ts';
-import { parseXml } from '../../../parse-xml.ts';
 
 const recording = readFileSync(join(import.meta.dirname, '../../../../recordings/cibadmin/2.1.5/region.xml'), 'utf8');
 
@@ -32,11 +31,7 @@ function print({ name: tag, attributes, children }: Element): string {
   return `<${tag}${pairs.join('')}${children.length === 0 ? '/>' : `>\n  ${children.map(print).join('\n')}\n</${tag}>`}`;
 }
 
-describe('the scanner', () => {
-  it('reads a recorded CIB as xml2js does', async () => {
-    expect(parseXmlDocument(recording)).toEqual(await parseXml(recording));
-  });
-
+describe('parseXmlDocument', () => {
   it('reads every document back', () => {
     fc.assert(
       fc.property(element, (root) =>
@@ -50,39 +45,18 @@ describe('the scanner', () => {
       expect(() => parseXmlDocument(recording.slice(0, n))).toThrow(OperationalError);
   });
 
-  it('refuses a document with a character too few or changed, or reads what xml2js reads', async () => {
-    await fc.assert(
-      fc.asyncProperty(
-        fc.nat(recording.length - 1),
-        fc.constantFrom('', '<', '>', '"', '/', 'x', '&', '='),
-        async (at, by) => {
-          const text = recording.slice(0, at) + by + recording.slice(at + 1);
-          const ours = attempt(() => parseXmlDocument(text));
-          if (ours === undefined) return;
-          const theirs = await parseXml(text).catch(() => undefined);
-          // An ampersand that begins no entity is left as it is here, and an error there.
-          if (theirs !== undefined) expect(ours).toEqual(theirs);
-          else expect(by).toBe('&');
-        },
-      ),
-    );
+  it('reads any depth, and a value that is longer than the buffers of sax', () => {
+    expect(parseXmlDocument('<a>'.repeat(50_000) + '</a>'.repeat(50_000)).children).toHaveLength(1);
+    expect(parseXmlDocument(`<a b="${'x'.repeat(200_000)}"/>`).attributes['b']).toHaveLength(200_000);
   });
 
-  it('knows the entities, and refuses two roots, text, and other closing tags', () => {
+  it('knows the entities, and refuses two roots, text outside the root, and other closing tags', () => {
     expect(parseXmlDocument(`<a b='&lt;&gt;&amp;&quot;&apos;&#65;&#x42;'/>`).attributes).toEqual({ b: `<>&"'AB` });
-    for (const text of ['', '<a/><b/>', '<a>text</a>', '<a></b>', '<a b=c/>', '<a b="1" b/>', '{}']) {
+    for (const text of ['', '<a/><b/>', '<a/>text', '<a/><b', '<a></b>', '<a b=c/>', '<a b="1" b/>', '{}']) {
       expect(() => parseXmlDocument(text)).toThrow(OperationalError);
     }
   });
 });
-
-function attempt(scan: () => Element): Element | undefined {
-  try {
-    return scan();
-  } catch {
-    return undefined;
-  }
-}
 
 it('refuses more parts than the memory holds', () => {
   const lowered = jest.replaceProperty(limits.xmlParts, 'max', 2 as typeof limits.xmlParts.max);
