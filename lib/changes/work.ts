@@ -34,6 +34,6 @@ export const formatWorkTime = (ms: number): string =>
 
 export function describeRunning(work: Work): string {
   const { command, pid, step, summary, writtenMs } = work;
-  const stage = summary === undefined ? 'at its plan or its question' : 'at work';
+  const stage = summary === undefined ? 'before its first change, perhaps at a question' : 'at work';
   return `${command} by ${describeOwner(work)}, process ${pid}: ${step === undefined ? stage : `at ${describeStep(step)}`} since ${formatWorkTime(writtenMs)}`;
 }

@@ -92,6 +92,9 @@ const staleStandby: Case = {
     expect((await dumpAsInManual(pair)).includes('only on db1'), 'the dump lacks the row');
     await ask(pair, 'db2', role('infinity'));
     await failBack(pair);
+    await untilSucceeds(pair, 'db1', "cfha sites status | grep '^Discarded: .*commit.*cfha-kept'");
+    await untilSucceeds(pair, 'db1', "cfha history | grep 'Lost: .*discarded .*cfha-kept'");
+    await untilSucceeds(pair, 'db1', 'cfha confirm-loss --yes && ! cfha sites status | grep ^Discarded:');
   },
 };
 
