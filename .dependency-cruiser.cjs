@@ -6,7 +6,7 @@ const programs = `^(${folders.join('|')})/`;
 
 /** The decisions, which are pure whatever their headers say. */
 const core =
-  '^(meta/|packaging/(package-contents|deb|rpm|notices|sbom)|agent/(snapshot|table|steps|reasons|decide|rules/)|bootstrap/(plan/|look/facts|messages/messages)|(backup|feed|maintenance)/rules/|watcher/act/rules|status/judge/configuration/|sites/(rules/|status/(pair-report|site-problems)|gate/record|lease/(majority|voter)\\.|wal-retention/policy)|support/diagnose/(steps|diagnosis|text)|verify/(static/(checks|facts\\.|check|cib-queries|node-script|setting-names)|drills/(drill\\.|result|state-differences)|region/(drill|observation|situation)|measure/|report/|sites/(checks|drill|site-loss-drills|observation|site-script)))';
+  '^(meta/|packaging/(package-contents|deb|rpm|notices|sbom)|agent/(snapshot|table|steps|reasons|decide|rules/)|bootstrap/(plan/|look/facts)|region/messages|(backup|feed|maintenance)/rules/|watcher/act/rules|status/judge/configuration/|sites/(rules/|status/(pair-report|site-problems)|gate/record|lease/(majority|voter)\\.|wal-retention/policy)|diagnose/(steps|diagnosis|text)|verify/(static/(checks|facts\\.|check|cib-queries|node-script|setting-names)|drills/(drill\\.|result|state-differences)|region/(drill|observation|situation)|measure/|report/|sites/(checks|drill|site-loss-drills|observation|site-script)))';
 
 function claimsPurity(file) {
   const [header] = /^(\/\/.*\n)*/.exec(readFileSync(`${__dirname}/${file}`, 'utf8'));
@@ -29,7 +29,7 @@ const doors = [
 ];
 
 /** What only presents the report on a region (`status/report/`). */
-const presenters = ['^(health|status/present)/', '^operate/recorder/events\\.ts$'];
+const presenters = ['^(serve|status/present)/', '^history/recorder/events\\.ts$'];
 
 const directions = folders.flatMap((folder) => {
   const closed = folders.filter((other) => other !== folder && !allowedImports.get(folder).includes(other));
@@ -62,11 +62,11 @@ module.exports = {
       to: { path: '^test/(suites|tools)/' },
     },
     {
-      // of bootstrap, packages know where things are on a node
+      // of the product, packages know where things are on a node
       name: 'packages-know-paths-only',
       severity: 'error',
       from: { path: '^packaging/' },
-      to: { path: programs, pathNot: '^bootstrap/inventory/paths' },
+      to: { path: programs, pathNot: '^region/inventory/paths' },
     },
     {
       name: 'a-site-runs-without-bootstrap',

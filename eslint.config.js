@@ -157,7 +157,7 @@ export default tseslint.config(
       complexity: ['error', { max: 8, variant: 'modified' }],
       'max-depth': ['error', 3],
       'max-lines': ['error', { max: 300, skipBlankLines: true, skipComments: true }],
-      'max-params': ['error', 3],
+      'max-params': ['error', 4],
       'no-restricted-exports': ['error', { restrictDefaultExports: { direct: true } }],
       'no-restricted-syntax': ['error', ...vagueNames],
     },
@@ -218,10 +218,10 @@ export default tseslint.config(
       // /run and /var/log, which are root's alone; a terminal; a directory for one call of ssh.
       'lib/host/files/file-lock.ts',
       'lib/host/log.ts',
-      'lib/host/secret-input.ts',
+      'lib/host/secrets/secret-input.ts',
       'lib/host/ssh/shared-connections.ts',
       // Where an administrator names the file, with that administrator's rights.
-      'bootstrap/region-file/init/secret-files.ts',
+      'init/secret-files.ts',
       'verify/report-files.ts',
       // cfha wal and cfha backup have become the server's user before.
       'wal/archive-changes.ts',
@@ -265,7 +265,7 @@ export default tseslint.config(
   {
     files: programs,
     // cfha init asks for the values of a region file.
-    ignores: ['lib/command/change.ts', 'bootstrap/region-file/init/**'],
+    ignores: ['lib/command/change.ts', 'init/**'],
     rules: { 'cfha/no-own-consent': 'error' },
   },
   {
@@ -278,7 +278,7 @@ export default tseslint.config(
     rules: { 'no-restricted-syntax': ['error', ...vagueNames, ...silentTests] },
   },
   // Declarations, one after the other.
-  { files: ['meta/parameters.ts', 'bootstrap/messages/messages.ts'], rules: { 'max-lines': 'off' } },
+  { files: ['meta/parameters.ts', 'region/messages.ts'], rules: { 'max-lines': 'off' } },
   {
     files: ['test/**', 'scripts/**'],
     rules: { 'max-lines': ['error', { max: 400, skipBlankLines: true, skipComments: true }] },

@@ -2,13 +2,13 @@
 // files that must be on the nodes.
 import { randomBytes } from 'node:crypto';
 import { hashText, type FileDestination } from '../lib/host/files/transfer.ts';
-import { formatNewAccessFile } from './access/region-rules.ts';
+import { formatNewAccessFile } from '../region/access/region-rules.ts';
 import { listArchiveConfigFiles } from './files/wal-archive.ts';
 import { buildAliasScript, buildLauncherScript } from '../meta/launcher.ts';
 import type { Dialect } from '../lib/pacemaker/dialect.ts';
-import { listFenceSecretFiles } from './inventory/fence-secrets.ts';
-import { listFenceDevices } from './inventory/fence-devices.ts';
-import type { NodeLayout } from './inventory/node-layout.ts';
+import { listFenceSecretFiles } from '../region/inventory/fence-secrets.ts';
+import { listFenceDevices } from '../region/inventory/fence-devices.ts';
+import type { NodeLayout } from '../region/inventory/node-layout.ts';
 import { formatFirewallScript, formatFirewallUnit, listFirewallReaderInputs } from './files/network/firewall.ts';
 import {
   accessFilePath,
@@ -18,16 +18,16 @@ import {
   firewallScriptPath,
   firewallUnitPath,
   settingsFilePath,
-} from './inventory/paths.ts';
+} from '../region/inventory/paths.ts';
 import { listRouteFiles } from './files/network/routes.ts';
-import type { Passwords } from './region-file/passwords.ts';
+import type { Passwords } from '../region/file/passwords.ts';
 import { listRolePasswords } from './files/roles.ts';
 import { createVerifier } from '../lib/postgres/sql/password-verifier.ts';
 import type { ReaderInput } from '../lib/host/system-files/readers.ts';
 import { listLogrotateFiles, formatServerSettings } from './files/server-settings.ts';
 import { listTlsFiles } from './files/tls.ts';
-import type { Certificates } from './certificates/certificate.ts';
-import { usesTls, type RegionSpec } from './region-file/schema.ts';
+import type { Certificates } from '../region/certificates/certificate.ts';
+import { usesTls, type RegionSpec } from '../region/file/schema.ts';
 import { listMonitoringFiles } from './files/monitoring.ts';
 import { listFeedServiceFiles } from './files/feed-service.ts';
 import { listJobFiles, listPoolerFiles, listWatcherFiles } from './files/jobs.ts';

@@ -6,17 +6,17 @@ import { reachGoals, type GoalLoopOutcome, type SideEffects } from './apply/goal
 import type { Overview } from './apply/output/plan-text.ts';
 import { buildOverview, isEmptyOverview, isNewRegion, printOverview } from './apply/overview.ts';
 import { printDrift, printOffers, printPlan, reportUnfinished } from './apply/run-result.ts';
-import { issueCertificates } from './certificates/authority.ts';
+import { issueCertificates } from '../region/certificates/authority.ts';
 import { listCertificateFiles, type RegionContext } from './context.ts';
 import { separateOffers } from './defaults/offers.ts';
 import type { ExitCode } from './exit-code.ts';
 import type { Facts } from './look/facts.ts';
-import { formatMessage, isDriftNote, type Message } from './messages/messages.ts';
+import { formatMessage, isDriftNote, type Message } from '../region/messages.ts';
 import type { Goal } from './plan/goal.ts';
 import { classifyFindings, reportFailedPreflight } from './preflight/classified-findings.ts';
 import { addConfigurationFindings } from './preflight/findings/settings/configuration.ts';
 import { lockIdleNodes } from './procedure/guard.ts';
-import { describeRegion } from './region-file/schema.ts';
+import { describeRegion } from '../region/file/schema.ts';
 import type { BootstrapRunContext } from './request.ts';
 
 /** The parts of a run in which a region and a pair of sites differ. */

@@ -4,8 +4,8 @@ import type { Log } from '../lib/host/log.ts';
 import type { AdoptionMode, RegionContext, CfhaExecutable } from './context.ts';
 import type { Printer } from './apply/printer.ts';
 import type { ExitCode } from './exit-code.ts';
-import type { Message } from './messages/messages.ts';
-import type { RegionFile } from './region-file/region-file.ts';
+import type { Message } from '../region/messages.ts';
+import type { RegionFile } from '../region/file/region-file.ts';
 import type { SideEffects } from './apply/goal-loop.ts';
 
 /** The options of one run of `cfha bootstrap`, `cfha apply`, `cfha adopt` or `cfha upgrade`. */

@@ -34,13 +34,13 @@ import { listSettingTooLowFindings } from './preflight/findings/settings/setting
 import { listSettingFindings } from './preflight/findings/settings/settings.ts';
 import { listSizingFindings } from './preflight/findings/sizing.ts';
 import { surveyAndInstall } from './apply/package-installation.ts';
-import { selectServerVersion } from './inventory/node-layout.ts';
+import { selectServerVersion } from '../region/inventory/node-layout.ts';
 import { listCheckNotes, probeAndCheckPorts, probeChanges, probeRunningCluster } from './preflight/probes.ts';
 import { listGoals } from './plan/plan.ts';
 import { isRegionBuilt, listRegionFindings, type PreflightInput } from './preflight/preflight.ts';
-import { parseRegionFile, type RegionFile } from './region-file/region-file.ts';
-import type { RegionSpec } from './region-file/schema.ts';
-import { acceptableCodes, type Message } from './messages/messages.ts';
+import { parseRegionFile, type RegionFile } from '../region/file/region-file.ts';
+import type { RegionSpec } from '../region/file/schema.ts';
+import { acceptableCodes, type Message } from '../region/messages.ts';
 import { createSideEffects } from './apply/side-effects.ts';
 import { listSecrets } from './secrets.ts';
 import { timeOfDayMs } from '../lib/host/clock.ts';

@@ -1,5 +1,5 @@
 // The registry of all codes. `cfha explain CODE` and docs/messages.md present it.
-import type { DocumentedMessage, MessageReference } from '../operate/messages/documented-message.ts';
+import type { DocumentedMessage, MessageReference } from '../explain/documented-message.ts';
 import { catalogues, owners, type Owner } from './codes/catalogues.ts';
 import { sameFaults, type OwnedCode } from './codes/same-faults.ts';
 

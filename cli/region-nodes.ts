@@ -20,8 +20,8 @@ export async function openRegionNodes(
     const name = await readOwnNodeName();
     return { ...useThisHost(name), region: '', close: () => Promise.resolve() };
   }
-  const { readRegionSpec } = await import('../bootstrap/region-file/file-without-passwords.ts');
-  const { stretchSshLimits } = await import('../lib/host/processes/ssh.ts');
+  const { readRegionSpec } = await import('../region/file/file-without-passwords.ts');
+  const { stretchSshLimits } = await import('../lib/host/ssh/ssh.ts');
   const spec = readRegionSpec(file, output);
   return (
     spec && {

@@ -1,5 +1,5 @@
 // The control files of the Debian package. https://www.debian.org/doc/debian-policy/ch-controlfields.html
-import { compressionRecordFile, executablePath } from '../bootstrap/inventory/paths.ts';
+import { compressionRecordFile, executablePath } from '../region/inventory/paths.ts';
 import {
   beforeRemovalScript,
   compressedWalRefusal,

@@ -1,5 +1,5 @@
 // Defines the files and the description of cfha's .deb and .rpm packages, and the check that runs before a package is removed.
-import { agentAliasPath, agentPath, executablePath } from '../bootstrap/inventory/paths.ts';
+import { agentAliasPath, agentPath, executablePath } from '../region/inventory/paths.ts';
 
 export type PackageKind = 'deb' | 'rpm';
 

@@ -9,7 +9,7 @@ import { copyFileSync, mkdirSync, mkdtempSync, readFileSync, renameSync, rmSync,
 import { basename, join } from 'node:path';
 import type { Writable } from 'node:stream';
 import { build, type BuildOptions, type Metafile, type Plugin } from 'esbuild';
-import { agentPath, executablePath } from '../bootstrap/inventory/paths.ts';
+import { agentPath, executablePath } from '../region/inventory/paths.ts';
 import { buildAliasScript, buildLauncherScript } from '../meta/launcher.ts';
 import { buildRecordName, findBuildFolder, listPackageFolders, type BuildRecord } from '../packaging/build-record.ts';
 import { hasChanges, readCommit, readLastVersion, repositoryFolder } from '../packaging/repository.ts';

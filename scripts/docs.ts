@@ -5,7 +5,7 @@ import { notificationRules } from '../agent/rules/notify.ts';
 import { describeStep } from '../agent/steps.ts';
 import type { Decision, Rule } from '../agent/decision.ts';
 import { replicatedTable, singleServerTable } from '../agent/table.ts';
-import { formatJsonSchema } from '../bootstrap/region-file/json-schema.ts';
+import { formatJsonSchema } from '../region/file/json-schema.ts';
 import { formatLimit, limits, type Limit } from '../lib/limits.ts';
 import { advertisedActions } from '../meta/actions.ts';
 import { attributes } from '../meta/attributes.ts';

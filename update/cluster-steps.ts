@@ -15,7 +15,7 @@ import {
 } from '../lib/pacemaker/clone-resource.ts';
 import { attributes, type AttributeKey } from '../meta/attributes.ts';
 import { backupTimerInstallAttribute, buildJobAttributeName } from '../meta/job-results.ts';
-import { findFailedStart, joinIfAllFailed } from '../operate/failed-step.ts';
+import { findFailedStart, joinIfAllFailed } from '../roles/failed-step.ts';
 import { readAgentParameters } from '../status/facts/agent-parameters.ts';
 import { formatRejoinProgress, listRejoins } from '../status/facts/rejoin-progress.ts';
 import { addFeedMarking, markFeedsIncomplete } from './feeds/positions.ts';

@@ -3,8 +3,8 @@ import { performChange, type ChangeOptions, type ChangeTerminal, type Proposal }
 import { createFailureReporter, createReporter, identifyLosses, type Report } from '../lib/command/plan.ts';
 import { timeOfDayMs } from '../lib/host/clock.ts';
 import { dirname, resolve } from 'node:path';
-import { describeLockFailure, lockNodes } from '../bootstrap/hosts/nodes-lock.ts';
-import { readRegionFileWithoutPasswords } from '../bootstrap/region-file/file-without-passwords.ts';
+import { describeLockFailure, lockNodes } from '../bootstrap/nodes-lock.ts';
+import { readRegionFileWithoutPasswords } from '../region/file/file-without-passwords.ts';
 import { connectHosts, type Connections } from '../lib/host/connections.ts';
 import { cleanLine } from '../lib/host/foreign-text.ts';
 import { isOwnAddress } from '../lib/host/network/own-addresses.ts';

@@ -1,7 +1,7 @@
 // Plans the update, upgrade or restore that a command begins or continues. Throws `OperationalError` for a refusal, and changes nothing.
 import { dirname } from 'node:path';
-import { findNodeLayout } from '../bootstrap/inventory/node-layout.ts';
-import { parseSurvey, formatSurveyScript } from '../bootstrap/inventory/survey.ts';
+import { findNodeLayout } from '../region/inventory/node-layout.ts';
+import { parseSurvey, formatSurveyScript } from '../bootstrap/survey/survey.ts';
 import { timeOfDayMs } from '../lib/host/clock.ts';
 import { OperationalError } from '../lib/host/processes/exec.ts';
 import { findNode, getAttribute, type View } from '../lib/pacemaker/cib/region-view.ts';

@@ -1,6 +1,6 @@
 // Runs the commands of an update or a restore on the nodes of a region, from an administrator's host.
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { RegionSpec } from '../bootstrap/region-file/schema.ts';
+import type { RegionSpec } from '../region/file/schema.ts';
 import { monotonicMs, timeOfDayMs } from '../lib/host/clock.ts';
 import { rootScriptArgv } from '../lib/host/files/owner-script.ts';
 import type { Hosts } from '../lib/host/hosts.ts';
@@ -122,7 +122,7 @@ function expectTimeLeft({ stopping, limitSeconds = 600 }: Waiting, state: string
   if (stopping?.() === true) throw new OperationalError(`interrupted while waiting until ${state}`);
 }
 
-/** Ends a wait after a failure from operate/failed-step.ts. */
+/** Ends a wait after a failure from roles/failed-step.ts. */
 export function throwIfFailed(failure: string | undefined): void {
   if (failure !== undefined) throw new OperationalError(`${failure}. See cfha status`);
 }

@@ -1,6 +1,6 @@
 // What a major upgrade and its rollback do for `backup.repository`.
-import { findRepository, pgbackrestArgv, repositoryFiles } from '../bootstrap/repository/repository.ts';
-import { findNeededRelease } from '../bootstrap/repository/versions.ts';
+import { findRepository, pgbackrestArgv, repositoryFiles } from '../region/repository/repository.ts';
+import { findNeededRelease } from '../region/repository/versions.ts';
 import { OperationalError } from '../lib/host/processes/exec.ts';
 import { createStep, type Step } from './procedure.ts';
 import { listNodes, runAsPostgres, runOn, type ConnectedRegion, type Installation } from './region.ts';

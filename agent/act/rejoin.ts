@@ -1,6 +1,6 @@
 // Executes the steps that make a former primary a standby again, by pg_rewind or a base backup. docs/decisions/0008.
 import { basename, dirname, join } from 'node:path';
-import { recordFolder } from '../../lib/change-marks.ts';
+import { recordFolder } from '../../lib/changes/marks.ts';
 import { recordKeptWal, summarizeKeptWal } from '../../lib/loss/kept-wal.ts';
 import { hasSameBytes } from '../../lib/host/files/bounded-read.ts';
 import { copyFile, makeDirectory, listDirectory, deleteFile, replaceFile } from '../../lib/host/files/disk.ts';

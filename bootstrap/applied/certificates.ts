@@ -2,7 +2,7 @@
 import { X509Certificate } from 'node:crypto';
 import { getErrorCode } from '../../lib/host/system-error.ts';
 import type { RegionContext } from '../context.ts';
-import { authorityFilePath, certificateFilePath } from '../inventory/paths.ts';
+import { authorityFilePath, certificateFilePath } from '../../region/inventory/paths.ts';
 import type { Difference } from '../../lib/changes/difference.ts';
 import type { PresentFile } from './present-files.ts';
 

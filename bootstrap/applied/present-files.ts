@@ -6,7 +6,7 @@ import { withSizeAndHash, type RegionContext, type WantedFile } from '../context
 import type { Facts, HostFacts } from '../look/facts.ts';
 import { asServiceUserArgv } from '../plan/goals/data/standby-data.ts';
 import { listRepositoryFiles } from '../repository/files.ts';
-import { findRepository } from '../repository/repository.ts';
+import { findRepository } from '../../region/repository/repository.ts';
 
 /** What a node has in one place, and what it should have. Both may contain secrets. */
 export type PresentFile = Readonly<{ node: string; path: string; present: string; wanted: string }>;

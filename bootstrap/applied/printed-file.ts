@@ -3,9 +3,14 @@ import type { ChangeEntry } from '../../lib/changes/entry.ts';
 import { formatWorkTime } from '../../lib/changes/work.ts';
 import { findValueAt, formatKeyPath } from '../../lib/config-file/yaml-file.ts';
 import { cleanLine } from '../../lib/host/foreign-text.ts';
-import { listEntryPaths, listPasswordKeyPaths, repositoryKeyPaths, type KeyPath } from '../region-file/secret-paths.ts';
+import {
+  listEntryPaths,
+  listPasswordKeyPaths,
+  repositoryKeyPaths,
+  type KeyPath,
+} from '../../region/file/secret-paths.ts';
 import { parseContent } from './file-differences.ts';
-import { findPlaceholders } from './public-file.ts';
+import { findPlaceholders } from '../../region/file/public-file.ts';
 
 /** A file with this line has seen the change. */
 export const formatOriginLine = ({ id }: ChangeEntry): string => `# cfha change ${id}`;

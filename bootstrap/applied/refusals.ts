@@ -1,7 +1,7 @@
 // Refuses a copy of the folder that would undo a change which it has missed.
 import { statSync } from 'node:fs';
 import { formatWorkTime } from '../../lib/changes/work.ts';
-import type { Message } from '../messages/messages.ts';
+import type { Message } from '../../region/messages.ts';
 import { parseRemoval } from '../nodes/removal-option.ts';
 import { listSecrets } from '../secrets.ts';
 import type { Comparison, ReviewedRun } from './comparison.ts';
@@ -9,7 +9,7 @@ import { formatDifference, isListKey, type Difference } from '../../lib/changes/
 import { compareFiles, parseContent } from './file-differences.ts';
 import { readGitVersions } from './git-versions.ts';
 import { formatOriginLine } from './printed-file.ts';
-import { hideSecretValues } from './public-file.ts';
+import { hideSecretValues } from '../../region/file/public-file.ts';
 import { findUndoneSecret, findUndoneStart, findUndoneValue, type Undone } from './undone.ts';
 
 /** `scope` matches the keys that the command writes. */

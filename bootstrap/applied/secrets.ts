@@ -4,7 +4,7 @@ import { maskSecrets } from '../../lib/host/log.ts';
 import { getOwn } from '../../lib/own-property.ts';
 import { isVerifier, matchesVerifier } from '../../lib/postgres/sql/password-verifier.ts';
 import type { RegionContext } from '../context.ts';
-import { singleDeviceName } from '../inventory/fence-devices.ts';
+import { singleDeviceName } from '../../region/inventory/fence-devices.ts';
 import { findClusterFacts, type Facts } from '../look/facts.ts';
 import { buildDesiredConfiguration } from '../plan/cib/desired-configuration.ts';
 import {
@@ -15,7 +15,7 @@ import {
   repositoryKeyPaths,
   singleDevicePasswordKeyPath,
   type KeyPath,
-} from '../region-file/secret-paths.ts';
+} from '../../region/file/secret-paths.ts';
 import { nameKey } from './file-differences.ts';
 import type { PresentFile } from './present-files.ts';
 

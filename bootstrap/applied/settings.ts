@@ -5,17 +5,17 @@ import { parseConfigText } from '../../lib/postgres/settings/config-text.ts';
 import { spellSetting } from '../../lib/postgres/settings/values.ts';
 import type { RegionContext } from '../context.ts';
 import { chosenSettingsHeading } from '../files/server-settings.ts';
-import { parseScriptOutput } from '../inventory/script-output.ts';
+import { parseScriptOutput } from '../../lib/host/processes/script-output.ts';
 import { getHostFacts, type Facts, type HostFacts } from '../look/facts.ts';
 import { asServiceUserArgv } from '../plan/goals/data/standby-data.ts';
-import { listAgentParameters } from '../region-file/schema.ts';
+import { listAgentParameters } from '../../region/file/schema.ts';
 import { listSecrets } from '../secrets.ts';
 import type { FormerServer } from '../setting-changes/former-server.ts';
 import { predictNodeSettings } from '../setting-changes/prediction.ts';
 import { askServerArgv, parseServer } from '../setting-changes/server-reader.ts';
 import type { Difference, ShownDifference } from '../../lib/changes/difference.ts';
 import type { PresentFile } from './present-files.ts';
-import { hideSetting } from './public-file.ts';
+import { hideSetting } from '../../region/file/public-file.ts';
 
 export type SettingDifference = Omit<ShownDifference, 'key'> & Readonly<{ name: string }>;
 

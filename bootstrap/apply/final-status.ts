@@ -4,7 +4,7 @@ import * as z from 'zod';
 import { monotonicMs } from '../../lib/host/clock.ts';
 import { cleanLine } from '../../lib/host/foreign-text.ts';
 import { parseJson } from '../../lib/json.ts';
-import { executablePath } from '../inventory/paths.ts';
+import { executablePath } from '../../region/inventory/paths.ts';
 import type { BootstrapRunContext } from '../request.ts';
 
 const findings = z.array(z.object({ code: z.string(), says: z.string() }));

@@ -2,7 +2,7 @@
 // yet, the loop runs the goal's commands and then checks the goal again.
 import type { Facts } from '../look/facts.ts';
 import { describeLacks, type Command, type Goal } from '../plan/goal.ts';
-import { formatMessage, type Message } from '../messages/messages.ts';
+import { formatMessage, type Message } from '../../region/messages.ts';
 import { watchRecoveryRecords } from '../../meta/recovery-record.ts';
 import { withReaderTests } from '../plan/reader-tests.ts';
 import { mergeNodeLines } from './short-text.ts';

@@ -1,8 +1,8 @@
 // Tells whether a region survives the loss of a host together with its fence devices, as when a hypervisor or a server's power fails.
 import { isWatchdogFencingEnabled } from '../../lib/pacemaker/cib/values.ts';
-import { listFenceDevices } from '../inventory/fence-devices.ts';
+import { listFenceDevices } from '../../region/inventory/fence-devices.ts';
 import { findClusterFacts, type Facts } from '../look/facts.ts';
-import type { RegionSpec } from '../region-file/schema.ts';
+import type { RegionSpec } from '../../region/file/schema.ts';
 
 /** `facts`: those at the end of a run, in which the watchdog level may still wait for --restart. */
 export function survivesHostLoss({ fencing }: RegionSpec, facts: Facts): boolean {

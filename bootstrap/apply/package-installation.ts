@@ -1,7 +1,7 @@
 // Reads each node's distribution and installed programs (its survey), and installs missing packages. Both steps precede the preflight
 // (bootstrap's checks before any other change), which needs programs from these packages.
 import type { Connections } from '../../lib/host/connections.ts';
-import { findLockedNode } from '../hosts/nodes-lock.ts';
+import { findLockedNode } from '../nodes-lock.ts';
 import { selectUsableHosts } from '../preflight/usable-hosts.ts';
 import { surveyNodes } from '../look/preflight-scripts.ts';
 import type { BootstrapRequest } from '../request.ts';
@@ -13,9 +13,9 @@ import { listHostFindings, type SurveyResult } from '../preflight/findings/hosts
 import { buildPackagesInstalledGoals, type SurveysByHost } from '../plan/goals/packages.ts';
 import { findUnfinishedProcedure, lockIdleNodes } from '../procedure/guard.ts';
 import { reachGoals, type SideEffects } from './goal-loop.ts';
-import { listPasswords, type Passwords } from '../region-file/passwords.ts';
-import type { Message } from '../messages/messages.ts';
-import { describeRegion, type RegionSpec } from '../region-file/schema.ts';
+import { listPasswords, type Passwords } from '../../region/file/passwords.ts';
+import type { Message } from '../../region/messages.ts';
+import { describeRegion, type RegionSpec } from '../../region/file/schema.ts';
 import { mergeNodeLines } from './short-text.ts';
 import { createCommandSideEffects } from './side-effects.ts';
 

@@ -4,8 +4,8 @@ import type { ChangeStep } from '../../lib/changes/entry.ts';
 import { hideSecretArguments } from '../../lib/host/log.ts';
 import type { Command } from '../plan/goal.ts';
 import { printedStateNames, type GoalState, type GoalProgress } from './goal-loop.ts';
-import { isPreflightWarningCode, formatMessage, type Message } from '../messages/messages.ts';
-import { formatProblem, type Problem } from '../../lib/config-file/yaml-file.ts';
+import { isPreflightWarningCode, formatMessage, type Message } from '../../region/messages.ts';
+import { formatProblemReport, type Problem } from '../../lib/config-file/yaml-file.ts';
 import { createActivity, type ActivityOutput } from './output/activity.ts';
 import { describeWork, formatGoalLine, hasGoalLine, type GoalPlace } from './output/goal-line.ts';
 import {
@@ -126,8 +126,7 @@ function createTextPrinter(output: PrinterOutput): Format {
       if (verbose) line(`      ${on}: ${summary} (${seconds.toFixed(1)} s)${failed === undefined ? '' : ': failed'}`);
     },
     problems: (file, problems) => {
-      line(`${file}: ${String(problems.length)} ${problems.length === 1 ? 'problem' : 'problems'}; nothing was done`);
-      for (const problem of problems) line(`  ${formatProblem(problem)}`);
+      for (const text of formatProblemReport(file, problems)) line(text);
     },
     messages: (heading, messages) => {
       line(heading);

@@ -1,5 +1,5 @@
 // Shortens what bootstrap prints without --verbose.
-import { formatMessage, type Message } from '../messages/messages.ts';
+import { formatMessage, type Message } from '../../region/messages.ts';
 
 /** Joins lines of the form `NODE: TEXT` that have the same text: `db1, db2: TEXT`. */
 export function mergeNodeLines(lines: readonly string[]): readonly string[] {

@@ -13,7 +13,7 @@ import type { Printer } from './printer.ts';
 import { splitIntoLines } from './progress.ts';
 import { printedStateNames, type SideEffects } from './goal-loop.ts';
 import { parseHostFacts } from '../look/facts-reader.ts';
-import type { Message } from '../messages/messages.ts';
+import type { Message } from '../../region/messages.ts';
 import { moveSecretsToInput } from './secret-parameters.ts';
 
 export type SideEffectOptions = {

@@ -5,9 +5,9 @@ import { aheadVariable } from '../../meta/wal/archive.ts';
 import { findLabelType, listLabelledFolders } from '../files/selinux.ts';
 import { formatLogReopening } from '../files/server-log.ts';
 import { formatServerSettings } from '../files/server-settings.ts';
-import { listCorosyncTimeouts } from '../inventory/corosync-timeouts.ts';
-import { fenceDirectoryDropInPath } from '../inventory/paths.ts';
-import { selectFencingDelay } from '../inventory/quorum-device.ts';
+import { listCorosyncTimeouts } from '../../region/inventory/corosync-timeouts.ts';
+import { fenceDirectoryDropInPath } from '../../region/inventory/paths.ts';
+import { selectFencingDelay } from '../../region/inventory/quorum-device.ts';
 import type { HostFacts } from '../look/facts.ts';
 import { renewFiles, type ChangedDefault, type EarlierRelease } from './release.ts';
 

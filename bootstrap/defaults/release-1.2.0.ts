@@ -4,9 +4,9 @@ import { unsentWalPort } from '../../meta/wal/unsent.ts';
 import { firewallPrograms, formatFirewallScript } from '../files/network/firewall.ts';
 import { formatFirewalldFunctions, listRichRules, zoneRulesFile } from '../files/network/firewalld-policy.ts';
 import { listPortOpenings, type PortOpening } from '../files/network/port-openings.ts';
-import { firewallScriptPath, firewallUnitPath, joinDelayDropInPath } from '../inventory/paths.ts';
-import { findStartDelaySeconds } from '../inventory/watchdog-level.ts';
-import type { RegionSpec } from '../region-file/schema.ts';
+import { firewallScriptPath, firewallUnitPath, joinDelayDropInPath } from '../../region/inventory/paths.ts';
+import { findStartDelaySeconds } from '../../region/inventory/watchdog-level.ts';
+import type { RegionSpec } from '../../region/file/schema.ts';
 import { renewFiles, type EarlierRelease } from './release.ts';
 
 /** Byte for byte, because cfha compares hashes. */

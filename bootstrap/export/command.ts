@@ -5,10 +5,10 @@ import { connectHosts } from '../../lib/host/connections.ts';
 import type { Output } from '../../lib/host/terminal.ts';
 import { createPrinter } from '../apply/printer.ts';
 import { surveyNodes } from '../look/preflight-scripts.ts';
-import type { Message } from '../messages/messages.ts';
+import type { Message } from '../../region/messages.ts';
 import type { SurveyResult } from '../preflight/findings/hosts.ts';
 import { findLayoutAndDialect, selectUsableHosts } from '../preflight/usable-hosts.ts';
-import { readRegionFileWithoutPasswords } from '../region-file/file-without-passwords.ts';
+import { readRegionFileWithoutPasswords } from '../../region/file/file-without-passwords.ts';
 import { listHaClusterVariables } from './ha-cluster-variables.ts';
 import { formatVariables } from './variables-file.ts';
 

@@ -1,18 +1,18 @@
 // The variables of the Ansible role ha_cluster (linux-system-roles) that describe the cluster of a region: Corosync, fencing, resources and
 // constraints. The variables are derived from the configuration that bootstrap pushes to Pacemaker, so the role and bootstrap build the
 // same cluster.
-import { listQuorumHeuristics } from '../inventory/quorum-device.ts';
+import { listQuorumHeuristics } from '../../region/inventory/quorum-device.ts';
 import { isSecretName } from '../../lib/host/secrets/names.ts';
 import type { Values } from '../../lib/pacemaker/cib/element.ts';
 import type { Dialect } from '../../lib/pacemaker/dialect.ts';
 import { buildReaderConstraintId, formatReaders, readersAttribute } from '../../lib/pacemaker/node-roles.ts';
 import type { ResourceOperation } from '../../lib/pacemaker/pcs.ts';
 import type { LocationRule } from '../../lib/pacemaker/placement/readers-vip.ts';
-import { listCorosyncTimeouts, listLinkTimers } from '../inventory/corosync-timeouts.ts';
-import type { NodeLayout } from '../inventory/node-layout.ts';
+import { listCorosyncTimeouts, listLinkTimers } from '../../region/inventory/corosync-timeouts.ts';
+import type { NodeLayout } from '../../region/inventory/node-layout.ts';
 import { buildDesiredConfiguration, type DesiredResource } from '../plan/cib/desired-configuration.ts';
 import { listReaders } from '../plan/cib/role-differences.ts';
-import type { Node, RegionSpec } from '../region-file/schema.ts';
+import type { Node, RegionSpec } from '../../region/file/schema.ts';
 
 /**
  * A reference to an Ansible variable that contains a secret. `vault`: the variable's name. `means`: which secret it must contain. An

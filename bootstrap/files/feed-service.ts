@@ -3,9 +3,9 @@ import { unitFilePath } from '../../lib/host/processes/systemd.ts';
 import { formatUnit, startAtBoot } from '../../lib/host/system-files/unit-text.ts';
 import { buildDatabaseClientSandbox } from '../../lib/host/unit-sandbox.ts';
 import { feedServiceFiles, feedServiceName } from '../../meta/feed/service.ts';
-import { executablePath } from '../inventory/paths.ts';
-import type { FeedCopy } from '../region-file/feed-copy.ts';
-import type { RegionSpec } from '../region-file/schema.ts';
+import { executablePath } from '../../region/inventory/paths.ts';
+import type { FeedCopy } from '../../region/file/feed-copy.ts';
+import type { RegionSpec } from '../../region/file/schema.ts';
 
 /** The unit contains the hash of the executable, so a new executable changes the unit file, and bootstrap restarts the service. */
 export function formatFeedService(maxDeletions: number | undefined, executableHash: string): string {

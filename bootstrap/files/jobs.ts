@@ -6,15 +6,15 @@ import { poolersFile, type Poolers } from '../../lib/postgres/client/pooler.ts';
 import { feedServiceFiles, feedServiceName } from '../../meta/feed/service.ts';
 import { backupTimerInstallAttribute, buildJobAttributeName } from '../../meta/job-results.ts';
 import { watcherName } from '../../meta/watcher.ts';
-import type { NodeLayout } from '../inventory/node-layout.ts';
-import { executablePath } from '../inventory/paths.ts';
-import { manageiqTables } from '../region-file/manageiq.ts';
-import type { RegionSpec } from '../region-file/schema.ts';
+import type { NodeLayout } from '../../region/inventory/node-layout.ts';
+import { executablePath } from '../../region/inventory/paths.ts';
+import { manageiqTables } from '../../region/file/manageiq.ts';
+import type { RegionSpec } from '../../region/file/schema.ts';
 import { findWalArchive } from './wal-archive.ts';
 import { formatWatcherService } from './watcher.ts';
 import { unitFilePath } from '../../lib/host/processes/systemd.ts';
 import { formatUnit, startAtBoot, startWithTimers, type Directives } from '../../lib/host/system-files/unit-text.ts';
-import { findRepository, repositoryFiles } from '../repository/repository.ts';
+import { findRepository, repositoryFiles } from '../../region/repository/repository.ts';
 
 /**
  * The background jobs, each with its key in the region file and the systemd unit to enable. `scan` searches a standby for corruption.

@@ -2,8 +2,8 @@
 import type { Argv } from '../../lib/host/processes/exec.ts';
 import { monitoringFile } from '../../lib/pacemaker/status-record.ts';
 import { siteStatusUnitName } from '../../lib/pair/site-record.ts';
-import { executablePath } from '../inventory/paths.ts';
-import { listAgentParameters, type RegionSpec } from '../region-file/schema.ts';
+import { executablePath } from '../../region/inventory/paths.ts';
+import { listAgentParameters, type RegionSpec } from '../../region/file/schema.ts';
 
 export const monitoringUnits = ['cfha-serve.service', 'cfha-status.service'];
 

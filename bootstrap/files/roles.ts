@@ -2,8 +2,8 @@
 import { getOwn } from '../../lib/own-property.ts';
 import { healthRoleSql } from '../../lib/postgres/server/health-role.ts';
 import { disableStatementLoggingSql } from '../../lib/postgres/sql/secret-statements.ts';
-import type { RegionSpec } from '../region-file/schema.ts';
-import type { Passwords } from '../region-file/passwords.ts';
+import type { RegionSpec } from '../../region/file/schema.ts';
+import type { Passwords } from '../../region/file/passwords.ts';
 
 /** One entry of `postgres.roles` in the region file. */
 type RoleKeys = RegionSpec['postgres']['roles'][number];

@@ -2,10 +2,10 @@
 // that time the peer has read the message and reset itself, or its watchdog has reset it. See sbd(8).
 import type { Argv } from '../../lib/host/processes/exec.ts';
 import { formatAssignments } from '../../lib/host/processes/shell.ts';
-import type { NodeLayout } from '../inventory/node-layout.ts';
-import type { WatchdogLevel } from '../inventory/watchdog-level.ts';
-import type { RegionSpec } from '../region-file/schema.ts';
-import { calculateMessageWait, type SbdSpec } from '../region-file/schema/fencing.ts';
+import type { NodeLayout } from '../../region/inventory/node-layout.ts';
+import type { WatchdogLevel } from '../../region/inventory/watchdog-level.ts';
+import type { RegionSpec } from '../../region/file/schema.ts';
+import { calculateMessageWait, type SbdSpec } from '../../region/file/schema/fencing.ts';
 import { blankDeviceFunction } from './storage.ts';
 
 export const sbdUnit = 'sbd.service';

@@ -4,11 +4,11 @@ import { rootScriptArgv } from '../../lib/host/files/owner-script.ts';
 import { quoted } from '../../lib/host/processes/shell.ts';
 import { selinuxTypes } from '../../lib/postgres/selinux.ts';
 import { serviceUser } from './data-directory.ts';
-import type { NodeLayout } from '../inventory/node-layout.ts';
-import { findArchiveKeys, findArchiveMount, findSiteMount } from '../inventory/mounts.ts';
-import { groupLogDirectory } from '../inventory/paths.ts';
+import type { NodeLayout } from '../../region/inventory/node-layout.ts';
+import { findArchiveKeys, findArchiveMount, findSiteMount } from '../../region/inventory/mounts.ts';
+import { groupLogDirectory } from '../../region/inventory/paths.ts';
 import { deriveNodeStorage } from './storage.ts';
-import type { RegionSpec } from '../region-file/schema.ts';
+import type { RegionSpec } from '../../region/file/schema.ts';
 import { findWalVolume } from '../wal-volume/scripts.ts';
 
 /** A port is labelled like a directory, under a name such as `tcp/5433`. */

@@ -1,8 +1,8 @@
 // Gives a log shipper access to PostgreSQL's log: through syslog, or in a directory that a group can read.
 import { quoted } from '../../lib/host/processes/shell.ts';
-import type { NodeLayout } from '../inventory/node-layout.ts';
-import { groupLogDirectory } from '../inventory/paths.ts';
-import type { RegionSpec } from '../region-file/schema.ts';
+import type { NodeLayout } from '../../region/inventory/node-layout.ts';
+import { groupLogDirectory } from '../../region/inventory/paths.ts';
+import type { RegionSpec } from '../../region/file/schema.ts';
 import { serviceUser } from './data-directory.ts';
 
 /** Returns the lines of cfha.conf for `postgres.log.group` and `postgres.log.syslog`. */

@@ -1,11 +1,11 @@
 // Creates the content of cfha.conf (PostgreSQL's settings for a region) and of the logrotate configuration.
 import { formatArchiveSettings } from './wal-archive.ts';
 import { quoteConfigValue } from '../../lib/postgres/settings/config-text.ts';
-import type { NodeLayout } from '../inventory/node-layout.ts';
-import { groupLogDirectory, logrotatePath } from '../inventory/paths.ts';
+import type { NodeLayout } from '../../region/inventory/node-layout.ts';
+import { groupLogDirectory, logrotatePath } from '../../region/inventory/paths.ts';
 import { formatMemorySettings } from '../memory/settings.ts';
-import { manageiqSizes } from '../region-file/manageiq.ts';
-import type { RegionSpec } from '../region-file/schema.ts';
+import { manageiqSizes } from '../../region/file/manageiq.ts';
+import type { RegionSpec } from '../../region/file/schema.ts';
 import { formatLogReopening, formatLogShippingSettings } from './server-log.ts';
 import { formatTlsSettings } from './tls.ts';
 

@@ -5,10 +5,10 @@ import { rootScriptArgv } from '../../lib/host/files/owner-script.ts';
 import { formatAssignments, quoted } from '../../lib/host/processes/shell.ts';
 import { editFileFunctions } from '../../lib/host/system-files/foreign-file.ts';
 import { serviceUser } from './data-directory.ts';
-import type { NodeLayout } from '../inventory/node-layout.ts';
-import { listArchiveMounts, type Mount } from '../inventory/mounts.ts';
-import type { RegionSpec } from '../region-file/schema.ts';
-import type { DiskKeys } from '../region-file/schema/storage.ts';
+import type { NodeLayout } from '../../region/inventory/node-layout.ts';
+import { listArchiveMounts, type Mount } from '../../region/inventory/mounts.ts';
+import type { RegionSpec } from '../../region/file/schema.ts';
+import type { DiskKeys } from '../../region/file/schema/storage.ts';
 
 export type NodeStorage = {
   readonly device: string;

@@ -1,10 +1,10 @@
 // TLS on the nodes: the files, the server's settings, and the connection options with which standbys verify the primary. The files are
 // outside the data directory, so that pg_rewind or a base backup does not replace them by another node's files.
 import { getOwn } from '../../lib/own-property.ts';
-import type { Certificates } from '../certificates/certificate.ts';
-import type { NodeLayout } from '../inventory/node-layout.ts';
-import { authorityFilePath, certificateFilePath } from '../inventory/paths.ts';
-import { usesTls, type Node, type RegionSpec } from '../region-file/schema.ts';
+import type { Certificates } from '../../region/certificates/certificate.ts';
+import type { NodeLayout } from '../../region/inventory/node-layout.ts';
+import { authorityFilePath, certificateFilePath } from '../../region/inventory/paths.ts';
+import { usesTls, type Node, type RegionSpec } from '../../region/file/schema.ts';
 import { quoteConninfoValue } from '../../lib/postgres/client/conninfo.ts';
 
 /** Returns the lines of cfha.conf that enable TLS; empty without TLS in the region file. */

@@ -4,10 +4,10 @@ import { buildUnprivilegedSandbox } from '../../lib/host/unit-sandbox.ts';
 import { quoteConfigValue } from '../../lib/postgres/settings/config-text.ts';
 import { formatUnit, startWithTimers } from '../../lib/host/system-files/unit-text.ts';
 import { aheadVariable, compressionRecordFile, type Compression } from '../../meta/wal/archive.ts';
-import type { NodeLayout } from '../inventory/node-layout.ts';
-import { executablePath } from '../inventory/paths.ts';
-import type { RegionSpec } from '../region-file/schema.ts';
-import { findRepository, listRepositoryCommands, type Repository } from '../repository/repository.ts';
+import type { NodeLayout } from '../../region/inventory/node-layout.ts';
+import { executablePath } from '../../region/inventory/paths.ts';
+import type { RegionSpec } from '../../region/file/schema.ts';
+import { findRepository, listRepositoryCommands, type Repository } from '../../region/repository/repository.ts';
 
 /**
  * How a region archives its WAL. `cfha`: `cfha wal` copies the WAL into a directory. `own`: the administrator's commands archive it.

@@ -2,8 +2,8 @@
 // without waiting for Pacemaker's next monitor.
 import { buildWatcherSandbox } from '../../lib/host/unit-sandbox.ts';
 import { defaultStorageLimitSeconds, watcherName } from '../../meta/watcher.ts';
-import { executablePath } from '../inventory/paths.ts';
-import type { RegionSpec } from '../region-file/schema.ts';
+import { executablePath } from '../../region/inventory/paths.ts';
+import type { RegionSpec } from '../../region/file/schema.ts';
 import { withdrawalDirective } from '../../lib/pacemaker/measurement-attribute.ts';
 import { formatUnit, startAtBoot } from '../../lib/host/system-files/unit-text.ts';
 

@@ -1,5 +1,5 @@
 // Finds programs that restart or update the cluster's services by themselves: needrestart, unattended-upgrades and dnf-automatic.
-import type { ScriptOutput } from '../inventory/script-output.ts';
+import type { ScriptOutput } from '../../lib/host/processes/script-output.ts';
 
 export type AutomaticUpdates = {
   /**

@@ -15,9 +15,9 @@ import { parseCib } from '../../lib/pacemaker/cib/sections.ts';
 import { parseCibConfiguration } from '../../lib/pacemaker/cib/configuration.ts';
 import { parseCorosyncConf } from '../../lib/pacemaker/corosync/conf.ts';
 import { decodeMountText } from '../../lib/host/storage/mount-table.ts';
-import type { InvalidLine } from '../access/access-merge.ts';
-import { parseUnits } from '../inventory/common-facts.ts';
-import { decodeBase64, parseScriptOutput, type ScriptOutput } from '../inventory/script-output.ts';
+import type { InvalidLine } from '../../region/access/access-merge.ts';
+import { parseUnits } from '../survey/common-facts.ts';
+import { decodeBase64, parseScriptOutput, type ScriptOutput } from '../../lib/host/processes/script-output.ts';
 import { parseDeviceVote } from './fencing/device-vote.ts';
 import type {
   DataFacts,

@@ -4,7 +4,7 @@ import { getOwn } from '../../lib/own-property.ts';
 import type { Cluster } from '../../lib/pacemaker/cib/state.ts';
 import type { CorosyncConf } from '../../lib/pacemaker/corosync/conf.ts';
 import type { OperationTime } from '../../lib/pacemaker/cib/operations.ts';
-import type { InvalidLine } from '../access/access-merge.ts';
+import type { InvalidLine } from '../../region/access/access-merge.ts';
 import type { Configuration } from '../../lib/pacemaker/cib/configuration.ts';
 import type { RepositoryState } from '../repository/state.ts';
 import type { ServerUse } from '../setting-changes/server-use.ts';

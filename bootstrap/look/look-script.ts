@@ -16,11 +16,11 @@ import { serviceUser } from '../files/data-directory.ts';
 import { formatLabelsScript } from '../files/selinux.ts';
 import { logDirectoryScript } from '../files/server-log.ts';
 import { formatLacksRewindGrantsSql, listDatabases, listRoles, publicPasswords } from '../files/roles.ts';
-import { formatUnitQuery, resolveNameScript } from '../inventory/common-facts.ts';
-import type { NodeLayout } from '../inventory/node-layout.ts';
+import { formatUnitQuery, resolveNameScript } from '../survey/common-facts.ts';
+import type { NodeLayout } from '../../region/inventory/node-layout.ts';
 import { formatDeviceVoteScript } from './fencing/device-vote.ts';
 import { dataAndServerFactsScript, fileFactsScript, serviceUserFactsPrograms } from './owner-files-script.ts';
-import { certificateFilePath, executablePath, listComparedFiles } from '../inventory/paths.ts';
+import { certificateFilePath, executablePath, listComparedFiles } from '../../region/inventory/paths.ts';
 import { formatSbdFactsScript, sbdSettingsPath, sbdUnit } from '../files/sbd.ts';
 import { formatStorageAndRoutesScript } from '../files/storage.ts';
 import {
@@ -29,7 +29,7 @@ import {
   listHostsToResolve,
   usesTls,
   type RegionSpec,
-} from '../region-file/schema.ts';
+} from '../../region/file/schema.ts';
 import { parseServerOptions } from '../../lib/postgres/settings/config-files.ts';
 import { standbyLimitNames } from '../../lib/postgres/settings/standby-limits.ts';
 import { healthRole } from '../../lib/postgres/server/health-role.ts';
@@ -37,7 +37,7 @@ import { formatPgOptionsAssignment } from '../../lib/postgres/client/session-set
 import { monitoringUnits } from '../files/monitoring.ts';
 import { jobFilePaths, jobs } from '../files/jobs.ts';
 import { formatWalVolumeScript } from '../wal-volume/scripts.ts';
-import { findRepository, repositoryFiles } from '../repository/repository.ts';
+import { findRepository, repositoryFiles } from '../../region/repository/repository.ts';
 import { formatRepositoryFactsScript } from '../repository/state.ts';
 import { formatServerUseSql } from '../setting-changes/server-use.ts';
 

@@ -1,8 +1,8 @@
 // Tests whether the nodes reach each other's ports. Every node listens for a moment and connects to every other node. If a program already
 // listens on a port, the test connects to that program.
 import type { Result } from '../../lib/host/processes/exec.ts';
-import { parseScriptOutput } from '../inventory/script-output.ts';
-import type { RegionSpec } from '../region-file/schema.ts';
+import { parseScriptOutput } from '../../lib/host/processes/script-output.ts';
+import type { RegionSpec } from '../../region/file/schema.ts';
 
 /** A port to test. `of`: the program that uses the port, for messages. */
 export type TestedPort = { readonly kind: 'tcp' | 'udp'; readonly port: number; readonly of: string };

@@ -1,5 +1,5 @@
 // Finds everything that starts PostgreSQL outside the cluster: systemd units, Debian's start.conf, cron and rc.local.
-import { decodeBase64, type ScriptOutput } from '../inventory/script-output.ts';
+import { decodeBase64, type ScriptOutput } from '../../lib/host/processes/script-output.ts';
 import { configValuesFunction } from '../../lib/postgres/settings/config-scripts.ts';
 
 /** A systemd unit or a file, such as a crontab, that starts PostgreSQL outside the cluster. */

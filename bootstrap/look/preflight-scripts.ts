@@ -5,10 +5,10 @@ import { timeOfDayMs } from '../../lib/host/clock.ts';
 import { findLastLine, findConnectionError, type Hosts } from '../../lib/host/hosts.ts';
 import { OperationalError } from '../../lib/host/processes/exec.ts';
 import { calculateClockOffset, type ClockOffset } from './clocks.ts';
-import { formatCapacityScript, parseCapacity, type Capacity } from '../inventory/capacity.ts';
-import { listSecondRingAddresses } from '../inventory/virtual-ips.ts';
+import { formatCapacityScript, parseCapacity, type Capacity } from '../survey/capacity.ts';
+import { listSecondRingAddresses } from '../../region/inventory/virtual-ips.ts';
 import type { RegionContext } from '../context.ts';
-import { listFenceAgents } from '../inventory/fence-devices.ts';
+import { listFenceAgents } from '../../region/inventory/fence-devices.ts';
 import type { SurveyResult } from '../preflight/findings/hosts.ts';
 import {
   runPythonArgv,
@@ -23,15 +23,15 @@ import { formatProbeScript, parseProbeOutput, type HostProbe } from './probe.ts'
 import type { SettingChecksByHost } from '../preflight/findings/settings/settings.ts';
 import { parseSchedulingDelay, schedulingDelayProgram } from './scheduling-delay.ts';
 import { parseSettingCheck, formatSettingTest } from './setting-test.ts';
-import { parseNodeSourceSupport, parseSourceFacts } from './source-facts.ts';
-import { formatSourceSupportScript, formatSourceScript } from './source-script.ts';
+import { parseNodeSourceSupport, parseSourceFacts } from './source/source-facts.ts';
+import { formatSourceSupportScript, formatSourceScript } from './source/source-script.ts';
 import { parsePlaces, parseSourcePlacement } from './source/placement-facts.ts';
 import { findPlacedWay, formatPlacementScript, formatPlacesScript } from './source/placement-script.ts';
 import type { PlacementInspection } from '../preflight/findings/source/placement.ts';
 import { selectSettingsToTest } from '../preflight/findings/source/settings.ts';
 import { isSafeExtensionName, type SourceInspection } from '../preflight/findings/source/source.ts';
-import type { Node, RegionSpec } from '../region-file/schema.ts';
-import { listRequiredPrograms, parseSurvey, formatSurveyScript } from '../inventory/survey.ts';
+import type { Node, RegionSpec } from '../../region/file/schema.ts';
+import { listRequiredPrograms, parseSurvey, formatSurveyScript } from '../survey/survey.ts';
 import { formatMemoryScript } from '../memory/measurement.ts';
 
 type HostNames = readonly string[];

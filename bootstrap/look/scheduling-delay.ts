@@ -1,5 +1,5 @@
 // Measures how long a process on a node waits for a CPU. If Corosync waits too long for a CPU, its token times out.
-import { parseScriptOutput } from '../inventory/script-output.ts';
+import { parseScriptOutput } from '../../lib/host/processes/script-output.ts';
 import type { Result } from '../../lib/host/processes/exec.ts';
 
 const measurementSeconds = 5;

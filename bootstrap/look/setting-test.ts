@@ -5,7 +5,7 @@ import { ownerShellFunctions } from '../../lib/host/files/owner-script.ts';
 import { formatAssignments, quoted } from '../../lib/host/processes/shell.ts';
 import type { RegionContext } from '../context.ts';
 import { serviceUser } from '../files/data-directory.ts';
-import { decodeBase64, parseScriptOutput } from '../inventory/script-output.ts';
+import { decodeBase64, parseScriptOutput } from '../../lib/host/processes/script-output.ts';
 
 export type SettingCheckResult = {
   /** The settings that PostgreSQL refuses, each with its error message. */

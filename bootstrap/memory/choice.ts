@@ -1,5 +1,5 @@
 // Chooses the size for `postgres.memory: auto`. Another size needs a restart, so a region keeps its size as long as that fits. Pure.
-import type { RegionSpec } from '../region-file/schema.ts';
+import type { RegionSpec } from '../../region/file/schema.ts';
 import type { MemoryFacts } from './measurement.ts';
 
 /** The memory of one machine varies with its kernel and firmware, by less than this fraction. */

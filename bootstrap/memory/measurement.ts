@@ -3,8 +3,8 @@ import { quoted } from '../../lib/host/processes/shell.ts';
 import { listPackagings } from '../../lib/postgres/packagings.ts';
 import { megabyte } from '../../lib/units/size.ts';
 import { serviceUser } from '../files/data-directory.ts';
-import type { ScriptOutput } from '../inventory/script-output.ts';
-import type { RegionSpec } from '../region-file/schema.ts';
+import type { ScriptOutput } from '../../lib/host/processes/script-output.ts';
+import type { RegionSpec } from '../../region/file/schema.ts';
 import { memoryRecordPrefix } from './settings.ts';
 
 export type MemoryFacts = {

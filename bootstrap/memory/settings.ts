@@ -1,7 +1,7 @@
 // Derives PostgreSQL's memory settings from `postgres.memory`. Pure.
 import { parseIntegerSetting, standbyLimitDefaults } from '../../lib/postgres/settings/standby-limits.ts';
 import { megabyte, parseSize } from '../../lib/units/size.ts';
-import type { RegionSpec } from '../region-file/schema.ts';
+import type { RegionSpec } from '../../region/file/schema.ts';
 
 /** Begins the line of cfha.conf that records the megabytes from which the settings are derived. */
 export const memoryRecordPrefix = '# cfha memory ';

@@ -2,10 +2,10 @@
 import { connectHosts, type Connections } from '../../lib/host/connections.ts';
 import { isSameAddress } from '../../lib/host/network/address.ts';
 import { createSideEffects } from '../apply/side-effects.ts';
-import { removalMarkerPath } from '../inventory/paths.ts';
+import { removalMarkerPath } from '../../region/inventory/paths.ts';
 import type { Facts, HostFacts } from '../look/facts.ts';
-import { resolveAddress } from '../region-file/init/cluster-reader.ts';
-import type { Node } from '../region-file/schema.ts';
+import { resolveAddress } from '../../region/cluster-reader.ts';
+import type { Node } from '../../region/file/schema.ts';
 import type { BootstrapRunContext } from '../request.ts';
 import { findByName, findRunningRegion, listNodeSteps, type NodeChange, type RunningRegion } from './change.ts';
 import { parseRemoval, type Removal } from './removal-option.ts';

@@ -4,7 +4,7 @@ import type { Hosts } from '../../lib/host/hosts.ts';
 import { isEarlierVersion } from '../../lib/pacemaker/dialect.ts';
 import type { RegionContext } from '../context.ts';
 import { findClusterFacts, type Facts } from '../look/facts.ts';
-import type { Message } from '../messages/messages.ts';
+import type { Message } from '../../region/messages.ts';
 import { blockIf } from './obstacles.ts';
 
 /** Checks each machine that joins the cluster, or replaces a lost node. The survey reports those without facts. */

@@ -1,9 +1,9 @@
 // Finds a node that still connects from its former address. Without the access rule for that address, the node could no longer stream.
 import { findEnclosingNetwork, isInNetwork } from '../../lib/host/network/address.ts';
-import { listNodeSourceAddresses } from '../inventory/virtual-ips.ts';
+import { listNodeSourceAddresses } from '../../region/inventory/virtual-ips.ts';
 import type { HostFacts } from '../look/facts.ts';
-import type { Message } from '../messages/messages.ts';
-import type { RegionSpec } from '../region-file/schema.ts';
+import type { Message } from '../../region/messages.ts';
+import type { RegionSpec } from '../../region/file/schema.ts';
 
 /** Linux connects from the first of a host's addresses in the network of the destination. */
 export function listFormerAddressFindings(

@@ -5,8 +5,8 @@ import { getOwn } from '../../lib/own-property.ts';
 import { findMachine } from '../../lib/pacemaker/fencing/device.ts';
 import { parseReaders } from '../../lib/pacemaker/node-roles.ts';
 import { buildRegionContext, type RegionContext } from '../context.ts';
-import { singleDeviceName } from '../inventory/fence-devices.ts';
-import type { Node, RegionSpec } from '../region-file/schema.ts';
+import { singleDeviceName } from '../../region/inventory/fence-devices.ts';
+import type { Node, RegionSpec } from '../../region/file/schema.ts';
 import { findByName, isPresent, listJoiningNodes, type NodeChange } from './change.ts';
 
 export function buildInterimContext(context: RegionContext, change: NodeChange): RegionContext {

@@ -3,9 +3,9 @@ import { getOwn } from '../../lib/own-property.ts';
 import { findValueForNode } from '../../lib/pacemaker/node-name.ts';
 import { isOwnAgent } from '../../meta/agent-names.ts';
 import type { RegionContext } from '../context.ts';
-import { removalMarkerPath } from '../inventory/paths.ts';
+import { removalMarkerPath } from '../../region/inventory/paths.ts';
 import { getHostFacts, type Facts } from '../look/facts.ts';
-import type { Message } from '../messages/messages.ts';
+import type { Message } from '../../region/messages.ts';
 import { buildDesiredConfiguration } from '../plan/cib/desired-configuration.ts';
 import { isFileUpToDate } from '../plan/goals/nodes.ts';
 import {

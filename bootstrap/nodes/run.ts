@@ -8,7 +8,7 @@ import type { RegionContext } from '../context.ts';
 import type { ExitCode } from '../exit-code.ts';
 import { runPreflightAndGoals, type RunSteps } from '../goal-run.ts';
 import type { Facts } from '../look/facts.ts';
-import type { Message } from '../messages/messages.ts';
+import type { Message } from '../../region/messages.ts';
 import { listGoals } from '../plan/plan.ts';
 import { classifyFindings, reportFailedPreflight } from '../preflight/classified-findings.ts';
 import type { BootstrapRunContext, NodeChangeOutcome } from '../request.ts';

@@ -5,7 +5,7 @@ import { parseConfigText } from '../../lib/postgres/settings/config-text.ts';
 import type { RegionContext } from '../context.ts';
 import { formatServerSettings } from '../files/server-settings.ts';
 import type { HostFacts, SettingLine } from '../look/facts.ts';
-import { reservedSettings } from '../region-file/schema/settings.ts';
+import { reservedSettings } from '../../region/file/schema/settings.ts';
 
 /** Settings that initdb writes into postgresql.conf, with their value; undefined if the value depends on the host. */
 const initdbSettings: Readonly<Record<string, string | undefined>> = {

@@ -3,7 +3,7 @@ import type { Hosts } from '../../lib/host/hosts.ts';
 import type { Argv, Result } from '../../lib/host/processes/exec.ts';
 import type { ReaderInput } from '../../lib/host/system-files/readers.ts';
 import type { Facts } from '../look/facts.ts';
-import type { Message } from '../messages/messages.ts';
+import type { Message } from '../../region/messages.ts';
 
 /** A command that bootstrap runs on a node to reach a goal. */
 export type Command = {

@@ -5,7 +5,7 @@ import { findValueForNode } from '../../lib/pacemaker/node-name.ts';
 import { isDelayInForce } from '../../lib/pacemaker/node-roles.ts';
 import { attributes, isSynchronousStatus, type AttributeKey } from '../../meta/attributes.ts';
 import { findClusterFacts, type Facts } from '../look/facts.ts';
-import type { Node, RegionSpec } from '../region-file/schema.ts';
+import type { Node, RegionSpec } from '../../region/file/schema.ts';
 
 /** Returns each reader that does not follow as one, and each standby whose delay differs from the region file. */
 export function findReaderProblems({ nodes, cluster }: RegionSpec, facts: Facts): string[] {

@@ -2,12 +2,12 @@
 import type { Hosts } from '../../lib/host/hosts.ts';
 import { getOwn } from '../../lib/own-property.ts';
 import type { RegionContext } from '../context.ts';
-import { listFenceDevices, listFenceSecretPaths, type FenceDevice } from '../inventory/fence-devices.ts';
-import { parseScriptOutput } from '../inventory/script-output.ts';
+import { listFenceDevices, listFenceSecretPaths, type FenceDevice } from '../../region/inventory/fence-devices.ts';
+import { parseScriptOutput } from '../../lib/host/processes/script-output.ts';
 import { findClusterFacts, type Facts } from '../look/facts.ts';
 import { formatFenceProbe, parseFenceAnswers } from '../look/fencing/device-probe.ts';
 import { runScript } from '../look/preflight-scripts.ts';
-import type { Message } from '../messages/messages.ts';
+import type { Message } from '../../region/messages.ts';
 import { buildDesiredConfiguration } from '../plan/cib/desired-configuration.ts';
 import { listDeviceAnswerFindings } from './findings/fencing/devices.ts';
 import type { PreflightInput } from './preflight.ts';

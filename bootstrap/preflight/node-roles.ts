@@ -5,7 +5,7 @@ import { findValueForNode } from '../../lib/pacemaker/node-name.ts';
 import { attributes } from '../../meta/attributes.ts';
 import type { RegionContext } from '../context.ts';
 import { findClusterFacts, type Facts } from '../look/facts.ts';
-import type { Message } from '../messages/messages.ts';
+import type { Message } from '../../region/messages.ts';
 
 export function listNodeRoleFindings(context: RegionContext, facts: Facts, isBuilt: boolean): Message[] {
   const readers = context.spec.nodes.filter(({ role }) => role === 'reader').map(({ name }) => name);

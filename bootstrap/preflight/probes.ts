@@ -5,7 +5,7 @@ import type { RegionContext } from '../context.ts';
 import { getHostFacts, type Facts } from '../look/facts.ts';
 import { inspectSource, probeNodes, runScript, testPorts } from '../look/preflight-scripts.ts';
 import { formatVirtualIpScript, parseProbeOutput } from '../look/probe.ts';
-import type { Message } from '../messages/messages.ts';
+import type { Message } from '../../region/messages.ts';
 import { checkNewMachines } from '../nodes/feature-set.ts';
 import { isRegionCluster } from '../plan/goals/cluster.ts';
 import type { BootstrapRunContext } from '../request.ts';

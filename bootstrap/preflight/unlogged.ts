@@ -4,7 +4,7 @@ import { findUnloggedLossOnHost } from '../../lib/postgres/server/unlogged.ts';
 import type { RegionContext } from '../context.ts';
 import { serviceUser } from '../files/data-directory.ts';
 import type { Facts } from '../look/facts.ts';
-import type { Message } from '../messages/messages.ts';
+import type { Message } from '../../region/messages.ts';
 import { postgresRestartText } from '../plan/cib/configuration-differences.ts';
 import { buildResourceParametersSetGoal } from '../plan/goals/configuration.ts';
 

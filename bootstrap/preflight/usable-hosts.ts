@@ -1,14 +1,14 @@
-// Selects the hosts on which commands run as root, and derives paths and versions from their installed software (inventory/survey.ts).
+// Selects the hosts on which commands run as root, and derives paths and versions from their installed software (survey/survey.ts).
 import { selectCommonDialect } from '../../lib/pacemaker/dialect.ts';
 import { buildRegionContext, type AdoptionMode, type RegionContext, type CfhaExecutable } from '../context.ts';
 import { buildNoPostgresFinding } from './findings/node-differences.ts';
 import type { SurveyResult } from './findings/hosts.ts';
-import { findNodeLayout, selectServerVersion } from '../inventory/node-layout.ts';
-import type { Certificates } from '../certificates/certificate.ts';
-import type { Passwords } from '../region-file/passwords.ts';
-import type { Message } from '../messages/messages.ts';
-import type { RegionSpec } from '../region-file/schema.ts';
-import type { Survey } from '../inventory/survey.ts';
+import { findNodeLayout, selectServerVersion } from '../../region/inventory/node-layout.ts';
+import type { Certificates } from '../../region/certificates/certificate.ts';
+import type { Passwords } from '../../region/file/passwords.ts';
+import type { Message } from '../../region/messages.ts';
+import type { RegionSpec } from '../../region/file/schema.ts';
+import type { Survey } from '../survey/survey.ts';
 import { resolveMemory } from '../memory/choice.ts';
 
 export type UsableHosts = readonly (Survey & { readonly host: string })[];

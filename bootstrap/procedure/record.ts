@@ -5,7 +5,7 @@ import { absolutePath } from '../../lib/config-file/values.ts';
 import { parseJson } from '../../lib/json.ts';
 import { findStepOfText, stepIdSchema, type StepId } from './step-ids.ts';
 
-export { procedureFile } from '../../lib/change-marks.ts';
+export { procedureFile } from '../../lib/changes/marks.ts';
 
 /** The shell scripts that access the file $1. `write` gets the text as $2. */
 export const procedureFileScripts = {

@@ -1,11 +1,11 @@
 // The files that connect a node to a repository. Options: https://pgbackrest.org/configuration.html
 import { formatCommandLine, quoted } from '../../lib/host/processes/shell.ts';
 import { serviceUser } from '../files/data-directory.ts';
-import type { NodeLayout } from '../inventory/node-layout.ts';
-import type { Passwords } from '../region-file/passwords.ts';
-import { listAgentParameters, type RegionSpec } from '../region-file/schema.ts';
-import type { Credentials } from './credentials.ts';
-import { pgbackrestArgv, repositoryFiles, type Repository } from './repository.ts';
+import type { NodeLayout } from '../../region/inventory/node-layout.ts';
+import type { Passwords } from '../../region/file/passwords.ts';
+import { listAgentParameters, type RegionSpec } from '../../region/file/schema.ts';
+import type { Credentials } from '../../region/repository/credentials.ts';
+import { pgbackrestArgv, repositoryFiles, type Repository } from '../../region/repository/repository.ts';
 
 type Region = { readonly spec: RegionSpec; readonly layout: NodeLayout; readonly passwords: Passwords };
 type Options = Readonly<Record<string, string | number | undefined>>;

@@ -18,7 +18,12 @@ import {
 } from '../plan/goals/nodes.ts';
 import { findPrimary } from '../plan/goals/region.ts';
 import { formatConfiguration, formatKeyLine, getCredentials, listRepositoryFiles } from './files.ts';
-import { describeRepository, pgbackrestArgv, repositoryFiles, type Repository } from './repository.ts';
+import {
+  describeRepository,
+  pgbackrestArgv,
+  repositoryFiles,
+  type Repository,
+} from '../../region/repository/repository.ts';
 import type { RepositoryState } from './state.ts';
 
 const listWantedFiles = (context: RegionContext, repository: Repository): readonly WantedFile[] =>

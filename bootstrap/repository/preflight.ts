@@ -2,18 +2,18 @@
 import { cleanLine } from '../../lib/host/foreign-text.ts';
 import { maskSecrets } from '../../lib/host/log.ts';
 import type { RegionContext } from '../context.ts';
-import { decodeBase64, parseScriptOutput } from '../inventory/script-output.ts';
+import { decodeBase64, parseScriptOutput } from '../../lib/host/processes/script-output.ts';
 import type { Facts } from '../look/facts.ts';
-import type { Message } from '../messages/messages.ts';
-import { listPasswords } from '../region-file/passwords.ts';
+import type { Message } from '../../region/messages.ts';
+import { listPasswords } from '../../region/file/passwords.ts';
 import { findBackupSource, isWrittenByRegion, keepsSystemId, toPlace } from '../restore/backup-source.ts';
 import type { Inspector } from '../restore/places.ts';
 import { formatPlaceInput, lacksRoutes, readPlaceArgv } from '../restore/read-only-view.ts';
 import { getCredentials } from './files.ts';
 import { findInstance, wasProved } from './goals.ts';
-import { describeRepository, findRepository, type Repository } from './repository.ts';
+import { describeRepository, findRepository, type Repository } from '../../region/repository/repository.ts';
 import { encodeOutputFilter, parseRepositoryState, type RepositoryState } from './state.ts';
-import { findMissingFeature, findNeededRelease } from './versions.ts';
+import { findMissingFeature, findNeededRelease } from '../../region/repository/versions.ts';
 
 /** pgBackRest derives its key by a single hash, so a short one can be guessed. */
 const minKeyLength = 16;

@@ -3,8 +3,8 @@ import * as z from 'zod';
 import { cleanLine } from '../../lib/host/foreign-text.ts';
 import { formatCommandLine } from '../../lib/host/processes/shell.ts';
 import { parseJson } from '../../lib/json.ts';
-import type { RegionSpec } from '../region-file/schema.ts';
-import { findRepository, pgbackrestArgv, repositoryFiles } from './repository.ts';
+import type { RegionSpec } from '../../region/file/schema.ts';
+import { findRepository, pgbackrestArgv, repositoryFiles } from '../../region/repository/repository.ts';
 
 /** `empty`: the repository lacks the stanza. `locked`: the key does not decrypt it. `systemId`: of the database that archives there. */
 export type RepositoryState =

@@ -1,10 +1,10 @@
 // Where the backups of `postgres.source.backup` are, and whether the new region would write to the same place.
 import { findExternalTool, type ExternalTool } from '../../lib/jobs/external-tools.ts';
 import { findWalArchive } from '../files/wal-archive.ts';
-import { buildArchiveMount, findArchiveMount, type Mount } from '../inventory/mounts.ts';
-import type { RegionSpec } from '../region-file/schema.ts';
-import type { BackupSourceKeys } from '../region-file/schema/backup-source.ts';
-import { describeRepository, findRepository, type Repository } from '../repository/repository.ts';
+import { buildArchiveMount, findArchiveMount, type Mount } from '../../region/inventory/mounts.ts';
+import type { RegionSpec } from '../../region/file/schema.ts';
+import type { BackupSourceKeys } from '../../region/file/schema/backup-source.ts';
+import { describeRepository, findRepository, type Repository } from '../../region/repository/repository.ts';
 
 /** An archive of `cfha wal` with its directory as `name`, a stanza of pgBackRest, or a server of Barman. */
 export type BackupPlace = {

@@ -2,8 +2,8 @@
 import { cleanLine } from '../../lib/host/foreign-text.ts';
 import { formatSize } from '../../lib/units/size.ts';
 import type { RegionContext } from '../context.ts';
-import type { Message } from '../messages/messages.ts';
-import { type RegionSpec } from '../region-file/schema.ts';
+import type { Message } from '../../region/messages.ts';
+import { type RegionSpec } from '../../region/file/schema.ts';
 import { describePlace, isWrittenByRegion, type BackupPlace, type BackupSource } from './backup-source.ts';
 import type { PlaceFacts } from './inspection.ts';
 

@@ -2,10 +2,10 @@
 import type { Argv, Result } from '../../lib/host/processes/exec.ts';
 import type { RegionContext } from '../context.ts';
 import { pythonFunction } from '../files/source/tar.ts';
-import type { Message } from '../messages/messages.ts';
-import { reservedSettings } from '../region-file/schema/settings.ts';
+import type { Message } from '../../region/messages.ts';
+import { reservedSettings } from '../../region/file/schema/settings.ts';
 import { parseSettingPython } from '../../lib/postgres/settings/config-scripts.ts';
-import { formatRule, parseAccessFile } from '../access/access-file.ts';
+import { formatRule, parseAccessFile } from '../../region/access/access-file.ts';
 import { listMoveNotes } from '../preflight/findings/source/move-notes.ts';
 import { chosenSettingsHeading } from '../files/server-settings.ts';
 

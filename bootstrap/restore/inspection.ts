@@ -6,7 +6,7 @@ import type { Result } from '../../lib/host/processes/exec.ts';
 import type { CommandWithInputFile } from '../../lib/host/processes/local.ts';
 import { parseJson } from '../../lib/json.ts';
 import type { RegionContext } from '../context.ts';
-import { decodeBase64, parseScriptOutput, type ScriptOutput } from '../inventory/script-output.ts';
+import { decodeBase64, parseScriptOutput, type ScriptOutput } from '../../lib/host/processes/script-output.ts';
 import { parseArchiveIdentity } from '../look/facts-reader.ts';
 import type { HostFacts } from '../look/facts.ts';
 import type { BackupPlace, BackupSource } from './backup-source.ts';

@@ -1,8 +1,8 @@
 // Runs the preflight's inspections of the region's archive, and of the backups in `postgres.source.backup`.
 import { getOwn } from '../../lib/own-property.ts';
-import type { RegionSpec } from '../region-file/schema.ts';
+import type { RegionSpec } from '../../region/file/schema.ts';
 import type { Facts, HostFacts } from '../look/facts.ts';
-import type { Message } from '../messages/messages.ts';
+import type { Message } from '../../region/messages.ts';
 import { isRegionBuilt } from '../preflight/preflight.ts';
 import {
   findBackupSource,
@@ -16,7 +16,7 @@ import { listForeignArchiveFindings, listRestoreFindings } from './findings.ts';
 import { inspectBackupsCommand, inspectOwnerCommand, parsePlaceFacts, type PlaceFacts } from './inspection.ts';
 import { checkPlaces, type Inspector } from './places.ts';
 import { lacksRoutes } from './read-only-view.ts';
-import { findRepository } from '../repository/repository.ts';
+import { findRepository } from '../../region/repository/repository.ts';
 import { collectRepositoryFindings } from '../repository/preflight.ts';
 import { compareSourceSettings } from '../setting-changes/preflight.ts';
 

@@ -7,7 +7,7 @@ import { parseJson } from '../../lib/json.ts';
 import { volumeFunctions } from '../../lib/postgres/data/volumes.ts';
 import type { RegionContext } from '../context.ts';
 import { serviceUser } from '../files/data-directory.ts';
-import { executablePath } from '../inventory/paths.ts';
+import { executablePath } from '../../region/inventory/paths.ts';
 import type { BackupSource } from './backup-source.ts';
 import { readPlaceArgv } from './read-only-view.ts';
 

@@ -2,8 +2,8 @@
 import { cleanLine } from '../../lib/host/foreign-text.ts';
 import { quoteConfigValue } from '../../lib/postgres/settings/config-text.ts';
 import { spellSetting } from '../../lib/postgres/settings/values.ts';
-import type { Message, SettingChange } from '../messages/messages.ts';
-import { maybeSecret } from '../preflight/findings/source/settings.ts';
+import type { Message, SettingChange } from '../../region/messages.ts';
+import { maybeSecret } from '../../region/file/public-file.ts';
 import type { Definitions, FormerServer } from './former-server.ts';
 import type { NextSettings } from './prediction.ts';
 

@@ -11,7 +11,7 @@ import { upgradedNames } from '../files/source/upgrade/servers.ts';
 import type { HostFacts, SettingLine } from '../look/facts.ts';
 import { listForeignLines, listSettingsToRemove, overridesCfhaConf } from '../plan/foreign-settings.ts';
 import type { LocateKey } from '../preflight/findings/settings/settings.ts';
-import { listAgentParameters } from '../region-file/schema.ts';
+import { listAgentParameters } from '../../region/file/schema.ts';
 import { selectValues, type FormerServer, type Values } from './former-server.ts';
 
 /** The settings that will not have PostgreSQL's default, each with the place that sets it. */

@@ -7,16 +7,16 @@ import { UnreadableSettings } from '../../lib/postgres/settings/config-files.ts'
 import type { RegionContext } from '../context.ts';
 import { parseStateFiles, type StateFiles } from '../files/source/state-files.ts';
 import type { UpgradeSource } from '../files/source/upgrade/old-data.ts';
-import { decodeBase64, parseScriptOutput } from '../inventory/script-output.ts';
+import { decodeBase64, parseScriptOutput } from '../../lib/host/processes/script-output.ts';
 import type { Facts, HostFacts } from '../look/facts.ts';
 import { formatConnectionString } from '../look/probe.ts';
 import { noUse } from './server-use.ts';
 import { formatSettingTest, parseSettingCheck } from '../look/setting-test.ts';
-import type { Message } from '../messages/messages.ts';
+import type { Message } from '../../region/messages.ts';
 import { asServiceUserArgv } from '../plan/goals/data/standby-data.ts';
 import { listExceededLimits } from '../preflight/findings/settings/setting-use.ts';
 import { isPrintable } from '../preflight/findings/source/settings.ts';
-import { listAgentParameters } from '../region-file/schema.ts';
+import { listAgentParameters } from '../../region/file/schema.ts';
 import { listChangeNotes, type Transition } from './changes.ts';
 import { selectValues, type FormerServer } from './former-server.ts';
 import {

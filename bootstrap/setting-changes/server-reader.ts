@@ -5,7 +5,7 @@ import { OperationalError, type Argv } from '../../lib/host/processes/exec.ts';
 import { quoted } from '../../lib/host/processes/shell.ts';
 import { parseJson } from '../../lib/json.ts';
 import { limits } from '../../lib/limits.ts';
-import { decodeBase64, type ScriptOutput } from '../inventory/script-output.ts';
+import { decodeBase64, type ScriptOutput } from '../../lib/host/processes/script-output.ts';
 import { countConnectionsSql, formatServerUseSql, noUse, serverUseSchema } from './server-use.ts';
 import { isAgentFile, type Definitions, type FormerServer, type Values } from './former-server.ts';
 

@@ -11,7 +11,7 @@ import { chosenSettingsHeading } from '../files/server-settings.ts';
 import { stateFileFunctions, type StateFiles } from '../files/source/state-files.ts';
 import { listOldDataWords, oldDataScript, type UpgradeSource } from '../files/source/upgrade/old-data.ts';
 import type { ServerUse } from './server-use.ts';
-import { showConfigFunction } from '../look/source-script.ts';
+import { showConfigFunction } from '../look/source/source-script.ts';
 import { isAgentFile, selectValues, type Definitions, type FormerServer, type Values } from './former-server.ts';
 import { listDefaults, reportFunction } from './server-reader.ts';
 import { parseStoredUse } from './stored-use.ts';

@@ -2,8 +2,8 @@
 import { isWithin } from '../../lib/postgres/data/layout.ts';
 import type { RegionContext } from '../context.ts';
 import type { HostFacts } from '../look/facts.ts';
-import type { Message } from '../messages/messages.ts';
-import type { RegionSpec } from '../region-file/schema.ts';
+import type { Message } from '../../region/messages.ts';
+import type { RegionSpec } from '../../region/file/schema.ts';
 
 type WalKeys = NonNullable<RegionSpec['postgres']['wal']>;
 type Region = Pick<RegionContext, 'spec' | 'layout'>;

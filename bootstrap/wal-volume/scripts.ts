@@ -5,10 +5,10 @@ import { formatAssignments } from '../../lib/host/processes/shell.ts';
 import { volumeFunctions } from '../../lib/postgres/data/volumes.ts';
 import { serviceUser } from '../files/data-directory.ts';
 import { fstabFunctions } from '../files/storage.ts';
-import type { NodeLayout } from '../inventory/node-layout.ts';
-import type { ScriptOutput } from '../inventory/script-output.ts';
+import type { NodeLayout } from '../../region/inventory/node-layout.ts';
+import type { ScriptOutput } from '../../lib/host/processes/script-output.ts';
 import { walVolumeFacts, type HostFacts } from '../look/facts.ts';
-import type { RegionSpec } from '../region-file/schema.ts';
+import type { RegionSpec } from '../../region/file/schema.ts';
 
 /** Returns the target of the link pg_wal. The target is below the mount point, so that no server starts while the disk is not mounted. */
 export function findWalVolume({ postgres: { wal } }: RegionSpec): string | undefined {

@@ -1,15 +1,15 @@
 // The catalogues of codes, by owner. A code is unique within its catalogue, but may have another meaning in another one.
 import { reasons } from '../../agent/reasons.ts';
 import { remedies } from '../../agent/remedies.ts';
-import { messageTexts, type MessageText } from '../../bootstrap/messages/messages.ts';
+import { messageTexts, type MessageText } from '../../region/messages.ts';
 import { feedFindings } from '../../feed/rules/finding-codes.ts';
-import { healthReasons } from '../../health/reasons.ts';
+import { healthReasons } from '../../serve/reasons.ts';
 import { getOwn } from '../../lib/own-property.ts';
 import { maintenanceAdvice } from '../../maintenance/rules/advice-codes.ts';
-import { siteProblems } from '../../meta/site-problems.ts';
-import { statusProblems } from '../../meta/status-problems.ts';
+import { siteProblems } from '../../meta/status/site-problems.ts';
+import { statusProblems } from '../../meta/status/problems.ts';
 import { statusWarnings } from '../../meta/status/warnings.ts';
-import { fillPlaceholders, type DocumentedMessage } from '../../operate/messages/documented-message.ts';
+import { fillPlaceholders, type DocumentedMessage } from '../../explain/documented-message.ts';
 import { pairChecks } from '../../verify/sites/checks.ts';
 import { staticChecks } from '../../verify/static/checks.ts';
 import { pairCheckFaults, regionCheckFaults, type FaultsByCode } from './check-faults.ts';

@@ -32,7 +32,7 @@ export const explainDeclaration = declareCommand({
   run: async ({ word, resource, json, facts, validate }, { terminal, environment }) => {
     const explained = word === undefined || validate ? undefined : await explainMessage(word, json, terminal());
     if (explained !== undefined) return explained;
-    const { explainCommand } = await import('../../operate/explain.ts');
+    const { explainCommand } = await import('../../explain/command.ts');
     return explainCommand({ resource: word ?? resource, json, facts, validate }, environment, terminal());
   },
 });
@@ -41,7 +41,7 @@ export const explainDeclaration = declareCommand({
  * Prints the documentation of the message whose code is `word`, and returns the exit code. Returns undefined if `word` resembles no code.
  */
 async function explainMessage(word: string, json: boolean, output: Output): Promise<number | undefined> {
-  const { explainCode } = await import('../../operate/messages/documented-message.ts');
+  const { explainCode } = await import('../../explain/documented-message.ts');
   const { documentedMessages: messages } = await import('../message-list.ts');
   return explainCode(word, { json, messages }, output);
 }

@@ -1,10 +1,10 @@
 // cfha init and cfha sites init
 import type { Options } from 'yargs';
-import { questions, type Question } from '../../bootstrap/region-file/init/answers/questions.ts';
+import { questions, type Question } from '../../init/answers/questions.ts';
 import { getOwn } from '../../lib/own-property.ts';
 import { declareCommand } from '../declaration.ts';
 import { commaListOption, declareSwitch, declareText } from '../options/values.ts';
-import { choices, type Choice } from '../../bootstrap/region-file/init/answers/choices.ts';
+import { choices, type Choice } from '../../init/answers/choices.ts';
 
 const answerOptions: object = Object.fromEntries(
   Object.values({ ...questions, ...choices }).map((question) => [question.flag, declareAnswerOption(question)]),
@@ -53,8 +53,8 @@ export const initDeclaration = declareCommand({
   },
   note: 'For a pair of sites: cfha sites init',
   run: async (options, { terminal }) => {
-    const { initCommand } = await import('../../bootstrap/region-file/init/command.ts');
-    const { secretInput } = await import('../../lib/host/secret-input.ts');
+    const { initCommand } = await import('../../init/command.ts');
+    const { secretInput } = await import('../../lib/host/secrets/secret-input.ts');
     const { hasInputEnded } = await import('../../lib/host/terminal.ts');
     const answers = readFlags(questions, options);
     const ssh = { user: options['ssh-user'], identity: options['ssh-identity'] };

@@ -1,6 +1,6 @@
 // cfha lb
-import type { RegionSpec } from '../../bootstrap/region-file/schema.ts';
-import type { LoadBalancerRegion } from '../../clients/lb/region.ts';
+import type { RegionSpec } from '../../region/file/schema.ts';
+import type { LoadBalancerRegion } from '../../lb/region.ts';
 import { isAddress, parseAddressRange } from '../../lib/host/network/address.ts';
 import type { Output } from '../../lib/host/terminal.ts';
 import { declareCommand } from '../declaration.ts';
@@ -60,7 +60,7 @@ type BalancerArguments = {
 async function printConfiguration(options: BalancerArguments, output: Output): Promise<0 | 2> {
   const problem = findOptionProblem(options);
   if (problem !== undefined) return refuse(problem, output);
-  const { readRegionFileWithoutPasswords } = await import('../../bootstrap/region-file/file-without-passwords.ts');
+  const { readRegionFileWithoutPasswords } = await import('../../region/file/file-without-passwords.ts');
   const read = readRegionFileWithoutPasswords(options.file, output);
   if (read === undefined) return 2;
   const { region: name, nodes, vip, postgres } = read.spec;
@@ -89,7 +89,7 @@ async function findConfigurationProblem(
   { program, address = '', device }: BalancerArguments,
   region: LoadBalancerRegion,
 ): Promise<string | undefined> {
-  const problems = await import('../../clients/lb/problems.ts');
+  const problems = await import('../../lb/problems.ts');
   switch (program) {
     case 'haproxy':
       return problems.findHaproxyProblem(region);
@@ -132,15 +132,15 @@ async function formatConfiguration(
 ): Promise<string> {
   switch (program) {
     case 'haproxy':
-      return (await import('../../clients/lb/haproxy.ts')).formatHaproxyConfiguration(region);
+      return (await import('../../lb/haproxy.ts')).formatHaproxyConfiguration(region);
     case 'keepalived':
-      return (await import('../../clients/lb/keepalived.ts')).formatKeepalivedConfiguration({
+      return (await import('../../lb/keepalived.ts')).formatKeepalivedConfiguration({
         region: region.name,
         address,
         device,
       });
     case 'pgbouncer':
-      return (await import('../../clients/lb/pgbouncer.ts')).formatPgbouncerConfiguration(region);
+      return (await import('../../lb/pgbouncer.ts')).formatPgbouncerConfiguration(region);
   }
 }
 

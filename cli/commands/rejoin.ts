@@ -33,8 +33,8 @@ export const rejoinDeclaration = declareCommand({
       return 2;
     }
     const way = rewind ? 'rewind' : clone ? 'clone' : undefined;
-    const { calculateConstraintExpiry, performRegionCommand } = await import('../../operate/change/perform.ts');
-    const { rejoinNode } = await import('../../operate/rejoin.ts');
+    const { calculateConstraintExpiry, performRegionCommand } = await import('../../roles/change/perform.ts');
+    const { rejoinNode } = await import('../../roles/rejoin.ts');
     return performRegionCommand(
       () => rejoinNode({ name: node, way, until: calculateConstraintExpiry() }),
       options,

@@ -1,7 +1,7 @@
 // cfha switchover
 import { timeOfDayMs } from '../../lib/host/clock.ts';
 import { OperationalError } from '../../lib/host/processes/exec.ts';
-import { parseStartTime } from '../../operate/time-input.ts';
+import { parseStartTime } from '../../lib/units/time-input.ts';
 import { declareCommand } from '../declaration.ts';
 import { regionChange, transactionOptions } from '../options/shared.ts';
 import { declareText } from '../options/values.ts';
@@ -66,7 +66,7 @@ export const switchoverDeclaration = declareCommand({
   },
   run: async ({ to, force, at, cancel, scheduled, toPreferred, resumePoolers, ...options }, { terminal }) => {
     if (resumePoolers === true) {
-      const { resumePoolersCommand } = await import('../../operate/switchover/pooler-pause.ts');
+      const { resumePoolersCommand } = await import('../../roles/switchover/pooler-pause.ts');
       return resumePoolersCommand(options, terminal());
     }
     if (toPreferred === true) {
@@ -74,14 +74,14 @@ export const switchoverDeclaration = declareCommand({
       return runReturn(options, terminal());
     }
     if (scheduled !== undefined) {
-      const { runScheduledSwitchover } = await import('../../operate/switchover/scheduled-run.ts');
+      const { runScheduledSwitchover } = await import('../../roles/switchover/scheduled-run.ts');
       return runScheduledSwitchover(options, scheduled, terminal());
     }
     if (at !== undefined || cancel === true) {
-      const { scheduleSwitchoverCommand } = await import('../../operate/switchover/schedule-command.ts');
+      const { scheduleSwitchoverCommand } = await import('../../roles/switchover/schedule-command.ts');
       return scheduleSwitchoverCommand({ ...options, at, to }, terminal());
     }
-    const { switchoverCommand } = await import('../../operate/switchover/command.ts');
+    const { switchoverCommand } = await import('../../roles/switchover/command.ts');
     return switchoverCommand({ ...options, to, force }, terminal());
   },
 });

@@ -1,6 +1,6 @@
 // cfha sites verify with a sites file: the paths come from the global.yaml of a site, and the password from the sites file.
 import { dirname, resolve } from 'node:path';
-import { readOrPrintProblems } from '../../bootstrap/region-file/file-without-passwords.ts';
+import { readOrPrintProblems } from '../../region/file/file-without-passwords.ts';
 import { parseSitesFile, type SitesFile } from '../../sites/bootstrap/sites-file.ts';
 import { findOwnSite } from '../../sites/config/site.ts';
 import type { DescribedPair } from '../../sites/remote/described-pair.ts';

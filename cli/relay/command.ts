@@ -1,8 +1,8 @@
 // Runs a command from the administrator's host on one node of the region. Only that node ever learns the command.
 import { dirname, resolve } from 'node:path';
-import { executablePath } from '../../bootstrap/inventory/paths.ts';
-import { readRegionSpec } from '../../bootstrap/region-file/file-without-passwords.ts';
-import type { RegionSpec } from '../../bootstrap/region-file/schema.ts';
+import { executablePath } from '../../region/inventory/paths.ts';
+import { readRegionSpec } from '../../region/file/file-without-passwords.ts';
+import type { RegionSpec } from '../../region/file/schema.ts';
 import { waitAloud } from '../../lib/command/patience.ts';
 import { OperationalError } from '../../lib/host/processes/exec.ts';
 import { openNodeRelay } from '../../lib/host/relay/node-relay.ts';

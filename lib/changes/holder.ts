@@ -1,6 +1,6 @@
 // The program that stands for a change on one node. It holds the lock, shows the present step, and writes the record. Its input is a pipe
 // from the command, so it lives exactly as long as the command does, however slow that is.
-import { regionLockFile, regionLockHolderFile, recordFolder } from '../change-marks.ts';
+import { regionLockFile, regionLockHolderFile, recordFolder } from './marks.ts';
 import type { Argv } from '../host/processes/exec.ts';
 import type { RecordItem } from './entry.ts';
 import { parseItems } from './record.ts';

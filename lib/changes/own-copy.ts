@@ -3,7 +3,7 @@ import { hash } from 'node:crypto';
 import type { RecordItem } from './entry.ts';
 import { readOwnItems, readRecordStamp } from './own-node.ts';
 import { findLastSequence, listChanges, mergeItems, nameItem } from './record.ts';
-import { recordFolder } from '../change-marks.ts';
+import { recordFolder } from './marks.ts';
 import { listStoreLines, storeArgv } from './store.ts';
 import { findUnfinished } from './unfinished.ts';
 import { workSchema, type Work } from './work.ts';

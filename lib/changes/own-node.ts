@@ -6,7 +6,7 @@ import { parseJson } from '../json.ts';
 import type { RecordItem } from './entry.ts';
 import { workFolder } from './holder.ts';
 import { maxItemBytes, parseItems } from './record.ts';
-import { recordFolder } from '../change-marks.ts';
+import { recordFolder } from './marks.ts';
 import { workSchema, type Work } from './work.ts';
 
 export function readOwnItems(folder = recordFolder): readonly RecordItem[] {

@@ -1,5 +1,5 @@
 // Reads and writes a node's copy of the record. This is shell, because a node may have an older cfha, or none yet.
-import { recordFolder } from '../change-marks.ts';
+import { recordFolder } from './marks.ts';
 import { findLastLine, type Hosts } from '../host/hosts.ts';
 import type { Argv } from '../host/processes/exec.ts';
 import type { ChangeEntry, RecordItem } from './entry.ts';

@@ -1,6 +1,6 @@
 // Declares the keys below `ssh`, for the region file, the sites file and global.yaml.
 import type * as z from 'zod';
-import type { SshSettings } from '../host/processes/ssh.ts';
+import type { SshSettings } from '../host/ssh/ssh.ts';
 import { integer, key, mapping, text } from './values.ts';
 
 export const userNameSchema = text('the name of a user', /^[a-z_][a-z0-9_.-]{0,31}$/);

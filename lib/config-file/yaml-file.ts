@@ -112,3 +112,9 @@ export function formatKeyPath(path: readonly PropertyKey[]): string {
     .map((key, i) => (typeof key === 'number' ? `[${String(key)}]` : (i === 0 ? '' : '.') + String(key)))
     .join('');
 }
+
+/** Returns the lines with which a command refuses an invalid file. */
+export function formatProblemReport(file: string, problems: readonly Problem[]): readonly string[] {
+  const count = `${problems.length} ${problems.length === 1 ? 'problem' : 'problems'}`;
+  return [`${file}: ${count}; nothing was done`, ...problems.map((problem) => `  ${formatProblem(problem)}`)];
+}

@@ -7,7 +7,7 @@ import { startLockHolder } from './processes/long-running.ts';
 import { resolveConfiguredPath } from './files/transfer.ts';
 import { isOwnAddress } from './network/own-addresses.ts';
 import { localExec, type CommandWithInputFile } from './processes/local.ts';
-import type { KeepAlive, SshSettings } from './processes/ssh.ts';
+import type { KeepAlive, SshSettings } from './ssh/ssh.ts';
 import { regionVariable } from '../region-variable.ts';
 import type { NamedTarget } from './ssh/logins.ts';
 import { openSshConnections, type SshConnection } from './ssh/shared-connections.ts';

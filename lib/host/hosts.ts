@@ -1,7 +1,7 @@
 // The hosts on which a command of cfha runs programs: the nodes of a region, the hosts of a pair, or this host alone.
 import type { Result } from './processes/exec.ts';
 import type { CommandWithInputFile } from './processes/local.ts';
-import { sshFailureCode } from './processes/ssh.ts';
+import { sshFailureCode } from './ssh/ssh.ts';
 
 export type Hosts = {
   readonly names: readonly string[];

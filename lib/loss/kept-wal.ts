@@ -1,7 +1,7 @@
 // Enters discarded WAL into this node's copy of the record, and bounds the folders that keep such WAL. The agent calls this, so the record
 // is read here without a schema: only root writes it.
 import { dirname, join } from 'node:path';
-import { recordFolder } from '../change-marks.ts';
+import { recordFolder } from '../changes/marks.ts';
 import { timeOfDayMs } from '../host/clock.ts';
 import { readTextIfSmall } from '../host/files/bounded-read.ts';
 import { removeDirectoryTree } from '../host/files/directories.ts';

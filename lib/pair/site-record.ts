@@ -1,7 +1,7 @@
 // Defines the file from which the health endpoint of a site reads the status of the pair of sites. The status includes the lease. The lease
 // is granted by voters: services that run on both sites and on further hosts, the witnesses. Only root has the secret key to query the
 // voters, and the endpoint is unprivileged, so a root service writes this file (docs/decisions/0025).
-import type { SiteProblem } from '../../meta/site-problems.ts';
+import type { SiteProblem } from '../../meta/status/site-problems.ts';
 import { readTimedRecord, type RecordProblem } from '../host/files/timed-record.ts';
 import type { OutboxPlace, RegionRecord } from '../pacemaker/status-record.ts';
 import type { SiteEvent } from './site-history.ts';

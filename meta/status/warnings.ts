@@ -1,5 +1,5 @@
 // Every warning that `cfha status` can report, by its code, with its meaning and remedy.
-import type { ProblemText } from '../status-problems.ts';
+import type { ProblemText } from './problems.ts';
 
 /** Conditions that need an administrator, although clients can write and a failover works. With any of them, `cfha status` exits with 3. */
 export const statusWarnings = {

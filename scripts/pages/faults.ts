@@ -1,7 +1,7 @@
 // Generates the pages of faults and of checks, and the table of drills in docs/operate/verify.md, whose other text is written by hand.
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { formatAnchor } from '../../operate/messages/documented-message.ts';
+import { formatAnchor } from '../../explain/documented-message.ts';
 import { staticChecks } from '../../verify/static/checks.ts';
 import { regionDrills } from '../../verify/region/drills/order.ts';
 import { faultGroups, type FaultCoverage } from '../faults.ts';

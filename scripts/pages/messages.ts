@@ -1,19 +1,9 @@
 // Generates docs/messages.md from the registry of codes.
 import { relative } from 'node:path';
-import {
-  pairErrors,
-  preflightErrors,
-  preflightNotes,
-  preflightWarnings,
-  runFailures,
-} from '../../bootstrap/messages/messages.ts';
+import { pairErrors, preflightErrors, preflightNotes, preflightWarnings, runFailures } from '../../region/messages.ts';
 import { messagesPage, owners, type Owner } from '../../cli/codes/catalogues.ts';
 import { documentedMessages, listMessagesOf } from '../../cli/message-list.ts';
-import {
-  formatAnchor,
-  type DocumentedMessage,
-  type MessageReference,
-} from '../../operate/messages/documented-message.ts';
+import { formatAnchor, type DocumentedMessage, type MessageReference } from '../../explain/documented-message.ts';
 import { formatTable, replaceRepeatedCells, type Row } from '../markdown-table.ts';
 
 type Messages = readonly DocumentedMessage[];

@@ -4,10 +4,10 @@ import {
   formatProblemCondition,
   formatSiteProblemCondition,
   type AlertDeclaration,
-} from '../../health/metrics/alerts.ts';
-import { metrics, type MetricName } from '../../health/metrics/declarations.ts';
-import type { MetricDeclaration } from '../../health/metrics/samples.ts';
-import { siteProblems } from '../../meta/site-problems.ts';
+} from '../../serve/metrics/alerts.ts';
+import { metrics, type MetricName } from '../../serve/metrics/declarations.ts';
+import type { MetricDeclaration } from '../../serve/metrics/samples.ts';
+import { siteProblems } from '../../meta/status/site-problems.ts';
 import { formatTable } from '../markdown-table.ts';
 
 type Alert = readonly [name: string, AlertDeclaration];

@@ -1,5 +1,5 @@
 // Generates docs/reference/region-file.md. The page defines two frequent types once, the password source and the safe path.
-import { listRegionFileKeys } from '../../bootstrap/region-file/key-list.ts';
+import { listRegionFileKeys } from '../../region/file/key-list.ts';
 import { listFileKeys, type FileKey } from '../../lib/config-file/key-list.ts';
 import { pathPunctuation } from '../../lib/config-file/path-rules.ts';
 import { absolutePath, keyDescriptions, passwordSourceSchema } from '../../lib/config-file/values.ts';

@@ -1,6 +1,6 @@
 // Generates the manual page and the JSON Schema of each configuration file of cfha.
 import type { ZodType } from 'zod';
-import { regionFileSchema } from '../../bootstrap/region-file/schema.ts';
+import { regionFileSchema } from '../../region/file/schema.ts';
 import { feedSchema } from '../../feed/file/schema.ts';
 import { convertToJsonSchema } from '../../lib/config-file/json-schema.ts';
 import { listFileKeys, type FileKey } from '../../lib/config-file/key-list.ts';

@@ -3,9 +3,9 @@
 // needs.
 import { withSizeAndHash, type RegionContext, type WantedFile } from '../../bootstrap/context.ts';
 import { listManagedJobs } from '../../bootstrap/files/jobs.ts';
-import type { NodeLayout } from '../../bootstrap/inventory/node-layout.ts';
-import { executablePath } from '../../bootstrap/inventory/paths.ts';
-import type { Node, RegionSpec } from '../../bootstrap/region-file/schema.ts';
+import type { NodeLayout } from '../../region/inventory/node-layout.ts';
+import { executablePath } from '../../region/inventory/paths.ts';
+import type { Node, RegionSpec } from '../../region/file/schema.ts';
 import type { Problem } from '../../lib/config-file/yaml-file.ts';
 import { hashText } from '../../lib/host/files/transfer.ts';
 import { formatUnit, startAtBoot } from '../../lib/host/system-files/unit-text.ts';

@@ -2,9 +2,9 @@
 // findings that only a pair can have, and filters out those that apply only to a Pacemaker cluster (a region).
 import { isDeepStrictEqual } from 'node:util';
 import { getOwn } from '../../lib/own-property.ts';
-import { agentPath } from '../../bootstrap/inventory/paths.ts';
+import { agentPath } from '../../region/inventory/paths.ts';
 import type { HostFacts } from '../../bootstrap/look/facts.ts';
-import type { Message } from '../../bootstrap/messages/messages.ts';
+import type { Message } from '../../region/messages.ts';
 import { listNodeNames } from '../../bootstrap/plan/goals/nodes.ts';
 import { listNodesWithOtherExecutable } from '../../bootstrap/preflight/findings/executable.ts';
 import type { WantedFile } from '../../bootstrap/context.ts';

@@ -1,6 +1,6 @@
 // The goals (desired states) of `cfha sites bootstrap` that install the files and start the services of the sites and the witnesses.
 import { serviceUser } from '../../bootstrap/files/data-directory.ts';
-import { executablePath } from '../../bootstrap/inventory/paths.ts';
+import { executablePath } from '../../region/inventory/paths.ts';
 import type { Command, Goal } from '../../bootstrap/plan/goal.ts';
 import {
   buildExecutableInstalledGoal,

@@ -12,7 +12,7 @@ import { jobsTopic } from '../status/judge/jobs.ts';
 import type { PairContext } from './context.ts';
 import { getMember, listPrimaries, type MemberFacts, type PairFacts } from './facts.ts';
 import type { Goal } from '../../bootstrap/plan/goal.ts';
-import { executablePath } from '../../bootstrap/inventory/paths.ts';
+import { executablePath } from '../../region/inventory/paths.ts';
 import { listNodeNames, requireOnEachNode } from '../../bootstrap/plan/goals/nodes.ts';
 
 export function buildSiteMonitoringGoals(context: PairContext): Goal[] {

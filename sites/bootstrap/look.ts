@@ -3,9 +3,9 @@
 import * as z from 'zod';
 import type { SideEffects } from '../../bootstrap/apply/goal-loop.ts';
 import { serviceUser } from '../../bootstrap/files/data-directory.ts';
-import { formatUnitQuery } from '../../bootstrap/inventory/common-facts.ts';
-import { agentPath, executablePath } from '../../bootstrap/inventory/paths.ts';
-import { decodeBase64, parseScriptOutput } from '../../bootstrap/inventory/script-output.ts';
+import { formatUnitQuery } from '../../bootstrap/survey/common-facts.ts';
+import { agentPath, executablePath } from '../../region/inventory/paths.ts';
+import { decodeBase64, parseScriptOutput } from '../../lib/host/processes/script-output.ts';
 import { parseHostFacts } from '../../bootstrap/look/facts-reader.ts';
 import type { HostFacts } from '../../bootstrap/look/facts.ts';
 import {
@@ -15,7 +15,7 @@ import {
 } from '../../bootstrap/look/look-script.ts';
 import { fileFactsScript, serviceUserFactsPrograms } from '../../bootstrap/look/owner-files-script.ts';
 import { runScript } from '../../bootstrap/look/preflight-scripts.ts';
-import type { Message } from '../../bootstrap/messages/messages.ts';
+import type { Message } from '../../region/messages.ts';
 import { ownerShellFunctions } from '../../lib/host/files/owner-script.ts';
 import { findConnectionError, type Hosts } from '../../lib/host/hosts.ts';
 import type { Result } from '../../lib/host/processes/exec.ts';

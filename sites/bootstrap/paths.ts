@@ -1,5 +1,5 @@
 // The files that only `cfha sites bootstrap` puts on the hosts of a pair.
-import type { NodeLayout } from '../../bootstrap/inventory/node-layout.ts';
+import type { NodeLayout } from '../../region/inventory/node-layout.ts';
 
 /** PostgreSQL's service on both sites. Debian's own service cannot run an instance whose settings are in the data directory. */
 export const serviceName = 'cfha-postgresql';

@@ -1,6 +1,6 @@
 // Lists all goals of `cfha sites bootstrap`, in the order in which it reaches them. Most goals up to the SELinux labels are shared with
 // `cfha bootstrap`.
-import { executablePath } from '../../bootstrap/inventory/paths.ts';
+import { executablePath } from '../../region/inventory/paths.ts';
 import type { Goal } from '../../bootstrap/plan/goal.ts';
 import { buildAccessWrittenGoal } from '../../bootstrap/plan/goals/access.ts';
 import { buildDatabasesPresentGoal } from '../../bootstrap/plan/goals/data/databases.ts';

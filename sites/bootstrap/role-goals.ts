@@ -1,7 +1,7 @@
 // The goals (desired states) of `cfha sites bootstrap` that start the primary, and make the other site stream from it. No goal promotes,
 // stops or rewinds a server.
 import { serviceUser } from '../../bootstrap/files/data-directory.ts';
-import { executablePath } from '../../bootstrap/inventory/paths.ts';
+import { executablePath } from '../../region/inventory/paths.ts';
 import type { Command, Goal } from '../../bootstrap/plan/goal.ts';
 import { listProblemsOnNodes, listNodeNames } from '../../bootstrap/plan/goals/nodes.ts';
 import { describePendingSettings } from '../../bootstrap/plan/goals/server.ts';

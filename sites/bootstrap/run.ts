@@ -10,11 +10,11 @@ import { runPreflightAndGoals, type RunSteps } from '../../bootstrap/goal-run.ts
 import { listSecrets } from '../../bootstrap/secrets.ts';
 import { checkInstalledExecutables } from '../../bootstrap/look/installed-executable.ts';
 import { probeNodes, surveyNodes } from '../../bootstrap/look/preflight-scripts.ts';
-import type { Message } from '../../bootstrap/messages/messages.ts';
+import type { Message } from '../../region/messages.ts';
 import { classifyFindings, reportFailedPreflight } from '../../bootstrap/preflight/classified-findings.ts';
 import { listHostFindings } from '../../bootstrap/preflight/findings/hosts.ts';
 import { buildContextFromSurveys, selectUsableHosts } from '../../bootstrap/preflight/usable-hosts.ts';
-import { describeRegion, type RegionSpec } from '../../bootstrap/region-file/schema.ts';
+import { describeRegion, type RegionSpec } from '../../region/file/schema.ts';
 import type { BootstrapRequest, BootstrapRunContext } from '../../bootstrap/request.ts';
 import { collectFindings, findOptionProblems, listSurveyFindings } from '../../bootstrap/run.ts';
 import type { Problem } from '../../lib/config-file/yaml-file.ts';

@@ -1,8 +1,8 @@
 // Declares the keys of the sites file, from which `cfha sites bootstrap` builds a pair. Nearly all keys are those of the region file or of
 // global.yaml. docs/sites/sites-bootstrap.md describes them.
 import type * as z from 'zod';
-import { regionFileSchema } from '../../bootstrap/region-file/schema.ts';
-import { mountSchema } from '../../bootstrap/region-file/schema/storage.ts';
+import { regionFileSchema } from '../../region/file/schema.ts';
+import { mountSchema } from '../../region/file/schema/storage.ts';
 import { key, mapping, oneOf, text } from '../../lib/config-file/values.ts';
 import { findValueAt, type Problem } from '../../lib/config-file/yaml-file.ts';
 import { pairSchema, serverSection } from '../config/schema.ts';

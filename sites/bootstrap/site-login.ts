@@ -1,6 +1,6 @@
 // `site_login: create`: each site gets an ssh key, and accepts the other site's key from that site's address. A switchover needs this login.
 // The key has a forced command, so it gives no shell (sites/login/answer.ts).
-import { executablePath } from '../../bootstrap/inventory/paths.ts';
+import { executablePath } from '../../region/inventory/paths.ts';
 import type { Command, Goal } from '../../bootstrap/plan/goal.ts';
 import { rootScriptArgv } from '../../lib/host/files/owner-script.ts';
 import { editFileFunctions } from '../../lib/host/system-files/foreign-file.ts';

@@ -2,16 +2,16 @@
 // the input for the code that is shared with `cfha bootstrap`.
 import { join } from 'node:path';
 import { formatYaml } from '../../lib/config-file/yaml/writer.ts';
-import { authorityFilePath, executablePath } from '../../bootstrap/inventory/paths.ts';
-import type { NodeLayout } from '../../bootstrap/inventory/node-layout.ts';
-import { addApplicationKeys } from '../../bootstrap/region-file/application-keys.ts';
-import { toMapping } from '../../bootstrap/region-file/consistency/untyped-values.ts';
-import { completeRegionFile, type RegionFile } from '../../bootstrap/region-file/region-file.ts';
-import { regionFileSchema, usesTls, type RegionSpec } from '../../bootstrap/region-file/schema.ts';
-import { fencingSchema } from '../../bootstrap/region-file/schema/fencing.ts';
+import { authorityFilePath, executablePath } from '../../region/inventory/paths.ts';
+import type { NodeLayout } from '../../region/inventory/node-layout.ts';
+import { addApplicationKeys } from '../../region/file/application-keys.ts';
+import { toMapping } from '../../region/file/consistency/untyped-values.ts';
+import { completeRegionFile, type RegionFile } from '../../region/file/region-file.ts';
+import { regionFileSchema, usesTls, type RegionSpec } from '../../region/file/schema.ts';
+import { fencingSchema } from '../../region/file/schema/fencing.ts';
 import { listSchemaProblems, parseYaml, type Problem } from '../../lib/config-file/yaml-file.ts';
-import type { SshSettings } from '../../lib/host/processes/ssh.ts';
-import { secretInput, type SecretInput } from '../../lib/host/secret-input.ts';
+import type { SshSettings } from '../../lib/host/ssh/ssh.ts';
+import { secretInput, type SecretInput } from '../../lib/host/secrets/secret-input.ts';
 import { findKeyConflicts, readVoterSecret } from '../config/pair-file.ts';
 import type { PairSpec } from '../config/schema.ts';
 import { siteNames } from '../config/site-name.ts';

@@ -8,7 +8,7 @@ import { asUserArgv } from '../../lib/host/identity.ts';
 import { localExec } from '../../lib/host/processes/local.ts';
 import { openRegularFile, hashOpenFile } from '../../lib/host/files/open-file.ts';
 import { asServiceUser } from '../../lib/host/files/as-owner.ts';
-import { sshCommand } from '../../lib/host/processes/ssh.ts';
+import { sshCommand } from '../../lib/host/ssh/ssh.ts';
 import { buildDataPaths, hasVolumes } from '../../lib/postgres/data/data-directory.ts';
 import { runProgram } from '../site/programs.ts';
 import { findTarProblem, listTarMembersArgv } from './failback-tar-check.ts';

@@ -1,6 +1,6 @@
 // The calls that one site makes on the other over ssh. A key of `site_login: create` permits these calls and nothing else.
 import { formatCommandLine } from '../../lib/host/processes/shell.ts';
-import { remoteArgv, remoteProgramArgv } from '../../lib/host/processes/ssh.ts';
+import { remoteArgv, remoteProgramArgv } from '../../lib/host/ssh/ssh.ts';
 import { parseBackupDescription } from '../commands/failback-folder.ts';
 import { stepNames } from '../migration/plan.ts';
 import { ownStatusVariable, remoteCommand } from '../paths.ts';

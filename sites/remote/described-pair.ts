@@ -1,7 +1,7 @@
 // What a sites file and a global.yaml both say about a pair: enough to log in to its hosts. No password or secret is read.
 import { dirname, resolve } from 'node:path';
-import { addApplicationKeys } from '../../bootstrap/region-file/application-keys.ts';
-import { readOrPrintProblems } from '../../bootstrap/region-file/file-without-passwords.ts';
+import { addApplicationKeys } from '../../region/file/application-keys.ts';
+import { readOrPrintProblems } from '../../region/file/file-without-passwords.ts';
 import { listSchemaProblems, parseYaml } from '../../lib/config-file/yaml-file.ts';
 import { resolveSshFiles } from '../../lib/host/connections.ts';
 import { OperationalError } from '../../lib/host/processes/exec.ts';

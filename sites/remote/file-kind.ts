@@ -1,5 +1,5 @@
 // Tells the two files that describe a pair from all other files.
-import { toMapping } from '../../bootstrap/region-file/consistency/untyped-values.ts';
+import { toMapping } from '../../region/file/consistency/untyped-values.ts';
 import { parseYaml } from '../../lib/config-file/yaml-file.ts';
 import { readSmallFile } from '../../lib/host/files/transfer.ts';
 import { siteNames } from '../config/site-name.ts';

@@ -4,7 +4,7 @@ import { openConnections, type Connections } from '../../lib/host/connections.ts
 import type { Hosts } from '../../lib/host/hosts.ts';
 import { getOwnIdentity } from '../../lib/host/identity.ts';
 import { isOwnAddress } from '../../lib/host/network/own-addresses.ts';
-import { stretchSshLimits } from '../../lib/host/processes/ssh.ts';
+import { stretchSshLimits } from '../../lib/host/ssh/ssh.ts';
 import { isRegion } from '../config/site-hosts.ts';
 import type { SiteReport } from '../status/pair-report.ts';
 import { querySiteStatus } from '../status/site-access.ts';

@@ -1,7 +1,7 @@
 // Finds the problems in the status that one site has reported, and summarises that status for the health endpoint. The functions have no
 // side effects.
 import type { SiteSummary } from '../../lib/pair/site-record.ts';
-import type { SiteProblem } from '../../meta/site-problems.ts';
+import type { SiteProblem } from '../../meta/status/site-problems.ts';
 import { removeRepeatedFindings } from '../../status/judge/finding.ts';
 import { wordFinding } from '../../status/report/wording.ts';
 import type { PairStatus } from '../rules/pair-status.ts';

@@ -1,5 +1,5 @@
 // The lines of `cfha sites status` about one site, which scripts read. Pure.
-import { unknownWriteCode } from '../../meta/status-problems.ts';
+import { unknownWriteCode } from '../../meta/status/problems.ts';
 import { describeLoss } from '../rules/loss/bound.ts';
 import { formatPairPromises } from '../rules/pair-promises.ts';
 import type { JudgedSiteStatus, PairStatus } from '../rules/pair-status.ts';

@@ -1,5 +1,5 @@
 // What a condition finds when it does not hold, and the remedy. The texts are only for readers: no decision reads them. Pure.
-import type { ProblemCode } from '../../meta/status-problems.ts';
+import type { ProblemCode } from '../../meta/status/problems.ts';
 import type { WarningCode } from '../../meta/status/warnings.ts';
 
 /** What a problem answers to "Writable" or "Failover works". `unsure`: a fault that may do harm. `unknown`: a missing measurement. */

@@ -1,6 +1,6 @@
 // Judges every condition of a region, and draws the answers of a status from the verdicts. Pure.
 import { isReader } from '../../lib/pacemaker/node-roles.ts';
-import { unknownWriteCode } from '../../meta/status-problems.ts';
+import { unknownWriteCode } from '../../meta/status/problems.ts';
 import { respectWork } from './advice/work-advice.ts';
 import { concernsOnlyReader, explainAbsentReader, findReaderWarnings } from './nodes/reader-findings.ts';
 import { judgeCondition, type Condition, type Verdict } from './condition.ts';

@@ -2,7 +2,7 @@
 import { wrapWords } from '../../lib/host/text-box.ts';
 import { formatWholeSeconds } from '../../lib/units/duration.ts';
 import { formatSize } from '../../lib/units/size.ts';
-import { unknownWriteCode } from '../../meta/status-problems.ts';
+import { unknownWriteCode } from '../../meta/status/problems.ts';
 import { formatLocalTime } from '../judge/cluster/pause-text.ts';
 import { describeAsynchronousLoss } from '../judge/loss.ts';
 import { readAnswer, type ReportedNode, type ReportedProblem, type StatusObject } from '../report/status-object.ts';

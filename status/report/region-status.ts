@@ -1,6 +1,6 @@
 // The answers of a status, in words: whether clients can write, what a failure would lose, whether a failover works, what to do.
 import { adviseContinuation, isProcedure } from '../../lib/changes/unfinished.ts';
-import { unknownWriteCode, type ProblemCode } from '../../meta/status-problems.ts';
+import { unknownWriteCode, type ProblemCode } from '../../meta/status/problems.ts';
 import { listPrerequisites } from '../judge/advice/prerequisites.ts';
 import { respectWork } from '../judge/advice/work-advice.ts';
 import { findLastResort } from '../judge/cluster/writability.ts';

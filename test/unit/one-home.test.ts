@@ -1,7 +1,7 @@
 // Finds a second copy of a fact that has one home, and the places that must follow a change of such a fact.
 import { expect, test } from '@jest/globals';
-import { listPasswords, readSecrets } from '../../bootstrap/region-file/passwords.ts';
-import { regionFileSchema } from '../../bootstrap/region-file/schema.ts';
+import { listPasswords, readSecrets } from '../../region/file/passwords.ts';
+import { regionFileSchema } from '../../region/file/schema.ts';
 import { listFileKeys } from '../../lib/config-file/key-list.ts';
 import { externalTools } from '../../lib/jobs/external-tools.ts';
 import { supportedVersions } from '../../lib/postgres/versions.ts';

@@ -5,7 +5,7 @@ import type { ExitCode } from '../../bootstrap/exit-code.ts';
 import type { RegionContext } from '../../bootstrap/context.ts';
 import type { Facts } from '../../bootstrap/look/facts.ts';
 import { checkInstalledExecutables, tryNewExecutable } from '../../bootstrap/look/installed-executable.ts';
-import type { Message } from '../../bootstrap/messages/messages.ts';
+import type { Message } from '../../region/messages.ts';
 import { listNodeNames } from '../../bootstrap/plan/goals/nodes.ts';
 import { listGoals } from '../../bootstrap/plan/plan.ts';
 import { listHandBuiltClusterFindings, listWrongAgentFindings } from '../../bootstrap/preflight/findings/cluster.ts';

@@ -1,8 +1,8 @@
 // Lets a part of a region start without the other nodes, which the administrator has confirmed to be off.
-import { executablePath } from '../../bootstrap/inventory/paths.ts';
+import { executablePath } from '../../region/inventory/paths.ts';
 import { createSpawnExec } from '../../lib/host/processes/spawn.ts';
 import { findNode, type View } from '../../lib/pacemaker/cib/region-view.ts';
-import { probeHost } from '../../operate/fencing/signs-of-life.ts';
+import { probeHost } from '../../roles/confirm-off/signs-of-life.ts';
 import { awaitsFencing } from '../../status/judge/fencing/failed-fencing.ts';
 import { listNodes, runOn, waitUntil } from '../region.ts';
 import { failIf, type ReachedRegion, type Step } from './plan.ts';

@@ -1,7 +1,7 @@
 // Runs `cfha stop`, `cfha start` and `cfha remove`. Each plans from the state of the nodes, and has only steps that are safe to repeat.
 import { dirname, resolve } from 'node:path';
-import { describeLockFailure, findLockedNode, lockNodes } from '../../bootstrap/hosts/nodes-lock.ts';
-import { readRegionSpec } from '../../bootstrap/region-file/file-without-passwords.ts';
+import { describeLockFailure, findLockedNode, lockNodes } from '../../bootstrap/nodes-lock.ts';
+import { readRegionSpec } from '../../region/file/file-without-passwords.ts';
 import { getCurrentChange } from '../../lib/changes/current.ts';
 import { performChange, type ChangeOptions, type ChangeTerminal, type Proposal } from '../../lib/command/change.ts';
 import { createFailureReporter, createReporter, identifyLosses, type Report } from '../../lib/command/plan.ts';

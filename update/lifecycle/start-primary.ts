@@ -6,8 +6,8 @@ import { createBanArgv, deleteConstraintArgv } from '../../lib/pacemaker/cib/tem
 import { enableCloneArgv } from '../../lib/pacemaker/clone-resource.ts';
 import { isReader } from '../../lib/pacemaker/node-roles.ts';
 import { deleteStopRecordArgv, isStoppedByCommand } from '../../lib/pacemaker/stop-record.ts';
-import { findNewFailure } from '../../operate/failed-step.ts';
-import { acceptedLossArgv } from '../../operate/failover.ts';
+import { findNewFailure } from '../../roles/failed-step.ts';
+import { acceptedLossArgv } from '../../roles/failover.ts';
 import { readAgentParameters } from '../../status/facts/agent-parameters.ts';
 import { describeReplay, runOn, throwIfFailed, waitUntil } from '../region.ts';
 import { watchElection, type Choice } from './choice.ts';

@@ -1,8 +1,8 @@
 // cfha verify for a region: runs the drills, lists them, or undoes the failures that an interrupted run has left.
 import type { ChangeOptions } from '../../lib/command/change.ts';
 import { findDrift, type Differences } from '../../bootstrap/apply/drift.ts';
-import type { RegionFile } from '../../bootstrap/region-file/region-file.ts';
-import { listAgentParameters, type RegionSpec } from '../../bootstrap/region-file/schema.ts';
+import type { RegionFile } from '../../region/file/region-file.ts';
+import { listAgentParameters, type RegionSpec } from '../../region/file/schema.ts';
 import { connectHosts, type Connections } from '../../lib/host/connections.ts';
 import type { Hosts } from '../../lib/host/hosts.ts';
 import { isOwnAddress } from '../../lib/host/network/own-addresses.ts';

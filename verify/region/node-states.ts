@@ -1,6 +1,6 @@
 // Observes all nodes at the same time during a drill: each node's boot id and its own copy of the CIB.
 import { timeOfDayMs } from '../../lib/host/clock.ts';
-import { decodeBase64, parseScriptOutput } from '../../bootstrap/inventory/script-output.ts';
+import { decodeBase64, parseScriptOutput } from '../../lib/host/processes/script-output.ts';
 import { runScript, type Hosts } from '../../lib/host/hosts.ts';
 import { OperationalError } from '../../lib/host/processes/exec.ts';
 import { parseRegionView, type View } from '../../lib/pacemaker/cib/region-view.ts';

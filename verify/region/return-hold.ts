@@ -1,6 +1,6 @@
 // Keeps the primary from returning to the preferred node between two drills.
 import { dirname } from 'node:path';
-import { drillMarkFile, drillMarkHours } from '../../lib/change-marks.ts';
+import { drillMarkFile, drillMarkHours } from '../../lib/changes/marks.ts';
 import { runScript, type Hosts } from '../../lib/host/hosts.ts';
 import { OperationalError } from '../../lib/host/processes/exec.ts';
 import type { View } from '../../lib/pacemaker/cib/region-view.ts';

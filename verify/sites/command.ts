@@ -13,7 +13,7 @@ import { withBothSites } from '../../sites/status/site-access.ts';
 import { hasRegion } from '../../sites/config/site-hosts.ts';
 import { configFile } from '../../sites/config/site-name.ts';
 import type { PairSpec } from '../../sites/config/schema.ts';
-import { secretInput } from '../../lib/host/secret-input.ts';
+import { secretInput } from '../../lib/host/secrets/secret-input.ts';
 import { OperationalError } from '../../lib/host/processes/exec.ts';
 import { resolveConfiguredPath, readSmallFile } from '../../lib/host/files/transfer.ts';
 import { findPassword } from '../../lib/postgres/client/passfile.ts';

@@ -1,8 +1,8 @@
 // Reads the fence device that global.yaml gives for the drills `fence` and `power`.
-import { singleDeviceName } from '../../bootstrap/inventory/fence-devices.ts';
-import { readSecrets } from '../../bootstrap/region-file/passwords.ts';
+import { singleDeviceName } from '../../region/inventory/fence-devices.ts';
+import { readSecrets } from '../../region/file/passwords.ts';
 import type { Problem } from '../../lib/config-file/yaml-file.ts';
-import type { SecretInput } from '../../lib/host/secret-input.ts';
+import type { SecretInput } from '../../lib/host/secrets/secret-input.ts';
 import type { PairSpec } from '../../sites/config/schema.ts';
 import type { PairFenceDevice } from './drill-parts.ts';
 

@@ -2,7 +2,7 @@
 import { runScript, type Hosts } from '../../lib/host/hosts.ts';
 import { querySiteStatus } from '../../sites/status/site-access.ts';
 import { parseStatus } from '../../sites/status/status-json.ts';
-import { decodeBase64, parseScriptOutput, type ScriptOutput } from '../../bootstrap/inventory/script-output.ts';
+import { decodeBase64, parseScriptOutput, type ScriptOutput } from '../../lib/host/processes/script-output.ts';
 import type { HostStates } from '../drills/drill.ts';
 import { OperationalError } from '../../lib/host/processes/exec.ts';
 import type { PairSpec } from '../../sites/config/schema.ts';

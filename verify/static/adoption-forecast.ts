@@ -1,5 +1,5 @@
 // Runs the static checks before `cfha adopt`, so that its plan names each critical failure that may remain.
-import type { Message } from '../../bootstrap/messages/messages.ts';
+import type { Message } from '../../region/messages.ts';
 import type { Hosts } from '../../lib/host/hosts.ts';
 import { isArchiveConfigured } from './archive-settings.ts';
 import { judgeStaticChecks } from './checks.ts';

@@ -4,7 +4,7 @@ import { dirname, resolve } from 'node:path';
 import { waitAloud } from '../../lib/command/patience.ts';
 import { timeOfDayMs } from '../../lib/host/clock.ts';
 import { formatProblem } from '../../lib/config-file/yaml-file.ts';
-import { parseRegionFile } from '../../bootstrap/region-file/region-file.ts';
+import { parseRegionFile } from '../../region/file/region-file.ts';
 import { connectHosts, useThisHost } from '../../lib/host/connections.ts';
 import { readSmallFile } from '../../lib/host/files/transfer.ts';
 import type { Hosts } from '../../lib/host/hosts.ts';

@@ -22,7 +22,7 @@ import { parseTablespaces } from './platform-facts.ts';
 import { listFenceDevices, readParameter } from '../../status/facts/cib-queries.ts';
 import { parseCibFacts, type CibFacts } from '../../status/facts/cib-facts.ts';
 import { parseClock, parseNodeFacts, parseConnectionTest, type ClockReading } from './node-facts.ts';
-import { parseScriptOutput } from '../../bootstrap/inventory/script-output.ts';
+import { parseScriptOutput } from '../../lib/host/processes/script-output.ts';
 import {
   buildConfigurationTest,
   parseConfigurationVerdict,

@@ -1,6 +1,6 @@
 // Parses the output of node-script.ts into facts.
-import { parseUnits } from '../../bootstrap/inventory/common-facts.ts';
-import { decodeBase64, parseScriptOutput, type ScriptOutput } from '../../bootstrap/inventory/script-output.ts';
+import { parseUnits } from '../../bootstrap/survey/common-facts.ts';
+import { decodeBase64, parseScriptOutput, type ScriptOutput } from '../../lib/host/processes/script-output.ts';
 import { OperationalError, type Result } from '../../lib/host/processes/exec.ts';
 import { getOwn } from '../../lib/own-property.ts';
 import type { NodeFacts, ServerFacts, ReplicationSlotFacts, ConnectionTest } from './facts.ts';

@@ -1,9 +1,9 @@
 // The script that collects a node's facts in one round trip. The script changes nothing. node-facts.ts parses its output.
-import { formatUnitQuery, resolveNameScript } from '../../bootstrap/inventory/common-facts.ts';
+import { formatUnitQuery, resolveNameScript } from '../../bootstrap/survey/common-facts.ts';
 import { tryPortCommand } from '../../lib/host/network/port-script.ts';
 import { layoutFunctions } from '../../lib/postgres/data/layout-script.ts';
 import { expandRestoreCommand } from '../../lib/postgres/wal/restore-command.ts';
-import { agentPath, executablePath } from '../../bootstrap/inventory/paths.ts';
+import { agentPath, executablePath } from '../../region/inventory/paths.ts';
 import { findStartersScript, starterVariables } from '../../bootstrap/look/postgres-starters.ts';
 import { ownerShellFunctions } from '../../lib/host/files/owner-script.ts';
 import { formatAssignments } from '../../lib/host/processes/shell.ts';

@@ -1,5 +1,5 @@
 // Parses the output of platform-script.ts into facts.
-import { decodeBase64, type ScriptOutput } from '../../bootstrap/inventory/script-output.ts';
+import { decodeBase64, type ScriptOutput } from '../../lib/host/processes/script-output.ts';
 import { parseStarters, type PostgresStarter } from '../../bootstrap/look/postgres-starters.ts';
 import type { Values } from '../../lib/pacemaker/cib/element.ts';
 import { parseAutomaticUpdates, type AutomaticUpdates } from '../../bootstrap/look/automatic-updates.ts';

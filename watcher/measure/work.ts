@@ -6,7 +6,7 @@ import {
   procedureFile,
   regionLockFile,
   regionLockHolderFile,
-} from '../../lib/change-marks.ts';
+} from '../../lib/changes/marks.ts';
 import { listOwnWork } from '../../lib/changes/own-node.ts';
 import { timeOfDayMs } from '../../lib/host/clock.ts';
 import { isMissing, readText } from '../../lib/host/files/disk.ts';
@@ -16,7 +16,7 @@ import { readPreference, returnCaller } from '../../lib/pacemaker/placement/pref
 import { unitMs } from '../../lib/units/duration.ts';
 import { workTopic } from '../../status/facts/topics/placement.ts';
 import type { MeasureContext, Measurer } from '../measurer.ts';
-import { isUnitWorking } from '../../operate/change/programs.ts';
+import { isUnitWorking } from '../../roles/change/programs.ts';
 
 /** The test takes a free lock for a moment, which could make a command fail. So it runs only if a holder is recorded. */
 async function isLockedByCommand(exec: Exec): Promise<boolean> {

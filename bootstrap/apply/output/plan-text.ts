@@ -3,7 +3,7 @@ import { hideSecretArguments } from '../../../lib/host/log.ts';
 import { formatCommandLine } from '../../../lib/host/processes/shell.ts';
 import { formatDifference, type ShownDifference } from '../../../lib/changes/difference.ts';
 import type { Command, Goal } from '../../plan/goal.ts';
-import { formatMessage, isPreflightWarningCode, type Message } from '../../messages/messages.ts';
+import { formatMessage, isPreflightWarningCode, type Message } from '../../../region/messages.ts';
 import { mergeNodeLines } from '../short-text.ts';
 
 /** Short output explains all notes only for a new region, and lists the differences only for an existing one. */

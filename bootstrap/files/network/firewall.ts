@@ -4,8 +4,8 @@ import { parseAddressRange, type Family } from '../../../lib/host/network/addres
 import { gateTableName } from '../../../lib/host/network/nftables.ts';
 import { formatUnit, startAtBoot } from '../../../lib/host/system-files/unit-text.ts';
 import type { ReaderInput } from '../../../lib/host/system-files/readers.ts';
-import { firewallScriptPath } from '../../inventory/paths.ts';
-import type { RegionSpec } from '../../region-file/schema.ts';
+import { firewallScriptPath } from '../../../region/inventory/paths.ts';
+import type { RegionSpec } from '../../../region/file/schema.ts';
 import { type PortOpening, listPortOpenings } from './port-openings.ts';
 import { formatFirewalldFunctions, listRichRules } from './firewalld-policy.ts';
 

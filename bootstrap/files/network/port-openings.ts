@@ -1,8 +1,8 @@
 // Lists the ports of a node, each with the addresses that may reach it.
 import { allAddresses, isInNetwork } from '../../../lib/host/network/address.ts';
 import { unsentWalPort } from '../../../meta/wal/unsent.ts';
-import { listNodeSourceAddresses, listSecondRingAddresses } from '../../inventory/virtual-ips.ts';
-import type { RegionSpec } from '../../region-file/schema.ts';
+import { listNodeSourceAddresses, listSecondRingAddresses } from '../../../region/inventory/virtual-ips.ts';
+import type { RegionSpec } from '../../../region/file/schema.ts';
 
 /** A port or a range of ports, and the addresses and networks (`from`) that may connect to it. */
 export type PortOpening = {

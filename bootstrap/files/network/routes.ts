@@ -1,7 +1,7 @@
 // The files that add a node's static routes.
 import { formatUnit, startAtBoot } from '../../../lib/host/system-files/unit-text.ts';
-import { routesScriptPath, routesUnitPath } from '../../inventory/paths.ts';
-import type { Node } from '../../region-file/schema.ts';
+import { routesScriptPath, routesUnitPath } from '../../../region/inventory/paths.ts';
+import type { Node } from '../../../region/file/schema.ts';
 
 /**
  * Returns the script and the systemd unit that add a node's static routes at each boot. Unlike network configuration files, such a unit

@@ -11,8 +11,8 @@ import {
   type Device,
 } from '../../../lib/pacemaker/fencing/device.ts';
 import type { RegionContext } from '../../context.ts';
-import { listFenceDevices, toPacemakerDevice, type FenceDevice } from '../../inventory/fence-devices.ts';
-import { decodeBase64, type ScriptOutput } from '../../inventory/script-output.ts';
+import { listFenceDevices, toPacemakerDevice, type FenceDevice } from '../../../region/inventory/fence-devices.ts';
+import { decodeBase64, type ScriptOutput } from '../../../lib/host/processes/script-output.ts';
 
 /** The result of one call of a fence agent. `node` and `plug` are empty for a call without a target. */
 export type FenceAnswer = {

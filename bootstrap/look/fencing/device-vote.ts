@@ -1,6 +1,6 @@
 // Asks a node whether it has the vote of the quorum device. corosync-qdevice keeps running while its host is down or refuses the node.
-import { decodeBase64, type ScriptOutput } from '../../inventory/script-output.ts';
-import type { RegionSpec } from '../../region-file/schema.ts';
+import { decodeBase64, type ScriptOutput } from '../../../lib/host/processes/script-output.ts';
+import type { RegionSpec } from '../../../region/file/schema.ts';
 
 /** `host`: the quorum host to which the running daemon is connected, if any. `isCast`: Corosync counts the vote on this node. */
 export type DeviceVote = { readonly host: string | undefined; readonly isCast: boolean };

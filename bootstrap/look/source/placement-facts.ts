@@ -2,7 +2,7 @@
 import { isAddress, isLoopback } from '../../../lib/host/network/address.ts';
 import type { Result } from '../../../lib/host/processes/exec.ts';
 import type { Tablespace } from '../../../lib/postgres/data/layout.ts';
-import { decodeBase64, parseScriptOutput } from '../../inventory/script-output.ts';
+import { decodeBase64, parseScriptOutput } from '../../../lib/host/processes/script-output.ts';
 
 /** `location` is that at the source, and `chosen` that in the region. */
 type PlacedTablespace = Tablespace & { readonly bytes: number; readonly chosen: string };

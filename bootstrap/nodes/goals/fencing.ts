@@ -5,7 +5,7 @@ import {
   fencePasswordScriptPath,
   listFenceDevices,
   listFencingLevels,
-} from '../../inventory/fence-devices.ts';
+} from '../../../region/inventory/fence-devices.ts';
 import { findClusterFacts, findClusterHost, type Facts } from '../../look/facts.ts';
 import type { Configuration } from '../../../lib/pacemaker/cib/configuration.ts';
 import { isVirtualIp } from '../../../lib/pacemaker/layout/region-vips.ts';

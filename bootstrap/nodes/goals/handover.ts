@@ -3,7 +3,7 @@ import { getOwn } from '../../../lib/own-property.ts';
 import { formatNodeSlotName, isSameNode } from '../../../lib/pacemaker/node-name.ts';
 import { formatReaders, parseReaders, readersAttribute } from '../../../lib/pacemaker/node-roles.ts';
 import { isSynchronousStatus } from '../../../meta/attributes.ts';
-import { executablePath } from '../../inventory/paths.ts';
+import { executablePath } from '../../../region/inventory/paths.ts';
 import { findClusterFacts, getHostFacts, type Facts } from '../../look/facts.ts';
 import type { Goal } from '../../plan/goal.ts';
 import { buildJobsInstalledGoal } from '../../plan/goals/jobs.ts';

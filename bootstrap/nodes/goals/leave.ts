@@ -9,7 +9,7 @@ import { buildNodesAuthenticatedGoal, buildNodesOnlineGoal } from '../../plan/go
 import { runSqlArgv } from '../../plan/goals/data/standby-data.ts';
 import { buildPcsdRunningGoal, listNodeNames, listProblemsOnNodes, requireOnEachNode } from '../../plan/goals/nodes.ts';
 import { findPrimary } from '../../plan/goals/region.ts';
-import { listAgentParameters } from '../../region-file/schema.ts';
+import { listAgentParameters } from '../../../region/file/schema.ts';
 import { findByName, includesNode, isChanging, isPresent } from '../change.ts';
 import { listDeviceRemovals } from './fencing.ts';
 import { buildNodeListGoal, readNodeList } from './node-list.ts';

@@ -6,7 +6,7 @@ import { endPauseArgv, formatCibTime, pauseArgv } from '../../../lib/pacemaker/c
 import { isSameNode } from '../../../lib/pacemaker/node-name.ts';
 import { findClusterFacts, type Facts } from '../../look/facts.ts';
 import type { Goal } from '../../plan/goal.ts';
-import type { RegionSpec } from '../../region-file/schema.ts';
+import type { RegionSpec } from '../../../region/file/schema.ts';
 import { findPromotedNode, includesNode, isChanging } from '../change.ts';
 import { lackUnless, uninterruptedArgv, type StepContext } from './step.ts';
 

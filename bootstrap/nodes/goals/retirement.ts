@@ -1,13 +1,13 @@
 // Takes a removed node out of service. The data, the certificate and the firewall rules stay.
-import { recordFolder } from '../../../lib/change-marks.ts';
+import { recordFolder } from '../../../lib/changes/marks.ts';
 import type { RegionContext } from '../../context.ts';
 import { jobFilePaths } from '../../files/jobs.ts';
-import { firewallUnit, removalMarkerPath, routesUnit } from '../../inventory/paths.ts';
+import { firewallUnit, removalMarkerPath, routesUnit } from '../../../region/inventory/paths.ts';
 import { getHostFacts } from '../../look/facts.ts';
 import type { Goal } from '../../plan/goal.ts';
 import { lackUnless, uninterruptedArgv } from './step.ts';
 import { archiveFilePaths } from '../../files/wal-archive.ts';
-import { repositoryFiles, withdrawAccessArgv } from '../../repository/repository.ts';
+import { repositoryFiles, withdrawAccessArgv } from '../../../region/repository/repository.ts';
 
 export const stopClusterScript = `for unit in pacemaker corosync-qdevice corosync; do
   ! systemctl cat "$unit.service" >/dev/null 2>&1 || systemctl disable --now "$unit.service"

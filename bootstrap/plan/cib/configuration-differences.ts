@@ -3,7 +3,7 @@
 // virtual IPs.
 import { isVirtualIp } from '../../../lib/pacemaker/layout/region-vips.ts';
 import { readEffectiveMeta } from '../../../lib/pacemaker/layout/resources.ts';
-import type { RegionSpec } from '../../region-file/schema.ts';
+import type { RegionSpec } from '../../../region/file/schema.ts';
 import type { Argv } from '../../../lib/host/processes/exec.ts';
 import { formatLocationRule, isReadersVip } from '../../../lib/pacemaker/placement/readers-vip.ts';
 import { getOwn } from '../../../lib/own-property.ts';
@@ -13,7 +13,7 @@ import type { Values } from '../../../lib/pacemaker/cib/element.ts';
 import type { CibEditor, ResourceOperation } from '../../../lib/pacemaker/pcs.ts';
 import { readMigrationThreshold, parseDurationSeconds } from '../../../lib/pacemaker/cib/values.ts';
 import { parameters, type ParameterDeclaration } from '../../../meta/parameters.ts';
-import type { FencingLevel } from '../../inventory/fence-devices.ts';
+import type { FencingLevel } from '../../../region/inventory/fence-devices.ts';
 import { findConstraintDifferences } from './constraint-differences.ts';
 import type { DesiredResource, DesiredConfiguration } from './desired-configuration.ts';
 import { isOwnAgent } from '../../../meta/agent-names.ts';

@@ -1,6 +1,6 @@
 // The Pacemaker configuration that a region file describes: properties, resources, constraints and fencing levels.
 import { findAddressFamily } from '../../../lib/host/network/address.ts';
-import { buildReadersMeta, readersStopOperation } from '../../placement/readers-vip.ts';
+import { buildReadersMeta, readersStopOperation } from '../readers-vip.ts';
 import { formatPreference } from '../../../lib/pacemaker/placement/preference.ts';
 import { listReadersRules, type LocationRule } from '../../../lib/pacemaker/placement/readers-vip.ts';
 import { getOwn } from '../../../lib/own-property.ts';
@@ -10,25 +10,30 @@ import type { Values } from '../../../lib/pacemaker/cib/element.ts';
 import type { ResourceOperation } from '../../../lib/pacemaker/pcs.ts';
 import type { ParameterName } from '../../../meta/parameters.ts';
 import { findRestoreCommand } from '../../files/wal-archive.ts';
-import type { NodeLayout } from '../../inventory/node-layout.ts';
-import { selectFencingDelay } from '../../inventory/quorum-device.ts';
+import type { NodeLayout } from '../../../region/inventory/node-layout.ts';
+import { selectFencingDelay } from '../../../region/inventory/quorum-device.ts';
 import type { CorosyncConf } from '../../../lib/pacemaker/corosync/conf.ts';
-import { listReadersIps, findReplicationAddress, listVirtualIps, type VirtualIp } from '../../inventory/virtual-ips.ts';
+import {
+  listReadersIps,
+  findReplicationAddress,
+  listVirtualIps,
+  type VirtualIp,
+} from '../../../region/inventory/virtual-ips.ts';
 import {
   listFenceDevices,
   listFencingLevels,
   fencePasswordScriptPath,
   type FenceDevice,
   type FencingLevel,
-} from '../../inventory/fence-devices.ts';
+} from '../../../region/inventory/fence-devices.ts';
 import { usesSlotSync } from '../../files/server-settings.ts';
 import { formatTlsConninfo } from '../../files/tls.ts';
 import {
   defaultTimeoutSeconds,
   operationsWithTimeoutKey,
   type TimedOperation,
-} from '../../region-file/schema/agent.ts';
-import { listAgentParameters, type RegionSpec } from '../../region-file/schema.ts';
+} from '../../../region/file/schema/agent.ts';
+import { listAgentParameters, type RegionSpec } from '../../../region/file/schema.ts';
 import { formatAgentName, ownAgent } from '../../../meta/agent-names.ts';
 import { quoteConninfoValue } from '../../../lib/postgres/client/conninfo.ts';
 import { formatTurnedOff } from '../../../meta/automatic/turn-off.ts';

@@ -2,7 +2,7 @@
 import { getOwn } from '../../../lib/own-property.ts';
 import type { Configuration } from '../../../lib/pacemaker/cib/configuration.ts';
 import type { RegionContext } from '../../context.ts';
-import { digestSecrets } from '../../inventory/fence-secrets.ts';
+import { digestSecrets } from '../../../region/inventory/fence-secrets.ts';
 import { findNvpairDifferences, type CibDifference } from './difference.ts';
 
 export function findFenceSecretDifferences({ spec, passwords }: RegionContext, found: Configuration): CibDifference[] {

@@ -10,7 +10,7 @@ import {
   type Reader,
   type Readers,
 } from '../../../lib/pacemaker/node-roles.ts';
-import type { RegionSpec } from '../../region-file/schema.ts';
+import type { RegionSpec } from '../../../region/file/schema.ts';
 import type { CibDifference } from './difference.ts';
 
 export function findNodeRoleDifferences(spec: RegionSpec, found: Configuration): CibDifference[] {

@@ -11,9 +11,9 @@ import {
   toPacemakerDevice,
   type FenceDevice,
   type FencingLevel,
-} from '../../inventory/fence-devices.ts';
-import { firstWatchdogLevel, type WatchdogLevel } from '../../inventory/watchdog-level.ts';
-import type { RegionSpec } from '../../region-file/schema.ts';
+} from '../../../region/inventory/fence-devices.ts';
+import { firstWatchdogLevel, type WatchdogLevel } from '../../../region/inventory/watchdog-level.ts';
+import type { RegionSpec } from '../../../region/file/schema.ts';
 import { findFencingLevelDifferences } from './configuration-differences.ts';
 import { findNvpairDifferences, type CibDifference } from './difference.ts';
 

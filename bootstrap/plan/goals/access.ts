@@ -4,8 +4,8 @@ import {
   hasRegionData,
   mergeHostAccess,
   testNewFilesCommand,
-} from '../../access/host-access.ts';
-import { formatRule, type AccessRecord } from '../../access/access-file.ts';
+} from '../../files/host-access.ts';
+import { formatRule, type AccessRecord } from '../../../region/access/access-file.ts';
 import type { RegionContext } from '../../context.ts';
 import { buildUnchangedCheck } from '../../files/data-directory.ts';
 import { getHostFacts, type HostFacts } from '../../look/facts.ts';
@@ -14,7 +14,7 @@ import { listProblemsOnNodes, listNodeNames, writeFileCommand } from './nodes.ts
 import { reloadCommand } from './data/standby-data.ts';
 import { encodeLosslessly } from '../../../lib/host/files/lossless-text.ts';
 import { getOwn } from '../../../lib/own-property.ts';
-import { hideAccessPassword } from '../../access/access-line.ts';
+import { hideAccessPassword } from '../../../region/access/access-line.ts';
 
 const describeRecord = (record: AccessRecord): string => `line ${String(record.line)} "${formatRule(record)}"`;
 

@@ -12,8 +12,8 @@ import { formatPassfileLine } from '../../../lib/postgres/client/passfile.ts';
 import { attributes } from '../../../meta/attributes.ts';
 import type { RegionContext } from '../../context.ts';
 import { includeCfhaConfArgv } from '../../files/data-directory.ts';
-import { adoptionFiles, adoptionFolder, executablePath } from '../../inventory/paths.ts';
-import { findReplicationAddress } from '../../inventory/virtual-ips.ts';
+import { adoptionFiles, adoptionFolder, executablePath } from '../../../region/inventory/paths.ts';
+import { findReplicationAddress } from '../../../region/inventory/virtual-ips.ts';
 import { findClusterFacts, findClusterHost, getHostFacts, type Facts } from '../../look/facts.ts';
 import { findAdoptionDifferences, listEditCommands } from '../cib/configuration-differences.ts';
 import { buildDesiredConfiguration, postgresAgent } from '../cib/desired-configuration.ts';
@@ -23,7 +23,7 @@ import { buildDatabasesPresentGoal } from './data/databases.ts';
 import { listProblemsOnNodes, listNodeNames, writeFileCommand } from './nodes.ts';
 import { asServiceUserArgv, reloadCommand } from './data/standby-data.ts';
 import { isOwnAgent, ownAgent } from '../../../meta/agent-names.ts';
-import { testNewFilesCommand } from '../../access/host-access.ts';
+import { testNewFilesCommand } from '../../files/host-access.ts';
 
 /**
  * The goal that the roles have SCRAM verifiers before pg_hba.conf requires SCRAM. A hand-built cluster may have only md5 hashes. Clients

@@ -3,7 +3,7 @@ import { findWalArchive, listArchivePrograms, pruneTimerUnit, type CfhaArchive }
 import type { RegionContext } from '../../context.ts';
 import { getHostFacts, type Facts } from '../../look/facts.ts';
 import type { Goal } from '../goal.ts';
-import { executablePath } from '../../inventory/paths.ts';
+import { executablePath } from '../../../region/inventory/paths.ts';
 import { keepsSystemId } from '../../restore/backup-source.ts';
 import {
   listUnitProblems,

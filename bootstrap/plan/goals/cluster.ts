@@ -5,7 +5,11 @@ import { getOwn } from '../../../lib/own-property.ts';
 import { isSameNode, findValueForNode } from '../../../lib/pacemaker/node-name.ts';
 import * as pcs from '../../../lib/pacemaker/pcs.ts';
 import type { RegionContext } from '../../context.ts';
-import { defaultTokenMs, listCorosyncTimeouts, type CorosyncTimeouts } from '../../inventory/corosync-timeouts.ts';
+import {
+  defaultTokenMs,
+  listCorosyncTimeouts,
+  type CorosyncTimeouts,
+} from '../../../region/inventory/corosync-timeouts.ts';
 import {
   findClusterFacts,
   getHostFacts,

@@ -1,6 +1,6 @@
 // Goals for Pacemaker's configuration. pcs changes a copy of the CIB, and only the difference is pushed to the cluster.
 import type { Argv } from '../../../lib/host/processes/exec.ts';
-import { listSurplusReadersVips } from '../../placement/readers-vip.ts';
+import { listSurplusReadersVips } from '../readers-vip.ts';
 import { getOwn } from '../../../lib/own-property.ts';
 import { emptyConfiguration } from '../../../lib/pacemaker/cib/configuration.ts';
 import { refreshArgv } from '../../../lib/pacemaker/clone-resource.ts';

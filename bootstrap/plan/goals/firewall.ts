@@ -5,7 +5,7 @@ import { testPorts } from '../../look/preflight-scripts.ts';
 import { classifyFindings } from '../../preflight/classified-findings.ts';
 import { listPortFindings } from '../../preflight/findings/network.ts';
 import type { Goal } from '../goal.ts';
-import { firewallUnit } from '../../inventory/paths.ts';
+import { firewallUnit } from '../../../region/inventory/paths.ts';
 import { reloadSystemdCommand, listFileWrites, listFileProblems, requireOnEachNode } from './nodes.ts';
 
 export function buildFirewallConfiguredGoal(context: RegionContext): Goal {

@@ -6,9 +6,9 @@ import { withReader } from '../../../lib/host/system-files/readers.ts';
 import { getOwn } from '../../../lib/own-property.ts';
 import type { RegionContext, WantedFile } from '../../context.ts';
 import { getHostFacts, type Facts, type HostFacts } from '../../look/facts.ts';
-import { listHostsToResolve } from '../../region-file/schema.ts';
+import { listHostsToResolve } from '../../../region/file/schema.ts';
 import type { Command, Goal } from '../goal.ts';
-import { executablePath } from '../../inventory/paths.ts';
+import { executablePath } from '../../../region/inventory/paths.ts';
 
 type NodeNames = readonly string[];
 export const listNodeNames = ({ spec }: RegionContext): NodeNames => spec.nodes.map((node) => node.name);

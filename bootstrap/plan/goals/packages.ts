@@ -1,6 +1,6 @@
-// The first goal: all nodes have the required packages. This goal is checked with inventory/survey.ts. The other goals are checked with
+// The first goal: all nodes have the required packages. This goal is checked with survey/survey.ts. The other goals are checked with
 // look/look-script.ts, which needs programs from these packages.
-import { selectServerVersion } from '../../inventory/node-layout.ts';
+import { selectServerVersion } from '../../../region/inventory/node-layout.ts';
 import type { Goal } from '../goal.ts';
 import {
   defaultVersionWord,
@@ -8,9 +8,9 @@ import {
   installScripts,
   isMissingProgram,
   listMissingPackages,
-} from '../../inventory/packages.ts';
-import type { RegionSpec } from '../../region-file/schema.ts';
-import type { Survey } from '../../inventory/survey.ts';
+} from '../../survey/packages.ts';
+import type { RegionSpec } from '../../../region/file/schema.ts';
+import type { Survey } from '../../survey/survey.ts';
 
 export type SurveysByHost = Readonly<Record<string, Survey>>;
 

@@ -2,10 +2,10 @@
 import { getOwn } from '../../../lib/own-property.ts';
 import { findValueForNode } from '../../../lib/pacemaker/node-name.ts';
 import { attributes } from '../../../meta/attributes.ts';
-import { listReadersIps, getClientAddress, listVirtualIps } from '../../inventory/virtual-ips.ts';
+import { listReadersIps, getClientAddress, listVirtualIps } from '../../../region/inventory/virtual-ips.ts';
 import type { RegionContext } from '../../context.ts';
 import { findClusterFacts, getHostFacts, type Facts } from '../../look/facts.ts';
-import type { RegionSpec } from '../../region-file/schema.ts';
+import type { RegionSpec } from '../../../region/file/schema.ts';
 import type { Goal } from '../goal.ts';
 import { listNodeNames } from './nodes.ts';
 import { listReplicationRoleRepairs } from './data/databases.ts';

@@ -1,8 +1,8 @@
 // Goals for a PostgreSQL instance: cfha.conf matches the region file, the log is rotated, no setting waits for a restart.
 import { getOwn } from '../../../lib/own-property.ts';
 import type { RegionContext } from '../../context.ts';
-import type { NodeLayout } from '../../inventory/node-layout.ts';
-import { executablePath, groupLogDirectory } from '../../inventory/paths.ts';
+import type { NodeLayout } from '../../../region/inventory/node-layout.ts';
+import { executablePath, groupLogDirectory } from '../../../region/inventory/paths.ts';
 import { getHostFacts, type Facts, type HostFacts, type PendingSetting, type ServerFacts } from '../../look/facts.ts';
 import type { Command, Goal } from '../goal.ts';
 import { formatLogDirectoryRights, formatLogDirectoryRule } from '../../files/server-log.ts';
@@ -20,7 +20,7 @@ import { reloadCommand, isManagedByPacemaker } from './data/standby-data.ts';
 import { standbyLimitNames, parseIntegerSetting } from '../../../lib/postgres/settings/standby-limits.ts';
 import { commentOutSettingsArgv } from '../../files/data-directory.ts';
 import { listSettingsToRemove } from '../foreign-settings.ts';
-import { testNewFilesCommand } from '../../access/host-access.ts';
+import { testNewFilesCommand } from '../../files/host-access.ts';
 
 function describeRefusedLines({ data }: NodeLayout, { settingLines = [] }: HostFacts): readonly string[] {
   return settingLines

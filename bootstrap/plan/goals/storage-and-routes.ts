@@ -5,10 +5,10 @@ import type { RegionContext } from '../../context.ts';
 import { getHostFacts, type Facts, type HostFacts, type MountPointFacts } from '../../look/facts.ts';
 import type { Command, Goal } from '../goal.ts';
 import { findLabelType, labelArgv } from '../../files/selinux.ts';
-import { formatCapacityScript, parseCapacity } from '../../inventory/capacity.ts';
+import { formatCapacityScript, parseCapacity } from '../../survey/capacity.ts';
 import { listArchiveSpaceFindings } from '../../preflight/findings/sizing.ts';
-import { routesUnit } from '../../inventory/paths.ts';
-import { findArchiveMount, findSiteMount, type Mount } from '../../inventory/mounts.ts';
+import { routesUnit } from '../../../region/inventory/paths.ts';
+import { findArchiveMount, findSiteMount, type Mount } from '../../../region/inventory/mounts.ts';
 import {
   mountArgv,
   changeOwnerArgv,

@@ -1,15 +1,15 @@
 // Findings about access: weak authentication methods in the region file, and lines in pg_hba.conf that an administrator has added.
 import { describeCharacter, hiddenCharacter } from '../../../lib/host/files/saved-text.ts';
 import { getOwn } from '../../../lib/own-property.ts';
-import { formatRule } from '../../access/access-file.ts';
+import { formatRule } from '../../../region/access/access-file.ts';
 import type { RegionContext } from '../../context.ts';
 import type { Facts } from '../../look/facts.ts';
-import { listClientHostNames, type RegionSpec } from '../../region-file/schema.ts';
-import type { Message } from '../../messages/messages.ts';
+import { listClientHostNames, type RegionSpec } from '../../../region/file/schema.ts';
+import type { Message } from '../../../region/messages.ts';
 import type { LocateKey } from './settings/settings.ts';
-import { hasRegionData, mergeHostAccess } from '../../access/host-access.ts';
-import { listRolesAdmittedWithoutTls } from '../../access/conflicts.ts';
-import { listRegionRules } from '../../access/region-rules.ts';
+import { hasRegionData, mergeHostAccess } from '../../files/host-access.ts';
+import { listRolesAdmittedWithoutTls } from '../../../region/access/conflicts.ts';
+import { listRegionRules } from '../../../region/access/region-rules.ts';
 
 const weakMethodConsequences: Readonly<Record<string, string | undefined>> = {
   trust: 'admits clients without a password',

@@ -5,11 +5,11 @@ import type { OperationTime } from '../../../lib/pacemaker/cib/operations.ts';
 import { parseDurationSeconds } from '../../../lib/pacemaker/cib/values.ts';
 import type { RegionContext } from '../../context.ts';
 import { findClusterFacts, type Facts } from '../../look/facts.ts';
-import type { Message } from '../../messages/messages.ts';
+import type { Message } from '../../../region/messages.ts';
 import { findPresentOperation } from '../../plan/cib/configuration-differences.ts';
 import { buildDesiredConfiguration } from '../../plan/cib/desired-configuration.ts';
-import { operationsWithTimeoutKey, type TimedOperation } from '../../region-file/schema/agent.ts';
-import type { RegionSpec } from '../../region-file/schema.ts';
+import { operationsWithTimeoutKey, type TimedOperation } from '../../../region/file/schema/agent.ts';
+import type { RegionSpec } from '../../../region/file/schema.ts';
 
 /**
  * Returns findings for the former key name `postgres.parameters` and for timeouts that are too short. These checks read only the region

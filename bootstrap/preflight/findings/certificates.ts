@@ -1,7 +1,7 @@
 // Findings about the certificates of the nodes. Only the files in `nodes[].tls` can be unusable, because cfha reissues its own certificates
 // when they are invalid.
 import { getOwn } from '../../../lib/own-property.ts';
-import { authorityFolderPath } from '../../certificates/authority.ts';
+import { authorityFolderPath } from '../../../region/certificates/authority.ts';
 import {
   describeExpiring,
   findCertificateProblems,
@@ -9,12 +9,12 @@ import {
   listAuthorities,
   listCertificateNames,
   type Certificates,
-} from '../../certificates/certificate.ts';
+} from '../../../region/certificates/certificate.ts';
 import type { RegionContext } from '../../context.ts';
-import { authorityFilePath } from '../../inventory/paths.ts';
+import { authorityFilePath } from '../../../region/inventory/paths.ts';
 import type { Facts } from '../../look/facts.ts';
 import type { LocateKey } from './settings/settings.ts';
-import type { Message } from '../../messages/messages.ts';
+import type { Message } from '../../../region/messages.ts';
 
 /** The first major version in which libpq compares an IP address with the IP address entries of a certificate. */
 const firstVersionWithIpMatching = 15;

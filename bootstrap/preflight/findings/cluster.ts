@@ -2,7 +2,7 @@
 import { isSameAddress } from '../../../lib/host/network/address.ts';
 import type { ConfiguredResource } from '../../../lib/pacemaker/cib/configuration.ts';
 import { isSameNode } from '../../../lib/pacemaker/node-name.ts';
-import { listSecondRingAddresses } from '../../inventory/virtual-ips.ts';
+import { listSecondRingAddresses } from '../../../region/inventory/virtual-ips.ts';
 import type { RegionContext } from '../../context.ts';
 import {
   findClusterFacts,
@@ -14,7 +14,7 @@ import {
 import { isRegionCluster } from '../../plan/goals/cluster.ts';
 import { findResourcesWithOtherAgent } from '../../plan/cib/configuration-differences.ts';
 import { buildDesiredConfiguration, hasPostgresResource } from '../../plan/cib/desired-configuration.ts';
-import type { Message } from '../../messages/messages.ts';
+import type { Message } from '../../../region/messages.ts';
 import { isPostgresAgent } from '../../../meta/agent-names.ts';
 
 type ClusterFindingsInput = { readonly found: HostFacts; readonly isBuilt: boolean };

@@ -3,10 +3,10 @@ import { getOwn } from '../../../lib/own-property.ts';
 import { formatSize, parseSize } from '../../../lib/units/size.ts';
 import type { RegionContext } from '../../context.ts';
 import type { DataFacts, Facts, HostFacts } from '../../look/facts.ts';
-import type { NodeLayout } from '../../inventory/node-layout.ts';
+import type { NodeLayout } from '../../../region/inventory/node-layout.ts';
 import type { DiskSpace } from '../../look/probe.ts';
-import type { Message } from '../../messages/messages.ts';
-import { type RegionSpec } from '../../region-file/schema.ts';
+import type { Message } from '../../../region/messages.ts';
+import { type RegionSpec } from '../../../region/file/schema.ts';
 
 type RegionDataFacts = Extract<DataFacts, { state: 'ours' }>;
 

@@ -4,8 +4,8 @@ import { getOwn } from '../../../lib/own-property.ts';
 import { findOwnerSuperuserKey, listDatabases } from '../../files/roles.ts';
 import type { RegionContext } from '../../context.ts';
 import type { Facts, HostFacts } from '../../look/facts.ts';
-import type { Message } from '../../messages/messages.ts';
-import { lastManageiqVersion } from '../../region-file/manageiq.ts';
+import type { Message } from '../../../region/messages.ts';
+import { lastManageiqVersion } from '../../../region/file/manageiq.ts';
 import { isSameLocale } from './hosts.ts';
 
 export function listDatabaseFindings({ spec }: RegionContext, host: string, found: HostFacts): Message[] {

@@ -2,9 +2,9 @@
 // version number of the attributes and files that cfha leaves on a node.
 import { isNewerBuild, readableStateFormat, type Build } from '../../../meta/program-version.ts';
 import type { RegionContext } from '../../context.ts';
-import { executablePath } from '../../inventory/paths.ts';
+import { executablePath } from '../../../region/inventory/paths.ts';
 import type { Facts } from '../../look/facts.ts';
-import type { Message } from '../../messages/messages.ts';
+import type { Message } from '../../../region/messages.ts';
 
 type InstalledExecutable = {
   /**

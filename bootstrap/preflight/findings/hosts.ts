@@ -2,16 +2,16 @@
 import { getOwn } from '../../../lib/own-property.ts';
 import { describeStorableValue, isEarlierVersion } from '../../../lib/pacemaker/dialect.ts';
 import { isSameNode } from '../../../lib/pacemaker/node-name.ts';
-import { listAgentParameters, type RegionSpec } from '../../region-file/schema.ts';
-import type { Message } from '../../messages/messages.ts';
+import { listAgentParameters, type RegionSpec } from '../../../region/file/schema.ts';
+import type { Message } from '../../../region/messages.ts';
 import {
   isMissingProgram,
   findMissingSoftware,
   listMissingPackages,
   type MissingSoftware,
-} from '../../inventory/packages.ts';
-import type { Survey } from '../../inventory/survey.ts';
-import { listFenceDevices } from '../../inventory/fence-devices.ts';
+} from '../../survey/packages.ts';
+import type { Survey } from '../../survey/survey.ts';
+import { listFenceDevices } from '../../../region/inventory/fence-devices.ts';
 
 export type SurveyResult = Survey | { readonly unreachable: string } | { readonly notRoot: string };
 

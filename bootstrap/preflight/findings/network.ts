@@ -2,13 +2,13 @@
 import { isInNetwork, isLoopback, isSameAddress, findAddressFamily } from '../../../lib/host/network/address.ts';
 import { getOwn } from '../../../lib/own-property.ts';
 import { isVirtualIp } from '../../../lib/pacemaker/layout/region-vips.ts';
-import { listMovingAddresses } from '../../inventory/virtual-ips.ts';
+import { listMovingAddresses } from '../../../region/inventory/virtual-ips.ts';
 import { findClusterFacts, type Facts, type HostFacts } from '../../look/facts.ts';
 import type { PortResults } from '../../look/port-test.ts';
 import type { HostProbe } from '../../look/probe.ts';
 import type { RegionContext } from '../../context.ts';
-import type { Message } from '../../messages/messages.ts';
-import { listHostsToResolve, type RegionSpec } from '../../region-file/schema.ts';
+import type { Message } from '../../../region/messages.ts';
+import { listHostsToResolve, type RegionSpec } from '../../../region/file/schema.ts';
 import { listDeviceAnswerFindings } from './fencing/devices.ts';
 
 /** Returns a finding for each configured address that the host lacks, and for each node name that resolves to a wrong address. */

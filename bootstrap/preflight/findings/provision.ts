@@ -3,7 +3,7 @@ import { getOwn } from '../../../lib/own-property.ts';
 import type { RegionContext } from '../../context.ts';
 import type { HostFacts } from '../../look/facts.ts';
 import { listMounts } from '../../files/storage.ts';
-import type { Message } from '../../messages/messages.ts';
+import type { Message } from '../../../region/messages.ts';
 import { listWalVolumeFindings } from '../../wal-volume/findings.ts';
 
 export function listStorageAndMountFindings(

@@ -4,7 +4,7 @@ import { getOwn } from '../../../lib/own-property.ts';
 import { findValueForNode } from '../../../lib/pacemaker/node-name.ts';
 import type { RegionContext } from '../../context.ts';
 import { findClusterFacts, type Facts, type HostFacts } from '../../look/facts.ts';
-import type { Message } from '../../messages/messages.ts';
+import type { Message } from '../../../region/messages.ts';
 import { isRegionCluster } from '../../plan/goals/cluster.ts';
 import { findPrimary } from '../../plan/goals/region.ts';
 

@@ -3,11 +3,11 @@
 import { getOwn } from '../../../lib/own-property.ts';
 import { estimateMemoryDemand } from '../../../lib/postgres/settings/memory.ts';
 import { formatSize, parseSize } from '../../../lib/units/size.ts';
-import type { Capacity } from '../../inventory/capacity.ts';
+import type { Capacity } from '../../survey/capacity.ts';
 import type { Facts } from '../../look/facts.ts';
 import { deriveMemorySettings } from '../../memory/settings.ts';
-import type { Message } from '../../messages/messages.ts';
-import { type RegionSpec } from '../../region-file/schema.ts';
+import type { Message } from '../../../region/messages.ts';
+import { type RegionSpec } from '../../../region/file/schema.ts';
 
 type CapacitiesByHost = Readonly<Record<string, Capacity>>;
 

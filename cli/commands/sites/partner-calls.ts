@@ -26,7 +26,7 @@ export const partnerCallDeclarations: readonly Command[] = [
     run: async ({ call }, { output }) => {
       const { answerCommand } = await import('../../../sites/login/answer.ts');
       const { listFactScripts } = await import('../../../verify/sites/pair-facts.ts');
-      const { pairRecordsScript } = await import('../../../operate/history/pair-records.ts');
+      const { pairRecordsScript } = await import('../../../history/pair-records.ts');
       return answerCommand(call, (pair) => [...listFactScripts(pair), pairRecordsScript], output);
     },
   }),

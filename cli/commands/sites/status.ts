@@ -43,7 +43,7 @@ export const statusDeclaration = declareCommand({
   run: async ({ record, ...options }, { terminal, output, environment }) => {
     if (record) {
       const { recordStatusCommand } = await import('../../../sites/status/recorder.ts');
-      const { createSiteEventTask } = await import('../../../operate/recorder/site-events.ts');
+      const { createSiteEventTask } = await import('../../../history/recorder/site-events.ts');
       return recordStatusCommand(output, createSiteEventTask(output.out));
     }
     const { statusCommand } = await import('../../../sites/status/command.ts');

@@ -3,7 +3,7 @@ import { describeCaller } from '../login/caller.ts';
 import { cleanOutputEnd } from '../foreign-text.ts';
 import type { Invocation } from '../processes/exec.ts';
 import { startConversation, type Conversation } from './conversation.ts';
-import { describeSshErrors, sshFailureCode } from '../processes/ssh.ts';
+import { describeSshErrors, sshFailureCode } from '../ssh/ssh.ts';
 import type { Dialogue } from '../terminal.ts';
 import { formatMessage, parseNodeMessage, type CallerMessage, type Greeting, type NodeMessage } from './messages.ts';
 

@@ -2,7 +2,7 @@
 import { resolveSshFiles } from '../connections.ts';
 import { isOwnAddress } from '../network/own-addresses.ts';
 import type { Argv } from '../processes/exec.ts';
-import { remoteArgv, sshCommand, stretchSshLimits, type SshSettings } from '../processes/ssh.ts';
+import { remoteArgv, sshCommand, stretchSshLimits, type SshSettings } from '../ssh/ssh.ts';
 import { chooseLogin } from '../ssh/login-choice.ts';
 import type { Dialogue } from '../terminal.ts';
 import { openRelay, type Relay } from './caller-end.ts';

@@ -2,7 +2,7 @@
 import { monotonicMs } from '../clock.ts';
 import { cleanOutputEnd } from '../foreign-text.ts';
 import { isSameAddress } from '../network/address.ts';
-import { describeSshErrors, remoteArgv, sshCommand, sshFailureCode, type SshTarget } from '../processes/ssh.ts';
+import { describeSshErrors, remoteArgv, sshCommand, sshFailureCode, type SshTarget } from './ssh.ts';
 import { startConversation } from '../relay/conversation.ts';
 import { describeLogin, listLogins, type Login, type NamedTarget } from './logins.ts';
 

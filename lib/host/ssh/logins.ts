@@ -2,7 +2,7 @@
 import { existsSync } from 'node:fs';
 import { isSameAddress } from '../network/address.ts';
 import { localExec } from '../processes/local.ts';
-import type { SshTarget } from '../processes/ssh.ts';
+import type { SshTarget } from './ssh.ts';
 import { readSshEnvironment } from './environment.ts';
 
 /** A host as a file describes it. Without `name`, only the plain login is used. */

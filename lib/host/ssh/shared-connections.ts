@@ -5,14 +5,7 @@ import { join } from 'node:path';
 import type { Argv, Invocation } from '../processes/exec.ts';
 import { localExec, type ExecWithInputFile } from '../processes/local.ts';
 import { startLockHolder, type LockHolderStartResult } from '../processes/long-running.ts';
-import {
-  describeSshErrors,
-  remoteArgv,
-  sshCommand,
-  sshFailureCode,
-  type KeepAlive,
-  type SshTarget,
-} from '../processes/ssh.ts';
+import { describeSshErrors, remoteArgv, sshCommand, sshFailureCode, type KeepAlive, type SshTarget } from './ssh.ts';
 import { readSshEnvironment } from './environment.ts';
 import { chooseLogin, type LoginChoice } from './login-choice.ts';
 import { describeLogin, type NamedTarget } from './logins.ts';

@@ -1,5 +1,5 @@
 // Compares the round trips of a pair with its timing, and finds witnesses that stand with a site.
-import type { Message } from '../../../bootstrap/messages/messages.ts';
+import type { Message } from '../../../region/messages.ts';
 import { countWitnessesNeeded, getDefaultLyingWitnessLimit } from '../../lease/majority.ts';
 import { calculateLongestRoundTrips } from '../../lease/timing.ts';
 import type { SitesFileKeys } from '../schema.ts';

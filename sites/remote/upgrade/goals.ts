@@ -1,5 +1,5 @@
 // The goals of `cfha upgrade` on one host of a pair. None changes global.yaml, or touches PostgreSQL.
-import { executablePath } from '../../../bootstrap/inventory/paths.ts';
+import { executablePath } from '../../../region/inventory/paths.ts';
 import type { Command, Goal } from '../../../bootstrap/plan/goal.ts';
 import { buildExecutableInstalledGoal, isFileUpToDate, writeFileCommand } from '../../../bootstrap/plan/goals/nodes.ts';
 import { getOwn } from '../../../lib/own-property.ts';

@@ -1,7 +1,7 @@
 // cfha upgrade for a pair: the standby, the primary, and then each witness.
 import type { ExitCode } from '../../../bootstrap/exit-code.ts';
 import { checkInstalledExecutables, tryNewExecutable } from '../../../bootstrap/look/installed-executable.ts';
-import type { Message } from '../../../bootstrap/messages/messages.ts';
+import type { Message } from '../../../region/messages.ts';
 import { performUpgrade } from '../../../update/cfha-upgrade/rollout.ts';
 import { mergeSiteAndWitnessFacts, type PairFacts } from '../../bootstrap/facts.ts';
 import { listPairFindings } from '../../bootstrap/findings.ts';

@@ -1,6 +1,6 @@
 // Builds the findings that only a pair has. Pure.
-import type { SiteProblemCode } from '../../../meta/site-problems.ts';
-import type { ProblemCode } from '../../../meta/status-problems.ts';
+import type { SiteProblemCode } from '../../../meta/status/site-problems.ts';
+import type { ProblemCode } from '../../../meta/status/problems.ts';
 import type { Pair, PairFinding } from './pair.ts';
 import { selectRoleRemedy } from './remedies.ts';
 import type { SiteView } from './site-view.ts';

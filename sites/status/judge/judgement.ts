@@ -1,5 +1,5 @@
 // Judges every condition of a pair, and selects the exit code and the advice. Pure.
-import { unknownWriteCode } from '../../../meta/status-problems.ts';
+import { unknownWriteCode } from '../../../meta/status/problems.ts';
 import { adviseBesideWork } from '../../../status/judge/advice/work-advice.ts';
 import { judgeCondition, type Effect, type Verdict } from '../../../status/judge/condition.ts';
 import { act, isUnknown, removeRepeatedFindings, type Remedy } from '../../../status/judge/finding.ts';

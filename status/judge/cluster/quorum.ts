@@ -1,7 +1,7 @@
 // Whether the cluster has quorum, and keeps it after the loss of a node, with the votes that are really present. Pure.
 import { getNodeName, type FailoverObjection, type NodeView } from '../../../lib/pacemaker/cib/region-view.ts';
 import { survivesLoss } from '../../../lib/pacemaker/corosync/votes.ts';
-import { quorumRemedy } from '../../../meta/status-problems.ts';
+import { quorumRemedy } from '../../../meta/status/problems.ts';
 import { act, actIfLasting, type Problem } from '../finding.ts';
 import type { Region } from '../region.ts';
 

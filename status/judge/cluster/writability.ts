@@ -11,7 +11,7 @@ import { isSameNode } from '../../../lib/pacemaker/node-name.ts';
 import { isStoppedByCommand, stoppedRegion } from '../../../lib/pacemaker/stop-record.ts';
 import type { HealthState } from '../../../lib/postgres/server/health-state.ts';
 import { isSynchronousStatus } from '../../../meta/attributes.ts';
-import type { ProblemCode } from '../../../meta/status-problems.ts';
+import type { ProblemCode } from '../../../meta/status/problems.ts';
 import { parseExitReason } from '../../facts/exit-reason.ts';
 import { awaitsFencing } from '../fencing/failed-fencing.ts';
 import { act, actIfLasting, type Answer, type Problem, type Remedy } from '../finding.ts';

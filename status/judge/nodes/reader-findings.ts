@@ -2,7 +2,7 @@
 import { findNode, findPrimaryNode, getAttribute, type View } from '../../../lib/pacemaker/cib/region-view.ts';
 import { isDelayInForce, getReplayDelaySeconds, isReader } from '../../../lib/pacemaker/node-roles.ts';
 import { isReplayOnTime } from '../../../lib/pacemaker/standbys.ts';
-import type { ProblemCode } from '../../../meta/status-problems.ts';
+import type { ProblemCode } from '../../../meta/status/problems.ts';
 import { act, downgradeToWarning, type Problem, type Warning } from '../finding.ts';
 import { needsOfflineNode } from '../cluster/candidates.ts';
 import { awaitsFencing } from '../fencing/failed-fencing.ts';

@@ -1,6 +1,6 @@
 // Turns the result of the test commit into the answer to `Writable`. Pure.
 import { quoteIdentifier } from '../../../lib/postgres/sql/quoting.ts';
-import { unknownWriteCode } from '../../../meta/status-problems.ts';
+import { unknownWriteCode } from '../../../meta/status/problems.ts';
 import type { CommitResult } from '../../facts/commit.ts';
 import { act, actIfLasting, type Problem, type Remedy } from '../finding.ts';
 import { adviseRepair } from './storage.ts';

@@ -2,7 +2,7 @@
 // that it needs. Pure.
 import { lagLimits } from '../../../lib/postgres/lag-limits.ts';
 import { formatSize, megabyte } from '../../../lib/units/size.ts';
-import { unknownWriteCode } from '../../../meta/status-problems.ts';
+import { unknownWriteCode } from '../../../meta/status/problems.ts';
 import { isUnknown } from '../../judge/finding.ts';
 import { readCause } from '../../report/wording.ts';
 import type { CheckedState } from './checked-state.ts';

@@ -3,7 +3,7 @@
 // Pacemaker has not detected yet. A problem that Pacemaker reports stays in the status even if PostgreSQL looks healthy. Pure.
 import * as z from 'zod';
 import { isSameNode } from '../../../lib/pacemaker/node-name.ts';
-import { unknownWriteCode } from '../../../meta/status-problems.ts';
+import { unknownWriteCode } from '../../../meta/status/problems.ts';
 import {
   problemSchema,
   statusSchema,

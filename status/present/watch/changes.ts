@@ -1,5 +1,5 @@
 // Finds what has changed between two reports of `cfha status --json`. Pure.
-import { unknownWriteCode } from '../../../meta/status-problems.ts';
+import { unknownWriteCode } from '../../../meta/status/problems.ts';
 import type { StatusObject } from '../../report/status-object.ts';
 
 /** Returns one message for each change; empty for the first report. */

@@ -3,15 +3,15 @@ import { execFileSync } from 'node:child_process';
 import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { buildRegionContext, type RegionContext } from '../../../bootstrap/context.ts';
-import { secretInput } from '../../../lib/host/secret-input.ts';
-import { readSecrets } from '../../../bootstrap/region-file/passwords.ts';
+import { secretInput } from '../../../lib/host/secrets/secret-input.ts';
+import { readSecrets } from '../../../region/file/passwords.ts';
 import {
   buildArchivingProvedGoal,
   buildRepositoryConfiguredGoal,
   buildStanzaCreatedGoal,
 } from '../../../bootstrap/repository/goals.ts';
-import { findRepository, repositoryFiles } from '../../../bootstrap/repository/repository.ts';
-import { regionBackupSchema } from '../../../bootstrap/repository/schema.ts';
+import { findRepository, repositoryFiles } from '../../../region/repository/repository.ts';
+import { regionBackupSchema } from '../../../region/file/schema/repository.ts';
 import { collectArchiveFindings } from '../../../bootstrap/restore/preflight.ts';
 import type { Hosts } from '../../../lib/host/hosts.ts';
 import { localExec } from '../../../lib/host/processes/local.ts';

@@ -1,12 +1,12 @@
 // A CIB in a file, which the real pcs of a release changes by bootstrap's commands.
 import { copyFileSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { findNodeLayout } from '../../../bootstrap/inventory/node-layout.ts';
-import { formatSurveyScript, parseSurvey, type Survey } from '../../../bootstrap/inventory/survey.ts';
+import { findNodeLayout } from '../../../region/inventory/node-layout.ts';
+import { formatSurveyScript, parseSurvey, type Survey } from '../../../bootstrap/survey/survey.ts';
 import { findCibDifferences, listEditCommands } from '../../../bootstrap/plan/cib/configuration-differences.ts';
 import { buildDesiredConfiguration } from '../../../bootstrap/plan/cib/desired-configuration.ts';
 import type { CibDifference } from '../../../bootstrap/plan/cib/difference.ts';
-import type { RegionSpec } from '../../../bootstrap/region-file/schema.ts';
+import type { RegionSpec } from '../../../region/file/schema.ts';
 import { buildEnvArgv, formatCommandLine } from '../../../lib/host/processes/shell.ts';
 import { parseCibConfiguration, type Configuration } from '../../../lib/pacemaker/cib/configuration.ts';
 import { selectDialect } from '../../../lib/pacemaker/dialect.ts';

@@ -2,7 +2,7 @@
 import { appendFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { buildRegionContext, type RegionContext } from '../../../bootstrap/context.ts';
-import { executablePath } from '../../../bootstrap/inventory/paths.ts';
+import { executablePath } from '../../../region/inventory/paths.ts';
 import type { Command, Goal } from '../../../bootstrap/plan/goal.ts';
 import { buildInstanceInitialisedGoal } from '../../../bootstrap/plan/goals/data/first-instance.ts';
 import { startServerArgv } from '../../../bootstrap/plan/goals/data/standby-data.ts';

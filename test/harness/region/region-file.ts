@@ -2,7 +2,7 @@
 import { randomBytes } from 'node:crypto';
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import type { RegionSpec } from '../../../bootstrap/region-file/schema.ts';
+import type { RegionSpec } from '../../../region/file/schema.ts';
 import { vmName } from '../testbed/definition.ts';
 import { addressOf, prefixLength, switchAddress, vipAddress } from '../testbed/layout.ts';
 import type { Testbed } from '../testbed/testbed.ts';

@@ -2,7 +2,7 @@
 import { createHash } from 'node:crypto';
 import { copyFileSync, existsSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { executablePath } from '../../../bootstrap/inventory/paths.ts';
+import { executablePath } from '../../../region/inventory/paths.ts';
 import { root } from '../checkout.ts';
 import type { ClientOptions } from '../testbed/client-process.ts';
 import { dataDiskOf } from '../testbed/disks/data-disk.ts';

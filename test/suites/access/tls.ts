@@ -2,7 +2,7 @@
 import { appendFileSync, chownSync, mkdirSync, statSync, writeFileSync } from 'node:fs';
 import { createConnection } from 'node:net';
 import { join } from 'node:path';
-import { issueCertificates } from '../../../bootstrap/certificates/authority.ts';
+import { issueCertificates } from '../../../region/certificates/authority.ts';
 import { buildRegionContext, type RegionContext } from '../../../bootstrap/context.ts';
 import { buildDesiredConfiguration } from '../../../bootstrap/plan/cib/desired-configuration.ts';
 import type { Goal } from '../../../bootstrap/plan/goal.ts';

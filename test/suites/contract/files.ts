@@ -7,7 +7,11 @@ import { loadConstant } from './modules.ts';
 type Schema = z.core.JSONSchema.JSONSchema;
 
 const schemaPlaces: Readonly<Record<string, readonly string[]>> = {
-  'region.yaml': ['bootstrap/region-file/schema.ts#regionFileSchema', 'bootstrap/spec.ts#schema'],
+  'region.yaml': [
+    'region/file/schema.ts#regionFileSchema',
+    'bootstrap/region-file/schema.ts#regionFileSchema',
+    'bootstrap/spec.ts#schema',
+  ],
   'global.yaml': ['sites/config/schema.ts#pairSchema', 'global/spec.ts#schema'],
   'sites.yaml': ['sites/bootstrap/schema.ts#sitesFileSchema'],
   'feed.yaml': ['feed/file/schema.ts#feedSchema'],

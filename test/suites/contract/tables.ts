@@ -23,10 +23,16 @@ const tables: readonly Table[] = [
     ],
   },
   { places: ['meta/job-results.ts#jobNames'], describe: (_, job: string) => [`attribute of the job ${job}`] },
-  { places: ['health/paths.ts#requestsByPath', 'health/question.ts#names'], describe: (path) => [`route ${path}`] },
-  { places: ['health/paths.ts#fixedValueParameters'], describe: (parameter) => [`route parameter ${parameter}`] },
   {
-    places: ['health/metrics/declarations.ts#metrics'],
+    places: ['serve/paths.ts#requestsByPath', 'health/paths.ts#requestsByPath', 'health/question.ts#names'],
+    describe: (path) => [`route ${path}`],
+  },
+  {
+    places: ['serve/paths.ts#fixedValueParameters', 'health/paths.ts#fixedValueParameters'],
+    describe: (parameter) => [`route parameter ${parameter}`],
+  },
+  {
+    places: ['serve/metrics/declarations.ts#metrics', 'health/metrics/declarations.ts#metrics'],
     describe: (name, { type, label = '' }: { type: string; label?: string }) => [`metric ${name}{${label}} ${type}`],
   },
   {
@@ -37,7 +43,10 @@ const tables: readonly Table[] = [
     places: [`status/judge/conditions.ts#${effect}Conditions`],
     describe: (_: string, { name }: { name: string }) => [`condition ${name} ${effect}`],
   })),
-  { places: ['health/metrics/alerts.ts#alerts'], describe: (name) => [`alert ${name}`] },
+  {
+    places: ['serve/metrics/alerts.ts#alerts', 'health/metrics/alerts.ts#alerts'],
+    describe: (name) => [`alert ${name}`],
+  },
   {
     places: ['wal/settings.ts#defaultSettings', 'wal/settings.ts#defaults'],
     describe: (key, value: unknown) => [`file wal.conf ${key} default ${JSON.stringify(value ?? null)}`],

@@ -213,8 +213,8 @@ const networks: readonly Mechanism[] = [
   {
     name: 'cfha serve has a limit for each address',
     reversals: [
-      { file: 'health/connection-budget.ts', text: 'if (own.length >= ofAddress) return closeOldest(own);', without: '' },
-      { file: 'health/connection-budget.ts', text: ' || closeOldest(listConnectionsOfBusiestAddress(all))', without: '' },
+      { file: 'serve/connection-budget.ts', text: 'if (own.length >= ofAddress) return closeOldest(own);', without: '' },
+      { file: 'serve/connection-budget.ts', text: ' || closeOldest(listConnectionsOfBusiestAddress(all))', without: '' },
     ],
     cases: ['one address with hundreds of connections silences no cfha serve'],
   },
@@ -236,7 +236,7 @@ const texts: readonly Mechanism[] = [
 const settings: readonly Mechanism[] = [
   {
     name: 'a stricter ssh_config applies',
-    reversals: [{ file: 'lib/host/processes/ssh.ts', text: "/^stricthostkeychecking (true|yes)$/m.test(stdout) ? 'yes' : 'accept-new'", without: "stdout && 'accept-new'" }],
+    reversals: [{ file: 'lib/host/ssh/ssh.ts', text: "/^stricthostkeychecking (true|yes)$/m.test(stdout) ? 'yes' : 'accept-new'", without: "stdout && 'accept-new'" }],
     cases: ['a stricter StrictHostKeyChecking of an administrator applies'],
   },
   {

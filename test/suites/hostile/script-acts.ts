@@ -54,7 +54,7 @@ const acts: Readonly<Record<string, () => readonly Call[] | Promise<readonly Cal
   },
   report: async () => {
     const { createNodeScript } = await import('../../../verify/static/node-script.ts');
-    const { createBundleScript } = await import('../../../support/report/node-files.ts');
+    const { createBundleScript } = await import('../../../report/node-files.ts');
     const cib = await readLocalCib();
     return [script(createNodeScript(cib)), script(createBundleScript(cib, {}))];
   },

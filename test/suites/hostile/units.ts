@@ -7,8 +7,8 @@ import { formatFeedService } from '../../../bootstrap/files/feed-service.ts';
 import { jobServiceTexts } from '../../../bootstrap/files/jobs.ts';
 import { pruneServiceFile, formatPruneService } from '../../../bootstrap/files/wal-archive.ts';
 import { formatWatcherService } from '../../../bootstrap/files/watcher.ts';
-import { buildSiteStatusUnit, siteStatusUnitFile } from '../../../health/site-recorder.ts';
-import { serveUnitFile, buildServeUnit, buildStatusUnit, statusUnitFile } from '../../../health/systemd-unit.ts';
+import { buildSiteStatusUnit, siteStatusUnitFile } from '../../../serve/site-recorder.ts';
+import { serveUnitFile, buildServeUnit, buildStatusUnit, statusUnitFile } from '../../../serve/systemd-unit.ts';
 import { listPossibleHostFiles } from '../../../sites/rules/host-files.ts';
 import { expectThat, type Case } from './server/case.ts';
 

@@ -4,7 +4,7 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { createParser, parseCommandLine } from '../../../cli/command-line.ts';
 import { testFilesArgv } from '../../../lib/host/system-files/readers.ts';
-import { formatKeepalivedConfiguration } from '../../../clients/lb/keepalived.ts';
+import { formatKeepalivedConfiguration } from '../../../lb/keepalived.ts';
 import { openTerminal } from '../../../lib/host/terminal.ts';
 import { must, type Server } from '../../harness/bootstrap/server.ts';
 import { recordedRegion } from '../../harness/region/kinds/recorded.ts';

@@ -2,7 +2,7 @@
 import { hash } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { executablePath } from '../../../bootstrap/inventory/paths.ts';
+import { executablePath } from '../../../region/inventory/paths.ts';
 import { begin, expectBootstrap, openStage, untilHealthy, withRegionFile } from '../../harness/region/stage.ts';
 import { expectPassed, verify } from '../../harness/region/verify.ts';
 import { say } from '../../harness/suite/case.ts';

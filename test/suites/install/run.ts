@@ -2,7 +2,7 @@
 import { copyFileSync, mkdtempSync, rmSync } from 'node:fs';
 import { machine, tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { executablePath } from '../../../bootstrap/inventory/paths.ts';
+import { executablePath } from '../../../region/inventory/paths.ts';
 import { root } from '../../harness/checkout.ts';
 import { runPackaging } from '../../harness/packages/packages.ts';
 import { playHere, type Case } from '../../harness/suite/case.ts';

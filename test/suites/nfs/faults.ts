@@ -1,5 +1,5 @@
 // Faults of the NFS server. Each begins and ends with a mounted archive and a running PostgreSQL.
-import { findArchiveMount } from '../../../bootstrap/inventory/mounts.ts';
+import { findArchiveMount } from '../../../region/inventory/mounts.ts';
 import { expectNoDenials } from '../../harness/machines/selinux.ts';
 import { expectReboot, waitForSuccess } from '../../harness/machines/waits.ts';
 import type { Stage } from '../../harness/region/stage.ts';

@@ -1,6 +1,6 @@
 // A region whose WAL archive is on NFS. db2 is a machine that enforces SELinux, and mounts the archive. db1 is a container, whose kernel has
 // no NFS: db1 has the archive's disk, and exports it with Ganesha.
-import { findArchiveMount } from '../../../bootstrap/inventory/mounts.ts';
+import { findArchiveMount } from '../../../region/inventory/mounts.ts';
 import {
   expectFencings,
   makePrimary,

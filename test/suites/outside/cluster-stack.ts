@@ -6,7 +6,7 @@ import {
   calculateStallTimes,
   listCorosyncTimeouts,
   listLinkTimers,
-} from '../../../bootstrap/inventory/corosync-timeouts.ts';
+} from '../../../region/inventory/corosync-timeouts.ts';
 import { buildFirstRingTest, buildSecondRingTest } from '../../../bootstrap/look/port-test.ts';
 import { buildDesiredConfiguration } from '../../../bootstrap/plan/cib/desired-configuration.ts';
 import { children } from '../../../lib/pacemaker/cib/element.ts';

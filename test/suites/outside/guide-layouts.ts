@@ -12,7 +12,7 @@ import { parseCibFacts } from '../../../status/facts/cib-facts.ts';
 import { isFailedCheck, judgeStaticChecks } from '../../../verify/static/checks.ts';
 import { cibPath, createCibFile } from '../../harness/platforms/cib-file.ts';
 import { inEachRelease, type Release } from '../../harness/platforms/in-release.ts';
-import { deriveConfiguration, guideLayouts, wikiCib } from '../../unit/bootstrap/region-file/guide-layouts.ts';
+import { deriveConfiguration, guideLayouts, wikiCib } from '../../unit/region/file/guide-layouts.ts';
 
 /** Prints the file `from` after the patch that leads to `to`, as `pcs cluster cib-push` applies it. */
 const formatPatch = (from: string, to: string): string =>

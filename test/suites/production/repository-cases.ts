@@ -3,7 +3,7 @@ import { appendFileSync, globSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { RegionContext } from '../../../bootstrap/context.ts';
 import { formatArchiveSettings } from '../../../bootstrap/files/wal-archive.ts';
-import { repositoryFiles } from '../../../bootstrap/repository/repository.ts';
+import { repositoryFiles } from '../../../region/repository/repository.ts';
 import { localExec } from '../../../lib/host/processes/local.ts';
 import { runDirectoryScripts } from '../../../update/replacement.ts';
 import { expectRepositoryUpgradable, listRepositorySteps } from '../../../update/repository.ts';

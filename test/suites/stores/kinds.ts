@@ -2,7 +2,7 @@
 import { globSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { formatConfiguration } from '../../../bootstrap/repository/files.ts';
-import { findRepository } from '../../../bootstrap/repository/repository.ts';
+import { findRepository } from '../../../region/repository/repository.ts';
 import { locateConfiguration, type ToolName } from '../../harness/backup/releases.ts';
 import { describeNode } from '../../harness/backup/repository.ts';
 import { ensureSecret } from '../../harness/backup/s3.ts';

@@ -2,7 +2,7 @@
 // A region is built in a file, spoiled, and repaired. That happens in a copy of the testbed's root filesystem, without a cluster.
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { regionFileSchema } from '../../../bootstrap/region-file/schema.ts';
+import { regionFileSchema } from '../../../region/file/schema.ts';
 import { createCibFile } from '../../harness/platforms/cib-file.ts';
 import { inRelease, type Release } from '../../harness/platforms/in-release.ts';
 import { recordedRegion, spoiled } from '../../harness/region/kinds/recorded.ts';

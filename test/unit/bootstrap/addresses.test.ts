@@ -1,10 +1,10 @@
 // Where the addresses and names of a region file are used.
 import { describe, expect, it } from '@jest/globals';
-import { formatNewAccessFile } from '../../../bootstrap/access/region-rules.ts';
+import { formatNewAccessFile } from '../../../region/access/region-rules.ts';
 import { reachGoals } from '../../../bootstrap/apply/goal-loop.ts';
 import { listPortOpenings } from '../../../bootstrap/files/network/port-openings.ts';
 import { listRouteFiles } from '../../../bootstrap/files/network/routes.ts';
-import { listFenceDevices } from '../../../bootstrap/inventory/fence-devices.ts';
+import { listFenceDevices } from '../../../region/inventory/fence-devices.ts';
 import { formatPortTest, buildFirstRingTest } from '../../../bootstrap/look/port-test.ts';
 import { buildDesiredConfiguration } from '../../../bootstrap/plan/cib/desired-configuration.ts';
 import { findPrimary } from '../../../bootstrap/plan/goals/region.ts';

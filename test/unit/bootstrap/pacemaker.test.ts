@@ -11,7 +11,7 @@ import {
   buildDesiredConfiguration,
   type DesiredConfiguration,
 } from '../../../bootstrap/plan/cib/desired-configuration.ts';
-import { derivedParameters, settableParameterNames } from '../../../bootstrap/region-file/schema/agent.ts';
+import { derivedParameters, settableParameterNames } from '../../../region/file/schema/agent.ts';
 import {
   emptyConfiguration,
   parseCibConfiguration,

@@ -2,14 +2,14 @@
 import { healthRole } from '../../../lib/postgres/server/health-role.ts';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { listVirtualIps } from '../../../bootstrap/inventory/virtual-ips.ts';
+import { listVirtualIps } from '../../../region/inventory/virtual-ips.ts';
 import { buildRegionContext, type RegionContext } from '../../../bootstrap/context.ts';
 import type { CorosyncFacts, Facts, FileFacts, HostFacts, UnitFacts } from '../../../bootstrap/look/facts.ts';
 import type { Command } from '../../../bootstrap/plan/goal.ts';
-import { findNodeLayout } from '../../../bootstrap/inventory/node-layout.ts';
+import { findNodeLayout } from '../../../region/inventory/node-layout.ts';
 import type { SideEffects } from '../../../bootstrap/apply/goal-loop.ts';
-import { regionFileSchema, type RegionSpec } from '../../../bootstrap/region-file/schema.ts';
-import type { Survey } from '../../../bootstrap/inventory/survey.ts';
+import { regionFileSchema, type RegionSpec } from '../../../region/file/schema.ts';
+import type { Survey } from '../../../bootstrap/survey/survey.ts';
 import { hashText } from '../../../lib/host/files/transfer.ts';
 import type { Cluster } from '../../../lib/pacemaker/cib/state.ts';
 import { parseFenceMetadata } from '../../../lib/pacemaker/fencing/metadata.ts';

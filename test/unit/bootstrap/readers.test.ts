@@ -1,10 +1,10 @@
 import { describe, expect, it } from '@jest/globals';
 import fc from 'fast-check';
-import { parseScriptOutput } from '../../../bootstrap/inventory/script-output.ts';
+import { parseScriptOutput } from '../../../lib/host/processes/script-output.ts';
 import { formatHostFactsScript, formatServerFactsSql } from '../../../bootstrap/look/look-script.ts';
 import { formatProbeScript, parseProbeOutput } from '../../../bootstrap/look/probe.ts';
 import { parseHostFacts } from '../../../bootstrap/look/facts-reader.ts';
-import { parseSurvey, formatSurveyScript } from '../../../bootstrap/inventory/survey.ts';
+import { parseSurvey, formatSurveyScript } from '../../../bootstrap/survey/survey.ts';
 import { OperationalError, type Result } from '../../../lib/host/processes/exec.ts';
 import { createSpawnExec } from '../../../lib/host/processes/spawn.ts';
 import { aContext, aSpec } from './pretend-hosts.ts';

@@ -1,15 +1,15 @@
 import { describe, expect, it } from '@jest/globals';
-import { parseScriptOutput } from '../../../bootstrap/inventory/script-output.ts';
+import { parseScriptOutput } from '../../../lib/host/processes/script-output.ts';
 import { parseDeviceVote } from '../../../bootstrap/look/fencing/device-vote.ts';
 import { buildQuorumDevicePresentGoals } from '../../../bootstrap/plan/goals/corosync/quorum-device.ts';
 import { listOddNodesNotes } from '../../../bootstrap/preflight/findings/cluster.ts';
-import { findConsistencyProblems } from '../../../bootstrap/region-file/consistency.ts';
+import { findConsistencyProblems } from '../../../region/file/consistency.ts';
 import { listPortOpenings } from '../../../bootstrap/files/network/port-openings.ts';
 import { buildDesiredConfiguration } from '../../../bootstrap/plan/cib/desired-configuration.ts';
 import { listGoals } from '../../../bootstrap/plan/plan.ts';
 import { listRegionFindings } from '../../../bootstrap/preflight/preflight.ts';
 import { reachGoals } from '../../../bootstrap/apply/goal-loop.ts';
-import { formatNewAccessFile } from '../../../bootstrap/access/region-rules.ts';
+import { formatNewAccessFile } from '../../../region/access/region-rules.ts';
 import { parseCorosyncConf } from '../../../lib/pacemaker/corosync/conf.ts';
 import { selectDialect } from '../../../lib/pacemaker/dialect.ts';
 import { endsTheSame } from './killed-anywhere.ts';

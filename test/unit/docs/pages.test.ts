@@ -3,7 +3,7 @@ import { createRequire } from 'node:module';
 import { dirname, join } from 'node:path';
 import { expect, test } from '@jest/globals';
 import { documentedMessages } from '../../../cli/message-list.ts';
-import { alerts } from '../../../health/metrics/alerts.ts';
+import { alerts } from '../../../serve/metrics/alerts.ts';
 import { root } from '../../harness/checkout.ts';
 import { productFolders } from '../../../scripts/folders.ts';
 import { productSources } from '../product-sources.ts';

@@ -6,7 +6,7 @@ import { reachGoals } from '../../../bootstrap/apply/goal-loop.ts';
 import { buildRegionContext } from '../../../bootstrap/context.ts';
 import { jobFilePaths } from '../../../bootstrap/files/jobs.ts';
 import { listGoals } from '../../../bootstrap/plan/plan.ts';
-import { readFeedCopy } from '../../../bootstrap/region-file/feed-copy.ts';
+import { readFeedCopy } from '../../../region/file/feed-copy.ts';
 import { listSecrets } from '../../../bootstrap/secrets.ts';
 import { parseFeedSpec } from '../../../feed/file/feed-file.ts';
 import { hashText } from '../../../lib/host/files/transfer.ts';

@@ -3,7 +3,7 @@ import { expect, it } from '@jest/globals';
 import fc from 'fast-check';
 import * as z from 'zod';
 import { formatCommandLine, splitCommandLine } from '../../../lib/host/processes/shell.ts';
-import { formatSshPath } from '../../../lib/host/processes/ssh-paths.ts';
+import { formatSshPath } from '../../../lib/host/ssh/ssh-paths.ts';
 import { getOwn } from '../../../lib/own-property.ts';
 import { recordOf } from '../../../lib/record-schema.ts';
 

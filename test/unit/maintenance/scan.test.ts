@@ -4,7 +4,7 @@ import { scanAndReport } from '../../../maintenance/scan/command.ts';
 import { buildJobAttributeName, formatJobResult } from '../../../meta/job-results.ts';
 import { findDamagedNodes, findFailedScans } from '../../../status/judge/nodes/job-findings.ts';
 import { formatRemedy } from '../../../status/report/wording.ts';
-import { aNodeView, aView, primary } from '../operate/pretend-view.ts';
+import { aNodeView, aView, primary } from '../roles/pretend-view.ts';
 
 it.each([
   [true, ['SCAN_FAILED']],

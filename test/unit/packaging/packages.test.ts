@@ -1,6 +1,6 @@
 import { spawnSync } from 'node:child_process';
 import { describe, expect, it, test } from '@jest/globals';
-import { agentAliasPath, agentPath, executablePath } from '../../../bootstrap/inventory/paths.ts';
+import { agentAliasPath, agentPath, executablePath } from '../../../region/inventory/paths.ts';
 import { beforeRemovalScript, listPackagedFiles, formatVersion } from '../../../packaging/package-contents.ts';
 import { listPackageFolders } from '../../../packaging/build-record.ts';
 import { formatControlFile, postrmScript, prermScript } from '../../../packaging/deb.ts';

@@ -1,5 +1,5 @@
 import { describe, expect, it } from '@jest/globals';
-import { preflightErrors, preflightNotes, preflightWarnings } from '../../../bootstrap/messages/messages.ts';
+import { preflightErrors, preflightNotes, preflightWarnings } from '../../../region/messages.ts';
 import { isSentence } from '../../harness/bootstrap/findings.ts';
 import {
   ofAdoption,

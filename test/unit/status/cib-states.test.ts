@@ -2,7 +2,7 @@
 import { expect, it } from '@jest/globals';
 import { services } from '../../../status/present/check/services.ts';
 import { buildRegionState } from '../../../status/report/region-state.ts';
-import { diagnoseRegion } from '../../../support/diagnose/diagnosis.ts';
+import { diagnoseRegion } from '../../../diagnose/diagnosis.ts';
 import { facts, recorded } from '../verify/pretend-nodes.ts';
 
 const add = (name: string, value: string): string => `$&<nvpair id="added" name="${name}" value="${value}"/>`;

@@ -5,11 +5,11 @@ import { parseExitReason } from '../../../status/facts/exit-reason.ts';
 import { judgeRegion } from '../../../status/report/region-status.ts';
 import type { FenceEvent } from '../../../lib/pacemaker/fencing/history.ts';
 import type { View } from '../../../lib/pacemaker/cib/region-view.ts';
-import { aNodeView, aView, primary, standby } from '../operate/pretend-view.ts';
+import { aNodeView, aView, primary, standby } from '../roles/pretend-view.ts';
 import { formatStatus } from '../../../status/present/status-text.ts';
 import { combineStepTimes } from '../../../status/facts/topics/steps.ts';
 import { buildRegionState } from '../../../status/report/region-state.ts';
-import { primaryState, slot, standbyState } from '../health/states.ts';
+import { primaryState, slot, standbyState } from '../serve/states.ts';
 
 const now = new Date(1_764_050_012_000);
 const asked: StatusFacts = { local: undefined, fencing: undefined, now };

@@ -19,7 +19,7 @@ const hosts = {
   close: resolve,
 };
 jest.unstable_mockModule('../../../lib/host/connections.ts', () => ({ connectHosts: () => hosts }));
-jest.unstable_mockModule('../../../bootstrap/region-file/file-without-passwords.ts', () => ({
+jest.unstable_mockModule('../../../region/file/file-without-passwords.ts', () => ({
   readRegionFileWithoutPasswords: () => ({ spec: aSpec() }),
 }));
 jest.unstable_mockModule('../../../update/plan.ts', () => ({ planProcedure }));

@@ -8,7 +8,7 @@ import { callsCfha } from '../../../update/lifecycle/removal/settings.ts';
 import { listUnitFiles } from '../../../update/lifecycle/removal/units.ts';
 import { planShutdown } from '../../../update/lifecycle/stop.ts';
 import { aSpec } from '../bootstrap/pretend-hosts.ts';
-import { aNodeView, aView } from '../operate/pretend-view.ts';
+import { aNodeView, aView } from '../roles/pretend-view.ts';
 
 /** db1 was the primary, and the standbys db2, db3, … had these states. */
 function afterPowerLoss(...states: readonly string[]): View {

@@ -3,7 +3,7 @@ import type { Hosts } from '../../../lib/host/hosts.ts';
 import { watchElection } from '../../../update/lifecycle/choice.ts';
 import { startPrimary } from '../../../update/lifecycle/start-primary.ts';
 import { aSpec } from '../bootstrap/pretend-hosts.ts';
-import { aNodeView, aView } from '../operate/pretend-view.ts';
+import { aNodeView, aView } from '../roles/pretend-view.ts';
 
 type Attributes = Readonly<Record<string, string>>;
 

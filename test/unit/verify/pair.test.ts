@@ -2,7 +2,7 @@ import { spawnSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { describe, expect, it, test } from '@jest/globals';
 import { buildRepairScript } from '../../../verify/drills/repairs.ts';
-import { parseScriptOutput } from '../../../bootstrap/inventory/script-output.ts';
+import { parseScriptOutput } from '../../../lib/host/processes/script-output.ts';
 import { pairSchema } from '../../../sites/config/schema.ts';
 import type { PairStatus } from '../../../sites/rules/pair-status.ts';
 import { selectDrills } from '../../../verify/drills/series.ts';

@@ -2,7 +2,7 @@ import { spawnSync } from 'node:child_process';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { expect, test } from '@jest/globals';
-import { serveUnitName } from '../../../health/systemd-unit.ts';
+import { serveUnitName } from '../../../serve/systemd-unit.ts';
 import type { Hosts } from '../../../lib/host/hosts.ts';
 import type { Result } from '../../../lib/host/processes/exec.ts';
 import { listStateDifferences } from '../../../verify/drills/state-differences.ts';

@@ -1,5 +1,5 @@
 // Removes the cluster and cfha from the nodes. Files are removed by name, because an administrator may keep others in the same folders.
-import { recordFolder } from '../../../lib/change-marks.ts';
+import { recordFolder } from '../../../lib/changes/marks.ts';
 import { compressionRecordFile } from '../../../meta/wal/archive.ts';
 import { watcherStateDirectory } from '../../../meta/watcher.ts';
 import {
@@ -10,10 +10,10 @@ import {
   firewallScriptPath,
   logrotatePath,
   routesUnitPath,
-} from '../../../bootstrap/inventory/paths.ts';
-import { listFenceDevices, listFenceSecretPaths } from '../../../bootstrap/inventory/fence-devices.ts';
+} from '../../../region/inventory/paths.ts';
+import { listFenceDevices, listFenceSecretPaths } from '../../../region/inventory/fence-devices.ts';
 import { removalFile, type Removal } from '../../../bootstrap/procedure/removal-record.ts';
-import { withdrawAccessArgv } from '../../../bootstrap/repository/repository.ts';
+import { withdrawAccessArgv } from '../../../region/repository/repository.ts';
 import { jobSettingsFile } from '../../../lib/jobs/settings.ts';
 import { monitoringFile, statusStateDirectory } from '../../../lib/pacemaker/status-record.ts';
 import { poolersFile } from '../../../lib/postgres/client/pooler.ts';

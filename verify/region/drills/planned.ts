@@ -9,7 +9,7 @@ import {
   loggedDataMessage,
   losslessMessage,
   targetConstraintId,
-} from '../../../operate/switchover/switchover.ts';
+} from '../../../roles/switchover/switchover.ts';
 import { buildAbsenceProof } from '../../drills/repairs.ts';
 import type { RegionDrill, RegionBaseline, RegionStep } from '../drill.ts';
 import { formatPgOptionsAssignment } from '../../../lib/postgres/client/session-settings.ts';

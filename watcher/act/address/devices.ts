@@ -14,7 +14,7 @@ import {
 import { OperationalError, type Argv, type Exec } from '../../../lib/host/processes/exec.ts';
 import { parseJson } from '../../../lib/json.ts';
 import { watcherName } from '../../../meta/watcher.ts';
-import { runProgram } from '../../../operate/change/programs.ts';
+import { runProgram } from '../../../roles/change/programs.ts';
 import { transientUnitArgv } from '../../../lib/host/processes/systemd.ts';
 
 /** `addresses`: those that this node has in the network. */

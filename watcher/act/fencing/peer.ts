@@ -10,7 +10,7 @@ import { parseCorosyncConf } from '../../../lib/pacemaker/corosync/conf.ts';
 import { fenceHistoryArgv, parseFenceHistory } from '../../../lib/pacemaker/fencing/history.ts';
 import { listPowerQueries, type PowerQuery } from '../../../lib/pacemaker/fencing/device.ts';
 import { watcherDirectory, watcherName } from '../../../meta/watcher.ts';
-import { queryPower, type PowerAnswer } from '../../../operate/fencing/power-query.ts';
+import { queryPower, type PowerAnswer } from '../../../roles/confirm-off/power-query.ts';
 import { fenceIfSurvived } from './survivor.ts';
 import { endSuspension, hidesSuspension } from './suspended-machine.ts';
 import { createLossQueue } from './loss-queue.ts';

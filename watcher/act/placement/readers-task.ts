@@ -17,7 +17,7 @@ import type { MeasureContext } from '../../measurer.ts';
 import { readTopic } from '../../../status/facts/topic.ts';
 import { findLocalTarget, queryRows } from '../../../status/collect/server/service-access.ts';
 import type { WatcherContext } from '../../region.ts';
-import { writeAttribute } from '../../../operate/change/programs.ts';
+import { writeAttribute } from '../../../roles/change/programs.ts';
 import { chooseReadersNode, isChosen } from './readers-choice.ts';
 import { addLagSample, emptyLagMemory, type LagSample } from './readers-lag.ts';
 

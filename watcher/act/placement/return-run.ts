@@ -12,15 +12,15 @@ import {
   calculateConstraintExpiry,
   performRegionCommand,
   type RegionCommandOptions,
-} from '../../../operate/change/perform.ts';
+} from '../../../roles/change/perform.ts';
 import { readMeasurements } from '../../../status/collect/measurements.ts';
-import { buildRefusal, buildRunStep, type RegionCommand } from '../../../operate/region-command.ts';
+import { buildRefusal, buildRunStep, type RegionCommand } from '../../../roles/region-command.ts';
 import { countReturns, returnCountAttribute } from '../../../status/facts/topics/placement.ts';
 import { readRegionStatus } from '../../../status/read.ts';
-import { findShutdownBlockers } from '../../../operate/switchover/command.ts';
-import { captureLastMessage } from '../../../operate/switchover/scheduled-run.ts';
-import { createSwitchoverCommand } from '../../../operate/switchover/switchover.ts';
-import { findUnloggedLoss } from '../../../operate/switchover/unlogged-query.ts';
+import { findShutdownBlockers } from '../../../roles/switchover/command.ts';
+import { captureLastMessage } from '../../../roles/switchover/scheduled-run.ts';
+import { createSwitchoverCommand } from '../../../roles/switchover/switchover.ts';
+import { findUnloggedLoss } from '../../../roles/switchover/unlogged-query.ts';
 import { createRegionReader } from '../../region.ts';
 import { findReturnObstacle } from './return-rules.ts';
 

@@ -6,7 +6,7 @@ import { createMembersReader, type Members } from '../../../lib/pacemaker/corosy
 import { greetWalServer } from '../../../lib/postgres/wal/unsent/channel.ts';
 import { attributes } from '../../../meta/attributes.ts';
 import { parseWalSources, unsentWalPort } from '../../../meta/wal/unsent.ts';
-import { writeAttribute } from '../../../operate/change/programs.ts';
+import { writeAttribute } from '../../../roles/change/programs.ts';
 import { walSourcesTopic, type WalSources } from '../../../status/facts/topics/wal-sources.ts';
 import type { Actor } from '../../actor.ts';
 import type { MeasureContext } from '../../measurer.ts';

@@ -3,7 +3,7 @@ import type { Argv } from '../../../../lib/host/processes/exec.ts';
 import { layoutScript } from '../../../../lib/postgres/data/layout-script.ts';
 import { parseConfigText } from '../../../../lib/postgres/settings/config-text.ts';
 import type { RegionContext } from '../../../context.ts';
-import { reservedSettings } from '../../../region-file/schema/settings.ts';
+import { reservedSettings } from '../../../../region/file/schema/settings.ts';
 import { formatServerSettings } from '../../server-settings.ts';
 import { pythonFunction } from '../tar.ts';
 import { carrySettingsProgram } from './settings-program.ts';

@@ -1,6 +1,6 @@
 // The goal that fence agents work with a full system disk. fence_vmware_soap, for example, fails without a temporary directory.
 import { withSizeAndHash, type RegionContext } from '../../../context.ts';
-import { fenceDirectoryDropInPath } from '../../../inventory/paths.ts';
+import { fenceDirectoryDropInPath } from '../../../../region/inventory/paths.ts';
 import type { Goal } from '../../goal.ts';
 import { reloadSystemdCommand, requireFiles } from '../nodes.ts';
 import { formatUnit } from '../../../../lib/host/system-files/unit-text.ts';

@@ -2,8 +2,8 @@
 // Pacemaker. The cluster waits for the probes of such a "pending" node before it starts the virtual IP or promotes a standby.
 import { formatUnit } from '../../../../lib/host/system-files/unit-text.ts';
 import { withSizeAndHash, type RegionContext } from '../../../context.ts';
-import { joinDelayDropInPath as path } from '../../../inventory/paths.ts';
-import { findStartDelaySeconds } from '../../../inventory/watchdog-level.ts';
+import { joinDelayDropInPath as path } from '../../../../region/inventory/paths.ts';
+import { findStartDelaySeconds } from '../../../../region/inventory/watchdog-level.ts';
 import type { Goal } from '../../goal.ts';
 import { reloadSystemdCommand, requireFiles, requireOnEachNode } from '../nodes.ts';
 

@@ -1,7 +1,7 @@
 // The goal that Corosync's links return quickly after a stall. pcs changes a link only in a stopped cluster, although Corosync applies
 // these options at a reload. So bootstrap edits corosync.conf itself.
 import type { RegionContext } from '../../../context.ts';
-import { calculateStallTimes, listLinkTimers } from '../../../inventory/corosync-timeouts.ts';
+import { calculateStallTimes, listLinkTimers } from '../../../../region/inventory/corosync-timeouts.ts';
 import type { HostFacts } from '../../../look/facts.ts';
 import type { Command, Goal } from '../../goal.ts';
 import { requireOnEachNode } from '../nodes.ts';

@@ -4,10 +4,10 @@ import * as pcs from '../../../../lib/pacemaker/pcs.ts';
 import { getOwn } from '../../../../lib/own-property.ts';
 import type { RegionContext } from '../../../context.ts';
 import { sbdUnit } from '../../../files/sbd.ts';
-import { newDeviceTimeouts } from '../../../inventory/quorum-device.ts';
-import { quorumDeviceTimeouts } from '../../../inventory/watchdog-level.ts';
+import { newDeviceTimeouts } from '../../../../region/inventory/quorum-device.ts';
+import { quorumDeviceTimeouts } from '../../../../region/inventory/watchdog-level.ts';
 import { getHostFacts, type CorosyncFacts, type Facts, type HostFacts } from '../../../look/facts.ts';
-import type { RegionSpec } from '../../../region-file/schema.ts';
+import type { RegionSpec } from '../../../../region/file/schema.ts';
 import type { Command, Goal } from '../../goal.ts';
 import { listProblemsOnNodes, listNodeNames } from '../nodes.ts';
 

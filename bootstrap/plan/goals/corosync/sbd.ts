@@ -9,7 +9,7 @@ import {
   withSbdSettingsCopy,
 } from '../../../files/sbd.ts';
 import { getHostFacts, type Facts } from '../../../look/facts.ts';
-import type { SbdSpec } from '../../../region-file/schema/fencing.ts';
+import type { SbdSpec } from '../../../../region/file/schema/fencing.ts';
 import type { Command, Goal } from '../../goal.ts';
 import { isFileUpToDate, listProblemsOnNodes, listNodeNames, writeFileCommand } from '../nodes.ts';
 

@@ -4,8 +4,8 @@ import { emptyConfiguration } from '../../../../lib/pacemaker/cib/configuration.
 import { isWatchdogFencingEnabled } from '../../../../lib/pacemaker/cib/values.ts';
 import type { RegionContext } from '../../../context.ts';
 import { formatDisklessSbdSettings, sbdUnit } from '../../../files/sbd.ts';
-import { executablePath } from '../../../inventory/paths.ts';
-import { findWatchdogLevel, type WatchdogLevel } from '../../../inventory/watchdog-level.ts';
+import { executablePath } from '../../../../region/inventory/paths.ts';
+import { findWatchdogLevel, type WatchdogLevel } from '../../../../region/inventory/watchdog-level.ts';
 import { findClusterFacts, getHostFacts, type Facts, type HostFacts } from '../../../look/facts.ts';
 import { findWatchdogDifferences, findWatchdogRemains } from '../../cib/watchdog-differences.ts';
 import type { Command, Goal } from '../../goal.ts';

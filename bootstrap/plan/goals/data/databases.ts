@@ -9,7 +9,7 @@ import {
   type Correction,
 } from '../../../files/roles.ts';
 import { getHostFacts, type Facts, type HostFacts } from '../../../look/facts.ts';
-import { listAgentParameters } from '../../../region-file/schema.ts';
+import { listAgentParameters } from '../../../../region/file/schema.ts';
 import type { Command, Goal } from '../../goal.ts';
 import { listNodeNames } from '../nodes.ts';
 import { listLoginRepairs } from './replication-login.ts';

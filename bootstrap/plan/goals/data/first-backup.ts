@@ -3,13 +3,13 @@ import { findExternalTool } from '../../../../lib/jobs/external-tools.ts';
 import { getOwn } from '../../../../lib/own-property.ts';
 import { findNewestJobResult } from '../../../../meta/job-results.ts';
 import type { RegionContext } from '../../../context.ts';
-import { executablePath } from '../../../inventory/paths.ts';
+import { executablePath } from '../../../../region/inventory/paths.ts';
 import { findClusterFacts, type Facts } from '../../../look/facts.ts';
 import type { Command, Goal } from '../../goal.ts';
 import { listNodeNames } from '../nodes.ts';
 import { findPrimary } from '../region.ts';
 import { asServiceUserArgv } from './standby-data.ts';
-import { findRepository } from '../../../repository/repository.ts';
+import { findRepository } from '../../../../region/repository/repository.ts';
 import { buildArchivingProvedGoal, buildFormerArchiveRetiredGoal, findSeenState } from '../../../repository/goals.ts';
 
 export function buildBackupTakenGoals(context: RegionContext): Goal[] {

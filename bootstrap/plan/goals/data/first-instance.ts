@@ -3,8 +3,8 @@ import type { RegionContext } from '../../../context.ts';
 import { includeCfhaConfArgv, adaptImportedDataArgv } from '../../../files/data-directory.ts';
 import { getHostFacts, type HostFacts } from '../../../look/facts.ts';
 import type { Command, Goal } from '../../goal.ts';
-import { parseSourceFacts } from '../../../look/source-facts.ts';
-import { describeDatabasesArgv } from '../../../look/source-script.ts';
+import { parseSourceFacts } from '../../../look/source/source-facts.ts';
+import { describeDatabasesArgv } from '../../../look/source/source-script.ts';
 import { listCollationFindings } from '../../../preflight/findings/source/collations.ts';
 import { listUnreadableSourceNotes } from '../../../preflight/findings/source/source.ts';
 import { listMoveNotes } from '../../../preflight/findings/source/move-notes.ts';
@@ -18,12 +18,12 @@ import {
   stopServerArgv,
 } from './standby-data.ts';
 import { addNewOwnerRights, findOwnerSuperuserKey, formatRolesAndDatabasesSql } from '../../../files/roles.ts';
-import { findSourceLocation } from '../../../region-file/schema.ts';
+import { findSourceLocation } from '../../../../region/file/schema.ts';
 import { analyzeArgv } from '../../../files/source/clients.ts';
 import { restoreFileArgv } from '../../../files/source/dump-file.ts';
 import { buildCarrySettingsCommand, buildCopyCommands } from './source-copies.ts';
 import { listUpgradeCommands } from './source-upgrade.ts';
-import { testNewFilesCommand } from '../../../access/host-access.ts';
+import { testNewFilesCommand } from '../../../files/host-access.ts';
 import { findSocketDirectory } from '../../../files/private-socket.ts';
 import { buildFirstWalCommands } from '../../../wal-volume/goals.ts';
 import { ensureSuperuserArgv } from '../../../files/source/superuser.ts';

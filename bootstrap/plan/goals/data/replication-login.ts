@@ -3,7 +3,7 @@ import { getOwn } from '../../../../lib/own-property.ts';
 import { quoteIdentifier } from '../../../../lib/postgres/sql/quoting.ts';
 import type { RegionContext } from '../../../context.ts';
 import type { Facts, ServerFacts } from '../../../look/facts.ts';
-import { listAgentParameters } from '../../../region-file/schema.ts';
+import { listAgentParameters } from '../../../../region/file/schema.ts';
 import type { Command } from '../../goal.ts';
 import { runSqlArgv } from './standby-data.ts';
 

@@ -1,7 +1,7 @@
 // The commands that only `postgres.source.backup` has. source-copies.ts puts them in order.
 import { cleanLine } from '../../../../lib/host/foreign-text.ts';
 import type { RegionContext } from '../../../context.ts';
-import { parseScriptOutput } from '../../../inventory/script-output.ts';
+import { parseScriptOutput } from '../../../../lib/host/processes/script-output.ts';
 import { describePlace, type BackupSource } from '../../../restore/backup-source.ts';
 import { parseRestoreResult, restoreBackupArgv, stopRestoreArgv } from '../../../restore/restore-command.ts';
 import { separateCopyArgv } from '../../../restore/separation.ts';

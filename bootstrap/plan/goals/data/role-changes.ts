@@ -3,7 +3,7 @@
 import { getOwn } from '../../../../lib/own-property.ts';
 import { healthRole, healthRoleSql } from '../../../../lib/postgres/server/health-role.ts';
 import { matchesMd5Verifier, matchesVerifier } from '../../../../lib/postgres/sql/password-verifier.ts';
-import { listRegionRules } from '../../../access/region-rules.ts';
+import { listRegionRules } from '../../../../region/access/region-rules.ts';
 import type { RegionContext } from '../../../context.ts';
 import {
   formatAlterRoleSql,

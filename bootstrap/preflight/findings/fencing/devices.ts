@@ -11,11 +11,11 @@ import { findSlowAnswer, listShortTimeouts } from '../../../../lib/pacemaker/fen
 import { describeExpectedValue, type FenceMetadata } from '../../../../lib/pacemaker/fencing/metadata.ts';
 import type { RegionContext } from '../../../context.ts';
 import { listSecrets } from '../../../secrets.ts';
-import { listFenceDevices, toPacemakerDevice, type FenceDevice } from '../../../inventory/fence-devices.ts';
+import { listFenceDevices, toPacemakerDevice, type FenceDevice } from '../../../../region/inventory/fence-devices.ts';
 import { timeoutExitCode, type FenceAnswer } from '../../../look/fencing/device-probe.ts';
-import type { Message } from '../../../messages/messages.ts';
-import type { RegionSpec } from '../../../region-file/schema.ts';
-import type { Survey } from '../../../inventory/survey.ts';
+import type { Message } from '../../../../region/messages.ts';
+import type { RegionSpec } from '../../../../region/file/schema.ts';
+import type { Survey } from '../../../survey/survey.ts';
 import { listHazardFindings } from './hazards.ts';
 
 /** Returns findings about the fence devices in the region file: invalid options, a missing delay, unchecked TLS certificates. */

@@ -6,8 +6,8 @@ import {
   listUnsafeOptions,
   type DeviceUse,
 } from '../../../../lib/pacemaker/fencing/power/hazards.ts';
-import { toPacemakerDevice, type FenceDevice } from '../../../inventory/fence-devices.ts';
-import type { Message } from '../../../messages/messages.ts';
+import { toPacemakerDevice, type FenceDevice } from '../../../../region/inventory/fence-devices.ts';
+import type { Message } from '../../../../region/messages.ts';
 
 function listUses(given: FenceDevice): readonly DeviceUse[] {
   const device = toPacemakerDevice(given);

@@ -3,11 +3,11 @@ import { getOwn } from '../../../../lib/own-property.ts';
 import type { RegionContext } from '../../../context.ts';
 import { sbdUnit } from '../../../files/sbd.ts';
 import type { HostFacts, SbdDiskFacts } from '../../../look/facts.ts';
-import type { Message } from '../../../messages/messages.ts';
+import type { Message } from '../../../../region/messages.ts';
 import { isRegionCluster } from '../../../plan/goals/cluster.ts';
 import { isFileUpToDate } from '../../../plan/goals/nodes.ts';
 import { buildSbdSettingsFile } from '../../../plan/goals/corosync/sbd.ts';
-import { calculateMessageWait, type SbdSpec } from '../../../region-file/schema/fencing.ts';
+import { calculateMessageWait, type SbdSpec } from '../../../../region/file/schema/fencing.ts';
 
 export function listSbdFindings(context: RegionContext, host: string, found: HostFacts): Message[] {
   const { sbd } = context.spec.fencing;

@@ -1,11 +1,11 @@
 // The finding that PostgreSQL would not start with the cfha.conf and the pg_hba.conf that bootstrap is about to write.
 import type { Hosts } from '../../../../lib/host/hosts.ts';
-import { formatRule, parseAccessFile } from '../../../access/access-file.ts';
-import { formatHostAccess, listAccessSizeProblems, testNewFilesCommand } from '../../../access/host-access.ts';
+import { formatRule, parseAccessFile } from '../../../../region/access/access-file.ts';
+import { formatHostAccess, listAccessSizeProblems, testNewFilesCommand } from '../../../files/host-access.ts';
 import type { RegionContext } from '../../../context.ts';
 import { parseConfigurationVerdict } from '../../../files/configuration-test.ts';
 import type { Facts, HostFacts } from '../../../look/facts.ts';
-import { isNote, isPreflightWarningCode, type Message } from '../../../messages/messages.ts';
+import { isNote, isPreflightWarningCode, type Message } from '../../../../region/messages.ts';
 
 type Region = { readonly context: RegionContext; readonly hosts: Pick<Hosts, 'run'> };
 

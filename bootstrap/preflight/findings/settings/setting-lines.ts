@@ -1,7 +1,7 @@
 // Findings about settings that an administrator has written into PostgreSQL's configuration files, or with ALTER SYSTEM.
 import type { RegionContext } from '../../../context.ts';
 import type { Facts, SettingLine } from '../../../look/facts.ts';
-import type { Message } from '../../../messages/messages.ts';
+import type { Message } from '../../../../region/messages.ts';
 import { classifyForeignSettings, listSettingsToRemove } from '../../../plan/foreign-settings.ts';
 import type { LocateKey } from './settings.ts';
 

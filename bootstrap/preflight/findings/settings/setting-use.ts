@@ -7,7 +7,7 @@ import { formatSize, megabyte } from '../../../../lib/units/size.ts';
 import type { RegionContext } from '../../../context.ts';
 import type { Facts } from '../../../look/facts.ts';
 import type { ReplicationSlot, ServerUse } from '../../../setting-changes/server-use.ts';
-import type { Message } from '../../../messages/messages.ts';
+import type { Message } from '../../../../region/messages.ts';
 import { predictNodeSettings, type NextSettings } from '../../../setting-changes/prediction.ts';
 import type { LocateKey } from './settings.ts';
 

@@ -3,8 +3,8 @@
 import { formatCommandLine } from '../../../../lib/host/processes/shell.ts';
 import type { RegionContext } from '../../../context.ts';
 import { serviceUser } from '../../../files/data-directory.ts';
-import type { SourceDatabase, SourceFacts } from '../../../look/source-facts.ts';
-import type { Message } from '../../../messages/messages.ts';
+import type { SourceDatabase, SourceFacts } from '../../../look/source/source-facts.ts';
+import type { Message } from '../../../../region/messages.ts';
 
 type UsedCollation = SourceDatabase['collations'][number];
 type Collation = { readonly provider: string; readonly locale: string; readonly recorded: string | undefined };

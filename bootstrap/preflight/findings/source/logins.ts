@@ -1,12 +1,12 @@
 // Finds the applications of a running source that the region's pg_hba.conf will refuse. A move brings their data and roles, but no rule.
 import { isDeepStrictEqual } from 'node:util';
 import { findEnclosingNetwork } from '../../../../lib/host/network/address.ts';
-import type { AccessRule } from '../../../access/access-file.ts';
-import { listRegionRules } from '../../../access/region-rules.ts';
-import { findAddressOverlap, findNameListOverlap, type Overlap } from '../../../access/rule-overlap.ts';
+import type { AccessRule } from '../../../../region/access/access-file.ts';
+import { listRegionRules } from '../../../../region/access/region-rules.ts';
+import { findAddressOverlap, findNameListOverlap, type Overlap } from '../../../../region/access/rule-overlap.ts';
 import type { SourceLogin } from '../../../look/source/placement-facts.ts';
-import type { Message } from '../../../messages/messages.ts';
-import type { RegionSpec } from '../../../region-file/schema.ts';
+import type { Message } from '../../../../region/messages.ts';
+import type { RegionSpec } from '../../../../region/file/schema.ts';
 
 const mostLogins = 20;
 

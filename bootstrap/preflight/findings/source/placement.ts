@@ -5,8 +5,8 @@ import { formatSize } from '../../../../lib/units/size.ts';
 import type { RegionContext } from '../../../context.ts';
 import type { Place, SourcePlacement } from '../../../look/source/placement-facts.ts';
 import { findPlacedWay, type PlacedWay } from '../../../look/source/placement-script.ts';
-import type { Message } from '../../../messages/messages.ts';
-import { findSourceLocation } from '../../../region-file/schema.ts';
+import type { Message } from '../../../../region/messages.ts';
+import { findSourceLocation } from '../../../../region/file/schema.ts';
 import { listRefusedLoginNotes } from './logins.ts';
 import { listMoveNotes } from './move-notes.ts';
 

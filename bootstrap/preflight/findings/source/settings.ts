@@ -1,11 +1,12 @@
 // Findings about the settings of the source server (`postgres.source`): which ones can go into `postgres.settings`, and why the others
 // cannot.
 import { parseConfigText } from '../../../../lib/postgres/settings/config-text.ts';
+import { maybeSecret } from '../../../../region/file/public-file.ts';
 import type { RegionContext } from '../../../context.ts';
 import { formatServerSettings } from '../../../files/server-settings.ts';
 import { listLibraries, type SettingCheckResult } from '../../../look/setting-test.ts';
-import type { Message } from '../../../messages/messages.ts';
-import { reservedSettings, settingsSchema } from '../../../region-file/schema/settings.ts';
+import type { Message } from '../../../../region/messages.ts';
+import { reservedSettings, settingsSchema } from '../../../../region/file/schema/settings.ts';
 
 type Settings = Readonly<Record<string, string>>;
 
@@ -21,12 +22,6 @@ const successorsByRemovedSetting = new Map([
 /** Returns the region-file key or the program that determines a setting; undefined if an administrator is free to set it. */
 const findSettingOwner = (name: string): string | undefined =>
   /^ssl(_\w+_file)?$/.test(name) ? 'tls' : new Map(Object.entries(reservedSettings)).get(name)?.split(':')[0];
-
-/** Whether the name or the value of a setting suggests a secret: settings of extensions and commands often hold passwords. */
-export const maybeSecret = (name: string, value: string): boolean =>
-  /passphrase_command$|conninfo|\..*(pass|secret|token|key|dsn|ur[il])/.test(name) ||
-  /password\s*=|:\/\/[^/]*:[^/]*@/i.test(value) ||
-  (name.endsWith('_command') && /pass|secret|token|key|auth|sig=| (-u|--user)/i.test(value));
 
 /** Whether a setting may be printed, and passed on a command line. */
 export const isPrintable = (name: string, value: string): boolean =>

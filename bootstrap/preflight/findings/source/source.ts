@@ -1,8 +1,8 @@
 // Findings about the extensions, locales and libraries that the existing databases of `postgres.source` need on the nodes. With --plan, an
 // administrator gets these findings before stopping the application for the migration.
 import type { RegionContext } from '../../../context.ts';
-import type { NodeSourceSupport, SourceFacts } from '../../../look/source-facts.ts';
-import type { Message } from '../../../messages/messages.ts';
+import type { NodeSourceSupport, SourceFacts } from '../../../look/source/source-facts.ts';
+import type { Message } from '../../../../region/messages.ts';
 import { isSameLocale } from '../hosts.ts';
 import type { SettingChecksByHost } from '../settings/settings.ts';
 import { listCollationFindings } from './collations.ts';

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { parseRegionFile } from '../../../../bootstrap/region-file/region-file.ts';
+import { parseRegionFile } from '../../../../region/file/region-file.ts';
 import { parseFeedSpec } from '../../../../feed/file/feed-file.ts';
 import { parseSitesFile } from '../../../../sites/bootstrap/sites-file.ts';
 import { parsePairSpec } from '../../../../sites/config/pair-file.ts';

@@ -10,9 +10,9 @@ import { parseProcedure, procedureFile } from '../../../../bootstrap/procedure/r
 import { parseFeedRecord } from '../../../../feed/rules/continuity.ts';
 import { attributes } from '../../../../meta/attributes.ts';
 import { readJobResult } from '../../../../meta/job-results.ts';
-import { findHistoryEntries } from '../../../../operate/history/entries.ts';
-import { parseNodeRecords, savedLinesFile } from '../../../../operate/history/node-script.ts';
-import { parseLoggedEvents } from '../../../../operate/history/signs.ts';
+import { findHistoryEntries } from '../../../../history/entries.ts';
+import { parseNodeRecords, savedLinesFile } from '../../../../history/node-script.ts';
+import { parseLoggedEvents } from '../../../../history/signs.ts';
 import { readVoterRecord } from '../../../../sites/lease/voter-service.ts';
 import { voterFile } from '../../../../sites/paths.ts';
 import { readState } from '../../../../sites/site/saved-state.ts';

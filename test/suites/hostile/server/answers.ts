@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { feedSchema } from '../../../../feed/file/schema.ts';
 import { readFeedFacts } from '../../../../feed/look/feed-facts.ts';
 import { readStreamFacts } from '../../../../feed/look/stream-facts.ts';
-import { createServerChecker } from '../../../../health/watch.ts';
+import { createServerChecker } from '../../../../serve/watch.ts';
 import { OperationalError } from '../../../../lib/host/processes/exec.ts';
 import { createSpawnExec } from '../../../../lib/host/processes/spawn.ts';
 import { withServiceClient, type ServiceClient } from '../../../../lib/postgres/client/libpq/service-file.ts';

@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { readRegionFileWithoutPasswords } from '../../../../bootstrap/region-file/file-without-passwords.ts';
-import type { RegionFileSpec } from '../../../../bootstrap/region-file/schema.ts';
+import { readRegionFileWithoutPasswords } from '../../../../region/file/file-without-passwords.ts';
+import type { RegionFileSpec } from '../../../../region/file/schema.ts';
 import { formatHostMap } from '../../../../lib/pacemaker/fencing/host-map.ts';
 import { asSuperuser, create, type Server } from '../../../harness/bootstrap/server.ts';
 import type { Case } from '../../../harness/suite/case.ts';

@@ -7,7 +7,7 @@ import { ownerShellFunctions } from '../../../../lib/host/files/owner-script.ts'
 import { formatAssignments } from '../../../../lib/host/processes/shell.ts';
 import { parseCibConfiguration } from '../../../../lib/pacemaker/cib/configuration.ts';
 import type { CibFacts } from '../../../../status/facts/cib-facts.ts';
-import { createBundleScript } from '../../../../support/report/node-files.ts';
+import { createBundleScript } from '../../../../report/node-files.ts';
 import { createLoginVariables, loginShellFunction } from '../../../../verify/static/login-test.ts';
 import { createNodeScript, createWalRestoreTestScript } from '../../../../verify/static/node-script.ts';
 import { expectEqual } from '../../../harness/bootstrap/goals.ts';

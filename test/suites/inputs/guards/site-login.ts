@@ -1,11 +1,11 @@
 // The login between two sites, with a real sshd and sudo. The sites are two copies of a release on a private link, without a database.
 import { createHash } from 'node:crypto';
 import { copyFileSync, writeFileSync } from 'node:fs';
-import { executablePath } from '../../../../bootstrap/inventory/paths.ts';
+import { executablePath } from '../../../../region/inventory/paths.ts';
 import { ownerShellFunctions } from '../../../../lib/host/files/owner-script.ts';
 import { findOwnExecutable } from '../../../../lib/host/processes/own-executable.ts';
 import { formatAssignments } from '../../../../lib/host/processes/shell.ts';
-import { remoteArgv, sshArgv } from '../../../../lib/host/processes/ssh.ts';
+import { remoteArgv, sshArgv } from '../../../../lib/host/ssh/ssh.ts';
 import type { PairContext } from '../../../../sites/bootstrap/context.ts';
 import type { MemberFacts, PairFacts } from '../../../../sites/bootstrap/facts.ts';
 import { parseMemberFacts } from '../../../../sites/bootstrap/look.ts';

@@ -1,7 +1,7 @@
 // The real ssh opens the key and the known_hosts file that cfha names. The sshd is the test’s own, at the end of a pipe.
 import { copyFileSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { sshArgv, type SshTarget } from '../../../../lib/host/processes/ssh.ts';
+import { sshArgv, type SshTarget } from '../../../../lib/host/ssh/ssh.ts';
 import { expectEqual } from '../../../harness/bootstrap/goals.ts';
 import { must, type Server } from '../../../harness/bootstrap/server.ts';
 import type { Case } from '../../../harness/suite/case.ts';

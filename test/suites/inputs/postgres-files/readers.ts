@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { appendFileSync, writeFileSync } from 'node:fs';
 import fc from 'fast-check';
-import { parseAccessFile, type AccessRule } from '../../../../bootstrap/access/access-file.ts';
+import { parseAccessFile, type AccessRule } from '../../../../region/access/access-file.ts';
 import { decodeLosslessly, encodeLosslessly } from '../../../../lib/host/files/lossless-text.ts';
 import { parseAddressRange } from '../../../../lib/host/network/address.ts';
 import { configValuesFunction, parseSettingPython } from '../../../../lib/postgres/settings/config-scripts.ts';

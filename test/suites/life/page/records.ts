@@ -3,15 +3,15 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { NodeView, View } from '../../../../lib/pacemaker/cib/region-view.ts';
 import { formatJobResult } from '../../../../meta/job-results.ts';
-import { findHistoryEntries } from '../../../../operate/history/entries.ts';
-import { parseNodeRecords } from '../../../../operate/history/node-script.ts';
-import { buildEntryJson } from '../../../../operate/history/report.ts';
-import { parseLoggedEvents } from '../../../../operate/history/signs.ts';
+import { findHistoryEntries } from '../../../../history/entries.ts';
+import { parseNodeRecords } from '../../../../history/node-script.ts';
+import { buildEntryJson } from '../../../../history/report.ts';
+import { parseLoggedEvents } from '../../../../history/signs.ts';
 import { buildRegionRecord } from '../../../../status/present/region-record.ts';
 import { buildRegionState } from '../../../../status/report/region-state.ts';
 import { root } from '../../../harness/checkout.ts';
-import { primaryState } from '../../../unit/health/states.ts';
-import { aView, primary, standby } from '../../../unit/operate/pretend-view.ts';
+import { primaryState } from '../../../unit/serve/states.ts';
+import { aView, primary, standby } from '../../../unit/roles/pretend-view.ts';
 
 export function jobResult(hoursAgo: number, problem?: string): string {
   const at = Math.floor(Date.now() / 1000) - hoursAgo * 3600;

@@ -4,7 +4,7 @@ import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { RegionContext } from '../../../../bootstrap/context.ts';
 import { listApplicationNotes } from '../../../../bootstrap/preflight/findings/databases.ts';
-import { manageiqTables } from '../../../../bootstrap/region-file/manageiq.ts';
+import { manageiqTables } from '../../../../region/file/manageiq.ts';
 import { asPostgres, expectJob, makeWorld, startPrimary, startStandby } from '../../../harness/backup/servers.ts';
 import { contextOf, drift, look, reach } from '../../../harness/bootstrap/server.ts';
 import type { World } from '../../../harness/feed/servers.ts';

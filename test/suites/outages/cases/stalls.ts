@@ -1,5 +1,5 @@
 // Each profile survives the stall that docs/operate/tuning.md promises, with all packets dropped.
-import { calculateStallTimes } from '../../../../bootstrap/inventory/corosync-timeouts.ts';
+import { calculateStallTimes } from '../../../../region/inventory/corosync-timeouts.ts';
 import { totemUpdateArgv } from '../../../../lib/pacemaker/pcs.ts';
 import type { Kind } from '../../../harness/region/region-file.ts';
 import { expectBootstrap, untilHealthy, withRegionFile, type Stage } from '../../../harness/region/stage.ts';

@@ -3,7 +3,7 @@ import { hash } from 'node:crypto';
 import { copyFileSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { stringify } from 'yaml';
-import { executablePath } from '../../../../bootstrap/inventory/paths.ts';
+import { executablePath } from '../../../../region/inventory/paths.ts';
 import { installApplication } from '../../../harness/outages/application.ts';
 import { perform } from '../../../harness/outages/fault.ts';
 import { reusesRegions, stageOn, type Stage } from '../../../harness/region/stage.ts';

@@ -1,6 +1,6 @@
 // The real fence agents, called as the preflight, verify and the watcher call them. The vCenter is simulated.
 import assert from 'node:assert/strict';
-import { parseScriptOutput, type ScriptOutput } from '../../../../bootstrap/inventory/script-output.ts';
+import { parseScriptOutput, type ScriptOutput } from '../../../../lib/host/processes/script-output.ts';
 import { formatFenceProbe, parseFenceAnswers } from '../../../../bootstrap/look/fencing/device-probe.ts';
 import {
   listDeviceAnswerFindings,
@@ -10,7 +10,7 @@ import type { Exec } from '../../../../lib/host/processes/exec.ts';
 import { parseFenceMetadata } from '../../../../lib/pacemaker/fencing/metadata.ts';
 import type { PlacedDevice } from '../../../../lib/pacemaker/fencing/setup.ts';
 import { slowAgents } from '../../../../lib/pacemaker/fencing/timeout.ts';
-import { queryPower } from '../../../../operate/fencing/power-query.ts';
+import { queryPower } from '../../../../roles/confirm-off/power-query.ts';
 import { endSuspensionArgv } from '../../../../watcher/act/fencing/suspended-machine.ts';
 import { formatPowerQueries } from '../../../../verify/static/scripts/power-script.ts';
 import { inEachRelease, type Release } from '../../../harness/platforms/in-release.ts';

@@ -1,9 +1,9 @@
 // The commands that bootstrap gives to pcs, played on files.
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
-import { findWatchdogLevel } from '../../../../bootstrap/inventory/watchdog-level.ts';
+import { findWatchdogLevel } from '../../../../region/inventory/watchdog-level.ts';
 import { findWatchdogDifferences, findWatchdogRemains } from '../../../../bootstrap/plan/cib/watchdog-differences.ts';
-import { deriveFencingKeys } from '../../../../bootstrap/region-file/init/running-fencing.ts';
+import { deriveFencingKeys } from '../../../../init/running-fencing.ts';
 import { formatCommandLine } from '../../../../lib/host/processes/shell.ts';
 import { parseCibConfiguration } from '../../../../lib/pacemaker/cib/configuration.ts';
 import { parseCorosyncConf } from '../../../../lib/pacemaker/corosync/conf.ts';

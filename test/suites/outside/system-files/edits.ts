@@ -1,7 +1,7 @@
 // Edits of /etc/fstab and /etc/hosts, as people have saved these files.
 import assert from 'node:assert/strict';
 import { formatStorageAndRoutesScript, mountArgv } from '../../../../bootstrap/files/storage.ts';
-import { buildArchiveMount } from '../../../../bootstrap/inventory/mounts.ts';
+import { buildArchiveMount } from '../../../../region/inventory/mounts.ts';
 import { parseHostFacts } from '../../../../bootstrap/look/facts-reader.ts';
 import { ownerShellFunctions } from '../../../../lib/host/files/owner-script.ts';
 import { formatCommandLine, quoted } from '../../../../lib/host/processes/shell.ts';

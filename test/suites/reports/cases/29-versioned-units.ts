@@ -1,5 +1,5 @@
 // Units that start PostgreSQL beside the cluster, under whatever name.
-import { parseScriptOutput } from '../../../../bootstrap/inventory/script-output.ts';
+import { parseScriptOutput } from '../../../../lib/host/processes/script-output.ts';
 import { parseStarters } from '../../../../bootstrap/look/postgres-starters.ts';
 import { judgeStaticChecks } from '../../../../verify/static/checks.ts';
 import { expect } from '../../../harness/waiting.ts';

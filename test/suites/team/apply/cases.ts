@@ -1,7 +1,7 @@
 // cfha apply: two administrators with two folders, and the length of the output.
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
-import { recordFolder } from '../../../../lib/change-marks.ts';
+import { recordFolder } from '../../../../lib/changes/marks.ts';
 import { expectPlanOnHosts } from '../../../harness/region/node-contents.ts';
 import type { Stage } from '../../../harness/region/stage.ts';
 import { vipAddress } from '../../../harness/testbed/layout.ts';

@@ -1,5 +1,5 @@
 // The three subjects under Pacemaker: with our agent, with pgsql, and with an agent that returns at once. All else is equal.
-import { listCorosyncTimeouts, listLinkTimers } from '../../../../bootstrap/inventory/corosync-timeouts.ts';
+import { listCorosyncTimeouts, listLinkTimers } from '../../../../region/inventory/corosync-timeouts.ts';
 import { setLinkOptionsArgv } from '../../../../bootstrap/plan/goals/corosync/link-timers.ts';
 import { writeAttributeArgv } from '../../../../lib/pacemaker/attributes.ts';
 import { lastFailureAttribute } from '../../../../lib/pacemaker/last-failure.ts';

@@ -6,7 +6,7 @@ import { reviewFile, type Review } from '../../../../bootstrap/applied/review.ts
 import { reachGoals } from '../../../../bootstrap/apply/goal-loop.ts';
 import { buildRegionContext, type RegionContext } from '../../../../bootstrap/context.ts';
 import { listGoals } from '../../../../bootstrap/plan/plan.ts';
-import { parseRegionFile } from '../../../../bootstrap/region-file/region-file.ts';
+import { parseRegionFile } from '../../../../region/file/region-file.ts';
 import { openChange } from '../../../../lib/changes/change.ts';
 import { setCurrentChange } from '../../../../lib/changes/current.ts';
 import type { ChangeDetails, ChangeEntry } from '../../../../lib/changes/entry.ts';

@@ -5,9 +5,9 @@ import { join } from 'node:path';
 import { afterAll, describe, expect, it } from '@jest/globals';
 import { formatDifference } from '../../../../lib/changes/difference.ts';
 import { formatAppliedFile } from '../../../../bootstrap/applied/printed-file.ts';
-import { issueCertificates } from '../../../../bootstrap/certificates/authority.ts';
-import { formatMessage } from '../../../../bootstrap/messages/messages.ts';
-import { parseRegionSpec } from '../../../../bootstrap/region-file/region-file.ts';
+import { issueCertificates } from '../../../../region/certificates/authority.ts';
+import { formatMessage } from '../../../../region/messages.ts';
+import { parseRegionSpec } from '../../../../region/file/region-file.ts';
 import { aSpec } from '../pretend-hosts.ts';
 import { PretendTeam } from './pretend-team.ts';
 

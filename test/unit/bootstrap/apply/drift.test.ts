@@ -3,7 +3,7 @@ import { findUnreachedGoals } from '../../../../bootstrap/apply/run-result.ts';
 import { listGoals } from '../../../../bootstrap/plan/plan.ts';
 import { buildDesiredConfiguration } from '../../../../bootstrap/plan/cib/desired-configuration.ts';
 import { reachGoals } from '../../../../bootstrap/apply/goal-loop.ts';
-import { formatNewAccessFile } from '../../../../bootstrap/access/region-rules.ts';
+import { formatNewAccessFile } from '../../../../region/access/region-rules.ts';
 import { aContext, aSpec, PretendHosts } from '../pretend-hosts.ts';
 import { buildNoPendingRestartGoal } from '../../../../bootstrap/plan/goals/server.ts';
 

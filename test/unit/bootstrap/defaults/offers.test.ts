@@ -4,8 +4,8 @@ import assert from 'node:assert/strict';
 import { findUnreachedGoals, type UnreachedGoal } from '../../../../bootstrap/apply/run-result.ts';
 import type { Facts } from '../../../../bootstrap/look/facts.ts';
 import { listGoals } from '../../../../bootstrap/plan/plan.ts';
-import { addApplicationKeys } from '../../../../bootstrap/region-file/application-keys.ts';
-import { regionFileSchema } from '../../../../bootstrap/region-file/schema.ts';
+import { addApplicationKeys } from '../../../../region/file/application-keys.ts';
+import { regionFileSchema } from '../../../../region/file/schema.ts';
 import { separateOffers } from '../../../../bootstrap/defaults/offers.ts';
 import { listUpgradeGoals } from '../../../../update/cfha-upgrade/goals.ts';
 import {

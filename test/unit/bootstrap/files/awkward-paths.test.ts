@@ -1,11 +1,11 @@
 // Finds a path that is pasted without quotes into a script, a file or an argument. Every kind of quoting changes the path of this test.
 import { expect, it } from '@jest/globals';
 import type { RegionContext } from '../../../../bootstrap/context.ts';
-import { formatCapacityScript } from '../../../../bootstrap/inventory/capacity.ts';
+import { formatCapacityScript } from '../../../../bootstrap/survey/capacity.ts';
 import { formatHostFactsScript } from '../../../../bootstrap/look/look-script.ts';
 import { formatProbeScript } from '../../../../bootstrap/look/probe.ts';
 import { formatSettingTest } from '../../../../bootstrap/look/setting-test.ts';
-import { formatSourceScript } from '../../../../bootstrap/look/source-script.ts';
+import { formatSourceScript } from '../../../../bootstrap/look/source/source-script.ts';
 import { formatPlacementScript } from '../../../../bootstrap/look/source/placement-script.ts';
 import type { Goal } from '../../../../bootstrap/plan/goal.ts';
 import { listGoals } from '../../../../bootstrap/plan/plan.ts';

@@ -9,7 +9,7 @@ import { buildDesiredConfiguration } from '../../../../bootstrap/plan/cib/desire
 import { buildSbdGoals, buildSbdSettingsFile } from '../../../../bootstrap/plan/goals/corosync/sbd.ts';
 import { listGoals } from '../../../../bootstrap/plan/plan.ts';
 import { listSbdFindings } from '../../../../bootstrap/preflight/findings/fencing/sbd.ts';
-import { findConsistencyProblems } from '../../../../bootstrap/region-file/consistency.ts';
+import { findConsistencyProblems } from '../../../../region/file/consistency.ts';
 import { aContext, aFile, aSpec, PretendHosts } from '../pretend-hosts.ts';
 
 const disk = '/dev/disk/by-id/shared';

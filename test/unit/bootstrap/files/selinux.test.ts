@@ -1,7 +1,7 @@
 import { describe, expect, it } from '@jest/globals';
 import type { HostFacts } from '../../../../bootstrap/look/facts.ts';
 import { listLabelledFolders, formatLabelsScript, formatLabelPattern } from '../../../../bootstrap/files/selinux.ts';
-import { formatMessage } from '../../../../bootstrap/messages/messages.ts';
+import { formatMessage } from '../../../../region/messages.ts';
 import { listStorageAndMountFindings } from '../../../../bootstrap/preflight/findings/provision.ts';
 import { listGoals } from '../../../../bootstrap/plan/plan.ts';
 import { reachGoals } from '../../../../bootstrap/apply/goal-loop.ts';

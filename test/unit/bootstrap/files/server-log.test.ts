@@ -1,6 +1,6 @@
 import { expect, it } from '@jest/globals';
 import { formatLogShippingSettings } from '../../../../bootstrap/files/server-log.ts';
-import { findConsistencyProblems } from '../../../../bootstrap/region-file/consistency.ts';
+import { findConsistencyProblems } from '../../../../region/file/consistency.ts';
 import { aFile, aSpec } from '../pretend-hosts.ts';
 
 it('a region without the keys for a shipper keeps its cfha.conf', () => {

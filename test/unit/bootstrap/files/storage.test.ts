@@ -1,10 +1,10 @@
 import { describe, expect, it } from '@jest/globals';
-import { findConsistencyProblems } from '../../../../bootstrap/region-file/consistency.ts';
+import { findConsistencyProblems } from '../../../../region/file/consistency.ts';
 import type { HostFacts } from '../../../../bootstrap/look/facts.ts';
 import { formatHostFactsScript } from '../../../../bootstrap/look/look-script.ts';
 import { listGoals } from '../../../../bootstrap/plan/plan.ts';
 import { listRegionFindings } from '../../../../bootstrap/preflight/preflight.ts';
-import { findArchiveMount } from '../../../../bootstrap/inventory/mounts.ts';
+import { findArchiveMount } from '../../../../region/inventory/mounts.ts';
 import { deriveNodeStorage, formatStorageScript } from '../../../../bootstrap/files/storage.ts';
 import { listRouteFiles } from '../../../../bootstrap/files/network/routes.ts';
 import { reachGoals } from '../../../../bootstrap/apply/goal-loop.ts';

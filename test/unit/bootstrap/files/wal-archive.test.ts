@@ -6,13 +6,13 @@ import {
   formatArchiveSettings,
   listArchiveConfigFiles,
 } from '../../../../bootstrap/files/wal-archive.ts';
-import { findConsistencyProblems } from '../../../../bootstrap/region-file/consistency.ts';
+import { findConsistencyProblems } from '../../../../region/file/consistency.ts';
 import { formatHostFactsScript } from '../../../../bootstrap/look/look-script.ts';
 import { buildDesiredConfiguration } from '../../../../bootstrap/plan/cib/desired-configuration.ts';
 import { listGoals } from '../../../../bootstrap/plan/plan.ts';
 import { reachGoals } from '../../../../bootstrap/apply/goal-loop.ts';
 import { parseHostFacts } from '../../../../bootstrap/look/facts-reader.ts';
-import { regionFileSchema } from '../../../../bootstrap/region-file/schema.ts';
+import { regionFileSchema } from '../../../../region/file/schema.ts';
 import { parseWalSettings } from '../../../../wal/settings.ts';
 import { endsTheSame } from '../killed-anywhere.ts';
 import { aContext, aFile, aSpec, PretendHosts } from '../pretend-hosts.ts';

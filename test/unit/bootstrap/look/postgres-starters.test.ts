@@ -1,6 +1,6 @@
 import { spawnSync } from 'node:child_process';
 import { expect, test } from '@jest/globals';
-import { parseScriptOutput } from '../../../../bootstrap/inventory/script-output.ts';
+import { parseScriptOutput } from '../../../../lib/host/processes/script-output.ts';
 import {
   parseStarters,
   findStartersScript,

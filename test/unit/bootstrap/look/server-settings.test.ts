@@ -2,7 +2,7 @@ import { existsSync } from 'node:fs';
 import { describe, expect, it } from '@jest/globals';
 import { parseSettingCheck, formatSettingTest } from '../../../../bootstrap/look/setting-test.ts';
 import { listSettingFindings } from '../../../../bootstrap/preflight/findings/settings/settings.ts';
-import { formatMessage } from '../../../../bootstrap/messages/messages.ts';
+import { formatMessage } from '../../../../region/messages.ts';
 import { createSpawnExec } from '../../../../lib/host/processes/spawn.ts';
 import { needing } from '../../skipping.ts';
 import { aContext, aFile, aSpec } from '../pretend-hosts.ts';

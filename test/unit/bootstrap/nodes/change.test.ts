@@ -1,9 +1,9 @@
 import { describe, expect, it } from '@jest/globals';
 import { reachGoals } from '../../../../bootstrap/apply/goal-loop.ts';
 import { listPortOpenings } from '../../../../bootstrap/files/network/port-openings.ts';
-import { listFenceDevices } from '../../../../bootstrap/inventory/fence-devices.ts';
+import { listFenceDevices } from '../../../../region/inventory/fence-devices.ts';
 import { getHostFacts } from '../../../../bootstrap/look/facts.ts';
-import { formatMessage } from '../../../../bootstrap/messages/messages.ts';
+import { formatMessage } from '../../../../region/messages.ts';
 import { findRunningRegion, listNodeSteps, type NodeChange } from '../../../../bootstrap/nodes/change.ts';
 import { listFormerAddressFindings } from '../../../../bootstrap/nodes/former-address.ts';
 import { listNodeChangeGoals } from '../../../../bootstrap/nodes/goals/plan.ts';
@@ -11,7 +11,7 @@ import { buildInterimContext } from '../../../../bootstrap/nodes/interim-region.
 import { listMissingConsents, listMixedChanges, listRegionObstacles } from '../../../../bootstrap/nodes/obstacles.ts';
 import { findRemovalProblems } from '../../../../bootstrap/nodes/removal-option.ts';
 import { listGoals } from '../../../../bootstrap/plan/plan.ts';
-import type { RegionSpec } from '../../../../bootstrap/region-file/schema.ts';
+import type { RegionSpec } from '../../../../region/file/schema.ts';
 import type { ClusterNode } from '../../../../lib/pacemaker/cib/state.ts';
 import { aContext, aSpec, PretendHosts } from '../pretend-hosts.ts';
 

@@ -6,9 +6,9 @@ import {
   findNodesNeedingCertificate,
   issueCertificates,
   readIssuedCertificates,
-} from '../../../../bootstrap/certificates/authority.ts';
+} from '../../../../region/certificates/authority.ts';
 import { listHaClusterVariables } from '../../../../bootstrap/export/ha-cluster-variables.ts';
-import { parseRegionSpec } from '../../../../bootstrap/region-file/region-file.ts';
+import { parseRegionSpec } from '../../../../region/file/region-file.ts';
 import { aContext, aFile, aSpec } from '../pretend-hosts.ts';
 
 const readers = (keys: object) => ({ vip: { ...aFile.vip, readers: { address: '10.77.0.101', ...keys } } });

@@ -1,5 +1,5 @@
 import { expect, it } from '@jest/globals';
-import { parseScriptOutput } from '../../../../bootstrap/inventory/script-output.ts';
+import { parseScriptOutput } from '../../../../lib/host/processes/script-output.ts';
 import { formatFenceProbe, parseFenceAnswers } from '../../../../bootstrap/look/fencing/device-probe.ts';
 import {
   listDeviceAnswerFindings,

@@ -13,7 +13,7 @@ import { listNewVirtualIps } from '../../../../bootstrap/preflight/findings/netw
 import { listRegionFindings, type PreflightInput } from '../../../../bootstrap/preflight/preflight.ts';
 import type { HostProbe } from '../../../../bootstrap/look/probe.ts';
 import { reachGoals } from '../../../../bootstrap/apply/goal-loop.ts';
-import { alwaysRequiredPrograms } from '../../../../bootstrap/inventory/survey.ts';
+import { alwaysRequiredPrograms } from '../../../../bootstrap/survey/survey.ts';
 import { aContext, alone, aSpec, aSurvey, PretendHosts } from '../pretend-hosts.ts';
 
 const context = aContext();

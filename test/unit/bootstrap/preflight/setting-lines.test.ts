@@ -1,7 +1,7 @@
 import { describe, expect, it } from '@jest/globals';
 import type { Facts, SettingLine } from '../../../../bootstrap/look/facts.ts';
 import { listSettingLineFindings } from '../../../../bootstrap/preflight/findings/settings/setting-lines.ts';
-import { formatMessage } from '../../../../bootstrap/messages/messages.ts';
+import { formatMessage } from '../../../../region/messages.ts';
 import { aContext, aFile, aSpec } from '../pretend-hosts.ts';
 
 const context = aContext(

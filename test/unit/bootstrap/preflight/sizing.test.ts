@@ -1,11 +1,11 @@
 import { totalmem } from 'node:os';
 import { describe, expect, it } from '@jest/globals';
-import { formatCapacityScript, parseCapacity, type Capacity } from '../../../../bootstrap/inventory/capacity.ts';
+import { formatCapacityScript, parseCapacity, type Capacity } from '../../../../bootstrap/survey/capacity.ts';
 import type { Facts, StorageFacts } from '../../../../bootstrap/look/facts.ts';
-import { formatMessage, isNote } from '../../../../bootstrap/messages/messages.ts';
+import { formatMessage, isNote } from '../../../../region/messages.ts';
 import { buildArchiveMountedGoals } from '../../../../bootstrap/plan/goals/storage-and-routes.ts';
 import { listSizingFindings } from '../../../../bootstrap/preflight/findings/sizing.ts';
-import { findConsistencyProblems } from '../../../../bootstrap/region-file/consistency.ts';
+import { findConsistencyProblems } from '../../../../region/file/consistency.ts';
 import { localExec } from '../../../../lib/host/processes/local.ts';
 import { aContext, aFile, aSpec, PretendHosts } from '../pretend-hosts.ts';
 

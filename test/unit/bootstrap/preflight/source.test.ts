@@ -1,6 +1,10 @@
 import { describe, expect, it } from '@jest/globals';
 import { parse } from 'yaml';
-import { parseSourceFacts, type SourceDatabase, type SourceFacts } from '../../../../bootstrap/look/source-facts.ts';
+import {
+  parseSourceFacts,
+  type SourceDatabase,
+  type SourceFacts,
+} from '../../../../bootstrap/look/source/source-facts.ts';
 import { listCollationFindings } from '../../../../bootstrap/preflight/findings/source/collations.ts';
 import {
   listSourceSettingNotes,

@@ -3,7 +3,7 @@ import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'n
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, it } from '@jest/globals';
-import { withdrawAccessArgv } from '../../../../bootstrap/repository/repository.ts';
+import { withdrawAccessArgv } from '../../../../region/repository/repository.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'cfha-former-node-'));
 afterAll(() => rmSync(folder, { recursive: true }));

@@ -2,11 +2,11 @@ import { expect, test } from '@jest/globals';
 import { buildRegionContext } from '../../../../bootstrap/context.ts';
 import type { Facts, HostFacts } from '../../../../bootstrap/look/facts.ts';
 import { listGoals } from '../../../../bootstrap/plan/plan.ts';
-import { parseRegionSpec } from '../../../../bootstrap/region-file/region-file.ts';
+import { parseRegionSpec } from '../../../../region/file/region-file.ts';
 import { collectRepositoryFindings } from '../../../../bootstrap/repository/preflight.ts';
-import { findRepository } from '../../../../bootstrap/repository/repository.ts';
+import { findRepository } from '../../../../region/repository/repository.ts';
 import { parseRepositoryState } from '../../../../bootstrap/repository/state.ts';
-import { findNeededRelease } from '../../../../bootstrap/repository/versions.ts';
+import { findNeededRelease } from '../../../../region/repository/versions.ts';
 import { aContext, aFile, aSpec, passwords, PretendHosts } from '../pretend-hosts.ts';
 
 const s3 = { endpoint: 's3.test', bucket: 'backups', access_key: 'id', secret_key: { env: 'S' } };

@@ -47,7 +47,7 @@ it('a file that changes other hosts adds them to the change, and none has a lock
     find(/\bperform(Change|Unattended)\(/).filter((file) => remote.includes(file) && !added.includes(file)),
   ).toEqual([]);
   expect(find(/regionLockFile|cfha-region\.lock/)).toEqual([
-    'lib/change-marks.ts',
+    'lib/changes/marks.ts',
     'lib/changes/holder.ts',
     'watcher/measure/work.ts',
   ]);

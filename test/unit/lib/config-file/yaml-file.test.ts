@@ -1,8 +1,8 @@
 import { describe, expect, it } from '@jest/globals';
 import fc from 'fast-check';
 import * as z from 'zod';
-import { agentParametersSchema } from '../../../../bootstrap/region-file/schema/agent.ts';
-import { settingsSchema } from '../../../../bootstrap/region-file/schema/settings.ts';
+import { agentParametersSchema } from '../../../../region/file/schema/agent.ts';
+import { settingsSchema } from '../../../../region/file/schema/settings.ts';
 import { fenceOptions } from '../../../../lib/config-file/fence-values.ts';
 import {
   integer,
@@ -15,7 +15,7 @@ import {
 } from '../../../../lib/config-file/values.ts';
 import { formatProblem, parseConfigText } from '../../../../lib/config-file/yaml-file.ts';
 import { formatYaml } from '../../../../lib/config-file/yaml/writer.ts';
-import { formatCommentedFile } from '../../../../bootstrap/region-file/init/commented-file.ts';
+import { formatCommentedFile } from '../../../../init/commented-file.ts';
 
 const options = valueMap(z.string(), scalarWith({}), 'options');
 const schema = mapping({

@@ -15,7 +15,7 @@ import {
 import { localExec } from '../../../../lib/host/processes/local.ts';
 import { openLogFile, maskSecrets } from '../../../../lib/host/log.ts';
 import { formatCommandLine, quoted } from '../../../../lib/host/processes/shell.ts';
-import { remoteArgv, sshArgv, type SshTarget } from '../../../../lib/host/processes/ssh.ts';
+import { remoteArgv, sshArgv, type SshTarget } from '../../../../lib/host/ssh/ssh.ts';
 import { parsePairSpec } from '../../../../sites/config/pair-file.ts';
 import { aGlobalFile } from '../../sites/pretend-sites.ts';
 

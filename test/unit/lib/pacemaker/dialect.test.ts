@@ -1,10 +1,10 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from '@jest/globals';
-import { findNodeLayout } from '../../../../bootstrap/inventory/node-layout.ts';
+import { findNodeLayout } from '../../../../region/inventory/node-layout.ts';
 import { findCibDifferences, listEditCommands } from '../../../../bootstrap/plan/cib/configuration-differences.ts';
 import { buildDesiredConfiguration } from '../../../../bootstrap/plan/cib/desired-configuration.ts';
-import { regionFileSchema } from '../../../../bootstrap/region-file/schema.ts';
+import { regionFileSchema } from '../../../../region/file/schema.ts';
 import { emptyConfiguration, parseCibConfiguration } from '../../../../lib/pacemaker/cib/configuration.ts';
 import { selectCommonDialect, selectDialect } from '../../../../lib/pacemaker/dialect.ts';
 import { createCibEditor } from '../../../../lib/pacemaker/pcs.ts';

@@ -17,9 +17,9 @@ const known: Readonly<Record<string, string>> = {
   'bootstrap/files/source/physical/clone.ts': 'it reads the server’s own settings, which ours would hide',
   'bootstrap/setting-changes/server-reader.ts': 'it reads the server’s own settings, and sets the search path itself',
   'bootstrap/files/source/dump-file.ts': 'role() has them',
-  'bootstrap/look/source-script.ts':
+  'bootstrap/look/source/source-script.ts':
     'PostgreSQL 9.2 lacks some of them, so the script sets the search path and a timeout itself',
-  'operate/switchover/unlogged-query.ts': 'the service file of withPrimaryClient has them',
+  'roles/switchover/unlogged-query.ts': 'the service file of withPrimaryClient has them',
   'bootstrap/look/probe.ts':
     'a replication command of another region’s server, as a role that may not choose a language',
 };

@@ -1,7 +1,7 @@
 import { expect, it } from '@jest/globals';
-import { regionFileSchema } from '../../../../bootstrap/region-file/schema.ts';
-import { backupSourceSchema } from '../../../../bootstrap/region-file/schema/backup-source.ts';
-import { sizeSchema } from '../../../../bootstrap/region-file/schema/storage.ts';
+import { regionFileSchema } from '../../../../region/file/schema.ts';
+import { backupSourceSchema } from '../../../../region/file/schema/backup-source.ts';
+import { sizeSchema } from '../../../../region/file/schema/storage.ts';
 import { listFileKeys } from '../../../../lib/config-file/key-list.ts';
 import { duration, megabytes } from '../../../../lib/config-file/unit-values.ts';
 

@@ -1,6 +1,6 @@
 import { describe, expect, it } from '@jest/globals';
 import { findUnreachedGoals } from '../../../../bootstrap/apply/run-result.ts';
-import { agentPath, executablePath } from '../../../../bootstrap/inventory/paths.ts';
+import { agentPath, executablePath } from '../../../../region/inventory/paths.ts';
 import type { PairFacts } from '../../../../sites/bootstrap/facts.ts';
 import { appliesToSite, listPairFindings } from '../../../../sites/bootstrap/findings.ts';
 import { listPairGoals } from '../../../../sites/bootstrap/plan.ts';

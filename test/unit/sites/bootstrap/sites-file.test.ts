@@ -1,11 +1,11 @@
 import { describe, expect, it } from '@jest/globals';
-import { formatNewAccessFile } from '../../../../bootstrap/access/region-rules.ts';
+import { formatNewAccessFile } from '../../../../region/access/region-rules.ts';
 import { formatFirewallScript } from '../../../../bootstrap/files/network/firewall.ts';
 import { listPortOpenings } from '../../../../bootstrap/files/network/port-openings.ts';
 import { listLabelledFolders } from '../../../../bootstrap/files/selinux.ts';
 import { listMounts } from '../../../../bootstrap/files/storage.ts';
-import { listRequiredPrograms } from '../../../../bootstrap/inventory/survey.ts';
-import { regionFileSchema } from '../../../../bootstrap/region-file/schema.ts';
+import { listRequiredPrograms } from '../../../../bootstrap/survey/survey.ts';
+import { regionFileSchema } from '../../../../region/file/schema.ts';
 import { findPassword } from '../../../../lib/postgres/client/passfile.ts';
 import { aPairContext, aSitesFile, readSitesFile } from './pretend-pair.ts';
 

@@ -5,7 +5,7 @@ import { parseCib } from '../../../../lib/pacemaker/cib/sections.ts';
 import { findOtherHolder, listRegionAddresses, type Region } from '../../../../watcher/act/address/addresses.ts';
 import { createCopyTask } from '../../../../watcher/act/address/copy-task.ts';
 import { belongsHere } from '../../../../watcher/act/connections/cluster.ts';
-import { aView, primary, standby } from '../../operate/pretend-view.ts';
+import { aView, primary, standby } from '../../roles/pretend-view.ts';
 
 /** Every host has this address. */
 const address = '127.0.0.1';

@@ -5,7 +5,7 @@ import { selectPort } from '../../../../watcher/act/connections/cluster.ts';
 import { createLedger, type Client } from '../../../../watcher/act/connections/ledger.ts';
 import { resetConnections } from '../../../../watcher/act/connections/reset.ts';
 import { createArrivalTest, parseClients } from '../../../../watcher/act/connections/tcp-table.ts';
-import { aRegion, aView } from '../../operate/pretend-view.ts';
+import { aRegion, aView } from '../../roles/pretend-view.ts';
 
 const endpoint = { address: '10.0.0.100', port: 5432 };
 

@@ -3,7 +3,7 @@ import type { NodeView } from '../../../../lib/pacemaker/cib/region-view.ts';
 import { chooseReadersNode } from '../../../../watcher/act/placement/readers-choice.ts';
 import { addLagSample, emptyLagMemory } from '../../../../watcher/act/placement/readers-lag.ts';
 import { describeReaders, findReadersWarnings } from '../../../../status/judge/cluster/placement.ts';
-import { aView, primary, standby } from '../../operate/pretend-view.ts';
+import { aView, primary, standby } from '../../roles/pretend-view.ts';
 
 const vip = { id: 'ro', address: '10.77.0.101', maxLagSeconds: 30, on: undefined };
 const lsnAt = (second: number): bigint => BigInt(10_000 + Math.round(second)) * 1000n + 1n;

@@ -2,7 +2,7 @@ import { expect, it } from '@jest/globals';
 import { renewWatcherSandbox } from '../../../../lib/host/unit-sandbox.ts';
 import { findStorageProblems } from '../../../../status/judge/cluster/storage.ts';
 import { formatRemedy, wordFinding } from '../../../../status/report/wording.ts';
-import { aView } from '../../operate/pretend-view.ts';
+import { aView } from '../../roles/pretend-view.ts';
 
 it('opens the unit of an earlier watcher once, and keeps its options', () => {
   const renewed = renewWatcherSandbox(

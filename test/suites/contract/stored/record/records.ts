@@ -23,10 +23,16 @@ export async function writeRecords(tree: string): Promise<void> {
 export async function writeHistory(tree: string): Promise<unknown> {
   const stdout = readFileSync(join(tree, 'test/recordings/history/2.1.5-plug/db2.txt'), 'utf8');
   const source = { view: { resource, vip: { id: 'pgvip' } }, node: 'db2' };
-  const history = await call(tree, 'operate/recorder/saved-history.ts#readOwnHistory', source, 0, () => ({
-    code: 0,
-    stdout,
-  }));
+  const history = await call(
+    tree,
+    ['history/recorder/saved-history.ts#readOwnHistory', 'operate/recorder/saved-history.ts#readOwnHistory'],
+    source,
+    0,
+    () => ({
+      code: 0,
+      stdout,
+    }),
+  );
   const { entries, save } = history as { entries: unknown; save: () => void };
   save();
   return entries;

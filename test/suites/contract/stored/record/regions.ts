@@ -6,7 +6,11 @@ import { firstRegions, laterRegions, latestRegions } from './region-keys.ts';
 import { call, load } from './release-code.ts';
 
 const simulation = 'test/unit/bootstrap/pretend-hosts.ts';
-const readers = ['bootstrap/region-file/region-file.ts#parseRegionFile', 'bootstrap/read-spec.ts#readSpec'];
+const readers = [
+  'region/file/region-file.ts#parseRegionFile',
+  'bootstrap/region-file/region-file.ts#parseRegionFile',
+  'bootstrap/read-spec.ts#readSpec',
+];
 const planners = ['bootstrap/plan/plan.ts#listGoals', 'bootstrap/plan.ts#goalsOf'];
 
 async function build(tree: string, spec: object): Promise<Omit<BuiltRegion, 'keys' | 'spec'>> {

@@ -1,0 +1,56 @@
+// cfha diagnose: collects the same facts as `cfha verify --static`, and prints the verdict of each troubleshooting step.
+import { OperationalError } from '../lib/host/processes/exec.ts';
+import type { Output } from '../lib/host/terminal.ts';
+import type { Hosts } from '../lib/host/hosts.ts';
+import { collectFacts } from '../verify/static/facts-collection.ts';
+import { diagnoseRegion, type Diagnosis } from './diagnosis.ts';
+import { formatDiagnosis } from './text.ts';
+import { predictNodeLosses } from './node-loss.ts';
+import type { JudgedCheck } from '../status/judge/configuration/check.ts';
+import { judgeStaticChecks } from '../verify/static/checks.ts';
+
+export type DiagnoseOptions = {
+  /** The path of the region file; undefined if only the local node is examined. */
+  readonly file: string | undefined;
+  readonly resource: string | undefined;
+  readonly json: boolean;
+};
+
+/** Returns the exit code. 0: no step found a problem; 1: a step found a problem, or no node has a running cluster. */
+export async function diagnoseCommand(
+  { file, resource, json }: DiagnoseOptions,
+  hosts: Hosts,
+  { out }: Pick<Output, 'out'>,
+): Promise<0 | 1> {
+  const { diagnosis } = await collectDiagnosis(hosts, file, resource);
+  out(json ? `${JSON.stringify(diagnosis)}\n` : formatDiagnosis(diagnosis));
+  return diagnosis.first === undefined ? 0 : 1;
+}
+
+/** Examines a region. If no node has a running cluster, the diagnosis consists of one failed step with that reason. */
+export async function collectDiagnosis(
+  hosts: Hosts,
+  file: string | undefined,
+  resource: string | undefined,
+): Promise<{ readonly diagnosis: Diagnosis; readonly checks: readonly JudgedCheck[] }> {
+  try {
+    const facts = { ...(await collectFacts(hosts, resource)), drift: undefined };
+    const reached = { ...hosts, names: facts.nodes.map(({ node }) => node) };
+    const losses = await predictNodeLosses(reached, facts.cib.view);
+    return {
+      diagnosis: { ...diagnoseRegion(facts, file, new Date()), losses },
+      checks: judgeStaticChecks(facts),
+    };
+  } catch (error) {
+    if (!(error instanceof OperationalError)) throw error;
+    return { diagnosis: buildStoppedClusterDiagnosis(error.message), checks: [] };
+  }
+}
+
+/** Returns a diagnosis with a single failed step. Without a CIB, no other step can be evaluated. */
+function buildStoppedClusterDiagnosis(because: string): Diagnosis {
+  const command = 'pcs cluster start --all, on a node; if that fails: journalctl -u corosync -u pacemaker';
+  const found = [{ code: 'NODES_ANSWER', says: because, node: undefined, command }];
+  const says = 'Pacemaker answers on at least one node';
+  return { steps: [{ section: 'C.2', says, verdict: 'broken', found, command }], first: command };
+}

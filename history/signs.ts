@@ -1,0 +1,264 @@
+// Parses the log lines from which the history of a region is built. Each known line becomes one logged event.
+import { getOwn } from '../lib/own-property.ts';
+import type { ClusterLogLine } from '../lib/pacemaker/cluster-log.ts';
+import { isSameNode } from '../lib/pacemaker/node-name.ts';
+import { attributes, type PromotionScore } from '../meta/attributes.ts';
+
+/** One event from the logs. The kind `address` means that the virtual IP has started on the node. */
+export type LoggedEvent = { readonly atMs: number } & (
+  | { readonly kind: 'promoted' | 'demoted' | 'lost' | 'shut down' | 'in standby' | 'address'; readonly node: string }
+  /**
+   * Other nodes log these events about a node. `found primary`: the node is already the primary when another node joins the cluster.
+   * `stopping`: the node is about to stop PostgreSQL. `resigned`: the node has stopped PostgreSQL.
+   */
+  | { readonly kind: 'found primary' | 'stopping' | 'resigned'; readonly node: string }
+  /** The node's status attribute now shows a standby that streams from the primary. */
+  | { readonly kind: 'streaming'; readonly node: string }
+  /** The time of the last commit that the promoted node had replayed before its promotion. */
+  | { readonly kind: 'last write' }
+  /** A Pacemaker operation of the PostgreSQL resource has failed on the node. Only that node logs the reason (`because`). */
+  | { readonly kind: 'failed'; readonly node: string; readonly operation: string; readonly because?: string }
+  /** A watcher has measured whether the primary's settings let every commit wait for its disk and its synchronous standbys. */
+  | { readonly kind: 'commits protected' }
+  | { readonly kind: 'commits unprotected'; readonly because: string }
+  /** Corosync has logged that it cannot reach another node. */
+  | { readonly kind: 'silence' }
+  /** Pacemaker has decided to fence the node. */
+  | { readonly kind: 'fencing'; readonly node: string; readonly because: string }
+  | {
+      readonly kind: 'fenced';
+      readonly node: string;
+      readonly by: string;
+      readonly client: string;
+      readonly ok: boolean;
+    }
+  /** An administrator has confirmed the plan of a `cfha` command. */
+  | { readonly kind: 'requested'; readonly by: string; readonly plan: string }
+  /** A message of the agent on the node. */
+  | { readonly kind: 'message'; readonly node: string; readonly code: string; readonly text: string }
+);
+
+/** The resource IDs of PostgreSQL and of the clients' virtual IP. */
+export type RegionResources = { readonly resource: string; readonly vip: string | undefined };
+
+type EventLine = ClusterLogLine & {
+  /** The node that wrote the line. */
+  readonly node: string;
+};
+type EventParser = (found: readonly string[], line: EventLine, resources: RegionResources) => LoggedEvent | undefined;
+
+/**
+ * The change of the promotion score that marks the event `stopping`. The primary's agent lowers its score from 1000 to -INFINITY just
+ * before it stops PostgreSQL.
+ */
+const scoreWithdrawalText: `${PromotionScore} -> ${PromotionScore}` = '1000 -> -INFINITY';
+
+/**
+ * Pairs of a pattern and the function that converts its match into an event. Each pattern contains a fixed text, so that grep can select
+ * the lines on the nodes (`loggedEventPatterns`).
+ */
+const eventParsers: readonly (readonly [RegExp, EventParser])[] = [
+  [/^Result of (\w+) operation for (\S+) on (\S+): (.*)$/, parseOperationResult],
+  [/^Node (\S+) state is now lost/, ([node = ''], { atMs }) => ({ kind: 'lost', node, atMs })],
+  [
+    /^Actions: Fence \(\w+\) (\S+) '(.*)'/,
+    ([node = '', because = ''], { atMs }) => ({ kind: 'fencing', node, because, atMs }),
+  ],
+  [
+    /^Operation '(?:reboot|off)' targeting (\S+) by (a human|\S+) for ([^@ ]+)@\S+: (\w+)/,
+    ([node = '', by = '', client = '', result], { atMs }) => ({
+      kind: 'fenced',
+      node,
+      by,
+      client,
+      ok: result === 'OK',
+      atMs,
+    }),
+  ],
+  // Every node logs this change of a node attribute. So the other nodes' logs show a promotion even if the promoted node is now powered
+  // off.
+  [
+    /^Setting (\S+)-status\[(\S+)\](?: in \S+)?: HS:\w+ -> PRI\b/,
+    ([name, node = ''], { atMs }, { resource }) => (name === resource ? { kind: 'promoted', node, atMs } : undefined),
+  ],
+  [
+    /^Setting (\S+)-status\[(\S+)\](?: in \S+)?: (PRI -> \w|\(unset\) -> PRI\b)/,
+    ([name, node = '', change = ''], { atMs }, { resource }) =>
+      name === resource ? { kind: change.startsWith('PRI') ? 'resigned' : 'found primary', node, atMs } : undefined,
+  ],
+  [
+    /^Setting (\S+)-status\[(\S+)\](?: in \S+)?: \S+ -> HS:(?:sync|async|potential)\b/,
+    ([name, node = ''], { atMs }, { resource }) => (name === resource ? { kind: 'streaming', node, atMs } : undefined),
+  ],
+  [
+    new RegExp(String.raw`^Setting (\S+)\[(\S+)\](?: in \S+)?: ${scoreWithdrawalText}`),
+    ([name, node = ''], { atMs }, { resource }) =>
+      name === attributes.score.name(resource) ? { kind: 'stopping', node, atMs } : undefined,
+  ],
+  [
+    /^Setting fail-count-(\S+)#([a-z]+)_\d+\[(\S+)\](?: in \S+)?: \S+ -> [1-9I]/,
+    ([name, operation = '', node = ''], { atMs }, { resource }) =>
+      name === resource ? { kind: 'failed', node, operation, atMs } : undefined,
+  ],
+  [/^the primary is (\S+)$/, ([node = ''], { atMs }) => ({ kind: 'found primary', node, atMs })],
+  [/^last commit of the former primary$/, (_, { atMs }) => ({ kind: 'last write', atMs })],
+  [
+    /^Setting (standby|shutdown)\[(\S+)\](?: in \S+)?: .* -> (on|true|[1-9]\d+)\b/,
+    ([name, node = ''], { atMs }) => ({ kind: name === 'standby' ? 'in standby' : 'shut down', node, atMs }),
+  ],
+  [
+    /(\S+)_[a-z]+_\d+\[\d+\] error output \[ (?:\w+: |ocf-exit-reason:)\[([A-Z_]+)\] (.*) \]$/,
+    ([name, code = '', text = ''], { atMs, node }, { resource }) =>
+      name === resource ? { kind: 'message', node, code, text, atMs } : undefined,
+  ],
+  [
+    /^(?:\[KNET *\] link: host: \d+ link: \d+ is down|\[TOTEM *\] (?:Token has not been received|A processor failed))/,
+    (_, { atMs }) => ({ kind: 'silence', atMs }),
+  ],
+  // A rejoin in the background writes to the journal.
+  [
+    /^INFO: \[(WAL_PRESERVED)\] (.*)$/,
+    ([code = '', text = ''], { atMs, node }) => ({ kind: 'message', node, code, text, atMs }),
+  ],
+  [/^cfha watcher: commits are protected:/, (_, { atMs }) => ({ kind: 'commits protected', atMs })],
+  [
+    /^cfha watcher: \[COMMITS_UNPROTECTED\] (.*)$/,
+    ([because = ''], { atMs }) => ({ kind: 'commits unprotected', because, atMs }),
+  ],
+  [
+    /^confirmed by (.+? on \S+): (.*)$/,
+    ([by = '', plan = ''], { atMs, program }) =>
+      program === 'cfha' ? { kind: 'requested', by, plan, atMs } : undefined,
+  ],
+];
+
+/**
+ * Returns true if a line of a plan names the next primary. A plan is the list of changes that a command prints before it asks for
+ * confirmation. The plans of `cfha switchover`, `failover` and `standby` have such a line.
+ */
+export const isPromotionPlan = (line: string): boolean => parsePlannedPrimary(line) !== undefined;
+
+/** Returns the next primary in such a line: the name of a node, or `a standby`. */
+export const parsePlannedPrimary = (line: string): string | undefined =>
+  /^(\S+|a standby) (?:is promoted|becomes the primary)/.exec(line)?.[1];
+
+/**
+ * Returns an artificial log line with the time of the last commit before a promotion, which Pacemaker's log lacks. cfha-status.service
+ * saves it with the real lines.
+ */
+export const createLastWriteLine = (atMs: number): ClusterLogLine => ({
+  atMs,
+  program: 'cfha',
+  text: 'last commit of the former primary',
+});
+
+/**
+ * Returns an artificial log line that names the primary, for a primary whose promotion is older than the logs. cfha-status.service saves it
+ * with the real lines.
+ */
+export const createPrimaryLine = (node: string, atMs: number): ClusterLogLine => ({
+  atMs,
+  program: 'cfha',
+  text: `the primary is ${node}`,
+});
+
+/** Patterns for `grep -E` on the nodes. Every log line that the history needs matches at least one pattern. */
+export const loggedEventPatterns = [
+  'Result of (promote|demote|start|stop|monitor) operation',
+  'state is now lost',
+  'Actions: Fence ',
+  "Operation '(reboot|off)' targeting",
+  'Setting (standby|shutdown|.*-status|fail-count-.*)\\[',
+  `Setting ${attributes.score.name('.*')}: ${scoreWithdrawalText}`,
+  'error output \\[ ((INFO|WARNING|ERROR): |ocf-exit-reason:)\\[[A-Z]',
+  'link: host: .* is down',
+  'Token has not been received',
+  'A processor failed',
+  'confirmed by ',
+  '\\[(COMMITS_UNPROTECTED|WAL_PRESERVED)\\]',
+  'commits are protected:',
+];
+
+/**
+ * Operation results that are not failures: `promoted` (formerly `master`) is the result of a primary's monitor. Pacemaker 3 writes the
+ * results with capital letters.
+ */
+const harmlessResults: readonly string[] = ['ok', 'cancelled', 'promoted', 'master', 'pending'];
+
+function parseOperationResult(
+  found: readonly string[],
+  { atMs }: EventLine,
+  { resource, vip }: RegionResources,
+): LoggedEvent | undefined {
+  const [operation = '', name, node = '', result = ''] = found;
+  const isOk = /^ok\b/i.test(result);
+  if (name === vip) return operation === 'start' && isOk ? { kind: 'address', node, atMs } : undefined;
+  return name === resource ? parsePostgresOperationResult({ operation, node, result, atMs }) : undefined;
+}
+
+type OperationResult = Readonly<Record<'operation' | 'node' | 'result', string>> & { readonly atMs: number };
+
+/** Parses an operation result such as `ok | CIB update 7` or `error (reason) | CIB update 7`. */
+function parsePostgresOperationResult({ operation, node, result, atMs }: OperationResult): LoggedEvent | undefined {
+  const [code = '', because] = /^(.*?)(?: \((.*)\))?(?: \| .*)?$/.exec(result)?.slice(1) ?? [];
+  if (!harmlessResults.includes(code.toLowerCase()))
+    return { kind: 'failed', node, operation, because: because ?? code, atMs };
+  const changes = { promote: 'promoted', demote: 'demoted' } as const;
+  const kind = /^ok$/i.test(code) ? getOwn(changes, operation) : undefined;
+  return kind && { kind, node, atMs };
+}
+
+/**
+ * Returns the events parsed from `lines` together with the events in `others`, in order of time. An event that several nodes have logged at
+ * the same time is returned once.
+ */
+export function parseLoggedEvents(
+  lines: readonly EventLine[],
+  resources: RegionResources,
+  others: readonly LoggedEvent[] = [],
+): readonly LoggedEvent[] {
+  const read = lines.flatMap((line) => {
+    for (const [pattern, parseMatch] of eventParsers) {
+      const found = pattern.exec(line.text);
+      if (found !== null) return parseMatch(found.slice(1), line, resources) ?? [];
+    }
+    return [];
+  });
+  const explained = read.filter((event) => event.kind === 'failed' && event.because !== undefined);
+  const isExplainedElsewhere = (event: LoggedEvent): boolean =>
+    event.kind === 'failed' && event.because === undefined && explained.some((other) => isSameEvent(other, event));
+  const sorted = [...others, ...read]
+    .filter((event) => !isExplainedElsewhere(event))
+    .toSorted((a, b) => a.atMs - b.atMs);
+  return sorted.filter((event, n) => !isRepetition(event, sorted.slice(Math.max(0, n - 20), n)));
+}
+
+/**
+ * Returns true if `event` duplicates an event in `earlier`. If a node has left the primary's role between two of its promotions, both
+ * promotions count, however close they are.
+ */
+function isRepetition(event: LoggedEvent, earlier: readonly LoggedEvent[]): boolean {
+  const isResignation = (other: LoggedEvent): boolean =>
+    event.kind === 'promoted' && other.kind === 'resigned' && isSameNode(other.node, event.node);
+  return earlier.slice(earlier.findLastIndex(isResignation) + 1).some((other) => isSameEvent(other, event));
+}
+
+/** Equal events that are logged at most this far apart, for example by two nodes, count as one event. */
+const sameEventWindowMs = 1500;
+/**
+ * Two log lines about a node's promotion count as one promotion if they are at most this far apart. Each promotion is logged twice: when
+ * the agent sets the status attribute to PRI, and when Pacemaker's promote operation ends.
+ */
+const samePromotionWindowMs = 20_000;
+
+function isSameEvent(a: LoggedEvent, b: LoggedEvent): boolean {
+  const limitMs = a.kind === 'promoted' ? samePromotionWindowMs : sameEventWindowMs;
+  return Math.abs(b.atMs - a.atMs) <= limitMs && buildEventKey(a) === buildEventKey(b);
+}
+
+function buildEventKey(event: LoggedEvent): string {
+  const node = 'node' in event ? event.node.toLowerCase() : '';
+  return `${event.kind} ${node} ${event.kind === 'message' ? event.code : ''}`;
+}
+
+export type Message = Extract<LoggedEvent, { readonly kind: 'message' }>;

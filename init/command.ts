@@ -1,0 +1,198 @@
+// The commands `cfha init`, which writes a region file, and `cfha schema`, which prints the JSON Schema of region files.
+import { accessSync, constants } from 'node:fs';
+import { dirname, join } from 'node:path';
+import { findValueAt } from '../lib/config-file/yaml-file.ts';
+import { findFileProblems, findS3Problems } from './answers/answer-problems.ts';
+import { buildRegionFile, isAsked, questions, wordQuestion, type Answers } from './answers/questions.ts';
+import { formatCommentedFile } from './commented-file.ts';
+import type { PasswordFile } from './present-passwords.ts';
+import { deriveRegionFile } from './running-cluster.ts';
+import { spellOutManageiqKeys } from '../region/file/application-keys.ts';
+import { formatJsonSchema } from '../region/file/json-schema.ts';
+import { quoted } from '../lib/host/processes/shell.ts';
+import { createSpawnExec } from '../lib/host/processes/spawn.ts';
+import type { Output } from '../lib/host/terminal.ts';
+import {
+  type InitTerminal,
+  type CommandLineAnswers,
+  type CommandLineChoices,
+  readAnswers,
+  readChoices,
+} from './answers/interview.ts';
+import { readRunningCluster } from '../region/cluster-reader.ts';
+import { addChoices } from './answers/choices.ts';
+import { chooseSecret, createPrivateFile, createSecretFiles, isTaken } from './secret-files.ts';
+import { formatErrorMessage } from '../lib/host/system-error.ts';
+
+export type InitOptions = {
+  readonly answers: CommandLineAnswers;
+  readonly choices?: CommandLineChoices;
+  readonly fromCluster: boolean;
+  readonly preset?: 'manageiq' | undefined;
+  /** The keys of `ssh` in the region file. */
+  readonly ssh?: Readonly<Record<'user' | 'identity', string | undefined>>;
+  readonly output: string | undefined;
+};
+
+export function schemaCommand({ out }: Output): number {
+  out(formatJsonSchema());
+  return 0;
+}
+
+/** Writes a region file. Exit codes: 0 written, 1 the cluster does not answer, 2 an answer is missing or invalid, or the file exists. */
+export async function initCommand(options: InitOptions, terminal: InitTerminal): Promise<number> {
+  const hasChoices = Object.values(options.choices ?? {}).some((flag) => flag !== undefined);
+  if (options.fromCluster && hasChoices)
+    return refuse(['--from-cluster describes the cluster as it is, and takes no choice such as --tls'], terminal);
+  if (options.fromCluster) return initFromCluster(options, terminal);
+  const obstacle = options.output === undefined ? undefined : findOutputObstacle(options.output);
+  return obstacle === undefined ? initFromAnswers(options, terminal) : refuse([obstacle], terminal);
+}
+
+function refuse(problems: readonly string[], { err }: Output): number {
+  for (const problem of problems) err(`cfha: ${problem}\n`);
+  return 2;
+}
+
+/** Tests the path before the questions, so that no answer is typed in vain. */
+function findOutputObstacle(output: string): string | undefined {
+  try {
+    accessSync(dirname(output), constants.W_OK);
+    return isTaken(output) ? `${output} exists, and cfha init replaces no file` : undefined;
+  } catch (error) {
+    return `${output} cannot be written: ${formatErrorMessage(error)}`;
+  }
+}
+
+async function initFromAnswers(options: InitOptions, terminal: InitTerminal): Promise<number> {
+  const answers = await readAnswers(options.answers, terminal);
+  const missing = (Object.keys(questions) as (keyof Answers)[]).filter(
+    (name) => isAsked(name, answers) && answers[name] === '',
+  );
+  if (missing.length > 0) {
+    const flags = missing
+      .map((name) => wordQuestion(name, answers.agent))
+      .map(({ flag, example }) => `  --${flag} '${example}'\n`);
+    terminal.err(`cfha: required options are missing:\n${flags.join('')}`);
+    return 2;
+  }
+  // A script that gives a required answer by a flag does not expect the optional questions.
+  const isInterview = Object.values(options.answers).every((flag) => flag === undefined);
+  const dialogue = isInterview ? terminal : { ...terminal, line: undefined };
+  const chosen = await readChoices(options.choices ?? {}, answers, dialogue);
+  const plain = { ...addChoices(buildRegionFile(answers), chosen), ...selectSshKeys(options) };
+  const file = options.preset === undefined ? plain : { ...plain, postgres: spellOutManageiqKeys(plain.postgres) };
+  const wrong = [findS3Problems(chosen), findFileProblems(answers, file)].find((problems) => problems.length > 0);
+  return wrong === undefined ? writeNewRegion(file, options, dialogue) : refuse(wrong, terminal);
+}
+
+/** Without the questions, a file gets the defaults of the region file, which are less safe than the proposed answers. */
+function listUnaskedRisks({ mode, tls }: CommandLineChoices): readonly string[] {
+  return [
+    ...(mode === undefined
+      ? ['Replication is async, so a lost host can take its last commits with it. To prevent that, use --mode sync']
+      : []),
+    ...(tls === undefined ? ['Connections to PostgreSQL are not encrypted. To encrypt them, use --tls internal'] : []),
+  ];
+}
+
+/** Writes the region file and, unless that goes to standard output, the password files beside it. */
+function writeNewRegion(file: Readonly<Record<string, unknown>>, options: InitOptions, terminal: InitTerminal): number {
+  const risks = terminal.line === undefined ? listUnaskedRisks(options.choices ?? {}) : [];
+  const text = formatCommentedFile(file, [
+    'Each password is alone in a file with mode 0600, beside this one.',
+    ...(options.output === undefined ? risks.map((risk) => `${risk}.`) : []),
+  ]);
+  const code = writeRegionFile(text, options, terminal);
+  if (code !== 0 || options.output === undefined) return code;
+  try {
+    const steps = [
+      ...createSecretFiles(file, dirname(options.output), terminal),
+      ...risks,
+      ...('backup' in file ? [] : ['Before production, add the key backup: this region takes no backups']),
+      `Run cfha bootstrap ${quoted(options.output)} --plan`,
+    ];
+    terminal.out(`\nNext:\n${steps.map((step) => `- ${step}\n`).join('')}`);
+    return 0;
+  } catch (error) {
+    return refuse([`a password file cannot be written: ${formatErrorMessage(error)}`], terminal);
+  }
+}
+
+/** Returns the key `ssh` with the values that flags have set. Without such a flag, the file leaves the key out. */
+export function selectSshKeys({ ssh }: Pick<InitOptions, 'ssh'>): { ssh?: object } {
+  const entries = Object.entries(ssh ?? {}).filter(([, value]) => value !== undefined);
+  return entries.length === 0 ? {} : { ssh: Object.fromEntries(entries) };
+}
+
+async function initFromCluster(options: InitOptions, terminal: InitTerminal): Promise<number> {
+  const running = await readRunningCluster(createSpawnExec());
+  if ('problem' in running) {
+    terminal.err(`cfha: ${running.problem}\n`);
+    return 1;
+  }
+  const made = deriveRegionFile(running);
+  if ('problem' in made) {
+    terminal.err(`cfha: ${made.problem}\n`);
+    return 2;
+  }
+  const code = writeRegionFile(
+    formatCommentedFile({ ...(made.file as Record<string, unknown>), ...selectSshKeys(options) }, made.notes),
+    options,
+    terminal,
+  );
+  if (code !== 0 || options.output === undefined) return code;
+  const folder = dirname(options.output);
+  writePasswordFiles(made.passwords, { folder, what: 'a password from the CIB' }, terminal);
+  const isMissing = (file: string): boolean => !isTaken(join(folder, file));
+  const chosen = made.unsetPasswords.filter(isMissing).map((file) => ({ file, password: chooseSecret() }));
+  writePasswordFiles(chosen, { folder, what: 'a new password, because the role has none' }, terminal);
+  const missing = listNamedFiles(made.file).filter(isMissing);
+  const first =
+    missing.length === 0 ? '' : `write the present passwords into ${missing.join(', ')}, with mode 0600, then `;
+  terminal.out(`Next: ${first}read the file’s comments, and run cfha adopt ${quoted(options.output)} --plan\n`);
+  return 0;
+}
+
+/** Returns the value of each key `password.file`, at any depth. */
+function listNamedFiles(value: unknown): readonly string[] {
+  if (typeof value !== 'object' || value === null) return [];
+  const file = findValueAt(value, ['password', 'file']);
+  return [...(typeof file === 'string' ? [file] : []), ...Object.values(value).flatMap(listNamedFiles)];
+}
+
+/** An existing file is not overwritten. */
+function writePasswordFiles(
+  passwords: readonly PasswordFile[],
+  { folder, what }: Readonly<Record<'folder' | 'what', string>>,
+  { out, err }: Output,
+): void {
+  for (const { file, password } of passwords) {
+    const path = join(folder, file);
+    try {
+      createPrivateFile(path, `${password}\n`);
+      out(`Wrote ${path} with ${what}\n`);
+    } catch (error) {
+      err(`cfha: ${path} cannot be written: ${formatErrorMessage(error)}\n`);
+    }
+  }
+}
+
+/**
+ * Writes the region file to the given path or to standard output. Refuses to overwrite an existing file. The file gets mode 0600, because
+ * options of fence devices can be secret.
+ */
+export function writeRegionFile(text: string, { output }: Pick<InitOptions, 'output'>, { out, err }: Output): number {
+  if (output === undefined) {
+    out(text);
+    return 0;
+  }
+  try {
+    createPrivateFile(output, text);
+  } catch (error) {
+    err(`cfha: ${output} cannot be written: ${error instanceof Error ? error.message : String(error)}\n`);
+    return 2;
+  }
+  out(`Wrote ${output}\n`);
+  return 0;
+}

@@ -1,0 +1,53 @@
+import { expect, it } from '@jest/globals';
+import { formatReason, type Reason } from '../../../agent/reasons.ts';
+import { sameHistoryPrefix } from '../../../agent/rules/rejoin/divergence.ts';
+import { findHistoryEntries } from '../../../history/entries.ts';
+import { loggedEventPatterns, parseLoggedEvents } from '../../../history/signs.ts';
+
+type Line = readonly [seconds: number, node: string, text: string];
+
+const ofAgent = (reason: Reason) => `pg_start_0[7] error output [ INFO: ${formatReason(reason)} ]`;
+const off = (at: number): Line => [
+  at,
+  'db2',
+  'cfha watcher: [COMMITS_UNPROTECTED] synchronous_commit is off for the server',
+];
+const on = (at: number): Line => [at, 'db2', 'cfha watcher: commits are protected: synchronous_commit is on'];
+const promoting = (loss: string): Line => [999, 'db2', ofAgent({ code: 'PROMOTING', position: '1', loss })];
+const sync = promoting('with every commit that was acknowledged');
+const unlocked: Line = [1100, 'db1', ofAgent({ code: 'UNLOCKED', evidence: sameHistoryPrefix })];
+const rewound = (commits: string): Line[] => [
+  [1100, 'db1', ofAgent({ code: 'REWINDING', only: '496 bytes of WAL exist only here', folder: 'a', primary: 'db2' })],
+  [1101, 'db1', `INFO: ${formatReason({ code: 'WAL_PRESERVED', commits, file: '/a/record.json' })}`],
+];
+const failover: readonly Line[] = [
+  [10, 'db1', 'Result of promote operation for pg on db1: ok'],
+  [990, 'db2', 'Node db1 state is now lost'],
+  [1000, 'db2', 'Result of promote operation for pg on db2: ok'],
+];
+const unknown = /^unknown: acknowledged commits may be lost, because synchronous_commit is off for the server$/;
+
+it.each<[string, readonly Line[], number | undefined, RegExp]>([
+  ['off since before the last promotion', [off(1), sync], undefined, unknown],
+  ['off, and on for the new primary', [off(20), on(995), sync], undefined, unknown],
+  ['measured as off only afterwards', [on(20), sync, off(1010)], undefined, unknown],
+  ['off, and the commits reached no disk', [off(20), sync, unlocked], undefined, unknown],
+  [
+    'off, with saved commits',
+    [off(20), sync, ...rewound('2')],
+    496,
+    /^acknowledged commits may be lost.*with 2 commits/,
+  ],
+  ['off before a clean shutdown', [off(20), promoting('with everything that its primary wrote')], 0, /^none: /],
+  ['off at other times', [off(20), on(500), sync, off(2000)], 0, /^none: /],
+  ['not measured', [sync], 0, /^none, unless/],
+  ['on, with a saved commit', [on(20), sync, ...rewound('1')], 496, /^496 .*with 1 commit .*record.json.*unless/],
+  ['on, with unreadable WAL', [on(20), sync, ...rewound('0 or more')], 496, /^496 .*unless/],
+  ['on, without a saved commit', [on(20), sync, ...rewound('0')], 496, /^no acknowledged commit; 496/],
+])('the loss if synchronous_commit was %s', (...[, more, bytes, says]) => {
+  const lines = [...failover, ...more]
+    .map(([seconds, node, text]) => ({ atMs: seconds * 1000, node, text, program: 'cfha' }))
+    .filter(({ text }) => new RegExp(loggedEventPatterns.join('|')).test(text));
+  const entries = findHistoryEntries(parseLoggedEvents(lines, { resource: 'pg', vip: undefined }));
+  expect(entries.find(({ kind }) => kind === 'failover')?.loss).toEqual({ bytes, says: expect.stringMatching(says) });
+});

@@ -1,0 +1,41 @@
+import { describe, expect, it } from '@jest/globals';
+import { execFileSync } from 'node:child_process';
+import { readFileSync } from 'node:fs';
+import { calculateStallTimes } from '../../../../region/inventory/corosync-timeouts.ts';
+import { linkOptionsAwk } from '../../../../bootstrap/plan/goals/corosync/link-timers.ts';
+import { parseCorosyncConf } from '../../../../lib/pacemaker/corosync/conf.ts';
+import { aSpec } from '../../bootstrap/pretend-hosts.ts';
+
+describe('the stall tolerance', () => {
+  it('is at least 3 s by default', () => expect(calculateStallTimes(aSpec()).survived).toBeGreaterThanOrEqual(3));
+
+  it.each(['safe', 'normal', 'fast'] as const)('of %s is that of the manual', (failover) => {
+    const cells = [2, 3]
+      .map((length) => calculateStallTimes({ nodes: Array.from({ length }), cluster: { failover } }))
+      .map(({ survived, lost }) => `${survived} s | ${lost} s`);
+    expect(readFileSync('docs/operate/tuning.md', 'utf8').replaceAll(/ +/g, ' ')).toContain(
+      `| \`${failover}\` | ${cells.join(' | ')} |`,
+    );
+  });
+});
+
+describe('the edit of corosync.conf', () => {
+  const edit = (input: string): string =>
+    execFileSync('awk', ['-v', 'links=2', '-v', 'options=knet_pong_count=1', linkOptionsAwk], {
+      input,
+      encoding: 'utf8',
+    });
+  const before =
+    'totem {\n\t# old {\n\tinterface {\n\t\tknet_pong_count: 5\n\t\tlinknumber: 1\n\t\tmcastport: 5500\n\t}\n\ttoken: 4000\n}\nquorum {\n\ttwo_node: 1\n}\n';
+
+  it('sets the options of each link, and keeps all else', () =>
+    expect(parseCorosyncConf(edit(before))).toEqual({
+      ...parseCorosyncConf(before),
+      links: {
+        0: { linknumber: '0', knet_pong_count: '1' },
+        1: { linknumber: '1', mcastport: '5500', knet_pong_count: '1' },
+      },
+    }));
+
+  it('adds nothing when it is repeated', () => expect(edit(edit(before))).toHaveLength(edit(before).length));
+});

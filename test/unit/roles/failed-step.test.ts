@@ -1,0 +1,45 @@
+import { expect, it } from '@jest/globals';
+import type { View } from '../../../lib/pacemaker/cib/region-view.ts';
+import { clearRecordedFailures } from '../../../roles/cleanup.ts';
+import { promoteWithoutPrimary } from '../../../roles/failover.ts';
+import type { RegionCommand } from '../../../roles/region-command.ts';
+import { rejoinNode } from '../../../roles/rejoin.ts';
+import { restartPostgres } from '../../../roles/restart.ts';
+import { endStandby, putIntoStandby } from '../../../roles/standby.ts';
+import { unlockNode } from '../../../roles/unlock.ts';
+import { aView, play, standby, withNode } from './pretend-view.ts';
+
+const region = aView({ parameters: { rep_mode: 'async' } });
+const stopped = standby('db2', { role: undefined, attributes: {} });
+const failed = { ...stopped, failures: Infinity, failedAt: 200, reason: '[SERVER_DIED] no huge pages' };
+const failedEarlier = withNode(region, { ...failed, failedAt: 100 });
+const rejoin = rejoinNode({ name: 'db2', way: 'clone', until: new Date() });
+
+it.each<[string, RegionCommand, View, readonly string[]]>([
+  ['restart', restartPostgres('db2', 7), region, ['request']],
+  ['standby', putIntoStandby('db1'), region, ['standby']],
+  ['unstandby', endStandby('db2'), failedEarlier, ['unstandby']],
+  ['failover', promoteWithoutPrimary('db2', 'all'), withNode(region, standby('db1')), ['accept', 'forget']],
+  ['cleanup', clearRecordedFailures('db2'), failedEarlier, ['cleanup']],
+  ['rejoin', rejoin, failedEarlier, ['word', 'cleanup', 'forget']],
+  ['unlock', unlockNode('db2', undefined), failedEarlier, ['cleanup']],
+])('cfha %s ends when its node fails or leaves', (...[, command, before, steps]) => {
+  for (const [node, cause] of [
+    [failed, 'no huge pages'],
+    [{ ...stopped, online: false }, 'db2 has left the cluster'],
+  ] as const) {
+    const { marks, end } = play(command, before, { act: (__, view) => withNode(view, node), stopAfter: 20 });
+    expect([marks, end?.code, end?.says.join()]).toEqual([steps, 1, expect.stringContaining(cause)]);
+  }
+});
+
+it.each([
+  ['an earlier failure', { ...failed, failedAt: 100 }],
+  ['a monitor that asks for a rewind', { ...failed, failures: 1 }],
+])('cfha unstandby keeps waiting after %s', (_, node) => {
+  const { end } = play(endStandby('db2'), failedEarlier, {
+    act: (__, view) => withNode(view, node),
+    time: () => region,
+  });
+  expect(end?.code).toBe(0);
+});
