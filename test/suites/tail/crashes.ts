@@ -88,8 +88,8 @@ const cuts: Readonly<Record<string, readonly [string, string]>> = {
   'the connection is refused': ['systemctl stop cfha-watcher', 'systemctl start cfha-watcher'],
   'the connection gets no answer': [drop('tcp sport 5404 drop'), reopen],
   'the handshake gets no answer': [drop('tcp sport 5404 tcp flags & syn == 0 drop'), reopen],
-  'the transfer stalls': [drop('tcp sport 5404 quota over 20 mbytes drop'), reopen],
-  'the transfer is reset': [drop('tcp sport 5404 quota over 20 mbytes reject with tcp reset'), reopen],
+  'the transfer stalls': [drop('tcp sport 5404 quota over 4 mbytes drop'), reopen],
+  'the transfer is reset': [drop('tcp sport 5404 quota over 4 mbytes reject with tcp reset'), reopen],
 };
 
 export async function cutHandover({ stage, folder }: Scene): Promise<void> {
@@ -98,7 +98,8 @@ export async function cutHandover({ stage, folder }: Scene): Promise<void> {
   for (const [what, [before, undo]] of Object.entries(cuts)) {
     const primary = await findPrimary(stage);
     const { lost, log, isRewound } = await crash(stage, {
-      tail: addBallast(40) + marks,
+      // Finished segments may arrive through the archive, so the last one alone exceeds the quota.
+      tail: `${addBallast(24)} select pg_switch_wal(); ${addBallast(8)} ${marks}`,
       end: 'kill -KILL $postmaster',
       before,
     });
