@@ -95,7 +95,6 @@ export function probe({ port: at }: Pick<Served, 'port'>, path: string): Promise
 }
 
 /** Waits until a path has that status, and returns the milliseconds that this took. */
-// eslint-disable-next-line max-params -- where, what, which, how long
 export async function untilAnswer(one: Served, path: string, status: number, seconds = 20): Promise<number> {
   const began = performance.now();
   const hasStatus = async () => (await probe(one, path)).status === status;

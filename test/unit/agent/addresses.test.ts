@@ -28,7 +28,7 @@ describe('the closure', () => {
     ['monitor', 'standby', [], true],
     ['promote', 'primary', held, true],
     ['stop', 'stopped', held, true],
-  ])('%s, %s, with %j: ends it: %s', (...[action, state, own, ends]) => {
+  ])('%s, %s, with %j: ends it: %s', (action, state, own, ends) => {
     const steps = listSteps(action, aSnapshotOfEachState[state], { held: own, isClosed: true });
     expect(steps.includes('open addresses')).toBe(ends);
   });

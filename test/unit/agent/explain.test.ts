@@ -7,7 +7,7 @@ import { aCall, aNode, aSnapshotOfEachState, PretendRegion } from './pretend-reg
 describe('the explanation', () => {
   it.each(Object.entries(aSnapshotOfEachState))(
     'of a server that is %s names state, cells and what speaks against a promotion',
-    (...[state, snapshot]) => {
+    (state, snapshot) => {
       const { state: said, cells, promotable } = explainState(snapshot, aCall());
       expect(said).toBe(state);
       expect(Object.keys(cells)).toEqual(['monitor', 'start', 'stop', 'promote', 'demote']);

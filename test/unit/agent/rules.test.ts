@@ -94,7 +94,7 @@ describe('the judgement of a standby', () => {
     ['CATCHUP|ASYNC', {}, '-INFINITY', 'HS:connected'],
     ['BACKUP|ASYNC', {}, '-INFINITY', 'HS:connected'],
   ];
-  it.each(rows)('%s %j', (...[dataStatus, parameters, score, status]) => {
+  it.each(rows)('%s %j', (dataStatus, parameters, score, status) => {
     const found = {
       score: calculateStandbyScore({ dataStatus, voters: 1 }, aCall(parameters)),
       status: selectStandbyStatus(dataStatus),

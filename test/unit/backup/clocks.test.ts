@@ -19,7 +19,7 @@ it.each<[string, readonly number[], number, string]>([
   ['a last backup from the past', [12, 13, 14, 1], 15, ''],
   ['many backups on one day', [10, 10.1, 10.2, 10.3, 14], 15, 'b2,b1,b0'],
   ['a long pause', [1, 10, 14], 15, 'b0'],
-])('with %s, the right backups expire', (...[, days, today, expired]) => {
+])('with %s, the right backups expire', (_, days, today, expired) => {
   const catalog = { backups: makeBackups(days), unreadable: [] };
   const old = listExpiredByAge(catalog, lineage, { nowMs: today * dayMs, keepDays: 3 });
   expect(limitExpiry(old, catalog.backups, today * dayMs).join()).toBe(expired);

@@ -186,7 +186,7 @@ describe('a difference', () => {
   it.each([
     ['a parameter with its default value', 'name="stop_escalate" value="90"'],
     ['a parameter that the agent does not have', 'name="of_an_administrator" value="1"'],
-  ])('is not %s', (...[, nvpair]) => {
+  ])('is not %s', (_, nvpair) => {
     expect(changedTo(['name="rep_mode"', `${nvpair}/><nvpair id="s" name="rep_mode"`])).toEqual([]);
   });
 
@@ -254,7 +254,7 @@ describe('a difference', () => {
       ['a shorter one is replaced', {}, '20s', ['resource op add postgresql start interval=0s timeout=60s on-fail=restart']],
       ['the file replaces a longer one', { start: 120 }, '900s', ['resource op add postgresql start interval=0s timeout=120s on-fail=restart']],
       ['the file sets a longer one', { start: 120 }, '60s', ['resource op add postgresql start interval=0s timeout=120s on-fail=restart']],
-    ])('%s', (...[, timeouts, timeout, expected]) => {
+    ])('%s', (_, timeouts, timeout, expected) => {
       expect(commandsFor(timeouts, timeout)).toEqual(expected);
     }); // prettier-ignore
 

@@ -138,7 +138,7 @@ describe('a region with two rings, several addresses and a quorum device', () =>
     ['0.11.5', 'arbiter:5403\nState:\t\t\tConnect failed', 'A,V,NMW', renewal],
     ['0.11.5', 'former:5403\nState:\t\t\tConnected', 'A,V,NMW', renewal],
     ['0.10.8', 'arbiter:5403\nState:\t\t\tConnecting', 'A,NV,NMW', addedAgain],
-  ])('with pcs %s, judges and repairs a daemon that reports %j and %s', async (...[pcs, state, flags, repair]) => {
+  ])('with pcs %s, judges and repairs a daemon that reports %j and %s', async (pcs, state, flags, repair) => {
     const hosts = new PretendHosts(context);
     await run(hosts);
     const text = `QNetd host:\t\t${state}\n  1  1  A,V,NMW 10.77.0.11\n  2  1  ${flags} 10.77.0.12 (local)\n`;

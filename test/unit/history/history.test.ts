@@ -175,7 +175,7 @@ describe('the times of pacemaker.log', () => {
     ['Jan  1 00:30:00', '2026-12-31T23:45:00Z', 'berlin', '2026-12-31T23:30:00.000Z'],
     ['Jul  1 12:00:00', '2026-12-24T00:00:00Z', 'berlin', '2026-07-01T10:00:00.000Z'],
     ['Dec  1 12:00:00', '2026-12-24T00:00:00Z', 'unknown', '2026-12-01T17:00:00.000Z'],
-  ] as const)('%s, read at %s (%s)', (...[time, now, clock, expected]) => {
+  ] as const)('%s, read at %s (%s)', (time, now, clock, expected) => {
     const text = `${time} db1 pacemaker-controld  [70] (f) \tnotice: text`;
     const [line] = parseClusterLog(text, { nowMs: Date.parse(now), ...clocks[clock] });
     expect(new Date(line?.atMs ?? 0).toISOString()).toBe(expected);

@@ -44,7 +44,7 @@ it.each<[string, readonly Line[], number | undefined, RegExp]>([
   ['on, with a saved commit', [on(20), sync, ...rewound('1')], 496, /^496 .*with 1 commit .*record.json.*unless/],
   ['on, with unreadable WAL', [on(20), sync, ...rewound('0 or more')], 496, /^496 .*unless/],
   ['on, without a saved commit', [on(20), sync, ...rewound('0')], 496, /^no acknowledged commit; 496/],
-])('the loss if synchronous_commit was %s', (...[, more, bytes, says]) => {
+])('the loss if synchronous_commit was %s', (_, more, bytes, says) => {
   const lines = [...failover, ...more]
     .map(([seconds, node, text]) => ({ atMs: seconds * 1000, node, text, program: 'cfha' }))
     .filter(({ text }) => new RegExp(loggedEventPatterns.join('|')).test(text));

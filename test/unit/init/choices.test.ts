@@ -97,7 +97,7 @@ describe('the choices of cfha init', () => {
   it.each([
     ['flags', answers, [], 0],
     ['lines', noFlags, Object.values(answers), 10],
-  ])('add no key for a script that gives the required answers as %s', async (_, ...[flags, typed, asked]) => {
+  ])('add no key for a script that gives the required answers as %s', async (_, flags, typed, asked) => {
     expect(await init({ answers: flags }, typed)).toMatchObject({ code: 0, asked });
     expect(parse(read('region.yaml'))).toEqual(buildRegionFile(answers));
     expect(existsSync(join(folder, 'fencing.password'))).toBe(false);

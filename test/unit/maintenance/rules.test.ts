@@ -44,7 +44,7 @@ it.each([
   ['two file systems', 2, 100, 'room'],
   ['one file system', 1, 100, '/index has'],
   ['a full one', 2, 41, '/wal has'],
-])('40 GB for an index and for its WAL, on %s', (...[, device, freeGb, says]) => {
+])('40 GB for an index and for its WAL, on %s', (_, device, freeGb, says) => {
   const demand = { bytes: 40 * 1024 ** 3, totalBytes: 1024 ** 4 };
   const demands = [
     { ...demand, path: '/index', device: 1, freeBytes: 43 * 1024 ** 3 },

@@ -177,7 +177,7 @@ describe('a migration', () => {
     ['without a primary', { db1: 0, db2: 0 }],
     ['with two primaries', { db1: 8, db2: 8 }],
     ['with a stopped standby', { db1: 8, db2: 7 }],
-  ])('of a region %s is refused before anything is changed', (...[, codes]) => {
+  ])('of a region %s is refused before anything is changed', (_, codes) => {
     const cluster = new PretendCluster('pgsql');
     cluster.now = {
       ...cluster.now,

@@ -23,7 +23,7 @@ it.each<[string, RegionCommand, View, readonly string[]]>([
   ['cleanup', clearRecordedFailures('db2'), failedEarlier, ['cleanup']],
   ['rejoin', rejoin, failedEarlier, ['word', 'cleanup', 'forget']],
   ['unlock', unlockNode('db2', undefined), failedEarlier, ['cleanup']],
-])('cfha %s ends when its node fails or leaves', (...[, command, before, steps]) => {
+])('cfha %s ends when its node fails or leaves', (_, command, before, steps) => {
   for (const [node, cause] of [
     [failed, 'no huge pages'],
     [{ ...stopped, online: false }, 'db2 has left the cluster'],

@@ -130,7 +130,7 @@ describe('cfha resume', () => {
     ['a primary whose node is off', { db2: { role: 'standby', follows: false } }, 'the node is offline', 'clients cannot write now'],
     ['a primary that may still run', { db2: { role: 'standby', follows: false } }, 'Pacemaker fences it', 'clients cannot write now'],
     ['no server', { db1: refusedConnection, db2: refusedConnection }, 'promotes a node that has all WAL', 'clients cannot write now'],
-  ])('shows beforehand that Pacemaker finds %s', (...[, servers, line, wait]) => {
+  ])('shows beforehand that Pacemaker finds %s', (_, servers, line, wait) => {
     const plan = resumeRegion(servers).plan(paused);
     expect(JSON.stringify(plan)).toContain(line);
     expect(plan).toMatchObject({ wait: expect.stringContaining(wait) });

@@ -178,7 +178,7 @@ describe('a cluster that does not answer', () => {
     ['a missing right', {}, 1000, /^only root may read.*sudo/],
     ['a host without Pacemaker', { failure: 'not found' }, 0, /not installed.*on a node/],
     ['a stopped cluster', {}, 0, /systemctl status pacemaker/],
-  ] as const)('is reported as %s', (...[, result, uid, expected]) => {
+  ] as const)('is reported as %s', (_, result, uid, expected) => {
     expect(describeCibQueryFailure(result, uid)).toMatch(expected);
   });
 });

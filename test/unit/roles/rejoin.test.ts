@@ -35,7 +35,7 @@ describe('cfha rejoin', () => {
     ['a node in standby', verb(), withNode(aView(), aNodeView('db2', { standby: true, role: undefined }))],
     ['in maintenance mode', verb('clone'), aView({ maintenance: true })],
     ['data of another system', verb('clone'), withNode(locked, { ...refusedNode, attributes: { 'pg-evidence': 'foreign 1 2' } })],
-  ])('is refused for %s', (...[, one, view]) => expect(one.plan(view)).toHaveProperty('refused')); // prettier-ignore
+  ])('is refused for %s', (_, one, view) => expect(one.plan(view)).toHaveProperty('refused')); // prettier-ignore
 
   it('has nothing to do where the node streams, unless a copy is wanted', () => {
     expect(verb().plan(aView())).toHaveProperty('nothing');

@@ -130,7 +130,7 @@ it.each<[string, ScheduledSwitchover | undefined, number, string | undefined]>([
   ['a node that did not start it', wanted, 3_600_000, 'db1 should have started it'],
   ['the result', { ...wanted, result: 'cancelled: x' }, 60_000, 'cancelled: x'],
   ['nothing after a week', { ...wanted, result: 'done' }, 8 * 86_400_000, undefined],
-])('cfha status shows %s', (...[, record, later, expected]) => {
+])('cfha status shows %s', (_, record, later, expected) => {
   const text = describeScheduledSwitchover({ schedule: record }, new Date(at + later));
   if (expected === undefined) expect(text).toBeUndefined();
   else expect(text).toContain(expected);
@@ -161,7 +161,7 @@ it('a time without UTC is one of this host', () => {
 it.each([
   ['the day before a day of 23 hours', '2026-03-28T23:30+01:00', '03:00', '2026-03-29T03:00+02:00'],
   ['the first hour of a day of 25 hours', '2026-10-25T00:30+02:00', '00:15', '2026-10-26T00:15+01:00'],
-])('a time without a date is the next one on %s', (...[, given, text, expected]) => {
+])('a time without a date is the next one on %s', (_, given, text, expected) => {
   const module = join(import.meta.dirname, '../../../lib/units/time-input.ts');
   const code = `import { parseStartTime } from ${JSON.stringify(module)}; console.log(parseStartTime('${text}', Date.parse('${given}')).atMs)`;
   const options = { env: { ...process.env, TZ: 'Europe/Vienna' }, encoding: 'utf8' } as const;

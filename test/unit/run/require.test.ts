@@ -12,7 +12,7 @@ test.each([
   ['without apt', ['sudo'], 2, /^This machine has no apt: .*: git rpm\n$/],
   ['without root and sudo', ['apt-get'], 2, /^Packages are missing.* apt-get install git rpm\n$/],
   ['with apt and sudo', ['apt-get', 'sudo'], 0, /^$/],
-])('the first step of a user %s', (_name, ...[programs, code, message]) => {
+])('the first step of a user %s', (_name, programs, code, message) => {
   const folder = mkdtempSync(join(tmpdir(), 'cfha-path-'));
   chmodSync(folder, 0o755);
   cpSync(script, join(folder, 'scripts/require'));

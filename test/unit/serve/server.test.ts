@@ -74,7 +74,7 @@ describe('the HTTP side', () => {
   it.each([
     ['refuses the 33rd question while none is answered', 'request', /^HTTP\/1\.1 429 /, 33],
     ['answers any number of questions in turn', 'data', /^HTTP\/1\.1 200 /, 100],
-  ])('%s', async (...[, nextAfter, last, count]) => {
+  ])('%s', async (_, nextAfter, last, count) => {
     if (nextAfter === 'request') finding = () => new Promise(() => undefined);
     const socket = connect(port(), '127.0.0.1');
     const ask = () => socket.write('HEAD / HTTP/1.1\r\n\r\n');

@@ -99,7 +99,7 @@ describe('cfha status', () => {
     ['a primary that fails', { nodes: [primary('db1', { failing: true, reason: '[UNANSWERED] hung' }), standby('db2')] }, 4, /./],
     ['the virtual IP elsewhere', { vip: { id: 'vip', address: '10.77.0.100', on: 'db2' } }, 4, /./],
   ]; // prettier-ignore
-  it.each(notWell)('is not green with %s', (...[, changes, code, todo]) => {
+  it.each(notWell)('is not green with %s', (_, changes, code, todo) => {
     const found = status(changes);
     expect(found).toMatchObject({ code, todo: expect.stringMatching(todo) });
     expect(found.text).toContain(found.todo);
@@ -171,7 +171,7 @@ describe('cfha status', () => {
     ['slots to come without a limit', { count: 0, limit: '-1' }, { replication_slot_name: 'cf' }, 3],
     ['slots with a limit', { count: 1, limit: '4GB' }, { replication_slot_name: 'cf' }, 0],
     ['no slots and no limit', { count: 0, limit: '-1' }, {}, 0],
-  ] as const)('checks what the server that runs says of its slots: %s', (...[, its, parameters, code]) => {
+  ] as const)('checks what the server that runs says of its slots: %s', (_, its, parameters, code) => {
     const found = status(
       { parameters },
       { local: { ...primaryState, slots: [slot].slice(0, its.count), slotLimit: its.limit } },
@@ -185,7 +185,7 @@ describe('cfha status', () => {
     ['yesterday', -1, 'sslmode=verify-full', 'renew it: cfha certificates'],
     ['in 40 days', 40, 'sslmode=verify-full', 'prove the fencing'],
     ['in 10 days, and no standby verifies it', 10, 'sslmode=prefer', 'renew it'],
-  ] as const)('checks the certificate of the server here: it expires %s', (...[, days, options, todo]) => {
+  ] as const)('checks the certificate of the server here: it expires %s', (_, days, options, todo) => {
     const certificateExpiry = new Date(Date.now() + days * 86_400_000);
     const found = status({ parameters: { primary_conninfo_opt: options } }, { certificateExpiry, now: new Date() });
     expect(found.todo).toContain(todo);
@@ -242,7 +242,7 @@ describe('a change that is under way', () => {
     ['maintenance mode', { maintenance: true }, { silent: { db1: 'no answer' } }],
     ['a partition without quorum', { quorate: false, nodes: [gone('db1', { lost: true }), standby('db2')] }, {}],
   ]; // prettier-ignore
-  it.each(problems)('is none in %s', (...[, changes, facts]) => expect(status(changes, facts).change).toBeUndefined());
+  it.each(problems)('is none in %s', (_, changes, facts) => expect(status(changes, facts).change).toBeUndefined());
 
   it('makes a silent primary not writable at once', () => {
     expect(status({}, { node: 'db1', silent: { db1: 'no answer within 1.5 s' } })).toMatchObject({

@@ -132,7 +132,7 @@ describe('a restore', () => {
     ['gets the later commits for --to latest', toLatest, undefined, ['restore db1']],
     ['restores again after a restart', toName, 'db1', ['restore db1']],
     ['restores on the new primary', toName, 'db2', ['restore db2']],
-  ])('that is continued %s', async (...[, request, promoted, events]) => {
+  ])('that is continued %s', async (_, request, promoted, events) => {
     const region = new PretendRegion();
     await region.run(request, 'restore');
     if (promoted !== undefined) region.promote(promoted);

@@ -21,6 +21,6 @@ it.each<[string, Partial<ControlData>, Partial<ControlData>, boolean]>([
   ['is on another timeline', { timeline: 1 }, {}, false],
   ['has a primary that crashed', {}, { state: 'in production' }, false],
   ['has a primary that recovered more WAL', {}, { state: standby.state, minRecoveryEnd: 300n }, false],
-])('the standby of an upgrade %s', (...[, own, other, expected]) =>
+])('the standby of an upgrade %s', (_, own, other, expected) =>
   expect(hasAllWal({ ...standby, ...own }, { ...primary, ...other })).toBe(expected),
 );

@@ -64,7 +64,7 @@ it.each([
   ['still recovers', { 'pg-recovery': 'start' }, 'db2', [false, false]],
 ])(
   'whether the chosen node has lost, at once and after a minute, if it %s',
-  (...[, attributes, complete, expected]) => {
+  (_, attributes, complete, expected) => {
     const winner = aNodeView('db2', { attributes: { 'master-pg': '1000', 'pg-xlog-loc': '05' } });
     const view = aView({
       nodes: [aNodeView('db1', { attributes }), winner],

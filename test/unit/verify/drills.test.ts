@@ -104,7 +104,7 @@ describe('the drills of a region', () => {
     ['reports the machine of the node that asks as off', { db1: 2, db2: 0 }, 1, 'swapped'],
     ['reports both machines as on', { db1: 0, db2: 0 }, 1, 'names another machine'],
     ['does not answer', { db1: 1, db2: 1 }, 1, 'names another machine'],
-  ] as const)('a fence device that %s', (...[, codes, status, says]) => {
+  ] as const)('a fence device that %s', (_, codes, status, says) => {
     const ran = runStep('the fence device fencing reports', codes);
     expect([ran.status, ran.stdout]).toEqual([status, says === '' ? '' : expect.stringContaining(says)]);
   });
@@ -113,7 +113,7 @@ describe('the drills of a region', () => {
     ['switches it on', { db1: 0, db2: 0 }, 0, ''],
     ['reports success and does nothing', { db1: 0, db2: 2 }, 1, 'switch it on by hand'],
     ['does not answer', { db1: 1, db2: 1 }, 1, 'switch it on by hand'],
-  ] as const)('a fence device that must switch the standby on, and %s', (...[, codes, status, says]) => {
+  ] as const)('a fence device that must switch the standby on, and %s', (_, codes, status, says) => {
     const ran = runStep('the fence device fencing switches', codes);
     expect([ran.status, ran.stdout]).toEqual([status, says === '' ? '' : expect.stringContaining(says)]);
   });

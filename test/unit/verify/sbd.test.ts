@@ -27,7 +27,7 @@ describe('a region with diskless sbd and no device', () => {
     ['three nodes', '20', third, 'held'],
     ['two nodes', '20', '</nodes>', 'broken'],
     ['a timeout of 0', '0s', third, 'broken'],
-  ])('is judged: %s', (...[, timeout, nodes, verdict]) => {
+  ])('is judged: %s', (_, timeout, nodes, verdict) => {
     const cib = recorded
       .replace('name="stonith-enabled" value="true"', `name="stonith-watchdog-timeout" value="${timeout}"`)
       .replace(/<primitive [^>]*class="stonith".*?<\/primitive>/s, '')

@@ -8,7 +8,7 @@ const at = place();
 afterAll(() => remove(at));
 
 it('a text file is complete although each write is short', () => {
-  const writeOneByte = (handle: number, bytes: Buffer, ...[offset, length]: [number, number]) => {
+  const writeOneByte = (handle: number, bytes: Buffer, offset: number, length: number) => {
     expect(offset + length).toBe(bytes.length);
     return writeSync(handle, bytes, offset, 1);
   };

@@ -70,7 +70,7 @@ it.each([
   ['may be promoted', standby('db1'), 29, 'wait'],
   ['is not promoted after all', standby('db1'), 30, 'clear'],
   ['is being promoted', standby('db1', { pendingOperation: 'promote' }), 30, 'wait'],
-])('a crashed primary whose standby %s', (_, ...[peer, seconds, step]) =>
+])('a crashed primary whose standby %s', (_, peer, seconds, step) =>
   expect(decideForLastPrimary(peer, seconds).do).toBe(step),
 );
 

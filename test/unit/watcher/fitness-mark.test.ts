@@ -21,7 +21,7 @@ it.each([
   ['keeps the mark without a measurement', [primary('db1'), marked, standby('db3')], encodeEntries({}), /^$/],
   ['keeps the mark during an election', [standby('db1'), marked, standby('db3')], fit, /^$/],
   ['does not mark the only standby', [primary('db1'), standby('db2')], unfit, /^$/],
-])('%s', async (...[, nodes, published, command]) => {
+])('%s', async (_, nodes, published, command) => {
   const written: string[] = [];
   const exec: Exec = ({ argv }) => {
     if (!argv.includes('--query')) written.push(...argv);

@@ -24,7 +24,7 @@ it.each([
   ],
   ['sbd, which reports no power state', onePlug.replace('fence_apc', 'fence_sbd'), {}, []],
   ['stonith-action=off', onePlug, { 'stonith-action': 'off' }, []],
-])('with %s, the proof queries the right plugs', (...[, devices, properties, plugs]) => {
+])('with %s, the proof queries the right plugs', (_, devices, properties, plugs) => {
   const options = `<crm_config><cluster_property_set id="p">${formatPairs(properties)}</cluster_property_set></crm_config>`;
   const cib = parseCib(
     `<cib><configuration>${options}<nodes/><resources>${devices}</resources></configuration><status/></cib>`,
@@ -37,7 +37,7 @@ it.each([
   ['just ended', 'DB1', 99_000, true],
   ['long ago', 'db1', 1000, false],
   ['of another node', 'db2', undefined, false],
-])('a fencing %s', (...[, target, endedMs, isRecent]) => {
+])('a fencing %s', (_, target, endedMs, isRecent) => {
   const event = { action: 'off', status: 'success', client: 'stonith_admin', origin: 'db2', target, endedMs } as const;
   expect(hasRecentFencing([event], 'db1', 100_000)).toBe(isRecent);
 });

@@ -24,7 +24,7 @@ it.each<[string, string, Measurements, RegExp]>([
   ['both watchers work', 'db1', { db1: offers, db2: offers }, /itself, if the node is lost$/],
   ['the primary’s watcher has ended', 'db1', { db2: offers }, /itself$/],
   ['the port is closed', '', { db1: offers, db2: isShutOut }, /cannot fetch WAL from db1 at 5404\/tcp \(no answer\)$/],
-])('the loss in mode async, if %s', (_, ...[sources, measurements, says]) => {
+])('the loss in mode async, if %s', (_, sources, measurements, says) => {
   const attributes = { ...standby('db2').attributes, 'pg-wal-sources': sources };
   const region = aRegion(aView({ nodes: [primary('db1'), standby('db2', { attributes })] }), { measurements });
   expect(judgePossibleLoss({ ...region, lags: [{ node: 'db2', bytes: 80, seconds: 0 }] }).briefLoss).toMatch(says);

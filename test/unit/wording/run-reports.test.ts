@@ -17,6 +17,6 @@ it.each<[string, string, string, number[]]>([
   ['a limit', 'docs/operate/day-two.md', 'The command fails after 180 s.', []],
   ['a page for developers', 'docs/internals/testbed.md', 'Run `scripts/test`.', []],
   ['a decision', 'docs/decisions/0001-a.md', 'Run `scripts/test`.', []],
-])('%s', (...[, file, text, lines]) => {
+])('%s', (_, file, text, lines) => {
   expect(findRunReports(text, file).map(({ line }) => line)).toEqual(lines);
 });

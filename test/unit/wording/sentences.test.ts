@@ -13,6 +13,6 @@ it.each<[string, string, string, number[]]>([
   ['a line comment', 'a.ts', `run();\n// ${words(18)}\n// ${words(18)}.\n`, [2]],
   ['a doc comment', 'a.ts', `/**\n * ${words(18)}\n * ${words(18)}.\n */`, [1]],
   ['code', 'a.ts', `const sql = '${words(40)}';`, []],
-])('finds the long sentences in %s', (...[, file, text, lines]) =>
+])('finds the long sentences in %s', (_, file, text, lines) =>
   expect(findLongSentences(text, file).map(({ line }) => line)).toEqual(lines),
 );

@@ -187,7 +187,6 @@ function isAlone(world: World, controller: Node, node: Node): boolean {
 
 type Told = { readonly type: Notification['type']; readonly operation: Operation; readonly on: readonly Node[] };
 
-// eslint-disable-next-line max-params
 function notify(world: World, controller: Node, { type, operation, on }: Told, done: () => void): void {
   const members = membersOf(world, controller);
   const names = (nodes: readonly Node[]): string[] => nodes.map(({ name }) => name);

@@ -31,7 +31,7 @@ it.each<[string, string, Parameters<typeof aNode>[1], string]>([
   ['is elected', 'published', { xlogLoc: same, score: '1000' }, '100 in monitor 1'],
   ['never takes its score', 'published', { xlogLoc: same }, '100 in monitor 6'],
   ['never ends its rounds', '', { xlogLoc: same }, '100 in monitor 6'],
-])('an unfit standby gets a score if the fit one %s', async (_, ...[election, rival, expected]) => {
+])('an unfit standby gets a score if the fit one %s', async (_, election, rival, expected) => {
   const cluster = clusterOf(standby('db1', { unfit: 'X' }), standby('db2', rival));
   const region = new PretendRegion({
     ...aSnapshotOfEachState.standby,
@@ -136,7 +136,7 @@ it.each<[string, Parameters<typeof aNode>[1], ClusterNode, boolean]>([
   ['has yet to be compared', out, standby('db2', out), true],
   ['has the most WAL', { ...out, ...lineage(same) }, standby('db2', { ...out, ...lineage(less) }), true],
   ['has less WAL', { ...out, ...lineage(less) }, standby('db2', { ...out, ...lineage(same) }), false],
-])('whether a full standby that %s loses its sessions', (_, ...[own, peer, loses]) => {
+])('whether a full standby that %s loses its sessions', (_, own, peer, loses) => {
   const snapshot = { ...aSnapshotOfEachState.full, standbySignal: true, cluster: clusterOf(standby('db1', own), peer) };
   expect(decide('monitor', snapshot, aCall()).steps.map(describeStep).includes('end sessions')).toBe(loses);
 });

@@ -31,7 +31,7 @@ const summary = ({ steps, then, because }: Decision) => ({ steps: steps.map(inWo
 describe('the monitor of a primary', () => {
   const parameters = { ...checked, replication_slot_name: 'ha', maximum_lag_on_failover: '1' };
   type World = readonly [given?: Record<string, string>, env?: object, changes?: Partial<Snapshot>];
-  const watch = (nodes: readonly ClusterNode[], ...[given = {}, env = {}, changes = {}]: World) =>
+  const watch = (nodes: readonly ClusterNode[], given: Partial<Snapshot> = {}, env: Record<string, string> = {}, changes: object = {}) =>
     summary(monitorPrimary(inRegion('primary', nodes, changes), aCall(given, { ...env }))); // prettier-ignore
 
   it('writes nothing where all is recorded', () =>
@@ -150,7 +150,7 @@ describe('the monitor of a primary in sync mode', () => {
 
 describe('the monitor of a standby', () => {
   type World = readonly [changes?: Partial<Snapshot>, given?: Record<string, string>, env?: object];
-  const watch = (nodes: readonly ClusterNode[], ...[changes = {}, given = {}, env = {}]: World) =>
+  const watch = (nodes: readonly ClusterNode[], changes: Partial<Snapshot> = {}, given: Record<string, string> = {}, env: object = {}) =>
     summary(monitorStandby(inRegion('standby', nodes, changes), aCall(given, { ...env })));
   const primary = aNode('db2', { status: 'PRI', dataStatus: 'LATEST', timeline: history }, promoted);
   const standby = (values = {}) => aNode('db1', { dataStatus: 'STREAMING|ASYNC', status: 'HS:async', score: '100', ...values });

@@ -12,7 +12,7 @@ const unproven = { go_alone: 'unproven' };
 
 type RegionParts = readonly [changes?: Partial<Snapshot>, values?: Parameters<typeof aNode>[1], peer?: ClusterNode];
 
-function found(state: 'standby' | 'primary' | 'stopped', ...[changes = {}, values = {}, peer = aNode('db2')]: RegionParts): Snapshot {
+function found(state: 'standby' | 'primary' | 'stopped', changes: Partial<Snapshot> = {}, values: Parameters<typeof aNode>[1] = {}, peer: ClusterNode = aNode('db2')): Snapshot {
   const nodes = { db1: aNode('db1', values), db2: peer };
   return { ...aSnapshotOfEachState[state], cluster: { nodes, quorate: true, fencing: true }, ...changes };
 } // prettier-ignore

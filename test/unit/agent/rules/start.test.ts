@@ -17,7 +17,7 @@ const old = { score: '1000', baseline: 'old', xlogLoc: 'old', lineage: 'old', st
 
 type RegionParts = readonly [changes?: Partial<Snapshot>, values?: Parameters<typeof aNode>[1], peer?: ClusterNode];
 
-function found(state: 'standby' | 'stopped', ...[changes = {}, values = {}, peer = aNode('db2')]: RegionParts): Snapshot {
+function found(state: 'standby' | 'stopped', changes: Partial<Snapshot> = {}, values: Parameters<typeof aNode>[1] = {}, peer: ClusterNode = aNode('db2')): Snapshot {
   const nodes = { db1: aNode('db1', values), db2: peer };
   return { ...aSnapshotOfEachState[state], cluster: { nodes, quorate: true, fencing: true }, ...changes };
 } // prettier-ignore

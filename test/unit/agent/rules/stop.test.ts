@@ -149,7 +149,7 @@ describe('after the server has ended, a demotion', () => {
     ['with settings that forbid a start', { ...clean, configured: { unreadable: 'x' } }, {}, [handover, ...stays]],
     ['with the data of a rogue primary', { ...clean, lock: true, rogueLock: true }, {}, stays],
     ['with a promotion that is not concluded', clean, { promoting: 'yes' }, [handover, ...stays]],
-  ])('to a standby leaves the server stopped %s', (_, ...[changes, values, steps]) =>
+  ])('to a standby leaves the server stopped %s', (_, changes, values, steps) =>
     expect(finish(toStandby, changes, values)).toEqual({ steps, then: 'success', code: undefined }),
   );
 
@@ -167,6 +167,6 @@ it.each([
   ['stop', { stop_escalate: '20', rep_mode: 'slave' }, 60, 20],
   ['demote', { stop_escalate: '20' }, 60, 20],
   ['demote', { stop_escalate: '20' }, 5, 0],
-] as const)('the fast shutdown of %s with %j and a time-out of %i s takes at most %i s', (...[action, given, timeout, seconds]) =>
+] as const)('the fast shutdown of %s with %j and a time-out of %i s takes at most %i s', (action, given, timeout, seconds) =>
   expect(calculateFastShutdownSeconds(aCall(given, { OCF_RESKEY_CRM_meta_timeout: `${timeout * 1000}` }), action)).toBe(seconds),
 ); // prettier-ignore

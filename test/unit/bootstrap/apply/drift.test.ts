@@ -31,7 +31,7 @@ describe('a region that has drifted', () => {
     ['by a property', (h) => h.configure({ properties: { 'stonith-enabled': 'false' } }), 'cluster/configured', /^db1: /],
     ['by continuing without quorum', (h) => h.configure({ properties: { ...sound, 'no-quorum-policy': 'ignore' } }), 'cluster/configured', /^db1: /],
     ['by a constraint that is gone', (h) => h.configure({ constraints: [] }), 'cluster/configured', /^db1: /],
-  ])('%s is seen, and repaired there alone', async (...[, drift, goal, commands]) => {
+  ])('%s is seen, and repaired there alone', async (_, drift, goal, commands) => {
     const hosts = await made();
     expect(open(hosts)).toEqual([]);
     drift(hosts);

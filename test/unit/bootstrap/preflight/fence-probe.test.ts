@@ -21,7 +21,7 @@ it.each<[string, object, string, string[]]>([
   ['is the board of another server', withoutNames('fence_ipmilan'), '*=status*db1) return 2', ['FENCING_MACHINE_OFF']],
   ['has no action status', withoutNames('fence_kdump'), '*=status*) return 1', []],
   ['has no keys on its disk yet', { ...outlets, agent: 'fence_mpath' }, '*) return 2', []],
-])('the preflight judges a fence device that %s', async (...[, device, behaviour, codes]) => {
+])('the preflight judges a fence device that %s', async (_, device, behaviour, codes) => {
   const context = aContext(aSpec({ fencing: { devices: [device] } }));
   const input = `timeout() { case $(cat) in ${behaviour} ;; esac; }\n${formatFenceProbe(context)}echo end\n`;
   const answers = parseFenceAnswers(parseScriptOutput(await createSpawnExec()({ argv: ['sh', '-s'], input })));

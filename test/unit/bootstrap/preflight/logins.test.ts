@@ -28,7 +28,7 @@ it.each<[string, SourceLogin, object, boolean]>([
     true,
   ],
   ['a role with only a local rule', zabbix, withRules({ type: 'local', database: 'zabbix', role: 'zabbix' }), true],
-])('%s', (_, ...[one, keys, isRefused]) => expect(findNote([one], keys) !== undefined).toBe(isRefused));
+])('%s', (_, one, keys, isRefused) => expect(findNote([one], keys) !== undefined).toBe(isRefused));
 
 it('prints keys that admit each login as they are pasted', () => {
   const logins = [

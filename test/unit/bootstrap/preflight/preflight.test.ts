@@ -315,7 +315,7 @@ describe('a region', () => {
     ['has foreign data', 'lost', { corosync: undefined, data: { state: 'foreign' } }, ['HOST_FOREIGN_DATA']],
     ['is a member', 'member', { data: { state: 'empty' } }, ['REPLACED_IS_MEMBER']],
     ['is beside a stopped cluster', 'stopped', { data: { state: 'absent' } }, ['REPLACED_WITHOUT_PRIMARY']],
-  ])('takes a replacement for a node that %s', async (...[, state, changes, expected]) => {
+  ])('takes a replacement for a node that %s', async (_, state, changes, expected) => {
     const built = await made();
     const [first, second] = [getHostFacts(built, 'db1'), getHostFacts(built, 'db2')];
     const { db2: _lost, ...nodes } = first.cluster?.status.nodes ?? {};

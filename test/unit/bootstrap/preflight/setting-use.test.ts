@@ -94,7 +94,7 @@ describe('a limit of the region file', () => {
     ['max_logical_replication_workers', { subscriptions: 5 }, 4, 5],
     ['min_wal_size', { segmentBytes: 2 ** 26 }, '127MB', '128MB'],
     ['idle_replication_slot_timeout', { slots: [slot('old', { idleSeconds: 4000 })] }, '1h', '2h'],
-  ])('%s is refused below the present use', (...[name, use, tooLow, enough]) => {
+  ])('%s is refused below the present use', (name, use, tooLow, enough) => {
     expect(found({ use, settings: { [name]: tooLow } })[0]?.says).toContain(`${name} = ${tooLow}`);
     expect(found({ use, settings: { [name]: enough } })).toEqual([]);
   });

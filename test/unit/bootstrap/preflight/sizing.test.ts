@@ -46,7 +46,7 @@ describe('the size of a node', () => {
     ['an archive of the stated size', archive('25GB'), {}, []],
     ['a smaller archive', archive('26GB'), {}, ['ARCHIVE_SPACE_SHORT']],
     ['an archive that is not mounted', archive('26GB'), { archiveRoom: undefined }, []],
-  ])('with %s', (...[, keys, changes, codes]) => {
+  ])('with %s', (_, keys, changes, codes) => {
     expect(listFindings(keys, changes).map(({ code }) => code)).toEqual(codes);
   }); // prettier-ignore
 

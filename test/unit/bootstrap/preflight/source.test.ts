@@ -77,7 +77,7 @@ describe('a setting of the source', () => {
     ['primary_conninfo', 'password=hunter2', 'SOURCE_SETTINGS_OWNED', 'primary_conninfo (postgres.replication)'],
     ['ssl_key_file', 'a.key', 'SOURCE_SETTINGS_OWNED', 'ssl_key_file (tls)'],
     ['wal_level', 'minimal', 'SOURCE_SETTINGS_OWNED', 'wal_level = minimal (cfha’s default is replica)'],
-  ])('%s = %j is in %s', (...[name, value, code, settings]) => {
+  ])('%s = %j is in %s', (name, value, code, settings) => {
     expect(listSourceSettingNotes(context, { [name]: value }, checks)).toMatchObject([{ code, settings }]);
   }); // prettier-ignore
 

@@ -27,7 +27,7 @@ describe('postgres.memory', () => {
     ['one enlarged node', [16000], [16000, 64000], 16000],
     ['enlarged nodes', [16000], [32000, 64000], 32000],
     ['an interrupted change', [16000, 32000], [31900, 32000], 32000],
-  ])('is chosen for %s', (_, ...[recorded, sizes, chosen]) => {
+  ])('is chosen for %s', (_, recorded, sizes, chosen) => {
     const records = [{ data: '/other', size: 15000 }, ...recorded.map((size) => ({ data: '/data', size }))];
     const nodes = sizes.map((usable) => ({ usable, records }));
     expect(resolveMemory(specWith({ memory: 'auto' }), nodes, '/data').postgres.memory).toBe(`${chosen}MB`);

@@ -22,7 +22,7 @@ describe("Pacemaker's log", () => {
   it.each([
     ['2.1', (line: string) => `postgresql_start_0[345260] error output [ ${line} ]`],
     ['2.0', (line: string) => `postgresql_start_0:345260:stderr [ ${line} ]`],
-  ])('of release %s tells the whole text of a reason that was cut', (...[, operation]) => {
+  ])('of release %s tells the whole text of a reason that was cut', (_, operation) => {
     expect(printed).toContain('… cfha explain\n');
     const text = `${logged(operation)}\nJan 03 13:46:31.000 db1 pacemaker-controld [2163] (log) \tnotice: Result of start\n`;
     expect(parseLastFailure(text, 'postgresql')).toBe(

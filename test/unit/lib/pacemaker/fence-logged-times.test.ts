@@ -22,6 +22,6 @@ it.each<[string, string[], number | undefined, string?]>([
   ['no failed fencing', [request('04:00:00.000'), result('04:00:44.000', 1)], undefined],
   ['none that another node has requested', [result('04:00:14.000')], undefined],
   ['no reboot by a hypervisor', [request('04:00:00.000'), result('04:00:14.000')], undefined, 'fence_vmware_rest'],
-])('the time to cut the power: %s', (_, lines, ...[seconds, agent = 'fence_ipmilan']) =>
+])('the time to cut the power: %s', (_, lines, seconds, agent = 'fence_ipmilan') =>
   expect(estimateOffSeconds(lines.join('\n'), { id: 'ipmi', agent } as Device, 1)).toBe(seconds),
 );

@@ -43,7 +43,7 @@ describe('lines of an administrator in pg_hba.conf', () => {
     ['the agent without a password', agent, 'local all all trust', /before "local all postgres peer"/],
     ['one standby', agent, 'host all all 10.77.0.12/32 reject', /before "host replication,postgres replicator 10.77.0.12/],
     ['clients that are in another file', agent, 'include more.conf', /cannot read this line, which comes before/],
-  ])('that decide for %s contradict the region file', (...[, there, line, because]) => {
+  ])('that decide for %s contradict the region file', (_, there, line, because) => {
     const merged = merge(before(there, line));
     expect(merged).toMatchObject({ text: fresh, missing: [], foreign: [], removed: [{ record: { text: line } }] });
     expect(merged.removed[0]?.because).toMatch(because);

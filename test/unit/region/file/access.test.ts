@@ -64,7 +64,7 @@ describe('access rules of a region file', () => {
     ['RADIUS without a secret', [{ ...rule, method: 'radius', options: { radiusservers: '10.9.0.1' } }], 'postgres.access[0].method', /shared secret/],
     ['a password that the method does not use', [{ ...rule, password: { file: 'owner.password' } }], 'postgres.access[0].password', /ldap or radius/],
     ['a password', [{ ...rule, method: 'ldap', options: { ldapbindpasswd: 'geheim' } }], 'postgres.access[0].options.ldapbindpasswd', /no password/],
-  ])('are refused with %s', (...[, access, path, expected]) => {
+  ])('are refused with %s', (_, access, path, expected) => {
     const read = parseRegionFile(stringify(having(access)), folder);
     expect(read).toMatchObject({ problems: [{ path, expected: expect.stringMatching(expected) as unknown, at: { line: expect.any(Number) as unknown } }] });
     expect(JSON.stringify(read)).not.toContain('geheim');

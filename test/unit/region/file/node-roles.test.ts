@@ -31,7 +31,7 @@ it.each([
   ['becomes a standby', [{}], 'DB3', stale],
   ['is about to leave', [], 'DB3', []],
   ['has left', [], 'db1', stale],
-])('compares a reader that %s', (...[, more, member, wanted]) => {
+])('compares a reader that %s', (_, more, member, wanted) => {
   const found = parseCibConfiguration(`<cib><configuration><nodes><node id="1" uname="${member}"/></nodes><resources>
     <primitive id="${postgresql}"><meta_attributes><nvpair name="cfha-readers" value="db3"/></meta_attributes></primitive></resources>
     <constraints><rsc_location id="${clone}-reader-db3"/></constraints></configuration></cib>`);

@@ -201,7 +201,7 @@ describe('a bad region file', () => {
     ['a wrong mapping by its key', 'fencing:\n  hosts: {}\n  password: []\n', 'fencing.password', [3, 3]],
     ['a key with dots in it', 'fencing:\n  hosts: { a.example.com: x }\n', 'fencing.hosts.a.example.com', [2, 27]],
     ['no YAML', 'region: dc1\nvip: [\n', 'the file', [3, 1]],
-  ])('shows the place of %s', (...[, text, path, [line, column]]) => {
+  ])('shows the place of %s', (_, text, path, [line, column]) => {
     expect(problems(text).find((problem) => problem.path === path)?.at).toEqual({ line, column });
   });
 

@@ -72,7 +72,7 @@ it.each([
   ['fence_ipmilan', { pcmk_reboot_action: 'off' }, [14], undefined],
   ['fence_vmware_soap', {}, [14], undefined],
   ['fence_vmware_soap', { pcmk_reboot_timeout: '20s' }, [14], 'gives up after 20 s'],
-])('the status judges %s with %j, whose queries took %j s', (...[agent, attributes, durations, says]) => {
+])('the status judges %s with %j, whose queries took %j s', (agent, attributes, durations, says) => {
   const [view, result] = [aView(), { on: ['db1', 'db2'] }];
   const test = durations.reduce<LastTest>(
     (before, seconds) => ({ ...before, result, ...addToTally(result, 1000 * seconds, before) }),

@@ -27,7 +27,7 @@ it.each([
   ['waits for its delay', delayed('60 waiting'), [], []],
   ['has run out of WAL', delayed('60 free'), [], ['READER_UNFIT']],
   ['lacks its delay', { ...reader, reader: { delaySeconds: 60 } }, [], ['READER_UNFIT']],
-])('judges a reader that %s', (...[, node, problems, warnings]) => {
+])('judges a reader that %s', (_, node, problems, warnings) => {
   const status = judgeRegion(regionWith(node), facts);
   expect([status.problems, status.warnings].map((all) => all.map(({ code }) => code))).toEqual([problems, warnings]);
 });

@@ -26,7 +26,7 @@ it.each<[string, number, Parameters<typeof find>[1], number]>([
   ['a site', 280, [third], 2],
   ['a witness', 20, [[340, 340]], 3],
   ['a site without witnesses', 400, [], 2],
-])('a timing that is too fast for %s is refused, with one that works', (_, ...[between, places, interval]) => {
+])('a timing that is too fast for %s is refused, with one that works', (_, between, places, interval) => {
   expect(find(between, places)).toMatchObject([
     { code: 'ROUND_TRIP_TOO_LONG', timing: `failover: { failures: 2, interval: ${interval} }` },
   ]);

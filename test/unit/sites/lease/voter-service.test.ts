@@ -21,7 +21,7 @@ import { OperationalError } from '../../../../lib/host/processes/exec.ts';
 
 const leaseMs = 3000;
 type Asked = [operation: LeaseRequest['operation'], site: LeaseRequest['site'], epoch: number, attempt?: string];
-const request = (...[operation, site, epoch, attempt = 'a']: Asked): LeaseRequest => ({
+const request = (operation: LeaseRequest['operation'], site: LeaseRequest['site'], epoch: number, attempt: string = 'a'): LeaseRequest => ({
   operation,
   site,
   epoch,

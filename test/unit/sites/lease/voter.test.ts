@@ -35,7 +35,7 @@ const voter = (changes: Partial<VoterRecord> = {}, leasedUntilMs = 5000): Voter 
   previous: { ...emptyVoterRecord, epoch: 1 },
   leasedUntilMs,
 });
-const ask = (...[operation, site, epoch, attempt = 'b']: readonly [LeaseRequest['operation'], LeaseRequest['site'], number, string?]): LeaseRequest => ({ operation, site, epoch, attempt, leaseMs }); // prettier-ignore
+const ask = (operation: LeaseRequest['operation'], site: LeaseRequest['site'], epoch: number, attempt: string = 'b'): LeaseRequest => ({ operation, site, epoch, attempt, leaseMs }); // prettier-ignore
 const isGranted = (request: LeaseRequest, at = 1000, changes: Partial<VoterRecord> = {}) =>
   decideLeaseRequest(voter(changes), request, at).answer.granted;
 

@@ -42,7 +42,7 @@ it.each<[string, Change, Change, unknown]>([
   ['two files', { config: 'b' }, {}, refused('first: global.yaml')],
   ['a problem', { problems: ['no nft'] }, {}, refused('first: no nft')],
   ['a conflict', {}, { conflicts: ['both exist'] }, refused('second: both exist')],
-])('a migration of %s', (_, ...[first, second, expected]) => {
+])('a migration of %s', (_, first, second, expected) => {
   expect(summarize(planMigration(survey(first, second)))).toEqual(expected);
 });
 
@@ -61,7 +61,7 @@ it.each<[string, Change, Change, unknown]>([
   ],
   ['a pair after a failover', migrated, { ...migrated, server: 'primary' }, refused('second: PostgreSQL does not')],
   ['a conflict', { ...migrated, conflicts: ['both exist'] }, migrated, refused('first: both exist')],
-])('a release of %s', (_, ...[first, second, expected]) => {
+])('a release of %s', (_, first, second, expected) => {
   expect(summarize(planRelease(survey(first, second)))).toEqual(expected);
 });
 

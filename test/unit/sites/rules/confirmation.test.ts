@@ -49,7 +49,7 @@ describe('confirm-off', () => {
     ['lost witnesses', withWitnesses(0, { witnesses: [undefined, undefined, undefined] }), {}, 'too few witnesses'],
     ['a pair that fails over by itself', { ...alone, needsConfirmation: false }, {}, 'when it returns'],
     ['on a stopped server', { ...alone, server: 'stopped' }, {}, 'start it first'],
-  ])('%s', (...[, facts, signs, expected]) => expect(confirm(facts, { ...noSigns, ...signs })).toContain(expected));
+  ])('%s', (_, facts, signs, expected) => expect(confirm(facts, { ...noSigns, ...signs })).toContain(expected));
 
   it.each([alone, returned])('is the remedy that status and failover name: %#', (facts) => {
     const remedy = `cfha sites confirm-off ${facts.hosts[findOtherSite(facts.site)]}`;

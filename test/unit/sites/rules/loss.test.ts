@@ -52,7 +52,7 @@ describe('the possible loss', () => {
     ['another system', [look(900, { other: { ...primaryAt(100), systemId: '8' } })], undefined, 0],
     ['data that were set back', [current, look(40, lost)], undefined, 60],
     ['a former primary', [current, look(100, aPrimary), look(100, lost)], undefined, 0],
-  ])('%s', (_, looks, ...[ms, bytes]) => {
+  ])('%s', (_, looks, ms, bytes) => {
     const evidence = looks.reduce(updateEvidence, noEvidence);
     expect(calculatePossibleLoss(evidence)).toMatchObject({ ms, bytes });
     expect(evidence.samples.length).toBeLessThanOrEqual(64);

@@ -60,7 +60,7 @@ describe('rejoin', () => {
           'this site is the primary, and accepts clients: to exchange the roles, run cfha sites switchover on db2',
       },
     ],
-  ])('%s', (...[, facts, more, expected]) =>
+  ])('%s', (_, facts, more, expected) =>
     expect(planRejoin({ ...away, ...facts }, { ...wish, ...more })).toEqual(expected),
   );
 });
@@ -113,7 +113,7 @@ describe('failover, by an administrator', () => {
     ],
     [{ reports: allSay(undefined) }, { acceptLoss: true }, 'too few witnesses'],
     [{ state: aStandby.state }, {}, 'db1 may lack changes'],
-  ])('is refused: %#', (...[facts, more, because]) =>
+  ])('is refused: %#', (facts, more, because) =>
     expect(findFailoverObstacle({ ...atFirst, ...facts }, { ...word, ...more })).toContain(because),
   );
   it('takes a loss that was named', () =>

@@ -105,7 +105,7 @@ it.each([
   ['was set back', {}, 'same', false],
   ['was set back, and has written more since', { end: 200n }, 'other', false],
   ['is of another system', { systemId: '8' }, 'same', false],
-] as const)('a rejoin without an administrator, if the primary %s', (...[, change, bytes, isAllowed]) => {
+] as const)('a rejoin without an administrator, if the primary %s', (_, change, bytes, isAllowed) => {
   const local = { systemId: '7', timeline: 1, ancestors: [], end: 100n };
   const other = { answers: { ...local, end: 60n, ...change }, inRecovery: false };
   expect(mayRejoinUnattended(judgeDivergence({ local, other }, bytes, false))).toBe(isAllowed);

@@ -19,7 +19,7 @@ it.each<[string, Partial<WorkerSample>[], number, number]>([
   ['refused clients', [{}, { pid: 11, transferredBytes: 70 }, { pid: 12, transferredBytes: 90 }], 0, 0],
   ['one long fsync', [{}, { diskWaits: 5 }, { diskWaits: 5 }, {}], 0, 2],
   ['a slow disk that answers', [{}, { diskWaits: 5 }, { diskWaits: 6 }, {}], 2, 2],
-])('follows a stop with %s', (_, ...[samples, advancedAtMs, busyAtMs]) => {
+])('follows a stop with %s', (_, samples, advancedAtMs, busyAtMs) => {
   expect(follow(...samples.map((one) => [{ ...idle, ...one }]))).toMatchObject({ advancedAtMs, busyAtMs });
 });
 

@@ -43,7 +43,7 @@ to do   nothing
     ['the primary of a pair without witnesses does not report', [mute('db1'), reportOf({ ...aStandby, other: silent, reports: undefined })], 1, null],
     ['the site that does not report is a standby', [reportOf({ ...aPrimary, server: 'stopped', gate: 'closed', reports: undefined }), mute('db2')], 4, false],
     ['no site reports', [mute('db1'), mute('db2')], 1, null],
-  ])('judges the pair if %s', (_, sites, ...[code, writable]) => expect(combineSiteReports(sites)).toMatchObject({ code, writable }));
+  ])('judges the pair if %s', (_, sites, code, writable) => expect(combineSiteReports(sites)).toMatchObject({ code, writable }));
 
   it('names the site of each action', () => {
     expect(combineSiteReports([mute('db1'), reportOf(aStandby, { watch: 'stopped' })]).todo).toEqual([

@@ -39,7 +39,7 @@ describe('the status from endpoints', () => {
     ['is stopped', { failure: 'refused' }, true, ['READER_UNFIT']],
     ['does not stream', { lag_bytes: null }, false, ['READER_UNFIT']],
     ['waits for its delay', { lag_bytes: null }, true, []],
-  ])('promises a failover although a reader %s', (...[, fault, isOnTime, codes]) => {
+  ])('promises a failover although a reader %s', (_, fault, isOnTime, codes) => {
     const healthy = [primary, standby, standby].map(answer);
     const record = combineStatus(healthy, []);
     const nodes = record.nodes.map((one, n) => (n < 2 ? one : { ...one, reader: true, replay_on_time: isOnTime }));

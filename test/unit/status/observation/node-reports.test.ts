@@ -21,7 +21,7 @@ it.each([
   ['a published problem', reportOnFirstNode('ARCHIVE_FAILING'), failing, undefined],
   ['a solved problem', reportOnFirstNode('ARCHIVE_FAILING'), plain, '--delete'],
   ['a problem that every node finds', aView({ stonith: false }), plain, undefined],
-])('the report of a node with %s', (...[, view, facts, expected]) =>
+])('the report of a node with %s', (_, view, facts, expected) =>
   expect(planProblemCodesUpdate(view, facts, 'db1')?.at(-1)).toBe(expected),
 );
 
@@ -29,7 +29,7 @@ it.each([
   ['another node', 'db2', plain, ['db1 reports ARCHIVE_FAILING']],
   ['the reporting node, whose problem is solved', 'db1', plain, []],
   ['a node that finds the same', 'db2', failing, ['']],
-])('the warnings on %s', (...[, node, facts, expected]) => {
+])('the warnings on %s', (_, node, facts, expected) => {
   const { warnings } = addPeerProblemWarnings(reportOnFirstNode('ARCHIVE_FAILING \u001b[2j'), facts, node);
   expect(warnings?.map(({ says }) => says)).toEqual(expected);
 });

@@ -19,7 +19,7 @@ it.each([
   ['a lasting halt', at(0, 0, 1), at(10, 0, 1), 'stalled'],
   ['one sample', at(0, 0, 90), at(0, 0, 90), 'unmeasured'],
   ['a stopped process without a backlog', at(0, 0, 0), { ...at(0, 0, 0), hindrance: 'stopped' as const }, 'stopped'],
-])('%s', (...[, first, now, replay]) => expect(judgeBacklog(first, now).replay).toBe(replay));
+])('%s', (_, first, now, replay) => expect(judgeBacklog(first, now).replay).toBe(replay));
 
 it('a time without WAL to replay does not lower the rate', () => {
   expect([at(0, 1, 1), at(5, 2, 90), at(10, 6, 90)].reduce(addReplaySample, [])).toEqual([at(5, 2, 90), at(10, 6, 90)]);

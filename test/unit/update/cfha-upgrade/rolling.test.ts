@@ -132,7 +132,7 @@ describe('the installed cfha', () => {
     ['an earlier package', format('1.8.0', 19), 'dpkg -i', ['EXECUTABLE_PACKAGED']],
     ['a broken package', '', 'dpkg -i', ['EXECUTABLE_PACKAGED']],
     ['a later package', format('2.0.0', 21), 'dpkg -i', ['DOWNGRADE', 'EXECUTABLE_PACKAGED']],
-  ])('is %s', (_name, ...[line, installer, codes]) => {
+  ])('is %s', (_name, line, installer, codes) => {
     const found = listExecutableFindings(
       'db1',
       { build: parseVersionLine(line), installer },

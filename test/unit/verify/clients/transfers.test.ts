@@ -30,7 +30,7 @@ test.each([
   ['an earlier one is lost', [2, 5], true, '1 acknowledged transfers are lost'],
   ['one after the crash is lost', [1, 2], true, '1 acknowledged transfers are lost'],
   ['one without a commit', [1, 2, 4, 5], true, '1 transfers are stored without a commit, or twice'],
-])('the ledger: %s', (...[, ledger, mayLose, problem]) => {
+])('the ledger: %s', (_, ledger, mayLose, problem) => {
   const balances = Array.from({ length: accountCount }, (_, n) => [-ledger.length, ledger.length][n] ?? 0);
   expect(findTransferProblems(summarizeTransfers(transfers, { ledger, balances }), mayLose).join()).toBe(problem);
 });

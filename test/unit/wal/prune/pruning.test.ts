@@ -71,7 +71,7 @@ describe('the purpose of a base backup', () => {
     ['backup', 'catalog', sinceEver, 3],
   ] as const)(
     '%s, then %s, with labels since %s: WAL stays from segment %d on',
-    (...[first, second, labelledSince, from]) => {
+    (first, second, labelledSince, from) => {
       const { holds, warnings } = pruned(found([...segments, taken(first, 3), taken(second, 8)], { labelledSince }));
       expect(holds[0]?.place).toBe(segmentName(from).slice(8));
       expect(warnings).toEqual(second === 'unknown' && from === 3 ? [expect.stringContaining('has no label')] : []);

@@ -302,7 +302,7 @@ it.each([
   ['promoted', 'async', { score: '1000' }, '1000'],
 ])(
   'the probe of the recorded primary ends as %s in mode %s, with %j beside the score %s',
-  async (...[exit, mode, own, score]) => {
+  async (exit, mode, own, score) => {
     const db1 = aNode('db1', { dataStatus: 'LATEST', timeline: timelineOf(1), ...own });
     const db2 = aNode('db2', { dataStatus: 'STREAMING|SYNC', score }, { role: 'Unpromoted' });
     expect((await watch(seen({ db1, db2, timeline: 1, lock: true }), probe, mode)).end).toMatchObject({ exit });

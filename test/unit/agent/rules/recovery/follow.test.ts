@@ -82,7 +82,7 @@ it.each<[string, Action, Snapshot, RegExp]>([
     { ...stopped, lock: true, ...among(aNode('db1'), aNode('db2', promotion, { role: 'Promoted' })) },
     /^await primary/,
   ],
-])('%s', (...[, action, snapshot, told]) => expect(tell(action, snapshot)).toMatch(told));
+])('%s', (_, action, snapshot, told) => expect(tell(action, snapshot)).toMatch(told));
 
 it('a cleanup does not end a promotion', () => {
   const forgotten = among(aNode('db1', promotion, { role: undefined }));

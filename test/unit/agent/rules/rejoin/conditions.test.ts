@@ -258,7 +258,7 @@ describe('the comparison of histories', () => {
 
   it('finds the same history, with or without equal bytes', () => {
     const same = { verdict: 'same history', timeline: 3, end: '0/3000000', primary: 'timeline 3 at 0/4000000' };
-    const judge = (...[bytes, restarts]: readonly ['same' | 'not there', boolean]) => judgeDivergence({ local, other: primary }, bytes, restarts);
+    const judge = (bytes: 'same' | 'not there', restarts: boolean) => judgeDivergence({ local, other: primary }, bytes, restarts);
     expect([judge('same', false), judge('same', true), judge('not there', false)]).toEqual([{ ...same, bytes: true }, { ...same, bytes: true }, { ...same, bytes: false }]);
     expect(judge('not there', true)).toMatchObject({ verdict: 'unknown' });
     const text = 'the WAL here ends at 0/3000000 on timeline 3, and the primary (timeline 3 at 0/4000000) has all of it';

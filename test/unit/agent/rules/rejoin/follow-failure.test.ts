@@ -50,7 +50,7 @@ describe('the outlook is asked for', () => {
     ['not between a promotion and its notification', { isJustPromoted: true }, { baseline: '00000000090DFDF0' }, false],
     ['after the notification, even if the primary has no monitor', { isJustPromoted: true }, {}, true],
     ['after the primary’s first monitor, even if the notification is lost', {}, { baseline: '00000000090DFDF0' }, true],
-  ] as const)('%s', (...[, primary, own, expected]) => {
+  ] as const)('%s', (_, primary, own, expected) => {
     const nodes = { db1: aNode('db1', { ...missed, ...own }), db2: aNode('db2', {}, { role: 'Promoted', ...primary }) };
     const snapshot = aStandby({ cluster: { nodes, quorate: true, fencing: true } });
     expect(needsStandbyDivergenceCheck('monitor', snapshot, call('rewind'))).toBe(expected);
@@ -77,7 +77,7 @@ describe('the outlook is asked for', () => {
     ['at the first monitor', 'monitor', aStandby({}, { ...missed, status: 'HS:async' }), 'rewind,clone'],
     ['before the primary misses it', 'monitor', aStandby({}, { ...missed, dataStatus: 'STREAMING|ASYNC' }), 'rewind'],
     ['of a server that does not run', 'monitor', aStandby({ postmaster: undefined, session: undefined }), 'rewind'],
-  ] as const)('not %s', (...[, action, snapshot, rejoin]) => {
+  ] as const)('not %s', (_, action, snapshot, rejoin) => {
     expect(needsStandbyDivergenceCheck(action, snapshot, call(rejoin))).toBe(false);
   });
 
@@ -109,7 +109,7 @@ describe('a standby that does not follow', () => {
     ['its data are of another system', 'rewind,clone', { evidence: foreign }, {}],
   ] as readonly [string, string, Partial<Snapshot>, Record<string, string>][])(
     'continues to serve reads where %s',
-    async (...[, rejoin, changes, more]) => {
+    async (_, rejoin, changes, more) => {
       expect((await monitor(aStandby(changes), rejoin, more)).exit).toBe('success');
     },
   );

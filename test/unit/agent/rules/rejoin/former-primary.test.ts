@@ -70,7 +70,7 @@ describe('a start with a lock', () => {
     ['it is another system', foreign, 'installed', 'FOREIGN_DATA'],
     ['something cannot be read', unknown, 'generic', 'LOCKED'],
     ['the data of this node were not compared', undefined, 'generic', 'LOCKED'],
-  ] as const)('is refused where %s', async (_, evidence, ...[exit, code]) => {
+  ] as const)('is refused where %s', async (_, evidence, exit, code) => {
     expect(await start(evidence, 'db2')).toMatchObject({ started: false, end: { exit, because: { code } } });
   });
 

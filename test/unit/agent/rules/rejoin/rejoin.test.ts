@@ -183,7 +183,7 @@ describe('what is refused, and changes nothing', () => {
     ['a disk that is too small', { missing: 'empty', source: { ...room, freeBytes: 1e9 } }, undefined, 'CLONE_REFUSED'],
     ['a file system of its own', { missing: 'empty', source: { ...room, obstacle: 'x' } }, undefined, 'CLONE_REFUSED'],
     ['another loss than the one that was accepted', { evidence: diverged, lock: true }, 'rewind accept 1023', 'DIVERGED'],
-  ] as readonly [string, Partial<Snapshot>, string | undefined, string][])('%s', async (...[, changes, word, code]) => {
+  ] as readonly [string, Partial<Snapshot>, string | undefined, string][])('%s', async (_, changes, word, code) => {
     const region = aRegion(changes, word);
     expect((await play(region)).because?.code).toBe(code);
     expect(region.story.filter((line) => !line.startsWith('set '))).toEqual([]);

@@ -55,7 +55,7 @@ describe('a start gives on the command line', () => {
     [{ restore_command: 'false' }, { restore_command: '' }],
     [{ recovery_min_apply_delay: '1h' }, { recovery_min_apply_delay: '0' }],
     [{ hot_standby: 'off' }, { hot_standby: 'on' }],
-  ])('what outranks %j', (...[values, wanted]) => expect(overWith(values as unknown as Record<string, string>)).toEqual(wanted));
+  ])('what outranks %j', (values, wanted) => expect(overWith(values as unknown as Record<string, string>)).toEqual(wanted));
 
   it.each([
     [{ recovery_target_time: '' }],
@@ -94,7 +94,7 @@ describe('a start is refused', () => {
     ['sync', '', { exit: 'configured', because: { code: 'SYNC_NAMES_PLACED', names: '', place: `${auto} line 1` } }],
     ['async', ' ', undefined],
     ['slave', '*', undefined],
-  ])('in rep_mode=%s for synchronous_standby_names "%s"', (...[mode, names, wanted]) => {
+  ])('in rep_mode=%s for synchronous_standby_names "%s"', (mode, names, wanted) => {
     expect(refused({ synchronous_standby_names: names }, { rep_mode: mode })).toEqual(wanted);
   });
 
@@ -153,7 +153,7 @@ describe('the monitor of a standby', () => {
   it.each([
     ['rewind', paused, streaming],
     ['rewind', { configured: configured({ primary_conninfo: 'host=old' }) }, missed],
-  ] as const)('restarts it where only that helps, rejoin=%s, %j', async (...[rejoin, changes, values]) => {
+  ] as const)('restarts it where only that helps, rejoin=%s, %j', async (rejoin, changes, values) => {
     const { exit, story } = await play('monitor', standby(values, changes), { rejoin });
     expect(exit).toBe('success');
     expect(story).toMatch(/stop server .*, start server with its own (max_connections|primary_conninfo)/);
@@ -164,7 +164,7 @@ describe('the monitor of a standby', () => {
     ['rewind', { configured: { ...configured({ primary_conninfo: 'host=old' }), given: ['primary_conninfo'] } }, missed],
     ['rewind', { configured: configured({ primary_conninfo: 'host=old' }) }, streaming],
     ['rewind', { ...paused, remainingMs: 5000 }, streaming],
-  ] as const)('leaves it running with rejoin=%s, %j', async (...[rejoin, changes, values]) => {
+  ] as const)('leaves it running with rejoin=%s, %j', async (rejoin, changes, values) => {
     const { exit, story } = await play('monitor', standby(values, changes), { rejoin });
     expect(exit).toBe('success');
     expect(story).not.toContain('start server');
@@ -222,7 +222,7 @@ describe('the settings are looked at', () => {
     ['monitor', standby(missed), { rep_mode: 'slave' }, false],
     ['monitor', { ...odd.primary, syncNames: ['db2'] }, { rep_mode: 'sync' }, true],
     ['monitor', { ...standby(missed), session: odd.primary.session }, {}, false],
-  ] as const)('%s, %#', (...[action, snapshot, parameters, wanted]) =>
+  ] as const)('%s, %#', (action, snapshot, parameters, wanted) =>
     expect(needsConfiguredSettings(action, snapshot, aCall(parameters))).toBe(wanted));
 }); // prettier-ignore
 
@@ -235,7 +235,7 @@ describe('the line that includes a file', () => {
     ['a = 1\n', false, 'a = 1\n'],
     ['a = 1\n', true, `a = 1\n${line}\n`],
     ['', true, `${line}\n`],
-  ])('%j, %p', (...[text, included, wanted]) => expect(changeIncludeLine(text, '/t/f', included)).toBe(wanted));
+  ])('%j, %p', (text, included, wanted) => expect(changeIncludeLine(text, '/t/f', included)).toBe(wanted));
 });
 
 describe('the settings that are read', () => {

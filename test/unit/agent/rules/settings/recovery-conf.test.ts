@@ -58,7 +58,7 @@ describe('the WAL receiver refuses a standby, so that a demoted primary does not
       14,
       'target_session_attrs=any',
     ],
-  ])('%s', (...[, given, serverMajor, options]) =>
+  ])('%s', (_, given, serverMajor, options) =>
     expect(formatRecoveryConf({ ...aCall(given), serverMajor })).toContain(`primary_conninfo = '${fixed}${options}'\n`),
   );
 

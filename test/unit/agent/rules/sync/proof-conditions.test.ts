@@ -154,7 +154,7 @@ describe('the membership is read again', () => {
     ['not before the lost node is recorded', 'promote', { nodes: { db2: aNode('db2', {}, lost) }, answer: anAnswer() }, false],
     ['not when nothing is missing', 'promote', { nodes: { db2: aNode('db2', out, fenced), db3: aNode('db3', out, fenced) }, answer: anAnswer() }, false],
     ['not for a server that is promoted already', 'promote', { ...waiting, answer: aPrimary() }, false],
-  ])('%s', (_, ...[action, world, expected]) => expect(needsFreshMembership(action, aContext(world))).toBe(expected)); // prettier-ignore
+  ])('%s', (_, action, world, expected) => expect(needsFreshMembership(action, aContext(world))).toBe(expected)); // prettier-ignore
 });
 
 describe('a node', () => {

@@ -207,7 +207,7 @@ describe('a standby that the cluster has lost and the server still counts', () =
     ['has no known position: commits wait for it', { flushed: undefined }, {}, waits],
     ['has all WAL: nothing waits', { flushed: end }, {}, []],
     ['cannot be compared: nothing waits', { flushed: 0n }, { written: undefined }, []],
-  ])('%s', (_, ...[row, answer, steps]) =>
+  ])('%s', (_, row, answer, steps) =>
     expect(look({ ...world, senders: [sender('db2', 'SYNC', row)], answer }).steps).toEqual(steps),
   );
 

@@ -72,7 +72,7 @@ describe('names are in force', () => {
     ['not before the checkpointer has read them', aContext(['db2']), { ...loaded, checkpointerIdle: false }, { isMissing: false, inForce: false }],
     ['in async mode, which has none', aContext(['db2'], {}), aPrimary(), { isMissing: false, inForce: true }],
     ['without rep_mode.conf', aContext(), loaded, { isMissing: false, inForce: true }],
-  ])('%s', (_, ...[context, answer, { isMissing, inForce }]) => {
+  ])('%s', (_, context, answer, { isMissing, inForce }) => {
     expect(hasUnloadedSyncNames(answer, context.snapshot, context.call)).toBe(isMissing);
     expect(hasSyncNamesInForce(answer, context)).toBe(inForce);
   }); // prettier-ignore

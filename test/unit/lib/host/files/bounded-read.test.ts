@@ -26,7 +26,7 @@ describe('a file that others can write', () => {
     ['pipe', 100, { problem: 'is not a regular file' }],
     ['zero', 100, { problem: 'is not a regular file' }],
     ['.', 100, { problem: 'is not a regular file' }],
-  ])('%s, of at most %d bytes', (...[name, limit, read]) => {
+  ])('%s, of at most %d bytes', (name, limit, read) => {
     expect(readBoundedText(join(folder, name), limit)).toEqual(read);
   });
 });

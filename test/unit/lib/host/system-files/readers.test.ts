@@ -12,7 +12,7 @@ it.each([
   ['firewalld', 'refuses a rule', `echo "'a': no"; echo "Warning: INVALID_PORT: 99999"`, /INVALID_PORT/],
   ['firewalld', 'is stopped', 'echo "FirewallD is not running"; return 252', /not running/],
   ['firewalld', 'crashes', crash, /firewall-cmd has not accepted/],
-])('judges a file for %s, which %s', async (...[reader, , behaviour, complaint]) => {
+])('judges a file for %s, which %s', async (reader, _, behaviour, complaint) => {
   // xargs stands for firewall-cmd, whose name no function can have.
   const programs = ['logrotate', 'firewalld', 'xargs'].map((name) => `${name}() { ${behaviour}; }\n`).join('');
   const input = `${programs}${testFilesFunction}test_files ${reader} /new 'a\nb'`;

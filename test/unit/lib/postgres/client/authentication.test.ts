@@ -37,7 +37,7 @@ describe('what a server asks for', () => {
     ['clear text behind other messages', 'md5', [message('N', Buffer.alloc(70)), message('1', Buffer.alloc(0)), request(3)], 'insecure'],
     ['clear text in a message that is too short', 'scram-sha-256', [Buffer.from('R\0\0\0\x04\0\0\0\x03')], 'unreadable'],
     ['a message of a negative length', 'scram-sha-256', [Buffer.from('N\xff\xff\xff\xff', 'latin1')], 'unreadable'],
-  ])('%s, where %s is allowed', (...[, weakest, messages, expected]) => {
+  ])('%s, where %s is allowed', (_, weakest, messages, expected) => {
     expect(found(weakest, ...messages)).toBe(expected);
   }); // prettier-ignore
 });

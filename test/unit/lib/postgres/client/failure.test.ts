@@ -51,6 +51,6 @@ it.each([
   ['42501', 'md.c', 'konnte Datei »base/5/1259« nicht öffnen: Read-only file system', undefined],
   ['XX001', 'bufmgr.c', 'invalid page', undefined],
   ['57P03', 'postmaster.c', 'the database system is starting up', undefined],
-])('%s from %s (%s) is a lockout by: %s', (...[code, file, message, lockout]) =>
+])('%s from %s (%s) is a lockout by: %s', (code, file, message, lockout) =>
   expect(describeSessionFailure(Object.assign(fromServer(code, message), { file })).lockout).toBe(lockout),
 );

@@ -21,7 +21,7 @@ describe('pg_controldata', () => {
     ['in production', false],
     ['in archive recovery', false],
     ['shutting down', false],
-  ])('%s', (...[state, clean]) => expect(wasShutDownCleanly(printed(state))).toBe(clean));
+  ])('%s', (state, clean) => expect(wasShutDownCleanly(printed(state))).toBe(clean));
 
   it('that fails or has no state proves nothing', () => {
     expect(() => wasShutDownCleanly({ code: 1, stdout: 'Database cluster state:   shut down', stderr: '' })).toThrow(

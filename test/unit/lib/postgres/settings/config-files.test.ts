@@ -27,7 +27,7 @@ describe('a line of a configuration file', () => {
     ["a = 'b", undefined],
     ["a = b c", undefined],
     ['1a = b', undefined],
-  ])('%j has the value %j', (...[line, read]) => expect(value(line)).toBe(read)); // prettier-ignore
+  ])('%j has the value %j', (line, read) => expect(value(line)).toBe(read)); // prettier-ignore
 
   it('has a number and a case-insensitive name', () =>
     expect(parseConfigText("\n\nRecovery_Target = 'immediate'\n")).toEqual([
@@ -69,7 +69,7 @@ describe('the files of a server', () => {
     ['itself', { '/etc/pg/main.conf': "include 'main.conf'" }],
     ['itself twice', { '/etc/pg/main.conf': "include 'main.conf'\ninclude 'main.conf'" }],
     ['a thousand files', { '/etc/pg/main.conf': "include 'b'\n".repeat(1001), '/etc/pg/b': '' }],
-  ])('a file that includes %s is not read to its end', (...[, files]) => {
+  ])('a file that includes %s is not read to its end', (_, files) => {
     expect(() => read(files as unknown as Record<string, string>)).toThrow(UnreadableSettings);
   });
 
@@ -94,7 +94,7 @@ describe('the options of a server', () => {
     ['-c \'a=b c\' -c "d=\\$e" -c f=g\\ h', { a: 'b c', d: '$e', f: 'g h' }],
     ['-p 5433 -N20 -i -h x', { port: '5433', max_connections: '20' }],
     ['-c', {}],
-  ])('%s', (...[options, wanted]) => {
+  ])('%s', (options, wanted) => {
     const found = parseServerOptions(options, 'start_opt');
     expect(Object.fromEntries(Object.entries(found).map(([name, source]) => [name, source.value]))).toEqual(wanted);
   });
@@ -134,7 +134,7 @@ describe('the limits of a primary', () => {
     ['0', 0],
     ['1e2', undefined],
     ['many', undefined],
-  ])('%s is %p', (...[text, wanted]) =>
+  ])('%s is %p', (text, wanted) =>
     // prettier-ignore
     expect(parseIntegerSetting(text)).toBe(wanted),
   );

@@ -87,7 +87,7 @@ describe('two servers', () => {
     ['that left a timeline at different ends', { ...onThree, ancestors: [{ timeline: 1, until: 15n }] }, onThree, { relation: 'diverged', timeline: 1, fork: 15n }],
     ['of different systems', onThree, { ...onThree, systemId: '8' }, { relation: 'unrelated' }],
     ['without a common timeline', onThree, { ...onThree, timeline: 9, ancestors: [] }, { relation: 'unrelated' }],
-  ])('%s', (_, ...[local, other, relation]) => expect(compareTimelineHistories(local, other)).toEqual(relation)); // prettier-ignore
+  ])('%s', (_, local, other, relation) => expect(compareTimelineHistories(local, other)).toEqual(relation)); // prettier-ignore
 
   it('share the range of their last common timeline', () => {
     expect(findSharedSpan(onThree, onTwo)).toEqual({ timeline: 2, from: 20n, to: 30n });

@@ -90,7 +90,7 @@ describe('the unsent WAL', () => {
     ['from the end of a segment', 2 * segment, 2 * segment + 100, []],
     ['into segments that the standby lacks', segment + 300_000, 3 * segment + 9000, ['1.done', '2.done']],
     ['with nothing new', segment + 300_000, segment + 300_000, []],
-  ])('arrives %s', async (_, ...[have, end, marks]) => {
+  ])('arrives %s', async (_, have, end, marks) => {
     store('primary', buildWal(end));
     store('standby', buildWal(have), 2);
     expect(await fetchInto(have)).toBe(end - have);
