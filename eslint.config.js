@@ -278,7 +278,7 @@ export default tseslint.config(
     rules: { 'no-restricted-syntax': ['error', ...vagueNames, ...silentTests] },
   },
   // Declarations, one after the other.
-  { files: ['meta/parameters.ts', 'region/messages.ts'], rules: { 'max-lines': 'off' } },
+  { files: ['meta/parameters.ts', 'meta/status/problems.ts', 'region/messages.ts'], rules: { 'max-lines': 'off' } },
   {
     files: ['test/**', 'scripts/**'],
     rules: { 'max-lines': ['error', { max: 400, skipBlankLines: true, skipComments: true }] },

@@ -1,6 +1,8 @@
 // The steps of `cfha diagnose`, as data, in the order of the troubleshooting guide in Red Hat's reference architecture for CloudForms
 // databases (Appendix C). Each step lists problem codes of `cfha status` and `cfha verify`. The step fails if one of these codes is
 // reported.
+import { listStatusCodes } from '../meta/status/codes.ts';
+import type { DiagnosisTopic } from '../meta/status/declaration.ts';
 
 export type DiagnosisStep = {
   /**
@@ -19,42 +21,21 @@ export type DiagnosisStep = {
   readonly command: string;
 };
 
-export const diagnosisSteps: readonly DiagnosisStep[] = [
-  {
+/** `codes`: those of `cfha verify`. A code of the status names its step where it is declared. */
+const stepsByTopic: Readonly<Record<DiagnosisTopic, DiagnosisStep>> = {
+  servers: {
     section: 'C.1',
     says: 'PostgreSQL answers on every node',
-    codes: [
-      'NODES_ANSWER',
-      'NODES_ONLINE',
-      'SERVERS_ANSWER',
-      'SERVER_SILENT',
-      'SERVER_FAILED',
-      'SERVER_STOPPED',
-      'NODE_OFFLINE',
-      'NODE_IN_STANDBY',
-      'NODE_REJOINING',
-      'NOT_MEASURED',
-    ],
+    codes: ['NODES_ANSWER', 'NODES_ONLINE', 'SERVERS_ANSWER'],
     command: 'cfha explain --on NODE',
   },
-  {
+  replication: {
     section: 'C.1',
     says: 'every standby receives and replays the primary’s WAL',
-    codes: [
-      'STANDBYS_STREAM',
-      'REPLAY',
-      'APPLY_DELAY',
-      'HOT_STANDBY',
-      'WAL_SENDERS',
-      'STANDBY_DISCONNECTED',
-      'STANDBY_HINDERED',
-      'AGENT_LOCKED_OUT',
-      'STANDBY_LAGGING',
-      'REPLAY_SLOW',
-    ],
+    codes: ['STANDBYS_STREAM', 'REPLAY', 'APPLY_DELAY', 'HOT_STANDBY', 'WAL_SENDERS'],
     command: 'cfha explain --on NODE',
   },
-  {
+  wal: {
     section: 'C.1',
     says: 'the WAL that a standby requests exists, in a slot or in the archive',
     codes: [
@@ -64,157 +45,102 @@ export const diagnosisSteps: readonly DiagnosisStep[] = [
       'SLOTS_LIMITED',
       'SLOTS_OF_STANDBYS',
       'WAL_KEPT',
-      'SLOTS_UNLIMITED',
-      'SLOTS_UNUSED',
-      'ARCHIVE_FAILING',
-      'SLOT_LOST',
-      'SLOT_NEARLY_LOST',
-      'FEED_STOPPED',
       'FEED_REPAIR',
-      'FEED_REPAIR_STOPPED',
-      'FEED_REPAIR_FAILING',
     ],
     command: 'cfha check archive --on NODE',
   },
-  {
+  writing: {
     section: 'C.1',
     says: 'exactly one server accepts writes, at the virtual IP',
-    codes: [
-      'PRIMARY',
-      'READ_ONLY',
-      'VIP_PLACE',
-      'VIP_ONCE',
-      'PRIMARY_MISSING',
-      'PRIMARIES_SEVERAL',
-      'PRIMARY_FAILED',
-      'PRIMARY_NOT_READY',
-      'PRIMARY_READ_ONLY',
-      'COMMITS_WAIT',
-      'COMMIT_FAILS',
-      'CONNECTIONS_FULL',
-      'WRITE_UNTESTED',
-      'STORAGE_STALLED',
-      'VIP_ELSEWHERE',
-      'VIP_DUPLICATED',
-      'DATABASE_UNUSABLE',
-      'APPLICATION_LOCKED_OUT',
-      'CHANGE_UNDER_WAY',
-    ],
+    codes: ['PRIMARY', 'READ_ONLY', 'VIP_PLACE', 'VIP_ONCE'],
     command: 'cfha status',
   },
-  {
+  management: {
     section: 'C.2',
     says: 'Pacemaker manages PostgreSQL, and no constraint bans a node',
-    codes: [
-      'MAINTENANCE',
-      'PROMOTED_BY_HAND',
-      'CONSTRAINTS_LEFT_OVER',
-      'CONSTRAINTS_LEFT',
-      'LEFTOVER_IN_CIB',
-      'PROMOTION_BLOCKED',
-      'CONFIGURATION_UNSAFE',
-    ],
+    codes: ['CONSTRAINTS_LEFT_OVER'],
     command: 'pcs resource clear CLONE',
   },
-  {
+  failures: {
     section: 'C.2',
     says: 'Pacemaker has recorded no failure of PostgreSQL',
     codes: ['FAILURES'],
     command: 'cfha cleanup NODE',
   },
-  {
+  network: {
     section: 'C.3',
     says: 'the nodes reach each other: links, firewalls and names',
     codes: ['COROSYNC_LINKS', 'PORTS_OPEN', 'NAMES'],
     command: 'cfha bootstrap REGION --check',
   },
-  {
+  logins: {
     section: 'C.3',
     says: 'pg_hba.conf and the replication password admit every node',
-    codes: ['REPLICATION_LOGIN', 'REPLICATION_REFUSED', 'PASSWORD_EXPIRES'],
+    codes: ['REPLICATION_LOGIN'],
     command: 'cfha apply REGION',
   },
-  {
+  settings: {
     section: 'C.3',
     says: 'the nodes have the same settings, and PostgreSQL has loaded them',
-    codes: [
-      'CONFIGURATION_LOADS',
-      'SETTINGS_ALIKE',
-      'SETTINGS_OUTRANKED',
-      'SETTINGS_RUNNING',
-      'SETTINGS_DRIFT',
-      'COMMITS_UNPROTECTED',
-      'SETTINGS_UNFIT',
-      'PRIMARY_UNFIT',
-      'RESTART_PENDING',
-      'SOFTWARE_MISSING',
-      'VERSION_UNKNOWN',
-      'COLLATIONS_DIFFER',
-    ],
+    codes: ['CONFIGURATION_LOADS', 'SETTINGS_ALIKE', 'SETTINGS_OUTRANKED', 'SETTINGS_RUNNING'],
     command: 'cfha bootstrap REGION --check',
   },
-  {
+  lock: {
     section: 'C.3',
     says: 'no PGSQL.lock prevents the start of a former primary',
-    codes: ['LOCK', 'FORMER_PRIMARY_LOCKED'],
+    codes: ['LOCK'],
     command: 'cfha unlock NODE',
   },
-  {
+  data: {
     section: 'C.4',
     says: 'every standby has the primary’s data, and can be cloned again',
-    codes: ['SAME_DATA', 'TIMELINE_RECORDS', 'COPY_POSSIBLE', 'CLONE_IMPOSSIBLE'],
+    codes: ['SAME_DATA', 'TIMELINE_RECORDS', 'COPY_POSSIBLE'],
     command: 'cfha rejoin NODE',
   },
-  {
+  damage: {
     section: 'C.4',
     says: 'no scan has found damaged data',
-    codes: ['DATA_DAMAGED'],
+    codes: [],
     command: 'cfha scan --on NODE',
   },
-  {
+  fencing: {
     section: 'C.5',
     says: 'the cluster has quorum, and every node can be fenced',
     codes: [
       'QUORUM_NOW',
-      'QUORUM_LOST',
-      'QUORUM_FRAGILE',
-      'NETWORK_LOSSY',
       'FENCING_ENABLED',
       'FENCING_EVERY_NODE',
       'FENCING_DISTINCT',
       'FENCING_OPTIONS',
       'FENCING_DEVICE',
       'FENCING_ANSWERS',
-      'FENCING_OFF',
-      'FENCE_DEVICE_MISSING',
-      'FENCE_DEVICE_FAILED',
-      'FENCE_DEVICE_UNUSABLE',
-      'FENCING_DEGRADED',
-      'FENCE_PROOF_FAILED',
-      'FENCE_DRILL_FAILED',
-      'FENCING_FAILED',
     ],
     command: 'pcs stonith status, on NODE',
   },
-  {
+  disks: {
     section: '-',
     says: 'disks have free space',
-    codes: ['DISKS', 'DISK_FULL', 'DISK_NEARLY_FULL', 'CIB_NOT_SAVED', 'DISK_READ_ONLY'],
+    codes: ['DISKS'],
     command: 'df -h, on NODE',
   },
-  {
+  clocks: {
     section: '-',
     says: 'clocks agree',
     codes: ['CLOCKS', 'CLOCKS_SYNCHRONISED'],
     command: 'chronyc makestep, on NODE',
   },
-  {
+  certificates: {
     section: '-',
     says: 'certificates are valid for 30 days or longer',
-    codes: ['CERTIFICATES', 'CERTIFICATE_EXPIRES'],
+    codes: ['CERTIFICATES'],
     command: 'cfha certificates REGION --renew',
   },
-];
+};
+
+export const diagnosisSteps: readonly DiagnosisStep[] = Object.entries(stepsByTopic).map(([topic, step]) => ({
+  ...step,
+  codes: [...step.codes, ...listStatusCodes(({ diagnosis }) => diagnosis === topic)],
+}));
 
 /** The last diagnosis step. This step covers every problem code that is not listed in `diagnosisSteps`. */
 export const stepForOtherCodes: Omit<DiagnosisStep, 'codes'> = {

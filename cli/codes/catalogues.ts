@@ -7,8 +7,8 @@ import { healthReasons } from '../../serve/reasons.ts';
 import { getOwn } from '../../lib/own-property.ts';
 import { maintenanceAdvice } from '../../maintenance/rules/advice-codes.ts';
 import { siteProblems } from '../../meta/status/site-problems.ts';
-import { statusProblems } from '../../meta/status/problems.ts';
-import { statusWarnings } from '../../meta/status/warnings.ts';
+import { statusCodes } from '../../meta/status/codes.ts';
+import type { CodeText } from '../../meta/status/declaration.ts';
 import { fillPlaceholders, type DocumentedMessage } from '../../explain/documented-message.ts';
 import { pairChecks } from '../../verify/sites/checks.ts';
 import { staticChecks } from '../../verify/static/checks.ts';
@@ -17,8 +17,8 @@ import { pairCheckFaults, regionCheckFaults, type FaultsByCode } from './check-f
 type Meaning = Pick<DocumentedMessage, 'code' | 'text' | 'remedy'>;
 type Catalogue = Pick<DocumentedMessage, 'program' | 'page'> & { readonly meanings: readonly Meaning[] };
 
-function listProblems(problems: Readonly<Record<string, readonly [text: string, remedy: string]>>): readonly Meaning[] {
-  return Object.entries(problems).map(([code, [text, remedy]]) => ({ code, text, remedy }));
+function listProblems(problems: Readonly<Record<string, CodeText>>): readonly Meaning[] {
+  return Object.entries(problems).map(([code, { text, remedy }]) => ({ code, text, remedy }));
 }
 
 function listChecks(
@@ -48,7 +48,7 @@ export const catalogues = {
   status: {
     program: 'cfha status',
     page: messagesPage,
-    meanings: listProblems({ ...statusProblems, ...statusWarnings }),
+    meanings: listProblems(statusCodes),
   },
   'sites-status': { program: 'cfha sites status', page: messagesPage, meanings: listProblems(siteProblems) },
   bootstrap: { program: 'cfha bootstrap', page: messagesPage, meanings: listBootstrapMessages() },

@@ -170,6 +170,14 @@ groups:
           summary: "{{ $labels.region }}{{ if $labels.instance }}{{ range printf \"max by (node) (last_over_time(cfha_node_info{instance=%q}[1d]))\" $labels.instance | query }} {{ .Labels.node }}{{ end }} {{ $labels.instance }}{{ end }}: another file overrides settings of the region file"
           description: "Run cfha status on a node of the region. The remedy: cfha explain SETTINGS_DRIFT"
           runbook: docs/messages.md#SETTINGS_DRIFT
+      - alert: CfhaCertificateExpires
+        expr: "cfha_certificate_expiry_timestamp_seconds - time() < 30 * 86400"
+        for: 0s
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.region }}{{ if $labels.instance }}{{ range printf \"max by (node) (last_over_time(cfha_node_info{instance=%q}[1d]))\" $labels.instance | query }} {{ .Labels.node }}{{ end }} {{ $labels.instance }}{{ end }}: the TLS certificate of a server expires within 30 days"
+          description: "Run cfha status on a node of the region. The remedy: cfha explain CERTIFICATE_EXPIRES"
+          runbook: docs/messages.md#CERTIFICATE_EXPIRES
       - alert: CfhaCommitsUnprotected
         expr: "min by (region) (cfha_condition{condition=\"commits_protected\"}) == 0"
         for: 60s
@@ -210,14 +218,6 @@ groups:
           summary: "{{ $labels.region }}{{ if $labels.instance }}{{ range printf \"max by (node) (last_over_time(cfha_node_info{instance=%q}[1d]))\" $labels.instance | query }} {{ .Labels.node }}{{ end }} {{ $labels.instance }}{{ end }}: the password of the replication role or of a database’s owner expires within 14 days"
           description: "Run cfha status on a node of the region. The remedy: cfha explain PASSWORD_EXPIRES"
           runbook: docs/messages.md#PASSWORD_EXPIRES
-      - alert: CfhaCertificateExpires
-        expr: "cfha_certificate_expiry_timestamp_seconds - time() < 30 * 86400"
-        for: 0s
-        labels: { severity: warning }
-        annotations:
-          summary: "{{ $labels.region }}{{ if $labels.instance }}{{ range printf \"max by (node) (last_over_time(cfha_node_info{instance=%q}[1d]))\" $labels.instance | query }} {{ .Labels.node }}{{ end }} {{ $labels.instance }}{{ end }}: the TLS certificate of a server expires within 30 days"
-          description: "Run cfha status on a node of the region. The remedy: cfha explain CERTIFICATE_EXPIRES"
-          runbook: docs/messages.md#CERTIFICATE_EXPIRES
       - alert: CfhaProblemChangeUnderWay
         expr: "max by (region) (cfha_problem{code=\"CHANGE_UNDER_WAY\"}) > 0"
         for: 300s
@@ -226,6 +226,14 @@ groups:
           summary: "{{ $labels.region }}{{ range printf \"max by (node) (cfha_node_problem{region=%q,code='CHANGE_UNDER_WAY'})\" $labels.region | query }} {{ .Labels.node }}{{ end }}: Pacemaker is handling a failure or a request: a failover, a promotion or a restart is not finished"
           description: "Run cfha status on a node of the region. The remedy: cfha explain CHANGE_UNDER_WAY"
           runbook: docs/messages.md#CHANGE_UNDER_WAY
+      - alert: CfhaProblemNetworkLossy
+        expr: "max by (region) (cfha_problem{code=\"NETWORK_LOSSY\"}) > 0"
+        for: 300s
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.region }}{{ range printf \"max by (node) (cfha_node_problem{region=%q,code='NETWORK_LOSSY'})\" $labels.region | query }} {{ .Labels.node }}{{ end }}: a link of Corosync keeps losing packets, so a failover may take minutes"
+          description: "Run cfha status on a node of the region. The remedy: cfha explain NETWORK_LOSSY"
+          runbook: docs/messages.md#NETWORK_LOSSY
       - alert: CfhaProblemQuorumLost
         expr: "max by (region) (cfha_problem{code=\"QUORUM_LOST\"}) > 0"
         for: 15s
@@ -402,22 +410,6 @@ groups:
           summary: "{{ $labels.region }}{{ range printf \"max by (node) (cfha_node_problem{region=%q,code='AGENT_LOCKED_OUT'})\" $labels.region | query }} {{ .Labels.node }}{{ end }}: the server runs, but gives the agent no session: such a standby is not promoted, and such a primary admits no standby"
           description: "Run cfha status on a node of the region. The remedy: cfha explain AGENT_LOCKED_OUT"
           runbook: docs/messages.md#AGENT_LOCKED_OUT
-      - alert: CfhaProblemNetworkLossy
-        expr: "max by (region) (cfha_problem{code=\"NETWORK_LOSSY\"}) > 0"
-        for: 300s
-        labels: { severity: warning }
-        annotations:
-          summary: "{{ $labels.region }}{{ range printf \"max by (node) (cfha_node_problem{region=%q,code='NETWORK_LOSSY'})\" $labels.region | query }} {{ .Labels.node }}{{ end }}: a link of Corosync keeps losing packets, so a failover may take minutes"
-          description: "Run cfha status on a node of the region. The remedy: cfha explain NETWORK_LOSSY"
-          runbook: docs/messages.md#NETWORK_LOSSY
-      - alert: CfhaProblemReplaySlow
-        expr: "max by (region) (cfha_problem{code=\"REPLAY_SLOW\"}) > 0"
-        for: 300s
-        labels: { severity: warning }
-        annotations:
-          summary: "{{ $labels.region }}{{ range printf \"max by (node) (cfha_node_problem{region=%q,code='REPLAY_SLOW'})\" $labels.region | query }} {{ .Labels.node }}{{ end }}: at its measured rate, the standby needs more than 30 s to replay its WAL, and a failover would take that long"
-          description: "Run cfha status on a node of the region. The remedy: cfha explain REPLAY_SLOW"
-          runbook: docs/messages.md#REPLAY_SLOW
       - alert: CfhaProblemStandbyHindered
         expr: "max by (region) (cfha_problem{code=\"STANDBY_HINDERED\"}) > 0"
         for: 60s
@@ -426,6 +418,14 @@ groups:
           summary: "{{ $labels.region }}{{ range printf \"max by (node) (cfha_node_problem{region=%q,code='STANDBY_HINDERED'})\" $labels.region | query }} {{ .Labels.node }}{{ end }}: the standby runs but cannot be promoted: its replay is paused, or a configured setting overrides the agent’s value"
           description: "Run cfha status on a node of the region. The remedy: cfha explain STANDBY_HINDERED"
           runbook: docs/messages.md#STANDBY_HINDERED
+      - alert: CfhaProblemReplaySlow
+        expr: "max by (region) (cfha_problem{code=\"REPLAY_SLOW\"}) > 0"
+        for: 300s
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.region }}{{ range printf \"max by (node) (cfha_node_problem{region=%q,code='REPLAY_SLOW'})\" $labels.region | query }} {{ .Labels.node }}{{ end }}: at its measured rate, the standby needs more than 30 s to replay its WAL, and a failover would take that long"
+          description: "Run cfha status on a node of the region. The remedy: cfha explain REPLAY_SLOW"
+          runbook: docs/messages.md#REPLAY_SLOW
       - alert: CfhaProblemStandbyDisconnected
         expr: "max by (region) (cfha_problem{code=\"STANDBY_DISCONNECTED\"}) > 0"
         for: 60s

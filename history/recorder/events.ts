@@ -2,7 +2,7 @@
 // causes one event, and another when the problem is solved. Pure.
 import { getOwn } from '../../lib/own-property.ts';
 import { isSameNode } from '../../lib/pacemaker/node-name.ts';
-import { statusWarnings } from '../../meta/status/warnings.ts';
+import { listStatusCodes } from '../../meta/status/codes.ts';
 import type { HistoryEntry } from '../entry.ts';
 import { buildEntryJson, entryKindLabels } from '../report.ts';
 import { readCause } from '../../status/report/wording.ts';
@@ -57,39 +57,7 @@ const debounceMs = 30_000;
 /** Older entries of the history cause no event. */
 const maxEntryAgeMs = 7 * 86_400_000;
 
-/** The codes of the warnings that every node can detect. Only one node, `EventFacts.reporter`, sends their events. */
-const regionWideWarningCodes = [
-  'COMMITS_UNPROTECTED',
-  'WRAPAROUND_NEAR',
-  'SEQUENCE_ENDS',
-  'TABLE_SKIPPED',
-  'PASSWORD_EXPIRES',
-  'FENCING_DEGRADED',
-  'CIB_NOT_SAVED',
-  'CLIENTS_MAY_HANG',
-  'ADDRESS_UNGUARDED',
-  'DISK_NEARLY_FULL',
-  'PRIMARY_UNFIT',
-  'RESTART_PENDING',
-  'STANDBY_LAGGING',
-  'BACKUP_OLD',
-  'BACKUP_DAMAGED',
-  'RESTORE_UNPROVEN',
-  'SCAN_FAILED',
-  'READERS_VIP_MISPLACED',
-  'RETURNS_STOPPED',
-  'FEED_REPAIR_STOPPED',
-  'FEED_REPAIR_FAILING',
-];
-
-/** The codes of the problems that only the affected node can detect. That node sends their events itself. */
-const nodeLocalProblemCodes = [
-  ...Object.keys(statusWarnings).filter((code) => !regionWideWarningCodes.includes(code)),
-  'CERTIFICATE_EXPIRES',
-  'CLONE_IMPOSSIBLE',
-  'SLOTS_UNLIMITED',
-  'SLOTS_UNUSED',
-];
+const nodeLocalProblemCodes = listStatusCodes(({ isNodeLocal }) => isNodeLocal === true);
 
 /** Returns the new events in their order, and the state to pass as `memory` in the next call. */
 export function findEvents(

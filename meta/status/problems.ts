@@ -1,221 +1,374 @@
 // Every problem that `cfha status` can report, by its code, with its meaning and remedy. The output of `cfha status` adds the affected node
 // or resource, and the exact command.
-
-/** `text`: the problem. `remedy`: what to do, in Markdown. */
-export type ProblemText = readonly [text: string, remedy: string];
+import type { ProblemDeclaration } from './declaration.ts';
 
 export const statusProblems = {
-  CHANGE_UNDER_WAY: [
-    'Pacemaker is handling a failure or a request: a failover, a promotion or a restart is not finished',
-    'Follow `cfha status`: it names the current step, and a remedy once that step is overdue.',
-  ],
-  NETWORK_LOSSY: [
-    'a link of Corosync keeps losing packets, so a failover may take minutes',
-    'Check the cables, interfaces and switches between the named nodes, and their load.',
-  ],
-  QUORUM_LOST: [
-    'this node is in a partition of the cluster without quorum, so Pacemaker promotes and starts nothing',
-    'Start the other nodes, or repair the network between them. See [Only one node returns](troubleshoot/operations.md#only-one-node-returns).',
-  ],
-  PROMOTED_BY_HAND: [
-    'a server runs as a primary that Pacemaker has not promoted; Pacemaker stops it when the region leaves maintenance mode',
-    'Save what was written on that server, stop it, then run `cfha resume`.',
-  ],
-  MAINTENANCE: [
-    'the region is paused or in maintenance mode, so Pacemaker does not react to failures',
-    'End the pause: `cfha resume`, or the command that `cfha status` prints.',
-  ],
-  PRIMARY_MISSING: [
-    'no node is promoted, so clients cannot write',
-    'Follow `cfha status`: wait for the election, or choose a node with `cfha failover`.',
-  ],
-  PRIMARIES_SEVERAL: [
-    'Pacemaker reports more than one node as promoted',
-    'Run `cfha explain` on each promoted node. Pacemaker demotes all but one.',
-  ],
-  PRIMARY_FAILED: [
-    'the last operation on the primary has failed, although Pacemaker still reports the node as promoted',
-    'Wait for the failover. If no failover starts, repair the cause in the exit reason.',
-  ],
-  PRIMARY_NOT_READY: [
-    'the promoted node has not marked its server as the primary in its node attributes yet',
-    'Wait for its next monitor. If this lasts, run `cfha explain` on that node.',
-  ],
-  PRIMARY_READ_ONLY: [
-    'the primary refuses writes, because `default_transaction_read_only` is on',
-    "Remove the setting from its file, and reload. `select sourcefile from pg_settings where name = 'default_transaction_read_only'` names the file.",
-  ],
-  COMMITS_WAIT: [
-    'commits wait for a synchronous standby that does not acknowledge them',
-    'Bring that standby back, or wait until the primary continues without it. The primary continues only when that standby can no longer be promoted, for example after fencing.',
-  ],
-  COMMIT_FAILS: [
-    'a test commit on the primary has failed, or has waited for more than five seconds',
-    'Read the error or the wait event in the message. A wait event that begins with `WAL` means the disk of `pg_wal`.',
-  ],
-  CONNECTIONS_FULL: [
-    'the primary refuses new clients, because all connections are in use',
-    'Close connections of the application, or raise `max_connections`. `pg_stat_activity` lists the connections.',
-  ],
-  WRITE_UNTESTED: [
-    'it is unknown whether clients can write, because this node could not make a test commit',
-    'Run `cfha status` on the primary. A standby needs the login of the replication user in the database `postgres`. See [The test commit](concepts/storage.md#the-test-commit).',
-  ],
-  STORAGE_STALLED: [
-    'a write to the data directory, `pg_wal` or a tablespace of the node does not complete',
-    'Repair the disk or the file server. A standby with working storage replaces such a primary. See [Storage that hangs](concepts/storage.md).',
-  ],
-  VIP_ELSEWHERE: [
-    'the virtual IP of the clients is not on the node of the primary',
-    'Read the last failure of the IP resource: `crm_mon -1f`. Then `cfha cleanup`.',
-  ],
-  SERVER_SILENT: [
-    'PostgreSQL or the whole node does not answer on its port, although Pacemaker reports the server as running',
-    'Check the node and its firewall. If Pacemaker starts no recovery, run `cfha explain` on that node.',
-  ],
-  NODE_OFFLINE: [
-    'the node is not in the cluster, so a failover to it is impossible',
-    'Power the node on, or run `pcs cluster start NODE`.',
-  ],
-  NODE_IN_STANDBY: ['the node is in standby and runs no resources', 'Run `cfha unstandby NODE`.'],
-  NODE_REJOINING: ['the node is being rewound or cloned', 'Wait. `cfha status` shows the progress.'],
-  FORMER_PRIMARY_LOCKED: [
-    'the node was the primary, and the agent cannot prove that the current primary has all its WAL',
-    'Run `cfha unlock NODE`, which shows the WAL that would be lost. See [A former primary does not start](troubleshoot/operations.md#a-former-primary-does-not-start).',
-  ],
-  SERVER_FAILED: [
-    'PostgreSQL has failed on the node, and Pacemaker does not run it there now',
-    'Repair the cause in the exit reason, then run `cfha cleanup NODE`.',
-  ],
-  SERVER_STOPPED: [
-    'PostgreSQL does not run on the node, because the configuration of the cluster prevents it',
-    'Run the command that `cfha status` prints.',
-  ],
-  AGENT_LOCKED_OUT: [
-    'the server runs, but gives the agent no session: such a standby is not promoted, and such a primary admits no standby',
-    'Run the command that `cfha status` prints. See [The agent cannot log in](troubleshoot/operations.md#the-agent-cannot-log-in).',
-  ],
-  STANDBY_HINDERED: [
-    'the standby runs but cannot be promoted: its replay is paused, or a configured setting overrides the agent’s value',
-    'Run the command that `cfha status` prints.',
-  ],
-  REPLAY_SLOW: [
-    'at its measured rate, the standby needs more than 30 s to replay its WAL, and a failover would take that long',
-    'Reduce the writes, or give that standby faster storage. See [A long recovery](concepts/long-recovery.md#a-standby-with-a-backlog).',
-  ],
-  STANDBY_DISCONNECTED: [
-    'the standby does not stream from the primary, so a failover would lose data',
-    'Run `cfha explain` on that node.',
-  ],
-  DATA_DAMAGED: [
-    '`cfha scan` has found a damaged page, index or WAL file on the node; a failover would serve the damage to clients',
-    'Run `cfha scan` on the primary. If that finds nothing, run `cfha rejoin NODE --clone`, then `cfha scan` on the node. See [Damage](operate/maintenance.md#damage-on-a-standby).',
-  ],
-  FENCING_OFF: [
-    'fencing is disabled: a failover risks two primaries',
-    'Run `pcs property set stonith-enabled=true`. If the cluster has `fencing-enabled`, set that property instead.',
-  ],
-  FENCE_DEVICE_MISSING: [
-    'the cluster has no fence device',
-    'Create a fence device with `pcs stonith create`, or with `cfha apply`.',
-  ],
-  FENCE_DEVICE_FAILED: [
-    'a fence device does not answer, so a lost node cannot be fenced and nothing is promoted',
-    'Find the cause in pacemaker.log and repair it, then run `pcs stonith cleanup DEVICE`.',
-  ],
-  FENCE_DEVICE_UNUSABLE: [
-    'no other node can fence a node: its device is disabled, is banned from the other nodes, or does not know the node',
-    'Run the command that `cfha status` prints, or `cfha apply REGION.yaml`.',
-  ],
-  FENCE_PROOF_FAILED: [
-    'a node’s test of fencing has failed: a fence device does not report a running node as on, or too slowly for Pacemaker’s timeout',
-    'Correct the device, its password, the name of the machine or the network. Then repeat the test with the command that `cfha status` prints. A slow device needs a longer `pcmk_reboot_timeout`; a slow IPMI board may only need the option `cipher`.',
-  ],
-  FENCE_DRILL_FAILED: [
-    'in the last drill `fence`, a fence device with its present options has not switched the right node off and on',
-    'Correct the address of the board, the name of the machine, the outlets or the rights of the account. Then run `cfha verify REGION.yaml --only fence`.',
-  ],
-  FENCING_FAILED: [
-    'the last fencing of a node has failed; while that node is lost, the cluster promotes nothing',
-    'If the node is lost, make sure that it is off, then run `cfha confirm-off NODE`. Repair the device, then run `pcs stonith history cleanup NODE`. See [The fence device is down](troubleshoot/lost-host.md).',
-  ],
-  CERTIFICATE_EXPIRES: [
-    'the TLS certificate of the server, or its CA, expires within 30 days; after expiry, standbys cannot verify the server',
-    'Renew the certificate: `cfha certificates REGION.yaml --renew`, then `cfha apply REGION.yaml`.',
-  ],
-  SLOTS_UNLIMITED: [
-    'replication slots retain WAL without a limit, so an absent standby can fill the disk of the primary',
-    'Set `max_slot_wal_keep_size` on each node.',
-  ],
-  SLOTS_UNUSED: [
-    'logical slots of a former primary retain WAL on a standby',
-    "Drop them if no client reads them: `select pg_drop_replication_slot('NAME')`.",
-  ],
-  CLONE_IMPOSSIBLE: [
-    'the node cannot be cloned, although the parameter `rejoin` allows it',
-    'Move the data into a subdirectory of the mount point, with `pg_wal` inside it, so that the agent can rename the data directory. Or set `rejoin=rewind`.',
-  ],
-  DISK_FULL: [
-    'a disk that PostgreSQL or the cluster needs has no free space or no free inodes',
-    'Free space or enlarge the disk; never delete files in `pg_wal`. If PostgreSQL has failed, run `cfha cleanup NODE`.',
-  ],
-  DISK_READ_ONLY: [
-    'a file system that PostgreSQL or the cluster needs is read-only',
-    'Read `dmesg` on that node. Repair the file system, and mount it again.',
-  ],
-  SOFTWARE_MISSING: [
-    'a standby lacks a library, an extension, a locale, a text-search file or a program that it needs as the primary',
-    'Install on that node what `cfha status` names.',
-  ],
-  COLLATIONS_DIFFER: [
-    'a standby sorts text with another version of glibc or ICU than the primary, so its indexes may miss rows',
-    'Install the same version on all nodes. If the version of the primary changes, rebuild the indexes on text.',
-  ],
-  SETTINGS_UNFIT: [
-    'with its settings or its pg_hba.conf, a standby would not start again, or would not serve the clients of the primary',
-    'Correct what `cfha status` names, and reload the server.',
-  ],
-  PROMOTION_BLOCKED: [
-    'Pacemaker would not promote a standby, or could not start the virtual IP there',
-    'Run the command that `cfha status` prints.',
-  ],
-  CONFIGURATION_UNSAFE: [
-    'a critical check of the cluster’s configuration fails, so a failover may go wrong',
-    'Run the command that `cfha status` prints. `cfha explain` with the named check has the reason.',
-  ],
-  QUORUM_FRAGILE: [
-    'the quorum device gives no vote, or the loss of one node would end the quorum and stop PostgreSQL',
-    'Start `corosync-qnetd` on the quorum host, and open its port 5403. `corosync-quorumtool -s` shows the votes.',
-  ],
-  VIP_DUPLICATED: [
-    'a second node has the virtual IP, so clients may reach a standby',
-    'The watcher removes that copy. Otherwise run the `ip address del` that `cfha status` prints.',
-  ],
-  DATABASE_UNUSABLE: [
-    'every login to a database fails on the node, as after the loss of a file',
-    'On the primary: switch over to a standby whose copy opens. On a standby: run `cfha rejoin NODE --clone`.',
-  ],
-  APPLICATION_LOCKED_OUT: [
-    'a role of the application cannot log in or write: because of its password, a limit, a privilege, a setting or `pg_hba.conf`',
-    'Run the statement that `cfha status` prints. If that login is retired, drop the role, or restart the watcher of the primary.',
-  ],
-  REPLICATION_REFUSED: [
-    'a new replication login fails, so no standby could reconnect or follow a new primary',
-    'Run the statement that `cfha status` prints, or `cfha apply REGION.yaml`.',
-  ],
-  NOT_MEASURED: [
-    'a node has not measured something that a failover needs, so it is unknown whether a failover works',
-    'Follow `cfha status`. A node [without the watcher](concepts/readiness.md#without-the-watcher) needs `cfha watcher --install`; one with an older cfha needs an upgrade.',
-  ],
-  LEFTOVER_IN_CIB: [
-    'Pacemaker keeps the record of a failed start, or the attribute of a killed command, which would act later',
-    'For a record, run `cfha cleanup NODE`. For an attribute, make sure that its command has ended, then run the command that `cfha status` prints.',
-  ],
-  CONSTRAINTS_LEFT: [
-    'location constraints keep PostgreSQL or its promotion away from a node',
-    'Run `pcs constraint delete ID`.',
-  ],
-} as const satisfies Readonly<Record<string, ProblemText>>;
+  CHANGE_UNDER_WAY: {
+    text: 'Pacemaker is handling a failure or a request: a failover, a promotion or a restart is not finished',
+    remedy: 'Follow `cfha status`: it names the current step, and a remedy once that step is overdue.',
+    alert: { seconds: 300, drill: 'set a fence delay of ten minutes, then cut the power of the primary' },
+    diagnosis: 'writing',
+  },
+  NETWORK_LOSSY: {
+    text: 'a link of Corosync keeps losing packets, so a failover may take minutes',
+    remedy: 'Check the cables, interfaces and switches between the named nodes, and their load.',
+    alert: { seconds: 300, drill: 'drop a third of the packets that arrive at the standby' },
+    diagnosis: 'fencing',
+  },
+  QUORUM_LOST: {
+    text: 'this node is in a partition of the cluster without quorum, so Pacemaker promotes and starts nothing',
+    remedy:
+      'Start the other nodes, or repair the network between them. See [Only one node returns](troubleshoot/operations.md#only-one-node-returns).',
+    alert: { seconds: 15, drill: 'stop two of three nodes' },
+    diagnosis: 'fencing',
+  },
+  PROMOTED_BY_HAND: {
+    text: 'a server runs as a primary that Pacemaker has not promoted; Pacemaker stops it when the region leaves maintenance mode',
+    remedy: 'Save what was written on that server, stop it, then run `cfha resume`.',
+    alert: { isCritical: true, seconds: 15, drill: 'cfha pause, then pg_ctl promote on the standby' },
+    diagnosis: 'management',
+  },
+  MAINTENANCE: {
+    text: 'the region is paused or in maintenance mode, so Pacemaker does not react to failures',
+    remedy: 'End the pause: `cfha resume`, or the command that `cfha status` prints.',
+    alert: { seconds: 3600, drill: 'cfha pause' },
+    diagnosis: 'management',
+  },
+  PRIMARY_MISSING: {
+    text: 'no node is promoted, so clients cannot write',
+    remedy: 'Follow `cfha status`: wait for the election, or choose a node with `cfha failover`.',
+    alert: { isCritical: true, seconds: 60, drill: 'disable the PostgreSQL clone resource with pcs resource disable' },
+    diagnosis: 'writing',
+  },
+  PRIMARIES_SEVERAL: {
+    text: 'Pacemaker reports more than one node as promoted',
+    remedy: 'Run `cfha explain` on each promoted node. Pacemaker demotes all but one.',
+    alert: { isCritical: true, seconds: 15, drill: 'turn off fencing, then cut the network between the nodes' },
+    diagnosis: 'writing',
+  },
+  PRIMARY_FAILED: {
+    text: 'the last operation on the primary has failed, although Pacemaker still reports the node as promoted',
+    remedy: 'Wait for the failover. If no failover starts, repair the cause in the exit reason.',
+    alert: { seconds: 60, drill: 'ban the standby, then kill the postmaster of the primary' },
+    diagnosis: 'writing',
+  },
+  PRIMARY_NOT_READY: {
+    text: 'the promoted node has not marked its server as the primary in its node attributes yet',
+    remedy: 'Wait for its next monitor. If this lasts, run `cfha explain` on that node.',
+    alert: { seconds: 60, drill: 'stop the postmaster with SIGSTOP during its promotion' },
+    diagnosis: 'writing',
+  },
+  PRIMARY_READ_ONLY: {
+    text: 'the primary refuses writes, because `default_transaction_read_only` is on',
+    remedy:
+      "Remove the setting from its file, and reload. `select sourcefile from pg_settings where name = 'default_transaction_read_only'` names the file.",
+    alert: { seconds: 15, drill: 'alter system set default_transaction_read_only = on, then reload' },
+    diagnosis: 'writing',
+  },
+  COMMITS_WAIT: {
+    text: 'commits wait for a synchronous standby that does not acknowledge them',
+    remedy:
+      'Bring that standby back, or wait until the primary continues without it. The primary continues only when that standby can no longer be promoted, for example after fencing.',
+    alert: {
+      isCritical: true,
+      seconds: 30,
+      drill: 'with rep_mode=sync, stop the WAL receiver of the standby with SIGSTOP',
+    },
+    diagnosis: 'writing',
+  },
+  COMMIT_FAILS: {
+    text: 'a test commit on the primary has failed, or has waited for more than five seconds',
+    remedy:
+      'Read the error or the wait event in the message. A wait event that begins with `WAL` means the disk of `pg_wal`.',
+    alert: {
+      isCritical: true,
+      seconds: 30,
+      drill: 'stop cfha-watcher on all nodes, then freeze the data disk of the primary with fsfreeze',
+    },
+    diagnosis: 'writing',
+  },
+  CONNECTIONS_FULL: {
+    text: 'the primary refuses new clients, because all connections are in use',
+    remedy:
+      'Close connections of the application, or raise `max_connections`. `pg_stat_activity` lists the connections.',
+    alert: { seconds: 60, drill: 'open as many sessions as max_connections allows' },
+    diagnosis: 'writing',
+  },
+  WRITE_UNTESTED: {
+    text: 'it is unknown whether clients can write, because this node could not make a test commit',
+    remedy:
+      'Run `cfha status` on the primary. A standby needs the login of the replication user in the database `postgres`. See [The test commit](concepts/storage.md#the-test-commit).',
+    alert: { seconds: 300, drill: 'reject the replication user for the database postgres in pg_hba.conf' },
+    diagnosis: 'writing',
+  },
+  STORAGE_STALLED: {
+    text: 'a write to the data directory, `pg_wal` or a tablespace of the node does not complete',
+    remedy:
+      'Repair the disk or the file server. A standby with working storage replaces such a primary. See [Storage that hangs](concepts/storage.md).',
+    alert: { isCritical: true, seconds: 15, drill: 'freeze the data disk of the standby with fsfreeze' },
+    diagnosis: 'writing',
+  },
+  VIP_ELSEWHERE: {
+    text: 'the virtual IP of the clients is not on the node of the primary',
+    remedy: 'Read the last failure of the IP resource: `crm_mon -1f`. Then `cfha cleanup`.',
+    alert: { seconds: 30, drill: 'add the virtual IP on the standby by hand' },
+    diagnosis: 'writing',
+  },
+  SERVER_SILENT: {
+    text: 'PostgreSQL or the whole node does not answer on its port, although Pacemaker reports the server as running',
+    remedy: 'Check the node and its firewall. If Pacemaker starts no recovery, run `cfha explain` on that node.',
+    alert: { seconds: 30, drill: 'stop the postmaster with SIGSTOP' },
+    diagnosis: 'servers',
+  },
+  NODE_OFFLINE: {
+    text: 'the node is not in the cluster, so a failover to it is impossible',
+    remedy: 'Power the node on, or run `pcs cluster start NODE`.',
+    alert: { seconds: 60, drill: 'cut the power of a node, and leave it off' },
+    diagnosis: 'servers',
+  },
+  NODE_IN_STANDBY: {
+    text: 'the node is in standby and runs no resources',
+    remedy: 'Run `cfha unstandby NODE`.',
+    alert: { seconds: 3600, drill: 'cfha standby NODE' },
+    diagnosis: 'servers',
+  },
+  NODE_REJOINING: {
+    text: 'the node is being rewound or cloned',
+    remedy: 'Wait. `cfha status` shows the progress.',
+    alert: { seconds: 3600, drill: 'cfha rejoin NODE --clone with a large database' },
+    diagnosis: 'servers',
+  },
+  FORMER_PRIMARY_LOCKED: {
+    text: 'the node was the primary, and the agent cannot prove that the current primary has all its WAL',
+    remedy:
+      'Run `cfha unlock NODE`, which shows the WAL that would be lost. See [A former primary does not start](troubleshoot/operations.md#a-former-primary-does-not-start).',
+    alert: { seconds: 60, drill: 'write to a former primary outside the cluster, then start its node' },
+    diagnosis: 'lock',
+  },
+  SERVER_FAILED: {
+    text: 'PostgreSQL has failed on the node, and Pacemaker does not run it there now',
+    remedy: 'Repair the cause in the exit reason, then run `cfha cleanup NODE`.',
+    alert: { seconds: 60, drill: 'make the data directory of the standby unreadable, and restart its server' },
+    diagnosis: 'servers',
+  },
+  SERVER_STOPPED: {
+    text: 'PostgreSQL does not run on the node, because the configuration of the cluster prevents it',
+    remedy: 'Run the command that `cfha status` prints.',
+    alert: { seconds: 60, drill: 'ban the PostgreSQL clone resource from a node with pcs resource ban' },
+    diagnosis: 'servers',
+  },
+  AGENT_LOCKED_OUT: {
+    text: 'the server runs, but gives the agent no session: such a standby is not promoted, and such a primary admits no standby',
+    remedy:
+      'Run the command that `cfha status` prints. See [The agent cannot log in](troubleshoot/operations.md#the-agent-cannot-log-in).',
+    alert: { seconds: 60, drill: 'reject local connections in pg_hba.conf, and reload' },
+    diagnosis: 'replication',
+  },
+  STANDBY_HINDERED: {
+    text: 'the standby runs but cannot be promoted: its replay is paused, or a configured setting overrides the agent’s value',
+    remedy: 'Run the command that `cfha status` prints.',
+    alert: { seconds: 60, drill: 'select pg_wal_replay_pause() on the standby' },
+    diagnosis: 'replication',
+  },
+  REPLAY_SLOW: {
+    text: 'at its measured rate, the standby needs more than 30 s to replay its WAL, and a failover would take that long',
+    remedy:
+      'Reduce the writes, or give that standby faster storage. See [A long recovery](concepts/long-recovery.md#a-standby-with-a-backlog).',
+    alert: { seconds: 300, drill: 'stop the startup process of the standby with SIGSTOP' },
+    diagnosis: 'replication',
+  },
+  STANDBY_DISCONNECTED: {
+    text: 'the standby does not stream from the primary, so a failover would lose data',
+    remedy: 'Run `cfha explain` on that node.',
+    alert: { seconds: 60, drill: 'block port 5432 between the servers' },
+    diagnosis: 'replication',
+  },
+  DATA_DAMAGED: {
+    text: '`cfha scan` has found a damaged page, index or WAL file on the node; a failover would serve the damage to clients',
+    remedy:
+      'Run `cfha scan` on the primary. If that finds nothing, run `cfha rejoin NODE --clone`, then `cfha scan` on the node. See [Damage](operate/maintenance.md#damage-on-a-standby).',
+    alert: { seconds: 15, drill: 'change a byte in a file of a table on the standby, then run cfha scan there' },
+    diagnosis: 'damage',
+  },
+  FENCING_OFF: {
+    text: 'fencing is disabled: a failover risks two primaries',
+    remedy:
+      'Run `pcs property set stonith-enabled=true`. If the cluster has `fencing-enabled`, set that property instead.',
+    alert: { seconds: 15, drill: 'pcs property set stonith-enabled=false' },
+    diagnosis: 'fencing',
+  },
+  FENCE_DEVICE_MISSING: {
+    text: 'the cluster has no fence device',
+    remedy: 'Create a fence device with `pcs stonith create`, or with `cfha apply`.',
+    alert: { seconds: 15, drill: 'delete each fence device with pcs stonith delete' },
+    diagnosis: 'fencing',
+  },
+  FENCE_DEVICE_FAILED: {
+    text: 'a fence device does not answer, so a lost node cannot be fenced and nothing is promoted',
+    remedy: 'Find the cause in pacemaker.log and repair it, then run `pcs stonith cleanup DEVICE`.',
+    alert: { seconds: 15, drill: 'block the address of the fence device' },
+    diagnosis: 'fencing',
+  },
+  FENCE_DEVICE_UNUSABLE: {
+    text: 'no other node can fence a node: its device is disabled, is banned from the other nodes, or does not know the node',
+    remedy: 'Run the command that `cfha status` prints, or `cfha apply REGION.yaml`.',
+    alert: { seconds: 15, drill: 'pcs stonith disable DEVICE' },
+    diagnosis: 'fencing',
+  },
+  FENCE_PROOF_FAILED: {
+    text: 'a node’s test of fencing has failed: a fence device does not report a running node as on, or too slowly for Pacemaker’s timeout',
+    remedy:
+      'Correct the device, its password, the name of the machine or the network. Then repeat the test with the command that `cfha status` prints. A slow device needs a longer `pcmk_reboot_timeout`; a slow IPMI board may only need the option `cipher`.',
+    alert: { seconds: 15, drill: 'write a wrong machine name into pcmk_host_map' },
+    diagnosis: 'fencing',
+  },
+  FENCE_DRILL_FAILED: {
+    text: 'in the last drill `fence`, a fence device with its present options has not switched the right node off and on',
+    remedy:
+      'Correct the address of the board, the name of the machine, the outlets or the rights of the account. Then run `cfha verify REGION.yaml --only fence`.',
+    alert: { seconds: 15, drill: 'swap two machines in pcmk_host_map, then run the drill fence' },
+    diagnosis: 'fencing',
+  },
+  FENCING_FAILED: {
+    text: 'the last fencing of a node has failed; while that node is lost, the cluster promotes nothing',
+    remedy:
+      'If the node is lost, make sure that it is off, then run `cfha confirm-off NODE`. Repair the device, then run `pcs stonith history cleanup NODE`. See [The fence device is down](troubleshoot/lost-host.md).',
+    alert: { seconds: 15, drill: 'block the address of the fence device, then cut the power of a node' },
+    diagnosis: 'fencing',
+  },
+  CERTIFICATE_EXPIRES: {
+    text: 'the TLS certificate of the server, or its CA, expires within 30 days; after expiry, standbys cannot verify the server',
+    remedy: 'Renew the certificate: `cfha certificates REGION.yaml --renew`, then `cfha apply REGION.yaml`.',
+    alert: { seconds: 15, drill: 'install a certificate that is valid for 29 days' },
+    diagnosis: 'certificates',
+    isNodeLocal: true,
+  },
+  SLOTS_UNLIMITED: {
+    text: 'replication slots retain WAL without a limit, so an absent standby can fill the disk of the primary',
+    remedy: 'Set `max_slot_wal_keep_size` on each node.',
+    alert: { seconds: 15, drill: 'alter system set max_slot_wal_keep_size = -1, then reload' },
+    diagnosis: 'wal',
+    isNodeLocal: true,
+  },
+  SLOTS_UNUSED: {
+    text: 'logical slots of a former primary retain WAL on a standby',
+    remedy: "Drop them if no client reads them: `select pg_drop_replication_slot('NAME')`.",
+    alert: { seconds: 3600, drill: 'create a logical slot on the standby and do not read it' },
+    diagnosis: 'wal',
+    isNodeLocal: true,
+  },
+  CLONE_IMPOSSIBLE: {
+    text: 'the node cannot be cloned, although the parameter `rejoin` allows it',
+    remedy:
+      'Move the data into a subdirectory of the mount point, with `pg_wal` inside it, so that the agent can rename the data directory. Or set `rejoin=rewind`.',
+    alert: {
+      seconds: 15,
+      drill: 'mount a file system at the data directory, and add clone to the agent’s parameter rejoin',
+    },
+    diagnosis: 'data',
+    isNodeLocal: true,
+  },
+  DISK_FULL: {
+    text: 'a disk that PostgreSQL or the cluster needs has no free space or no free inodes',
+    remedy:
+      'Free space or enlarge the disk; never delete files in `pg_wal`. If PostgreSQL has failed, run `cfha cleanup NODE`.',
+    alert: { seconds: 15, drill: 'fill /tmp on the standby' },
+    diagnosis: 'disks',
+  },
+  DISK_READ_ONLY: {
+    text: 'a file system that PostgreSQL or the cluster needs is read-only',
+    remedy: 'Read `dmesg` on that node. Repair the file system, and mount it again.',
+    alert: { seconds: 15, drill: 'mount /tmp read-only on the standby' },
+    diagnosis: 'disks',
+  },
+  SOFTWARE_MISSING: {
+    text: 'a standby lacks a library, an extension, a locale, a text-search file or a program that it needs as the primary',
+    remedy: 'Install on that node what `cfha status` names.',
+    alert: { seconds: 60, drill: 'create an extension, and remove its library on the standby' },
+    diagnosis: 'settings',
+  },
+  COLLATIONS_DIFFER: {
+    text: 'a standby sorts text with another version of glibc or ICU than the primary, so its indexes may miss rows',
+    remedy:
+      'Install the same version on all nodes. If the version of the primary changes, rebuild the indexes on text.',
+    alert: { seconds: 60, drill: 'upgrade the operating system of the standby alone' },
+    diagnosis: 'settings',
+  },
+  SETTINGS_UNFIT: {
+    text: 'with its settings or its pg_hba.conf, a standby would not start again, or would not serve the clients of the primary',
+    remedy: 'Correct what `cfha status` names, and reload the server.',
+    alert: { seconds: 60, drill: 'remove the line of the application from pg_hba.conf on the standby' },
+    diagnosis: 'settings',
+  },
+  PROMOTION_BLOCKED: {
+    text: 'Pacemaker would not promote a standby, or could not start the virtual IP there',
+    remedy: 'Run the command that `cfha status` prints.',
+    alert: { seconds: 60, drill: 'ban the virtual IP from the standby with pcs resource ban' },
+    diagnosis: 'management',
+  },
+  CONFIGURATION_UNSAFE: {
+    text: 'a critical check of the cluster’s configuration fails, so a failover may go wrong',
+    remedy: 'Run the command that `cfha status` prints. `cfha explain` with the named check has the reason.',
+    alert: { seconds: 300, drill: 'delete the colocation of the virtual IP' },
+    diagnosis: 'management',
+  },
+  QUORUM_FRAGILE: {
+    text: 'the quorum device gives no vote, or the loss of one node would end the quorum and stop PostgreSQL',
+    remedy:
+      'Start `corosync-qnetd` on the quorum host, and open its port 5403. `corosync-quorumtool -s` shows the votes.',
+    alert: { seconds: 60, drill: 'systemctl stop corosync-qnetd on the quorum host' },
+    diagnosis: 'fencing',
+  },
+  VIP_DUPLICATED: {
+    text: 'a second node has the virtual IP, so clients may reach a standby',
+    remedy: 'The watcher removes that copy. Otherwise run the `ip address del` that `cfha status` prints.',
+    alert: {
+      isCritical: true,
+      seconds: 15,
+      drill: 'cfha pause, then add the virtual IP on the standby with ip address add',
+    },
+    diagnosis: 'writing',
+  },
+  DATABASE_UNUSABLE: {
+    text: 'every login to a database fails on the node, as after the loss of a file',
+    remedy: 'On the primary: switch over to a standby whose copy opens. On a standby: run `cfha rejoin NODE --clone`.',
+    alert: { seconds: 15, drill: 'rename the file pg_filenode.map of a test database' },
+    diagnosis: 'writing',
+  },
+  APPLICATION_LOCKED_OUT: {
+    text: 'a role of the application cannot log in or write: because of its password, a limit, a privilege, a setting or `pg_hba.conf`',
+    remedy:
+      'Run the statement that `cfha status` prints. If that login is retired, drop the role, or restart the watcher of the primary.',
+    alert: { isCritical: true, seconds: 15, drill: 'alter role … nologin, for the owner of the database' },
+    diagnosis: 'writing',
+  },
+  REPLICATION_REFUSED: {
+    text: 'a new replication login fails, so no standby could reconnect or follow a new primary',
+    remedy: 'Run the statement that `cfha status` prints, or `cfha apply REGION.yaml`.',
+    alert: { seconds: 60, drill: 'alter role … nologin, for the replication role' },
+    diagnosis: 'logins',
+  },
+  NOT_MEASURED: {
+    text: 'a node has not measured something that a failover needs, so it is unknown whether a failover works',
+    remedy:
+      'Follow `cfha status`. A node [without the watcher](concepts/readiness.md#without-the-watcher) needs `cfha watcher --install`; one with an older cfha needs an upgrade.',
+    alert: { seconds: 300, drill: 'systemctl stop cfha-watcher on the standby' },
+    diagnosis: 'servers',
+  },
+  LEFTOVER_IN_CIB: {
+    text: 'Pacemaker keeps the record of a failed start, or the attribute of a killed command, which would act later',
+    remedy:
+      'For a record, run `cfha cleanup NODE`. For an attribute, make sure that its command has ended, then run the command that `cfha status` prints.',
+    alert: { seconds: 3600, drill: 'set the node attribute cfha-site-switchover with attrd_updater' },
+    diagnosis: 'management',
+  },
+  CONSTRAINTS_LEFT: {
+    text: 'location constraints keep PostgreSQL or its promotion away from a node',
+    remedy: 'Run `pcs constraint delete ID`.',
+    alert: { seconds: 3600, drill: 'ban the PostgreSQL clone resource from a node with pcs resource ban' },
+    diagnosis: 'management',
+  },
+} as const satisfies Readonly<Record<string, ProblemDeclaration>>;
 
 /** The code in `not_writable` that means "unknown" instead of "no". */
 export const unknownWriteCode = 'WRITE_UNTESTED' satisfies ProblemCode;

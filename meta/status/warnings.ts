@@ -1,134 +1,183 @@
 // Every warning that `cfha status` can report, by its code, with its meaning and remedy.
-import type { ProblemText } from './problems.ts';
+import type { WarningDeclaration } from './declaration.ts';
 
 /** Conditions that need an administrator, although clients can write and a failover works. With any of them, `cfha status` exits with 3. */
 export const statusWarnings = {
-  ARCHIVE_FAILING: [
-    'the primary cannot archive WAL, which fills its disk',
-    'Read the error in the log of the server. Free space in the archive, mount it again, or repair the access to its S3 server. If the log has no error, look for an archive_command that hangs.',
-  ],
-  COMMITS_UNPROTECTED: [
-    '`synchronous_commit`, `fsync` or `full_page_writes` lets a failure lose acknowledged commits',
-    'Run the statement that `cfha status` prints. A transaction that may be lost can use `set local synchronous_commit = off`.',
-  ],
-  WRAPAROUND_NEAR: [
-    'a database has used over a billion transaction IDs, and all writes stop shortly before their wraparound',
-    'End the slot or the transaction that `cfha status` names, then run `vacuumdb --all`. No failover helps.',
-  ],
-  SEQUENCE_ENDS: [
-    'a sequence has used 90 % of the values of `integer` or `smallint`',
-    'Run `alter table TABLE alter COLUMN type bigint`, which locks and rewrites the table, and `alter sequence NAME as bigint`.',
-  ],
-  TABLE_SKIPPED: [
-    'a statement of cfha that restores autovacuum’s counters or removes bloat has failed, or the server has ended during it; cfha does not repeat it',
-    'Find the cause in the log of PostgreSQL: the table may crash the server again. Then run the statement that `cfha status` prints. See [Skipped tables](operate/new-primary.md#skipped-tables).',
-  ],
-  PASSWORD_EXPIRES: [
-    'the password of the replication role or of a database’s owner expires within 14 days',
-    "Run `alter role NAME valid until 'infinity'` on the primary, or name a later date.",
-  ],
-  BACKUP_OLD: [
-    'there is no backup yet, the last one has failed, or the newest one is older than 36 hours',
-    'Read `journalctl -u cfha-backup` on each node and repair the cause, then run `cfha backup take`.',
-  ],
-  BACKUP_DAMAGED: [
-    'a backup or its WAL is damaged or missing, so some points in time cannot be restored',
-    'Run `cfha backup take --full` at once. See [A damaged backup](operate/backup.md#a-damaged-backup).',
-  ],
-  RESTORE_UNPROVEN: [
-    'the last trial restore of a backup has failed, or is older than nine days',
-    'Run `cfha backup prove` on a standby, and repair what it reports.',
-  ],
-  SCAN_FAILED: [
-    'the last daily scan of a standby has failed, so damage there may be unknown',
-    'Read `journalctl -u cfha-scan` on that node and repair the cause, then run `cfha scan` there.',
-  ],
-  READERS_VIP_MISPLACED: [
-    'the virtual IP for readers is on no node, is on an unsuitable standby, or has failed on a node',
-    'Repair what `pcs status` shows for that resource, then follow `cfha status`. During a pause the address does not move.',
-  ],
-  RETURNS_STOPPED: [
-    'cfha has stopped returning the primary to the preferred node, because three returns have not lasted a day',
-    'Repair what `cfha history` shows, then run `cfha switchover --to NODE`.',
-  ],
-  FENCING_DEGRADED: [
-    'a fence device does not work, so a fencing depends on another level, and takes longer',
-    'Repair the device as `cfha status` describes.',
-  ],
-  SLOT_LOST: [
-    'WAL that the client of a replication slot needs has been removed',
-    "For logical replication into the global database, run `cfha feed repair`. Drop a slot without a client: `select pg_drop_replication_slot('NAME')`.",
-  ],
-  SLOT_NEARLY_LOST: [
-    'a replication slot is close to `max_slot_wal_keep_size`',
-    'Start the client of the slot, or raise the limit if the disk has room.',
-  ],
-  VERSION_UNKNOWN: [
-    'PostgreSQL is newer than this cfha, so commands refuse changes, and a guard of the WAL archive is off',
-    'Install a release of cfha that supports this version, and run its `cfha upgrade`.',
-  ],
-  STANDBY_LAGGING: [
-    'a standby has much WAL to replay, so its promotion takes long; or it lacks the WAL of over 30 s, which a failover would lose',
-    'Look for long queries, a slow disk or a slow network on that standby.',
-  ],
-  READER_UNFIT: [
-    'a reader is absent, does not follow the primary, or lacks its replay delay; a failover does not need it',
-    'Run the command that `cfha status` prints. See [Readers](build/node-roles.md).',
-  ],
-  FEED_STOPPED: [
-    'no subscriber reads a logical slot of the primary',
-    'Run `cfha feed status`, which names the cause: a lost connection, a conflict, or a table with a different schema.',
-  ],
-  FEED_REPAIR_STOPPED: [
-    'the repair service of a node does not run, or hangs, so a failover may stop a feed',
-    'Read `journalctl -u cfha-feed` on that node, then run `systemctl restart cfha-feed` there.',
-  ],
-  FEED_REPAIR_FAILING: [
-    'the repair service of a node cannot check or repair a feed, so the global database may lack rows',
-    'Remove the cause that `cfha status` names. After a change of the feed file or its passwords, run `cfha apply REGION.yaml`.',
-  ],
-  DISK_NEARLY_FULL: [
-    'a disk that PostgreSQL or the cluster needs has less than 10 % of free space or inodes',
-    'Free space or enlarge the disk; never delete files in `pg_wal`.',
-  ],
-  CIB_NOT_SAVED: [
-    'Pacemaker has stopped saving the CIB on a node after a failed write, so a power loss would bring old records back',
-    'Make `/var/lib/pacemaker/cib` writable. Then run `pkill -PIPE -x pacemaker-based` on that node. The next change is saved.',
-  ],
-  CLIENTS_MAY_HANG: [
-    'a node cannot record, exchange or reset the connections to a virtual IP, so a client that waits may not notice a failover',
-    'Open the named UDP port between the nodes, or repair the failure that `journalctl -u cfha-watcher` shows.',
-  ],
-  ADDRESS_UNGUARDED: [
-    'the watcher cannot start `ip` in a unit of its own, so a lost clients’ network causes no failover, and a second copy of the virtual IP stays',
-    'Repair the failure that `journalctl -t cfha-watcher` shows; under SELinux, also read `ausearch -m avc`. The watcher tries again each minute.',
-  ],
-  PRIMARY_UNFIT: [
-    'the primary runs, but would not start again, admits no standby, or lacks software or a client rule that a standby has',
-    'Correct what `cfha status` names.',
-  ],
-  RESTART_PENDING: ['a changed setting takes effect only at a restart', 'Run `cfha restart NODE`.'],
-  SETTINGS_DRIFT: [
-    'another file overrides settings of the region file on this node',
-    'Move the values into `postgres.settings`, then run `cfha apply REGION.yaml --remove-foreign`.',
-  ],
-  EVENTS_WAIT: [
-    'the command or the URL of `monitoring.events` does not accept an event, so later events wait',
-    'Repair that command or URL; `journalctl -t cfha-status` has its error. `systemctl restart cfha-status` tries again at once.',
-  ],
-  NODE_REPORTS: [
-    'another node has found a problem that is visible only there, such as a failing archive on the primary',
-    'Run `cfha status` on that node, which has the details and the remedy.',
-  ],
-  ENDPOINT_SILENT: [
-    'the HTTP health endpoint of a node does not answer: the node is off or slow, `cfha serve` does not run, ssh fails, or the host was not named',
-    'Run `systemctl status cfha-serve` on that node. For a slow node, pass a longer `--timeout`.',
-  ],
-  CLUSTER_SILENT: [
-    'the HTTP health endpoint of a node gets no status from Pacemaker',
-    'Run `systemctl status pacemaker cfha-status` on that node.',
-  ],
-} as const satisfies Readonly<Record<string, ProblemText>>;
+  ARCHIVE_FAILING: {
+    text: 'the primary cannot archive WAL, which fills its disk',
+    remedy:
+      'Read the error in the log of the server. Free space in the archive, mount it again, or repair the access to its S3 server. If the log has no error, look for an archive_command that hangs.',
+    diagnosis: 'wal',
+    isNodeLocal: true,
+  },
+  COMMITS_UNPROTECTED: {
+    text: '`synchronous_commit`, `fsync` or `full_page_writes` lets a failure lose acknowledged commits',
+    remedy:
+      'Run the statement that `cfha status` prints. A transaction that may be lost can use `set local synchronous_commit = off`.',
+    alert: { condition: 'commits_protected', drill: 'set synchronous_commit = off, and reload' },
+    diagnosis: 'settings',
+  },
+  WRAPAROUND_NEAR: {
+    text: 'a database has used over a billion transaction IDs, and all writes stop shortly before their wraparound',
+    remedy: 'End the slot or the transaction that `cfha status` names, then run `vacuumdb --all`. No failover helps.',
+    alert: {
+      condition: 'transaction_ids_last',
+      drill: 'advance the transaction ID of a test region with pg_resetwal -x',
+    },
+  },
+  SEQUENCE_ENDS: {
+    text: 'a sequence has used 90 % of the values of `integer` or `smallint`',
+    remedy:
+      'Run `alter table TABLE alter COLUMN type bigint`, which locks and rewrites the table, and `alter sequence NAME as bigint`.',
+    alert: { condition: 'sequences_last', drill: 'set the sequence of an integer column to 2100000000' },
+  },
+  TABLE_SKIPPED: {
+    text: 'a statement of cfha that restores autovacuum’s counters or removes bloat has failed, or the server has ended during it; cfha does not repeat it',
+    remedy:
+      'Find the cause in the log of PostgreSQL: the table may crash the server again. Then run the statement that `cfha status` prints. See [Skipped tables](operate/new-primary.md#skipped-tables).',
+    alert: { condition: 'no_table_skipped', drill: 'let the function of an index raise an error, and switch over' },
+  },
+  PASSWORD_EXPIRES: {
+    text: 'the password of the replication role or of a database’s owner expires within 14 days',
+    remedy: "Run `alter role NAME valid until 'infinity'` on the primary, or name a later date.",
+    alert: { condition: 'passwords_last', drill: 'let the password of the replication role expire tomorrow' },
+    diagnosis: 'logins',
+  },
+  BACKUP_OLD: {
+    text: 'there is no backup yet, the last one has failed, or the newest one is older than 36 hours',
+    remedy: 'Read `journalctl -u cfha-backup` on each node and repair the cause, then run `cfha backup take`.',
+  },
+  BACKUP_DAMAGED: {
+    text: 'a backup or its WAL is damaged or missing, so some points in time cannot be restored',
+    remedy: 'Run `cfha backup take --full` at once. See [A damaged backup](operate/backup.md#a-damaged-backup).',
+  },
+  RESTORE_UNPROVEN: {
+    text: 'the last trial restore of a backup has failed, or is older than nine days',
+    remedy: 'Run `cfha backup prove` on a standby, and repair what it reports.',
+  },
+  SCAN_FAILED: {
+    text: 'the last daily scan of a standby has failed, so damage there may be unknown',
+    remedy: 'Read `journalctl -u cfha-scan` on that node and repair the cause, then run `cfha scan` there.',
+  },
+  READERS_VIP_MISPLACED: {
+    text: 'the virtual IP for readers is on no node, is on an unsuitable standby, or has failed on a node',
+    remedy:
+      'Repair what `pcs status` shows for that resource, then follow `cfha status`. During a pause the address does not move.',
+  },
+  RETURNS_STOPPED: {
+    text: 'cfha has stopped returning the primary to the preferred node, because three returns have not lasted a day',
+    remedy: 'Repair what `cfha history` shows, then run `cfha switchover --to NODE`.',
+  },
+  FENCING_DEGRADED: {
+    text: 'a fence device does not work, so a fencing depends on another level, and takes longer',
+    remedy: 'Repair the device as `cfha status` describes.',
+    diagnosis: 'fencing',
+  },
+  SLOT_LOST: {
+    text: 'WAL that the client of a replication slot needs has been removed',
+    remedy:
+      "For logical replication into the global database, run `cfha feed repair`. Drop a slot without a client: `select pg_drop_replication_slot('NAME')`.",
+    diagnosis: 'wal',
+    isNodeLocal: true,
+  },
+  SLOT_NEARLY_LOST: {
+    text: 'a replication slot is close to `max_slot_wal_keep_size`',
+    remedy: 'Start the client of the slot, or raise the limit if the disk has room.',
+    diagnosis: 'wal',
+    isNodeLocal: true,
+  },
+  VERSION_UNKNOWN: {
+    text: 'PostgreSQL is newer than this cfha, so commands refuse changes, and a guard of the WAL archive is off',
+    remedy: 'Install a release of cfha that supports this version, and run its `cfha upgrade`.',
+    diagnosis: 'settings',
+    isNodeLocal: true,
+  },
+  STANDBY_LAGGING: {
+    text: 'a standby has much WAL to replay, so its promotion takes long; or it lacks the WAL of over 30 s, which a failover would lose',
+    remedy: 'Look for long queries, a slow disk or a slow network on that standby.',
+    diagnosis: 'replication',
+  },
+  READER_UNFIT: {
+    text: 'a reader is absent, does not follow the primary, or lacks its replay delay; a failover does not need it',
+    remedy: 'Run the command that `cfha status` prints. See [Readers](build/node-roles.md).',
+    isNodeLocal: true,
+  },
+  FEED_STOPPED: {
+    text: 'no subscriber reads a logical slot of the primary',
+    remedy:
+      'Run `cfha feed status`, which names the cause: a lost connection, a conflict, or a table with a different schema.',
+    diagnosis: 'wal',
+    isNodeLocal: true,
+  },
+  FEED_REPAIR_STOPPED: {
+    text: 'the repair service of a node does not run, or hangs, so a failover may stop a feed',
+    remedy: 'Read `journalctl -u cfha-feed` on that node, then run `systemctl restart cfha-feed` there.',
+    diagnosis: 'wal',
+  },
+  FEED_REPAIR_FAILING: {
+    text: 'the repair service of a node cannot check or repair a feed, so the global database may lack rows',
+    remedy:
+      'Remove the cause that `cfha status` names. After a change of the feed file or its passwords, run `cfha apply REGION.yaml`.',
+    diagnosis: 'wal',
+  },
+  DISK_NEARLY_FULL: {
+    text: 'a disk that PostgreSQL or the cluster needs has less than 10 % of free space or inodes',
+    remedy: 'Free space or enlarge the disk; never delete files in `pg_wal`.',
+    diagnosis: 'disks',
+  },
+  CIB_NOT_SAVED: {
+    text: 'Pacemaker has stopped saving the CIB on a node after a failed write, so a power loss would bring old records back',
+    remedy:
+      'Make `/var/lib/pacemaker/cib` writable. Then run `pkill -PIPE -x pacemaker-based` on that node. The next change is saved.',
+    diagnosis: 'disks',
+  },
+  CLIENTS_MAY_HANG: {
+    text: 'a node cannot record, exchange or reset the connections to a virtual IP, so a client that waits may not notice a failover',
+    remedy: 'Open the named UDP port between the nodes, or repair the failure that `journalctl -u cfha-watcher` shows.',
+  },
+  ADDRESS_UNGUARDED: {
+    text: 'the watcher cannot start `ip` in a unit of its own, so a lost clients’ network causes no failover, and a second copy of the virtual IP stays',
+    remedy:
+      'Repair the failure that `journalctl -t cfha-watcher` shows; under SELinux, also read `ausearch -m avc`. The watcher tries again each minute.',
+  },
+  PRIMARY_UNFIT: {
+    text: 'the primary runs, but would not start again, admits no standby, or lacks software or a client rule that a standby has',
+    remedy: 'Correct what `cfha status` names.',
+    diagnosis: 'settings',
+  },
+  RESTART_PENDING: {
+    text: 'a changed setting takes effect only at a restart',
+    remedy: 'Run `cfha restart NODE`.',
+    diagnosis: 'settings',
+  },
+  SETTINGS_DRIFT: {
+    text: 'another file overrides settings of the region file on this node',
+    remedy: 'Move the values into `postgres.settings`, then run `cfha apply REGION.yaml --remove-foreign`.',
+    diagnosis: 'settings',
+    isNodeLocal: true,
+  },
+  EVENTS_WAIT: {
+    text: 'the command or the URL of `monitoring.events` does not accept an event, so later events wait',
+    remedy:
+      'Repair that command or URL; `journalctl -t cfha-status` has its error. `systemctl restart cfha-status` tries again at once.',
+    isNodeLocal: true,
+  },
+  NODE_REPORTS: {
+    text: 'another node has found a problem that is visible only there, such as a failing archive on the primary',
+    remedy: 'Run `cfha status` on that node, which has the details and the remedy.',
+    isNodeLocal: true,
+  },
+  ENDPOINT_SILENT: {
+    text: 'the HTTP health endpoint of a node does not answer: the node is off or slow, `cfha serve` does not run, ssh fails, or the host was not named',
+    remedy: 'Run `systemctl status cfha-serve` on that node. For a slow node, pass a longer `--timeout`.',
+    isNodeLocal: true,
+  },
+  CLUSTER_SILENT: {
+    text: 'the HTTP health endpoint of a node gets no status from Pacemaker',
+    remedy: 'Run `systemctl status pacemaker cfha-status` on that node.',
+    isNodeLocal: true,
+  },
+} as const satisfies Readonly<Record<string, WarningDeclaration>>;
 
 /** CERTIFICATE_EXPIRES is a problem if a standby verifies the certificate, and otherwise a warning. */
 export type WarningCode = keyof typeof statusWarnings | 'CERTIFICATE_EXPIRES';

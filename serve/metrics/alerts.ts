@@ -2,11 +2,11 @@
 // generated from this table. The Prometheus targets of each region need a label `region`, as docs/reference/metrics.md shows. Pure.
 import { lagLimits } from '../../lib/postgres/lag-limits.ts';
 import { formatSize } from '../../lib/units/size.ts';
+import type { SiteProblemDeclaration, WarningDeclaration } from '../../meta/status/declaration.ts';
 import { statusProblems, type ProblemCode } from '../../meta/status/problems.ts';
 import { siteProblems, type SiteProblemCode } from '../../meta/status/site-problems.ts';
 import { maxJobAgeSeconds } from '../../meta/job-results.ts';
 import { minSlotSafeBytes, statusWarnings, type WarningCode } from '../../meta/status/warnings.ts';
-import { criticalCodes, problemAlertSettings } from './problem-alerts.ts';
 
 export type AlertDeclaration = {
   /** `critical`: clients cannot write, or data may be lost now. `warning`: any other problem. */
@@ -25,14 +25,8 @@ export type AlertDeclaration = {
 const formatFailedOrOverdueCondition = (job: keyof typeof maxJobAgeSeconds): string =>
   `cfha_backup_failed{step="${job}"} == 1 or time() - cfha_backup_success_timestamp_seconds{step="${job}"} > ${maxJobAgeSeconds[job]}`;
 
-function alertOnCondition(name: string, code: keyof typeof statusWarnings, drill: string): AlertDeclaration {
-  const when = `min by (region) (cfha_condition{condition="${name}"}) == 0`;
-  return { code, severity: 'warning', seconds: 60, when, says: statusWarnings[code][0], drill };
-}
-
 /**
- * The alerts that have their own PromQL condition. All other alerts are generated from the problem codes of `cfha status`. In each entry,
- * `drill` describes how to trigger the alert in a test.
+ * The alerts that have their own PromQL condition. All other alerts are declared with their codes, in meta/status/.
  */
 const metricAlerts: Readonly<Record<string, AlertDeclaration>> = {
   CfhaNotWritable: {
@@ -203,31 +197,6 @@ const metricAlerts: Readonly<Record<string, AlertDeclaration>> = {
     says: 'another file overrides settings of the region file',
     drill: "alter system set wal_keep_size = '2GB'",
   },
-  CfhaCommitsUnprotected: alertOnCondition(
-    'commits_protected',
-    'COMMITS_UNPROTECTED',
-    'set synchronous_commit = off, and reload',
-  ),
-  CfhaWraparoundNear: alertOnCondition(
-    'transaction_ids_last',
-    'WRAPAROUND_NEAR',
-    'advance the transaction ID of a test region with pg_resetwal -x',
-  ),
-  CfhaSequenceEnds: alertOnCondition(
-    'sequences_last',
-    'SEQUENCE_ENDS',
-    'set the sequence of an integer column to 2100000000',
-  ),
-  CfhaTableSkipped: alertOnCondition(
-    'no_table_skipped',
-    'TABLE_SKIPPED',
-    'let the function of an index raise an error, and switch over',
-  ),
-  CfhaPasswordExpires: alertOnCondition(
-    'passwords_last',
-    'PASSWORD_EXPIRES',
-    'let the password of the replication role expire tomorrow',
-  ),
   CfhaCertificateExpires: {
     code: 'CERTIFICATE_EXPIRES',
     severity: 'warning',
@@ -238,10 +207,10 @@ const metricAlerts: Readonly<Record<string, AlertDeclaration>> = {
   },
 };
 
-/** Returns the name of the alert for a problem: NODE_OFFLINE becomes CfhaProblemNodeOffline. */
-function buildAlertName(code: string): string {
+/** NODE_OFFLINE becomes NodeOffline. */
+function toPascalCase(code: string): string {
   const words = code.toLowerCase().split('_');
-  return `CfhaProblem${words.map((word) => word.slice(0, 1).toUpperCase() + word.slice(1)).join('')}`;
+  return words.map((word) => word.slice(0, 1).toUpperCase() + word.slice(1)).join('');
 }
 
 /** Returns the PromQL condition of the alert for a problem of a region. */
@@ -250,41 +219,40 @@ export const formatProblemCondition = (code: string): string => `max by (region)
 /** Returns the PromQL condition of the alert for a problem of a pair of sites. */
 export const formatSiteProblemCondition = (code: string): string => `cfha_site_problem{code="${code}"} == 1`;
 
-const problemAlerts = Object.entries(problemAlertSettings).map(
-  ([name, [seconds, drill]]): [string, AlertDeclaration] => {
-    const code = name as ProblemCode;
-    const severity = criticalCodes.includes(code) ? 'critical' : 'warning';
-    const when = formatProblemCondition(code);
-    return [buildAlertName(code), { code, severity, seconds, when, says: statusProblems[code][0], drill }];
+type NamedAlert = readonly [name: string, alert: AlertDeclaration];
+
+const warningAlerts = Object.entries<WarningDeclaration>(statusWarnings).flatMap(
+  ([name, { text, alert }]): NamedAlert[] => {
+    if (alert === undefined) return [];
+    const when = `min by (region) (cfha_condition{condition="${alert.condition}"}) == 0`;
+    const code = name as WarningCode;
+    return [
+      [`Cfha${toPascalCase(code)}`, { code, severity: 'warning', seconds: 60, when, says: text, drill: alert.drill }],
+    ];
   },
 );
 
-/** Like `problemAlertSettings`, for the problems of a pair of sites. */
-const siteAlertSettings: Readonly<Record<SiteProblemCode, readonly [seconds: number, drill: string]>> = {
-  GATE_CLOSED: [30, 'systemctl stop cfha-global-watch on the primary of a pair with witnesses'],
-  PORT_UNREACHABLE: [30, 'block port 5432 on the primary, except for the other site'],
-  OTHER_SITE_SILENT: [30, 'stop PostgreSQL on the standby'],
-  WATCH_STOPPED: [30, 'systemctl stop cfha-global-watch on the standby'],
-  VOTERS_TOO_FEW: [30, 'systemctl stop cfha-global-keeper on the standby'],
-  WITNESS_SILENT: [60, 'systemctl stop cfha-global-keeper on a witness'],
-  VOTER_CANNOT_RECORD: [60, 'fill the disk of /var/lib/cfha on a witness'],
-  GATE_UNUSABLE: [30, 'stop cfha-global-watch and cfha-global-guard on the standby'],
-  SITE_PAUSED: [3600, 'cfha pause, with the sites file'],
-  LOSS_ABOVE_LIMIT: [60, 'limit the bandwidth between the sites, and load a large table'],
-  FAILBACK_PENDING: [60, 'cfha sites switchover on the second site'],
-  SITE_ARCHIVE: [60, 'unmount archive.read on the second site, then run cfha sites archive'],
-  SITE_STATUS_MISSING: [30, 'systemctl stop cfha-site-status'],
-};
-
-const siteAlerts = Object.entries(siteAlertSettings).map(([name, [seconds, drill]]): [string, AlertDeclaration] => {
-  const code = name as SiteProblemCode;
-  const severity = code === 'PORT_UNREACHABLE' ? 'critical' : 'warning';
-  const when = formatSiteProblemCondition(code);
-  return [buildAlertName(code), { code, severity, seconds, when, says: siteProblems[code][0], drill }];
-});
+function listProblemAlerts(
+  problems: Readonly<Record<string, SiteProblemDeclaration>>,
+  formatCondition: (code: string) => string,
+): readonly NamedAlert[] {
+  return Object.entries(problems).map(([name, { text, alert }]) => {
+    const { isCritical, seconds, drill } = alert;
+    const code = name as ProblemCode | SiteProblemCode;
+    const severity = isCritical === true ? 'critical' : 'warning';
+    return [
+      `CfhaProblem${toPascalCase(code)}`,
+      { code, severity, seconds, when: formatCondition(code), says: text, drill },
+    ];
+  });
+}
 
 /** The alerts by their names. */
 export const alerts: Readonly<Record<string, AlertDeclaration>> = {
   ...metricAlerts,
-  ...Object.fromEntries([...problemAlerts, ...siteAlerts]),
+  ...Object.fromEntries([
+    ...warningAlerts,
+    ...listProblemAlerts(statusProblems, formatProblemCondition),
+    ...listProblemAlerts(siteProblems, formatSiteProblemCondition),
+  ]),
 };

@@ -164,7 +164,7 @@ function listSummaryTests() {
     buildSummaryTest(
       'CfhaProblemNodeOffline',
       [{ ...db1, ...offline }, undefined],
-      [{}, `region1 db2: ${statusProblems.NODE_OFFLINE[0]}`],
+      [{}, `region1 db2: ${statusProblems.NODE_OFFLINE.text}`],
     ),
     buildSummaryTest(
       'CfhaServerSilent',

@@ -1,0 +1,44 @@
+// What is declared with a code of the status. Its explanation, its alert, its events and its step in `cfha diagnose` follow from that.
+
+/** The steps of `cfha diagnose`. */
+export type DiagnosisTopic =
+  | 'servers'
+  | 'replication'
+  | 'wal'
+  | 'writing'
+  | 'management'
+  | 'failures'
+  | 'network'
+  | 'logins'
+  | 'settings'
+  | 'lock'
+  | 'data'
+  | 'damage'
+  | 'fencing'
+  | 'disks'
+  | 'clocks'
+  | 'certificates';
+
+/** `text`: the fault. `remedy`: what to do, in Markdown. */
+export type CodeText = Readonly<{ text: string; remedy: string }>;
+
+export type RegionCode = CodeText & {
+  readonly diagnosis?: DiagnosisTopic;
+  /** Only the affected node can detect the fault, so that node sends its events. One node sends those of all other codes. */
+  readonly isNodeLocal?: true;
+};
+
+export type ProblemAlert = {
+  /** Clients cannot write, or data may be lost now. */
+  readonly isCritical?: true;
+  /** How long the problem must last: longest if planned work causes it too, and longer than a failover if a failover resolves it. */
+  readonly seconds: number;
+  /** How to cause the problem in a test region. */
+  readonly drill: string;
+};
+
+export type ProblemDeclaration = RegionCode & Readonly<{ alert: ProblemAlert; diagnosis: DiagnosisTopic }>;
+export type SiteProblemDeclaration = CodeText & Readonly<{ alert: ProblemAlert }>;
+
+/** `alert`: fires when that condition has failed for a minute. A warning with a metric of its own has its alert in serve/metrics/alerts.ts. */
+export type WarningDeclaration = RegionCode & { readonly alert?: Readonly<{ condition: string; drill: string }> };
