@@ -165,7 +165,7 @@ describe('status', () => {
 
 it('the example in the documentation passes the checks', async () => {
   const { readFileSync } = await import('node:fs');
-  const page = readFileSync(new URL('../../../docs/sites/sites.md', import.meta.url), 'utf8');
+  const page = readFileSync(new URL('../../../docs/sites/sites-by-hand.md', import.meta.url), 'utf8');
   const example = /```yaml\n([^]*?)```/.exec(page)?.[1] ?? '';
   expect(pairSchema.safeParse(parse(example)).error?.issues).toBeUndefined();
 });

@@ -7,6 +7,7 @@ import { call } from './release-code.ts';
 const examples = [
   { kind: 'global', page: 'global', reader: 'global/read-spec.ts#readSpec' },
   { kind: 'global', page: 'sites', reader: 'sites/config/pair-file.ts#parsePairSpec' },
+  { kind: 'global', page: 'sites-by-hand', reader: 'sites/config/pair-file.ts#parsePairSpec' },
   { kind: 'sites', page: 'sites-bootstrap', reader: 'sites/bootstrap/sites-file.ts#parseSitesFile' },
   { kind: 'feed', page: 'feed', reader: 'feed/file/feed-file.ts#parseFeedSpec' },
 ] as const;
