@@ -7,7 +7,7 @@ export const lagLimits = {
   statusWarning: 256 * megabyte,
   /** The default of `cfha check lag --warning`: a failover would lose more than one segment. */
   checkWarning: 16 * megabyte,
-  /** The default of `cfha check lag --critical`: a failover would lose many segments. */
+  /** The default of `cfha check lag --critical`, and the check `REPLAY` of `cfha verify`: a failover would lose many segments. */
   checkCritical: 256 * megabyte,
   /** The default of `maintenance.max_lag_mb`: below `statusWarning`, so that maintenance causes no alert. */
   maintenance: 128 * megabyte,

@@ -1,4 +1,6 @@
 // Presents the conditions of `cfha status` as checks, so that `cfha verify` knows every fault that the status knows.
+import type { ProblemCode } from '../../../meta/status/problems.ts';
+import type { WarningCode } from '../../../meta/status/warnings.ts';
 import type { Effect } from '../../../status/judge/condition.ts';
 import {
   createUnknownVerdict,
@@ -9,7 +11,7 @@ import {
 import { removeRepeatedFindings } from '../../../status/judge/finding.ts';
 import type { ReportedCondition, ReportedProblem } from '../../../status/report/status-object.ts';
 import { readCause } from '../../../status/report/wording.ts';
-import type { RegionCheck, VerifyFacts } from '../facts.ts';
+import type { NodeFacts, RegionCheck, VerifyFacts } from '../facts.ts';
 
 type Selection = (finding: ReportedProblem) => boolean;
 
@@ -29,6 +31,15 @@ function judgeReports(all: readonly ReportedCondition[], effect: readonly Effect
 
 function describeFinding(finding: ReportedProblem): string {
   return `${readCause(finding)} [${finding.code}]${finding.todo === '' ? '' : `. To do: ${finding.todo}`}`;
+}
+
+/** Returns what the nodes' statuses report under these codes, so that a check of the same fault never holds against the status. */
+export function describeStatusFindings(
+  nodes: readonly NodeFacts[],
+  ...codes: readonly (ProblemCode | WarningCode)[]
+): readonly string[] {
+  const findings = nodes.flatMap(({ status }) => status?.conditions ?? []).flatMap((one) => one.findings);
+  return removeRepeatedFindings(findings.filter(({ code }) => codes.some((one) => one === code))).map(readCause);
 }
 
 const common = {

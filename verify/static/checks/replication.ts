@@ -1,4 +1,5 @@
 // Checks of replication, the WAL archive, certificates and disks. These checks need facts from the running nodes.
+import { lagLimits } from '../../../lib/postgres/lag-limits.ts';
 import { formatSize } from '../../../lib/units/size.ts';
 import { isArchiveConfigured } from '../archive-settings.ts';
 import { standbyLimitNames } from '../../../lib/postgres/settings/standby-limits.ts';
@@ -9,6 +10,7 @@ import {
   createInapplicableVerdict,
   type CheckVerdict,
 } from '../../../status/judge/configuration/check.ts';
+import { describeStatusFindings } from './conditions.ts';
 import { listNodesWithServer } from './each-server.ts';
 import { isReplayOnTime, readNodeRole } from '../../../lib/pacemaker/standbys.ts';
 import { findNode } from '../../../lib/pacemaker/cib/region-view.ts';
@@ -25,8 +27,6 @@ function judgeConnectionTests(
     ...all.map(({ from, to }) => `${from} → ${to}`),
   );
 }
-
-const bytesPerGib = 1024 ** 3;
 
 /**
  * Returns the standby's settings that are lower than the primary’s, as text. PostgreSQL pauses replay if one of these settings is lower.
@@ -77,13 +77,13 @@ export const replicationChecks: readonly RegionCheck[] = [
       );
       const bad = due.flatMap(({ node, server }) => [
         ...(server.replayPaused ? [`${node}: replay is paused${describeLowerSettings(server, nodes)}`] : []),
-        ...((server.behindBytes ?? 0) > bytesPerGib
+        ...((server.behindBytes ?? 0) > lagLimits.checkCritical
           ? [`${node}: ${formatSize(server.behindBytes ?? 0)} of WAL are not replayed yet`]
           : []),
         ...(server.streaming ? [] : [`${node}: the WAL receiver is not streaming`]),
       ]);
       return failIfProblems(
-        bad,
+        [...bad, ...describeStatusFindings(nodes, 'REPLAY_SLOW')],
         ...standbys.map(({ node, server }) => `${node}: ${String(server.behindBytes ?? 0)} bytes to replay`),
       );
     },
@@ -138,13 +138,13 @@ export const replicationChecks: readonly RegionCheck[] = [
     source: 'fault 52 in docs/internals/faults.md; the bug report patroni#2272',
     judge: ({ nodes }) => {
       const all = nodes.flatMap(({ node, certificates }) => certificates.map((one) => ({ node, ...one })));
-      if (all.length === 0) return createInapplicableVerdict('no certificate was found');
-      return failIfProblems(
-        all
-          .filter(({ days }) => days < 30)
-          .map(({ node, file, days }) => `${node}: ${file} expires in ${String(days)} days`),
-        ...all.map(({ node, file, days }) => `${node}: ${file}: ${String(days)} days`),
+      const ending = all.flatMap(({ node, file, days }) =>
+        days < 30 ? `${node}: ${file} expires in ${days} days` : [],
       );
+      // Only the status follows the chain to the CA.
+      const bad = [...ending, ...describeStatusFindings(nodes, 'CERTIFICATE_EXPIRES')];
+      if (all.length + bad.length === 0) return createInapplicableVerdict('no certificate was found');
+      return failIfProblems(bad, ...all.map(({ node, file, days }) => `${node}: ${file}: ${String(days)} days`));
     },
     remedy: 'install a new certificate and reload PostgreSQL; for pcsd: pcs pcsd certkey',
   },
@@ -152,7 +152,7 @@ export const replicationChecks: readonly RegionCheck[] = [
     code: 'DISKS',
     severity: 'warning',
     asks: 'nodes',
-    says: 'the data disk and the WAL disk each have at least 10 % free space, and at least max_wal_size',
+    says: 'the data disk and the WAL disk each have at least 10 % free space, and at least max_wal_size; cfha status finds no disk short of space or inodes',
     source: 'fault 38 in docs/internals/faults.md',
     judge: ({ nodes }) => {
       const all = nodes.flatMap(({ node, disks, server }) => {
@@ -162,7 +162,9 @@ export const replicationChecks: readonly RegionCheck[] = [
           says: `${node}: the ${what} disk has ${formatSize(freeBytes)} free`,
         }));
       });
-      const bad = all.filter(({ isShort }) => isShort).map(({ says }) => says);
+      // Only the status knows the inodes, the tablespaces and the disks of the cluster.
+      const reported = describeStatusFindings(nodes, 'DISK_FULL', 'DISK_NEARLY_FULL');
+      const bad = [...all.filter(({ isShort }) => isShort).map(({ says }) => says), ...reported];
       const unread = nodes.find(({ disks }) => disks.length < 2);
       if (bad.length === 0 && unread !== undefined)
         return createUnknownVerdict(`${unread.node}: df has not measured both disks`);

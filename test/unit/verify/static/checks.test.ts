@@ -81,8 +81,8 @@ const onNodes: Readonly<Record<string, readonly NodeFacts[]>> = {
   DISKS: two({ disks: [{ what: 'WAL', freeBytes: 1e9, bytes: 100e9 }] }),
 };
 
-const reporting = (effect: string, answer: 'no' | 'unsure' | null) => {
-  const findings = [{ code: 'ANY', node: null, answer, says: '', todo: '' }];
+const reporting = (effect: string, answer: 'no' | 'unsure' | null, code = 'ANY') => {
+  const findings = [{ code, node: null, answer, says: '', todo: '' }];
   return facts({
     nodes: two({ status: { ...healthyStatus, conditions: [{ name: '', effect, state: 'broken', findings }] } }),
   });
@@ -136,6 +136,15 @@ describe('the static checks', () => {
     expect(broken(facts({}, withDefault('5s')))).toEqual(['OPERATION_TIMEOUTS']);
     expect(broken(facts({}, withDefault('2min', '<rule id="r"/>')))).toContain('OPERATION_TIMEOUTS');
   }); // prettier-ignore
+
+  it.each([
+    ['CERTIFICATES', 'CERTIFICATE_EXPIRES'],
+    ['DISKS', 'DISK_NEARLY_FULL'],
+    ['DISKS', 'DISK_FULL'],
+    ['REPLAY', 'REPLAY_SLOW'],
+  ])('%s does not hold while the status reports %s', (check, code) =>
+    expect(broken(reporting('upkeep', null, code))).toContain(check),
+  );
 
   it('have no verdict on a disk that was not measured', () => {
     const checks = judgeStaticChecks(facts({ nodes: two({ disks: aNode('db1').disks.slice(0, 1) }) }));
