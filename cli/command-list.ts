@@ -41,7 +41,9 @@ import { buildCommandTree, type CommandNode } from './command-tree.ts';
 export const program: CommandNode = buildCommandTree({
   word: 'cfha',
   summary: 'PostgreSQL high availability on two to five servers, with Pacemaker and Corosync',
-  note: 'Each command has its own --help. All commands: docs/reference/commands.md',
+  note:
+    'Is something wrong? Begin with cfha status. cfha diagnose adds the evidence. cfha verify --static audits the configuration, also of a healthy region. ' +
+    'cfha check is for Nagios and Icinga. Each command has its own --help. All commands: docs/reference/commands.md',
   commands: [
     initDeclaration,
     schemaDeclaration,

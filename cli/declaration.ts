@@ -6,6 +6,7 @@ import type { CommandContext } from './context.ts';
 
 /** The headings of a list of commands, in their order. */
 export const groupHeadings = {
+  daily: 'Daily work',
   build: 'Set up',
   inspect: 'Inspect and test',
   roles: 'Change roles and recover',

@@ -58,7 +58,7 @@ export const bootstrapDeclaration = declareCommand({
 export const applyDeclaration = declareCommand({
   word: 'apply',
   summary: 'Change a running region to match its file: show old and new values and the effect on clients, and ask',
-  group: 'upkeep',
+  group: 'daily',
   target: 'region',
   effect: 'changes data',
   positionals: { file: regionFilePositional },

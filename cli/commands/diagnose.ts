@@ -7,7 +7,7 @@ import { printFromReportArchive } from '../report-file.ts';
 export const diagnoseDeclaration = declareCommand({
   word: 'diagnose',
   summary: 'Find the problems of a region; print the evidence and a command for each',
-  group: 'inspect',
+  group: 'daily',
   target: 'node or region',
   effect: 'reads',
   positionals: {

@@ -7,7 +7,7 @@ import { declareSwitch } from '../options/values.ts';
 export const explainDeclaration = declareCommand({
   word: 'explain',
   summary: 'Explain a message by its code, or the state of this node and what the agent would do next',
-  group: 'inspect',
+  group: 'daily',
   target: 'one node',
   effect: 'reads',
   positionals: {

@@ -14,7 +14,7 @@ export const historyDeclaration = declareCommand({
   word: 'history',
   summary:
     'Show who changed what, and each failover, switchover, fencing, rejoin and refusal: its cause, its phases and what was lost',
-  group: 'inspect',
+  group: 'daily',
   target: 'node or region',
   effect: 'reads',
   positionals: {

@@ -6,7 +6,7 @@ export const restartDeclaration = declareCommand({
   ...regionChange,
   word: 'restart',
   summary: 'Restart PostgreSQL in place, for settings that need it; a primary stays the primary',
-  group: 'upkeep',
+  group: 'daily',
   positionals: { node: { type: 'string', demandOption: true, describe: 'Node on which PostgreSQL restarts' } },
   options: { ...regionChange.options, ...nodeStopOptions },
   examples: [['cfha restart db2', 'show the plan, and ask for confirmation']],

@@ -6,7 +6,7 @@ export const standbyDeclaration = declareCommand({
   ...regionChange,
   word: 'standby',
   summary: 'Stop PostgreSQL on a node for maintenance; if the node is the primary, a standby is promoted',
-  group: 'upkeep',
+  group: 'daily',
   positionals: { node: { type: 'string', demandOption: true, describe: 'Node to maintain' } },
   options: { ...regionChange.options, ...nodeStopOptions },
   examples: [
@@ -24,7 +24,7 @@ export const unstandbyDeclaration = declareCommand({
   ...regionChange,
   word: 'unstandby',
   summary: 'Start PostgreSQL on a node again after maintenance',
-  group: 'upkeep',
+  group: 'daily',
   positionals: { node: { type: 'string', demandOption: true, describe: 'Node whose maintenance is over' } },
   examples: [['cfha unstandby db1 --yes', 'start db1 and wait until it streams']],
   run: async ({ node, ...options }, { terminal }) => {

@@ -12,7 +12,7 @@ import { declareSwitch, declareText } from '../options/values.ts';
 export const statusDeclaration = declareCommand({
   word: 'status',
   summary: 'Show whether clients can write, whether a failover would succeed, and what to repair',
-  group: 'inspect',
+  group: 'daily',
   target: 'node or region',
   effect: 'reads',
   positionals: {

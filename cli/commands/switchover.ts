@@ -10,7 +10,7 @@ export const switchoverDeclaration = declareCommand({
   ...regionChange,
   word: 'switchover',
   summary: 'Promote the standby with all WAL, and make the primary its standby',
-  group: 'roles',
+  group: 'daily',
   options: {
     ...regionChange.options,
     ...transactionOptions,

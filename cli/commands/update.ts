@@ -7,7 +7,7 @@ import { declareText } from '../options/values.ts';
 export const updateDeclaration = declareCommand({
   word: 'update',
   summary: 'Update the nodes one after the other; with a higher postgres.version, upgrade to that major version',
-  group: 'upkeep',
+  group: 'daily',
   target: 'region',
   effect: 'changes data',
   positionals: { file: regionFilePositional },

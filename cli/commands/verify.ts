@@ -10,7 +10,7 @@ export const verifyDeclaration = declareCommand({
   word: 'verify',
   summary:
     'Test the failover of a region: by read-only (static) checks, and by drills that cause failures and undo them',
-  group: 'inspect',
+  group: 'daily',
   target: 'node or region',
   effect: 'changes data',
   positionals: {

@@ -103,7 +103,7 @@ const runDeclaration = declareCommand({
 export const backupFamily: Family = {
   word: 'backup',
   summary: 'Take, check, test and restore base backups',
-  group: 'data',
+  group: 'daily',
   examples: [['cfha backup list', 'on any node, as root']],
   commands: [
     listDeclaration,
