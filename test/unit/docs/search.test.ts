@@ -17,7 +17,7 @@ test.each([
   ['disk full', 'docs/troubleshoot/full-disk.md'],
   ['split brain', 'docs/concepts/split-brain.md'],
   ['split brain', 'docs/build/fencing.md'],
-  ['power outage', 'docs/operate/stop-and-start.md'],
+  ['power outage', 'docs/operate/day-two.md'],
   ['install extension', 'docs/build/access-and-tls.md'],
   ['connection string', 'docs/build/clients.md'],
   ['synchronous replication', 'docs/operate/reconfigure.md'],
