@@ -9,7 +9,7 @@ export const measurements = {
     ...common,
     topics: ['application', 'protected'],
     does: 'opens the databases of the primary, and reads its logins, settings and sequences',
-    page: 'concepts/writable.md',
+    page: 'concepts/readiness.md#can-the-application-write',
     trigger: 'about every 7 s, on an idle node every 40 s; in a pair every 12 s',
     guard: 'a locked database is left out',
     uses: {

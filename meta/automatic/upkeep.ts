@@ -5,7 +5,7 @@ export const upkeepActions = {
   restore_counters: {
     by: ['watcher', 'watch'],
     does: 'restores autovacuum’s counters with `ANALYZE` and `VACUUM`',
-    page: 'operate/new-primary.md',
+    page: 'operate/switchover.md#a-new-primary',
     trigger: '15 s after a promotion, a crash or a start of the service',
     guard: 'no pause; a free connection; no locked database; the standbys have the note',
     uses: {
@@ -32,7 +32,7 @@ export const upkeepActions = {
   warm_standby: {
     by: ['watcher'],
     does: 'reads the primary’s cached pages on each standby',
-    page: 'operate/new-primary.md#a-warm-standby',
+    page: 'operate/switchover.md#a-warm-standby',
     trigger: 'every five minutes',
     guard: 'no change of roles; no pause; no reader',
     uses: { sessions: 1, time: 'a minute for a statement; rests half of the time', io: '`shared_buffers` in a round' },
@@ -120,7 +120,7 @@ export const upkeepActions = {
   share_record: {
     by: ['watcher'],
     does: 'copies the record of changes between the nodes, with the log lines of each event',
-    page: 'operate/team.md',
+    page: 'operate/reconfigure.md#work-in-a-team',
     trigger: 'the copies differ, or a node has changed its state',
     guard: 'no command holds all nodes',
     uses: { sessions: 0, time: 'five minutes to read the logs', io: '48 kB in a message' },

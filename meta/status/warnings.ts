@@ -34,7 +34,7 @@ export const statusWarnings = {
   TABLE_SKIPPED: {
     text: 'a statement of cfha that restores autovacuum’s counters or removes bloat has failed, or the server has ended during it; cfha does not repeat it',
     remedy:
-      'Find the cause in the log of PostgreSQL: the table may crash the server again. Then run the statement that `cfha status` prints. See [Skipped tables](operate/new-primary.md#skipped-tables).',
+      'Find the cause in the log of PostgreSQL: the table may crash the server again. Then run the statement that `cfha status` prints. See [Skipped tables](operate/switchover.md#skipped-tables).',
     alert: { condition: 'no_table_skipped', drill: 'let the function of an index raise an error, and switch over' },
   },
   PASSWORD_EXPIRES: {

@@ -37,7 +37,7 @@ function formatSection(title: string, belongs: (action: AutomaticAction) => bool
       traceNames[action.record],
       describeSwitch(action),
     ]);
-  return `## ${title}\n\n${formatTable(['action', 'run by', 'trigger', 'guard', 'at most', 'remembers', 'shown in', 'off'], rows)}`;
+  return `## ${title}\n\n${formatTable(['action', 'run by', 'trigger', 'only if', 'at most', 'remembers', 'shown in', 'off'], rows)}`;
 }
 
 const isChangeBy = ({ by, topics }: AutomaticAction, ...runners: AutomaticAction['by']): boolean =>

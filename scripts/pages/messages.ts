@@ -83,7 +83,7 @@ const sections: Readonly<Record<Owner, Section>> = {
   ),
   'sites-status': createSection(
     'Problems of a pair of sites',
-    '`cfha sites status --both` and the [endpoint of a site](sites/sites-monitoring.md) report these problems.',
+    '`cfha sites status --both` and the [endpoint of a site](sites/sites-operate.md) report these problems.',
   ),
   bootstrap: formatBootstrapSection,
   verify: createSection(

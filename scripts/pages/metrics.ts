@@ -73,7 +73,7 @@ scrape_configs:
 rule_files: [cfha.rules.yaml]
 \`\`\`
 
-The job is named \`cfha\`, and all servers of a region or a [pair of sites](../sites/sites-monitoring.md) have the same label \`region\`. The alerts are in [cfha.rules.yaml](../monitoring/cfha.rules.yaml), the dashboard for
+The job is named \`cfha\`, and all servers of a region or a [pair of sites](../sites/sites-operate.md) have the same label \`region\`. The alerts are in [cfha.rules.yaml](../monitoring/cfha.rules.yaml), the dashboard for
 Grafana in [cfha-dashboard.json](../monitoring/cfha-dashboard.json). The packages install both below \`/usr/share/cfha/monitoring\`.
 
 No label changes its value at a failover, so each series continues. An unknown value has no series. A metric without a type is a gauge.

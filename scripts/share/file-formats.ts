@@ -22,7 +22,7 @@ export const fileFormats: readonly FileFormat[] = [
     name: 'global',
     title: 'Configuration of a pair of sites',
     command: 'sites',
-    page: 'docs/sites/sites.md',
+    page: 'docs/sites/sites-by-hand.md',
     schema: pairSchema,
   },
   { name: 'feed', title: 'Feed file of cfha feed', command: 'feed', page: 'docs/sites/feed.md', schema: feedSchema },

@@ -73,6 +73,6 @@ export const preferredPrimaryKey = key(
 
 export const warmStandbyKey = key(
   trueOrFalse.optional(),
-  'the watcher keeps the pages of the primary’s buffers [in each standby’s memory](operate/new-primary.md#a-warm-standby), so that a new primary is fast at once',
+  'the watcher keeps the pages of the primary’s buffers [in each standby’s memory](operate/switchover.md#a-warm-standby), so that a new primary is fast at once',
   'false',
 );
