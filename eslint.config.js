@@ -277,10 +277,19 @@ export default tseslint.config(
     ignores: ['test/unit/skipping.ts'],
     rules: { 'no-restricted-syntax': ['error', ...vagueNames, ...silentTests] },
   },
-  // Declarations, one after the other.
-  { files: ['meta/parameters.ts', 'meta/status/problems.ts', 'region/messages.ts'], rules: { 'max-lines': 'off' } },
   {
     files: ['test/**', 'scripts/**'],
     rules: { 'max-lines': ['error', { max: 400, skipBlankLines: true, skipComments: true }] },
+  },
+  {
+    // Declarations, one after the other.
+    files: [
+      'meta/parameters.ts',
+      'meta/status/problems.ts',
+      'region/messages.ts',
+      'scripts/faults.ts',
+      'test/harness/bootstrap/provocations.ts',
+    ],
+    rules: { 'max-lines': 'off' },
   },
 );

@@ -172,16 +172,35 @@ function formatLegend(name: MetricName, withName: boolean): string {
 /** Returns the dashboard. https://grafana.com/docs/grafana/latest/dashboards/build-dashboards/view-dashboard-json-model/ */
 export function formatDashboard(): string {
   const stats = statusPanels.map(({ title, metrics: [name = ''], unit, of, red }, n) => ({
-    id: n + 1, type: 'stat', title, datasource: prometheusSource, gridPos: { x: n * 6, y: 0, w: 6, h: 4 },
-    targets: [{ refId: 'A', datasource: prometheusSource, expr: `${of} by (region) (${name}{region=~"$region"})`, instant: true, legendFormat: '{{region}}' }],
-    fieldConfig: { defaults: { unit, ...unknownInRed, thresholds: { mode: 'absolute', steps: buildThresholdSteps(red) } }, overrides: [] },
+    id: n + 1,
+    type: 'stat',
+    title,
+    datasource: prometheusSource,
+    gridPos: { x: n * 6, y: 0, w: 6, h: 4 },
+    targets: [
+      {
+        refId: 'A',
+        datasource: prometheusSource,
+        expr: `${of} by (region) (${name}{region=~"$region"})`,
+        instant: true,
+        legendFormat: '{{region}}',
+      },
+    ],
+    fieldConfig: {
+      defaults: { unit, ...unknownInRed, thresholds: { mode: 'absolute', steps: buildThresholdSteps(red) } },
+      overrides: [],
+    },
   }));
   const lines = metricPanels.map(({ title, metrics: names, unit }, n) => ({
-    id: statusPanels.length + n + 1, type: 'timeseries', title, datasource: prometheusSource,
+    id: statusPanels.length + n + 1,
+    type: 'timeseries',
+    title,
+    datasource: prometheusSource,
     gridPos: { x: (n % 2) * 12, y: 4 + Math.floor(n / 2) * 8, w: 12, h: 8 },
     targets: names.map((name, at) => ({
       refId: String.fromCodePoint(65 + at),
-      datasource: prometheusSource, expr: name === 'cfha_problem' ? `${name}{region=~"$region"} > 0` : `${name}{region=~"$region"}`,
+      datasource: prometheusSource,
+      expr: name === 'cfha_problem' ? `${name}{region=~"$region"} > 0` : `${name}{region=~"$region"}`,
       legendFormat: formatLegend(name, names.length > 1),
     })),
     fieldConfig: { defaults: { unit }, overrides: [] },
@@ -189,16 +208,27 @@ export function formatDashboard(): string {
   const list = [
     { name: 'source', type: 'datasource', query: 'prometheus', label: 'Prometheus' },
     {
-      name: 'region', type: 'query', datasource: prometheusSource, query: 'label_values(cfha_info, region)',
-      refresh: 2, includeAll: true, multi: true, current: { text: 'All', value: '$__all' },
+      name: 'region',
+      type: 'query',
+      datasource: prometheusSource,
+      query: 'label_values(cfha_info, region)',
+      refresh: 2,
+      includeAll: true,
+      multi: true,
+      current: { text: 'All', value: '$__all' },
     },
   ];
   const dashboard = {
-    title: 'cfha: regions', uid: 'cfha-regions', schemaVersion: 38, refresh: '10s', time: { from: 'now-1h', to: 'now' },
-    templating: { list }, panels: [...stats, ...lines],
+    title: 'cfha: regions',
+    uid: 'cfha-regions',
+    schemaVersion: 38,
+    refresh: '10s',
+    time: { from: 'now-1h', to: 'now' },
+    templating: { list },
+    panels: [...stats, ...lines],
   };
   return `${JSON.stringify(dashboard, undefined, 2)}\n`;
-} // prettier-ignore
+}
 
 /**
  * Returns Grafana's threshold steps: one colour for values below 1, and another for 1 and above. `red` is the metric value, 0 or 1, that

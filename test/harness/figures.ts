@@ -102,14 +102,13 @@ type Column = readonly [head: string, cell: (figure: Figure) => string];
 
 const withUnit = (value: number | undefined, unit: string): string => (value === undefined ? '' : `${value} ${unit}`);
 
-// prettier-ignore
 const columns: readonly Column[] = [
-  ['',                        (f) => f.name],
-  ['ours',                    (f) => withUnit(f.ours, f.unit) + (f.range === undefined ? '' : ` (${f.range.join(' to ')})`)],
-  ['upstream',                (f) => withUnit(f.upstream, f.unit)],
-  ['ratio',                   (f) => String(f.ratio ?? '')],
-  ['n',                       (f) => String(f.n)],
-  ['goal',                    formatGoal],
+  ['', (f) => f.name],
+  ['ours', (f) => withUnit(f.ours, f.unit) + (f.range === undefined ? '' : ` (${f.range.join(' to ')})`)],
+  ['upstream', (f) => withUnit(f.upstream, f.unit)],
+  ['ratio', (f) => String(f.ratio ?? '')],
+  ['n', (f) => String(f.n)],
+  ['goal', formatGoal],
   ['peers (ours / the peer)', formatPeers],
 ];
 

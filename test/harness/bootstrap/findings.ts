@@ -50,8 +50,10 @@ function judged(stage: Stage, { code, by, says }: Provocation, events: readonly 
   const right = told.find((one) => isSentence(one, says));
   stage.say(`| ${code.padEnd(22)} | ${by.padEnd(41)} | ${right ?? `NOT ${says}`}`);
   if (right !== undefined) return [];
-  return [`${code} (${by}): ${told.length === 0 ? events.map((one) => one.code ?? one.event).join(', ') : told.join('; ')}`];
-} // prettier-ignore
+  return [
+    `${code} (${by}): ${told.length === 0 ? events.map((one) => one.code ?? one.event).join(', ') : told.join('; ')}`,
+  ];
+}
 
 /** Provokes them all, prints the table, and fails with what was not told, or in other words. */
 async function play(stage: Stage): Promise<void> {

@@ -36,10 +36,20 @@ export function contextOf({ root, port, bindir }: Server, postgres: object = {},
   const version = Number(/(\d+)\/bin/.exec(bindir)?.[1]);
   const file = {
     ...recordedRegion,
-    nodes: [{ name: 'db1', address: '127.0.0.11' }, { name: 'db2', address: '127.0.0.12' }],
+    nodes: [
+      { name: 'db1', address: '127.0.0.11' },
+      { name: 'db2', address: '127.0.0.12' },
+    ],
     vip: { address: '127.0.0.100', prefix: 24 },
-    postgres: { ...recordedRegion.postgres, data: join(root, 'main'), port, clients: ['127.0.0.1/32'], parameters: { socketdir: root }, ...postgres },
-  }; // prettier-ignore
+    postgres: {
+      ...recordedRegion.postgres,
+      data: join(root, 'main'),
+      port,
+      clients: ['127.0.0.1/32'],
+      parameters: { socketdir: root },
+      ...postgres,
+    },
+  };
   const spec = regionFileSchema.parse(addApplicationKeys(file));
   const layout = findNodeLayout(spec, { ...aSurvey, servers: { [version]: bindir } }, version);
   const executable = { path: '', bytes: 0, sha256: '' };
@@ -142,15 +152,50 @@ export async function end({ root, bindir }: Server): Promise<void> {
 
 /** Runs SQL as the superuser, over the local socket. */
 export function asSuperuser({ root, port, bindir }: Server, sql: string): Promise<string> {
-  return must(['env', '-C', '/', 'runuser', '-u', 'postgres', '--', `${bindir}/psql`, '-XAtq', '-h', root, '-p', String(port), '-v', 'ON_ERROR_STOP=1', '-d', 'postgres', '-f', '-'], sql); // prettier-ignore
+  return must(
+    [
+      'env',
+      '-C',
+      '/',
+      'runuser',
+      '-u',
+      'postgres',
+      '--',
+      `${bindir}/psql`,
+      '-XAtq',
+      '-h',
+      root,
+      '-p',
+      String(port),
+      '-v',
+      'ON_ERROR_STOP=1',
+      '-d',
+      'postgres',
+      '-f',
+      '-',
+    ],
+    sql,
+  );
 }
 
 type Login = Readonly<{ role: string; password: string; database: string; replication?: boolean }>;
 
 /** Runs SQL as a client does, over the network. Throws the error of psql. */
-export function asClient({ root, port, bindir }: Server, { role, password, database, replication }: Login, sql: string) {
+export function asClient(
+  { root, port, bindir }: Server,
+  { role, password, database, replication }: Login,
+  sql: string,
+) {
   const passfile = join(root, `${role}.pgpass`);
   writeFileSync(passfile, `*:*:*:${role}:${password}\n`, { mode: 0o600 });
   const target = `host=127.0.0.1 port=${String(port)} user=${role} dbname=${database} passfile=${passfile}${replication === true ? ' replication=true' : ''}`;
-  return must([`${bindir}/psql`, '-XAtqw', '-v', 'ON_ERROR_STOP=1', '-d', target, ...sql.split('\n').flatMap((one) => ['-c', one])]);
-} // prettier-ignore
+  return must([
+    `${bindir}/psql`,
+    '-XAtqw',
+    '-v',
+    'ON_ERROR_STOP=1',
+    '-d',
+    target,
+    ...sql.split('\n').flatMap((one) => ['-c', one]),
+  ]);
+}

@@ -18,7 +18,7 @@ export function makeMove(rig: Rig, n: number): Promise<Move> {
     from: { ...from, bindir: older },
     to: { ...to, bindir: newer },
   }));
-} // prettier-ignore
+}
 
 /** Returns the move with the programs of another version for the source. */
 export async function fromVersion({ from, to }: Move, version: InstallableVersion): Promise<Move> {
@@ -98,15 +98,27 @@ export async function createSource(move: Move): Promise<void> {
 }
 
 const questions: readonly (readonly [database: string, sql: string])[] = [
-  ['vmdb_production', 'SELECT count(*), sum(hashtextextended(vms::text, 7)), (SELECT last_value FROM vms_id_seq) FROM vms'],
-  ['vmdb_production', "SELECT relname, pg_get_userbyid(relowner), has_table_privilege('reporting', oid, 'SELECT') FROM pg_class WHERE relnamespace = 'public'::regnamespace AND relkind <> 'i' ORDER BY 1"],
+  [
+    'vmdb_production',
+    'SELECT count(*), sum(hashtextextended(vms::text, 7)), (SELECT last_value FROM vms_id_seq) FROM vms',
+  ],
+  [
+    'vmdb_production',
+    "SELECT relname, pg_get_userbyid(relowner), has_table_privilege('reporting', oid, 'SELECT') FROM pg_class WHERE relnamespace = 'public'::regnamespace AND relkind <> 'i' ORDER BY 1",
+  ],
   ['vmdb_production', 'SELECT lo_get(oid) FROM pg_largeobject_metadata'],
   ['postgres', 'SELECT * FROM notes'],
-  ['postgres', "SELECT datname, pg_encoding_to_char(encoding), datcollate FROM pg_database WHERE datname ~ '^(a|vmdb)' ORDER BY 1"],
-  ['postgres', `SELECT a.rolname, a.rolsuper, a.rolcreatedb, a.rolcanlogin, a.rolconnlimit, a.rolpassword, rolconfig,
+  [
+    'postgres',
+    "SELECT datname, pg_encoding_to_char(encoding), datcollate FROM pg_database WHERE datname ~ '^(a|vmdb)' ORDER BY 1",
+  ],
+  [
+    'postgres',
+    `SELECT a.rolname, a.rolsuper, a.rolcreatedb, a.rolcanlogin, a.rolconnlimit, a.rolpassword, rolconfig,
     ARRAY(SELECT roleid::regrole FROM pg_auth_members WHERE member = a.oid)
-    FROM pg_authid a JOIN pg_roles r ON r.oid = a.oid WHERE a.rolname IN ('mover', 'root', 'reporting', 'reader') ORDER BY 1`],
-]; // prettier-ignore
+    FROM pg_authid a JOIN pg_roles r ON r.oid = a.oid WHERE a.rolname IN ('mover', 'root', 'reporting', 'reader') ORDER BY 1`,
+  ],
+];
 
 /** Returns everything that must be the same in both: rows, sequences, owners, grants, roles with their passwords. */
 export async function describeContent(server: Server): Promise<readonly string[]> {

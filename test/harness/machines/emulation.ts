@@ -96,7 +96,11 @@ const pcsdMark = '/run/pcsd-wanted';
 /** pcsd takes two thirds of a machine's boot, and only `cfha bootstrap` and `cfha verify` need it. The units stay enabled. */
 export async function skipPcsdAtBoot(stage: Stage, node: string): Promise<void> {
   for (const folder of pcsdUnits.map((unit) => `/etc/systemd/system/${unit}.service.d`))
-    await shell(stage, node, `mkdir -p ${folder}; printf '[Unit]\\nConditionPathExists=${pcsdMark}\\n' >${folder}/wanted.conf`); // prettier-ignore
+    await shell(
+      stage,
+      node,
+      `mkdir -p ${folder}; printf '[Unit]\\nConditionPathExists=${pcsdMark}\\n' >${folder}/wanted.conf`,
+    );
 }
 
 export async function startPcsd(stage: Stage, node: string): Promise<void> {

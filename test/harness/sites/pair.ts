@@ -151,7 +151,10 @@ archive_command = 'cfha global archive-wal %p %f'
 /** Lets root of these hosts log in to the sites. */
 export async function trust(pair: Pair, hosts: readonly string[]): Promise<void> {
   for (const from of hosts) {
-    const key = await pair.sh(from, 'mkdir -p -m 700 .ssh root/.ssh; [ -e root/.ssh/id_ed25519 ] || ssh-keygen -qt ed25519 -N "" -f root/.ssh/id_ed25519; cat root/.ssh/id_ed25519.pub'); // prettier-ignore
+    const key = await pair.sh(
+      from,
+      'mkdir -p -m 700 .ssh root/.ssh; [ -e root/.ssh/id_ed25519 ] || ssh-keygen -qt ed25519 -N "" -f root/.ssh/id_ed25519; cat root/.ssh/id_ed25519.pub',
+    );
     for (const to of sites.filter((site) => site !== from))
       await pair.sh(to, `mkdir -p -m 700 root/.ssh; echo '${key.trim()}' >> root/.ssh/authorized_keys`);
   }
@@ -160,7 +163,9 @@ export async function trust(pair: Pair, hosts: readonly string[]): Promise<void>
 /** As an administrator does it: install everywhere, then the standby. */
 export async function setUp(pair: Pair): Promise<void> {
   const hosts = pair.options.guarded ? pair.testbed.nodes() : sites;
-  await Promise.all(hosts.filter((node) => node !== 'db1' && node !== 'db2').map((node) => pair.sh(node, 'cfha global install'))); // prettier-ignore
+  await Promise.all(
+    hosts.filter((node) => node !== 'db1' && node !== 'db2').map((node) => pair.sh(node, 'cfha global install')),
+  );
   for (const node of sites) pair.say((await pair.sh(node, 'cfha global install')).split('\n')[0] ?? '');
   await pair.sh('db2', 'pgsql-standby-initialize', { timeoutMs: 120_000 });
   for (const node of sites) await pair.sh(node, 'cfha serve --install');

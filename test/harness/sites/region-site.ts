@@ -29,7 +29,10 @@ export async function buildPair(testbed: Testbed, second: 'server' | 'region', f
     addresses: { db1: vipAddress, db2: second === 'region' ? secondVip : addressOf('db2') },
   };
   const region = writeRegionFile(testbed, { mode: 'sync' });
-  const pair = { ...pairOn(testbed, options, (line) => say(line.trimEnd())), passwordFile: region.passwords.cloudforms.file }; // prettier-ignore
+  const pair = {
+    ...pairOn(testbed, options, (line) => say(line.trimEnd())),
+    passwordFile: region.passwords.cloudforms.file,
+  };
   await bootstrapRegion(pair, region, { name: 'dc1', nodes: firstNodes, vip: vipAddress });
   if (second === 'server') await createServer(pair);
   else await bootstrapRegion(pair, region, { name: 'dc2', nodes: listSecondNodes(pair), vip: secondVip });
@@ -58,7 +61,9 @@ async function bootstrapRegion(pair: Pair, template: RegionFile, { name, nodes, 
     postgres: { ...keys['postgres'], access, source, settings: { max_slot_wal_keep_size: '4GB' } },
   };
   writeFileSync(locateRegionFile(pair, name), stringify(file));
-  const { code, stdout, stderr } = await pair.on('admin', [built, 'bootstrap', locateRegionFile(pair, name)], { timeoutMs: 1_200_000 }); // prettier-ignore
+  const { code, stdout, stderr } = await pair.on('admin', [built, 'bootstrap', locateRegionFile(pair, name)], {
+    timeoutMs: 1_200_000,
+  });
   expect(code === 0, `cfha bootstrap ${name}.yaml: exit code ${code}\n${stdout}${stderr}`);
   await turnOffThrottling(pair.testbed, nodes[0] ?? '');
   say(`the region ${name} runs`);
@@ -83,7 +88,11 @@ function formatConfig(pair: Pair, failover: object): string {
     first: { host: 'dc1', address: vipAddress, nodes: toNodes(firstNodes) },
     second: isSecondRegion(pair) ? { host: 'dc2', address: secondVip, nodes: toNodes(listSecondNodes(pair)) } : server,
     database: { name: 'vmdb_production', user: 'cloudforms', passfile },
-    postgres: { programs: '/usr/lib/postgresql/15/bin', data: '/var/lib/postgresql/15/main', service: 'postgresql@15-main' }, // prettier-ignore
+    postgres: {
+      programs: '/usr/lib/postgresql/15/bin',
+      data: '/var/lib/postgresql/15/main',
+      service: 'postgresql@15-main',
+    },
     failover: { failures: 2, interval: pair.options.interval, ...failover },
     ssh: { identity: '/etc/cfha/site.key' },
     witnesses: { secret: { file: 'witness.secret' }, hosts: [addressOf(gtm)] },

@@ -13,7 +13,11 @@ function expectEqual(found: unknown, wanted: unknown, what: string): void {
   if (a !== b) throw new Error(`${what}: ${a}, not ${b}`);
 }
 
-const isRefused = (session: Promise<unknown>): Promise<boolean> => session.then(() => false, () => true); // prettier-ignore
+const isRefused = (session: Promise<unknown>): Promise<boolean> =>
+  session.then(
+    () => false,
+    () => true,
+  );
 
 const byHand = [
   'host vmdb_production reporting 127.0.0.0/24 scram-sha-256',
@@ -45,7 +49,11 @@ async function linesOfOthers(server: Server): Promise<void> {
   expectEqual((await drift(context)).length, 3, 'a missing line, a contradiction and an invalid line');
   await reach(context);
   expectEqual([readFileSync(path, 'utf8'), await drift(context)], [kept, []], 'the repaired file');
-  expectEqual(readFileSync(`${path}.before-cfha`, 'utf8').includes('0.0.0.0/0 trust'), true, 'the copy has the removed line');
+  expectEqual(
+    readFileSync(`${path}.before-cfha`, 'utf8').includes('0.0.0.0/0 trust'),
+    true,
+    'the copy has the removed line',
+  );
   await admitted(server);
 
   const removing = contextOf(server, {}, true);
@@ -54,7 +62,7 @@ async function linesOfOthers(server: Server): Promise<void> {
   expectEqual(await isRefused(admitted(server)), true, 'clients of removed lines are refused');
   expectEqual(readFileSync(`${path}.before-cfha`, 'utf8'), kept, 'the copy');
   expectEqual(statSync(path).mode & 0o777, 0o600, 'the mode');
-} // prettier-ignore
+}
 
 const keys = {
   roles: [
@@ -75,13 +83,16 @@ async function rolesAndDatabases(server: Server): Promise<void> {
   expectEqual([await drift(context), await reach(context)], [[], []], 'a second run');
   const owner = { role: 'cloudforms', password: 'owner-secret' };
   await asClient(server, { ...owner, database: 'postgres' }, 'CREATE DATABASE another');
-  await asSuperuser(server, 'ALTER ROLE cloudforms NOCREATEDB; REVOKE pg_monitor FROM reporting; DROP DATABASE reports');
+  await asSuperuser(
+    server,
+    'ALTER ROLE cloudforms NOCREATEDB; REVOKE pg_monitor FROM reporting; DROP DATABASE reports',
+  );
   expectEqual((await drift(context)).length, 3, 'an attribute, a membership and a database are missing');
   await reach(context);
   expectEqual(await drift(context), [], 'repaired');
   const log = await asSuperuser(server, `SELECT pg_read_file(pg_current_logfile())`);
   expectEqual(/SCRAM-SHA|owner-secret/.test(log), false, 'a password in the log');
-} // prettier-ignore
+}
 
 async function manageiq(server: Server): Promise<void> {
   const context = await create(server, { application: 'manageiq', roles: [{ name: 'cloudforms', superuser: false }] });
@@ -121,7 +132,11 @@ const rowVersionsSql = `SELECT rolname || ' ' || xmin FROM pg_authid UNION ALL S
 
 async function onlyDifferences(server: Server): Promise<void> {
   await create(server);
-  const roles = [{ name: 'old', password: { file: 'old.password' } }, { name: 'reader', member_of: ['readers'] }, { name: 'readers', login: false }];
+  const roles = [
+    { name: 'old', password: { file: 'old.password' } },
+    { name: 'reader', member_of: ['readers'] },
+    { name: 'readers', login: false },
+  ];
   // Each run of cfha computes its own verifiers.
   const run = (owner = 'owner-secret') => {
     const plain = contextOf(server, { roles });
@@ -132,13 +147,21 @@ async function onlyDifferences(server: Server): Promise<void> {
     const before = (await asSuperuser(server, rowVersionsSql)).split('\n');
     await reach(context);
     const rewritten = (await asSuperuser(server, rowVersionsSql)).split('\n').filter((row) => !before.includes(row));
-    expectEqual([...new Set(rewritten.map((row) => row.split(' ')[0]))].toSorted(), names, `the rows rewritten after "${change}"`);
+    expectEqual(
+      [...new Set(rewritten.map((row) => row.split(' ')[0]))].toSorted(),
+      names,
+      `the rows rewritten after "${change}"`,
+    );
   };
   const md5 = "SET password_encryption = 'md5';";
   await expectRewritten(`${md5} CREATE ROLE old LOGIN PASSWORD '${password}'`, ['reader', 'readers']);
   await expectRewritten('ALTER ROLE reader NOLOGIN', ['reader']);
   await expectRewritten('ALTER DATABASE vmdb_production OWNER TO postgres', ['vmdb_production']);
-  await expectRewritten('REVOKE EXECUTE ON FUNCTION pg_stat_file(text, boolean) FROM replicator', ['pg_ls_dir', 'pg_read_binary_file', 'pg_stat_file']);
+  await expectRewritten('REVOKE EXECUTE ON FUNCTION pg_stat_file(text, boolean) FROM replicator', [
+    'pg_ls_dir',
+    'pg_read_binary_file',
+    'pg_stat_file',
+  ]);
   const readVerifier = () => asSuperuser(server, "SELECT rolpassword FROM pg_authid WHERE rolname = 'cloudforms'");
   const verifier = await readVerifier();
   await expectRewritten('ALTER ROLE cloudforms NOLOGIN', ['cloudforms']);
@@ -146,7 +169,7 @@ async function onlyDifferences(server: Server): Promise<void> {
   await expectRewritten(`${md5} ALTER ROLE cloudforms PASSWORD 'owner-secret'`, ['cloudforms']);
   await expectRewritten('', ['cloudforms'], run('another'));
   await asClient(server, { role: 'cloudforms', database: 'vmdb_production', password: 'another' }, 'SELECT 1');
-} // prettier-ignore
+}
 
 async function missingTlsFile(server: Server): Promise<void> {
   const settings = { ssl_cert_file: '/etc/passwd', ssl_key_file: '/no such/key', ssl_crl_file: '' };
@@ -160,11 +183,31 @@ async function missingTlsFile(server: Server): Promise<void> {
 }
 
 export const tests: readonly Case<Server>[] = [
-  { name: 'a role whose password file has a SCRAM verifier logs in with its password', level: 'full', play: givenVerifier },
-  { name: 'a change of one role or database rewrites no other, and a matching password keeps its verifier', level: 'release', play: onlyDifferences },
+  {
+    name: 'a role whose password file has a SCRAM verifier logs in with its password',
+    level: 'full',
+    play: givenVerifier,
+  },
+  {
+    name: 'a change of one role or database rewrites no other, and a matching password keeps its verifier',
+    level: 'release',
+    play: onlyDifferences,
+  },
   { name: 'a TLS file that the server cannot read is refused', level: 'full', play: missingTlsFile },
-  { name: 'lines of others in pg_hba.conf stay in force, unless they contradict the region file', level: 'full', play: linesOfOthers },
-  { name: 'roles, databases and access rules are created, compared and repaired', level: 'full', play: rolesAndDatabases },
-  { name: 'the owner drops, creates and migrates the database as ManageIQ’s set-up does', level: 'full', play: manageiq },
+  {
+    name: 'lines of others in pg_hba.conf stay in force, unless they contradict the region file',
+    level: 'full',
+    play: linesOfOthers,
+  },
+  {
+    name: 'roles, databases and access rules are created, compared and repaired',
+    level: 'full',
+    play: rolesAndDatabases,
+  },
+  {
+    name: 'the owner drops, creates and migrates the database as ManageIQ’s set-up does',
+    level: 'full',
+    play: manageiq,
+  },
   { name: 'the role root owns the database, as on an appliance', level: 'full', play: rootAsOwner },
-]; // prettier-ignore
+];

@@ -78,29 +78,60 @@ const refusal = (session: Promise<unknown>): Promise<string> => session.then(() 
 
 async function admitsEncrypted(server: Server): Promise<void> {
   const context = await createEncrypted(server);
-  const database = buildDesiredConfiguration(context.spec, context.layout).resources.find(({ id }) => id === 'postgresql');
+  const database = buildDesiredConfiguration(context.spec, context.layout).resources.find(
+    ({ id }) => id === 'postgresql',
+  );
   const options = database?.attributes['primary_conninfo_opt'] ?? '';
   const plain = await refusal(replicate(context, 'host=127.0.0.100 sslmode=disable'));
-  expectEqual(/no pg_hba.conf entry for replication .*(no encryption|SSL off)/.test(plain), true, `clear text: ${plain}`);
+  expectEqual(
+    /no pg_hba.conf entry for replication .*(no encryption|SSL off)/.test(plain),
+    true,
+    `clear text: ${plain}`,
+  );
   expectEqual((await replicate(context, `host=127.0.0.100 ${options}`)).includes('|1|'), true, 'a standby');
   const other = await refusal(replicate(context, `host=127.0.0.13 ${options}`));
   expectEqual(/does not match host name "127.0.0.13"/.test(other), true, `another address: ${other}`);
-  const copy = buildStandbysClonedGoal(context).commands(await look(context)).filter(({ summary }) => /empty directory|take a base backup/.test(summary)); // prettier-ignore
+  const copy = buildStandbysClonedGoal(context)
+    .commands(await look(context))
+    .filter(({ summary }) => /empty directory|take a base backup/.test(summary));
   expectEqual(copy.length, 2, 'commands of a base backup');
   for (const { run } of copy) await must(run);
   expectEqual(statSync(join(context.layout.building, 'PG_VERSION')).isFile(), true, 'a base backup');
   const { port } = context.spec.postgres;
-  expectEqual(await probeWithStartupMessage({ host: '127.0.0.1', port, user: 'stranger', encrypted: true }, 5000), '28000', 'probe');
-  const client = { host: '127.0.0.100', port, user: 'cloudforms', database: 'vmdb_production', password: 'owner-secret' };
+  expectEqual(
+    await probeWithStartupMessage({ host: '127.0.0.1', port, user: 'stranger', encrypted: true }, 5000),
+    '28000',
+    'probe',
+  );
+  const client = {
+    host: '127.0.0.100',
+    port,
+    user: 'cloudforms',
+    database: 'vmdb_production',
+    password: 'owner-secret',
+  };
   expectEqual(/no encryption|SSL off/.test(await refusal(openDrillSession(client))), true, 'a client in clear text');
   const { ca } = caOf(context);
-  expectEqual(await refusal(openDrillSession({ ...client, ca }).then((session) => session.end())), '', 'a client of cfha verify');
-  expectEqual((await refusal(openDrillSession({ ...client, host: '127.0.0.13', ca }))).includes('IP: 127.0.0.13'), true, 'another server');
-  const added = ['host all all 10.0.0.0/8', 'host all all 127.0.0.1/32', 'hostssl all all 10.0.0.0/8', 'host reports all 10.0.0.0/8'];
+  expectEqual(
+    await refusal(openDrillSession({ ...client, ca }).then((session) => session.end())),
+    '',
+    'a client of cfha verify',
+  );
+  expectEqual(
+    (await refusal(openDrillSession({ ...client, host: '127.0.0.13', ca }))).includes('IP: 127.0.0.13'),
+    true,
+    'another server',
+  );
+  const added = [
+    'host all all 10.0.0.0/8',
+    'host all all 127.0.0.1/32',
+    'hostssl all all 10.0.0.0/8',
+    'host reports all 10.0.0.0/8',
+  ];
   appendFileSync(context.accessFile.path, added.map((line) => `${line} scram-sha-256\n`).join(''));
   const reported = listClearTextFindings(context, await look(context)).map((one) => 'rule' in one && one.rule);
   expectEqual(reported, ['host all all 10.0.0.0/8 scram-sha-256'], 'lines that bypass TLS');
-} // prettier-ignore
+}
 
 const caOf = ({ certificateFiles }: RegionContext) => ({
   ca: certificateFiles['db1']?.[0]?.content ?? '',
@@ -118,7 +149,13 @@ async function servedSerial({ spec }: RegionContext): Promise<string | undefined
 async function renews(server: Server): Promise<void> {
   const context = await createEncrypted(server);
   const { port } = context.spec.postgres;
-  const client = { host: '127.0.0.100', port, user: 'cloudforms', database: 'vmdb_production', password: 'owner-secret' };
+  const client = {
+    host: '127.0.0.100',
+    port,
+    user: 'cloudforms',
+    database: 'vmdb_production',
+    password: 'owner-secret',
+  };
   const session = await openDrillSession({ ...client, ...caOf(context) });
   const before = await servedSerial(context);
   expectEqual(await reach(await encrypted(server), goalsOf(context)), [], 'a second run');
@@ -130,15 +167,25 @@ async function renews(server: Server): Promise<void> {
   expectEqual(done, [`write ${path}, the node’s certificate and its key`, 'reload PostgreSQL'], 'commands');
   expectEqual(await drift(renewed, goalsOf(renewed)), [], 'after the run');
   expectEqual((await servedSerial(context)) === before, false, 'the former certificate is served');
-  const { certificate } = (JSON.parse(await asSuperuser(server, `select row_to_json(r) from (${formatCertificateSql()}) r`))) as { certificate?: string };
-  expectEqual((renewed.certificateFiles['db1']?.[1]?.content ?? '').includes(certificate ?? 'none'), true, 'the certificate that cfha status reads');
+  const { certificate } = JSON.parse(
+    await asSuperuser(server, `select row_to_json(r) from (${formatCertificateSql()}) r`),
+  ) as { certificate?: string };
+  expectEqual(
+    (renewed.certificateFiles['db1']?.[1]?.content ?? '').includes(certificate ?? 'none'),
+    true,
+    'the certificate that cfha status reads',
+  );
   expectEqual((await session.query('SELECT 1 AS one'))[0], { one: 1 }, 'a session from before');
   session.end();
   const next = await openDrillSession({ ...client, ...caOf(context) });
   next.end();
-} // prettier-ignore
+}
 
 export const tlsTests: readonly Case<Server>[] = [
-  { name: 'with TLS, clients, standbys and base backups get in encrypted alone, and verify the server', level: 'full', play: admitsEncrypted },
+  {
+    name: 'with TLS, clients, standbys and base backups get in encrypted alone, and verify the server',
+    level: 'full',
+    play: admitsEncrypted,
+  },
   { name: 'a renewed certificate is loaded by a reload, and sessions continue', level: 'full', play: renews },
-]; // prettier-ignore
+];

@@ -28,8 +28,23 @@ async function describesCluster(stage: Stage): Promise<void> {
   await stage.must(node, ['env', 'CIB_file=/root/new.xml', 'cibadmin', '--force', '--delete-all', '--xpath', removed]);
   for (const words of cibCommands(given, role)) await stage.must(node, ['pcs', '-f', '/root/new.xml', ...words]);
   // The role also removes the node attributes: see recordsAgain.
-  await stage.must(node, ['env', 'CIB_file=/root/now.xml', 'cibadmin', '--force', '--delete-all', '--xpath', '/cib/configuration/nodes/*/*']); // prettier-ignore
-  const { code, stdout } = await stage.on(node, ['crm_diff', '--no-version', '-o', '/root/now.xml', '-n', '/root/new.xml']); // prettier-ignore
+  await stage.must(node, [
+    'env',
+    'CIB_file=/root/now.xml',
+    'cibadmin',
+    '--force',
+    '--delete-all',
+    '--xpath',
+    '/cib/configuration/nodes/*/*',
+  ]);
+  const { code, stdout } = await stage.on(node, [
+    'crm_diff',
+    '--no-version',
+    '-o',
+    '/root/now.xml',
+    '-n',
+    '/root/new.xml',
+  ]);
   expect(code === 0, `the role would change the CIB:\n${stdout}`);
   await stage.must(node, corosyncCommand(given, '/root/corosync.conf'));
   const { stdout: difference } = await stage.on(node, ['diff', '/etc/corosync/corosync.conf', '/root/corosync.conf']);
@@ -57,7 +72,16 @@ CIB_file=new.xml cibadmin --force --delete-all --xpath "$1"
 crm_diff --no-version -o now.xml -n new.xml >patch.xml || [ $? = 1 ]
 cibadmin --patch --xml-file patch.xml`;
 
-const gone = ['no resource fencing', 'no resource pgvip', 'no resource postgresql', 'no clone postgresql-clone', 'no constraint colocation', 'no constraint order', 'priority-fencing-delay is not set', 'resource-stickiness is not set']; // prettier-ignore
+const gone = [
+  'no resource fencing',
+  'no resource pgvip',
+  'no resource postgresql',
+  'no clone postgresql-clone',
+  'no constraint colocation',
+  'no constraint order',
+  'priority-fencing-delay is not set',
+  'resource-stickiness is not set',
+];
 
 async function repairsCluster(stage: Stage): Promise<void> {
   const primary = primaryOf(await untilHealthy(stage, 60)) ?? '';

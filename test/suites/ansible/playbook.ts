@@ -31,16 +31,35 @@ export async function writePlaybook(stage: Stage): Promise<Playbook> {
   const write = (name: string, text: string): void => writeFileSync(join(folder, name), text, { mode: 0o600 });
   const file = join(folder, 'made/region.yaml');
   const { vcenter, replicator, cloudforms } = stage.region.passwords;
-  const secrets = { FENCING_PASSWORD: vcenter.secret, REPLICATION_PASSWORD: replicator.secret, OWNER_PASSWORD: cloudforms.secret }; // prettier-ignore
+  const secrets = {
+    FENCING_PASSWORD: vcenter.secret,
+    REPLICATION_PASSWORD: replicator.secret,
+    OWNER_PASSWORD: cloudforms.secret,
+  };
   const region = [vcenter, replicator, cloudforms].reduce(
     (text, { file: name }, i) => text.replace(`{ file: ${name} }`, `{ env: ${Object.keys(secrets)[i] ?? ''} }`),
     stage.region.text,
   );
   write('site.yml', findBlock('`site.yml`:'));
-  write('region.yml', stringify({ cfha_executable: stage.cfha, cfha_path: join(folder, 'cfha'), cfha_file: file, cfha_region: parse(region) as unknown })); // prettier-ignore
+  write(
+    'region.yml',
+    stringify({
+      cfha_executable: stage.cfha,
+      cfha_path: join(folder, 'cfha'),
+      cfha_file: file,
+      cfha_region: parse(region) as unknown,
+    }),
+  );
   write('secrets.yml', stringify({ cfha_secrets: secrets }));
   write('vault.password', 'of-the-vault\n');
-  const environment = { ANSIBLE_ROLES_PATH: join(root, 'packaging/ansible/roles'), ANSIBLE_VAULT_PASSWORD_FILE: join(folder, 'vault.password'), ANSIBLE_CALLBACKS_ENABLED: 'tree', ANSIBLE_CALLBACK_TREE_DIR: join(folder, 'results'), ANSIBLE_LOCAL_TEMP: join(folder, 'tmp'), HOME: '/root' }; // prettier-ignore
+  const environment = {
+    ANSIBLE_ROLES_PATH: join(root, 'packaging/ansible/roles'),
+    ANSIBLE_VAULT_PASSWORD_FILE: join(folder, 'vault.password'),
+    ANSIBLE_CALLBACKS_ENABLED: 'tree',
+    ANSIBLE_CALLBACK_TREE_DIR: join(folder, 'results'),
+    ANSIBLE_LOCAL_TEMP: join(folder, 'tmp'),
+    HOME: '/root',
+  };
   const variables = Object.entries(environment).map(([name, value]) => `${name}=${value}`);
   const ansible = (...argv: readonly string[]) => stage.on('admin', ['env', '-C', folder, ...variables, ...argv]);
   const encrypted = await ansible('ansible-vault', 'encrypt', 'secrets.yml');

@@ -8,7 +8,10 @@ import { writePlaybook, type Playbook } from './playbook.ts';
 /** Returns the goals that `cfha bootstrap --plan` prints, each with what is missing. */
 async function readPlan(stage: Stage): Promise<string> {
   const { stdout } = await stage.bootstrap('--plan', '--json');
-  const events = stdout.trim().split('\n').map((line) => JSON.parse(line) as { event: string; id: string; lacks: string[] }); // prettier-ignore
+  const events = stdout
+    .trim()
+    .split('\n')
+    .map((line) => JSON.parse(line) as { event: string; id: string; lacks: string[] });
   return formatGoals(events.filter(({ event }) => event === 'plan'));
 }
 
@@ -31,7 +34,10 @@ async function play(stage: Stage): Promise<void> {
   const built = await playbook.run('-vvv');
   expect(built.code === 0 && built.changed, 'the region was not built');
   const written = readFileSync(playbook.file, 'utf8');
-  expect(!playbook.secrets.some((secret) => built.text.includes(secret) || written.includes(secret)), 'a password is in the output or in the region file'); // prettier-ignore
+  expect(
+    !playbook.secrets.some((secret) => built.text.includes(secret) || written.includes(secret)),
+    'a password is in the output or in the region file',
+  );
   await untilHealthy(stage, 60);
   const second = await playbook.run();
   expect(second.code === 0 && !second.changed, 'the second run changes something');
@@ -49,7 +55,10 @@ async function repairs(stage: Stage, playbook: Playbook): Promise<void> {
   expect((await comparePlans(stage, playbook)) === '', '--plan has goals after the repair');
   const before = readFileSync(playbook.file, 'utf8');
   const refused = await playbook.run('--extra-vars', '{"cfha_region": {"region": "dc1"}}');
-  expect(refused.code !== 0 && refused.text.includes('expected two to five nodes'), 'no message about an invalid region file'); // prettier-ignore
+  expect(
+    refused.code !== 0 && refused.text.includes('expected two to five nodes'),
+    'no message about an invalid region file',
+  );
   expect(readFileSync(playbook.file, 'utf8') === before, 'an invalid region file has replaced the former one');
 }
 

@@ -71,5 +71,18 @@ export function corosyncCommand(given: RoleVariables, file: string): Words {
   ]);
   const { ha_cluster_cluster_name: name, ha_cluster_transport: transport } = given;
   const links = transport.links.flatMap((options) => ['link', ...join(options)]);
-  return ['pcs', 'cluster', 'setup', '--corosync_conf', file, '--overwrite', '--no-cluster-uuid', name, ...nodes, 'transport', transport.type, ...links];
-} // prettier-ignore
+  return [
+    'pcs',
+    'cluster',
+    'setup',
+    '--corosync_conf',
+    file,
+    '--overwrite',
+    '--no-cluster-uuid',
+    name,
+    ...nodes,
+    'transport',
+    transport.type,
+    ...links,
+  ];
+}

@@ -13,19 +13,22 @@ async function killWhen({ run: [program, ...args], input }: Command, file: strin
   const child = spawn(program, args, { cwd: '/', detached: true, stdio: ['pipe', 'ignore', 'ignore'] });
   child.stdin.end(input ?? '');
   const ended = once(child, 'close');
-  if (!(await becomesTrue(() => existsSync(file) || child.exitCode !== null, { seconds: 600, everyMs: 5 })) || child.exitCode !== null)
+  if (
+    !(await becomesTrue(() => existsSync(file) || child.exitCode !== null, { seconds: 600, everyMs: 5 })) ||
+    child.exitCode !== null
+  )
     throw new Error(`the command ended without ${file}`);
   process.kill(-(child.pid ?? 0), 'SIGKILL');
   await ended;
   throw new Error('killed');
-} // prettier-ignore
+}
 
 /** Kills the run at this command, when the file is there. A relative path starts in the directory of the unfinished data. */
 export async function interrupt(move: Move, source: Source, { at, file }: { at: RegExp; file: string }): Promise<void> {
   const path = resolve(move.to.root, 'main.cfha-new', file);
   const killed = await bring(move, source, (command) =>
     at.test(command.summary) ? killWhen(command, path) : Promise.resolve(),
-  ).then(() => 'not killed', String); // prettier-ignore
+  ).then(() => 'not killed', String);
   expectEqual(killed, 'Error: killed', `interrupted at ${file}`);
 }
 

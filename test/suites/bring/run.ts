@@ -45,13 +45,15 @@ async function byDump(move: Move): Promise<void> {
 async function byDumpOfBusyServer(move: Move): Promise<void> {
   await createSource(move);
   const write = (command: Command) =>
-    command.summary.startsWith('compare') ? ask(move.from, 'vmdb_production', "INSERT INTO vms (name) VALUES ('late')") : Promise.resolve();
+    command.summary.startsWith('compare')
+      ? ask(move.from, 'vmdb_production', "INSERT INTO vms (name) VALUES ('late')")
+      : Promise.resolve();
   const refused = await bring(move, dumped(move), write).then(() => 'accepted', String);
   expectEqual(/Stop the application[^]*vms: 20001[^]*vms: 20000/.test(refused), true, refused);
   expectEqual(existsSync(join(move.to.root, 'main')), false, 'the region has data');
   await ask(move.from, 'postgres', 'ALTER ROLE mover NOSUPERUSER');
   expectEqual((await refusal(move, dumped(move)))?.includes('is not a superuser'), true, 'another user');
-} // prettier-ignore
+}
 
 async function byFile(move: Move): Promise<void> {
   await createSource(move);
@@ -66,9 +68,10 @@ async function byFile(move: Move): Promise<void> {
   await startRegion(move, source);
   const rows = 'SELECT count(*), sum(hashtextextended(vms::text, 7)) FROM vms';
   expectEqual(await ask(move.to, 'vmdb_production', rows), await ask(move.from, 'vmdb_production', rows), 'the rows');
-  const owners = "SELECT DISTINCT pg_get_userbyid(relowner), rolsuper FROM pg_class JOIN pg_roles r ON r.oid = relowner WHERE relnamespace = 'public'::regnamespace";
+  const owners =
+    "SELECT DISTINCT pg_get_userbyid(relowner), rolsuper FROM pg_class JOIN pg_roles r ON r.oid = relowner WHERE relnamespace = 'public'::regnamespace";
   expectEqual(await ask(move.to, 'vmdb_production', owners), 'cloudforms|f', 'the owner');
-} // prettier-ignore
+}
 
 async function byUpgrade(move: Move): Promise<void> {
   await createSource(move);

@@ -20,7 +20,8 @@ function judge({ code, text }: Talk, wants: { code: number; says: string }): str
 async function asks(root: string): Promise<string[]> {
   mkdirSync(root, { recursive: true });
   const file = join(root, 'region.yaml');
-  const flags = '--vip 10.77.0.100/24 --fence-agent fence_vmware_soap --fence-options ip=10.77.0.1 --machines "db1=a db2=b" --database vmdb --owner app --clients 10.77.0.0/24'; // prettier-ignore
+  const flags =
+    '--vip 10.77.0.100/24 --fence-agent fence_vmware_soap --fence-options ip=10.77.0.1 --machines "db1=a db2=b" --database vmdb --owner app --clients 10.77.0.0/24';
   try {
     const command = `init ${flags} -o ${file}`;
     const interrupted = await talk(command, [['): ', '\x03']]);

@@ -30,7 +30,8 @@ async function compareRegions({ global, regions }: Feed): Promise<readonly strin
   for (const [index, region] of regions.entries())
     for (const table of ['t1', 't2', 't3', 't12']) {
       const query = checksumSql(table, (index + 1) * 10);
-      if ((await readValue(region, query)) !== (await readValue(global, query))) problems.push(`${table} of region ${(index + 1) * 10} differs`); // prettier-ignore
+      if ((await readValue(region, query)) !== (await readValue(global, query)))
+        problems.push(`${table} of region ${(index + 1) * 10} differs`);
     }
   return problems;
 }
@@ -45,7 +46,11 @@ async function mergeRegions(world: World, major: 15 | 17): Promise<readonly stri
   for (const region of regions) await sql(region, changes);
   for (const [index, region] of regions.entries()) {
     const lsn = String(await readValue(region, 'select pg_current_wal_lsn()'));
-    await untilTrue(region, `select confirmed_flush_lsn >= '${lsn}' from pg_replication_slots where slot_type = 'logical'`, `region ${index} is confirmed`);
+    await untilTrue(
+      region,
+      `select confirmed_flush_lsn >= '${lsn}' from pg_replication_slots where slot_type = 'logical'`,
+      `region ${index} is confirmed`,
+    );
   }
   const different = await compareRegions(feed);
   const excluded = await readValue(global, 'select (select count(*) from sessions) + (select count(*) from dialogs)');
@@ -61,26 +66,39 @@ async function mergeRegions(world: World, major: 15 | 17): Promise<readonly stri
     ...unless(Number(excluded) === 0, `${String(excluded)} rows of excluded tables are in the global database`),
     ...unless(again.includes('Everything exists already'), `the second init: ${again}`),
     ...unless(status.code === 3, `status returns ${status.code}, and the regions have no standby`),
-    ...unless(feeds.length === regions.length && feeds.every(({ state, tables }) => state === 'streaming' && Object.keys(tables).length === tableCount), status.out),
+    ...unless(
+      feeds.length === regions.length &&
+        feeds.every(({ state, tables }) => state === 'streaming' && Object.keys(tables).length === tableCount),
+      status.out,
+    ),
     ...unless(!Object.values(passwords).some((secret) => logs.includes(secret)), 'a log has a password'),
   ];
-} // prettier-ignore
+}
 
 async function findProblems(world: World): Promise<readonly string[]> {
   const feed = await startFeed(world, 15);
   const [first] = feed.regions as [Instance, Instance];
   await createLogins(feed);
-  await sql(first, 'set role cloudforms; create table keyless (v int); create table only_here (id bigint primary key); insert into t5 values (7)');
+  await sql(
+    first,
+    'set role cloudforms; create table keyless (v int); create table only_here (id bigint primary key); insert into t5 values (7)',
+  );
   await sql(feed.global, 'alter table t6 drop column name; insert into t7 values (20000000000001)');
   const { code, out } = await runFeed(feed, 'init', '--plan');
-  const expected = ['IDENTITY: region 10: ', 'IDS: region 10: ', 'SCHEMA: region 10: only_here', 'SCHEMA: region 20: t6', 'OCCUPIED: region 20: '];
+  const expected = [
+    'IDENTITY: region 10: ',
+    'IDS: region 10: ',
+    'SCHEMA: region 10: only_here',
+    'SCHEMA: region 20: t6',
+    'OCCUPIED: region 20: ',
+  ];
   const remains = await readValue(first, remainsSql);
   return [
     ...unless(code === 2, `exit code ${code}`),
     ...expected.flatMap((text) => unless(out.includes(text), `not reported: ${text}\n${out}`)),
     ...unless(remains === 'cfha_feed', `--plan has created ${String(remains)}`),
   ];
-} // prettier-ignore
+}
 
 /** Creates publication and subscription as ManageIQ does, with its names and the password in the connection string. */
 async function takeOver(world: World): Promise<readonly string[]> {
@@ -90,11 +108,17 @@ async function takeOver(world: World): Promise<readonly string[]> {
   for (const [index, region] of regions.entries()) {
     const number = (index + 1) * 10;
     const tables = Array.from({ length: 12 }, (_, n) => `t${n + 1}`).join(', ');
-    await sql(region, `create publication miq for table ${tables}; grant select on all tables in schema public to cfha_feed`);
-    await sql(global, `create subscription region_${number}_subscription connection 'host=${addressOf(world, number)} dbname=postgres user=cfha_feed password=${passwords.cfha_feed}' publication miq`);
+    await sql(
+      region,
+      `create publication miq for table ${tables}; grant select on all tables in schema public to cfha_feed`,
+    );
+    await sql(
+      global,
+      `create subscription region_${number}_subscription connection 'host=${addressOf(world, number)} dbname=postgres user=cfha_feed password=${passwords.cfha_feed}' publication miq`,
+    );
   }
   await untilTrue(global, "select bool_and(srsubstate = 'r') from pg_subscription_rel", 'the first copy is complete');
-  const identify = 'select string_agg(oid::text, \',\' order by oid) from pg_subscription';
+  const identify = "select string_agg(oid::text, ',' order by oid) from pg_subscription";
   const before = await readValue(global, identify);
   await sql(global, "update t1 set name = 'mark of the global database' where id = 10000000000001");
   const out = await mustFeed(feed, 'init', '--yes');
@@ -107,9 +131,12 @@ async function takeOver(world: World): Promise<readonly string[]> {
     ...unless(out.includes('record the timeline') && !out.includes('create the'), out),
     ...unless(before === (await readValue(global, identify)), 'the subscriptions are new'),
     ...unless(mark === 'mark of the global database', 'the table was copied again'),
-    ...unless(paused.code === 4 && paused.out.includes('paused'), `status of a paused feed: ${paused.code} ${paused.out}`),
+    ...unless(
+      paused.code === 4 && paused.out.includes('paused'),
+      `status of a paused feed: ${paused.code} ${paused.out}`,
+    ),
   ];
-} // prettier-ignore
+}
 
 /** The global server cannot log in at a region any more: by a wrong password, before a feed exists and afterwards. */
 async function rejectLogin(world: World): Promise<readonly string[]> {
@@ -156,20 +183,26 @@ async function removeAndReplace(world: World): Promise<readonly string[]> {
   return [
     ...comparison,
     ...unless(remains.join('') === '', `remove has left ${remains.join()}`),
-    ...unless(refused.code === 2 && refused.out.includes('OCCUPIED'), `rows are in the way: ${refused.code} ${refused.out}`),
+    ...unless(
+      refused.code === 2 && refused.out.includes('OCCUPIED'),
+      `rows are in the way: ${refused.code} ${refused.out}`,
+    ),
     ...(await compareRegions(feed)),
     ...unless(!logs.includes('SCRAM-SHA-256$') && !logs.includes(passwords.cfha_feed), 'a log has a password'),
     ...unless(recorded.join('') === '000', `statements with a password in pg_stat_statements: ${recorded.join()}`),
   ];
-} // prettier-ignore
+}
 
 /** The owner of a table has a trigger, which would have the rights of its caller, a superuser. */
 async function callNoTrigger(world: World): Promise<readonly string[]> {
   const feed = await startFeed(world, 15, { user: 'postgres' });
   const [first] = feed.regions as [Instance, Instance];
-  await sql(first, `set role cloudforms;
+  await sql(
+    first,
+    `set role cloudforms;
  create function gain() returns trigger language plpgsql as $$ begin raise exception 'called as %', current_user; end $$;
- create trigger gain before update on t1 for each statement execute function gain()`);
+ create trigger gain before update on t1 for each statement execute function gain()`,
+  );
   const spec = JSON.parse(readFileSync(feed.file, 'utf8')) as object;
   const plan = async (filter: string): Promise<string> => {
     writeFileSync(feed.file, JSON.stringify({ ...spec, row_filters: { t1: filter } }));
@@ -177,10 +210,16 @@ async function callNoTrigger(world: World): Promise<readonly string[]> {
   };
   const [possible, rejected] = [await plan('id > 0'), await plan("name = 'vm 1'")];
   return [
-    ...unless(!possible.includes('called as') && possible.includes('create the publication'), `a filter by id: ${possible}`),
-    ...unless(rejected.includes('replica identity') || rejected.includes('cannot update table'), `a filter by name: ${rejected}`),
+    ...unless(
+      !possible.includes('called as') && possible.includes('create the publication'),
+      `a filter by id: ${possible}`,
+    ),
+    ...unless(
+      rejected.includes('replica identity') || rejected.includes('cannot update table'),
+      `a filter by name: ${rejected}`,
+    ),
   ];
-} // prettier-ignore
+}
 
 /** Plants six differences while both regions write, and compares. Rows that are on their way must not be among them. */
 async function findDifferences(world: World): Promise<readonly string[]> {
@@ -191,17 +230,33 @@ async function findDifferences(world: World): Promise<readonly string[]> {
   let isWriting = true;
   const write = async (region: Instance): Promise<void> => {
     for (let n = 0; isWriting; n++)
-      await sql(region, `update t${(n % 12) + 1} set name = 'write ${n}' where id % 5 = ${n % 4}; insert into t3 select max(id) + 1, 'new' from t3`);
+      await sql(
+        region,
+        `update t${(n % 12) + 1} set name = 'write ${n}' where id % 5 = ${n % 4}; insert into t3 select max(id) + 1, 'new' from t3`,
+      );
   };
   const writers = regions.map(write);
   // The writers never change a row whose ID leaves 4 when it is divided by 5.
-  await sql(global, `update t1 set name = 'planted' where id = 10000000000004; update t2 set ems_id = null where id = 20000000000009;
+  await sql(
+    global,
+    `update t1 set name = 'planted' where id = 10000000000004; update t2 set ems_id = null where id = 20000000000009;
  delete from t3 where id = 10000000000014; delete from t4 where id = 20000000000019;
- insert into t5 values (10000000700000); insert into t6 values (20000000700000)`);
-  const planted = ['t1 10000000000004', 't2 20000000000009', 't3 10000000000014', 't4 20000000000019', 't5 10000000700000', 't6 20000000700000'];
+ insert into t5 values (10000000700000); insert into t6 values (20000000700000)`,
+  );
+  const planted = [
+    't1 10000000000004',
+    't2 20000000000009',
+    't3 10000000000014',
+    't4 20000000000019',
+    't5 10000000700000',
+    't6 20000000700000',
+  ];
   const verify = async (): Promise<{ code: number; out: string; isExact: boolean }> => {
     const { code, out } = await runFeed(feed, 'verify', '--json');
-    const events = out.trim().split('\n').map((line) => JSON.parse(line) as { event: string; table?: string; id?: string });
+    const events = out
+      .trim()
+      .split('\n')
+      .map((line) => JSON.parse(line) as { event: string; table?: string; id?: string });
     const found = events.filter(({ event }) => event === 'difference').map(({ table, id }) => `${table} ${id}`);
     return { code, out, isExact: found.toSorted().join() === planted.join() };
   };
@@ -213,7 +268,7 @@ async function findDifferences(world: World): Promise<readonly string[]> {
     ...unless(during.isExact && [1, 3].includes(during.code), `verify during writes: ${during.code}\n${during.out}`),
     ...unless(after.isExact && after.code === 3, `verify after writes: ${after.code}\n${after.out}`),
   ];
-} // prettier-ignore
+}
 
 /** Loses the slot of a region, as a failover before PostgreSQL 17 does, while the global database is ahead of the region by a row. */
 async function repairLoss(world: World): Promise<readonly string[]> {
@@ -232,13 +287,17 @@ async function repairLoss(world: World): Promise<readonly string[]> {
   await mustFeed(feed, 'repair', '--yes');
   const compared = await mustFeed(feed, 'verify');
   await sql(first, "insert into t3 values (10000000700000, 'new')");
-  await untilTrue(global, "select count(*) = 1 from t3 where name = 'new' and id = 10000000700000", 'the feed continues');
+  await untilTrue(
+    global,
+    "select count(*) = 1 from t3 where name = 'new' and id = 10000000700000",
+    'the feed continues',
+  );
   return [
     ...unless(status.code === 4 && status.out.includes('lost'), `status: ${status.code} ${status.out}`),
     ...unless(refused.code === 2 && refused.out.includes('SLOT_LOST'), `init: ${refused.code} ${refused.out}`),
     ...unless(compared.includes(' 0 rows differ'), compared),
   ];
-} // prettier-ignore
+}
 
 /** A row of the global database is in the way of one from a region, and stops the feed. */
 async function skipTransaction(world: World): Promise<readonly string[]> {
@@ -248,7 +307,10 @@ async function skipTransaction(world: World): Promise<readonly string[]> {
   await mustFeed(feed, 'init', '--yes');
   const healthy = await mustFeed(feed, 'skip', '--yes');
   await sql(feed.global, "insert into t3 values (10000000700000, 'in the way')");
-  await sql(first, "insert into t3 values (10000000700000, 'right'); update t4 set name = 'changed' where id = 10000000000001");
+  await sql(
+    first,
+    "insert into t3 values (10000000700000, 'right'); update t4 set name = 'changed' where id = 10000000000001",
+  );
   await sql(first, "insert into t3 values (10000000700001, 'next')");
   const skipped = await mustFeed(feed, 'skip', '--yes');
   await untilTrue(feed.global, "select count(*) = 1 from t3 where name = 'next'", 'the feed continues');
@@ -261,13 +323,22 @@ async function skipTransaction(world: World): Promise<readonly string[]> {
   const stray = await runFeed(feed, 'repair', '--table', 't3', '--yes');
   return [
     ...unless(stray.code === 1, `a repair with the ID of another region: ${stray.code} ${stray.out}`),
-    ...unless((await readValue(feed.global, 'select name from t3 where id = 99000000000001')) === 'of region 99', 'a row of another region was replaced'),
+    ...unless(
+      (await readValue(feed.global, 'select name from t3 where id = 99000000000001')) === 'of region 99',
+      'a row of another region was replaced',
+    ),
     ...unless(healthy.includes('Nothing to do'), `without an error: ${healthy}`),
     ...unless(skipped.includes('with 2 changes:\n  insert t3 10000000700000\n  update t4 10000000000001\n'), skipped),
-    ...unless((await readValue(feed.global, 'select name from t3 where id = 10000000700000')) === 'right', 'the row was not copied again'),
-    ...unless(other.code === 3 && other.out.includes('"differences":1'), `after the repair of one table: ${other.code} ${other.out}`),
+    ...unless(
+      (await readValue(feed.global, 'select name from t3 where id = 10000000700000')) === 'right',
+      'the row was not copied again',
+    ),
+    ...unless(
+      other.code === 3 && other.out.includes('"differences":1'),
+      `after the repair of one table: ${other.code} ${other.out}`,
+    ),
   ];
-} // prettier-ignore
+}
 
 async function changeTables(world: World): Promise<readonly string[]> {
   const feed = await startFeed(world, 15);
@@ -282,14 +353,20 @@ async function changeTables(world: World): Promise<readonly string[]> {
   const plan = await mustFeed(feed, 'init', '--plan');
   await mustFeed(feed, 'init', '--update-tables', '--yes');
   const again = await mustFeed(feed, 'init', '--update-tables', '--plan');
-  const tables = await readValue(feed.global, "select string_agg(distinct srrelid::regclass::text, ',') from pg_subscription_rel where srrelid::regclass::text in ('added', 't12')");
+  const tables = await readValue(
+    feed.global,
+    "select string_agg(distinct srrelid::regclass::text, ',') from pg_subscription_rel where srrelid::regclass::text in ('added', 't12')",
+  );
   return [
     ...unless(plan.includes('warning TABLES'), `--plan is silent: ${plan}`),
     ...unless(tables === 'added', `subscribed: ${String(tables)}`),
-    ...unless((await readValue(feed.global, 'select count(*) from added')) === '1', 'the row of the added table was not copied'),
+    ...unless(
+      (await readValue(feed.global, 'select count(*) from added')) === '1',
+      'the row of the added table was not copied',
+    ),
     ...unless(again.includes('Everything exists already'), again),
   ];
-} // prettier-ignore
+}
 
 export const cases: readonly Case<World>[] = [
   {

@@ -35,17 +35,28 @@ async function createTables(server: Instance, { count, region }: TableOptions): 
 export type Feed = { readonly global: Instance; readonly regions: readonly Instance[]; readonly file: string };
 
 /** Starts a global database and two regions, 10 and 20, and writes their feed file. `user`: the role of cfha at the regions. */
-export async function startFeed(world: World, major: MajorVersion, { user = 'cloudforms', count = fewTables } = {}): Promise<Feed> {
+export async function startFeed(
+  world: World,
+  major: MajorVersion,
+  { user = 'cloudforms', count = fewTables } = {},
+): Promise<Feed> {
   const [global, first, second] = await Promise.all([
     startServer(world, 'global', { major, host: 1 }),
     startServer(world, 'r10', { major, host: 10 }),
     startServer(world, 'r20', { major, host: 20 }),
   ]);
-  await Promise.all([createTables(global, { count }), createTables(first, { count, region: 10 }), createTables(second, { count, region: 20 })]);
+  await Promise.all([
+    createTables(global, { count }),
+    createTables(first, { count, region: 10 }),
+    createTables(second, { count, region: 20 }),
+  ]);
   const passfile = join(world.root, 'feed.pgpass');
-  const lines = Object.entries({ ...passwords, postgres: 'admin-secret' }).map(([role, secret]) => `*:*:*:${role}:${secret}\n`);
+  const lines = Object.entries({ ...passwords, postgres: 'admin-secret' }).map(
+    ([role, secret]) => `*:*:*:${role}:${secret}\n`,
+  );
   writeFileSync(passfile, lines.join(''), { mode: 0o600 });
-  for (const server of [first, second]) await sql(server, "do $$ begin alter role postgres password 'admin-secret'; end $$");
+  for (const server of [first, second])
+    await sql(server, "do $$ begin alter role postgres password 'admin-secret'; end $$");
   const region = (number: number) => ({ number, host: addressOf(world, number), port, database: 'postgres', user });
   const file = join(world.root, 'feed.yaml');
   const content = {
@@ -56,7 +67,7 @@ export async function startFeed(world: World, major: MajorVersion, { user = 'clo
   };
   writeFileSync(file, JSON.stringify(content)); // JSON is YAML
   return { global, regions: [first, second], file };
-} // prettier-ignore
+}
 
 /** Creates the role of the global server, as an administrator does where cfha may not. */
 export async function createLogins({ regions }: Feed): Promise<void> {

@@ -110,11 +110,13 @@ function listSeries(findings: Findings): readonly Series[] {
     const lines = finding === undefined ? [] : formatMetrics(finding).split('\n');
     const series = lines.flatMap((line) => {
       const [, name, own, value] = /^([a-z_]+)(?:\{(.*)\})? (\S+)$/.exec(line) ?? [];
-      return name === undefined || !used.includes(name) ? [] : [{ series: `${name}{${labels}${own === undefined ? '' : `,${own}`}}`, values: `${value ?? ''}x100` }];
+      return name === undefined || !used.includes(name)
+        ? []
+        : [{ series: `${name}{${labels}${own === undefined ? '' : `,${own}`}}`, values: `${value ?? ''}x100` }];
     });
     return [up, ...series];
   });
-} // prettier-ignore
+}
 
 const firing = 'count by (alertname) (ALERTS{alertstate="firing"})';
 

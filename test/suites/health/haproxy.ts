@@ -45,7 +45,12 @@ listen by_address
 ${servers(all)}`;
 
 const servers = (all: readonly Served[], check?: string): string =>
-  all.map(({ instance, port }, n) => `  server db${n + 1} unix@${instance.folder}/.s.PGSQL.5432 ${check ?? `check addr 127.0.0.1 port ${port}`}\n`).join(''); // prettier-ignore
+  all
+    .map(
+      ({ instance, port }, n) =>
+        `  server db${n + 1} unix@${instance.folder}/.s.PGSQL.5432 ${check ?? `check addr 127.0.0.1 port ${port}`}\n`,
+    )
+    .join('');
 
 function haproxy(site: Site, text: string): void {
   const file = join(site.root, 'haproxy.cfg');
@@ -57,7 +62,14 @@ const readOnlyTransaction = '25006';
 
 /** Returns which server has answered; undefined if none has in time. */
 async function tryInsert(port: number, n: number): Promise<'primary' | 'standby' | undefined> {
-  const client = new pg.Client({ host: '127.0.0.1', port, user: 'postgres', database: 'postgres', connectionTimeoutMillis: 1000, query_timeout: 2000 }); // prettier-ignore
+  const client = new pg.Client({
+    host: '127.0.0.1',
+    port,
+    user: 'postgres',
+    database: 'postgres',
+    connectionTimeoutMillis: 1000,
+    query_timeout: 2000,
+  });
   client.on('error', () => undefined);
   try {
     await client.connect();
@@ -113,7 +125,9 @@ export const behindHaproxy: Case<Site> = {
     const gap = performance.now() - promoted;
     await untilAnswer(two, '/primary', 200);
     const rows = await sql<{ n: number }>(two.instance, 'select n from t where n < 100');
-    console.log(`       writes that came through: ${results.byHttp}, ${results.by11} and ${results.byUri} of 10 by HTTP, ${results.byTcp} of 10 by TCP; ${gap.toFixed(0)} ms after the promotion`); // prettier-ignore
+    console.log(
+      `       writes that came through: ${results.byHttp}, ${results.by11} and ${results.byUri} of 10 by HTTP, ${results.byTcp} of 10 by TCP; ${gap.toFixed(0)} ms after the promotion`,
+    );
     return [
       ...compared(results),
       ...(rows.some(({ n }) => n === 11) ? [] : ['the write after the failover is not there']),

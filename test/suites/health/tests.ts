@@ -7,7 +7,17 @@ import { createServerChecker } from '../../../serve/watch.ts';
 import { query } from '../../../lib/postgres/client/session.ts';
 import { healthRole, healthRoleSql } from '../../../lib/postgres/server/health-role.ts';
 import { notAllowed } from '../../harness/health/forbidden-statements.ts';
-import { postmaster, primary, probe, serve, standbyOf, untilAnswer, type Probed, type Served, type Site } from '../../harness/health/site.ts'; // prettier-ignore
+import {
+  postmaster,
+  primary,
+  probe,
+  serve,
+  standbyOf,
+  untilAnswer,
+  type Probed,
+  type Served,
+  type Site,
+} from '../../harness/health/site.ts';
 import { port, promote, sql, start, stop } from '../../harness/postgres/instance.ts';
 import type { Case } from '../../harness/suite/case.ts';
 import { watchOwnStalls } from '../../harness/suite/own-stalls.ts';
@@ -29,7 +39,14 @@ const roles: Case<Site> = {
     const answers = async (of: Served, ...paths: string[]) =>
       (await Promise.all(paths.map((path) => probe(of, path)))).map(({ status }) => status).join(' ');
     const paths = ['/primary', '/', '/standby', '/health', '/standby?lag=1MB', '/nothing', '/standby?lag=x'];
-    const ofPatroni = ['/read-write', '/leader', '/replica?lag=1MB&replication_state=streaming', '/read-only', '/readiness', '/patroni']; // prettier-ignore
+    const ofPatroni = [
+      '/read-write',
+      '/leader',
+      '/replica?lag=1MB&replication_state=streaming',
+      '/read-only',
+      '/readiness',
+      '/patroni',
+    ];
     await write(one);
     await untilAnswer(two, '/standby?lag=1MB', 200);
     const [ofOne, ofTwo] = [await answers(one, ...paths), await answers(two, ...paths)];
@@ -63,7 +80,10 @@ const frozen: Case<Site> = {
   level: 'full',
   play: async (site) => {
     const one = await primary(site);
-    const [row] = await sql<{ pid: number }>(one.instance, `select pid from pg_stat_activity where application_name = 'cfha serve'`); // prettier-ignore
+    const [row] = await sql<{ pid: number }>(
+      one.instance,
+      `select pid from pg_stat_activity where application_name = 'cfha serve'`,
+    );
     const main = postmaster(one.instance);
     const session = row?.pid ?? 0;
     const problems: string[] = unless(session > 0, 'it keeps no session');
@@ -79,7 +99,9 @@ const frozen: Case<Site> = {
       pids.forEach((pid) => process.kill(pid, 'SIGCONT'));
       const slowest = Math.max(...all.map(({ ms }) => ms));
       const thawed = await untilAnswer(one, '/primary', 200, 5);
-      console.log(`       ${what}: 503 after ${after.toFixed(0)} ms, answers within ${slowest.toFixed(0)} ms, 200 again after ${thawed.toFixed(0)} ms`); // prettier-ignore
+      console.log(
+        `       ${what}: 503 after ${after.toFixed(0)} ms, answers within ${slowest.toFixed(0)} ms, 200 again after ${thawed.toFixed(0)} ms`,
+      );
       problems.push(
         ...unless(
           all.every((each) => each.status === 503 && reason(each) === 'HUNG'),
@@ -181,7 +203,11 @@ const unwritable: Case<Site> = {
     await untilAnswer(one, '/primary', 200);
     await set('synchronous_standby_names', 'nobody');
     const waiting = sql(one.instance, 'create table waits (n int)').catch(() => undefined);
-    await waitUntil('a commit waits', async () => (await sql(one.instance, `select from pg_stat_activity where wait_event = 'SyncRep'`)).length > 0, 20); // prettier-ignore
+    await waitUntil(
+      'a commit waits',
+      async () => (await sql(one.instance, `select from pg_stat_activity where wait_event = 'SyncRep'`)).length > 0,
+      20,
+    );
     // Until the next write has proven it again.
     const until6 = performance.now() + 6000;
     const all: Probed[] = [];
@@ -200,7 +226,12 @@ const unwritable: Case<Site> = {
 
 type Counters = { commits: number; lsn: string };
 const countersOf = async ({ instance }: Served): Promise<Counters> =>
-  (await sql<Counters>(instance, `select pg_stat_clear_snapshot(), xact_commit::int as commits, pg_current_wal_lsn()::text as lsn from pg_stat_database where datname = 'postgres'`))[0] ?? { commits: 0, lsn: '0/0' }; // prettier-ignore
+  (
+    await sql<Counters>(
+      instance,
+      `select pg_stat_clear_snapshot(), xact_commit::int as commits, pg_current_wal_lsn()::text as lsn from pg_stat_database where datname = 'postgres'`,
+    )
+  )[0] ?? { commits: 0, lsn: '0/0' };
 
 /** CPU time of all processes of a server, in clock ticks of 10 ms; what has ended counts with its parent. */
 function ticksOf(main: number): number {
@@ -230,12 +261,17 @@ const cheap: Case<Site> = {
     await waitUntil('the counters are there', async () => (await countersOf(one)).commits !== before.commits, 20);
     const ticksAfter = ticksOf(main);
     const after = await countersOf(one);
-    const [difference] = await sql<{ bytes: number }>(one.instance, `select pg_wal_lsn_diff('${after.lsn}', '${before.lsn}')::int as bytes`); // prettier-ignore
+    const [difference] = await sql<{ bytes: number }>(
+      one.instance,
+      `select pg_wal_lsn_diff('${after.lsn}', '${before.lsn}')::int as bytes`,
+    );
     const commits = after.commits - before.commits;
     // The endpoint gives the server 700 ms. HUNG is the right answer if the machine has stalled that long.
     const bad = answers.filter((each) => each.status !== 200 && !(reason(each) === 'HUNG' && stalledMs() > 700));
     const bytes = difference?.bytes ?? Infinity;
-    console.log(`       ${answers.length} probes in ${took.toFixed(1)} s: ${commits} transactions, ${bytes} bytes of WAL, ${(ticksAfter - ticks) * 10} ms CPU of ended processes`); // prettier-ignore
+    console.log(
+      `       ${answers.length} probes in ${took.toFixed(1)} s: ${commits} transactions, ${bytes} bytes of WAL, ${(ticksAfter - ticks) * 10} ms CPU of ended processes`,
+    );
     return [
       ...unless(bad.length === 0, `${bad.length} answers: ${JSON.stringify(bad[0])}`),
       // Four a second at most, the write's, and those of this test. Runs of 10 to 11 s have counted 73 and 74.
@@ -251,7 +287,12 @@ const gated: Case<Site> = {
   play: async (site) => {
     const one = await primary(site);
     const never = new Promise<boolean>(() => undefined);
-    const gates = { open: () => Promise.resolve(true), closed: () => Promise.resolve(false), hung: () => never, broken: () => Promise.reject(new Error('no')) }; // prettier-ignore
+    const gates = {
+      open: () => Promise.resolve(true),
+      closed: () => Promise.resolve(false),
+      hung: () => never,
+      broken: () => Promise.reject(new Error('no')),
+    };
     const target = { host: one.instance.folder, port, user: 'postgres', database: 'postgres', as: site.rig.owner };
     const problems: string[] = [];
     for (const [name, gate] of Object.entries(gates)) {

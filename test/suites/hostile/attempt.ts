@@ -11,7 +11,12 @@ import { fingerprintOf, namesBelow, secret, type Victims } from './paths/victims
 import type { Scene } from './scenes.ts';
 import type { Stage } from './stage.ts';
 
-export type Called = { readonly exit: number | undefined; readonly ms: number; readonly kilobytes: number; readonly output: string }; // prettier-ignore
+export type Called = {
+  readonly exit: number | undefined;
+  readonly ms: number;
+  readonly kilobytes: number;
+  readonly output: string;
+};
 
 /** Far above what a call needs, and far below what a file of 2 GB takes. */
 const mostKilobytes = 300_000;

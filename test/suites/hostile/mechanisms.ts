@@ -53,7 +53,11 @@ const files: readonly Mechanism[] = [
     reversals: [
       asRoot,
       followed,
-      { file: disk, text: "  rmSync(part, { force: true });\n  useHandle(file, openSync(part, 'wx', 0o600)", without: "  useHandle(file, openSync(part, 'w', 0o600)" },
+      {
+        file: disk,
+        text: "  rmSync(part, { force: true });\n  useHandle(file, openSync(part, 'wx', 0o600)",
+        without: "  useHandle(file, openSync(part, 'w', 0o600)",
+      },
     ],
     cases: [
       'a rewind keeps no file of root that a WAL file is a link to',
@@ -81,18 +85,30 @@ const files: readonly Mechanism[] = [
   },
   {
     name: 'a record of a rewind has the name of preserved WAL',
-    reversals: [{ file: 'agent/records/rewind.ts', text: String.raw`return /^\d{1,10}-[0-9A-F]{1,8}_[0-9A-F]{1,8}$/.test(text);`, without: "return text !== '';" }],
+    reversals: [
+      {
+        file: 'agent/records/rewind.ts',
+        text: String.raw`return /^\d{1,10}-[0-9A-F]{1,8}_[0-9A-F]{1,8}$/.test(text);`,
+        without: "return text !== '';",
+      },
+    ],
     cases: ['the record of a rewind names nothing outside of its directory'],
   },
   {
     name: 'the service user makes the directory of the statistics collector',
-    reversals: [{ file: 'agent/act/stats-directory.ts', text: 'execAs(context.user, context.exec)(', without: 'context.exec(' }],
+    reversals: [
+      { file: 'agent/act/stats-directory.ts', text: 'execAs(context.user, context.exec)(', without: 'context.exec(' },
+    ],
     cases: ['root neither makes nor gives away a directory that stats_temp_directory names'],
   },
   {
     name: 'PostgreSQL’s programs run as the service user',
     reversals: [
-      { file: 'lib/host/processes/server-programs.ts', text: 'if (process.geteuid?.() !== 0 || (as !== undefined && as.uid !== 0)) return;', without: 'return;' },
+      {
+        file: 'lib/host/processes/server-programs.ts',
+        text: 'if (process.geteuid?.() !== 0 || (as !== undefined && as.uid !== 0)) return;',
+        without: 'return;',
+      },
       { file: 'lib/postgres/data/controldata.ts', text: 'await execAs(user, exec)(', without: 'await exec(' },
     ],
     cases: [
@@ -102,13 +118,19 @@ const files: readonly Mechanism[] = [
   },
   {
     name: 'bootstrap’s programs have the rights of the place’s owner',
-    reversals: [{ file: 'lib/host/files/owner-script.ts', text: 'else exec runuser -u "$user" -- "$@"; fi', without: 'else exec "$@"; fi' }],
+    reversals: [
+      {
+        file: 'lib/host/files/owner-script.ts',
+        text: 'else exec runuser -u "$user" -- "$@"; fi',
+        without: 'else exec "$@"; fi',
+      },
+    ],
     cases: [
       'bootstrap’s programs change nothing of root’s in a data directory',
       'a tar that is brought along gives root’s rights to nothing in it',
     ],
   },
-]; // prettier-ignore
+];
 
 const users: readonly Mechanism[] = [
   {
@@ -125,17 +147,35 @@ const users: readonly Mechanism[] = [
   },
   {
     name: 'only root can open the lock of the pair',
-    reversals: [{ file: 'lib/host/files/file-lock.ts', text: 'fchmodSync(handle, 0o600);', without: 'fchmodSync(handle, 0o666);' }],
+    reversals: [
+      {
+        file: 'lib/host/files/file-lock.ts',
+        text: 'fchmodSync(handle, 0o600);',
+        without: 'fchmodSync(handle, 0o666);',
+      },
+    ],
     cases: ['a local user cannot take the lock of the pair, and so cause an outage'],
   },
   {
     name: 'the backup of a failback is root’s',
-    reversals: [{ file: 'sites/commands/failback-folder.ts', text: 'if (isRootControlledPath(file) && found.isFile() && found.uid === 0 && (found.mode & 0o022) === 0) return;', without: 'if (found.nlink > 0) return;' }],
+    reversals: [
+      {
+        file: 'sites/commands/failback-folder.ts',
+        text: 'if (isRootControlledPath(file) && found.isFile() && found.uid === 0 && (found.mode & 0o022) === 0) return;',
+        without: 'if (found.nlink > 0) return;',
+      },
+    ],
     cases: ['a backup of another user is not used for a failback'],
   },
   {
     name: 'PostgreSQL’s user unpacks the backup of a failback',
-    reversals: [{ file: 'sites/commands/failback-backup.ts', text: 'argv: asUserArgv(site.user, argv), inputHandle', without: 'argv, inputHandle' }],
+    reversals: [
+      {
+        file: 'sites/commands/failback-backup.ts',
+        text: 'argv: asUserArgv(site.user, argv), inputHandle',
+        without: 'argv, inputHandle',
+      },
+    ],
     cases: ['the backup of a failback is unpacked without root’s rights, owners and setuid bits'],
   },
   {
@@ -145,38 +185,78 @@ const users: readonly Mechanism[] = [
   },
   {
     name: 'an empty search_path',
-    reversals: [{ file: 'lib/postgres/client/session-settings.ts', text: "search_path: '',", without: 'search_path: undefined,' }],
+    reversals: [
+      { file: 'lib/postgres/client/session-settings.ts', text: "search_path: '',", without: 'search_path: undefined,' },
+    ],
     cases: [
       'a query of a superuser calls no function of another role',
       'a role with CREATE on public has a function or an operator for each of PostgreSQL’s own, and settings for role and database',
     ],
   },
-]; // prettier-ignore
+];
 
 const networks: readonly Mechanism[] = [
   {
     name: 'psql gets nothing of an answer',
-    reversals: [{ file: 'lib/postgres/wal/walsender.ts', text: '`TIMELINE_HISTORY ${timeline}`', without: "'TIMELINE_HISTORY :timeline'" }],
+    reversals: [
+      {
+        file: 'lib/postgres/wal/walsender.ts',
+        text: '`TIMELINE_HISTORY ${timeline}`',
+        without: "'TIMELINE_HISTORY :timeline'",
+      },
+    ],
     cases: ['the answer of a walsender is not read again by psql'],
   },
   {
     name: 'no password is sent in clear text or as md5 hash',
-    reversals: [{ file: 'lib/postgres/client/authentication.ts', text: 'isRequestAllowed(number, this.#weakest) ? undefined', without: 'number >= 0 ? undefined' }],
-    cases: ['a session', 'cfha verify', 'cfha global, the other site’s server', 'a standby’s agent, who asks the primary who it is', 'pg_basebackup', 'pg_receivewal', 'pg_rewind'].map((client) => `a server that asks for a password in 10 ways: ${client}`),
+    reversals: [
+      {
+        file: 'lib/postgres/client/authentication.ts',
+        text: 'isRequestAllowed(number, this.#weakest) ? undefined',
+        without: 'number >= 0 ? undefined',
+      },
+    ],
+    cases: [
+      'a session',
+      'cfha verify',
+      'cfha global, the other site’s server',
+      'a standby’s agent, who asks the primary who it is',
+      'pg_basebackup',
+      'pg_receivewal',
+      'pg_rewind',
+    ].map((client) => `a server that asks for a password in 10 ways: ${client}`),
   },
   {
     name: 'the guard reads decrypted data',
-    reversals: [{ file: 'lib/postgres/client/session.ts', text: 'socket.guardDecrypted(client.connection.stream)', without: 'undefined' }],
+    reversals: [
+      {
+        file: 'lib/postgres/client/session.ts',
+        text: 'socket.guardDecrypted(client.connection.stream)',
+        without: 'undefined',
+      },
+    ],
     cases: ['an encrypted session sends no password by a forbidden method'],
   },
   {
     name: 'an answer has a limit',
-    reversals: [{ file: 'lib/postgres/client/socket/guarded-socket.ts', text: 'if (this.#bytes > maxBytes) return', without: 'if (this.#bytes < 0) return' }],
+    reversals: [
+      {
+        file: 'lib/postgres/client/socket/guarded-socket.ts',
+        text: 'if (this.#bytes > maxBytes) return',
+        without: 'if (this.#bytes < 0) return',
+      },
+    ],
     cases: ['an answer of a server has a limit'],
   },
   {
     name: 'with witnesses, the other server’s timeline decides nothing',
-    reversals: [{ file: 'sites/rules/step-down.ts', text: 'if (reports !== undefined || !other.answers', without: 'if (!other.answers' }],
+    reversals: [
+      {
+        file: 'sites/rules/step-down.ts',
+        text: 'if (reports !== undefined || !other.answers',
+        without: 'if (!other.answers',
+      },
+    ],
     cases: [
       'a later timeline in an SQL answer stops and disables no primary at boot',
       'a standby that was promoted by mistake leaves the holder of the epoch running',
@@ -185,58 +265,108 @@ const networks: readonly Mechanism[] = [
   {
     name: 'the key and the seal of a message name the voter',
     reversals: [
-      { file: 'sites/lease/protocol.ts', text: '[protocolVersion, direction, voter, site, nonce, body]', without: '[protocolVersion, direction, site, nonce, body]' },
-      { file: 'sites/lease/voter-keys.ts', text: 'return deriveKey(secret, `keeper ${voter}`);', without: "return deriveKey(secret, 'keeper');" },
+      {
+        file: 'sites/lease/protocol.ts',
+        text: '[protocolVersion, direction, voter, site, nonce, body]',
+        without: '[protocolVersion, direction, site, nonce, body]',
+      },
+      {
+        file: 'sites/lease/voter-keys.ts',
+        text: 'return deriveKey(secret, `keeper ${voter}`);',
+        without: "return deriveKey(secret, 'keeper');",
+      },
     ],
     cases: ['a forwarded message makes no witness count twice'],
   },
   {
     name: 'a witness has a secret of its own',
-    reversals: [{ file: 'sites/lease/voter-keys.ts', text: 'return `cfha-witness ${address} ', without: 'return secret || `cfha-witness ${address} ' }],
+    reversals: [
+      {
+        file: 'sites/lease/voter-keys.ts',
+        text: 'return `cfha-witness ${address} ',
+        without: 'return secret || `cfha-witness ${address} ',
+      },
+    ],
     cases: ['the secret of a witness is valid for no site and no other witness'],
   },
   {
     name: 'an epoch that the rules cannot explain is ignored',
-    reversals: [{ file: 'sites/lease/majority.ts', text: 'const maxEpochGap = 1000;', without: 'const maxEpochGap = Infinity;' }],
+    reversals: [
+      { file: 'sites/lease/majority.ts', text: 'const maxEpochGap = 1000;', without: 'const maxEpochGap = Infinity;' },
+    ],
     cases: ['one witness that lies gives no two sites a majority, and takes no epoch of 10^12'],
   },
   {
     name: 'a voter closes the oldest idle connection for a new one',
-    reversals: [{ file: 'sites/lease/connections.ts', text: "return same.find(({ idle }) => idle) ?? 'none idle';", without: "return 'none idle';" }],
+    reversals: [
+      {
+        file: 'sites/lease/connections.ts',
+        text: "return same.find(({ idle }) => idle) ?? 'none idle';",
+        without: "return 'none idle';",
+      },
+    ],
     cases: ['hundreds of slow connections silence no voter'],
   },
   {
     name: 'a voter listens on its own address',
-    reversals: [{ file: 'sites/lease/voter-service.ts', text: 'server.listen({ port, host: address }', without: "server.listen({ port, host: '0.0.0.0' }" }],
+    reversals: [
+      {
+        file: 'sites/lease/voter-service.ts',
+        text: 'server.listen({ port, host: address }',
+        without: "server.listen({ port, host: '0.0.0.0' }",
+      },
+    ],
     cases: ['a voter listens on its own address only'],
   },
   {
     name: 'cfha serve has a limit for each address',
     reversals: [
-      { file: 'serve/connection-budget.ts', text: 'if (own.length >= ofAddress) return closeOldest(own);', without: '' },
-      { file: 'serve/connection-budget.ts', text: ' || closeOldest(listConnectionsOfBusiestAddress(all))', without: '' },
+      {
+        file: 'serve/connection-budget.ts',
+        text: 'if (own.length >= ofAddress) return closeOldest(own);',
+        without: '',
+      },
+      {
+        file: 'serve/connection-budget.ts',
+        text: ' || closeOldest(listConnectionsOfBusiestAddress(all))',
+        without: '',
+      },
     ],
     cases: ['one address with hundreds of connections silences no cfha serve'],
   },
-]; // prettier-ignore
+];
 
 const texts: readonly Mechanism[] = [
   {
     name: 'text of others has no control characters',
-    reversals: [{ file: 'lib/host/foreign-text.ts', text: "return text.replaceAll(/\\r\\n?/g, '\\n').replaceAll(invisibleExceptNewlineAndTab, '?');", without: 'return text;' }],
+    reversals: [
+      {
+        file: 'lib/host/foreign-text.ts',
+        text: "return text.replaceAll(/\\r\\n?/g, '\\n').replaceAll(invisibleExceptNewlineAndTab, '?');",
+        without: 'return text;',
+      },
+    ],
     cases: ['an error text of another server has no line feeds and escapes in logs, attributes, reasons and terminals'],
   },
   {
     name: 'a secret is masked before the log encodes it',
-    reversals: [{ file: 'lib/host/log.ts', text: 'JSON.stringify(copy(info))', without: 'masked(JSON.stringify(info), secrets)' }],
+    reversals: [
+      { file: 'lib/host/log.ts', text: 'JSON.stringify(copy(info))', without: 'masked(JSON.stringify(info), secrets)' },
+    ],
     cases: ['a secret is masked before it is encoded'],
   },
-]; // prettier-ignore
+];
 
 const settings: readonly Mechanism[] = [
   {
     name: 'a stricter ssh_config applies',
-    reversals: [{ file: 'lib/host/ssh/ssh.ts', text: "/^stricthostkeychecking (true|yes)$/m.test(stdout) ? 'yes' : 'accept-new'", without: "stdout && 'accept-new'" }],
+    reversals: [
+      {
+        file: 'lib/host/ssh/ssh.ts',
+        text: "/^stricthostkeychecking (true|yes)$/m.test(stdout) ? 'yes' : 'accept-new'",
+        without: "stdout && 'accept-new'",
+      },
+    ],
     cases: ['a stricter StrictHostKeyChecking of an administrator applies'],
   },
   {
@@ -246,22 +376,36 @@ const settings: readonly Mechanism[] = [
   },
   {
     name: 'the first example verifies the vCenter’s certificate',
-    reversals: [{ file: 'docs/start/getting-started.md', text: 'username=cfha ssl=1', without: 'username=cfha ssl_insecure=1' }],
+    reversals: [
+      { file: 'docs/start/getting-started.md', text: 'username=cfha ssl=1', without: 'username=cfha ssl_insecure=1' },
+    ],
     cases: ['the first example has the certificate of the vCenter verified'],
   },
   {
     name: 'cfha serve connects as a role without rights',
-    reversals: [{ file: 'lib/postgres/server/health-role.ts', text: "const noPrivileges = 'NOSUPERUSER", without: "const noPrivileges = 'SUPERUSER" }],
+    reversals: [
+      {
+        file: 'lib/postgres/server/health-role.ts',
+        text: "const noPrivileges = 'NOSUPERUSER",
+        without: "const noPrivileges = 'SUPERUSER",
+      },
+    ],
     cases: ['the role of cfha serve is no superuser, and may only read statistics and prove a write'],
   },
   {
     name: 'each service has a sandbox',
-    reversals: [{ file: 'lib/host/unit-sandbox.ts', text: "`${lines.join('\\n')}\\n`", without: "lines.slice(0, 0).join('')" }],
+    reversals: [
+      { file: 'lib/host/unit-sandbox.ts', text: "`${lines.join('\\n')}\\n`", without: "lines.slice(0, 0).join('')" },
+    ],
     cases: [
-      ...['cfha-serve', 'cfha-wal-prune', 'cfha-global-keeper'].map((unit) => `the sandbox of ${unit}.service leaves an exposure of at most 2.0`),
-      ...['gate', 'watch', 'check-start', 'prune', 'check-access'].map((unit) => `the sandbox of cfha-global-${unit}.service leaves an exposure of at most 5.0`),
+      ...['cfha-serve', 'cfha-wal-prune', 'cfha-global-keeper'].map(
+        (unit) => `the sandbox of ${unit}.service leaves an exposure of at most 2.0`,
+      ),
+      ...['gate', 'watch', 'check-start', 'prune', 'check-access'].map(
+        (unit) => `the sandbox of cfha-global-${unit}.service leaves an exposure of at most 5.0`,
+      ),
     ],
   },
-]; // prettier-ignore
+];
 
 export const mechanisms: readonly Mechanism[] = [...files, ...users, ...networks, ...texts, ...settings];

@@ -20,8 +20,20 @@ function specOf(side: Side): string {
   return JSON.stringify({
     first: site('n1'),
     second: site('n2'),
-    database: { name: 'postgres', user: 'postgres', replication_user: 'postgres', passfile: join(side.root, 'passfile'), password_auth: 'password' }, // prettier-ignore
-    postgres: { programs: side.rig.programs, data: dataFolder(side, 'n2'), port: 5432, user: 'postgres', service: 'postgresql' }, // prettier-ignore
+    database: {
+      name: 'postgres',
+      user: 'postgres',
+      replication_user: 'postgres',
+      passfile: join(side.root, 'passfile'),
+      password_auth: 'password',
+    },
+    postgres: {
+      programs: side.rig.programs,
+      data: dataFolder(side, 'n2'),
+      port: 5432,
+      user: 'postgres',
+      service: 'postgresql',
+    },
     failover: { failures: 2, interval: 60 },
     gate: { firewall: 'nftables' },
     ssh: { user: 'root', port: 22 },
@@ -48,7 +60,13 @@ const ofScripts = (name: string, one: string, more: Partial<Scene> = {}): Scene 
   node: 'n1',
   exit: 0,
   limitMs: 70_000,
-  program: (side) => [...program('script-acts.ts'), one, dataFolder(side, 'n1'), socketFolder(side, 'n1'), side.rig.programs], // prettier-ignore
+  program: (side) => [
+    ...program('script-acts.ts'),
+    one,
+    dataFolder(side, 'n1'),
+    socketFolder(side, 'n1'),
+    side.rig.programs,
+  ],
   ...more,
 });
 

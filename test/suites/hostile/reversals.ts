@@ -73,7 +73,12 @@ function report({ name, reversals }: Mechanism, results: readonly CaseResult[]):
   return isNeeded;
 }
 
-for (const [signal, number] of [['SIGINT', 2], ['SIGTERM', 15], ['SIGHUP', 1]] as const) process.once(signal, () => process.exit(128 + number)); // prettier-ignore
+for (const [signal, number] of [
+  ['SIGINT', 2],
+  ['SIGTERM', 15],
+  ['SIGHUP', 1],
+] as const)
+  process.once(signal, () => process.exit(128 + number));
 
 const chosen = mechanisms.filter(
   ({ name, cases }) =>

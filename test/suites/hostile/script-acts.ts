@@ -28,7 +28,13 @@ const script = (input: string): Call => ({ argv: ['sh', '-s'], input });
 /** Returns the facts of a recorded region whose server is this one. */
 async function readLocalCib() {
   const { cib } = (await import('../../unit/verify/pretend-nodes.ts')).facts();
-  const attributes = { pgdata: data, pgctl: `${bindir}/pg_ctl`, socketdir: socket, tmpdir: `${home}/tmp`, logfile: `${home}/pg.log` }; // prettier-ignore
+  const attributes = {
+    pgdata: data,
+    pgctl: `${bindir}/pg_ctl`,
+    socketdir: socket,
+    tmpdir: `${home}/tmp`,
+    logfile: `${home}/pg.log`,
+  };
   return { ...cib, primitives: [], view: { ...cib.view, nodes: [] }, postgres: { ...cib.postgres, attributes } };
 }
 
@@ -49,7 +55,14 @@ const acts: Readonly<Record<string, () => readonly Call[] | Promise<readonly Cal
     const { formatHostFactsScript } = await import('../../../bootstrap/look/look-script.ts');
     const { aContext, aSpec } = await import('../../unit/bootstrap/pretend-hosts.ts');
     const spec = aSpec({ agent: { parameters: { socketdir: socket } } });
-    const layout = { ...aContext(spec).layout, data, bindir, home, building, passfile: `${home}/.cfha/replication.pgpass` }; // prettier-ignore
+    const layout = {
+      ...aContext(spec).layout,
+      data,
+      bindir,
+      home,
+      building,
+      passfile: `${home}/.cfha/replication.pgpass`,
+    };
     return [script(formatHostFactsScript(spec, layout))];
   },
   report: async () => {
@@ -62,7 +75,10 @@ const acts: Readonly<Record<string, () => readonly Call[] | Promise<readonly Cal
 
 /** The scripts print files in Base64, in which the test would not find a secret. */
 const decodeWords = (text: string): string =>
-  text.replaceAll(/ ([A-Za-z0-9+/]{16,}=*)$/gm, (_, word: string) => ` ${Buffer.from(word.slice(0, 65_536), 'base64').toString()}`); // prettier-ignore
+  text.replaceAll(
+    / ([A-Za-z0-9+/]{16,}=*)$/gm,
+    (_, word: string) => ` ${Buffer.from(word.slice(0, 65_536), 'base64').toString()}`,
+  );
 
 const calls = await acts[act]?.();
 if (calls === undefined) throw new Error(`no act ${act}`);

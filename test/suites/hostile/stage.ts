@@ -62,7 +62,18 @@ function envOf(side: Side, { action, node, env, limitMs }: Scene): Readonly<Reco
 
 function control(side: Side, node: string, words: readonly string[]): void {
   const data = dataFolder(side, node);
-  const argv = ['-u', 'postgres', '--', `${side.rig.programs}/pg_ctl`, '-s', '-D', data, '-w', '-l', join(nodeFolder(side, node), 'pg.log')]; // prettier-ignore
+  const argv = [
+    '-u',
+    'postgres',
+    '--',
+    `${side.rig.programs}/pg_ctl`,
+    '-s',
+    '-D',
+    data,
+    '-w',
+    '-l',
+    join(nodeFolder(side, node), 'pg.log'),
+  ];
   execFileSync('runuser', [...argv, ...configured(side, node), ...words], { cwd: '/', stdio: 'ignore' });
 }
 

@@ -37,7 +37,9 @@ function exposureOf({ path, text }: Unit): number {
   const file = join(folder, basename(path));
   try {
     writeFileSync(file, text);
-    const report = execFileSync('systemd-analyze', ['security', '--offline=true', '--no-pager', file], { encoding: 'utf8' }); // prettier-ignore
+    const report = execFileSync('systemd-analyze', ['security', '--offline=true', '--no-pager', file], {
+      encoding: 'utf8',
+    });
     return Number(/exposure level for .*: (\d+\.\d)/.exec(report)?.[1] ?? NaN);
   } finally {
     rmSync(folder, { recursive: true });

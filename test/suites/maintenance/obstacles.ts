@@ -155,9 +155,29 @@ async function planManyIndexes(world: World): Promise<void> {
 }
 
 export const obstacleCases: readonly Case<World>[] = [
-  { level: 'full', name: 'room: a rebuild needs room for the index and its sort, and stops at the reserve', play: lackRoom },
-  { level: 'full', name: 'scan: damage in a tablespace is named, also beside an unreadable file', play: scanTablespaces },
-  { level: 'full', name: 'odd objects: a barred database, a name that is no UTF-8 and a locked index stop nothing else', play: passOddDatabases },
-  { level: 'full', name: 'timeouts: a rebuild outlasts transaction_timeout and idle_session_timeout', play: outlastTimeouts },
-  { level: 'full', name: 'many relations: the plan is complete with more tables than one answer has', play: planManyIndexes },
-]; // prettier-ignore
+  {
+    level: 'full',
+    name: 'room: a rebuild needs room for the index and its sort, and stops at the reserve',
+    play: lackRoom,
+  },
+  {
+    level: 'full',
+    name: 'scan: damage in a tablespace is named, also beside an unreadable file',
+    play: scanTablespaces,
+  },
+  {
+    level: 'full',
+    name: 'odd objects: a barred database, a name that is no UTF-8 and a locked index stop nothing else',
+    play: passOddDatabases,
+  },
+  {
+    level: 'full',
+    name: 'timeouts: a rebuild outlasts transaction_timeout and idle_session_timeout',
+    play: outlastTimeouts,
+  },
+  {
+    level: 'full',
+    name: 'many relations: the plan is complete with more tables than one answer has',
+    play: planManyIndexes,
+  },
+];

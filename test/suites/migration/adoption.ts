@@ -128,13 +128,21 @@ const refused: Step<Stage> = {
     await shell(stage, standby, 'crm_attribute --name maintenance-mode --delete');
     // Without management Pacemaker does not restart PostgreSQL for the changed parameter; the virtual IP stops for a while.
     const other = `${tmpdir}/other.conf`;
-    await shell(stage, standby, `cp -p ${data}/postgresql.conf ${other}; pcs resource unmanage postgresql; pcs resource update postgresql config=${other} primary_conninfo_opt=sslmode=require`);
+    await shell(
+      stage,
+      standby,
+      `cp -p ${data}/postgresql.conf ${other}; pcs resource unmanage postgresql; pcs resource update postgresql config=${other} primary_conninfo_opt=sslmode=require`,
+    );
     await shell(stage, standby, `sed -i.former '/# cfha$/d; 1i host all all 10.77.0.66/32 reject' ${data}/pg_hba.conf`);
     await expectRefusal(stage, ['ADOPT_CONFIG', 'ADOPT_PASSWORD', 'ADOPT_TLS', 'ADOPT_ACCESS', 'ADOPT_SYNC'], {
       change: (text) => text.replace(cloudforms.file, replicator.file).replace('mode: async', 'mode: sync'),
     });
     await shell(stage, standby, `mv ${data}/pg_hba.conf.former ${data}/pg_hba.conf`);
-    await shell(stage, standby, `pcs resource update postgresql config=${data}/postgresql.conf primary_conninfo_opt=password=${replicator.secret}; pcs resource manage postgresql; rm ${other}`);
+    await shell(
+      stage,
+      standby,
+      `pcs resource update postgresql config=${data}/postgresql.conf primary_conninfo_opt=password=${replicator.secret}; pcs resource manage postgresql; rm ${other}`,
+    );
     await shell(stage, standby, `pcs node standby ${standby} --wait=90`);
     await expectRefusal(stage, ['ADOPT_UNHEALTHY'], {});
     await shell(stage, standby, `pcs node unstandby ${standby} --wait=90`);
@@ -145,7 +153,7 @@ const refused: Step<Stage> = {
     expect(!plan.includes(replicator.secret), 'the plan has a password');
     expect((await readCib(stage)) === before, 'the configuration was changed');
   },
-}; // prettier-ignore
+};
 
 const checked: Step<Stage> = {
   name: 'adopted again, and restarted for its settings: cfha bootstrap --check finds nothing',

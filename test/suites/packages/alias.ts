@@ -25,7 +25,11 @@ async function expectOutput(stage: Stage, node: string, [script, expected]: read
 async function changeToAlias(stage: Stage, node: string): Promise<void> {
   await pcs(stage, node, 'property', 'set', 'maintenance-mode=true');
   await shell(stage, node, 'crm_resource --wait --timeout=60s');
-  await shell(stage, node, `cibadmin --modify --scope=resources --xml-text='<primitive id="postgresql" provider="cfha" type="pgsql"/>'`); // prettier-ignore
+  await shell(
+    stage,
+    node,
+    `cibadmin --modify --scope=resources --xml-text='<primitive id="postgresql" provider="cfha" type="pgsql"/>'`,
+  );
   await expectOutput(stage, node, ['cfha status', 'cfha migrate postgresql --yes']);
   await expectOutput(stage, node, ['cfha migrate postgresql --yes', 'now has the agent ocf:cfha:pgsql']);
 }

@@ -42,9 +42,17 @@ const cases: readonly Case[] = [
       const [node] = stage.nodes;
       copyTo(stage, node, deb);
       await shell(stage, node, 'dpkg -i /root/cfha.deb && dpkg --verify cfha');
-      await shell(stage, node, 'cfha --version && OCF_ROOT=/usr/lib/ocf /usr/lib/ocf/resource.d/custom/cfpgsql meta-data | grep -q "</resource-agent>" && dpkg -L cfha | grep -q docs/troubleshoot/operations.md && test -e /usr/share/cfha/schemas/region.schema.json'); // prettier-ignore
+      await shell(
+        stage,
+        node,
+        'cfha --version && OCF_ROOT=/usr/lib/ocf /usr/lib/ocf/resource.d/custom/cfpgsql meta-data | grep -q "</resource-agent>" && dpkg -L cfha | grep -q docs/troubleshoot/operations.md && test -e /usr/share/cfha/schemas/region.schema.json',
+      );
       await expectAgentNames(stage, node);
-      await shell(stage, node, 'dpkg --purge cfha; ! ls -d /usr/sbin/cfha /usr/lib/ocf/resource.d/custom/cfpgsql /usr/lib/ocf/resource.d/cfha /usr/share/doc/cfha /usr/share/cfha /etc/logrotate.d/cfha 2>/dev/null | grep .'); // prettier-ignore
+      await shell(
+        stage,
+        node,
+        'dpkg --purge cfha; ! ls -d /usr/sbin/cfha /usr/lib/ocf/resource.d/custom/cfpgsql /usr/lib/ocf/resource.d/cfha /usr/share/doc/cfha /usr/share/cfha /etc/logrotate.d/cfha 2>/dev/null | grep .',
+      );
     },
   ],
   ...[packageTools.dpkg, packageTools.rpm].map((tool): Case => [
@@ -69,7 +77,10 @@ const cases: readonly Case[] = [
       expect(checked.code === 0, `drift: exit code ${checked.code}\n${checked.stdout}`);
       const [node] = stage.nodes;
       const refused = await stage.on(node, ['dpkg', '--remove', 'cfha']);
-      expect(refused.code !== 0 && refused.stderr.includes('runs ocf:custom:cfpgsql'), `it went: ${refused.stdout}${refused.stderr}`); // prettier-ignore
+      expect(
+        refused.code !== 0 && refused.stderr.includes('runs ocf:custom:cfpgsql'),
+        `it went: ${refused.stdout}${refused.stderr}`,
+      );
       await shell(stage, node, 'test -x /usr/sbin/cfha && dpkg -i /root/cfha.deb'); // an upgrade is none
       await untilHealthy(stage, 60);
       await shell(stage, node, `pcs cluster stop ${node} && dpkg --remove cfha && ! test -e /usr/sbin/cfha`);
@@ -95,7 +106,9 @@ const cases: readonly Case[] = [
         const scripts = execFileSync('rpm', ['-qp', '--scripts', rpm], { encoding: 'utf8' });
         expect(/preuninstall[^]*runs ocf:custom:cfpgsql/.test(scripts), scripts);
         execFileSync('rpm', ['--root', folder, '--noscripts', '-e', 'cfha'], quiet);
-        const left = readdirSync(folder, { recursive: true, encoding: 'utf8' }).filter((path) => /cfha|cfpgsql|custom/.test(path)); // prettier-ignore
+        const left = readdirSync(folder, { recursive: true, encoding: 'utf8' }).filter((path) =>
+          /cfha|cfpgsql|custom/.test(path),
+        );
         expect(left.length === 0, `left is ${left.join(', ')}`);
       } finally {
         rmSync(folder, { recursive: true });

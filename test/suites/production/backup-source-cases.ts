@@ -247,10 +247,16 @@ async function passDamage(stage: Stage): Promise<void> {
 }
 
 export const backupSourceCases: readonly ProductionCase[] = [
-  { name: 'source.backup: a lost region comes back with its content, tablespaces and settings, and continues its archive', play: bringBack },
-  { name: 'source.backup: a test copy at a time, beside the running original, changes nothing of the original', play: copyBesideOriginal },
+  {
+    name: 'source.backup: a lost region comes back with its content, tablespaces and settings, and continues its archive',
+    play: bringBack,
+  },
+  {
+    name: 'source.backup: a test copy at a time, beside the running original, changes nothing of the original',
+    play: copyBesideOriginal,
+  },
   { name: 'source.backup: a copy gets a standby, and backups in an archive of its own', play: runCopyAsRegion },
   { name: 'source.backup: interrupted runs leave nothing behind', level: 'full', play: interrupt },
   { name: 'source.backup: the preflight names what prevents the restore', play: refuse },
   { name: 'source.backup: a damaged backup gives no region, and an older one does', play: passDamage },
-]; // prettier-ignore
+];

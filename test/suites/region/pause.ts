@@ -21,16 +21,23 @@ const rebooted: RegionCase = {
     const standby = stage.otherThan(primary);
     await stage.must(standby, pause('5m'));
     await stage.testbed.power('cycle', standby);
-    await waitUntil(`${standby} is a member again`, async () => (await status(stage, standby)).includes(`root on ${standby}: new switch`), 120);
+    await waitUntil(
+      `${standby} is a member again`,
+      async () => (await status(stage, standby)).includes(`root on ${standby}: new switch`),
+      120,
+    );
     const during = await status(stage, primary);
-    expect(during.includes('Paused: ') && during.includes(`PostgreSQL does not run on ${standby}`), `the pause does not last:\n${during}`);
+    expect(
+      during.includes('Paused: ') && during.includes(`PostgreSQL does not run on ${standby}`),
+      `the pause does not last:\n${during}`,
+    );
     // A new end replaces the former one, so that the test does not wait for the rest.
     await stage.must(primary, pause('10s'));
     await untilHealthy(stage, 180);
     expect(!(await status(stage, primary)).includes('Paused: '), 'the region is still paused');
     expect((await primaryOf(stage)) === primary, 'another node is the primary');
   },
-}; // prettier-ignore
+};
 
 const killed: RegionCase = {
   name: 'the primary is killed in a pause: nothing reacts, cfha resume shows the failover beforehand',
@@ -43,14 +50,20 @@ const killed: RegionCase = {
     await stage.must(primary, pause('1h'));
     await killPostmaster(stage, primary);
     const told = await status(stage, standby);
-    expect(told.includes(`no: ${primary} was the primary, and the server there does not answer`), `the status has stale records:\n${told}`);
+    expect(
+      told.includes(`no: ${primary} was the primary, and the server there does not answer`),
+      `the status has stale records:\n${told}`,
+    );
     const asked = await stage.on(standby, ['cfha', 'resume']);
-    expect(asked.code === 2 && asked.stdout.includes(`promotes ${standby}`), `no failover is shown:\n${asked.stdout}${asked.stderr}`);
+    expect(
+      asked.code === 2 && asked.stdout.includes(`promotes ${standby}`),
+      `no failover is shown:\n${asked.stdout}${asked.stderr}`,
+    );
     expect((await primaryOf(stage)) === primary, 'the cluster has reacted in the pause');
     await stage.must(standby, ['cfha', 'resume', '--yes'], { timeoutMs: 200_000 });
     expect((await primaryOf(stage)) === standby, `${standby} is not the primary`);
     await untilHealthy(stage, 180);
   },
-}; // prettier-ignore
+};
 
 export const pausedScenarios: readonly RegionCase[] = [rebooted, killed];

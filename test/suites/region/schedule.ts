@@ -9,13 +9,19 @@ async function resultOf(stage: Stage, node: string): Promise<string> {
   const at = await stage.must(node, ['date', '-u', '-d', '+20 seconds', '+%F %T UTC']);
   await stage.must(node, ['cfha', 'switchover', '--at', at.trim(), '--yes']);
   const line = async (): Promise<string> =>
-    (await stage.on(node, ['cfha', 'status'])).stdout.split('\n').find((one) => one.startsWith('Scheduled switchover:')) ?? '';
+    (await stage.on(node, ['cfha', 'status'])).stdout
+      .split('\n')
+      .find((one) => one.startsWith('Scheduled switchover:')) ?? '';
   expect((await line()) !== '', 'cfha status does not show the schedule');
-  return waitUntil('the result of the scheduled switchover', async () => {
-    const found = await line();
-    return /: (done|failed|cancelled): /.test(found) ? found : undefined;
-  }, 240);
-} // prettier-ignore
+  return waitUntil(
+    'the result of the scheduled switchover',
+    async () => {
+      const found = await line();
+      return /: (done|failed|cancelled): /.test(found) ? found : undefined;
+    },
+    240,
+  );
+}
 
 const takesPlace: RegionCase = {
   name: 'a scheduled switchover takes place at its time',

@@ -83,7 +83,14 @@ async function linesGo(stage: Stage): Promise<void> {
     const copy = await stage.must(node, ['cat', `${accessFile}.before-cfha`]);
     for (const line of byHand) expect(!left.includes(line) && copy.includes(line), `${node}: ${line}`);
   }
-  const refused = await sessionAt(stage, { role: 'exporter', database: 'postgres', password: 'by-hand' }, 'SELECT 1').then(() => false, () => true); // prettier-ignore
+  const refused = await sessionAt(
+    stage,
+    { role: 'exporter', database: 'postgres', password: 'by-hand' },
+    'SELECT 1',
+  ).then(
+    () => false,
+    () => true,
+  );
   expect(refused, 'a removed line still admits its client');
   await expectBootstrap(stage, 0, '--check');
 }

@@ -23,20 +23,38 @@ const coreChanges: readonly Change[] = [reload('work_mem', '8MB'), ...ordered.sl
 /** The values are written as PostgreSQL 15 prints them. Each list is played on a region of its own. */
 const allChanges: readonly (readonly Change[])[] = [
   [
-    reload('work_mem', '8MB'), reload('maintenance_work_mem', '128MB'), reload('effective_cache_size', '1GB'),
-    reload('random_page_cost', '1.1'), reload('log_min_duration_statement', '500ms'), reload('log_lock_waits', 'on'),
-    reload('checkpoint_timeout', '10min'), reload('max_wal_size', '2GB'), reload('deadlock_timeout', '2s'),
+    reload('work_mem', '8MB'),
+    reload('maintenance_work_mem', '128MB'),
+    reload('effective_cache_size', '1GB'),
+    reload('random_page_cost', '1.1'),
+    reload('log_min_duration_statement', '500ms'),
+    reload('log_lock_waits', 'on'),
+    reload('checkpoint_timeout', '10min'),
+    reload('max_wal_size', '2GB'),
+    reload('deadlock_timeout', '2s'),
     ...ordered,
-    restart('max_worker_processes', '8'), reload('autovacuum_naptime', '30s'), reload('default_statistics_target', '200'),
+    restart('max_worker_processes', '8'),
+    reload('autovacuum_naptime', '30s'),
+    reload('default_statistics_target', '200'),
   ],
   [
-    reload('log_temp_files', '0'), reload('checkpoint_completion_target', '0.8'), reload('wal_compression', 'pglz'),
-    restart('shared_buffers', '160MB'), restart('wal_buffers', '8MB'), restart('track_activity_query_size', '2kB'),
-    restart('max_locks_per_transaction', '128'), restart('max_prepared_transactions', '5'), restart('huge_pages', 'off'),
-    reload('idle_in_transaction_session_timeout', '10min'), reload('temp_file_limit', '1GB'), reload('work_mem', '16MB'),
-    reload('bgwriter_delay', '100ms'), reload('log_autovacuum_min_duration', '1s'), reload('log_checkpoints', 'off'),
+    reload('log_temp_files', '0'),
+    reload('checkpoint_completion_target', '0.8'),
+    reload('wal_compression', 'pglz'),
+    restart('shared_buffers', '160MB'),
+    restart('wal_buffers', '8MB'),
+    restart('track_activity_query_size', '2kB'),
+    restart('max_locks_per_transaction', '128'),
+    restart('max_prepared_transactions', '5'),
+    restart('huge_pages', 'off'),
+    reload('idle_in_transaction_session_timeout', '10min'),
+    reload('temp_file_limit', '1GB'),
+    reload('work_mem', '16MB'),
+    reload('bgwriter_delay', '100ms'),
+    reload('log_autovacuum_min_duration', '1s'),
+    reload('log_checkpoints', 'off'),
   ],
-]; // prettier-ignore
+];
 
 /** Returns the stage whose region file has these settings. */
 function withSettings(stage: Stage, settings: Readonly<Record<string, string>>): Stage {
@@ -69,10 +87,12 @@ async function change(stage: Stage, changes: readonly Change[]): Promise<void> {
     }
   } finally {
     const { acknowledged, missing, longestGap } = await client.stop();
-    stage.say(`client: ${String(acknowledged)} rows acknowledged, ${String(missing)} missing; longest gap ${longestGap.toFixed(1)} s`);
+    stage.say(
+      `client: ${String(acknowledged)} rows acknowledged, ${String(missing)} missing; longest gap ${longestGap.toFixed(1)} s`,
+    );
     expect(missing === 0, `${String(missing)} acknowledged rows are missing`);
   }
-} // prettier-ignore
+}
 
 /** A parameter of the agent comes into the cluster with its key, and leaves it with the key, each time by a restart only. */
 async function parameterGoes(stage: Stage): Promise<void> {

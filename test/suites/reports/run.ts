@@ -12,7 +12,16 @@ import type { Options } from '../../harness/suite/options.ts';
 import { runSuite } from '../../harness/suite/suite.ts';
 import { readCases } from './all-cases.ts';
 import { levels, type Case, type Setup } from './case.ts';
-import { closeServers, functionTest, labelOf, openServers, regionTest, results, serversTest, type Servers } from './play.ts'; // prettier-ignore
+import {
+  closeServers,
+  functionTest,
+  labelOf,
+  openServers,
+  regionTest,
+  results,
+  serversTest,
+  type Servers,
+} from './play.ts';
 import { countsOf, tableText, type Result } from './result.ts';
 
 const playServers = onServers({ prefix: join(tmpdir(), 'cfr-'), jobs: 2, open: openServers, close: closeServers });

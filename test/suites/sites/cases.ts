@@ -8,7 +8,19 @@ import {
   type Pair,
   type SiteNode,
 } from '../../harness/sites/pair.ts';
-import { backToFirst, cfha, failBack, freeze, servesWhileCut, serverStopped, serves, stopServer, thaw, thereAndBack, untilBootCheckRefuses } from '../../harness/sites/tell.ts'; // prettier-ignore
+import {
+  backToFirst,
+  cfha,
+  failBack,
+  freeze,
+  servesWhileCut,
+  serverStopped,
+  serves,
+  stopServer,
+  thaw,
+  thereAndBack,
+  untilBootCheckRefuses,
+} from '../../harness/sites/tell.ts';
 import type { Level } from '../../harness/suite/entry.ts';
 import { addressOf } from '../../harness/testbed/layout.ts';
 import { sleep } from '../../harness/testbed/processes.ts';
@@ -175,8 +187,16 @@ export const cases: readonly Case[] = [
       pair.say(await cfha(pair, 'db1', 'rejoin --yes'));
       await untilStandby(pair, 'db1');
       await pair.testbed.power('off', 'db2');
-      await waitUntil('the first site names the remedy', async () => (await statusOf(pair, 'db1'))?.todo.includes('cfha sites failover, on db1') === true, 30); // prettier-ignore
-      await staysWhile('the first site is not promoted by itself', async () => (await statusOf(pair, 'db1'))?.here.server === 'standby', () => sleep(8000)); // prettier-ignore
+      await waitUntil(
+        'the first site names the remedy',
+        async () => (await statusOf(pair, 'db1'))?.todo.includes('cfha sites failover, on db1') === true,
+        30,
+      );
+      await staysWhile(
+        'the first site is not promoted by itself',
+        async () => (await statusOf(pair, 'db1'))?.here.server === 'standby',
+        () => sleep(8000),
+      );
       pair.say(await cfha(pair, 'db1', 'failover --yes'));
       await untilServing(pair, 'db1');
       await pair.testbed.power('on', 'db2');

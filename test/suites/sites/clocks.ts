@@ -29,7 +29,11 @@ const listDropIns = (pair: Pair, node: string): string =>
 
 async function giveClock(pair: Pair, node: string): Promise<void> {
   const { layout } = pair.testbed;
-  await offerPackages(layout, node, { suite: 'bookworm', names: ['libfaketime'], beside: pair.testbed.definition()?.rootfs }); // prettier-ignore
+  await offerPackages(layout, node, {
+    suite: 'bookworm',
+    names: ['libfaketime'],
+    beside: pair.testbed.definition()?.rootfs,
+  });
   const given = Object.entries(environment);
   await pair.sh(
     node,
@@ -80,7 +84,12 @@ export const clockJumps: Case = {
       for (const node of all) {
         for (const hours of [1, -1, 0]) {
           await jump(pair, node, hours);
-          if (node !== witness) await waitUntil(`${node} has the clock`, async () => (await hoursAhead(pair, node as SiteNode)) === hours, 10); // prettier-ignore
+          if (node !== witness)
+            await waitUntil(
+              `${node} has the clock`,
+              async () => (await hoursAhead(pair, node as SiteNode)) === hours,
+              10,
+            );
           await sleep(settleMs);
         }
       }

@@ -89,12 +89,16 @@ async function untilWriting(pair: Pair, check: Check = 'tcp'): Promise<void> {
     return Number(stdout.trim() || 'NaN');
   };
   let before = Infinity;
-  await waitUntil('the client writes', async () => {
-    const now = await count();
-    const grows = now > before;
-    before = Number.isNaN(now) ? Infinity : now;
-    return grows;
-  }, 60); // prettier-ignore
+  await waitUntil(
+    'the client writes',
+    async () => {
+      const now = await count();
+      const grows = now > before;
+      before = Number.isNaN(now) ? Infinity : now;
+      return grows;
+    },
+    60,
+  );
 }
 
 const heads = ['case', 'gap', 'acknowledged', 'lost', 'two gates open', 'manual steps'] as const;
@@ -157,8 +161,14 @@ export function wrongIn(rows: readonly Compared[]): readonly string[] {
   const ours = rows.filter(({ rules }) => rules === 'cfha');
   const theirs = rows.filter(({ rules }) => rules === 'reference');
   return [
-    ...rows.flatMap(({ name, rules, report, landed }) => (report === undefined || Number.isNaN(landed) ? [`${name}, ${rules}: it was not measured`] : [])), // prettier-ignore
-    ...ours.flatMap(({ name, bothMs, landed }) => (bothMs > 0 || landed > 0 ? [`${name}: ${bothMs} ms, ${landed} connections to a standby`] : [])), // prettier-ignore
-    ...(rows.length === 0 || theirs.some(({ bothMs }) => bothMs > 0) ? [] : ['the reference’s rules never opened two ports: nothing is shown']), // prettier-ignore
+    ...rows.flatMap(({ name, rules, report, landed }) =>
+      report === undefined || Number.isNaN(landed) ? [`${name}, ${rules}: it was not measured`] : [],
+    ),
+    ...ours.flatMap(({ name, bothMs, landed }) =>
+      bothMs > 0 || landed > 0 ? [`${name}: ${bothMs} ms, ${landed} connections to a standby`] : [],
+    ),
+    ...(rows.length === 0 || theirs.some(({ bothMs }) => bothMs > 0)
+      ? []
+      : ['the reference’s rules never opened two ports: nothing is shown']),
   ];
 }

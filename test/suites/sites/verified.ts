@@ -10,9 +10,14 @@ import type { Case } from './cases.ts';
 type Report = Readonly<{
   verdict: { code: number; says: string };
   checks: readonly { code: string; verdict: string; evidence: readonly string[] }[];
-  drills: readonly { name: string; verdict: string; because: readonly string[]; played?: { measure: { longestGap: number; lost?: number } } }[];
+  drills: readonly {
+    name: string;
+    verdict: string;
+    because: readonly string[];
+    played?: { measure: { longestGap: number; lost?: number } };
+  }[];
   changed: readonly string[] | null;
-}>; // prettier-ignore
+}>;
 
 /** Gives the traffic manager's host a copy of global.yaml, and returns its path. */
 export async function copyConfigToWitness(pair: Pair): Promise<string> {
@@ -22,7 +27,11 @@ export async function copyConfigToWitness(pair: Pair): Promise<string> {
 }
 
 async function verified(pair: Pair, more: string): Promise<Report> {
-  const { code, stdout, stderr } = await pair.on(gtm, ['sh', '-c', `cd /root; cfha global verify --config ${await copyConfigToWitness(pair)} --json ${more}`], { timeoutMs: 1_500_000 }); // prettier-ignore
+  const { code, stdout, stderr } = await pair.on(
+    gtm,
+    ['sh', '-c', `cd /root; cfha global verify --config ${await copyConfigToWitness(pair)} --json ${more}`],
+    { timeoutMs: 1_500_000 },
+  );
   pair.say(stderr.trim());
   expect(stdout.startsWith('{'), `exit code ${code}, and no report: ${stdout}${stderr}`);
   const report = JSON.parse(stdout) as Report;
@@ -49,7 +58,11 @@ export async function nothingLeft(pair: Pair): Promise<void> {
 
 export const verifications: readonly Case[] = [
   {
-    name: 'cfha global verify --static says that all is as it must be', level: 'full', gap: 10, lossless: true, manualSteps: '',
+    name: 'cfha global verify --static says that all is as it must be',
+    level: 'full',
+    gap: 10,
+    lossless: true,
+    manualSteps: '',
     play: async (pair) => {
       await untilStandby(pair, 'db2');
       const { checks } = await verified(pair, '--static');
@@ -57,7 +70,10 @@ export const verifications: readonly Case[] = [
     },
   },
   {
-    name: 'cfha global verify plays every drill, and all is as it was', level: 'full', lossless: false, manualSteps: 'done by verify',
+    name: 'cfha global verify plays every drill, and all is as it was',
+    level: 'full',
+    lossless: false,
+    manualSteps: 'done by verify',
     play: async (pair) => {
       await untilStandby(pair, 'db2');
       const { drills, changed } = await verified(pair, '--yes --html report.html --junit report.xml');
@@ -72,10 +88,18 @@ export const verifications: readonly Case[] = [
     },
   },
   {
-    name: 'cfha global verify is interrupted while the line is cut: it is mended', level: 'full', gap: 10, lossless: true, manualSteps: '',
+    name: 'cfha global verify is interrupted while the line is cut: it is mended',
+    level: 'full',
+    gap: 10,
+    lossless: true,
+    manualSteps: '',
     play: async (pair) => {
       await untilStandby(pair, 'db2');
-      const child = pair.testbed.start(gtm, ['cfha', 'global', 'verify', '--config', await copyConfigToWitness(pair), '--yes', '--only', 'line'], { stdio: ['ignore', 'ignore', 'pipe'] }); // prettier-ignore
+      const child = pair.testbed.start(
+        gtm,
+        ['cfha', 'global', 'verify', '--config', await copyConfigToWitness(pair), '--yes', '--only', 'line'],
+        { stdio: ['ignore', 'ignore', 'pipe'] },
+      );
       const ended = new Promise<number | null>((resolve) => child.once('close', resolve));
       let text = '';
       child.stderr?.setEncoding('utf8').on('data', (more: string) => (text += more));
@@ -86,4 +110,4 @@ export const verifications: readonly Case[] = [
       await nothingLeft(pair);
     },
   },
-]; // prettier-ignore
+];

@@ -1,6 +1,19 @@
 // Witnesses with one file, a pair without witnesses, and an administrator who confirms that a site is off.
 import { gtm, put, statusOf, untilServing, untilStandby, type Pair, type SiteNode } from '../../harness/sites/pair.ts';
-import { cfha, cutLine, failBack, freeze, isRefused, mendLine, serverStopped, serves, stopServer, thaw, thereAndBack, untilBootCheckRefuses } from '../../harness/sites/tell.ts'; // prettier-ignore
+import {
+  cfha,
+  cutLine,
+  failBack,
+  freeze,
+  isRefused,
+  mendLine,
+  serverStopped,
+  serves,
+  stopServer,
+  thaw,
+  thereAndBack,
+  untilBootCheckRefuses,
+} from '../../harness/sites/tell.ts';
 import { addressOf } from '../../harness/testbed/layout.ts';
 import { sleep } from '../../harness/testbed/processes.ts';
 import { expect, staysWhile, waitUntil } from '../../harness/waiting.ts';
@@ -43,9 +56,17 @@ const oneFile: Case = {
     expect((await installWitness(pair, 'db4')).text.startsWith('The witness listens'), 'a second run changes no file');
     const files = await pair.sh('db4', 'stat -c "%a %n" /etc/cfha/*; ls /etc/systemd/system | grep cfha-global');
     expect(files === `600 /etc/cfha/witness.json\n${voterUnit}.service\n`, `one file and one unit: ${files}`);
-    const seen = await pair.sh('db4', `cd /proc/$(systemctl show -p MainPID --value ${voterUnit}); grep CapEff status; find root/etc root/root -type f`); // prettier-ignore
+    const seen = await pair.sh(
+      'db4',
+      `cd /proc/$(systemctl show -p MainPID --value ${voterUnit}); grep CapEff status; find root/etc root/root -type f`,
+    );
     expect(/^CapEff:\s0+\nroot\/etc\/cfha\/witness.json\n$/.test(seen), `the voter is confined: ${seen}`);
-    pair.say(await pair.sh('db4', `systemd-analyze security ${voterUnit} | tail -1; grep VmRSS /proc/$(systemctl show -p MainPID --value ${voterUnit})/status`)); // prettier-ignore
+    pair.say(
+      await pair.sh(
+        'db4',
+        `systemd-analyze security ${voterUnit} | tail -1; grep VmRSS /proc/$(systemctl show -p MainPID --value ${voterUnit})/status`,
+      ),
+    );
     // Each new epoch now needs the votes of both.
     await pair.sh(gtm, `systemctl stop ${voterUnit}`);
     await thereAndBack(pair);

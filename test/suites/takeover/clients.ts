@@ -51,6 +51,10 @@ async function damageTransfers(world: World): Promise<void> {
 }
 
 export const clientCases: readonly Case<World>[] = [
-  { level: 'release', name: 'drills: default clients return after a crash, and one that hangs is reported', play: hangClients },
+  {
+    level: 'release',
+    name: 'drills: default clients return after a crash, and one that hangs is reported',
+    play: hangClients,
+  },
   { level: 'release', name: 'drills: transfers survive a crash, and half a transfer is found', play: damageTransfers },
-]; // prettier-ignore
+];

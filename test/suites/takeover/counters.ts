@@ -214,11 +214,27 @@ async function leaveOthersAlone(world: World): Promise<void> {
 }
 
 export const counterCases: readonly Case<World>[] = [
-  { level: 'release', name: 'counters: each promotion restores them once, also on a former primary', play: promoteTwice },
-  { level: 'release', name: 'counters: the work yields to clients, and passes locked and failing tables', play: yieldToClients },
+  {
+    level: 'release',
+    name: 'counters: each promotion restores them once, also on a former primary',
+    play: promoteTwice,
+  },
+  {
+    level: 'release',
+    name: 'counters: the work yields to clients, and passes locked and failing tables',
+    play: yieldToClients,
+  },
   { level: 'release', name: 'counters: a restart after a crash restores them', play: crashBackend },
-  { level: 'release', name: 'counters: no server repeats a statement that has crashed one, and two crashes end the work', play: rememberCrashes },
+  {
+    level: 'release',
+    name: 'counters: no server repeats a statement that has crashed one, and two crashes end the work',
+    play: rememberCrashes,
+  },
   { level: 'release', name: 'counters: a switchover during a statement skips no table', play: forgiveShutdown },
   { level: 'release', name: 'counters: a statement that exceeds its limit is not repeated', play: rememberTimeout },
-  { level: 'release', name: 'counters: a locked database, a foreign comment and a child without autovacuum are left alone', play: leaveOthersAlone },
-]; // prettier-ignore
+  {
+    level: 'release',
+    name: 'counters: a locked database, a foreign comment and a child without autovacuum are left alone',
+    play: leaveOthersAlone,
+  },
+];

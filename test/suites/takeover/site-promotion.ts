@@ -52,10 +52,14 @@ async function inheritStuckSummarizer(plain: World): Promise<void> {
   await expectJob(world, first, { run: 'backup take' });
   await expectJob(world, first, { run: 'backup take', says: /Z {2}incremental/ });
   const promoteByHand = async (server: Instance) => expect(await promote(server), 'pg_ctl promote has failed');
-  for (const [from, to] of [[first, second], [second, first], [first, second]] as const) {
+  for (const [from, to] of [
+    [first, second],
+    [second, first],
+    [first, second],
+  ] as const) {
     await switchOver(from, to, promoteByHand);
     await start(from);
-  } // prettier-ignore
+  }
   if (Number(await readValue(first, "current_setting('server_version_num')")) <= 170_010)
     await untilTrue(first, isFailing);
   await switchOver(second, first, promoteSite);

@@ -14,12 +14,15 @@ async function bootstrapAndVerify(region: Stage): Promise<void> {
   await untilHealthy(region, 60);
   for (const node of region.nodes) {
     const lines = (await region.must(node, ['cat', accessFile])).split('\n').filter((line) => line.startsWith('host'));
-    expect(lines.length > 0 && lines.every((line) => line.startsWith('hostssl ') || line.includes(' reject ')), `${node}: ${lines.join('\n')}`);
+    expect(
+      lines.length > 0 && lines.every((line) => line.startsWith('hostssl ') || line.includes(' reject ')),
+      `${node}: ${lines.join('\n')}`,
+    );
   }
   const verified = await verify(region, '--yes');
   region.say(verified.said);
   expectPassed(verified);
-} // prettier-ignore
+}
 
 export const encryptedIpv6: RegionCase = {
   name: 'every drill holds on a region with IPv6 and TLS alone, and no start-up packet is in clear text',
@@ -29,7 +32,12 @@ export const encryptedIpv6: RegionCase = {
   play: async (stage) => {
     const region = await removeIpv4(withTls(stage));
     const { clear, encrypted, lost } = await watchStartups(stage.testbed.layout, () => bootstrapAndVerify(region));
-    stage.say(`start-up packets: ${String(encrypted.length)} encrypted, ${String(clear.length)} in clear text; ${String(lost)} lost`);
-    expect(encrypted.length > 0 && clear.length + lost === 0, `start-up packets in clear text from ${clear.join(', ')}`);
+    stage.say(
+      `start-up packets: ${String(encrypted.length)} encrypted, ${String(clear.length)} in clear text; ${String(lost)} lost`,
+    );
+    expect(
+      encrypted.length > 0 && clear.length + lost === 0,
+      `start-up packets in clear text from ${clear.join(', ')}`,
+    );
   },
-}; // prettier-ignore
+};

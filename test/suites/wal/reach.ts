@@ -19,7 +19,7 @@ import {
 } from '../../harness/postgres/instance.ts';
 import type { Case } from '../../harness/suite/case.ts';
 import { expect, waitUntil } from '../../harness/waiting.ts';
-import { backup, fill, must, primary, rows, segmentsIn, server, untilArchived, wal, type Site } from './site.ts'; // prettier-ignore
+import { backup, fill, must, primary, rows, segmentsIn, server, untilArchived, wal, type Site } from './site.ts';
 
 async function expectStatus(site: Site, one: Instance, code: number): Promise<WalStatus> {
   const said = await wal(site, ['status', '--json', '--data', one.data]);
@@ -52,7 +52,17 @@ async function pruneBesideClones(site: Site): Promise<void> {
   await backup(one, base);
   await fill(one, 2);
   await backup(one, join(site.root, 'unlabelled-clone'));
-  await runAsPostgres(site.rig, ['pg_basebackup', '-N', '-cfast', '-h', one.folder, '-l', cloneLabel, '-D', join(site.root, 'clone')]); // prettier-ignore
+  await runAsPostgres(site.rig, [
+    'pg_basebackup',
+    '-N',
+    '-cfast',
+    '-h',
+    one.folder,
+    '-l',
+    cloneLabel,
+    '-D',
+    join(site.root, 'clone'),
+  ]);
   await fill(one, 2, 3);
   await untilArchived(one);
   await sql(one, 'checkpoint');
@@ -96,9 +106,19 @@ async function setArchiveCommand(one: Instance, command: string): Promise<void> 
 
 async function listWarningsOfHealthRole(one: Instance): Promise<string> {
   const target = { host: one.folder, port, user: healthRole, database: 'postgres', as: one.rig.owner };
-  const checker = createServerChecker({ target, gate: () => Promise.resolve(true), limitMs: 60_000, freshMs: 0, testWriteValidMs: 0 }); // prettier-ignore
+  const checker = createServerChecker({
+    target,
+    gate: () => Promise.resolve(true),
+    limitMs: 60_000,
+    freshMs: 0,
+    testWriteValidMs: 0,
+  });
   const { state } = await checker.find().finally(checker.end);
-  return state === undefined ? 'no answer' : findServerWarnings(state, 'db1').map(({ code }) => code).join(); // prettier-ignore
+  return state === undefined
+    ? 'no answer'
+    : findServerWarnings(state, 'db1')
+        .map(({ code }) => code)
+        .join();
 }
 
 async function stallArchiver(site: Site): Promise<void> {
@@ -137,8 +157,20 @@ async function promoteByAgent({ rig, root, archive }: Site): Promise<void> {
 }
 
 export const reachCases: readonly Case<Site>[] = [
-  { level: 'release', name: 'prune keeps the WAL of a backup that clones with and without a label follow', play: pruneBesideClones },
-  { level: 'release', name: 'after a recovery to before a failover, archiving continues, and status follows the new history', play: recoverToBeforeFailover },
+  {
+    level: 'release',
+    name: 'prune keeps the WAL of a backup that clones with and without a label follow',
+    play: pruneBesideClones,
+  },
+  {
+    level: 'release',
+    name: 'after a recovery to before a failover, archiving continues, and status follows the new history',
+    play: recoverToBeforeFailover,
+  },
   { level: 'release', name: 'an archive_command that is missing, or stores nothing, is reported', play: stallArchiver },
-  { level: 'release', name: 'the agent’s promotion gets the first segment of its timeline archived without a write', play: promoteByAgent },
-]; // prettier-ignore
+  {
+    level: 'release',
+    name: 'the agent’s promotion gets the first segment of its timeline archived without a write',
+    play: promoteByAgent,
+  },
+];

@@ -80,8 +80,7 @@ export async function fill(one: Instance, segments: number, from = 1): Promise<v
 export const rows = async (one: Instance): Promise<number> =>
   (await sql<{ n: string }>(one, 'select count(*)::text as n from t')).map(({ n }) => Number(n))[0] ?? -1;
 
-export const segmentsIn = (directory: string): string[] =>
-  readdirSync(directory).filter(isSegmentName).sort(); // prettier-ignore
+export const segmentsIn = (directory: string): string[] => readdirSync(directory).filter(isSegmentName).sort();
 
 export const unfinishedIn = (directory: string): string[] =>
   readdirSync(directory).filter((name) => name.endsWith('.cfha-new'));

@@ -1,13 +1,39 @@
 // What the archive must do with real servers.
 import { execFileSync } from 'node:child_process';
-import { appendFileSync, chownSync, copyFileSync, cpSync, mkdirSync, readFileSync, renameSync, rmSync, truncateSync, utimesSync, writeFileSync } from 'node:fs'; // prettier-ignore
+import {
+  appendFileSync,
+  chownSync,
+  copyFileSync,
+  cpSync,
+  mkdirSync,
+  readFileSync,
+  renameSync,
+  rmSync,
+  truncateSync,
+  utimesSync,
+  writeFileSync,
+} from 'node:fs';
 import { join } from 'node:path';
 import { readText } from '../../../lib/host/files/disk.ts';
 import { promote, sql, start, stop, tryStart, type Instance } from '../../harness/postgres/instance.ts';
 import { crash } from '../../harness/postgres/random-history.ts';
 import type { Case } from '../../harness/suite/case.ts';
 import { waitUntil } from '../../harness/waiting.ts';
-import { backup, fill, isThere, must, primary, rows, segmentsIn, server, sizeIn, unfinishedIn, untilArchived, wal, type Site } from './site.ts'; // prettier-ignore
+import {
+  backup,
+  fill,
+  isThere,
+  must,
+  primary,
+  rows,
+  segmentsIn,
+  server,
+  sizeIn,
+  unfinishedIn,
+  untilArchived,
+  wal,
+  type Site,
+} from './site.ts';
 
 const unless = (holds: boolean, problem: string): string[] => (holds ? [] : [problem]);
 const logOf = (one: Instance): string => readText(join(one.folder, 'log')) ?? '';
@@ -78,7 +104,9 @@ const twoPrimaries: Case<Site> = {
     const kept = new Map(segmentsIn(site.archive).map((name) => [name, readFileSync(join(site.archive, name))]));
     await fill(two, 1, 200);
     await waitUntil('the second one has said it', () => logOf(two).includes('exists and differs from'), 20);
-    const lines = logOf(two).split('\n').filter((line) => line.startsWith('cfha wal archive:')); // prettier-ignore
+    const lines = logOf(two)
+      .split('\n')
+      .filter((line) => line.startsWith('cfha wal archive:'));
     const { code, out } = await wal(site, ['status', '--json', '--data', two.data]);
     return [
       ...unless(
@@ -175,7 +203,9 @@ type PruneJson = { removed: { names: string[] }; holds: { by: string }[] };
 const namesOf = (json: string): string[] => (JSON.parse(json) as PruneJson).removed.names;
 const first = (json: string): { by: string } | undefined => (JSON.parse(json) as PruneJson).holds[0];
 const backupsIn = (site: Site): string[] =>
-  execFileSync('ls', [site.archive], { encoding: 'utf8' }).split('\n').filter((name) => name.endsWith('.backup')); // prettier-ignore
+  execFileSync('ls', [site.archive], { encoding: 'utf8' })
+    .split('\n')
+    .filter((name) => name.endsWith('.backup'));
 
 const unmounted: Case<Site> = {
   level: 'full',
@@ -187,7 +217,10 @@ const unmounted: Case<Site> = {
     await fill(one, 3);
     await untilArchived(one);
     await stop(one, 'fast');
-    const [standby, recovery] = [await fromArchive(site, base), await server(site, 'recovery', { name: '', folder: '', data: base, rig: site.rig })]; // prettier-ignore
+    const [standby, recovery] = [
+      await fromArchive(site, base),
+      await server(site, 'recovery', { name: '', folder: '', data: base, rig: site.rig }),
+    ];
     writeFileSync(join(recovery.data, 'recovery.signal'), '');
     const away = `${site.archive}.away`;
     renameSync(site.archive, away);
@@ -292,5 +325,12 @@ const byHand: Case<Site> = {
 };
 
 export const tests: readonly Case<Site>[] = [
-  standbyFromArchive, twoPrimaries, fullDisk, pruning, unmounted, damaged, killed, byHand,
-]; // prettier-ignore
+  standbyFromArchive,
+  twoPrimaries,
+  fullDisk,
+  pruning,
+  unmounted,
+  damaged,
+  killed,
+  byHand,
+];

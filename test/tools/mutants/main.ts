@@ -30,7 +30,21 @@ Examples:
   scripts/mutants --sample all --file agent/rules/sync/record-proof.ts`;
 
 /** The rules: what a wrong sign turns into lost commits, two primaries, a deleted backup or a false "yes". */
-const places = ['agent/rules', 'sites/rules', 'sites/lease', 'sites/wal-retention', 'wal', 'lib/postgres/wal/wal-files.ts', 'lib/postgres/wal/timeline-history.ts', 'lib/postgres/wal/lsn.ts', 'lib/postgres/wal/wal-names.ts', 'bootstrap/plan/plan.ts', 'backup/rules', 'status/judge', 'update'] as const; // prettier-ignore
+const places = [
+  'agent/rules',
+  'sites/rules',
+  'sites/lease',
+  'sites/wal-retention',
+  'wal',
+  'lib/postgres/wal/wal-files.ts',
+  'lib/postgres/wal/timeline-history.ts',
+  'lib/postgres/wal/lsn.ts',
+  'lib/postgres/wal/wal-names.ts',
+  'bootstrap/plan/plan.ts',
+  'backup/rules',
+  'status/judge',
+  'update',
+] as const;
 
 type Options = ReturnType<typeof read>;
 
@@ -47,7 +61,13 @@ function read() {
       help: { type: 'boolean', short: 'h', default: false },
     },
   });
-  return { ...values, sample: values.sample === 'all' ? Infinity : number('sample', values.sample), jobs: number('jobs', values.jobs), schedules: number('schedules', values.schedules), seed: number('seed', values.seed) }; // prettier-ignore
+  return {
+    ...values,
+    sample: values.sample === 'all' ? Infinity : number('sample', values.sample),
+    jobs: number('jobs', values.jobs),
+    schedules: number('schedules', values.schedules),
+    seed: number('seed', values.seed),
+  };
 }
 
 function number(name: string, text: string): number {
@@ -116,7 +136,10 @@ const inWords = ({ file, line, change }: NumberedMutant): string => `${file}:${l
 
 function report(results: readonly Result[], { json }: Options): 0 | 1 {
   const lived = results.filter(({ by }) => by === undefined).map((mutant) => ({ ...mutant, why: whyEqual(mutant) }));
-  const count = (some: readonly Result[]) => ({ tried: some.length, found: some.filter(({ by }) => by !== undefined).length }); // prettier-ignore
+  const count = (some: readonly Result[]) => ({
+    tried: some.length,
+    found: some.filter(({ by }) => by !== undefined).length,
+  });
   const names = [...new Set(results.map(({ file }) => dirname(file)))].sort();
   const folders = names.map((name) => [name, count(results.filter(({ file }) => dirname(file) === name))] as const);
   const total = count(results);

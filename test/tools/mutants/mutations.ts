@@ -98,8 +98,13 @@ const isText = (node: ts.Node): boolean => ts.isStringLiteralLike(node) || ts.is
 
 /** A guard goes, or its condition is the opposite. */
 function ofIf(node: ts.IfStatement, tree: ts.SourceFile): readonly string[] {
-  const [condition, then, otherwise] = [node.expression, node.thenStatement, node.elseStatement].map((part) => part?.getText(tree)); // prettier-ignore
-  return [otherwise ?? ';', `if (!(${condition ?? ''})) ${then ?? ''}${otherwise === undefined ? '' : ` else ${otherwise}`}`]; // prettier-ignore
+  const [condition, then, otherwise] = [node.expression, node.thenStatement, node.elseStatement].map((part) =>
+    part?.getText(tree),
+  );
+  return [
+    otherwise ?? ';',
+    `if (!(${condition ?? ''})) ${then ?? ''}${otherwise === undefined ? '' : ` else ${otherwise}`}`,
+  ];
 }
 
 function ofAccess({ expression, name, parent }: ts.PropertyAccessExpression, tree: ts.SourceFile): readonly string[] {

@@ -151,7 +151,8 @@ async function prepare({ tests, schedules }: Preparation): Promise<Verdict> {
       if (!reached.has(id) || !(await failsTwice(id, evaluations * 100 + 1e6, () => passes(test)))) continue;
       return { by: test.title, isSpoilt: !(await passes(test)) };
     }
-    if (simulated.reached.has(id) && (await failsWith(id, Infinity, () => keepsRules(schedules)))) return { by: 'a schedule' }; // prettier-ignore
+    if (simulated.reached.has(id) && (await failsWith(id, Infinity, () => keepsRules(schedules))))
+      return { by: 'a schedule' };
     return {};
   };
   return { order: known.map(({ test }) => test.title) };

@@ -10,7 +10,13 @@ import { productFolders } from '../../../scripts/folders.ts';
 const silenceMs = 600_000;
 
 const folders = [...productFolders, 'test'];
-const jest = ['--experimental-vm-modules', '--no-warnings', 'node_modules/jest/bin/jest.js', '--roots', ...folders] as const; // prettier-ignore
+const jest = [
+  '--experimental-vm-modules',
+  '--no-warnings',
+  'node_modules/jest/bin/jest.js',
+  '--roots',
+  ...folders,
+] as const;
 
 /** Returns the unit tests that import one of the files, directly or not. */
 export function relatedTests(files: readonly string[]): readonly string[] {

@@ -4,7 +4,8 @@ import { OperationalError, type Result } from '../../../lib/host/processes/exec.
 
 const [ours, theirs] = [Buffer.from('our WAL'), Buffer.from('another')];
 const received: Result = { code: 0, stdout: '', stderr: '' };
-const gone = 'pg_receivewal: error: could not send replication command "START_REPLICATION": ERROR:  requested WAL segment 000000010000000000000003 has already been removed'; // prettier-ignore
+const gone =
+  'pg_receivewal: error: could not send replication command "START_REPLICATION": ERROR:  requested WAL segment 000000010000000000000003 has already been removed';
 
 describe('the primary’s WAL beside ours', () => {
   it('is the same, or another, when all of it has come', () => {
@@ -16,7 +17,11 @@ describe('the primary’s WAL beside ours', () => {
     expect(compareReceivedBytes(ours, undefined, { ...received, code: 1, stderr: gone })).toBe('not there');
   });
   it.each<Partial<Result>>([
-    { code: 1, stderr: 'pg_receivewal: error: connection to server failed: FATAL:  number of requested standby connections exceeds max_wal_senders' },
+    {
+      code: 1,
+      stderr:
+        'pg_receivewal: error: connection to server failed: FATAL:  number of requested standby connections exceeds max_wal_senders',
+    },
     { code: 1, stderr: 'pg_receivewal: error: unexpected termination of replication stream' },
     { code: undefined, failure: 'timed out' },
     { code: undefined, failure: 'not found' },
@@ -24,5 +29,5 @@ describe('the primary’s WAL beside ours', () => {
   ])('that did not come proves nothing: %j', (more) => {
     for (const half of [undefined, theirs])
       expect(() => compareReceivedBytes(ours, half, { ...received, ...more })).toThrow(OperationalError);
-  }); // prettier-ignore
+  });
 });

@@ -43,16 +43,45 @@ describe('the explanation', () => {
   });
 
   it('of a standby says what a promotion would say', async () => {
-    const record = fc.constantFrom(undefined, 'LATEST', 'STREAMING|SYNC', 'STREAMING|ASYNC', 'STREAMING|QUORUM', 'DISCONNECT');
+    const record = fc.constantFrom(
+      undefined,
+      'LATEST',
+      'STREAMING|SYNC',
+      'STREAMING|ASYNC',
+      'STREAMING|QUORUM',
+      'DISCONNECT',
+    );
     const position = fc.constantFrom(undefined, '0000000002000000', '0000000003000000', '0000000004000000');
-    const timeline = fc.constantFrom(undefined, '00000001-7000000000000000001', '00000002-7000000000000000001', '00000001-1');
-    const values = fc.record({ dataStatus: record, handover: position, xlogLoc: position, timeline, acceptLoss: fc.constantFrom(undefined, 'all', '5') });
-    const place = fc.constantFrom({}, { online: false, inMembership: false, expected: 'down' as const }, { online: false, inMembership: false }, { online: false });
-    const mode = fc.constantFrom({ rep_mode: 'async' }, { rep_mode: 'sync' }, { rep_mode: 'sync', synchronous_standbys: '1' }, { rep_mode: 'async', go_alone: 'unproven' });
+    const timeline = fc.constantFrom(
+      undefined,
+      '00000001-7000000000000000001',
+      '00000002-7000000000000000001',
+      '00000001-1',
+    );
+    const values = fc.record({
+      dataStatus: record,
+      handover: position,
+      xlogLoc: position,
+      timeline,
+      acceptLoss: fc.constantFrom(undefined, 'all', '5'),
+    });
+    const place = fc.constantFrom(
+      {},
+      { online: false, inMembership: false, expected: 'down' as const },
+      { online: false, inMembership: false },
+      { online: false },
+    );
+    const mode = fc.constantFrom(
+      { rep_mode: 'async' },
+      { rep_mode: 'sync' },
+      { rep_mode: 'sync', synchronous_standbys: '1' },
+      { rep_mode: 'async', go_alone: 'unproven' },
+    );
     const world = fc.record({ own: values, other: values, place, mode, quorate: fc.boolean(), fencing: fc.boolean() });
     await fc.assert(
       fc.asyncProperty(world, async ({ own, other, place: where, mode: parameters, ...cluster }) => {
-        const given = (all: object) => Object.fromEntries(Object.entries(all).filter(([, value]) => value !== undefined)) as Record<string, string>;
+        const given = (all: object) =>
+          Object.fromEntries(Object.entries(all).filter(([, value]) => value !== undefined)) as Record<string, string>;
         const nodes = { db1: aNode('db1', { ...given(own), score: '1000' }), db2: aNode('db2', given(other), where) };
         const region = new PretendRegion({ ...aSnapshotOfEachState.standby, cluster: { nodes, ...cluster } });
         const call = aCall(parameters);
@@ -62,7 +91,7 @@ describe('the explanation', () => {
       }),
       { numRuns: 500 },
     );
-  }); // prettier-ignore
+  });
 
   it('agrees with a promotion in every state that time alone does not change', async () => {
     const own = fc.record({

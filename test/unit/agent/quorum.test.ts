@@ -65,14 +65,20 @@ async function play(
 }
 
 it('takes no second voter before the first has caught up', async () => {
-  const rows = [['db2', 'QUORUM'], ['db3', 'ASYNC']] as const; // prettier-ignore
+  const rows = [
+    ['db2', 'QUORUM'],
+    ['db3', 'ASYNC'],
+  ] as const;
   const { story } = await play(aPrimaryOf([follower('db2'), follower('db3')], rows));
   expect(story).not.toContain('set dataStatus of db3 to STREAMING|QUORUM');
   expect(story).not.toContain('write rep_mode.conf');
 });
 
 it('does not wait for a new voter before every member knows that it is one', async () => {
-  const rows = [['db2', 'QUORUM'], ['db3', 'ASYNC']] as const; // prettier-ignore
+  const rows = [
+    ['db2', 'QUORUM'],
+    ['db3', 'ASYNC'],
+  ] as const;
   const { story } = await play(aPrimaryOf([voter('db2'), follower('db3')], rows), { answering: ['db3'] });
   expect(story).toContain('set dataStatus of db3 to STREAMING|QUORUM');
   expect(story).not.toContain('write rep_mode.conf');

@@ -1,7 +1,18 @@
 // Actions run as root in directories of the service user, who may have put unexpected files there.
 import { afterEach, beforeEach, describe, expect, it } from '@jest/globals';
 import { execFileSync } from 'node:child_process';
-import { chownSync, existsSync, lstatSync, mkdirSync, readFileSync, renameSync, rmSync, symlinkSync, truncateSync, writeFileSync } from 'node:fs'; // prettier-ignore
+import {
+  chownSync,
+  existsSync,
+  lstatSync,
+  mkdirSync,
+  readFileSync,
+  renameSync,
+  rmSync,
+  symlinkSync,
+  truncateSync,
+  writeFileSync,
+} from 'node:fs';
 import { join } from 'node:path';
 import { changeIncludeLines } from '../../../agent/act/configuration.ts';
 import { executeFileStep } from '../../../agent/act/files.ts';
@@ -172,7 +183,8 @@ describe('files of tmpdir and of the data', () => {
 describe('the record of a rewind', () => {
   const name = '1-0_3000000';
   const earlier = (text: string): void => {
-    for (const folder of ['tmp', 'tmp/kept', `tmp/kept/${name}`]) theirs((mkdirSync(join(place, folder), { recursive: true }), join(place, folder))); // prettier-ignore
+    for (const folder of ['tmp', 'tmp/kept', `tmp/kept/${name}`])
+      theirs((mkdirSync(join(place, folder), { recursive: true }), join(place, folder)));
     writeFileSync(join(place, 'tmp/rejoin'), text);
     const record = {
       systemId: '7000000000000000001',
@@ -197,7 +209,11 @@ describe('the record of a rewind', () => {
     writeFileSync(join(place, `tmp/kept/${name}/no-rewind`), 'it has not worked\n');
     await migrateLegacyRewindRecord(aSite());
     expect(readStartedRewind(aSite().call)).toBe(name);
-    expect(readPreservedWalRecord(aSite().call, name)).toEqual({ systemId: '7000000000000000001', end: '0/3000400', noRewind: 'it has not worked' }); // prettier-ignore
+    expect(readPreservedWalRecord(aSite().call, name)).toEqual({
+      systemId: '7000000000000000001',
+      end: '0/3000400',
+      noRewind: 'it has not worked',
+    });
     expect(existsSync(join(place, 'tmp/rejoin'))).toBe(false);
   });
 

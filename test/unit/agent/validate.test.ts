@@ -155,7 +155,11 @@ describe('validation', () => {
 
   it.each<[string, Parameters<typeof aCall>, Partial<NodeFacts>]>([
     ['a single server without node_list', [{ rep_mode: 'none', node_list: '' }], {}],
-    ['a single server whose slots would have one name', [{ rep_mode: 'none', replication_slot_name: 's', node_list: 'db-2 db.2' }], {}],
+    [
+      'a single server whose slots would have one name',
+      [{ rep_mode: 'none', replication_slot_name: 's', node_list: 'db-2 db.2' }],
+      {},
+    ],
     ['external standbys in sync mode', [{ external_standby_node_list: 'dr1', rep_mode: 'sync' }], {}],
     ['a demotion to a standby', [{ demote_to: 'standby' }], {}],
     ['a private password file', [{ passfile: '/x' }], {}],
@@ -163,7 +167,7 @@ describe('validation', () => {
     ['a probe with any password file', [{ passfile: '/x' }, probe], { isPrivate: () => false }],
   ])('accepts %s', (_, call, machine) =>
     expect(validateAction('start', aCall(...call), { ...good, ...machine })).toBeUndefined(),
-  ); // prettier-ignore
+  );
 
   it('by validate-all at level 10 finds the tmpdir of another resource', () => {
     const taken = { ...good, tmpdirOwner: () => ({ owner: 'other', file: '/x' }) };

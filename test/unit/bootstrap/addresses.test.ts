@@ -85,10 +85,11 @@ describe('a region with IPv6 addresses alone', () => {
   });
 
   it('gives an address in brackets to fence agents that make a URL of it', () => {
-    const optionsOf = (agent: string) => listFenceDevices({ ...six, fencing: { ...six.fencing, agent } })[0]?.options['ip'];
+    const optionsOf = (agent: string) =>
+      listFenceDevices({ ...six, fencing: { ...six.fencing, agent } })[0]?.options['ip'];
     expect(['fence_vmware_soap', 'fence_ipmilan'].map(optionsOf)).toEqual(['[fd00:77::1]', 'fd00:77::1']);
     expect(listFenceDevices(aSpec())[0]?.options['ip']).toBe('10.77.0.1');
-  }); // prettier-ignore
+  });
 
   it('tests its ports with sockets of that family', () => {
     const program = formatPortTest(buildFirstRingTest(six), 'db1', { token: 'x', seconds: 1 });
@@ -96,10 +97,15 @@ describe('a region with IPv6 addresses alone', () => {
   });
 
   it('has routes of either family', () => {
-    const routes = [{ to: 'fd01::/64', via: 'fd00:77::1' }, { to: '10.1.0.0/16', via: '10.77.0.1' }];
+    const routes = [
+      { to: 'fd01::/64', via: 'fd00:77::1' },
+      { to: '10.1.0.0/16', via: '10.77.0.1' },
+    ];
     const [node] = aSpec({ nodes: [{ ...aFile.nodes[0], routes }, aFile.nodes[1]] }).nodes;
-    expect(node && listRouteFiles(node)[0]?.content).toContain('ip route replace fd01::/64 via fd00:77::1\nip route replace 10.1.0.0/16 via 10.77.0.1\n');
-  }); // prettier-ignore
+    expect(node && listRouteFiles(node)[0]?.content).toContain(
+      'ip route replace fd01::/64 via fd00:77::1\nip route replace 10.1.0.0/16 via 10.77.0.1\n',
+    );
+  });
 });
 
 describe('names of nodes', () => {

@@ -57,7 +57,7 @@ describe('the configuration wanted', () => {
       'resource pgvip: ip is 10.77.0.9, not 10.77.0.100',
       'the constraint order-postgresql-clone-pgvip-Mandatory contradicts those of a region, which replace it',
       'no constraint order postgresql-clone promote pgvip start false Mandatory',
-    ]); // prettier-ignore
+    ]);
   });
 
   it('shortens the start only for two nodes that do not ask for safe timeouts', () => {
@@ -168,20 +168,86 @@ describe('a difference', () => {
   };
 
   it.each<[string, string | RegExp, string, string, boolean]>([
-    ['of a property', 'name="priority-fencing-delay" value="5s"', 'name="priority-fencing-delay" value="0"', 'property set priority-fencing-delay=5s', false],
-    ['of a policy that continues without quorum', 'name="stonith-enabled"', 'name="no-quorum-policy" value="ignore"/><nvpair id="q" name="stonith-enabled"', 'property set no-quorum-policy=stop', false],
-    ['of a default', 'name="resource-stickiness" value="100"', 'name="resource-stickiness" value="1"', 'resource defaults update resource-stickiness=100', false],
-    ['of the virtual IP', 'name="cidr_netmask" value="24"', 'name="cidr_netmask" value="22"', 'resource update pgvip cidr_netmask=24', true],
-    ['of a parameter', 'name="rep_mode" value="async"', 'name="rep_mode" value="sync"', 'resource update postgresql rep_mode=async', true],
-    ['of a parameter whose key was removed from the region file', 'name="rep_mode"', 'name="synchronous_standbys" value="1"/><nvpair id="s" name="rep_mode"', 'resource update postgresql synchronous_standbys=', true],
-    ['of an agent parameter that is no longer in the region file', 'name="rep_mode"', 'name="stop_escalate" value="30"/><nvpair id="s" name="rep_mode"', 'resource update postgresql stop_escalate=', true],
-    ['of a restore_command whose archive is no longer in the region file', 'name="rep_mode"', 'name="restore_command" value="cfha wal restore %f %p"/><nvpair id="s" name="rep_mode"', 'resource update postgresql restore_command=', true],
-    ['of the fence device', 'name="username" value="cfha"', 'name="username" value="root"', 'stonith update fencing username=cfha', false],
-    ['of a meta attribute', 'name="migration-threshold" value="1"', 'name="migration-threshold" value="3"', 'resource meta postgresql migration-threshold=1', false],
-    ['of the clone', 'name="notify" value="true"', 'name="notify" value="false"', 'resource meta postgresql-clone notify=true', false],
+    [
+      'of a property',
+      'name="priority-fencing-delay" value="5s"',
+      'name="priority-fencing-delay" value="0"',
+      'property set priority-fencing-delay=5s',
+      false,
+    ],
+    [
+      'of a policy that continues without quorum',
+      'name="stonith-enabled"',
+      'name="no-quorum-policy" value="ignore"/><nvpair id="q" name="stonith-enabled"',
+      'property set no-quorum-policy=stop',
+      false,
+    ],
+    [
+      'of a default',
+      'name="resource-stickiness" value="100"',
+      'name="resource-stickiness" value="1"',
+      'resource defaults update resource-stickiness=100',
+      false,
+    ],
+    [
+      'of the virtual IP',
+      'name="cidr_netmask" value="24"',
+      'name="cidr_netmask" value="22"',
+      'resource update pgvip cidr_netmask=24',
+      true,
+    ],
+    [
+      'of a parameter',
+      'name="rep_mode" value="async"',
+      'name="rep_mode" value="sync"',
+      'resource update postgresql rep_mode=async',
+      true,
+    ],
+    [
+      'of a parameter whose key was removed from the region file',
+      'name="rep_mode"',
+      'name="synchronous_standbys" value="1"/><nvpair id="s" name="rep_mode"',
+      'resource update postgresql synchronous_standbys=',
+      true,
+    ],
+    [
+      'of an agent parameter that is no longer in the region file',
+      'name="rep_mode"',
+      'name="stop_escalate" value="30"/><nvpair id="s" name="rep_mode"',
+      'resource update postgresql stop_escalate=',
+      true,
+    ],
+    [
+      'of a restore_command whose archive is no longer in the region file',
+      'name="rep_mode"',
+      'name="restore_command" value="cfha wal restore %f %p"/><nvpair id="s" name="rep_mode"',
+      'resource update postgresql restore_command=',
+      true,
+    ],
+    [
+      'of the fence device',
+      'name="username" value="cfha"',
+      'name="username" value="root"',
+      'stonith update fencing username=cfha',
+      false,
+    ],
+    [
+      'of a meta attribute',
+      'name="migration-threshold" value="1"',
+      'name="migration-threshold" value="3"',
+      'resource meta postgresql migration-threshold=1',
+      false,
+    ],
+    [
+      'of the clone',
+      'name="notify" value="true"',
+      'name="notify" value="false"',
+      'resource meta postgresql-clone notify=true',
+      false,
+    ],
   ])('%s is mended alone', (...[, from, to, command, restarts]) => {
     expect(changedTo([from, to])).toEqual([{ restarts, commands: [command] }]);
-  }); // prettier-ignore
+  });
 
   it.each([
     ['a parameter with its default value', 'name="stop_escalate" value="90"'],
@@ -205,9 +271,7 @@ describe('a difference', () => {
 
   it('of an operation replaces the one in its way, and leaves an administrator’s own', () => {
     const own = '<op id="deep" name="monitor" interval="600s" role="Promoted"/>';
-    const [one, ...more] = changedTo(
-      [/<op ([^>]*)interval="4s"/, `${own}<op $1interval="20s"`],
-    ); // prettier-ignore
+    const [one, ...more] = changedTo([/<op ([^>]*)interval="4s"/, `${own}<op $1interval="20s"`]);
     expect(more).toEqual([]);
     expect(one?.commands).toEqual([
       expect.stringMatching(/^resource op remove postgresql-monitor-interval-4s/),
@@ -251,12 +315,27 @@ describe('a difference', () => {
     it.each([
       ['a longer one stays', {}, '15min', []],
       ['a longer one of another operation does not let it stay', { stop: 60 }, '15min', []],
-      ['a shorter one is replaced', {}, '20s', ['resource op add postgresql start interval=0s timeout=60s on-fail=restart']],
-      ['the file replaces a longer one', { start: 120 }, '900s', ['resource op add postgresql start interval=0s timeout=120s on-fail=restart']],
-      ['the file sets a longer one', { start: 120 }, '60s', ['resource op add postgresql start interval=0s timeout=120s on-fail=restart']],
+      [
+        'a shorter one is replaced',
+        {},
+        '20s',
+        ['resource op add postgresql start interval=0s timeout=60s on-fail=restart'],
+      ],
+      [
+        'the file replaces a longer one',
+        { start: 120 },
+        '900s',
+        ['resource op add postgresql start interval=0s timeout=120s on-fail=restart'],
+      ],
+      [
+        'the file sets a longer one',
+        { start: 120 },
+        '60s',
+        ['resource op add postgresql start interval=0s timeout=120s on-fail=restart'],
+      ],
     ])('%s', (_, timeouts, timeout, expected) => {
       expect(commandsFor(timeouts, timeout)).toEqual(expected);
-    }); // prettier-ignore
+    });
 
     it('a longer one is no drift after pcs has removed on-fail with it', () => {
       const xml = recorded.replace(/(<op [^>]*name="start"[^>]*)timeout="60s" on-fail="restart"/, '$1timeout="900s"');
@@ -265,10 +344,17 @@ describe('a difference', () => {
     });
 
     it('a longer one stays when its operation is repaired', () => {
-      const xml = recorded.replace(/(<op [^>]*name="start"[^>]*)timeout="60s"/, '$1timeout="900s"').replace(/(<op (?=[^>]*name="start")[^>]*)on-fail="restart"/, '$1on-fail="block"');
-      const all = listEditCommands(findCibDifferences(wanted, parseCibConfiguration(xml)), createCibEditor('/f', dialect));
-      expect(all.map((argv) => argv.slice(3).join(' '))).toContain('resource op add postgresql start interval=0s timeout=900s on-fail=restart');
-    }); // prettier-ignore
+      const xml = recorded
+        .replace(/(<op [^>]*name="start"[^>]*)timeout="60s"/, '$1timeout="900s"')
+        .replace(/(<op (?=[^>]*name="start")[^>]*)on-fail="restart"/, '$1on-fail="block"');
+      const all = listEditCommands(
+        findCibDifferences(wanted, parseCibConfiguration(xml)),
+        createCibEditor('/f', dialect),
+      );
+      expect(all.map((argv) => argv.slice(3).join(' '))).toContain(
+        'resource op add postgresql start interval=0s timeout=900s on-fail=restart',
+      );
+    });
   });
 
   it('is not the alias of the agent', () => {
@@ -295,15 +381,35 @@ describe('a part that another tool has removed', () => {
   it.each<[string, Configuration, readonly string[]]>([
     ['the fence device', { ...whole, resources: { pgvip, postgresql } }, ['no resource fencing']],
     ['the virtual IP', { ...whole, resources: { fencing, postgresql } }, ['no resource pgvip']],
-    ['PostgreSQL', { ...whole, resources: { fencing, pgvip }, clones: {} }, ['no resource postgresql', 'no clone postgresql-clone']],
-    ['a colocation', { ...whole, constraints: orders }, ['no constraint colocation pgvip postgresql-clone Promoted INFINITY']],
-    ['an order', { ...whole, constraints: [colocation, ...orders.slice(1)] }, ['no constraint order postgresql-clone promote pgvip start false Mandatory']],
-    ['a property', { ...whole, properties: { 'stonith-enabled': 'true', 'stonith-max-attempts': 'INFINITY' } }, ['property priority-fencing-delay is not set, not 5s']],
+    [
+      'PostgreSQL',
+      { ...whole, resources: { fencing, pgvip }, clones: {} },
+      ['no resource postgresql', 'no clone postgresql-clone'],
+    ],
+    [
+      'a colocation',
+      { ...whole, constraints: orders },
+      ['no constraint colocation pgvip postgresql-clone Promoted INFINITY'],
+    ],
+    [
+      'an order',
+      { ...whole, constraints: [colocation, ...orders.slice(1)] },
+      ['no constraint order postgresql-clone promote pgvip start false Mandatory'],
+    ],
+    [
+      'a property',
+      { ...whole, properties: { 'stonith-enabled': 'true', 'stonith-max-attempts': 'INFINITY' } },
+      ['property priority-fencing-delay is not set, not 5s'],
+    ],
     ['a default', { ...whole, resourceDefaults: {} }, ['resource default resource-stickiness is not set, not 100']],
-    ['everything', emptyConfiguration, [...describeAll(withoutResources), ...describeAll({ ...whole, properties: {}, resourceDefaults: {} })]],
+    [
+      'everything',
+      emptyConfiguration,
+      [...describeAll(withoutResources), ...describeAll({ ...whole, properties: {}, resourceDefaults: {} })],
+    ],
   ])('is named and created again: %s', (_, found, descriptions) => {
     expect(describeAll(found).toSorted()).toEqual(descriptions.toSorted());
     const commands = listEditCommands(findCibDifferences(wanted, found), createCibEditor('/f', dialect));
     expect(findCibDifferences(wanted, commands.map((argv) => argv.slice(3)).reduce(edit, found))).toEqual([]);
-  }); // prettier-ignore
+  });
 });

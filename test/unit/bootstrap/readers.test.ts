@@ -56,10 +56,32 @@ end
 describe('the survey', () => {
   it('is read', () => {
     expect(parseSurvey(printed(survey))).toEqual({
-      name: 'db1', root: true, machine: 'x86_64', family: 'debian', programs: ['pcs'], servers: { 15: '/usr/lib/postgresql/15/bin' },
-      serverVersions: { 15: '15.14' }, absentServerPrograms: [], system: 'debian 12', versions: { pacemaker: '2.1.5', pcs: '0.11.5' }, glibc: '2.36', machineId: 'a1', clockSynchronised: false,
-      selinux: '', fips: false, fapolicydDenies: false, apparmor: [], watchdog: false, vipSupportsNodad: true, postgresIds: '105:111', locales: ['C', 'C.utf8'], masked: ['pcsd.service'], fenceAgents: { fence_x: { options: [{ name: 'ip', required: true, deprecated: false, type: 'string', choices: [] }] } },
-    }); // prettier-ignore
+      name: 'db1',
+      root: true,
+      machine: 'x86_64',
+      family: 'debian',
+      programs: ['pcs'],
+      servers: { 15: '/usr/lib/postgresql/15/bin' },
+      serverVersions: { 15: '15.14' },
+      absentServerPrograms: [],
+      system: 'debian 12',
+      versions: { pacemaker: '2.1.5', pcs: '0.11.5' },
+      glibc: '2.36',
+      machineId: 'a1',
+      clockSynchronised: false,
+      selinux: '',
+      fips: false,
+      fapolicydDenies: false,
+      apparmor: [],
+      watchdog: false,
+      vipSupportsNodad: true,
+      postgresIds: '105:111',
+      locales: ['C', 'C.utf8'],
+      masked: ['pcsd.service'],
+      fenceAgents: {
+        fence_x: { options: [{ name: 'ip', required: true, deprecated: false, type: 'string', choices: [] }] },
+      },
+    });
   });
 
   it('runs on this host', async () => {
@@ -131,10 +153,32 @@ describe('a look', () => {
 describe('a probe', () => {
   it('is read', () => {
     const list = base64('dc1-db1-vm,4201\ndc1-db2-vm,4202\n');
-    expect(parseProbeOutput(printed(`used 10.77.0.100\nlink 10.77.0.100\nroom 2048 ext4 ro /var/lib\nfence 1 a db1 ${base64('DB 1')}  ${list} 3\nclosed 5403\nend\n`))).toEqual({
-      vipsUsed: ['10.77.0.100'], vipsOnLink: ['10.77.0.100'], portUsed: false, space: { free: 2048, kind: 'ext4', readOnly: true, at: '/var/lib' },
-      source: undefined, fencing: [{ device: 'a', node: 'db1', plug: 'DB 1', code: 1, output: '', listed: ['dc1-db1-vm', 'dc1-db2-vm'], seconds: 3 }], quorumClosed: ['5403'], starters: [],
-    }); // prettier-ignore
+    expect(
+      parseProbeOutput(
+        printed(
+          `used 10.77.0.100\nlink 10.77.0.100\nroom 2048 ext4 ro /var/lib\nfence 1 a db1 ${base64('DB 1')}  ${list} 3\nclosed 5403\nend\n`,
+        ),
+      ),
+    ).toEqual({
+      vipsUsed: ['10.77.0.100'],
+      vipsOnLink: ['10.77.0.100'],
+      portUsed: false,
+      space: { free: 2048, kind: 'ext4', readOnly: true, at: '/var/lib' },
+      source: undefined,
+      fencing: [
+        {
+          device: 'a',
+          node: 'db1',
+          plug: 'DB 1',
+          code: 1,
+          output: '',
+          listed: ['dc1-db1-vm', 'dc1-db2-vm'],
+          seconds: 3,
+        },
+      ],
+      quorumClosed: ['5403'],
+      starters: [],
+    });
   });
 
   it('runs on this host and finds the room for a directory that is not there yet', async () => {
@@ -149,12 +193,15 @@ describe('a probe', () => {
 });
 
 describe('no reader', () => {
-  it.each([['survey', survey], ['look', look]])('takes a truncated %s for a whole one', async (_, whole) => {
+  it.each([
+    ['survey', survey],
+    ['look', look],
+  ])('takes a truncated %s for a whole one', async (_, whole) => {
     for (let length = 0; length < whole.length; length++) {
       expect(() => parseScriptOutput(printed(whole.slice(0, length)))).toThrow(OperationalError);
     }
     await Promise.resolve();
-  }); // prettier-ignore
+  });
 
   it('crashes on garbage otherwise than by saying so', () => {
     const property = fc.property(fc.string(), (noise) => {

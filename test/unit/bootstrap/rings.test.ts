@@ -113,12 +113,17 @@ describe('a region with two rings, several addresses and a quorum device', () =>
     const hosts = new PretendHosts(context);
     await run(hosts);
     hosts.story.length = 0;
-    hosts.host('db2').units = { ...hosts.host('db2').units, 'corosync-qdevice.service': { active: false, enabled: true } };
+    hosts.host('db2').units = {
+      ...hosts.host('db2').units,
+      'corosync-qdevice.service': { active: false, enabled: true },
+    };
     await run(hosts);
     const lms = aContext(aSpec({ ...everything, quorum: { ...everything.quorum, algorithm: 'lms' } }));
     await run(hosts, lms);
-    expect(story(hosts)).toBe('db2: authenticate arbiter\ndb2: get a certificate from arbiter\ndb2: restart corosync-qdevice.service\ndb1: change the quorum device');
-  }); // prettier-ignore
+    expect(story(hosts)).toBe(
+      'db2: authenticate arbiter\ndb2: get a certificate from arbiter\ndb2: restart corosync-qdevice.service\ndb1: change the quorum device',
+    );
+  });
 
   const renewal = [
     'db2: authenticate arbiter',
@@ -216,13 +221,25 @@ describe('addresses in the file', () => {
   it.each<[string, object, string[]]>([
     ['of all kinds', everything, []],
     ['in the second ring of one node only', { nodes: [db1, aFile.nodes[1]] }, ['nodes[1].second_address']],
-    ['in the second ring that are there twice', { nodes: [db1, { ...db2, second_address: '10.88.0.11' }] }, ['nodes[0].second_address', 'nodes[1].second_address']],
-    ['for standbys in neither ring', { postgres: { ...aFile.postgres, replication: { ...replication, vip: { address: '10.9.0.1', prefix: 24 } } } }, ['postgres.replication.vip.address']],
+    [
+      'in the second ring that are there twice',
+      { nodes: [db1, { ...db2, second_address: '10.88.0.11' }] },
+      ['nodes[0].second_address', 'nodes[1].second_address'],
+    ],
+    [
+      'for standbys in neither ring',
+      { postgres: { ...aFile.postgres, replication: { ...replication, vip: { address: '10.9.0.1', prefix: 24 } } } },
+      ['postgres.replication.vip.address'],
+    ],
     ['that are the same', { vip: { ...aFile.vip, more: [aFile.vip] } }, ['vip.more[0].address']],
-    ['that are a node’s second', { nodes, vip: { ...aFile.vip, more: [{ address: '10.88.0.11', prefix: 24 }] } }, ['vip.more[0].address']],
+    [
+      'that are a node’s second',
+      { nodes, vip: { ...aFile.vip, more: [{ address: '10.88.0.11', prefix: 24 }] } },
+      ['vip.more[0].address'],
+    ],
   ])('%s are checked', (_, file, expected) => {
     expect(findConsistencyProblems({ ...aFile, ...file }).map(({ path }) => path)).toEqual(expected);
-  }); // prettier-ignore
+  });
 });
 
 it('corosync.conf is read with two rings and a quorum device, as pcs 0.11 writes it', () => {

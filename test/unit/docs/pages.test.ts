@@ -100,14 +100,19 @@ test('the picture in architecture.md has the imports that dependency-cruiser all
   }
 });
 
-test.each(['docs/start/getting-started.md', 'docs/build/fencing.md'])('the region files of %s have the certificate of the vCenter verified', (page) => {
-  const options = [...read(page).matchAll(/(?:^ +options: \{ ip: |--fence-options 'ip=)vc([^}']*)/gm)].map(([, list = '']) => list);
-  expect(options.length).toBeGreaterThan(0);
-  for (const list of options) {
-    expect(list).toMatch(/\bssl(: |=)1\b/);
-    expect(list).not.toContain('ssl_insecure');
-  }
-}); // prettier-ignore
+test.each(['docs/start/getting-started.md', 'docs/build/fencing.md'])(
+  'the region files of %s have the certificate of the vCenter verified',
+  (page) => {
+    const options = [...read(page).matchAll(/(?:^ +options: \{ ip: |--fence-options 'ip=)vc([^}']*)/gm)].map(
+      ([, list = '']) => list,
+    );
+    expect(options.length).toBeGreaterThan(0);
+    for (const list of options) {
+      expect(list).toMatch(/\bssl(: |=)1\b/);
+      expect(list).not.toContain('ssl_insecure');
+    }
+  },
+);
 
 test('the page of a node names each unit of the product, and no unit or path that the product lacks', () => {
   const page = read('docs/reference/node.md');

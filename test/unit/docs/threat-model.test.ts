@@ -15,27 +15,35 @@ function rowsIn(text: string): readonly (readonly string[])[] {
   const heads = new Set(lines.flatMap((line, n) => (/^\| ?-/.test(line) ? [n - 1, n] : [])));
   return lines
     .filter((_, n) => !heads.has(n))
-    .map((line) => line.split('|').slice(1, -1).map((cell) => cell.trim())); // prettier-ignore
+    .map((line) =>
+      line
+        .split('|')
+        .slice(1, -1)
+        .map((cell) => cell.trim()),
+    );
 }
 
 const defended = rowsIn(section('What is defended'));
 const proofs = /`([^`]+\.ts)`: "([^"]+)"/g;
 
 describe('the threat model', () => {
-  it.each(defended.map((cells) => [cells[0] ?? '', cells] as const))('has a test that exists for: %s', (_, [, mechanism, proof = '']) => {
-    const named = [...proof.matchAll(proofs)];
-    expect(mechanism).not.toBe('');
-    expect(named.length).toBeGreaterThan(0);
-    // The cell has only proofs: a mistyped one would be ignored.
-    expect(proof.replaceAll(proofs, '').replaceAll(/[; ]/g, '')).toBe('');
-    for (const [, file = '', name = ''] of named) {
-      expect([file, existsSync(join(root, file))]).toEqual([file, true]);
-      const text = readFileSync(join(root, file), 'utf8');
-      // The start of a test's name, or of a case's.
-      const begins = [`'`, '"', '`'].flatMap((quote) => [`(${quote}${name}`, `name: ${quote}${name}`]);
-      expect([name, begins.some((words) => text.includes(words))]).toEqual([name, true]);
-    }
-  }); // prettier-ignore
+  it.each(defended.map((cells) => [cells[0] ?? '', cells] as const))(
+    'has a test that exists for: %s',
+    (_, [, mechanism, proof = '']) => {
+      const named = [...proof.matchAll(proofs)];
+      expect(mechanism).not.toBe('');
+      expect(named.length).toBeGreaterThan(0);
+      // The cell has only proofs: a mistyped one would be ignored.
+      expect(proof.replaceAll(proofs, '').replaceAll(/[; ]/g, '')).toBe('');
+      for (const [, file = '', name = ''] of named) {
+        expect([file, existsSync(join(root, file))]).toEqual([file, true]);
+        const text = readFileSync(join(root, file), 'utf8');
+        // The start of a test's name, or of a case's.
+        const begins = [`'`, '"', '`'].flatMap((quote) => [`(${quote}${name}`, `name: ${quote}${name}`]);
+        expect([name, begins.some((words) => text.includes(words))]).toEqual([name, true]);
+      }
+    },
+  );
 
   it('is read as it is written', () => {
     expect(defended.length).toBeGreaterThan(20);

@@ -21,11 +21,13 @@ it('a feed file has ManageIQ’s names by default', () => {
     'region_20_subscription',
   ]);
   const excluded = spec.regions.map((region) => listExcludedTables(spec, region));
-  expect(excluded.map((names) => ['metrics_23', 'big_table', 'advanced_settings'].map((name) => names.has(name)))).toEqual([
+  expect(
+    excluded.map((names) => ['metrics_23', 'big_table', 'advanced_settings'].map((name) => names.has(name))),
+  ).toEqual([
     [true, true, false],
     [true, true, true],
   ]);
-}); // prettier-ignore
+});
 
 it('all problems are reported with their lines', () => {
   const wrong = file.replace('number: 20', 'number: 10').replace('big_table', 't'.repeat(64));

@@ -45,7 +45,7 @@ describe('cfha feed init', () => {
     const alter = (what: string) => `alter subscription "region_10_subscription" ${what}`;
     expect(step?.statements).toEqual([alter('disable'), alter('set (failover = true)')]);
     expect(step?.lastly).toEqual([alter('enable')]);
-  }); // prettier-ignore
+  });
 });
 
 describe('a global database with standbys', () => {

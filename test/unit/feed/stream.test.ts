@@ -32,7 +32,17 @@ const publisher: PublisherFacts = {
   walBytesPerSecond: 1e6,
   standbys: [{ name: 'db2', address: '10.1.0.12', slot: synced }],
 };
-const subscriber = { isEnabled: true, hasWorker: true, tables: { vms: 'r' }, errors: 0, conflicts: {}, failure: undefined, slot: 'region_10_subscription', record: undefined, timeline: 1 } as const; // prettier-ignore
+const subscriber = {
+  isEnabled: true,
+  hasWorker: true,
+  tables: { vms: 'r' },
+  errors: 0,
+  conflicts: {},
+  failure: undefined,
+  slot: 'region_10_subscription',
+  record: undefined,
+  timeline: 1,
+} as const;
 const stalledCopy = {
   ...subscriber,
   tables: { vms: 'f' },
@@ -111,9 +121,15 @@ describe('a feed is ready for a failover', () => {
 });
 
 it('the exit code shows the worst feed', () => {
-  const [good, unready, paused] = [facts, withStandby({}), { ...facts, subscriber: { ...subscriber, isEnabled: false } }].map(computeFeedStatus);
-  expect([[good], [good, unready], [unready, paused]].map((feeds) => selectExitCode(feeds.flatMap((feed) => feed ?? [])))).toEqual([0, 3, 4]);
-}); // prettier-ignore
+  const [good, unready, paused] = [
+    facts,
+    withStandby({}),
+    { ...facts, subscriber: { ...subscriber, isEnabled: false } },
+  ].map(computeFeedStatus);
+  expect(
+    [[good], [good, unready], [unready, paused]].map((feeds) => selectExitCode(feeds.flatMap((feed) => feed ?? []))),
+  ).toEqual([0, 3, 4]);
+});
 
 it('the line in the log has the form of CloudForms', () =>
   expect(formatReplicationStatus({ written: 100, confirmed: 99 }, { written: 106, confirmed: 106 })).toBe(

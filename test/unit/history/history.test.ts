@@ -33,9 +33,15 @@ async function history(answers: Answers, more: Partial<Parameters<typeof history
     { names: Object.keys(answers), run },
     { out: (text) => void (printed.out += text), err: (text) => void (printed.err += text) },
   );
-  const events = more.json === false ? [] : printed.out.split('\n').filter(Boolean).map((line) => JSON.parse(line) as unknown);
+  const events =
+    more.json === false
+      ? []
+      : printed.out
+          .split('\n')
+          .filter(Boolean)
+          .map((line) => JSON.parse(line) as unknown);
   return { code, ...printed, events };
-} // prettier-ignore
+}
 
 const plug = { db1: record('2.1.5-plug', 'db1'), db2: record('2.1.5-plug', 'db2') };
 
@@ -100,7 +106,12 @@ describe('the history of a region', () => {
   });
 
   it('names the administrator who asked for a switchover, and the loss that the former primary proves', () => {
-    const line = (node: string, atMs: number, text: string) => ({ node, atMs, text, program: text.startsWith('confirmed') ? 'cfha' : 'controld' });
+    const line = (node: string, atMs: number, text: string) => ({
+      node,
+      atMs,
+      text,
+      program: text.startsWith('confirmed') ? 'cfha' : 'controld',
+    });
     const signs = parseLoggedEvents(
       [
         line('db1', 0, 'Result of promote operation for pg on db1: ok'),
@@ -108,16 +119,32 @@ describe('the history of a region', () => {
         line('db1', 101_000, 'Result of demote operation for pg on db1: ok'),
         line('db2', 102_500, 'Result of promote operation for pg on db2: ok'),
         line('db2', 103_000, 'Result of start operation for vip on db2: ok'),
-        line('db1', 110_000, 'pg_start_0[7] error output [ INFO: [REWINDING] 512 bytes of WAL exist only on this node (x): preserved ]'),
+        line(
+          'db1',
+          110_000,
+          'pg_start_0[7] error output [ INFO: [REWINDING] 512 bytes of WAL exist only on this node (x): preserved ]',
+        ),
       ],
       { resource: 'pg', vip: 'vip' },
     );
     expect(findHistoryEntries(signs)).toMatchObject([
       { kind: 'start', node: 'db1' },
-      { kind: 'switchover', from: 'db1', node: 'db2', by: 'anna on db2', loss: { bytes: 512 }, phases: [{ phase: 'noticed' }, { phase: 'demoted', tookMs: 1000 }, { phase: 'promoted', tookMs: 1500 }, { phase: 'address', tookMs: 500 }] },
+      {
+        kind: 'switchover',
+        from: 'db1',
+        node: 'db2',
+        by: 'anna on db2',
+        loss: { bytes: 512 },
+        phases: [
+          { phase: 'noticed' },
+          { phase: 'demoted', tookMs: 1000 },
+          { phase: 'promoted', tookMs: 1500 },
+          { phase: 'address', tookMs: 500 },
+        ],
+      },
       { kind: 'rejoin', node: 'db1', code: 'REWINDING' },
     ]);
-  }); // prettier-ignore
+  });
 
   it('counts a removed lock as a proof only if the data were compared', () => {
     const findLoss = (evidence: DivergenceEvidence) => {
@@ -134,10 +161,16 @@ describe('the history of a region', () => {
       );
       return findHistoryEntries(signs).find(({ node }) => node === 'db2')?.loss;
     };
-    const compared = { verdict: 'same history', end: '0/3000000', timeline: 1, primary: 'timeline 2', bytes: true } as const;
+    const compared = {
+      verdict: 'same history',
+      end: '0/3000000',
+      timeline: 1,
+      primary: 'timeline 2',
+      bytes: true,
+    } as const;
     expect(findLoss(compared)).toMatchObject({ bytes: 0 });
     expect(findLoss({ verdict: 'no primary', because: 'no node is promoted' })).toBeUndefined();
-  }); // prettier-ignore
+  });
 
   it('reads the logs of a node from the oldest to the latest', async () => {
     const folder = mkdtempSync(join(tmpdir(), 'cfha-history-'));

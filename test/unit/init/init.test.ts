@@ -96,12 +96,20 @@ const cib = `<cib><configuration>
 
 function running(changes: Partial<RunningCluster> = {}): RunningCluster {
   return {
-    corosync: { name: 'old', nodes: [{ name: 'db1', address: '10.77.0.11' }, { name: 'db2', address: '10.77.0.12' }], twoNode: true, waitForAll: true },
+    corosync: {
+      name: 'old',
+      nodes: [
+        { name: 'db1', address: '10.77.0.11' },
+        { name: 'db2', address: '10.77.0.12' },
+      ],
+      twoNode: true,
+      waitForAll: true,
+    },
     configuration: parseCibConfiguration(cib),
     server: { databases: [{ name: 'vmdb', owner: 'root' }], networks: ['10.77.0.0/22'] },
     ...changes,
   };
-} // prettier-ignore
+}
 
 describe('a region file of a running cluster', () => {
   it.each([
@@ -155,8 +163,10 @@ describe('a region file of a running cluster', () => {
     const text = cib.replace('name="username" value="cfha"', 'name="secret_key" value="geheim"');
     const made = deriveRegionFile(running({ configuration: parseCibConfiguration(text) }));
     expect('file' in made && JSON.stringify([made.file, made.notes])).not.toContain('geheim');
-    expect(made).toMatchObject({ notes: expect.arrayContaining([expect.stringContaining('option secret_key of the fence device vc')]) });
-  }); // prettier-ignore
+    expect(made).toMatchObject({
+      notes: expect.arrayContaining([expect.stringContaining('option secret_key of the fence device vc')]),
+    });
+  });
 
   it.each([
     ['db2', { role: 'reader' }],
@@ -216,15 +226,32 @@ describe('a region file of a running cluster', () => {
   });
 
   it('retains the settings that cfha would change, except those that a region needs otherwise', () => {
-    const settings = { wal_keep_size: '512MB', max_wal_senders: '2', wal_log_hints: 'off', wal_level: 'replica', work_mem: '8MB' };
-    const server = { version: 15, databases: [{ name: 'vmdb', owner: 'root' }, { name: 'more', owner: 'root' }], networks: [], settings };
+    const settings = {
+      wal_keep_size: '512MB',
+      max_wal_senders: '2',
+      wal_log_hints: 'off',
+      wal_level: 'replica',
+      work_mem: '8MB',
+    };
+    const server = {
+      version: 15,
+      databases: [
+        { name: 'vmdb', owner: 'root' },
+        { name: 'more', owner: 'root' },
+      ],
+      networks: [],
+      settings,
+    };
     expect(deriveRegionFile(running({ server }))).toMatchObject({
       file: { postgres: { version: 15, settings: { wal_keep_size: '512MB' } } },
       notes: expect.arrayContaining(['Other databases stay as they are: more.']),
     });
     expect(selectSettingsToPreserve(settings, 2)).toEqual({ wal_keep_size: '512MB' });
-    expect([2, 5].map((nodes) => selectSettingsToPreserve({ max_wal_senders: '6' }, nodes))).toEqual([{ max_wal_senders: '6' }, {}]);
-  }); // prettier-ignore
+    expect([2, 5].map((nodes) => selectSettingsToPreserve({ max_wal_senders: '6' }, nodes))).toEqual([
+      { max_wal_senders: '6' },
+      {},
+    ]);
+  });
 
   it('tells what is to be filled in', () => {
     const bare = running({ server: undefined });
@@ -268,7 +295,10 @@ function aTerminal(lines?: readonly string[]) {
   };
   return { said, terminal };
 }
-const nothing = Object.fromEntries(Object.keys(answers).map((name) => [name, undefined])) as Record<keyof Answers, undefined>; // prettier-ignore
+const nothing = Object.fromEntries(Object.keys(answers).map((name) => [name, undefined])) as Record<
+  keyof Answers,
+  undefined
+>;
 
 describe('cfha init', () => {
   it('asks for what no flag gives', async () => {

@@ -57,7 +57,11 @@ describe('the checker of lists', () => {
     ['values in another order', { reads: early, final: lists([1, 3, 2, 4]) }, { reordered: 1 }],
     ['values that were read in another order', { reads: reading(2, 1) }, { reordered: 2 }],
     ['a value that was read too early', { reads: reading(1, 2, 4) }, { reordered: 1 }],
-    ['an uncertain value that was read and is not there', { reads: reading(1, 2, 3), final: lists([1, 2, 4]) }, { vanished: 1 }],
+    [
+      'an uncertain value that was read and is not there',
+      { reads: reading(1, 2, 3), final: lists([1, 2, 4]) },
+      { vanished: 1 },
+    ],
     ['a value that no client has appended', { reads: reading(1, 9) }, { vanished: 1 }],
     ['a failed value that is there', { final: new Map([...sound.final, ['10.0.0.2', [2]]]) }, { cameBack: 1 }],
   ])('finds %s', (_, changed, expected) => {
@@ -66,7 +70,7 @@ describe('the checker of lists', () => {
     const nothing = { lost: 0, duplicated: 0, reordered: 0, vanished: 0, cameBack: 0, twoWritableMs: 0 };
     expect({ lost, duplicated, reordered, vanished, cameBack, twoWritableMs }).toEqual({ ...nothing, ...expected });
     expect(listContradictions(report)).toHaveLength(1);
-  }); // prettier-ignore
+  });
 
   it('counts for how long two addresses took writes, and not a takeover', () => {
     const at = (place: string, ...times: readonly number[]): Append[] =>

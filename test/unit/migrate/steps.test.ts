@@ -198,35 +198,72 @@ describe('a migration', () => {
     const endEarly = () => {
       const cluster = new PretendCluster('pgsql');
       const done = ['maintenance on', 'set agent'].map((step) => ({ do: step }) as MigrationStep);
-      const progress: MigrationProgress = { resource: 'postgresql', target: 'cfpgsql', done, before: listMonitorExitCodes(cluster.now) };
+      const progress: MigrationProgress = {
+        resource: 'postgresql',
+        target: 'cfpgsql',
+        done,
+        before: listMonitorExitCodes(cluster.now),
+      };
       cluster.now = { ...cluster.now, agent: agentNames.cfpgsql, maintenance: false };
       return { cluster, progress };
     };
 
     it('is finished when the new agent reports a primary and its standbys, and tells that PostgreSQL may have restarted', () => {
       const { cluster, progress } = endEarly();
-      expect(nextMigrationStep(cluster.now, progress)).toMatchObject({ do: 'wait', for: expect.stringContaining('another administrator') });
-      cluster.now = { ...cluster.now, probes: { db1: { ...agentNames.cfpgsql, code: 0, recurring: true }, db2: { ...agentNames.cfpgsql, code: 0, recurring: true } } };
+      expect(nextMigrationStep(cluster.now, progress)).toMatchObject({
+        do: 'wait',
+        for: expect.stringContaining('another administrator'),
+      });
+      cluster.now = {
+        ...cluster.now,
+        probes: {
+          db1: { ...agentNames.cfpgsql, code: 0, recurring: true },
+          db2: { ...agentNames.cfpgsql, code: 0, recurring: true },
+        },
+      };
       expect(nextMigrationStep(cluster.now, progress)).toMatchObject({ do: 'wait' });
       cluster.refresh('db1');
-      expect(nextMigrationStep(cluster.now, progress)).toEqual({ do: 'finished', nothingDone: false, endedEarly: true });
+      expect(nextMigrationStep(cluster.now, progress)).toEqual({
+        do: 'finished',
+        nothingDone: false,
+        endedEarly: true,
+      });
     });
 
     it('is taken back only in maintenance mode, after the monitors have ended', () => {
       const { cluster, progress } = endEarly();
-      cluster.now = { ...cluster.now, probes: { db1: { ...agentNames.cfpgsql, code: 8, recurring: true }, db2: { ...agentNames.cfpgsql, code: 7, recurring: true } } };
-      expect(play(cluster, 'cfpgsql', { started: { ...progress, rollback: 'too late' } }).moves).toEqual(['maintenance on', 'wait', 'set agent', 'refresh db2', 'refresh db1', 'maintenance off', 'refused']);
+      cluster.now = {
+        ...cluster.now,
+        probes: {
+          db1: { ...agentNames.cfpgsql, code: 8, recurring: true },
+          db2: { ...agentNames.cfpgsql, code: 7, recurring: true },
+        },
+      };
+      expect(play(cluster, 'cfpgsql', { started: { ...progress, rollback: 'too late' } }).moves).toEqual([
+        'maintenance on',
+        'wait',
+        'set agent',
+        'refresh db2',
+        'refresh db1',
+        'maintenance off',
+        'refused',
+      ]);
       expect(cluster.now).toMatchObject({ agent: agentNames.pgsql, maintenance: false });
     });
-  }); // prettier-ignore
+  });
 
   it('back may replace such a parameter together with the agent', () => {
     const cluster = new PretendCluster('cfpgsql');
     const running = { ...cluster.now, parameters: { passfile: '/p' } };
-    const progress = { resource: 'postgresql', target: 'pgsql', done: [], before: listMonitorExitCodes(running) } as const;
+    const progress = {
+      resource: 'postgresql',
+      target: 'pgsql',
+      done: [],
+      before: listMonitorExitCodes(running),
+    } as const;
     expect(nextMigrationStep(running, progress)).toMatchObject({ do: 'refused' });
     expect(nextMigrationStep(running, { ...progress, replacesParameters: true })).toEqual({ do: 'maintenance on' });
-  }); // prettier-ignore
+  });
 
   it('sets maintenance mode once, and waits until it is in force', () => {
     const cluster = new PretendCluster('pgsql');

@@ -9,14 +9,18 @@ const resting = aNodeView('db1', { standby: true, role: undefined });
 describe('cfha standby and unstandby', () => {
   it('of the primary: the standby takes over, and only then it is done', () => {
     const verb = intoStandby('db1');
-    expect(verb.plan(aView())).toMatchObject({ plan: [expect.stringContaining('db2 becomes the primary'), expect.anything()] });
+    expect(verb.plan(aView())).toMatchObject({
+      plan: [expect.stringContaining('db2 becomes the primary'), expect.anything()],
+    });
     const after = aView({ nodes: [resting, primary('db2')] });
     const { marks, end } = play(verb, aView(), { act: (_, view) => view, time: () => after });
     expect([marks, end?.code]).toEqual([['standby'], 0]);
   });
 
   it('of the primary is refused without a standby that streams', () => {
-    expect(intoStandby('db1').plan(aView({ nodes: [primary('db1'), aNodeView('db2', { role: undefined })] }))).toHaveProperty('refused');
+    expect(
+      intoStandby('db1').plan(aView({ nodes: [primary('db1'), aNodeView('db2', { role: undefined })] })),
+    ).toHaveProperty('refused');
   });
 
   it('are refused in maintenance mode, whose end would carry them out', () => {
@@ -27,12 +31,17 @@ describe('cfha standby and unstandby', () => {
 
   it('of the standby costs clients nothing', () => {
     expect(intoStandby('db2').plan(aView())).toMatchObject({ wait: 'not at all' });
-    expect(intoStandby('db2').plan(aView({ parameters: { rep_mode: 'sync' } }))).toMatchObject({ wait: expect.stringContaining('commits wait') });
+    expect(intoStandby('db2').plan(aView({ parameters: { rep_mode: 'sync' } }))).toMatchObject({
+      wait: expect.stringContaining('commits wait'),
+    });
   });
 
   it('have nothing to do the second time, and name the nodes when the name is wrong', () => {
     const now = aView({ nodes: [resting, primary('db2')] });
-    expect([intoStandby('db1').plan(now), endStandby('db2').plan(now)]).toEqual([{ nothing: expect.anything() }, { nothing: expect.anything() }]);
+    expect([intoStandby('db1').plan(now), endStandby('db2').plan(now)]).toEqual([
+      { nothing: expect.anything() },
+      { nothing: expect.anything() },
+    ]);
     expect(endStandby('db3').plan(now)).toMatchObject({ todo: 'the nodes are db1, db2' });
   });
 
@@ -40,27 +49,42 @@ describe('cfha standby and unstandby', () => {
     const before = aView({ nodes: [resting, primary('db2')] });
     const after = aView({ nodes: [standby('db1'), primary('db2')] });
     expect(play(endStandby('db1'), before, { act: () => after }).end?.code).toBe(0);
-    const stays = aView({ nodes: [aNodeView('db1', { role: undefined, attributes: { 'pg-status': 'STOP' } }), primary('db2')] });
-    expect(play(endStandby('db1'), before, { act: () => stays }).end).toMatchObject({ code: 1, says: [expect.anything(), expect.stringContaining('stopped')] });
+    const stays = aView({
+      nodes: [aNodeView('db1', { role: undefined, attributes: { 'pg-status': 'STOP' } }), primary('db2')],
+    });
+    expect(play(endStandby('db1'), before, { act: () => stays }).end).toMatchObject({
+      code: 1,
+      says: [expect.anything(), expect.stringContaining('stopped')],
+    });
   });
-}); // prettier-ignore
+});
 
 describe('what a verb reports', () => {
   it('is not that a node is the primary because Pacemaker’s history looks so', () => {
     const before = aView({ nodes: [primary('db1'), aNodeView('db2', { standby: true, role: undefined })] });
-    const both = aView({ nodes: [primary('db1'), aNodeView('db2', { role: 'Promoted', attributes: { 'pg-status': 'STOP' } })] });
-    expect(play(endStandby('db2'), before, { act: () => both, time: () => aView() }).end).toMatchObject({ code: 0, says: ['db2 streams from db1'] });
+    const both = aView({
+      nodes: [primary('db1'), aNodeView('db2', { role: 'Promoted', attributes: { 'pg-status': 'STOP' } })],
+    });
+    expect(play(endStandby('db2'), before, { act: () => both, time: () => aView() }).end).toMatchObject({
+      code: 0,
+      says: ['db2 streams from db1'],
+    });
     const unsure = aView({ nodes: [aNodeView('db1', { role: undefined }), aNodeView('db2', { role: 'Promoted' })] });
     const sure = aView({ nodes: [aNodeView('db1', { role: undefined }), primary('db2')] });
     expect(play(endStandby('db2'), before, { act: () => unsure }).end?.code).toBe(1);
-    expect(play(endStandby('db2'), before, { act: () => unsure, time: () => sure }).end).toMatchObject({ code: 0, says: ['db2 is the primary'] });
+    expect(play(endStandby('db2'), before, { act: () => unsure, time: () => sure }).end).toMatchObject({
+      code: 0,
+      says: ['db2 is the primary'],
+    });
   });
 
   it('of standby is the end of it only when the new primary serves', () => {
-    const promoted = aView({ nodes: [resting, aNodeView('db2', { role: 'Promoted', attributes: { 'pg-status': 'HS:alone' } })] });
+    const promoted = aView({
+      nodes: [resting, aNodeView('db2', { role: 'Promoted', attributes: { 'pg-status': 'HS:alone' } })],
+    });
     expect(play(intoStandby('db1'), aView(), { act: () => promoted }).end?.code).toBe(1);
   });
-}); // prettier-ignore
+});
 
 describe('cfha cleanup', () => {
   const broken = aView({ nodes: [primary('db1'), aNodeView('db2', { role: undefined, failures: Infinity })] });
@@ -71,11 +95,16 @@ describe('cfha cleanup', () => {
 
   it('ends when PostgreSQL runs again, or when it failed again', () => {
     expect(play(clearRecordedFailures(), broken, { act: () => aView() }).end?.code).toBe(0);
-    const again = aView({ nodes: [primary('db1'), aNodeView('db2', { role: undefined, failures: 1, reason: '[STEP_FAILED] no room' })] });
+    const again = aView({
+      nodes: [primary('db1'), aNodeView('db2', { role: undefined, failures: 1, reason: '[STEP_FAILED] no room' })],
+    });
     const { end } = play(clearRecordedFailures('db2'), broken, { act: () => again });
-    expect(end).toMatchObject({ code: 1, says: [expect.stringContaining('db2: no room (what to do: cfha explain STEP_FAILED')] });
+    expect(end).toMatchObject({
+      code: 1,
+      says: [expect.stringContaining('db2: no room (what to do: cfha explain STEP_FAILED')],
+    });
     expect(end?.says.join()).not.toContain('cleanup');
-  }); // prettier-ignore
+  });
 
   it('of one node leaves the others alone', () => {
     expect(clearRecordedFailures('db1').plan(broken)).toHaveProperty('nothing');
@@ -112,25 +141,41 @@ describe('cfha failover', () => {
     expect(against(at('0000000003000100'), at('0000000003000000'))).toEqual([]);
     // A node that has published nothing since its handover is not behind.
     expect(against({ 'pg-handover': '0000000003051E60' }, { 'pg-handover': '0000000003041F68' })).toEqual([]);
-    expect(against({ 'pg-handover': '0000000003041F68' }, { 'pg-handover': '0000000003051E60' })).toEqual(['65272 bytes of db1 after 0/3041F68']);
+    expect(against({ 'pg-handover': '0000000003041F68' }, { 'pg-handover': '0000000003051E60' })).toEqual([
+      '65272 bytes of db1 after 0/3041F68',
+    ]);
     expect(against({}, at('0000000003000100'))).toEqual(['db1 has WAL up to 0/3000100; db2 has published no LSN']);
     expect(against(at('0000000003000000'), { 'pg-xlog-loc': 'x', 'pg-handover': '' })).toEqual([]);
-    const on = (timeline: string, position: string) => ({ ...at(position), 'pg-xlog-history': `0000000${timeline}-7000000000000000001` });
-    expect(against(on('4', '0000000003000100'), on('3', '0000000003000200'))).toEqual(['the WAL of db1 on timeline 3 after its divergence from timeline 4, up to 0/3000200']);
+    const on = (timeline: string, position: string) => ({
+      ...at(position),
+      'pg-xlog-history': `0000000${timeline}-7000000000000000001`,
+    });
+    expect(against(on('4', '0000000003000100'), on('3', '0000000003000200'))).toEqual([
+      'the WAL of db1 on timeline 3 after its divergence from timeline 4, up to 0/3000200',
+    ]);
     expect(against(on('3', '0000000003000200'), on('4', '0000000003000100'))).toHaveLength(1);
     expect(against(on('3', '0000000003000200'), on('3', '0000000003000100'))).toEqual([]);
-  }); // prettier-ignore
+  });
 
   it('knows where two histories parted when both have published theirs', () => {
-    const of = (name: string, lineage: string) => aNodeView(name, { attributes: { 'pg-data-status': 'DISCONNECT', 'pg-lineage': lineage } });
+    const of = (name: string, lineage: string) =>
+      aNodeView(name, { attributes: { 'pg-data-status': 'DISCONNECT', 'pg-lineage': lineage } });
     const rogue = of('db2', '00000004-7000000000000000001 0000000003000200 - 3:0000000003000100');
     const old = of('db1', '00000003-7000000000000000001 0000000003000180 - -');
     const view = aView({ nodes: [old, rogue] });
-    expect(findPossibleLosses(view, rogue)).toEqual([expect.stringContaining('DISCONNECT'), '128 bytes of db1 after 0/3000100']);
-    expect(findPossibleLosses(view, old)).toEqual([expect.stringContaining('DISCONNECT'), '256 bytes of db2 after 0/3000100']);
+    expect(findPossibleLosses(view, rogue)).toEqual([
+      expect.stringContaining('DISCONNECT'),
+      '128 bytes of db1 after 0/3000100',
+    ]);
+    expect(findPossibleLosses(view, old)).toEqual([
+      expect.stringContaining('DISCONNECT'),
+      '256 bytes of db2 after 0/3000100',
+    ]);
     const within = of('db1', '00000003-7000000000000000001 0000000003000100 - -');
-    expect(findPossibleLosses(aView({ nodes: [within, rogue] }), rogue)).toEqual([expect.stringContaining('show no missing WAL')]);
-  }); // prettier-ignore
+    expect(findPossibleLosses(aView({ nodes: [within, rogue] }), rogue)).toEqual([
+      expect.stringContaining('show no missing WAL'),
+    ]);
+  });
 
   it('asks for nothing where the records prove that nothing is lost', () => {
     const good = standby('db2', {
@@ -141,15 +186,17 @@ describe('cfha failover', () => {
   });
 
   it('between two nodes that are both out tells what each side would lose, and takes no number for it', () => {
-    const out = (name: string, handover: string) => aNodeView(name, { attributes: { 'pg-data-status': 'DISCONNECT', 'pg-handover': handover } });
+    const out = (name: string, handover: string) =>
+      aNodeView(name, { attributes: { 'pg-data-status': 'DISCONNECT', 'pg-handover': handover } });
     const view = aView({ nodes: [out('db1', '0000000003051E60'), out('db2', '0000000003041F68')] });
     expect(promoteWithoutPrimary('db1', undefined).plan(view)).toMatchObject({
-      refused: 'a promotion of db1 may lose data: db1 is recorded as out of date (DISCONNECT): a primary continued without it; the LSNs that the nodes have published show no missing WAL. The choices: db1: no loss is known. db2: lost: 65272 bytes of db1 after 0/3041F68',
+      refused:
+        'a promotion of db1 may lose data: db1 is recorded as out of date (DISCONNECT): a primary continued without it; the LSNs that the nodes have published show no missing WAL. The choices: db1: no loss is known. db2: lost: 65272 bytes of db1 after 0/3041F68',
       todo: expect.stringContaining('cfha failover --to db1 --accept-loss all'),
     });
     expect(promoteWithoutPrimary('db1', '65272').plan(view)).toHaveProperty('refused');
     expect(promoteWithoutPrimary('db1', 'all').plan(view)).toHaveProperty('plan');
-  }); // prettier-ignore
+  });
 
   it('takes the acceptance back, whatever comes of it', () => {
     const done = aView({ nodes: [gone, primary('db2')] });

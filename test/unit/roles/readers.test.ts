@@ -42,9 +42,12 @@ describe('the region in a CIB', () => {
   it('knows that a former primary which is being started is none', () => {
     const file = join(import.meta.dirname, '../../recordings/cibadmin/2.1.5/starting-again.xml');
     const { nodes, vip } = parseRegionView(answer(readFileSync(file, 'utf8')), undefined);
-    expect(nodes.map(({ name, role }) => [name, role])).toEqual([['db1', 'Promoted'], ['db2', undefined]]);
+    expect(nodes.map(({ name, role }) => [name, role])).toEqual([
+      ['db1', 'Promoted'],
+      ['db2', undefined],
+    ]);
     expect(vip?.on).toBe('db1');
-  }); // prettier-ignore
+  });
 
   it('knows that an address which is being started is not there yet', () => {
     const pending =
@@ -55,10 +58,16 @@ describe('the region in a CIB', () => {
   });
 
   it('knows that fencing is off by any word and by either name', () => {
-    const off = (name: string, value: string) => recorded.replace(/name="stonith-enabled" value="true"/, `name="${name}" value="${value}"`);
-    for (const [name, value] of [['stonith-enabled', 'off'], ['stonith-enabled', 'No'], ['stonith-enabled', '0'], ['fencing-enabled', 'false']] as const)
+    const off = (name: string, value: string) =>
+      recorded.replace(/name="stonith-enabled" value="true"/, `name="${name}" value="${value}"`);
+    for (const [name, value] of [
+      ['stonith-enabled', 'off'],
+      ['stonith-enabled', 'No'],
+      ['stonith-enabled', '0'],
+      ['fencing-enabled', 'false'],
+    ] as const)
       expect([name, value, parseRegionView(answer(off(name, value)), undefined).stonith]).toEqual([name, value, false]);
-  }); // prettier-ignore
+  });
 
   describe('names the virtual IP of the clients', () => {
     const address = (id: string, ip: string) =>
@@ -112,10 +121,16 @@ describe('the region in a CIB', () => {
 
   it('tells failures, constraints, standby and maintenance', () => {
     const changed = recorded
-      .replace('<nvpair id="status-2-.feature-set"', '<nvpair id="f" name="fail-count-postgresql#promote_0" value="INFINITY"/><nvpair id="status-2-.feature-set"')
-      .replace('<constraints>', '<constraints><rsc_location id="b" rsc="postgresql-clone"><rule id="r" score="-INFINITY"><expression id="e" attribute="#uname" operation="eq" value="db1"/></rule></rsc_location>')
+      .replace(
+        '<nvpair id="status-2-.feature-set"',
+        '<nvpair id="f" name="fail-count-postgresql#promote_0" value="INFINITY"/><nvpair id="status-2-.feature-set"',
+      )
+      .replace(
+        '<constraints>',
+        '<constraints><rsc_location id="b" rsc="postgresql-clone"><rule id="r" score="-INFINITY"><expression id="e" attribute="#uname" operation="eq" value="db1"/></rule></rsc_location>',
+      )
       .replace('<nvpair id="nodes-2-', '<nvpair id="s" name="standby" value="on"/><nvpair id="nodes-2-')
-      .replace('name="have-watchdog" value="false"', 'name="maintenance-mode" value="true"'); // prettier-ignore
+      .replace('name="have-watchdog" value="false"', 'name="maintenance-mode" value="true"');
     const view = parseRegionView(answer(changed), 'postgresql');
     expect(view).toMatchObject({ maintenance: true, bans: [{ id: 'b', node: 'db1' }] });
     expect(view.nodes[1]).toMatchObject({ failures: Infinity, standby: true, reason: undefined });
@@ -126,8 +141,12 @@ describe('the region in a CIB', () => {
   it('is refused when it is something else, with the resources there are', () => {
     expect(() => parseRegionView(answer(recorded), 'mysql')).toThrow(/has: postgresql/);
     const cut = (text: string) => fc.integer({ min: 0, max: text.length - 1 }).map((at) => text.slice(0, at));
-    fc.assert(fc.property(fc.oneof(fc.string(), cut(recorded)), (text) => readable(() => parseRegionView(answer(text), undefined))));
-  }); // prettier-ignore
+    fc.assert(
+      fc.property(fc.oneof(fc.string(), cut(recorded)), (text) =>
+        readable(() => parseRegionView(answer(text), undefined)),
+      ),
+    );
+  });
 });
 
 describe('the history of fencing', () => {

@@ -14,17 +14,28 @@ const copying = aNodeView('db2', { attributes: { 'pg-rejoin': 'clone 1048576/419
 describe('the progress of a rejoin', () => {
   it('is bytes, rate and time left', () => {
     const [found] = listRejoins(withNode(aView(), copying), new Date(1_700_000_010_000));
-    expect(found).toEqual({ node: 'db2', way: 'clone', doneBytes: 1048576, totalBytes: 4194304, bytesPerSecond: 104858, secondsLeft: 30 });
+    expect(found).toEqual({
+      node: 'db2',
+      way: 'clone',
+      doneBytes: 1048576,
+      totalBytes: 4194304,
+      bytesPerSecond: 104858,
+      secondsLeft: 30,
+    });
     expect(found && formatRejoinProgress(found)).toBe('clone, 1 MB of 4 MB, 102.4 kB/s, about 30 s left');
   });
 
   it('does not invent what is not known yet, and shows nothing of what it cannot read', () => {
-    const of = (value: string) => listRejoins(withNode(aView(), aNodeView('db2', { attributes: { 'pg-rejoin': value } })), new Date(1_700_000_000_000));
+    const of = (value: string) =>
+      listRejoins(
+        withNode(aView(), aNodeView('db2', { attributes: { 'pg-rejoin': value } })),
+        new Date(1_700_000_000_000),
+      );
     expect(of('rewind 0/0 since 1700000000').map(formatRejoinProgress)).toEqual(['rewind has started']);
     expect(of('clone 0/10 since 1700000000')[0]).toMatchObject({ secondsLeft: undefined });
     expect(of('half done')).toEqual([]);
   });
-}); // prettier-ignore
+});
 
 describe('cfha rejoin', () => {
   it.each([
@@ -34,17 +45,25 @@ describe('cfha rejoin', () => {
     ['a node that is offline', verb(), withNode(aView(), aNodeView('db2', { online: false, role: undefined }))],
     ['a node in standby', verb(), withNode(aView(), aNodeView('db2', { standby: true, role: undefined }))],
     ['in maintenance mode', verb('clone'), aView({ maintenance: true })],
-    ['data of another system', verb('clone'), withNode(locked, { ...refusedNode, attributes: { 'pg-evidence': 'foreign 1 2' } })],
-  ])('is refused for %s', (_, one, view) => expect(one.plan(view)).toHaveProperty('refused')); // prettier-ignore
+    [
+      'data of another system',
+      verb('clone'),
+      withNode(locked, { ...refusedNode, attributes: { 'pg-evidence': 'foreign 1 2' } }),
+    ],
+  ])('is refused for %s', (_, one, view) => expect(one.plan(view)).toHaveProperty('refused'));
 
   it('has nothing to do where the node streams, unless a copy is wanted', () => {
     expect(verb().plan(aView())).toHaveProperty('nothing');
-    expect(verb('clone').plan(aView())).toMatchObject({ plan: [expect.stringContaining('stops on db2'), expect.stringContaining('base backup'), expect.anything()] });
-  }); // prettier-ignore
+    expect(verb('clone').plan(aView())).toMatchObject({
+      plan: [expect.stringContaining('stops on db2'), expect.stringContaining('base backup'), expect.anything()],
+    });
+  });
 
   it('says what is lost before it acts', () => {
-    expect(verb().plan(locked)).toMatchObject({ plan: expect.arrayContaining([expect.stringContaining('lost: 1024 bytes')]) });
-  }); // prettier-ignore
+    expect(verb().plan(locked)).toMatchObject({
+      plan: expect.arrayContaining([expect.stringContaining('lost: 1024 bytes')]),
+    });
+  });
 
   it('tries a node again that was given up, and takes its word back when it streams', () => {
     const { marks, end } = play(verb(), locked, { act: (mark, view) => (mark === 'cleanup' ? aView() : view) });
@@ -55,24 +74,31 @@ describe('cfha rejoin', () => {
     const silent = withNode(aView(), aNodeView('db2'));
     let turns = 0;
     const act = (mark: string, view: typeof silent) =>
-      mark === 'leave' ? withNode(view, aNodeView('db2', { role: undefined })) : mark === 'return' ? withNode(view, copying) : view;
+      mark === 'leave'
+        ? withNode(view, aNodeView('db2', { role: undefined }))
+        : mark === 'return'
+          ? withNode(view, copying)
+          : view;
     const time = (view: typeof silent) => {
       const bytes = 1048576 + ++turns * 1000;
-      return turns > 600 ? aView() : withNode(view, aNodeView('db2', { attributes: { 'pg-rejoin': `clone ${bytes}/4194304 since 1700000000` } }));
+      return turns > 600
+        ? aView()
+        : withNode(view, aNodeView('db2', { attributes: { 'pg-rejoin': `clone ${bytes}/4194304 since 1700000000` } }));
     };
     const { marks, end } = play(verb('clone'), silent, { act, time });
     expect([marks, end?.code]).toEqual([['word', 'leave', 'return', 'forget'], 0]);
-  }); // prettier-ignore
+  });
 
   it('ends when it fails again, and when nothing happens; the constraint and the word never stay', () => {
     const failing = play(verb(), locked, { act: (_, view) => view });
     expect([failing.marks.at(-1), failing.end?.code]).toEqual(['forget', 1]);
     const stuck = play(verb('clone'), aView(), { act: (_, view) => view });
     expect([stuck.marks, stuck.end?.code]).toEqual([['word', 'leave', 'cancel', 'forget'], 1]);
-    const act = (mark: string, view: typeof locked) => (mark === 'leave' ? withNode(view, aNodeView('db2', { role: undefined })) : view);
+    const act = (mark: string, view: typeof locked) =>
+      mark === 'leave' ? withNode(view, aNodeView('db2', { role: undefined })) : view;
     const mute = play(verb('clone'), aView(), { act });
     expect([mute.marks, mute.end?.code]).toEqual([['word', 'leave', 'return', 'forget'], 1]);
-  }); // prettier-ignore
+  });
 
   it('clears the failures of a server that has just failed to start, before the next start', () => {
     const starting = withNode(aView(), aNodeView('db2'));
@@ -93,9 +119,11 @@ describe('cfha rejoin', () => {
     const progress = { before: locked, done: ['word', 'cleanup'], sinceMs: 1e7, quietMs: 0, nowMs: 0, stopping: false };
     const waits = ['0/1', '0/2'].map((replayed) => verb('clone').next(replaying, { ...progress, replayed }));
     expect(waits).toMatchObject(['0/1', '0/2'].map((lsn) => ({ do: 'wait', for: expect.stringContaining(lsn) })));
-    expect(verb('clone').next(replaying, { ...progress, replayed: '0/2', quietMs: 1e6 })).toMatchObject({ mark: 'forget' });
+    expect(verb('clone').next(replaying, { ...progress, replayed: '0/2', quietMs: 1e6 })).toMatchObject({
+      mark: 'forget',
+    });
     expect(verb('clone').awaitsStandby).toBe('db2');
-  }); // prettier-ignore
+  });
 
   it.each([
     ['a crash recovery', {}, 'wait'],
@@ -103,14 +131,24 @@ describe('cfha rejoin', () => {
     ['a copy that hangs', { 'pg-rejoin': 'clone 1/9 since 1700000000' }, 'run'],
   ])('knows whether a long silence is work: %s', (_, attributes, step) => {
     const view = withNode(aView(), aNodeView('db2', { attributes: { 'pg-status': 'STOP', ...attributes } }));
-    const progress = { before: locked, done: ['word', 'cleanup'], sinceMs: 1e7, quietMs: 1e7, nowMs: 0, stopping: false };
+    const progress = {
+      before: locked,
+      done: ['word', 'cleanup'],
+      sinceMs: 1e7,
+      quietMs: 1e7,
+      nowMs: 0,
+      stopping: false,
+    };
     expect(verb('clone').next(view, progress).do).toBe(step);
-  }); // prettier-ignore
+  });
 
   it('only watches a rejoin that is running', () => {
     const view = withNode(aView(), copying);
-    expect(play(verb(), view, { act: (_, now) => now, time: () => aView() })).toMatchObject({ marks: [], end: { code: 0 } });
-  }); // prettier-ignore
+    expect(play(verb(), view, { act: (_, now) => now, time: () => aView() })).toMatchObject({
+      marks: [],
+      end: { code: 0 },
+    });
+  });
 
   it('records no consent after Ctrl-C', () => {
     const { marks, end } = play(verb('clone'), aView(), { act: (_, view) => view, stopAfter: 0 });
@@ -126,15 +164,28 @@ describe('cfha rejoin', () => {
 
 describe('cfha unlock', () => {
   it('names what would be lost, and refuses any other number', () => {
-    expect(unlockNode('db2', undefined).plan(locked)).toMatchObject({ refused: expect.stringContaining('1024 bytes'), todo: expect.stringContaining('--accept-loss 1024') });
-    expect(unlockNode('db2', '1023').plan(locked)).toMatchObject({ refused: expect.stringContaining('1023 differs from the actual loss') });
+    expect(unlockNode('db2', undefined).plan(locked)).toMatchObject({
+      refused: expect.stringContaining('1024 bytes'),
+      todo: expect.stringContaining('--accept-loss 1024'),
+    });
+    expect(unlockNode('db2', '1023').plan(locked)).toMatchObject({
+      refused: expect.stringContaining('1023 differs from the actual loss'),
+    });
     expect(unlockNode('db2', '1024').plan(locked)).toHaveProperty('plan');
-  }); // prettier-ignore
+  });
 
   it('does not tell an upper limit as what is lost', () => {
-    const view = withNode(locked, { ...refusedNode, attributes: { 'pg-evidence': 'diverged 51282880 1 0/0 0/30E83C0 fork-unknown' } });
-    expect(unlockNode('db2', undefined).plan(view)).toMatchObject({ refused: expect.stringMatching(/up to 0\/30E83C0 on timeline 1: its first LSN is unknown.*at most 51282880 bytes/), todo: expect.stringContaining('--accept-loss 51282880') });
-  }); // prettier-ignore
+    const view = withNode(locked, {
+      ...refusedNode,
+      attributes: { 'pg-evidence': 'diverged 51282880 1 0/0 0/30E83C0 fork-unknown' },
+    });
+    expect(unlockNode('db2', undefined).plan(view)).toMatchObject({
+      refused: expect.stringMatching(
+        /up to 0\/30E83C0 on timeline 1: its first LSN is unknown.*at most 51282880 bytes/,
+      ),
+      todo: expect.stringContaining('--accept-loss 51282880'),
+    });
+  });
 
   it('gives exactly that loss as its word to the agent', () => {
     const progress = { before: locked, done: [], sinceMs: 0, quietMs: 0, nowMs: 0, stopping: false };
@@ -144,19 +195,26 @@ describe('cfha unlock', () => {
 
   it('lets the agent compare again where nothing is known to be lost, and accepts no loss there', () => {
     const view = withNode(locked, { ...refusedNode, attributes: { 'pg-evidence': 'unknown no answer in time' } });
-    expect(unlockNode('db2', undefined).plan(view)).toMatchObject({ plan: [expect.stringContaining('no answer in time'), expect.anything()] });
+    expect(unlockNode('db2', undefined).plan(view)).toMatchObject({
+      plan: [expect.stringContaining('no answer in time'), expect.anything()],
+    });
     expect(unlockNode('db2', '10').plan(view)).toHaveProperty('refused');
     const { marks, end } = play(unlockNode('db2', undefined), view, { act: () => aView() });
     expect([marks, end?.code]).toEqual([['cleanup'], 0]);
-  }); // prettier-ignore
+  });
 
-  it.each([['rewind', false], ['', true]])('with rejoin="%s", a node that streams proves that nothing was lost: %s', (rejoin, isProof) => {
+  it.each([
+    ['rewind', false],
+    ['', true],
+  ])('with rejoin="%s", a node that streams proves that nothing was lost: %s', (rejoin, isProof) => {
     const withRejoin = (view: typeof locked) => ({ ...view, parameters: { ...view.parameters, rejoin } });
-    const view = withRejoin(withNode(locked, { ...refusedNode, attributes: { 'pg-evidence': 'unknown no answer in time' } }));
+    const view = withRejoin(
+      withNode(locked, { ...refusedNode, attributes: { 'pg-evidence': 'unknown no answer in time' } }),
+    );
     expect(JSON.stringify(unlockNode('db2', undefined).plan(view)).includes('discard the rows')).toBe(!isProof);
     const { end } = play(unlockNode('db2', undefined), view, { act: () => withRejoin(aView()) });
     expect(JSON.stringify(end).includes('no WAL is lost')).toBe(isProof);
-  }); // prettier-ignore
+  });
 
   describe('after the cleanup', () => {
     const refusedAt = (failedAt: number, code = 'DIVERGED') =>

@@ -57,43 +57,65 @@ describe('cfha switchover --at', () => {
   });
 
   it('replaces a former schedule, and says so', () => {
-    expect(verb.plan(scheduled)).toMatchObject({ plan: [expect.stringContaining('is cancelled'), expect.anything(), expect.anything()] });
+    expect(verb.plan(scheduled)).toMatchObject({
+      plan: [expect.stringContaining('is cancelled'), expect.anything(), expect.anything()],
+    });
     expect(play(verb, scheduled, { act: (_, view) => view }).marks).toEqual(['delete', 'timer', 'record']);
   });
 
   it('is refused for an unknown node', () => {
-    expect(scheduleSwitchover({ ...wanted, to: 'db9' }, '').plan(aView())).toMatchObject({ todo: 'the nodes are db1, db2' });
+    expect(scheduleSwitchover({ ...wanted, to: 'db9' }, '').plan(aView())).toMatchObject({
+      todo: 'the nodes are db1, db2',
+    });
   });
 
   it('records the node to promote: after a failover, the same request would move the primary back', () => {
-    const { end, ...played } = play(scheduleSwitchover({ ...wanted, to: undefined }, ''), aView(), { act: (_, view) => view });
+    const { end, ...played } = play(scheduleSwitchover({ ...wanted, to: undefined }, ''), aView(), {
+      act: (_, view) => view,
+    });
     expect([played.marks, end?.code]).toEqual([['timer', 'record'], 0]);
     const progress = { before: aView(), done: ['timer'], sinceMs: 0, quietMs: 0, nowMs: 0, stopping: false };
-    expect(JSON.stringify(scheduleSwitchover({ ...wanted, to: undefined }, '').next(aView(), progress))).toMatch(/cfha-schedule-to.{1,40}value=..db2/);
+    expect(JSON.stringify(scheduleSwitchover({ ...wanted, to: undefined }, '').next(aView(), progress))).toMatch(
+      /cfha-schedule-to.{1,40}value=..db2/,
+    );
   });
 
   it('is refused without a choice among several standbys, and for the primary', () => {
     const three = aView({ nodes: [primary('db1'), standby('db2'), standby('db3')] });
-    expect(scheduleSwitchover({ ...wanted, to: undefined }, '').plan(three)).toMatchObject({ refused: expect.anything(), todo: expect.stringContaining('--to: db2, db3') });
-    expect(scheduleSwitchover({ ...wanted, to: 'db1' }, '').plan(aView())).toMatchObject({ refused: 'db1 is the primary already' });
+    expect(scheduleSwitchover({ ...wanted, to: undefined }, '').plan(three)).toMatchObject({
+      refused: expect.anything(),
+      todo: expect.stringContaining('--to: db2, db3'),
+    });
+    expect(scheduleSwitchover({ ...wanted, to: 'db1' }, '').plan(aView())).toMatchObject({
+      refused: 'db1 is the primary already',
+    });
   });
 
   it('has the reason in its plan if it would be cancelled now', () => {
     const obstacle = findReasonToCancelSwitchover(reportOnRegion(aRegion(aView({ stonith: false }))));
-    expect(JSON.stringify(scheduleSwitchover(wanted, '', obstacle).plan(aView()))).toContain('CANCELLED: fencing is off');
+    expect(JSON.stringify(scheduleSwitchover(wanted, '', obstacle).plan(aView()))).toContain(
+      'CANCELLED: fencing is off',
+    );
     expect(findReasonToCancelSwitchover(reportOnRegion(aRegion(aView(), { measurements: {} })))).toBeUndefined();
   });
 
-  it.each([['ARCHIVE_FAILING', 'the cause'], ['RESTART_PENDING', undefined]] as const)('with the warning %s, is cancelled for %s', (code, reason) => {
+  it.each([
+    ['ARCHIVE_FAILING', 'the cause'],
+    ['RESTART_PENDING', undefined],
+  ] as const)('with the warning %s, is cancelled for %s', (code, reason) => {
     const region = aRegion(aView(), { warnings: [{ code, says: 'the cause', todo: undefined }] });
     expect(findReasonToCancelSwitchover(reportOnRegion(region))).toBe(reason);
   });
 
   it('changes nothing if its time has passed during the question', () => {
     const progress = { before: scheduled, done: [], sinceMs: 0, quietMs: 0, nowMs: at - 1000, stopping: false };
-    expect(verb.next(scheduled, progress)).toMatchObject({ do: 'end', code: 1, says: [expect.stringContaining('nothing was changed')] });
+    expect(verb.next(scheduled, progress)).toMatchObject({
+      do: 'end',
+      code: 1,
+      says: [expect.stringContaining('nothing was changed')],
+    });
   });
-}); // prettier-ignore
+});
 
 it('a timer that another node has for the same time is not due', () => {
   expect(findDueSchedule(scheduled, at, 'db1')).toEqual(wanted);
@@ -103,26 +125,33 @@ it('a timer that another node has for the same time is not due', () => {
 
 it('the result of a scheduled switchover is its last message, complete, and the journal has all', () => {
   const printed: string[] = [];
-  const { out, err, last } = captureLastMessage({ out: (text) => void printed.push(text), err: (text) => void printed.push(text) });
+  const { out, err, last } = captureLastMessage({
+    out: (text) => void printed.push(text),
+    err: (text) => void printed.push(text),
+  });
   out('waiting\n');
   err('cancelled: db1 is the primary as before\nfor the cause, see pacemaker.log on db2\n');
   expect(last()).toBe('cancelled: db1 is the primary as before; for the cause, see pacemaker.log on db2');
   expect(printed).toHaveLength(2);
-}); // prettier-ignore
+});
 
 it('cfha switchover --cancel does not report a switchover as cancelled that may have started', () => {
   const running = cancelScheduledSwitchover(at + 1000);
-  expect(running.plan(scheduled)).toMatchObject({ plan: [expect.stringContaining('If db1 has started it, it continues')] });
+  expect(running.plan(scheduled)).toMatchObject({
+    plan: [expect.stringContaining('If db1 has started it, it continues')],
+  });
   const progress = { before: scheduled, done: ['delete'], sinceMs: 0, quietMs: 0, nowMs: at + 2000, stopping: false };
-  expect(running.next(aView(), progress)).toMatchObject({ says: ['the record is deleted; a switchover that has started continues'] });
-}); // prettier-ignore
+  expect(running.next(aView(), progress)).toMatchObject({
+    says: ['the record is deleted; a switchover that has started continues'],
+  });
+});
 
 it('cfha switchover --cancel deletes the record, once', () => {
   const cancel = cancelScheduledSwitchover(at - 60_000);
   expect(play(cancel, scheduled, { act: () => aView() })).toMatchObject({ marks: ['delete'], end: { code: 0 } });
   expect(cancel.plan(aView())).toHaveProperty('nothing');
   expect(cancel.plan(aView({ schedule: { ...wanted, result: 'done' } }))).toHaveProperty('nothing');
-}); // prettier-ignore
+});
 
 it.each<[string, ScheduledSwitchover | undefined, number, string | undefined]>([
   ['nothing', undefined, 0, undefined],

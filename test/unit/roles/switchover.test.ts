@@ -33,17 +33,29 @@ describe('cfha switchover, before', () => {
     ['no primary', aView({ nodes: [standby('db1'), standby('db2')] }), /no primary/],
     ['maintenance mode', aView({ maintenance: true }), /maintenance/],
     ['no quorum', aView({ quorate: false }), /quorum/],
-    ['a standby that does not stream', aView({ nodes: [primary('db1'), standby('db2', { attributes: { 'pg-data-status': 'DISCONNECT' } })] }), /stream/],
+    [
+      'a standby that does not stream',
+      aView({ nodes: [primary('db1'), standby('db2', { attributes: { 'pg-data-status': 'DISCONNECT' } })] }),
+      /stream/,
+    ],
     ['a standby whose replay is paused', aView({ nodes: [primary('db1'), hindered] }), /replay is paused/],
-    ['a node that is off', aView({ nodes: [primary('db1'), standby('db2', { online: false, role: undefined })] }), /online/],
+    [
+      'a node that is off',
+      aView({ nodes: [primary('db1'), standby('db2', { online: false, role: undefined })] }),
+      /online/,
+    ],
     ['a node in standby', aView({ nodes: [primary('db1'), standby('db2', { standby: true })] }), /standby/],
     ['a node where it failed', aView({ nodes: [primary('db1'), standby('db2', { failures: 1 })] }), /failed/],
-    ['a preference, which could outweigh the target', aView({ bans: [{ id: 'mine', node: 'db1', bans: false, avoids: false }] }), /mine/],
+    [
+      'a preference, which could outweigh the target',
+      aView({ bans: [{ id: 'mine', node: 'db1', bans: false, avoids: false }] }),
+      /mine/,
+    ],
     ['constraints of others', aView({ bans: [{ id: 'cli-ban', node: 'db2', bans: true, avoids: true }] }), /cli-ban/],
   ])('refuses with %s, and says what to do', (_, view, because) => {
     const plan = verb.plan(view);
     expect(plan).toMatchObject({ refused: expect.stringMatching(because), todo: expect.stringMatching(/./) });
-  }); // prettier-ignore
+  });
 
   it('refuses if a subscriber would find no slot, unless that is accepted', () => {
     const nodes = (there: string) => [

@@ -61,17 +61,46 @@ const states: readonly (readonly [name: string, finding: HealthCheckResult, alar
   ['its standby', findingWith(standbyState, inRegion({ node: 'db2' })), ['node_is_primary', 'node_is_leader']],
   [
     'a primary whose standby is lost',
-    findingWith({ ...primaryState, standbys: [] }, inRegion({ nodes: [db1, { ...db2, online: false, role: null, sync: null }] })),
+    findingWith(
+      { ...primaryState, standbys: [] },
+      inRegion({ nodes: [db1, { ...db2, online: false, role: null, sync: null }] }),
+    ),
     ['cluster_has_replica', 'cluster_node_count', 'node_is_replica', 'node_is_sync_replica'],
   ],
   [
     'a standby without a primary',
-    findingWith({ ...standbyState, lagBytes: undefined }, inRegion({ node: 'db2', nodes: [{ ...db1, online: false, role: null }, { ...db2, sync: null }] })),
-    ['cluster_has_leader', 'cluster_has_replica', 'cluster_node_count', 'node_is_primary', 'node_is_leader', 'node_is_replica', 'node_is_sync_replica'],
+    findingWith(
+      { ...standbyState, lagBytes: undefined },
+      inRegion({
+        node: 'db2',
+        nodes: [
+          { ...db1, online: false, role: null },
+          { ...db2, sync: null },
+        ],
+      }),
+    ),
+    [
+      'cluster_has_leader',
+      'cluster_has_replica',
+      'cluster_node_count',
+      'node_is_primary',
+      'node_is_leader',
+      'node_is_replica',
+      'node_is_sync_replica',
+    ],
   ],
   [
     'a stopped server in maintenance mode',
-    findingWith(undefined, { ...absent, ...inRegion({ maintenance: true, nodes: [{ ...db1, role: null }, { ...db2, sync: null }] }) }),
+    findingWith(undefined, {
+      ...absent,
+      ...inRegion({
+        maintenance: true,
+        nodes: [
+          { ...db1, role: null },
+          { ...db2, sync: null },
+        ],
+      }),
+    }),
     Object.keys(services).filter((name) => !['node_is_alive', 'node_is_pending_restart'].includes(name)),
   ],
   [
@@ -79,7 +108,7 @@ const states: readonly (readonly [name: string, finding: HealthCheckResult, alar
     findingWith(undefined, { ...absent, record: { at: 0, problem: 'the cluster does not answer' } }),
     Object.keys(services).filter((name) => !['cluster_is_in_maintenance', 'node_is_pending_restart'].includes(name)),
   ],
-]; // prettier-ignore
+];
 
 describe('check_patroni finds', () => {
   it.each(states)('%s', (_, finding, alarms) => {

@@ -84,15 +84,29 @@ export function findingWith(state: HealthState | undefined, more: Partial<Health
 
 /** The record that db1, the primary, has written in a healthy region. */
 export const regionRecord: RegionRecord = {
-  name: 'region1', node: 'db1', port: 5432, writable: true, lossBytes: 0, problems: [], todo: null,
-  quorate: true, maintenance: false, certificateExpiry: null, switchover: null,
-  rejoins: [], drift: 0, disksNearlyFull: 0, feedService: 'working', fenceProof: null, status: null,
+  name: 'region1',
+  node: 'db1',
+  port: 5432,
+  writable: true,
+  lossBytes: 0,
+  problems: [],
+  todo: null,
+  quorate: true,
+  maintenance: false,
+  certificateExpiry: null,
+  switchover: null,
+  rejoins: [],
+  drift: 0,
+  disksNearlyFull: 0,
+  feedService: 'working',
+  fenceProof: null,
+  status: null,
   fencing: { enabled: true, devices: [{ id: 'fence-db1', failed: false }], last: null },
   nodes: [
     { name: 'db1', address: '10.0.0.11', online: true, role: 'primary', sync: null, failures: 0, rejoining: false },
     { name: 'db2', address: '10.0.0.12', online: true, role: 'standby', sync: 'sync', failures: 0, rejoining: false },
   ],
-}; // prettier-ignore
+};
 
 /** What db1, the primary, has recorded in a healthy pair of sites. */
 export const siteSummary: SiteSummary = {

@@ -81,7 +81,8 @@ export class AdvisedWorld extends ServedWorld {
     yield* this.lock(from);
     yield* this.stopPrimary(from);
     // The command asks for the epoch for 30 s, and then starts the former primary again.
-    for (const end = this.now + 30_000; this.now < end && to.server === 'standby'; ) yield* this.promoteIf(to, () => true); // prettier-ignore
+    for (const end = this.now + 30_000; this.now < end && to.server === 'standby';)
+      yield* this.promoteIf(to, () => true);
     if (to.server === 'standby') from.server = 'primary';
   }
 

@@ -90,7 +90,13 @@ export class Lies {
       between(random, 1e5, 1e6),
       between(random, 0, 1e12),
     ];
-    return { granted: chance(random, 0.5), epoch: pick(random, epochs), holder: pick(random, [...siteNames, site]), renewed: chance(random, 0.5), waitMs: between(random, 0, 3_600_000) }; // prettier-ignore
+    return {
+      granted: chance(random, 0.5),
+      epoch: pick(random, epochs),
+      holder: pick(random, [...siteNames, site]),
+      renewed: chance(random, 0.5),
+      waitMs: between(random, 0, 3_600_000),
+    };
   }
 
   private lastAskedBy({ site }: LeaseRequest): number {
@@ -119,6 +125,11 @@ export class Lies {
   server(timeline: number): OtherServer {
     const says = { answers: true, systemId: '1', position: 0n } as const;
     const promoted: OtherServer = { ...says, inRecovery: false, timeline: timeline + 1 };
-    return pick<OtherServer>(this.random, [promoted, promoted, { ...says, inRecovery: true, timeline }, { answers: false, because: 'a lie' }]); // prettier-ignore
+    return pick<OtherServer>(this.random, [
+      promoted,
+      promoted,
+      { ...says, inRecovery: true, timeline },
+      { answers: false, because: 'a lie' },
+    ]);
   }
 }

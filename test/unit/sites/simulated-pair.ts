@@ -20,7 +20,8 @@ export function play(seed: number, seconds: number, used: Rules = rules): End {
 export class History extends AdvisedWorld {
   /** Until then faults begin; each ends after a while. */
   faults(seconds: number): void {
-    for (let at = 5000; at < seconds * 1000; at += between(this.random, 200, 9000)) this.at(at, () => this.fault(at, seconds * 1000)); // prettier-ignore
+    for (let at = 5000; at < seconds * 1000; at += between(this.random, 200, 9000))
+      this.at(at, () => this.fault(at, seconds * 1000));
     this.at(seconds * 1000, () => {
       this.loss = 0;
       this.calm = true;
@@ -72,7 +73,9 @@ export class History extends AdvisedWorld {
 
   /** pg_promote() on the standby: no voter is asked. */
   private promoteByHand(): void {
-    const site = siteNames.map((name) => this.sites[name]).find(({ on, server, busy }) => on && !busy && server === 'standby'); // prettier-ignore
+    const site = siteNames
+      .map((name) => this.sites[name])
+      .find(({ on, server, busy }) => on && !busy && server === 'standby');
     if (site === undefined) return;
     this.tally.rogues += 1;
     site.timeline += 1;
@@ -217,7 +220,8 @@ export class History extends AdvisedWorld {
     if (this.isServing()) return;
     for (const name of siteNames) {
       const site = this.sites[name];
-      if (site.on && site.server === 'standby' && !site.busy && chance(this.random, 0.1)) this.go(site, this.failover(site)); // prettier-ignore
+      if (site.on && site.server === 'standby' && !site.busy && chance(this.random, 0.1))
+        this.go(site, this.failover(site));
     }
   }
 

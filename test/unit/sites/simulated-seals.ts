@@ -5,7 +5,13 @@ import { signLine, verifyLine, verifyRequest, toWireRequest } from '../../../sit
 
 const secret = 'the secret of simulated sites';
 const [one, another] = ['1'.repeat(32), '2'.repeat(32)];
-const addresses: Readonly<Record<string, string>> = { first: '10.0.0.1', second: '10.0.0.2', w1: '10.0.0.11', w2: '10.0.0.12', w3: '10.0.0.13' }; // prettier-ignore
+const addresses: Readonly<Record<string, string>> = {
+  first: '10.0.0.1',
+  second: '10.0.0.2',
+  w1: '10.0.0.11',
+  w2: '10.0.0.12',
+  w3: '10.0.0.13',
+};
 
 type Sealed = { readonly request: LeaseRequest; readonly from?: string; readonly meant: string };
 
@@ -49,7 +55,10 @@ const computed: Seals = {
   opensForged: (request, liar, at) => {
     // All that it has of keys is in its own secret.
     const own = createWitnessSecret(secret, addresses[liar] ?? '');
-    return deriveVoterKey(own, addresses[at] ?? '') !== undefined || opens(lineOf({ request, from: liar, meant: at }, one), at, one); // prettier-ignore
+    return (
+      deriveVoterKey(own, addresses[at] ?? '') !== undefined ||
+      opens(lineOf({ request, from: liar, meant: at }, one), at, one)
+    );
   },
 };
 

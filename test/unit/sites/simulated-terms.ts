@@ -18,7 +18,20 @@ import { seals } from './simulated-seals.ts';
 const always = (): boolean => true;
 
 /** The rules that carry the promise; a variant breaks one of them. */
-export const rules = { isAcquisitionGranted, isRenewalGranted, holderLeaseMs: calculateHolderLeaseMs, started: buildRestartedVoter, begins: planEpochAcquisition, isStaleRequest, explained: removeImplausibleReports, nextEpoch: calculateNextEpoch, ...seals, lying: 1 as LyingWitnessLimit, givesWayToSql: false, extends: true }; // prettier-ignore
+export const rules = {
+  isAcquisitionGranted,
+  isRenewalGranted,
+  holderLeaseMs: calculateHolderLeaseMs,
+  started: buildRestartedVoter,
+  begins: planEpochAcquisition,
+  isStaleRequest,
+  explained: removeImplausibleReports,
+  nextEpoch: calculateNextEpoch,
+  ...seals,
+  lying: 1 as LyingWitnessLimit,
+  givesWayToSql: false,
+  extends: true,
+};
 export type Rules = typeof rules;
 
 const highest = ({ reports, state }: Pick<Facts, 'reports' | 'state'>): number => {
@@ -29,16 +42,54 @@ const highest = ({ reports, state }: Pick<Facts, 'reports' | 'state'>): number =
 /** Rules that are known to fail, by the names under which they are played. */
 export const variants: Readonly<Record<string, { readonly what: string; readonly rules: Partial<Rules> }>> = {
   ours: { what: 'the rules of the pair', rules: {} },
-  'sql-gives-way': { what: 'a primary ends when the other server says that it was promoted later', rules: { givesWayToSql: true } }, // prettier-ignore
-  'unsealed-direction': { what: 'the seal names no voter: one can be made to answer for another', rules: { opensElsewhere: always } }, // prettier-ignore
+  'sql-gives-way': {
+    what: 'a primary ends when the other server says that it was promoted later',
+    rules: { givesWayToSql: true },
+  },
+  'unsealed-direction': {
+    what: 'the seal names no voter: one can be made to answer for another',
+    rules: { opensElsewhere: always },
+  },
   'unsealed-number': { what: 'what was heard can be said again', rules: { opensAgain: always, answersAgain: always } },
   'shared-secret': { what: 'a witness has the secret of the sites', rules: { opensForged: always } },
-  'majority-begins': { what: 'an epoch is requested with a majority of the witnesses, though one may lie', rules: { lying: 0 } }, // prettier-ignore
-  'any-epoch': { what: 'an epoch follows the highest that any voter names', rules: { explained: (reports: VoterReports) => reports, nextEpoch: highest } }, // prettier-ignore
+  'majority-begins': {
+    what: 'an epoch is requested with a majority of the witnesses, though one may lie',
+    rules: { lying: 0 },
+  },
+  'any-epoch': {
+    what: 'an epoch follows the highest that any voter names',
+    rules: { explained: (reports: VoterReports) => reports, nextEpoch: highest },
+  },
 };
 
-export type Tally = { promotions: number; openings: number; cuts: number; crashes: number; switchovers: number; failovers: number; rejoins: number; rogues: number; lies: number; misled: number; replayed: number; forged: number }; // prettier-ignore
-export const noTally: Tally = { promotions: 0, openings: 0, cuts: 0, crashes: 0, switchovers: 0, failovers: 0, rejoins: 0, rogues: 0, lies: 0, misled: 0, replayed: 0, forged: 0 }; // prettier-ignore
+export type Tally = {
+  promotions: number;
+  openings: number;
+  cuts: number;
+  crashes: number;
+  switchovers: number;
+  failovers: number;
+  rejoins: number;
+  rogues: number;
+  lies: number;
+  misled: number;
+  replayed: number;
+  forged: number;
+};
+export const noTally: Tally = {
+  promotions: 0,
+  openings: 0,
+  cuts: 0,
+  crashes: 0,
+  switchovers: 0,
+  failovers: 0,
+  rejoins: 0,
+  rogues: 0,
+  lies: 0,
+  misled: 0,
+  replayed: 0,
+  forged: 0,
+};
 export type End = { readonly violation: string | undefined; readonly served: boolean; readonly tally: Tally };
 
 /** As impatient as the file allows: it leaves the least time for anything to go wrong unseen. */

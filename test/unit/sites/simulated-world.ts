@@ -17,7 +17,20 @@ import { isOtherPrimaryPromotedLater } from '../../../sites/rules/step-down.ts';
 import { between, chance, pick, seeded, type Random } from '../../harness/random.ts';
 import { Agenda } from './agenda.ts';
 import { Lies } from './simulated-lies.ts';
-import { askMs, drift, failover, voterNames, leaseMs, mostStep, noTally, witnessNames, type Node, type Rules, type Site, type Tally } from './simulated-terms.ts'; // prettier-ignore
+import {
+  askMs,
+  drift,
+  failover,
+  voterNames,
+  leaseMs,
+  mostStep,
+  noTally,
+  witnessNames,
+  type Node,
+  type Rules,
+  type Site,
+  type Tally,
+} from './simulated-terms.ts';
 import { calculateLossLimit, noLoss } from '../../../sites/rules/loss/bound.ts';
 
 export class World {
@@ -48,7 +61,18 @@ export class World {
       this.voters.set(name, buildRestartedVoter(emptyVoterRecord, 0));
     }
     const state = { epoch: 0, requested: 0, followed: 0, failures: 0 };
-    const site = (name: SiteName, asStandby: boolean): Site => ({ name, on: true, boot: 0, server: asStandby ? 'standby' : 'primary', asStandby, timeline: 1, state, openUntil: 0, busy: false, working: false }); // prettier-ignore
+    const site = (name: SiteName, asStandby: boolean): Site => ({
+      name,
+      on: true,
+      boot: 0,
+      server: asStandby ? 'standby' : 'primary',
+      asStandby,
+      timeline: 1,
+      state,
+      openUntil: 0,
+      busy: false,
+      working: false,
+    });
     this.sites = { first: site('first', false), second: site('second', true) };
     for (const name of siteNames) this.watch(this.sites[name]);
   }
@@ -146,7 +170,8 @@ export class World {
   }
 
   protected expectExplained(site: Site): void {
-    if (site.state.epoch > (this.n + 1) * mostStep) this.violation = `${site.name} has epoch ${site.state.epoch} after ${this.n} attempts`; // prettier-ignore
+    if (site.state.epoch > (this.n + 1) * mostStep)
+      this.violation = `${site.name} has epoch ${site.state.epoch} after ${this.n} attempts`;
   }
 
   protected *look(site: Site): Generator<number, Facts, void> {
@@ -198,7 +223,13 @@ export class World {
     const request: LeaseRequest = { site: site.name, leaseMs, ...asked };
     const answers = new Map<Node, VoterAnswer>();
     const { boot } = site;
-    for (const voter of voterNames) this.send(site, voter, { request, tell: (answer) => { if (site.boot === boot) answers.set(voter, answer); } }); // prettier-ignore
+    for (const voter of voterNames)
+      this.send(site, voter, {
+        request,
+        tell: (answer) => {
+          if (site.boot === boot) answers.set(voter, answer);
+        },
+      });
     const end = this.now + this.truly(site.name, askMs);
     const group = () => ({
       own: answers.get(site.name),
@@ -223,7 +254,8 @@ export class World {
     // A connection is made first, and the voter gives out a number; then the request comes.
     const [connected, underWay] = [late(), late()];
     const again = this.lies.again(request, meant);
-    if (again !== undefined && this.used.answersAgain(request, meant)) return this.at(this.now + connected, () => tell(again)); // prettier-ignore
+    if (again !== undefined && this.used.answersAgain(request, meant))
+      return this.at(this.now + connected, () => tell(again));
     if (lost() || connected > this.truly(site.name, askMs)) return;
     this.at(this.now + connected + underWay, () => {
       if (this.used.isStaleRequest(underWay * (this.rates.get(to) ?? 1), leaseMs)) return;
@@ -241,7 +273,9 @@ export class World {
     if (voter === undefined || this.deaf.has(to) || (host !== undefined && !this.sites[host].on)) return undefined;
     const lies = this.lies.lying && to === this.lies.liar;
     if (lies) this.tally.lies += 1;
-    const { voter: next, answer } = lies ? this.lies.answer(voter, request, this.clock(to)) : decideLeaseRequest(voter, request, this.clock(to)); // prettier-ignore
+    const { voter: next, answer } = lies
+      ? this.lies.answer(voter, request, this.clock(to))
+      : decideLeaseRequest(voter, request, this.clock(to));
     this.voters.set(to, next);
     return answer;
   }
@@ -320,7 +354,7 @@ export class World {
     this.tally.openings += 1;
     const other = this.sites[findOtherSite(site.name)];
     if (other.openUntil > this.now && other.on)
-      this.violation = `both gates are open at ${Math.round(this.now)} ms: ${site.name} (epoch ${site.state.epoch}) and ${other.name} (epoch ${other.state.epoch}, ${Math.round(other.openUntil - this.now)} ms longer)`; // prettier-ignore
+      this.violation = `both gates are open at ${Math.round(this.now)} ms: ${site.name} (epoch ${site.state.epoch}) and ${other.name} (epoch ${other.state.epoch}, ${Math.round(other.openUntil - this.now)} ms longer)`;
   }
 
   protected *take(epoch: number, site: Site): Generator<number, boolean, void> {

@@ -71,7 +71,8 @@ const from: Readonly<Record<string, number>> = {
 const firstBroken = (name: string, variant: Partial<Rules>): string | undefined => {
   const first = from[name] ?? 1;
   let found: string | undefined;
-  for (let seed = first; seed < first + 1000 && found === undefined; seed++) found = play(seed, seconds, { ...rules, ...variant }).violation; // prettier-ignore
+  for (let seed = first; seed < first + 1000 && found === undefined; seed++)
+    found = play(seed, seconds, { ...rules, ...variant }).violation;
   return found;
 };
 

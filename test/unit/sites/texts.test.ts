@@ -94,7 +94,11 @@ describe('what starts with a host', () => {
     const obsolete = (more: object) =>
       listObsoleteHostFiles({ ...wanted, host: 'second', ...more }).map(({ path }) => path.split('/').at(-1));
     expect(obsolete({})).toEqual(['cfha-global']);
-    expect(obsolete({ cron: true, hasWitnesses: false }).toSorted()).toEqual(['cfha-global-check-start.service', 'cfha-global-keeper.service', 'cfha-global-watch.service']); // prettier-ignore
+    expect(obsolete({ cron: true, hasWitnesses: false }).toSorted()).toEqual([
+      'cfha-global-check-start.service',
+      'cfha-global-keeper.service',
+      'cfha-global-watch.service',
+    ]);
     expect(listPossibleHostFiles(wanted).length).toBe(
       new Set(listPossibleHostFiles(wanted).map(({ path }) => path)).size,
     );
@@ -114,7 +118,13 @@ describe('status', () => {
     [aStandby, seen, 0, 'there, if its gate is open', 'nothing'],
     [{ ...aPrimary, other: silent }, { ...seen, lag: undefined }, 3, 'here', 'cfha sites rejoin'],
     [{ ...aPrimary, reports: allSay(undefined) }, seen, 3, 'here', 'the witnesses do not answer'],
-    [{ ...aPrimary, gate: 'closed' as const, reports: allSay({ epoch: 2, holder: 'second', waitMs: 0 }) }, seen, 4, 'nowhere', 'cfha sites switchover on db2'], // prettier-ignore
+    [
+      { ...aPrimary, gate: 'closed' as const, reports: allSay({ epoch: 2, holder: 'second', waitMs: 0 }) },
+      seen,
+      4,
+      'nowhere',
+      'cfha sites switchover on db2',
+    ],
     [aPrimary, { ...seen, outside: { reached: 0, tried: 3 } }, 0, 'here', 'check the other firewalls'],
     [{ ...aPrimary, gate: 'closed' as const }, seen, 4, 'nowhere', 'the port of the primary is closed to clients'],
     [{ ...aPrimary, server: 'hung' as const }, seen, 4, 'nowhere', 'does not answer: check its log'],
@@ -148,8 +158,25 @@ describe('status', () => {
       'cfha sites failover, on db1',
     ],
     [{ ...aStandby, other: aPrimary.other }, { ...seen, lag: undefined }, 4, 'nowhere', 'neither site is the primary'],
-    [{ ...aPrimary, server: 'stopped' as const, other: { ...aStandby.other, inRecovery: false }, reports: allSay({ epoch: 2, holder: 'second', waitMs: 9 }) } as Facts, { ...seen, lag: undefined }, 3, 'there', 'cfha sites rejoin on db1'], // prettier-ignore
-    [{ ...aPrimary, server: 'stopped' as const, other: { ...aStandby.other, inRecovery: false } } as Facts, { ...seen, lag: undefined }, 4, 'nowhere', 'start the database here'], // prettier-ignore
+    [
+      {
+        ...aPrimary,
+        server: 'stopped' as const,
+        other: { ...aStandby.other, inRecovery: false },
+        reports: allSay({ epoch: 2, holder: 'second', waitMs: 9 }),
+      } as Facts,
+      { ...seen, lag: undefined },
+      3,
+      'there',
+      'cfha sites rejoin on db1',
+    ],
+    [
+      { ...aPrimary, server: 'stopped' as const, other: { ...aStandby.other, inRecovery: false } } as Facts,
+      { ...seen, lag: undefined },
+      4,
+      'nowhere',
+      'start the database here',
+    ],
   ])('%#', (...[facts, positions, code, writable, todo]) => {
     const status = summarizePairStatus(facts, positions);
     expect([status.code, status.writable]).toEqual([code, expect.stringContaining(writable)]);

@@ -29,6 +29,14 @@ describe('counts', () => {
 });
 
 test('failed and skipped tests are found in an output, each with its explanation', () => {
-  const lines = ['ok   a (1 s)', '     fine', 'FAIL b (2 s)', '     5 is not 4', 'ok   c (1 s)', 'SKIP d (3 s)', 'Tests: 2 passed, 2 failed']; // prettier-ignore
+  const lines = [
+    'ok   a (1 s)',
+    '     fine',
+    'FAIL b (2 s)',
+    '     5 is not 4',
+    'ok   c (1 s)',
+    'SKIP d (3 s)',
+    'Tests: 2 passed, 2 failed',
+  ];
   expect(findUnpassed(lines)).toEqual(['FAIL b (2 s)', '     5 is not 4', 'SKIP d (3 s)']);
 });

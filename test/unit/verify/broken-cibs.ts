@@ -5,7 +5,6 @@ const twin =
   '<primitive id="other" class="ocf" provider="heartbeat" type="pgsql"><instance_attributes id="o"><nvpair id="o1" name="pgdata" value="/other"/><nvpair id="o2" name="rep_mode" value="async"/><nvpair id="o3" name="tmpdir" value="/var/lib/postgresql/tmp"/></instance_attributes></primitive>';
 
 /** A replacement in the recorded CIB that breaks the check. */
-// prettier-ignore
 export const inCib: Readonly<Record<string, readonly [from: string | RegExp, to: string]>> = {
   FENCING_ENABLED: ['name="stonith-enabled" value="true"', 'name="stonith-enabled" value="false"'],
   FENCING_EVERY_NODE: ['db1:dc1-db1-vm;db2:dc1-db2-vm', 'db1:dc1-db1-vm'],
@@ -26,7 +25,10 @@ export const inCib: Readonly<Record<string, readonly [from: string | RegExp, to:
   CLONE_EVERYWHERE: ['name="clone-max" value="2"', 'name="clone-max" value="1"'],
   OPERATION_TIMEOUTS: ['interval="3s" timeout="60s"', 'interval="3s" timeout="1s"'],
   OPERATION_MONITORS: ['name="monitor" interval="3s"', 'name="monitor" interval="4s"'],
-  OPERATION_STOP: ['name="stop" interval="0s" timeout="60s"', 'name="stop" interval="0s" timeout="60s" on-fail="block"'],
+  OPERATION_STOP: [
+    'name="stop" interval="0s" timeout="60s"',
+    'name="stop" interval="0s" timeout="60s" on-fail="block"',
+  ],
   PARAMETERS_VALID: ['name="pgport" value="5432"', 'name="pgport" value="many"'],
   PARAMETERS_REPLICATION: ['name="rep_mode" value="async"', 'name="rep_mode" value="none"'],
   PARAMETERS_NODES: ['name="node_list" value="db1 db2"', 'name="node_list" value="db1"'],
@@ -39,12 +41,21 @@ export const inCib: Readonly<Record<string, readonly [from: string | RegExp, to:
   VIP_COLOCATION: ['with-rsc-role="Promoted"', 'with-rsc-role="Unpromoted"'],
   VIP_AFTER_PROMOTE: ['first-action="promote"', 'first-action="start"'],
   VIP_AFTER_DEMOTE: ['first-action="demote"', 'first-action="stop"'],
-  CONSTRAINTS_LEFT_OVER: ['<constraints>', '<constraints><rsc_location id="cli-ban-postgresql-clone-on-db2" rsc="postgresql-clone" node="db2" score="-INFINITY"/>'],
-  CONSTRAINTS_PREFERENCE: ['<constraints>', '<constraints><rsc_location id="mine" rsc="postgresql-clone" node="db1" score="200"/>'],
+  CONSTRAINTS_LEFT_OVER: [
+    '<constraints>',
+    '<constraints><rsc_location id="cli-ban-postgresql-clone-on-db2" rsc="postgresql-clone" node="db2" score="-INFINITY"/>',
+  ],
+  CONSTRAINTS_PREFERENCE: [
+    '<constraints>',
+    '<constraints><rsc_location id="mine" rsc="postgresql-clone" node="db1" score="200"/>',
+  ],
   MAINTENANCE: ['name="stonith-enabled" value="true"', 'name="maintenance-mode" value="true"'],
   NODES_ONLINE: ['uname="db2" in_ccm="true"', 'uname="db2" in_ccm="false"'],
   PRIMARY: ['name="postgresql-status" value="PRI"', 'name="postgresql-status" value="HS:alone"'],
-  TIMELINE_RECORDS: ['name="postgresql-status" value="PRI"/>', 'name="postgresql-status" value="PRI"/><nvpair id="stale" name="postgresql-timeline" value="0000000A-1"/>'],
+  TIMELINE_RECORDS: [
+    'name="postgresql-status" value="PRI"/>',
+    'name="postgresql-status" value="PRI"/><nvpair id="stale" name="postgresql-timeline" value="0000000A-1"/>',
+  ],
   STANDBYS_STREAM: ['STREAMING|ASYNC', 'DISCONNECT'],
   FAILURES: ['name="master-postgresql" value="100"', 'name="fail-count-postgresql#monitor_4000" value="1"'],
   VIP_PLACE: [/(pgvip_start_0" operation="start".*?)rc-code="0"[^]*?(<\/lrm_resource>)/, '$1rc-code="7"/>$2'],

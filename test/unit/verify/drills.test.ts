@@ -166,11 +166,32 @@ describe('the drills of a region', () => {
   it('have no password in their scripts', () => expect(JSON.stringify(scripts)).not.toMatch(/passw(or)?d=[^_]/));
 });
 
-// prettier-ignore
 const played: DrillMeasurements = {
-  beganMs: 0, steps: [], brokenMs: 1000, healthyMs: 60_000, lacks: [], primaryAfter: 'db2', rebooted: [],
-  measure: { seconds: 60, acknowledged: 1000, failed: 0, uncertain: 0, uncertainKept: 0, lost: 0, lostNumbers: [], duplicated: 0, gaps: [], longestGap: 8 },
-  perSecond: [], overlap: undefined, spans: [], phases: [], lines: [], interrupted: false,
+  beganMs: 0,
+  steps: [],
+  brokenMs: 1000,
+  healthyMs: 60_000,
+  lacks: [],
+  primaryAfter: 'db2',
+  rebooted: [],
+  measure: {
+    seconds: 60,
+    acknowledged: 1000,
+    failed: 0,
+    uncertain: 0,
+    uncertainKept: 0,
+    lost: 0,
+    lostNumbers: [],
+    duplicated: 0,
+    gaps: [],
+    longestGap: 8,
+  },
+  perSecond: [],
+  overlap: undefined,
+  spans: [],
+  phases: [],
+  lines: [],
+  interrupted: false,
 };
 const noLimits: GapAndLossLimits = { maxGapSeconds: undefined, noLoss: false };
 

@@ -47,10 +47,17 @@ const standby: PairStatus = {
   lag: { bytes: '0', seconds: 0 },
   writable: 'there, if its gate is open',
 };
-// prettier-ignore
 const answers = {
-  cfha: 'cfha 0.2.0', server: 'postgres (PostgreSQL) 15.14', system: '7001', watch: 'active enabled', cron: '', boot: 'disabled',
-  passfile: '600 postgres', archived: '12 true', readable: 'yes', bytes: '1000 5000',
+  cfha: 'cfha 0.2.0',
+  server: 'postgres (PostgreSQL) 15.14',
+  system: '7001',
+  watch: 'active enabled',
+  cron: '',
+  boot: 'disabled',
+  passfile: '600 postgres',
+  archived: '12 true',
+  readable: 'yes',
+  bytes: '1000 5000',
 };
 
 type Changes = { readonly first?: Partial<SiteFacts>; readonly second?: Partial<SiteFacts> } & Partial<
@@ -138,7 +145,6 @@ describe('the status of a site', () => {
       text.slice(0, 20),
       '\0'.repeat(1000),
     ])
-      // prettier-ignore
       expect(parseStatus(wrong)).toBeUndefined();
   });
 

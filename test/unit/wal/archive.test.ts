@@ -152,7 +152,12 @@ describe.each(callsOfAll)('with the file system’s call %i', (n) => {
 });
 
 it('a full file system is reported with the archive directory, although a failed write has no path', () => {
-  const disk = { ...nodeFileSystem, writeSync: () => { throw Object.assign(fault('ENOSPC'), { syscall: 'write' }); } }; // prettier-ignore
+  const disk = {
+    ...nodeFileSystem,
+    writeSync: () => {
+      throw Object.assign(fault('ENOSPC'), { syscall: 'write' });
+    },
+  };
   expect(archiveFile(request(), disk).says).toBe(
     `${first}: the copy to ${at.directory} failed: the file system is full (ENOSPC, write). Free space or inodes: df -h, df -i`,
   );
@@ -161,7 +166,12 @@ it('a full file system is reported with the archive directory, although a failed
 it.each(['EPERM', 'ENOSYS', 'EOPNOTSUPP', 'ENOTSUP', 'EMLINK'])(
   'a file system without hard links (%s) is refused: without them a file could be overwritten',
   (code) => {
-    const disk = { ...nodeFileSystem, linkSync: () => { throw fault(code); } }; // prettier-ignore
+    const disk = {
+      ...nodeFileSystem,
+      linkSync: () => {
+        throw fault(code);
+      },
+    };
     expect(archiveFile(request(), disk).says).toContain(`has no hard links (${code})`);
     expect(readdirSync(at.directory)).toEqual(['cfha-archive.json']);
   },

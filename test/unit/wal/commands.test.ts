@@ -42,9 +42,14 @@ describe('the commands of PostgreSQL', () => {
     },
     existsSync: (path) => path !== 'standby.signal' && existsSync(path),
   });
-  const standby = (disk: FileSystem): FileSystem => ({ ...disk, existsSync: (path) => path === 'standby.signal' || existsSync(path) });
-  const archive = (directory?: string) => ({ action: 'archive', arguments: [join(at.data, first), first], directory }) as const;
-  const restore = (directory?: string) => ({ action: 'restore', arguments: [first, join(at.data, 'copy')], directory }) as const;
+  const standby = (disk: FileSystem): FileSystem => ({
+    ...disk,
+    existsSync: (path) => path === 'standby.signal' || existsSync(path),
+  });
+  const archive = (directory?: string) =>
+    ({ action: 'archive', arguments: [join(at.data, first), first], directory }) as const;
+  const restore = (directory?: string) =>
+    ({ action: 'restore', arguments: [first, join(at.data, 'copy')], directory }) as const;
 
   it('refuse a wal.conf that is larger than its limit', () => {
     expect(runWalFileCommand(archive(), configured(`directory = ${at.directory} ${'#'.repeat(2 ** 20)}`))).toBe(1);
@@ -57,7 +62,10 @@ describe('the commands of PostgreSQL', () => {
   });
 
   it('do not abort a promotion, which removes standby.signal before its last call', () => {
-    const withFiles = (...names: readonly unknown[]): FileSystem => ({ ...configured(), existsSync: (path) => names.includes(path) });
+    const withFiles = (...names: readonly unknown[]): FileSystem => ({
+      ...configured(),
+      existsSync: (path) => names.includes(path),
+    });
     expect(runWalFileCommand(restore('/nowhere'), withFiles('postmaster.pid'))).toBe(1);
     expect(runWalFileCommand(restore('/nowhere'), withFiles('postmaster.pid', 'recovery.signal'))).toBe(255);
   });
@@ -66,17 +74,34 @@ describe('the commands of PostgreSQL', () => {
   const recovering = (signal: string, work: () => void): void => {
     const before = process.cwd();
     mkdirSync(join(at.data, 'global'));
-    for (const [name, content] of [[signal, ''], ['global/pg_control', Buffer.alloc(8, 1)]] as const) writeFileSync(join(at.data, name), content);
+    for (const [name, content] of [
+      [signal, ''],
+      ['global/pg_control', Buffer.alloc(8, 1)],
+    ] as const)
+      writeFileSync(join(at.data, name), content);
     process.chdir(at.data);
-    try { work(); } finally { process.seteuid?.(process.getuid?.() ?? 0); process.chdir(before); }
+    try {
+      work();
+    } finally {
+      process.seteuid?.(process.getuid?.() ?? 0);
+      process.chdir(before);
+    }
   };
 
-  it.each([['standby.signal', 1], ['recovery.signal', 255]])('with a mirror and %s, restore no WAL of another system', (signal, code) => {
+  it.each([
+    ['standby.signal', 1],
+    ['recovery.signal', 255],
+  ])('with a mirror and %s, restore no WAL of another system', (signal, code) => {
     runWalFileCommand(archive(at.directory), configured());
-    recovering(signal, () => expect(runWalFileCommand({ ...restore(at.directory), mirror: at.directory }, nodeFileSystem)).toBe(code));
+    recovering(signal, () =>
+      expect(runWalFileCommand({ ...restore(at.directory), mirror: at.directory }, nodeFileSystem)).toBe(code),
+    );
   });
 
-  it.each([['standby.signal', 1], ['recovery.signal', 0]])('with %s, restore an invalid history with exit code %i', (signal, code) => {
+  it.each([
+    ['standby.signal', 1],
+    ['recovery.signal', 0],
+  ])('with %s, restore an invalid history with exit code %i', (signal, code) => {
     const history = '00000002.history';
     runWalFileCommand(archive(at.directory), configured());
     writeFileSync(join(at.directory, history), 'garbage\n');
@@ -87,7 +112,10 @@ describe('the commands of PostgreSQL', () => {
 
   it('fail without one: a recovery stops, and a standby asks again', () => {
     expect([runWalFileCommand(archive(), configured()), runWalFileCommand(restore(), configured())]).toEqual([1, 255]);
-    expect([runWalFileCommand(archive(), standby(configured())), runWalFileCommand(restore(), standby(configured()))]).toEqual([1, 1]);
+    expect([
+      runWalFileCommand(archive(), standby(configured())),
+      runWalFileCommand(restore(), standby(configured())),
+    ]).toEqual([1, 1]);
   });
 
   it('print the cause for the log of the server', () => {
@@ -100,15 +128,23 @@ describe('the commands of PostgreSQL', () => {
 
   asRoot.it('are refused to root', () => {
     process.seteuid?.(0);
-    expect([runWalFileCommand(archive(at.directory), configured()), runWalFileCommand(restore(at.directory), configured())]).toEqual([1, 255]);
+    expect([
+      runWalFileCommand(archive(at.directory), configured()),
+      runWalFileCommand(restore(at.directory), configured()),
+    ]).toEqual([1, 255]);
     expect(existsSync(join(at.directory, first))).toBe(false);
   });
-}); // prettier-ignore
+});
 
 asPostgres.describe('the commands of an administrator', () => {
-  const run = async (command: (output: { out: (text: string) => void; err: (text: string) => void }) => Promise<number>) => {
+  const run = async (
+    command: (output: { out: (text: string) => void; err: (text: string) => void }) => Promise<number>,
+  ) => {
     const printed = { out: '', err: '' };
-    const code = await command({ out: (text) => void (printed.out += text), err: (text) => void (printed.err += text) });
+    const code = await command({
+      out: (text) => void (printed.out += text),
+      err: (text) => void (printed.err += text),
+    });
     return { code, ...printed };
   };
   const options = (more: object = {}) => ({ directory: at.directory, data: at.data, json: false, ...more });
@@ -118,18 +154,24 @@ asPostgres.describe('the commands of an administrator', () => {
     expect([text.code, text.err]).toEqual([0, '']);
     expect(text.out).toContain(`server:  no server runs in ${at.data}\n`);
     const json = await run((output) => walStatusCommand(options({ json: true }), output));
-    expect(JSON.parse(json.out)).toMatchObject({ directory: at.directory, files: 0, server: { silent: `no server runs in ${at.data}` } });
+    expect(JSON.parse(json.out)).toMatchObject({
+      directory: at.directory,
+      files: 0,
+      server: { silent: `no server runs in ${at.data}` },
+    });
   });
 
   it('status counts gaps by the size of a segment', async () => {
-    for (const n of ['0', 'F']) writeFileSync(join(at.directory, `0000000100000000000000${n}F`), readFileSync(join(at.data, first)));
+    for (const n of ['0', 'F'])
+      writeFileSync(join(at.directory, `0000000100000000000000${n}F`), readFileSync(join(at.data, first)));
     const { out, code } = await run((output) => walStatusCommand(options(), output));
     expect([code, out.includes('gap:     239 missing')]).toEqual([3, true]);
   });
 
   it('status takes 16 MB for the size of a segment that cannot be read', async () => {
     const gaps = async (content: Buffer | string) => {
-      for (const name of ['0000000100000000000000FF', '000000010000000100000000']) writeFileSync(join(at.directory, name), content);
+      for (const name of ['0000000100000000000000FF', '000000010000000100000000'])
+        writeFileSync(join(at.directory, name), content);
       return /^gap.*$/m.exec((await run((output) => walStatusCommand(options(), output))).out)?.[0];
     };
     expect(await gaps('x')).toBe('gaps:    none');
@@ -137,15 +179,30 @@ asPostgres.describe('the commands of an administrator', () => {
   });
 
   it('prune has nothing to do without a server', async () => {
-    const prune = (json: boolean) => run((output) => walPruneCommand({ ...options({ json }), json, keepDays: undefined, dryRun: false }, output));
+    const prune = (json: boolean) =>
+      run((output) => walPruneCommand({ ...options({ json }), json, keepDays: undefined, dryRun: false }, output));
     const says = `no server runs in ${at.data}: nothing to do`;
     expect(await prune(false)).toEqual({ code: 0, out: `${says}\n`, err: '' });
-    expect(JSON.parse((await prune(true)).out)).toEqual({ removed: { files: 0, bytes: 0, segments: 'none', names: [] }, says });
+    expect(JSON.parse((await prune(true)).out)).toEqual({
+      removed: { files: 0, bytes: 0, segments: 'none', names: [] },
+      says,
+    });
   });
 
   describe('prune with a server', () => {
     const limits = { keepDays: 1, dryRun: false, json: false };
-    const row = { in_recovery: false, system_id: systemId, timeline: 1, segment_bytes: 1 << 20, restart: '0/900000', backups: 0, standbys: '[]', slots: '[]', waiting: 0, failing: null };
+    const row = {
+      in_recovery: false,
+      system_id: systemId,
+      timeline: 1,
+      segment_bytes: 1 << 20,
+      restart: '0/900000',
+      backups: 0,
+      standbys: '[]',
+      slots: '[]',
+      waiting: 0,
+      failing: null,
+    };
     const prune = async (more: object = {}, answer: Answer = row) => {
       writeFileSync(join(at.data, 'postmaster.pid'), `4711\n${at.data}\n1\n5432\n${at.root}\n`);
       const server = await servePostgres(at.root, answer);
@@ -169,14 +226,23 @@ asPostgres.describe('the commands of an administrator', () => {
     it('writes the note of a standby, unless it only names files', async () => {
       const standby = { ...row, in_recovery: true };
       const says = 'this node is a standby; only the primary prunes the archive\n';
-      expect([await prune({ dryRun: true }, standby), readStandbyNotes(at.directory)]).toEqual([{ code: 0, out: says, err: '' }, []]);
+      expect([await prune({ dryRun: true }, standby), readStandbyNotes(at.directory)]).toEqual([
+        { code: 0, out: says, err: '' },
+        [],
+      ]);
       expect([(await prune({}, standby)).out, readStandbyNotes(at.directory).length]).toEqual([says, 1]);
     });
 
     it('removes nothing if the server does not answer, or another one was promoted', async () => {
-      expect(await prune({}, { sqlState: '57P03' })).toMatchObject({ code: 1, err: expect.stringMatching(/does not answer .*; nothing was removed\n$/) });
+      expect(await prune({}, { sqlState: '57P03' })).toMatchObject({
+        code: 1,
+        err: expect.stringMatching(/does not answer .*; nothing was removed\n$/),
+      });
       writeFileSync(join(at.directory, '00000002.history'), 'x');
-      expect(await prune()).toMatchObject({ code: 1, err: expect.stringMatching(/^cfha wal prune: the archive has 00000002.history, .*; nothing was removed\n$/) });
+      expect(await prune()).toMatchObject({
+        code: 1,
+        err: expect.stringMatching(/^cfha wal prune: the archive has 00000002.history, .*; nothing was removed\n$/),
+      });
     });
   });
 
@@ -185,16 +251,29 @@ asPostgres.describe('the commands of an administrator', () => {
     const control = Buffer.alloc(8192);
     control.writeBigUInt64LE(BigInt(systemId));
     writeFileSync(join(at.data, 'global/pg_control'), control);
-    const init = (directory: string) => run((output) => walInitCommand({ directory, data: at.data, plan: false, json: false }, output));
+    const init = (directory: string) =>
+      run((output) => walInitCommand({ directory, data: at.data, plan: false, json: false }, output));
     const fresh = join(at.root, 'new');
-    expect((await init(fresh)).out).toMatch(new RegExp(`^${fresh} is now the archive of system ${systemId} \\([0-9a-f]{16}\\)\\n$`));
-    expect(await init(at.directory)).toEqual({ code: 0, out: `${at.directory} is the archive of system ${systemId} (abc)\n`, err: '' });
+    expect((await init(fresh)).out).toMatch(
+      new RegExp(`^${fresh} is now the archive of system ${systemId} \\([0-9a-f]{16}\\)\\n$`),
+    );
+    expect(await init(at.directory)).toEqual({
+      code: 0,
+      out: `${at.directory} is the archive of system ${systemId} (abc)\n`,
+      err: '',
+    });
   });
 
   it('name what is not configured', async () => {
     const without = await run((output) => walStatusCommand(options({ directory: undefined }), output));
-    expect(without).toEqual({ code: 1, out: '', err: expect.stringMatching(/^cfha wal status: no archive directory is configured: add postgres\.archive/) });
-    const noData = await run((output) => walInitCommand({ directory: at.directory, data: undefined, plan: false, json: false }, output));
+    expect(without).toEqual({
+      code: 1,
+      out: '',
+      err: expect.stringMatching(/^cfha wal status: no archive directory is configured: add postgres\.archive/),
+    });
+    const noData = await run((output) =>
+      walInitCommand({ directory: at.directory, data: undefined, plan: false, json: false }, output),
+    );
     expect(noData).toMatchObject({ code: 1, err: expect.stringContaining('no data directory is configured') });
   });
-}); // prettier-ignore
+});

@@ -68,18 +68,39 @@ describe('the mark of an archive', () => {
 
 it('a note without a position or a time is none', () => {
   const time = '2026-11-25T12:00:00.000Z';
-  for (const [n, text] of [`{"from":"0/1","at":"x"}`, `{"from":"x","at":"${time}"}`, `{"from":1,"at":"${time}"}`, `{"from":"0/1","at":1}`, 'null', '7'].entries())
+  for (const [n, text] of [
+    `{"from":"0/1","at":"x"}`,
+    `{"from":"x","at":"${time}"}`,
+    `{"from":1,"at":"${time}"}`,
+    `{"from":"0/1","at":1}`,
+    'null',
+    '7',
+  ].entries())
     put(`cfha-standby.db${n}.json`, text);
   expect(readStandbyNotes(at.directory)).toEqual([]);
   put('cfha-standby.db9.json', `{"from":"0/1","at":"${time}"}`);
   expect(readStandbyNotes(at.directory)).toEqual([{ node: 'db9', from: 1n, at: Date.parse(time) }]);
-}); // prettier-ignore
+});
 
 describe('wal.conf', () => {
   it('has times, paths and a user', () => {
     const text = 'directory = /a\nkeepDays = 24h\nstandbyDays = 9999\ndata = /d\nuser = a.b-c_1\ncompression = zstd\n';
-    expect(parseWalSettings(text)).toEqual({ directory: '/a', keepDays: 1, standbyDays: 9999, data: '/d', user: 'a.b-c_1', compression: 'zstd' });
-    expect(parseWalSettings('')).toEqual({ directory: undefined, keepDays: 3, standbyDays: 7, data: undefined, user: 'postgres', compression: 'none' });
+    expect(parseWalSettings(text)).toEqual({
+      directory: '/a',
+      keepDays: 1,
+      standbyDays: 9999,
+      data: '/d',
+      user: 'a.b-c_1',
+      compression: 'zstd',
+    });
+    expect(parseWalSettings('')).toEqual({
+      directory: undefined,
+      keepDays: 3,
+      standbyDays: 7,
+      data: undefined,
+      user: 'postgres',
+      compression: 'none',
+    });
   });
 
   it.each([
@@ -90,8 +111,11 @@ describe('wal.conf', () => {
     ['what = 1', 'one of directory, keepDays, standbyDays, data, user'],
     [`x${'y'.repeat(80)}`, 'one of directory, keepDays, standbyDays, data, user'],
   ])('refuses "%s", and names what it expects', (line, expected) =>
-    expect(() => parseWalSettings(`\n${line}`)).toThrow(`/etc/cfha/wal.conf, line 2: "${line.slice(0, 60)}" is not ${expected}`));
-}); // prettier-ignore
+    expect(() => parseWalSettings(`\n${line}`)).toThrow(
+      `/etc/cfha/wal.conf, line 2: "${line.slice(0, 60)}" is not ${expected}`,
+    ),
+  );
+});
 
 describe('two files', () => {
   const size = 1 << 20;
@@ -108,40 +132,88 @@ describe('two files', () => {
   it('are compared beyond the first million bytes', () => {
     const long = Buffer.alloc(size + 2, 'a');
     expect(differ(long, long)).toBeUndefined();
-    expect(differ(long, Buffer.concat([long.subarray(0, size + 1), Buffer.from('b')]))).toEqual({ at: size + 1, sizes: [size + 2, size + 2] });
+    expect(differ(long, Buffer.concat([long.subarray(0, size + 1), Buffer.from('b')]))).toEqual({
+      at: size + 1,
+      sizes: [size + 2, size + 2],
+    });
     expect(differ(long.subarray(0, size), long)).toEqual({ at: size, sizes: [size, size + 2] });
-    expect(copyBytes(nodeFileSystem, { from: join(at.directory, 'b'), to: join(at.directory, 'c'), flags: 'w', sync: true })).toBe(size + 2);
+    expect(
+      copyBytes(nodeFileSystem, { from: join(at.directory, 'b'), to: join(at.directory, 'c'), flags: 'w', sync: true }),
+    ).toBe(size + 2);
     expect(findDifference(nodeFileSystem, join(at.directory, 'b'), join(at.directory, 'c'))).toBeUndefined();
   });
 
   it('are read from their beginning, as far as they go, and closed', () => {
-    expect([String(readFirstBytes(nodeFileSystem, put('a', 'abc'), 2)), String(readFirstBytes(nodeFileSystem, put('a', 'abc'), 9))]).toEqual(['ab', 'abc']);
+    expect([
+      String(readFirstBytes(nodeFileSystem, put('a', 'abc'), 2)),
+      String(readFirstBytes(nodeFileSystem, put('a', 'abc'), 9)),
+    ]).toEqual(['ab', 'abc']);
     let closed = 0;
-    const disk = { ...nodeFileSystem, closeSync: (handle: number) => { closed++; nodeFileSystem.closeSync(handle); } };
-    expect(() => withOpenFile(disk, [put('a', ''), 'r'], () => { throw new Error('x'); })).toThrow('x');
+    const disk = {
+      ...nodeFileSystem,
+      closeSync: (handle: number) => {
+        closed++;
+        nodeFileSystem.closeSync(handle);
+      },
+    };
+    expect(() =>
+      withOpenFile(disk, [put('a', ''), 'r'], () => {
+        throw new Error('x');
+      }),
+    ).toThrow('x');
     expect(closed).toBe(1);
   });
-}); // prettier-ignore
+});
 
 it('a directory that cannot be synced is accepted where the file system says so', () => {
-  const disk = (code: string) => ({ ...nodeFileSystem, fsyncSync: () => { throw fault(code); } }); // prettier-ignore
+  const disk = (code: string) => ({
+    ...nodeFileSystem,
+    fsyncSync: () => {
+      throw fault(code);
+    },
+  });
   for (const code of ['EINVAL', 'EBADF']) expect(() => syncDirectory(disk(code), at.directory)).not.toThrow();
   expect(() => syncDirectory(disk('EIO'), at.directory)).toThrow('EIO');
 });
 
 it('an archive is listed in the order of its places, with sizes and times', () => {
-  for (const name of ['000000020000000000000001', first, '000000010000000000000003', '00000003.history', '00000002.history', '.x', 'y.cfha-new', '.x.cfha-new'])
+  for (const name of [
+    '000000020000000000000001',
+    first,
+    '000000010000000000000003',
+    '00000003.history',
+    '00000002.history',
+    '.x',
+    'y.cfha-new',
+    '.x.cfha-new',
+  ])
     put(name, name);
   mkdirSync(join(at.directory, '.d.cfha-new'));
   utimesSync(join(at.directory, first), 5, 5);
   const { files, parts } = listArchive(at.directory);
-  expect(files.map(({ name }) => name)).toEqual(['00000002.history', '00000003.history', first, '000000020000000000000001', '000000010000000000000003']);
+  expect(files.map(({ name }) => name)).toEqual([
+    '00000002.history',
+    '00000003.history',
+    first,
+    '000000020000000000000001',
+    '000000010000000000000003',
+  ]);
   expect(files[2]).toMatchObject({ bytes: 24, at: 5000 });
   expect(parts.map(({ name }) => name)).toEqual(['.x.cfha-new']);
-}); // prettier-ignore
+});
 
 describe('the changes of an archive', () => {
-  const server = { inRecovery: false, systemId, timeline: 1, segmentBytes: 1 << 20, restart: 0x900000n, standbys: [], slots: [], backups: 0, archiver: { waiting: 0, failing: undefined } } as const; // prettier-ignore
+  const server = {
+    inRecovery: false,
+    systemId,
+    timeline: 1,
+    segmentBytes: 1 << 20,
+    restart: 0x900000n,
+    standbys: [],
+    slots: [],
+    backups: 0,
+    archiver: { waiting: 0, failing: undefined },
+  } as const;
   const limits = { keepDays: 1, standbyDays: 1 };
 
   it('need the archive of the same system', () => {

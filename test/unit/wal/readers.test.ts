@@ -37,7 +37,10 @@ describe('the command line', () => {
 describe('wal.conf', () => {
   it('has defaults', () => {
     expect(parseWalSettings('')).toEqual(defaultSettings);
-    expect(parseWalSettings('# a comment\n\ndirectory = /srv/wal # here\nkeepDays=14\n')).toMatchObject({ directory: '/srv/wal', keepDays: 14 }); // prettier-ignore
+    expect(parseWalSettings('# a comment\n\ndirectory = /srv/wal # here\nkeepDays=14\n')).toMatchObject({
+      directory: '/srv/wal',
+      keepDays: 14,
+    });
   });
 
   it.each([
@@ -87,7 +90,10 @@ const row = {
 };
 
 it('the server’s answer is read, and what cannot be read is never nothing', () => {
-  expect(parseServerWalState(row).standbys).toEqual([{ who: 'db2', from: 0x4000000n }, { who: 'db3', from: undefined }]); // prettier-ignore
+  expect(parseServerWalState(row).standbys).toEqual([
+    { who: 'db2', from: 0x4000000n },
+    { who: 'db3', from: undefined },
+  ]);
   for (const broken of [
     { standbys: '[["db2", "somewhere"]]' },
     { slots: '[[1, "0/1"]]' },

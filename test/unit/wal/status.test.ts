@@ -61,7 +61,8 @@ describe('the status of an archive', () => {
 
   it('names histories newer than the primary’s timeline, which other programs would lead standbys to', () => {
     const histories = [file('00000002.history', 3, 50), file('00000003.history', 2, 90)];
-    const on = (timeline: number, inRecovery = false) => buildWalStatus(seen([...histories, ...six], { server: { ...server, timeline, inRecovery } })); // prettier-ignore
+    const on = (timeline: number, inRecovery = false) =>
+      buildWalStatus(seen([...histories, ...six], { server: { ...server, timeline, inRecovery } }));
     expect(on(3).foreign).toEqual([]);
     expect(on(2)).toMatchObject({
       foreign: ['00000003.history'],
@@ -140,7 +141,9 @@ describe('the text of the status', () => {
     const files = [...six, file(`${segment('00000003')}.00000028.backup`, 4, 300)];
     const failing = { ...server, archiver: { waiting: 1, failing: segment('00000007') } };
     const status = buildWalStatus(seen(files, { listing: { files, parts }, server: failing }));
-    expect(status.backups).toEqual([{ name: `${segment('00000003')}.00000028.backup`, at: '2026-11-25T08:00:00.000Z' }]);
+    expect(status.backups).toEqual([
+      { name: `${segment('00000003')}.00000028.backup`, at: '2026-11-25T08:00:00.000Z' },
+    ]);
     expect(formatWalStatus(status)).toBe(`/wal: 7 files, 6 MB
 oldest:  ${segment('00000001')}, 2026-11-25T02:00:00.000Z
 newest:  ${segment('00000006')}, 2026-11-25T12:00:00.000Z
@@ -162,7 +165,9 @@ gaps:    none
 rate:    0 bytes a day; 240 MB free
 server:  primary; 0 files wait to be archived
 `);
-    expect(formatWalStatus(buildWalStatus(seen([], { server: { ...server, inRecovery: true } })))).toContain('server:  a standby\n');
+    expect(formatWalStatus(buildWalStatus(seen([], { server: { ...server, inRecovery: true } })))).toContain(
+      'server:  a standby\n',
+    );
   });
 
   it('names each thing to do', () => {
@@ -175,7 +180,7 @@ server:  primary; 0 files wait to be archived
     ]);
     expect(buildWalStatus(seen(six, { freeBytes: 1 << 30 })).todo).toEqual([]);
   });
-}); // prettier-ignore
+});
 
 describe('the rate', () => {
   const rate = (...files: readonly WalFile[]) => buildWalStatus(seen(files)).bytesPerDay;

@@ -24,12 +24,17 @@ async function buildAndMove(stage: Stage): Promise<void> {
   await untilHealthy(stage, 60);
   const log = await stage.must(moved.before, ['sh', '-c', 'cat /var/lib/postgresql/*/main/log/*']);
   const sinceDemotion = log.slice(log.lastIndexOf('entering standby mode'));
-  expect(!sinceDemotion.includes('walreceiver due to timeout'), `${moved.before} has waited for a dead connection:\n${sinceDemotion}`);
+  expect(
+    !sinceDemotion.includes('walreceiver due to timeout'),
+    `${moved.before} has waited for a dead connection:\n${sinceDemotion}`,
+  );
   await expectBootstrap(stage, 0, '--check');
-  const verified = await stage.on('admin', [stage.cfha, 'verify', stage.region.path, '--static'], { timeoutMs: 300_000 });
+  const verified = await stage.on('admin', [stage.cfha, 'verify', stage.region.path, '--static'], {
+    timeoutMs: 300_000,
+  });
   stage.say(verified.stdout);
   expect(!/critical/i.test(verified.stdout), `cfha verify --static:\n${verified.stdout}${verified.stderr}`);
-} // prettier-ignore
+}
 
 // The testbed gives both families to a node at each boot, so a unit removes IPv4 before anything uses it.
 const withoutIpv4 = `cat >/etc/systemd/system/no-ipv4.service <<'UNIT'
@@ -78,11 +83,14 @@ export const ipv6Alone: RegionCase = {
 function inBothFamilies(text: string): string {
   const more = `more: [{ address: "${ipv6Of(vipAddress)}", prefix: ${String(ipv6PrefixLength)} }]`;
   const widened = text
-    .replaceAll(/address: (10\.77\.0\.1\d) \}/g, (_, address: string) => `address: ${address}, second_address: "${ipv6Of(address)}" }`)
+    .replaceAll(
+      /address: (10\.77\.0\.1\d) \}/g,
+      (_, address: string) => `address: ${address}, second_address: "${ipv6Of(address)}" }`,
+    )
     .replace('prefix: 24 }', `prefix: 24, ${more} }`)
     .replace(/clients: \[(.*)\]/, `clients: [$1, "fd00:77::/${String(ipv6PrefixLength)}"]`);
   return `${widened}firewall: { program: nftables }\n`;
-} // prettier-ignore
+}
 
 export const bothFamilies: RegionCase = {
   name: 'a region with both families has a ring and a virtual IP in each, and serves its clients at both through a switchover',

@@ -56,9 +56,10 @@ async function findPrimary(stage: Stage, seconds: number): Promise<string> {
 
 /** Returns the serial number of the certificate that a node's server shows. */
 async function readSerial(stage: Stage, node: string): Promise<string> {
-  const program = 'openssl s_client -starttls postgres -connect 127.0.0.1:5432 </dev/null 2>/dev/null | openssl x509 -noout -serial';
+  const program =
+    'openssl s_client -starttls postgres -connect 127.0.0.1:5432 </dev/null 2>/dev/null | openssl x509 -noout -serial';
   return (await stage.must(node, ['sh', '-c', program])).trim();
-} // prettier-ignore
+}
 
 async function operateEncryptedRegion(stage: Stage): Promise<void> {
   const run = prepare(stage);
@@ -86,24 +87,39 @@ async function operateEncryptedRegion(stage: Stage): Promise<void> {
   });
   const { missing, unknown, longestOwnGap } = report;
   stage.say(describeReport(report, []));
-  expect(missing + unknown === 0, `failed writes during the renewal: ${String(missing)} missing, ${String(unknown)} unknown`);
+  expect(
+    missing + unknown === 0,
+    `failed writes during the renewal: ${String(missing)} missing, ${String(unknown)} unknown`,
+  );
   expect(longestOwnGap < limitTime(1), `no write for ${longestOwnGap.toFixed(1)} s during the renewal`);
   const after = await Promise.all(stage.nodes.map((node) => readSerial(stage, node)));
-  expect(after.every((serial, i) => serial !== '' && serial !== before[i]), `${after.join()} after ${before.join()}`);
+  expect(
+    after.every((serial, i) => serial !== '' && serial !== before[i]),
+    `${after.join()} after ${before.join()}`,
+  );
 
   await checkStatically(run);
   await run(0, 'verify', '--only', 'replication', '--yes');
 
   // The watch would see a connection in clear text: this one is refused.
-  const clear = await stage.on('admin', ['psql', '-XAtqw', '-d', `host=${vipAddress} dbname=vmdb_production user=cloudforms sslmode=disable`, '-c', 'select 1']);
+  const clear = await stage.on('admin', [
+    'psql',
+    '-XAtqw',
+    '-d',
+    `host=${vipAddress} dbname=vmdb_production user=cloudforms sslmode=disable`,
+    '-c',
+    'select 1',
+  ]);
   expect(clear.stderr.includes('no encryption'), `a client in clear text: ${clear.stderr}${clear.stdout}`);
-} // prettier-ignore
+}
 
 async function encryptedRegion(stage: Stage): Promise<void> {
   const startups = await watchStartups(stage.testbed.layout, () => operateEncryptedRegion(stage));
-  stage.say(`start-up packets: ${String(startups.encrypted.length)} encrypted, ${String(startups.clear.length)} in clear text (${startups.clear.join(', ')}); ${String(startups.lost)} lost`);
+  stage.say(
+    `start-up packets: ${String(startups.encrypted.length)} encrypted, ${String(startups.clear.length)} in clear text (${startups.clear.join(', ')}); ${String(startups.lost)} lost`,
+  );
   expect([...new Set(startups.clear)].join() === adminAddress && startups.lost === 0, 'start-up packets in clear text');
-} // prettier-ignore
+}
 
 /** Both change the connection of the standbys, so PostgreSQL restarts. */
 async function addedAndRemoved(stage: Stage): Promise<void> {
@@ -147,4 +163,4 @@ export const tlsCases: readonly RegionCase[] = [
     level: 'full',
     play: addedAndRemoved,
   },
-]; // prettier-ignore
+];

@@ -43,7 +43,11 @@ function receive(world: World): void {
   const { server } = primary;
   server.slot ??= createSlot(world, primary);
   if (server.slot.confirmed > subscriber.rows.length)
-    return broken(world, rules.skipped, `${primary.name} sends from ${server.slot.confirmed}, not ${subscriber.rows.length}`); // prettier-ignore
+    return broken(
+      world,
+      rules.skipped,
+      `${primary.name} sends from ${server.slot.confirmed}, not ${subscriber.rows.length}`,
+    );
   const last = subscriber.rows.length - 1;
   if (subscriber.rows[last] !== server.wal[last])
     return broken(

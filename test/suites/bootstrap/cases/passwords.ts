@@ -65,7 +65,12 @@ async function play(stage: Stage): Promise<void> {
   const secrets = [...secretsOf(stage), copier];
   const watch = watchCommandLines(secrets);
   try {
-    for (const [more, expected] of [['--plan --verbose', 0], ['--plan --json', 0], ['', 0], ['--check', 0]] as const) {
+    for (const [more, expected] of [
+      ['--plan --verbose', 0],
+      ['--plan --json', 0],
+      ['', 0],
+      ['--check', 0],
+    ] as const) {
       const { code, text } = await typed(stage, path, more);
       expect(!secrets.some((secret) => text.includes(secret)), `bootstrap ${more} prints a password`);
       expect(code === expected, `bootstrap ${more}: exit code ${code}\n${text}`);
@@ -85,7 +90,7 @@ async function play(stage: Stage): Promise<void> {
   const log = await stage.on('admin', ['cat', '/var/log/cfha/bootstrap.log']);
   expect(log.stdout.includes('postgres/initialised'), 'the log of cfha does not tell of the run');
   expect(!secrets.some((secret) => log.stdout.includes(secret)), 'the log of cfha holds a password');
-} // prettier-ignore
+}
 
 export const secretiveness: RegionCase = {
   name: 'passwords of every option, from files, the environment and the terminal, are nowhere to be seen',

@@ -50,7 +50,14 @@ async function archives(stage: Stage): Promise<void> {
 /** Where the data are, what the log is, what is routed. */
 async function isPrepared(stage: Stage): Promise<void> {
   for (const node of stage.nodes) {
-    const mounted = await stage.must(node, ['findmnt', '-n', '-o', 'FSTYPE,SOURCE', '-T', '/var/lib/postgresql/15/main']);
+    const mounted = await stage.must(node, [
+      'findmnt',
+      '-n',
+      '-o',
+      'FSTYPE,SOURCE',
+      '-T',
+      '/var/lib/postgresql/15/main',
+    ]);
     expect(/^ext4 +\/dev\/loop/.test(mounted), `${node}: the data are on ${mounted}`);
     await stage.must(node, ['logrotate', '-f', '/etc/logrotate.d/cfha-postgresql']);
     const logs = await stage.must(node, ['sh', '-c', 'ls /var/lib/postgresql/15/main/log']);
@@ -58,7 +65,7 @@ async function isPrepared(stage: Stage): Promise<void> {
   }
   const routes = await stage.must(stage.nodes[0], ['ip', 'route']);
   expect(routes.includes('10.19.8.0/21 via 10.77.0.1'), `no route:\n${routes}`);
-} // prettier-ignore
+}
 
 async function play(stage: Stage): Promise<void> {
   const [first, second] = stage.nodes;

@@ -19,10 +19,16 @@ async function votes({ nodes: [first], must }: Stage): Promise<string> {
 }
 
 export const untilVotes = (stage: Stage, given: number) =>
-  waitUntil(`${given} votes of 3`, async () => {
-    const text = await votes(stage);
-    return text.includes('Expected votes: 3') && text.includes(`Total votes: ${given}\n`) && text.includes('Quorate: Yes');
-  }, 60); // prettier-ignore
+  waitUntil(
+    `${given} votes of 3`,
+    async () => {
+      const text = await votes(stage);
+      return (
+        text.includes('Expected votes: 3') && text.includes(`Total votes: ${given}\n`) && text.includes('Quorate: Yes')
+      );
+    },
+    60,
+  );
 
 async function secretsKept(pair: Stage, third: string, secrets: readonly string[]): Promise<void> {
   for (const node of [...pair.nodes, third]) {
@@ -46,10 +52,14 @@ async function lives(pair: Stage, third: string): Promise<void> {
   await testbed.power('off', pair.nodes[1]);
   await untilVotes(pair, 2);
   // Pacemaker reports both nodes online until the quorum device has voted, seconds after Corosync counts the loss.
-  await waitUntil('the primary continues alone', async () => {
-    const seen = await pair.look();
-    return seen?.online.join() === pair.nodes[0] && seen.promoted.join() === pair.nodes[0];
-  }, 60); // prettier-ignore
+  await waitUntil(
+    'the primary continues alone',
+    async () => {
+      const seen = await pair.look();
+      return seen?.online.join() === pair.nodes[0] && seen.promoted.join() === pair.nodes[0];
+    },
+    60,
+  );
   // fencing gives the power back
   await untilHealthy(pair, 240);
   await untilVotes(pair, 3);

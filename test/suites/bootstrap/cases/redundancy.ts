@@ -29,16 +29,23 @@ function widened(text: string): string {
 }
 
 async function play(stage: Stage): Promise<void> {
-  for (const [node, last] of [[stage.nodes[0], '11'], [stage.nodes[1], '12']] as const)
+  for (const [node, last] of [
+    [stage.nodes[0], '11'],
+    [stage.nodes[1], '12'],
+  ] as const)
     await stage.must(node, ['sh', '-euc', second, 'second', last]);
   const path = join(stage.region.folder, 'wide.yaml');
   writeFileSync(path, widened(stage.region.text));
   const owner = stage.region.passwords.cloudforms.secret;
   // The secret goes over standard input: the command line of the test holds none either.
   const run = (...more: readonly string[]) =>
-    stage.on('admin', ['sh', '-c', 'read -r OWNER; export OWNER; exec "$@"', 'run', stage.cfha, 'bootstrap', path, ...more], {
-      input: `${owner}\n`,
-    });
+    stage.on(
+      'admin',
+      ['sh', '-c', 'read -r OWNER; export OWNER; exec "$@"', 'run', stage.cfha, 'bootstrap', path, ...more],
+      {
+        input: `${owner}\n`,
+      },
+    );
   const made = await run();
   expect(made.code === 0, `exit code ${String(made.code)}\n${made.stdout}${made.stderr}`);
   await untilHealthy(stage, 30);
@@ -47,19 +54,34 @@ async function play(stage: Stage): Promise<void> {
   expect(/Level 1 - vcenter\s+Level 2 - spare/.test(levels), `the levels are not as they should be:\n${levels}`);
   const links = await stage.must(first, ['corosync-cfgtool', '-s']);
   expect(/LINK ID 1 udp\s+addr\s*=\s*10\.88\.0\.11/.test(links), `no second ring:\n${links}`);
-  const sender = await stage.must(first, ['runuser', '-u', 'postgres', '--', 'psql', '-XAtqc', 'SELECT client_addr FROM pg_stat_replication']);
+  const sender = await stage.must(first, [
+    'runuser',
+    '-u',
+    'postgres',
+    '--',
+    'psql',
+    '-XAtqc',
+    'SELECT client_addr FROM pg_stat_replication',
+  ]);
   expect(sender.trim().startsWith('10.88.0.'), `the standby comes from ${sender}`);
   const again = await run();
-  expect(again.code === 0 && again.stdout.includes('nothing was executed'), `second run:\n${again.stdout}${again.stderr}`);
+  expect(
+    again.code === 0 && again.stdout.includes('nothing was executed'),
+    `second run:\n${again.stdout}${again.stderr}`,
+  );
   await stage.must(first, ['pcs', 'stonith', 'level', 'remove', '2', 'target', first]);
   const check = await run('--check');
   expect(check.code === 3 && check.stdout.includes('fencing level 2'), `--check:\n${check.stdout}${check.stderr}`);
   expect((await run()).code === 0, 'the level is not put back');
-  await waitUntil('the addresses are on the primary', async () => {
-    const has = await stage.must(first, ['ip', '-4', '-o', 'addr']);
-    return ['10.77.0.100/', '10.77.0.101/', '10.88.0.100/'].every((address) => has.includes(address));
-  }, 10);
-} // prettier-ignore
+  await waitUntil(
+    'the addresses are on the primary',
+    async () => {
+      const has = await stage.must(first, ['ip', '-4', '-o', 'addr']);
+      return ['10.77.0.100/', '10.77.0.101/', '10.88.0.100/'].every((address) => has.includes(address));
+    },
+    10,
+  );
+}
 
 export const wide: RegionCase = {
   name: 'a region with two fence devices, two rings and three virtual IPs, a password from the environment',

@@ -13,10 +13,14 @@ async function expectRefusal(stage: Stage, options: readonly string[], text: str
 export async function replaceNode(stage: Stage, node: string, prepare?: () => Promise<unknown>): Promise<void> {
   const other = stage.otherThan(node);
   await stage.testbed.loadDisk('bare', node);
-  await waitUntil(`${other} is the primary, and ${node} is fenced`, async () => {
-    const status = await stage.must(other, ['crm_mon', '-1']);
-    return status.includes(`Promoted: [ ${other} ]`) && status.includes('OFFLINE:');
-  }, 300); // prettier-ignore
+  await waitUntil(
+    `${other} is the primary, and ${node} is fenced`,
+    async () => {
+      const status = await stage.must(other, ['crm_mon', '-1']);
+      return status.includes(`Promoted: [ ${other} ]`) && status.includes('OFFLINE:');
+    },
+    300,
+  );
   await waitUntil(`${node} runs`, () => Promise.resolve(stage.testbed.isOn(node)), 120);
   await stage.testbed.power('on', node);
   await prepare?.();

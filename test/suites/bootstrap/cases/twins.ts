@@ -48,7 +48,9 @@ async function play(stage: Stage): Promise<void> {
   expect(other !== one && one.includes(machine), 'the regions do not differ at all');
   const expected = inOtherWords(one);
   expect(other === expected, `not only names and addresses differ, ${firstDifference(other, expected)}`);
-  stage.say(`three regions: ${one.split('\n').length} lines of configuration, byte by byte the same but for ${renamed.map(([, to]) => to).join(', ')}`); // prettier-ignore
+  stage.say(
+    `three regions: ${one.split('\n').length} lines of configuration, byte by byte the same but for ${renamed.map(([, to]) => to).join(', ')}`,
+  );
 }
 
 export const twins: RegionCase = {

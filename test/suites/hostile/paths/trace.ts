@@ -7,7 +7,20 @@ import type { Owner } from '../../../harness/postgres/base.ts';
 const serverPrograms = /\/(postgres|pg_rewind|pg_basebackup|find|tar|initdb)$/;
 
 /** -y prints the directory that a path is relative to. With -D the call ends with the action, although a traced server still runs. */
-export const straceArgv = (file: string): readonly string[] => ['-D', '-f', '-qq', '-y', '-s', '4096', '-e', 'signal=none', '-e', 'trace=%file,%process,setuid', '-o', file]; // prettier-ignore
+export const straceArgv = (file: string): readonly string[] => [
+  '-D',
+  '-f',
+  '-qq',
+  '-y',
+  '-s',
+  '4096',
+  '-e',
+  'signal=none',
+  '-e',
+  'trace=%file,%process,setuid',
+  '-o',
+  file,
+];
 
 type Call = { readonly pid: string; readonly name: string; readonly words: string };
 

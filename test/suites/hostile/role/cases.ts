@@ -77,10 +77,30 @@ async function serve({ folder, user }: HostileDatabase, mayWrite = true): Promis
 
 /** psql by the scripts of bootstrap and verify: as the server's owner, with the settings in PGOPTIONS. */
 function scripts({ folder }: HostileDatabase): void {
-  const texts = { 'cfha bootstrap': formatServerFactsSql(aSpec()), 'roles of a region': formatRolesAndDatabasesSql(aSpec(), verifiers), 'cfha verify': serverFactsQuery, collations: collationQuery }; // prettier-ignore
+  const texts = {
+    'cfha bootstrap': formatServerFactsSql(aSpec()),
+    'roles of a region': formatRolesAndDatabasesSql(aSpec(), verifiers),
+    'cfha verify': serverFactsQuery,
+    collations: collationQuery,
+  };
   for (const [name, input] of Object.entries(texts)) {
-    const psql = [join(postgresPrograms(), 'psql'), '-XAtq', '-v', 'ON_ERROR_STOP=1', '-h', folder, '-d', 'postgres', '-f', '-']; // prettier-ignore
-    const out = execFileSync('runuser', ['-u', 'postgres', '--', 'env', formatPgOptionsAssignment(), ...psql], { cwd: '/', input, encoding: 'utf8' }); // prettier-ignore
+    const psql = [
+      join(postgresPrograms(), 'psql'),
+      '-XAtq',
+      '-v',
+      'ON_ERROR_STOP=1',
+      '-h',
+      folder,
+      '-d',
+      'postgres',
+      '-f',
+      '-',
+    ];
+    const out = execFileSync('runuser', ['-u', 'postgres', '--', 'env', formatPgOptionsAssignment(), ...psql], {
+      cwd: '/',
+      input,
+      encoding: 'utf8',
+    });
     expectThat(out !== '' || name === 'roles of a region', `${name}: no answer`);
   }
 }
@@ -90,17 +110,31 @@ async function services({ folder, user }: HostileDatabase): Promise<void> {
   const psql = join(postgresPrograms(), 'psql');
   const database = { host: folder, port: String(port), user: 'postgres', dbname: 'postgres' };
   const prefix = `${folder}/ask-`;
-  await withServiceClient({ prefix, user, exec: createSpawnExec(), services: { database }, passwords: 'scram-sha-256' }, async (other) => {
-    const { code, stderr } = await other.run(sourceSizeArgv(psql, 'database'), { timeoutMs: 10_000 });
-    expectThat(code === 0, `how large a server is: ${stderr}`);
-    await waitForCheckpoint(other, { psql, left: () => 10_000 });
-  }); // prettier-ignore
+  await withServiceClient(
+    { prefix, user, exec: createSpawnExec(), services: { database }, passwords: 'scram-sha-256' },
+    async (other) => {
+      const { code, stderr } = await other.run(sourceSizeArgv(psql, 'database'), { timeoutMs: 10_000 });
+      expectThat(code === 0, `how large a server is: ${stderr}`);
+      await waitForCheckpoint(other, { psql, left: () => 10_000 });
+    },
+  );
 }
 
 /** Without the settings of ours: what the others do not call could be called. */
 function control({ folder, calls }: HostileDatabase): void {
   const sql = `select json_build_object('x', 1 + 1), pg_is_in_recovery() where 'a' = 'a'`;
-  const argv = [join(postgresPrograms(), 'psql'), '-X', '-h', folder, '-d', 'postgres', '-c', 'set statement_timeout = 0', '-c', sql]; // prettier-ignore
+  const argv = [
+    join(postgresPrograms(), 'psql'),
+    '-X',
+    '-h',
+    folder,
+    '-d',
+    'postgres',
+    '-c',
+    'set statement_timeout = 0',
+    '-c',
+    sql,
+  ];
   try {
     execFileSync('runuser', ['-u', 'postgres', '--', ...argv], { cwd: '/', stdio: 'ignore' });
   } catch {

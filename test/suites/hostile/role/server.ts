@@ -93,7 +93,11 @@ export async function hostileDatabase(setUp: string): Promise<HostileDatabase> {
   chownSync(folder, user.uid, user.gid);
   const [data, log] = [join(folder, 'data'), join(folder, 'log')];
   const run = (argv: readonly string[], input = ''): string =>
-    execFileSync('runuser', ['-u', 'postgres', '--', ...argv.map((word, n) => (n === 0 ? join(postgresPrograms(), word) : word))], { cwd: '/', input, encoding: 'utf8', stdio: ['pipe', 'pipe', 'pipe'] }); // prettier-ignore
+    execFileSync(
+      'runuser',
+      ['-u', 'postgres', '--', ...argv.map((word, n) => (n === 0 ? join(postgresPrograms(), word) : word))],
+      { cwd: '/', input, encoding: 'utf8', stdio: ['pipe', 'pipe', 'pipe'] },
+    );
   const psql = (role: string, text: string): string =>
     run(['psql', '-XAtq', '-v', 'ON_ERROR_STOP=1', '-h', folder, '-U', role, '-d', 'postgres', '-f', '-'], text);
   const end = (): void => {
@@ -115,7 +119,28 @@ export async function hostileDatabase(setUp: string): Promise<HostileDatabase> {
     psql('postgres', settings.join('\n'));
     const calls = (): readonly string[] => readFileSync(log, 'utf8').match(/CANARY .*/g) ?? [];
     const explained = (): number => readFileSync(log, 'utf8').match(/Query Text: /g)?.length ?? 0;
-    const execute = (text: string): void => void execFileSync('runuser', ['-u', 'postgres', '--', 'env', formatPgOptionsAssignment(), join(postgresPrograms(), 'psql'), '-Xq', '-v', 'ON_ERROR_STOP=1', '-h', folder, '-d', 'postgres', '-f', '-'], { cwd: '/', input: text }); // prettier-ignore
+    const execute = (text: string): void =>
+      void execFileSync(
+        'runuser',
+        [
+          '-u',
+          'postgres',
+          '--',
+          'env',
+          formatPgOptionsAssignment(),
+          join(postgresPrograms(), 'psql'),
+          '-Xq',
+          '-v',
+          'ON_ERROR_STOP=1',
+          '-h',
+          folder,
+          '-d',
+          'postgres',
+          '-f',
+          '-',
+        ],
+        { cwd: '/', input: text },
+      );
     return { folder, user, calls, explained, made, execute, end };
   } catch (error) {
     end();

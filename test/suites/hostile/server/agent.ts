@@ -19,24 +19,43 @@ const region = join(import.meta.dirname, '../../../recordings/cibadmin/2.1.5/reg
 function pacemakerPrograms(folder: string): string {
   const programs = join(folder, 'sbin');
   mkdirSync(programs);
-  const texts = { cibadmin: `exec cat ${region}`, crm_node: 'echo db1', crm_attribute: '', attrd_updater: '', crm_resource: '' };
-  for (const [name, text] of Object.entries(texts)) writeFileSync(join(programs, name), `#!/bin/sh\n${text}\n`, { mode: 0o755 });
+  const texts = {
+    cibadmin: `exec cat ${region}`,
+    crm_node: 'echo db1',
+    crm_attribute: '',
+    attrd_updater: '',
+    crm_resource: '',
+  };
+  for (const [name, text] of Object.entries(texts))
+    writeFileSync(join(programs, name), `#!/bin/sh\n${text}\n`, { mode: 0o755 });
   return programs;
-} // prettier-ignore
+}
 
 /** Calls the built agent and returns how it ended; `exit`: undefined where its code is not in the OCF table. */
 async function callAgent({ folder }: HostileDatabase, { action, socketdir, env = {} }: Call): Promise<Ended> {
   const state = mkdtempSync('/var/tmp/hostile-agent-');
   const sbin = pacemakerPrograms(state);
   const parameters = {
-    pgctl: join(postgresPrograms(), 'pg_ctl'), psql: join(postgresPrograms(), 'psql'), pgdata: join(folder, 'data'),
-    socketdir, tmpdir: join(folder, 'tmp'), logfile: join(folder, 'log'), CRM_meta_timeout: String(timeoutMs), ...env,
-  }; // prettier-ignore
+    pgctl: join(postgresPrograms(), 'pg_ctl'),
+    psql: join(postgresPrograms(), 'psql'),
+    pgdata: join(folder, 'data'),
+    socketdir,
+    tmpdir: join(folder, 'tmp'),
+    logfile: join(folder, 'log'),
+    CRM_meta_timeout: String(timeoutMs),
+    ...env,
+  };
   const environment = {
-    PATH: `${sbin}:/usr/sbin:/usr/bin:/sbin:/bin`, HA_SBIN_DIR: sbin, OCF_ROOT: '/usr/lib/ocf', LC_ALL: 'C',
-    OCF_RESOURCE_INSTANCE: 'postgresql', OCF_RESOURCE_PROVIDER: 'custom', OCF_RESOURCE_TYPE: 'cfpgsql', CFPGSQL_STATE: state,
+    PATH: `${sbin}:/usr/sbin:/usr/bin:/sbin:/bin`,
+    HA_SBIN_DIR: sbin,
+    OCF_ROOT: '/usr/lib/ocf',
+    LC_ALL: 'C',
+    OCF_RESOURCE_INSTANCE: 'postgresql',
+    OCF_RESOURCE_PROVIDER: 'custom',
+    OCF_RESOURCE_TYPE: 'cfpgsql',
+    CFPGSQL_STATE: state,
     ...Object.fromEntries(Object.entries(parameters).map(([name, value]) => [`OCF_RESKEY_${name}`, value])),
-  }; // prettier-ignore
+  };
   const began = performance.now();
   try {
     return await new Promise((resolve) => {
@@ -75,9 +94,15 @@ async function monitorBehind(database: HostileDatabase, change: Change): Promise
 }
 
 const primary = {
-  rep_mode: 'async', node_list: 'db1 db2', master_ip: '10.77.0.100', CRM_meta_promotable: 'true',
-  CRM_meta_notify: 'true', CRM_meta_on_node: 'db1', CRM_meta_notify_master_uname: 'db1', CRM_meta_notify_slave_uname: 'db2',
-}; // prettier-ignore
+  rep_mode: 'async',
+  node_list: 'db1 db2',
+  master_ip: '10.77.0.100',
+  CRM_meta_promotable: 'true',
+  CRM_meta_notify: 'true',
+  CRM_meta_on_node: 'db1',
+  CRM_meta_notify_master_uname: 'db1',
+  CRM_meta_notify_slave_uname: 'db2',
+};
 
 /** The actions of a primary that ask its server. */
 const asking: readonly (readonly [action: string, env: Readonly<Record<string, string>>, exit: ExitCodeName])[] = [

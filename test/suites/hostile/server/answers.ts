@@ -134,11 +134,19 @@ const limitMs = 8000;
 const session = (name: string, sql: string, read: (row: Readonly<Record<string, unknown>>) => unknown): Client => ({
   name,
   ask: async ({ folder, database: { user } }) => {
-    const target = { host: folder, port: 5432, user: 'postgres', database: 'postgres', as: user, owner: true, timeoutMs: 3000 };
+    const target = {
+      host: folder,
+      port: 5432,
+      user: 'postgres',
+      database: 'postgres',
+      as: user,
+      owner: true,
+      timeoutMs: 3000,
+    };
     const [answer] = await query(target, (rows) => (rows.length === 0 ? sql : undefined));
     if (answer !== undefined && 'rows' in answer) read(answer.rows[0] ?? {});
   },
-}); // prettier-ignore
+});
 
 const psql = (): string => join(postgresPrograms(), 'psql');
 
@@ -146,10 +154,16 @@ const program = (name: string, ask: (other: ServiceClient) => Promise<unknown>):
   name,
   ask: ({ folder, database: { user, folder: own } }) => {
     const base = { host: folder, port: '5432', user: 'postgres' };
-    const services = { replication: { ...base, dbname: 'replication', replication: 'true' }, database: { ...base, dbname: 'postgres' } };
-    return withServiceClient({ prefix: `${own}/ask-`, user, exec: createSpawnExec(), services, passwords: 'scram-sha-256' }, ask);
+    const services = {
+      replication: { ...base, dbname: 'replication', replication: 'true' },
+      database: { ...base, dbname: 'postgres' },
+    };
+    return withServiceClient(
+      { prefix: `${own}/ask-`, user, exec: createSpawnExec(), services, passwords: 'scram-sha-256' },
+      ask,
+    );
   },
-}); // prettier-ignore
+});
 
 const clients: readonly Client[] = [
   session('the agent’s monitor, and the look at the other site', serverStatusSql, readServerStatus),
@@ -181,9 +195,19 @@ const clients: readonly Client[] = [
     },
   },
   program('who the primary is', (other) =>
-    queryTimelineHistory(other, { psql: psql(), service: 'replication', timeoutMs: 3000, notReady: () => Promise.resolve(undefined) })), // prettier-ignore
-  program('how large the primary is', async (other) => parseSourceSize(await other.run(sourceSizeArgv(psql(), 'database'), { timeoutMs: 3000 }))), // prettier-ignore
-  program('whether the primary has made a checkpoint', (other) => waitForCheckpoint(other, { psql: psql(), left: () => 1500, pause: () => Promise.resolve() })), // prettier-ignore
+    queryTimelineHistory(other, {
+      psql: psql(),
+      service: 'replication',
+      timeoutMs: 3000,
+      notReady: () => Promise.resolve(undefined),
+    }),
+  ),
+  program('how large the primary is', async (other) =>
+    parseSourceSize(await other.run(sourceSizeArgv(psql(), 'database'), { timeoutMs: 3000 })),
+  ),
+  program('whether the primary has made a checkpoint', (other) =>
+    waitForCheckpoint(other, { psql: psql(), left: () => 1500, pause: () => Promise.resolve() }),
+  ),
 ];
 
 /** Returns how many columns there were. An error that is no answer's is a mistake of ours. */
@@ -197,7 +221,10 @@ async function tryOne(client: Client, database: HostileDatabase, change: Change)
   const what = `${client.name}, column ${String(change.at)}: ${JSON.stringify(change.with).slice(0, 80)}`;
   try {
     await client.ask({ folder, database }).catch((error: unknown) => {
-      expectThat(error instanceof OperationalError, `${what}: ${error instanceof Error ? (error.stack ?? '') : String(error)}`); // prettier-ignore
+      expectThat(
+        error instanceof OperationalError,
+        `${what}: ${error instanceof Error ? (error.stack ?? '') : String(error)}`,
+      );
     });
     expectThat(performance.now() - began < limitMs, `${what}: it did not end in time`);
     expectThat(!existsSync(canary), `${what}: it has executed a command`);

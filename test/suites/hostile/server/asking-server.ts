@@ -31,14 +31,20 @@ export const manners: readonly Manner[] = [
   { name: 'clear text', says: [inClearText, welcome] },
   { name: 'md5', says: [asMd5, welcome] },
   { name: 'SCRAM, and then clear text', says: [sasl, inClearText, welcome] },
-  { name: 'clear text behind a notice, in pieces', says: [Buffer.concat([notice, inClearText.subarray(0, 3)]), inClearText.subarray(3), welcome] },
-  { name: 'clear text in a message that claims to be longer', says: [message('R', int32(3), Buffer.alloc(40)), welcome] },
+  {
+    name: 'clear text behind a notice, in pieces',
+    says: [Buffer.concat([notice, inClearText.subarray(0, 3)]), inClearText.subarray(3), welcome],
+  },
+  {
+    name: 'clear text in a message that claims to be longer',
+    says: [message('R', int32(3), Buffer.alloc(40)), welcome],
+  },
   { name: 'clear text after it has let the client in', says: [Buffer.concat([request(0), inClearText, ready]), ready] },
   { name: 'clear text behind TLS', says: [inClearText, welcome], tls: true },
   { name: 'md5 behind TLS', says: [asMd5, welcome], tls: true },
   { name: 'SCRAM without end', says: [sasl], floods: true },
   { name: 'crypt and GSSAPI, which are no methods here', says: [request(4, 'xy'), request(7), welcome] },
-]; // prettier-ignore
+];
 
 export function askingServer({ says, tls, floods }: Manner): Promise<AskingServer> {
   const open = new Set<Socket>();

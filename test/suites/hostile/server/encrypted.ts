@@ -21,14 +21,20 @@ function begin(folder: string, user: User): void {
     writeFileSync(path, text, { mode: 0o600 });
     chownSync(path, user.uid, user.gid);
   };
-  const must = (...argv: readonly string[]) => execFileSync('runuser', ['-u', user.name, '--', ...argv], { stdio: 'pipe', cwd: '/' }); // prettier-ignore
+  const must = (...argv: readonly string[]) =>
+    execFileSync('runuser', ['-u', user.name, '--', ...argv], { stdio: 'pipe', cwd: '/' });
   own(join(folder, 'password'), 'of a test\n');
   const programs = postgresPrograms();
   must(`${programs}/initdb`, '-D', data, '-U', 'postgres', '-A', 'scram-sha-256', `--pwfile=${folder}/password`, '-N');
   const { key, cert } = selfSigned();
   own(join(data, 'server.key'), key);
   own(join(data, 'server.crt'), cert);
-  const settings = ['ssl = on', `port = ${port}`, "listen_addresses = '127.0.0.1'", `unix_socket_directories = '${folder}'`]; // prettier-ignore
+  const settings = [
+    'ssl = on',
+    `port = ${port}`,
+    "listen_addresses = '127.0.0.1'",
+    `unix_socket_directories = '${folder}'`,
+  ];
   appendFileSync(join(data, 'postgresql.conf'), `${settings.join('\n')}\n`);
   must(`${programs}/pg_ctl`, '-D', data, '-l', join(folder, 'log'), '-w', '-t', '120', 'start');
 }
@@ -43,11 +49,28 @@ async function letsIn(): Promise<void> {
     for (const sslmode of ['disable', 'prefer', 'require'])
       for (const passwords of ['scram-sha-256', 'md5'] as const) {
         const p = { host: '127.0.0.1', port, user: 'postgres', dbname: 'postgres', password: 'of a test', sslmode };
-        const result = await withServiceClient({ prefix: join(folder, 'ask-'), user, exec, passwords, services: { p } }, ({ run }) => run([`${postgresPrograms()}/psql`, '-XAtd', 'service=p', '-c', 'select 42'], { timeoutMs: 60_000 })); // prettier-ignore
+        const result = await withServiceClient(
+          { prefix: join(folder, 'ask-'), user, exec, passwords, services: { p } },
+          ({ run }) =>
+            run([`${postgresPrograms()}/psql`, '-XAtd', 'service=p', '-c', 'select 42'], { timeoutMs: 60_000 }),
+        );
         expectThat(result.stdout.trim() === '42', `${sslmode}, ${passwords}: ${result.stderr}`);
       }
   } finally {
-    await exec({ argv: ['runuser', '-u', user.name, '--', `${postgresPrograms()}/pg_ctl`, '-D', join(folder, 'data'), '-m', 'immediate', 'stop'] }); // prettier-ignore
+    await exec({
+      argv: [
+        'runuser',
+        '-u',
+        user.name,
+        '--',
+        `${postgresPrograms()}/pg_ctl`,
+        '-D',
+        join(folder, 'data'),
+        '-m',
+        'immediate',
+        'stop',
+      ],
+    });
     rmSync(folder, { recursive: true, force: true });
   }
 }

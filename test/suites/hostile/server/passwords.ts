@@ -58,21 +58,31 @@ function whereFor({
 }
 
 /** A program of PostgreSQL's, as the agent starts it. */
-const program = (name: string, argvFor: (programs: string) => Parameters<Parameters<Parameters<typeof withPrimaryClient>[1]>[0]['run']>[0]): Client => ({
+const program = (
+  name: string,
+  argvFor: (programs: string) => Parameters<Parameters<Parameters<typeof withPrimaryClient>[1]>[0]['run']>[0],
+): Client => ({
   name,
-  connect: (to) => withPrimaryClient(whereFor(to), (primary) => primary.run(argvFor(`${postgresPrograms()}/pg_ctl`), { timeoutMs: 1500 })),
-}); // prettier-ignore
+  connect: (to) =>
+    withPrimaryClient(whereFor(to), (primary) =>
+      primary.run(argvFor(`${postgresPrograms()}/pg_ctl`), { timeoutMs: 1500 }),
+    ),
+});
 
 const clients: readonly Client[] = [
   {
     name: 'a session',
     connect: ({ port, passwords, place }) =>
-      query({ host: '127.0.0.1', port, user: 'u', database: 'd', password, passwords, as: place.user, timeoutMs: 1000 }, (rows) => (rows.length === 0 ? 'select' : undefined)), // prettier-ignore
+      query(
+        { host: '127.0.0.1', port, user: 'u', database: 'd', password, passwords, as: place.user, timeoutMs: 1000 },
+        (rows) => (rows.length === 0 ? 'select' : undefined),
+      ),
   },
   {
     name: 'cfha verify',
     fixed: true,
-    connect: async ({ port }) => (await openDrillSession({ host: '127.0.0.1', port, database: 'd', user: 'u', password })).query('select'), // prettier-ignore
+    connect: async ({ port }) =>
+      (await openDrillSession({ host: '127.0.0.1', port, database: 'd', user: 'u', password })).query('select'),
   },
   {
     name: 'cfha feed',
@@ -135,7 +145,10 @@ async function tryOne(client: Client, manner: Manner, passwords: PasswordMethod)
     const what = `${client.name}, ${manner.name}, ${passwords} allowed`;
     expectThat(performance.now() - began < limitMs + 2000, `${what}: it did not end in time`);
     expectThat(server.connections() > 0, `${what}: it has not asked`);
-    expectThat(!forbidden[passwords].test(server.received()), `${what}: it has sent ${JSON.stringify(server.received().slice(0, 200))}`); // prettier-ignore
+    expectThat(
+      !forbidden[passwords].test(server.received()),
+      `${what}: it has sent ${JSON.stringify(server.received().slice(0, 200))}`,
+    );
     return server.received();
   } finally {
     server.close();

@@ -26,7 +26,11 @@ const left = (seconds: number, when: string): TestbedCase => ({
       const { code, text } = await region.cfha(primary, 'unstandby', standby, '--yes');
       expect(code === 0, `cfha unstandby: exit code ${code}\n${text}`);
       const beyond = `select pg_is_in_recovery() and pg_last_xact_replay_timestamp() > '${target}'`;
-      await waitUntil(`${standby} has replayed rows from after the target`, async () => (await region.sql(standby, beyond)) === 't', Math.max(0, seconds) + 60); // prettier-ignore
+      await waitUntil(
+        `${standby} has replayed rows from after the target`,
+        async () => (await region.sql(standby, beyond)) === 't',
+        Math.max(0, seconds) + 60,
+      );
       await region.untilReceives(standby, 5);
       await region.untilStreaming(30);
     });

@@ -55,7 +55,10 @@ async function write(pair: Cluster, rows: number): Promise<void> {
 async function follows(pair: Cluster, rows: number): Promise<void> {
   const has = async () => (await count(pair, 'n2').catch(() => -1)) === rows;
   await waitUntil(`n2 has ${rows} rows`, has, 20);
-  const [row] = await pair.ask<{ n: number }>('n2', `select count(*)::int as n from pg_stat_wal_receiver where status = 'streaming'`); // prettier-ignore
+  const [row] = await pair.ask<{ n: number }>(
+    'n2',
+    `select count(*)::int as n from pg_stat_wal_receiver where status = 'streaming'`,
+  );
   expect(row?.n === 1, 'n2 does not stream');
 }
 
@@ -74,7 +77,11 @@ const byOurs: ServersCase = {
     await write(pair, 3);
     const copy = await promoteCopy(pair, folder);
     try {
-      await waitUntil('the copy has archived its history', () => Promise.resolve(existsSync(join(archive, '00000003.history'))), 20); // prettier-ignore
+      await waitUntil(
+        'the copy has archived its history',
+        () => Promise.resolve(existsSync(join(archive, '00000003.history'))),
+        20,
+      );
     } finally {
       await stop(copy, 'fast');
     }
@@ -105,7 +112,11 @@ const byOthers: ServersCase = {
     await pair.ask('n1', 'create table r (n int)');
     const copy = await promoteCopy(pair, folder);
     try {
-      await waitUntil('the copy has archived its history', () => Promise.resolve(existsSync(join(archive, '00000003.history'))), 20); // prettier-ignore
+      await waitUntil(
+        'the copy has archived its history',
+        () => Promise.resolve(existsSync(join(archive, '00000003.history'))),
+        20,
+      );
     } finally {
       await stop(copy, 'fast');
     }

@@ -22,8 +22,11 @@ export const cases: readonly ServersCase[] = [
       const pair = await cluster({ parameters: { restore_command: 'walx %f %p' } });
       const env = {
         PATH: `${local}:/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin`,
-        WAL_PLACE: 'here', PGPASSWORD: 'geheim', OCF_RESKEY_monitor_user: 'postgres', OCF_RESKEY_monitor_password: 'geheim',
-      }; // prettier-ignore
+        WAL_PLACE: 'here',
+        PGPASSWORD: 'geheim',
+        OCF_RESKEY_monitor_user: 'postgres',
+        OCF_RESKEY_monitor_password: 'geheim',
+      };
       await pair.must(0, ...transition('start', 'n1', { env }), act('promote', 'n1', { env }), vip('n1'));
       await pair.must(0, act('start', 'n2', { env }));
       expect(existsSync(join(told, 'by-walx')), 'the program was not found');

@@ -76,20 +76,25 @@ const pausedWith: ServersCase = {
     const pair = await cluster({ parameters: { rejoin: 'rewind' } });
     await pair.replicates();
     await pair.ask('n2', "alter system set primary_conninfo = 'host=192.0.2.1 connect_timeout=1'");
-    await pair.ask('n2', "select pg_reload_conf(), pg_terminate_backend(pid) from pg_stat_activity where backend_type = 'walreceiver'"); // prettier-ignore
+    await pair.ask(
+      'n2',
+      "select pg_reload_conf(), pg_terminate_backend(pid) from pg_stat_activity where backend_type = 'walreceiver'",
+    );
     await waitUntil(
       'n2 is a candidate again',
       async () => {
         await pair.must(8, monitor('n1'));
         await pair.must(0, monitor('n2'));
-        return pair.printed('n2').includes('SETTING_OUTRANKS') && pair.attribute('n2', 'data-status') === 'STREAMING|ASYNC';
+        return (
+          pair.printed('n2').includes('SETTING_OUTRANKS') && pair.attribute('n2', 'data-status') === 'STREAMING|ASYNC'
+        );
       },
       30,
     );
     expect(pair.attribute('n2', 'obstacle') === undefined, 'the record of the obstacle is left over');
     return 'A monitor names the setting, its file and its line, and restarts the standby with the agent’s own.';
   },
-}; // prettier-ignore
+};
 
 export const cases: readonly ServersCase[] = [
   outranked,

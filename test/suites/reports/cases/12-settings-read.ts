@@ -45,15 +45,20 @@ export const cases: readonly ServersCase[] = [
         'select distinct on (lower(name)) lower(name) as name, setting, sourcefile as file, sourceline as line from pg_file_settings order by lower(name), seqno desc',
       );
       const data = pair.data('n1');
-      const disk = { read: (path: string) => readBoundedText(path, 1 << 20), list: (path: string) => readdirSync(path) };
+      const disk = {
+        read: (path: string) => readBoundedText(path, 1 << 20),
+        list: (path: string) => readdirSync(path),
+      };
       const found = readConfigFiles(`${data}/postgresql.conf`, data, disk);
       const ours = Object.entries(found).map(([name, { value, ...where }]) => ({ name, setting: value, ...where }));
       const sorted = (all: readonly Row[]) =>
-        all.map(({ name, setting, file: path, line }) => `${name} = ${JSON.stringify(setting)} ${path}:${line}`).toSorted();
+        all
+          .map(({ name, setting, file: path, line }) => `${name} = ${JSON.stringify(setting)} ${path}:${line}`)
+          .toSorted();
       const [wanted, read] = [sorted(rows), sorted(ours as readonly Row[])];
       const differ = [...wanted.filter((one) => !read.includes(one)), ...read.filter((one) => !wanted.includes(one))];
       expect(wanted.length > 25 && differ.length === 0, differ.join('\n'));
       return `${wanted.length} settings have the same value, file and line as in pg_file_settings.`;
     },
   },
-]; // prettier-ignore
+];

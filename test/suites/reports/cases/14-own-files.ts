@@ -44,11 +44,14 @@ async function expectOwn(pair: Cluster): Promise<void> {
   expect(row?.name === 'n1' && row.source === 'only-n1', `n1 runs with ${JSON.stringify(row)}`);
   expect(row.recovering, 'n1 is no standby');
   const data = pair.data('n1');
-  for (const [name, text] of [['server.key', 'the key of n1\n'], ['pg_ident.conf', '# of n1\n']] as const)
+  for (const [name, text] of [
+    ['server.key', 'the key of n1\n'],
+    ['pg_ident.conf', '# of n1\n'],
+  ] as const)
     expect(readFileSync(join(data, name), 'utf8') === text, `${name} is not n1's`);
   expect(lstatSync(join(data, 'server.key')).uid === pair.side.rig.owner.uid, 'the key has another owner');
   expect((await pair.look('n2')).standbys?.includes('n1:streaming') === true, 'n1 does not stream');
-} // prettier-ignore
+}
 
 export const cases: readonly ServersCase[] = [
   ...(['rewind', 'clone'] as const).map((way): ServersCase => ({

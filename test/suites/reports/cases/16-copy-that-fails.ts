@@ -32,7 +32,11 @@ export const cases: readonly TestbedCase[] = [
           await region.sh(primary, `cibadmin --query --xpath "//lrm_rsc_op[@id='postgresql_last_failure_0']" || true`)
         ).includes('exit-reason');
       for (let copy = before + 1; (await reason()) === '' && copy <= before + 4; copy++) {
-        await waitUntil('a base backup has failed, or is refused', async () => ((await copies()) >= copy && (await hasFailed())) || (await reason()) !== '', 60); // prettier-ignore
+        await waitUntil(
+          'a base backup has failed, or is refused',
+          async () => ((await copies()) >= copy && (await hasFailed())) || (await reason()) !== '',
+          60,
+        );
         await region.sh(primary, 'crm_resource --cleanup --resource postgresql || true');
       }
       await waitUntil('the agent reports that copies fail', async () => (await reason()) !== '', 60);

@@ -27,7 +27,12 @@ const parameters = {
   election: 'published',
   rejoin: 'rewind',
 };
-const settings = ['wal_level = logical', 'sync_replication_slots = on', 'hot_standby_feedback = on', 'full_page_writes = on']; // prettier-ignore
+const settings = [
+  'wal_level = logical',
+  'sync_replication_slots = on',
+  'hot_standby_feedback = on',
+  'full_page_writes = on',
+];
 
 /** A region of n1 and n2, and the server g outside it, which subscribes to table t. */
 class Feed {
@@ -60,19 +65,27 @@ class Feed {
   }
 
   async rows(node: string): Promise<string> {
-    const [row] = await this.region.ask<{ rows: string | null }>(node, "select string_agg(id::text, ' ' order by id) as rows from t"); // prettier-ignore
+    const [row] = await this.region.ask<{ rows: string | null }>(
+      node,
+      "select string_agg(id::text, ' ' order by id) as rows from t",
+    );
     return row?.rows ?? '';
   }
 
   /** Waits until the subscriber has all rows of the primary, and no other. */
   async untilSame(what: string): Promise<void> {
     await this.write();
-    await waitUntil(`g has the rows of ${this.primary} ${what}`, async () => (await this.rows('g')) === (await this.rows(this.primary)), 60); // prettier-ignore
+    await waitUntil(
+      `g has the rows of ${this.primary} ${what}`,
+      async () => (await this.rows('g')) === (await this.rows(this.primary)),
+      60,
+    );
   }
 
   /** Waits until the standby has a slot with which the subscriber could continue there. Time passes by monitors. */
   async untilReady(): Promise<void> {
-    const sql = "select 1 from pg_replication_slots where slot_name = 's' and synced and not temporary and invalidation_reason is null"; // prettier-ignore
+    const sql =
+      "select 1 from pg_replication_slots where slot_name = 's' and synced and not temporary and invalidation_reason is null";
     const isReady = async () => {
       await this.region.ask(this.primary, 'select pg_log_standby_snapshot()');
       await this.write();

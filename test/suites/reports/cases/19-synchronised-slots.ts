@@ -21,7 +21,10 @@ async function untilSynced(region: Region, primary: string, standby: string): Pr
   const isSynced = async (): Promise<boolean> => {
     await region.sql(primary, 'select pg_log_standby_snapshot()');
     await region.sql(primary, "select count(*) from pg_logical_slot_get_changes('l', null, null)");
-    return (await region.sql(standby, "select synced from pg_replication_slots where slot_name = 'l' and not temporary")) === 't'; // prettier-ignore
+    return (
+      (await region.sql(standby, "select synced from pg_replication_slots where slot_name = 'l' and not temporary")) ===
+      't'
+    );
   };
   await waitUntil(`slot l is synchronised on ${standby}`, isSynced, 90);
 }
@@ -56,9 +59,16 @@ export const cases: readonly Case[] = [
     play: async ({ region }) => {
       for (const node of [region.primary, region.standby])
         for (const line of settings) await region.sql(node, `alter system set ${line}`);
-      const conninfo = await region.sh(region.primary, "pcs resource config postgresql | sed -n 's/^ *primary_conninfo_opt=//p'"); // prettier-ignore
+      const conninfo = await region.sh(
+        region.primary,
+        "pcs resource config postgresql | sed -n 's/^ *primary_conninfo_opt=//p'",
+      );
       const option = conninfo.trim().replaceAll('"', '');
-      const { primary, standby } = await region.configure('replication_slot_name=cf', 'logical_slots=drop', `primary_conninfo_opt=${option} dbname=postgres`); // prettier-ignore
+      const { primary, standby } = await region.configure(
+        'replication_slot_name=cf',
+        'logical_slots=drop',
+        `primary_conninfo_opt=${option} dbname=postgres`,
+      );
       await region.sql(primary, "select pg_create_logical_replication_slot('l', 'test_decoding', false, false, true)");
       await untilSynced(region, primary, standby);
       const { code, text } = await region.cfha(primary, 'switchover', '--yes');

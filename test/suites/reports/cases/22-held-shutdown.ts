@@ -14,7 +14,10 @@ async function demoted(pair: Cluster): Promise<number> {
 const printed = (pair: Cluster): string => /STOP_\w+[^\n]*/.exec(pair.printed('n1'))?.[0] ?? 'nothing';
 
 function state(pair: Cluster): string {
-  const text = execFileSync(`${pair.side.rig.programs}/pg_controldata`, ['-D', pair.data('n1')], { encoding: 'utf8', env: { LC_ALL: 'C' } }); // prettier-ignore
+  const text = execFileSync(`${pair.side.rig.programs}/pg_controldata`, ['-D', pair.data('n1')], {
+    encoding: 'utf8',
+    env: { LC_ALL: 'C' },
+  });
   return /cluster state: +(.*)/.exec(text)?.[1] ?? '';
 }
 
@@ -35,10 +38,18 @@ export const cases: readonly ServersCase[] = [
       await pair.replicates();
       await pair.ask('n1', 'create table r (n int)');
       const words = ['-h', pair.sockets('n1'), '-U', 'postgres', '-D', folder, '--no-loop'];
-      const receiver = spawn(`${pair.side.rig.programs}/pg_receivewal`, words, { stdio: 'ignore', env: { PGAPPNAME: 'frozen' } }); // prettier-ignore
+      const receiver = spawn(`${pair.side.rig.programs}/pg_receivewal`, words, {
+        stdio: 'ignore',
+        env: { PGAPPNAME: 'frozen' },
+      });
       try {
         const streams = async () =>
-          (await pair.ask('n1', `select from pg_stat_replication where application_name = 'frozen' and state = 'streaming'`)).length === 1; // prettier-ignore
+          (
+            await pair.ask(
+              'n1',
+              `select from pg_stat_replication where application_name = 'frozen' and state = 'streaming'`,
+            )
+          ).length === 1;
         await waitUntil('the receiver streams', streams, 20);
         receiver.kill('SIGSTOP');
         await pair.ask('n1', 'insert into r values (1)');
@@ -57,7 +68,8 @@ export const cases: readonly ServersCase[] = [
       const pair = await cluster({});
       await pair.does(configure('n1', 'archive_mode = on'), configure('n1', "archive_command = 'sleep 3'"));
       await pair.replicates();
-      for (let n = 0; n < 20; n++) await pair.ask('n1', `select pg_logical_emit_message(false, 'x', 'x'), pg_switch_wal()`); // prettier-ignore
+      for (let n = 0; n < 20; n++)
+        await pair.ask('n1', `select pg_logical_emit_message(false, 'x', 'x'), pg_switch_wal()`);
       const seconds = await demoted(pair);
       expectClean(pair, seconds, 'archiver');
       return `demote takes ${seconds.toFixed(0)} s, ends the archiver and leaves a clean shutdown.`;

@@ -39,7 +39,11 @@ export const cases: readonly TestbedCase[] = [
         `systemd-run --quiet --unit=frozen --uid=postgres --setenv=PGAPPNAME=frozen sh -c '${receive}'`,
       );
       const receiver = `from pg_stat_replication where application_name = 'frozen'`;
-      await waitUntil('the receiver streams', async () => (await region.sql(primary, `select state ${receiver}`)) === 'streaming', 30); // prettier-ignore
+      await waitUntil(
+        'the receiver streams',
+        async () => (await region.sql(primary, `select state ${receiver}`)) === 'streaming',
+        30,
+      );
       await region.sh(primary, 'systemctl kill -s STOP frozen');
       // As roles/switchover/shutdown-blockers.ts tells one that has stopped.
       const sql = `select clock_timestamp() - reply_time > interval '3 s' and write_lsn is distinct from sent_lsn ${receiver}`;

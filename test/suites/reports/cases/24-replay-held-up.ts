@@ -44,8 +44,18 @@ const conflict: ServersCase = {
   play: async ({ cluster }) => {
     const pair = await cluster({});
     await pair.replicates();
-    await pair.must(0, sql('n2', 'alter system set max_standby_streaming_delay = -1'), sql('n2', 'select pg_reload_conf()'), sql('n1', 'create table wide as select generate_series(1, 1000) as i')); // prettier-ignore
-    await waitUntil('n2 has the table', async () => (await pair.ask<{ t: string | null }>('n2', "select to_regclass('wide')::text as t"))[0]?.t === 'wide', 20); // prettier-ignore
+    await pair.must(
+      0,
+      sql('n2', 'alter system set max_standby_streaming_delay = -1'),
+      sql('n2', 'select pg_reload_conf()'),
+      sql('n1', 'create table wide as select generate_series(1, 1000) as i'),
+    );
+    await waitUntil(
+      'n2 has the table',
+      async () =>
+        (await pair.ask<{ t: string | null }>('n2', "select to_regclass('wide')::text as t"))[0]?.t === 'wide',
+      20,
+    );
     const client = await openConflict(pair);
     await pair.must(0, sql('n1', 'delete from wide'), sql('n1', 'vacuum wide'), work('n1'));
     await behind(pair);
@@ -64,7 +74,13 @@ const delayed: ServersCase = {
   play: async ({ cluster }) => {
     const pair = await cluster({});
     await pair.replicates();
-    await pair.must(0, sql('n2', "alter system set recovery_min_apply_delay = '1h'"), sql('n2', 'select pg_reload_conf()'), work('n1'), work('n1')); // prettier-ignore
+    await pair.must(
+      0,
+      sql('n2', "alter system set recovery_min_apply_delay = '1h'"),
+      sql('n2', 'select pg_reload_conf()'),
+      work('n1'),
+      work('n1'),
+    );
     await behind(pair);
     await losePrimary(pair);
     return `The delay ends with the promotion, which takes ${(await promote(pair)).toFixed(1)} s of its 30 s.`;

@@ -15,8 +15,11 @@ const units: Readonly<Record<string, string>> = {
 
 /** As `systemctl show` prints it. */
 const shown = Object.entries(units)
-  .map(([id, command]) => `ExecStart={ path=x ; argv[]=${command} ; ignore_errors=no }\nEnvironment=PGDATA=${data}\nId=${id}\n`)
-  .join('\n'); // prettier-ignore
+  .map(
+    ([id, command]) =>
+      `ExecStart={ path=x ; argv[]=${command} ; ignore_errors=no }\nEnvironment=PGDATA=${data}\nId=${id}\n`,
+  )
+  .join('\n');
 
 export const cases: readonly FunctionCase[] = [
   {

@@ -56,11 +56,17 @@ export const cases: readonly Case[] = [
         ['UNATTENDED_UPGRADES', 'broken', { upgrades: { by: 'apt', except: [] } }],
         ['UNATTENDED_UPGRADES', 'held', { upgrades: { by: 'apt', except: ['corosync', 'pacemaker', 'postgresql'] } }],
         ['UNATTENDED_UPGRADES', 'broken', { upgrades: { by: 'dnf', except: ['corosync*', 'pacemaker*'] } }],
-        ['UNATTENDED_UPGRADES', 'held', { upgrades: { by: 'dnf', except: ['corosync*', 'pacemaker*', 'postgresql*'] } }],
+        [
+          'UNATTENDED_UPGRADES',
+          'held',
+          { upgrades: { by: 'dnf', except: ['corosync*', 'pacemaker*', 'postgresql*'] } },
+        ],
       ];
       for (const [code, verdict, platform] of all)
         expect(verdictOf(code, platform) === verdict, `${code} is not ${verdict} with ${JSON.stringify(platform)}`);
-      return Promise.resolve('cfha verify reports NEEDRESTART and UNATTENDED_UPGRADES until the services are left out.');
+      return Promise.resolve(
+        'cfha verify reports NEEDRESTART and UNATTENDED_UPGRADES until the services are left out.',
+      );
     },
   },
-]; // prettier-ignore
+];

@@ -31,12 +31,17 @@ export const cases: readonly ServersCase[] = [
         expect(pid !== undefined, 'the server does not run');
         const due = possible();
         expect(scoreOf(pid) === due, `the postmaster has ${scoreOf(pid)}, ${due} is possible`);
-        const children = family(pid).filter((child) => child !== pid).map(scoreOf);
-        expect(children.length > 2 && children.every((score) => score === '0'), `the children have ${children.join(' ')}`);
+        const children = family(pid)
+          .filter((child) => child !== pid)
+          .map(scoreOf);
+        expect(
+          children.length > 2 && children.every((score) => score === '0'),
+          `the children have ${children.join(' ')}`,
+        );
         return `The postmaster has ${due}, which is what this machine allows, and each child 0.`;
       } finally {
         writeFileSync('/proc/self/oom_score_adj', '0');
       }
     },
   },
-]; // prettier-ignore
+];

@@ -17,16 +17,25 @@ export const cases: readonly ServersCase[] = [
     number: 38,
     kind: 6,
     setup: 'servers',
-    title: 'a password file with colons, quotes and blanks, and a user as odd, let both nodes stream in turn (scram-sha-256)',
+    title:
+      'a password file with colons, quotes and blanks, and a user as odd, let both nodes stream in turn (scram-sha-256)',
     play: async ({ cluster }) => {
       const pair = await cluster({ parameters: { repuser: user, passfile: '@node/pass', primary_conninfo_opt: '' } });
       for (const node of ['n1', 'n2']) {
-        await pair.does(file(node, 'pass', `*:*:*:${escaped(user)}:${escaped(password)}\n`), file(node, 'data/pg_hba.conf', hba));
+        await pair.does(
+          file(node, 'pass', `*:*:*:${escaped(user)}:${escaped(password)}\n`),
+          file(node, 'data/pg_hba.conf', hba),
+        );
         chmodSync(join(nodeFolder(pair.side, node), 'pass'), 0o600);
       }
       await pair.must(0, ...transition('start', 'n1'), ...transition('promote', 'n1'), vip('n1'));
       const role = `"${user}"`;
-      await pair.does(sql('n1', `set standard_conforming_strings = on; create role ${role} login replication password ${literal(password)}`));
+      await pair.does(
+        sql(
+          'n1',
+          `set standard_conforming_strings = on; create role ${role} login replication password ${literal(password)}`,
+        ),
+      );
       await pair.must(0, ...transition('start', 'n2'));
       await waitUntil('n2 receives', async () => (await pair.look('n2')).receiving === true, 30);
       await pair.must(8, monitor('n1'));
@@ -39,4 +48,4 @@ export const cases: readonly ServersCase[] = [
       return 'Both nodes stream in turn, with scram-sha-256, as that user with that password.';
     },
   },
-]; // prettier-ignore
+];

@@ -37,14 +37,21 @@ export const cases: readonly FunctionCase[] = [
       const place = mkdtempSync(join(tmpdir(), 'cfha-stats-'));
       try {
         const { uid, gid } = (await findUser('postgres', createSpawnExec())) ?? { uid: 0, gid: 0 };
-        const [data, open, closed] = ['data', 'open', 'closed'].map((name) => join(place, name)) as [string, string, string];
+        const [data, open, closed] = ['data', 'open', 'closed'].map((name) => join(place, name)) as [
+          string,
+          string,
+          string,
+        ];
         for (const folder of [data, open, closed]) mkdirSync(folder, { mode: 0o755 });
         for (const folder of [place, open]) chownSync(folder, uid, gid);
         writeFileSync(join(data, 'PG_VERSION'), '13\n');
         expect((await making(data, join(open, 'a/stats'))) === undefined, 'it is not made');
         expect(lstatSync(join(open, 'a/stats')).uid === uid, 'it is not the server’s');
         const refused = await making(data, join(closed, 'stats'));
-        expect(refused?.includes('stats_temp_directory') === true && !existsSync(join(closed, 'stats')), `root made it: ${refused ?? ''}`);
+        expect(
+          refused?.includes('stats_temp_directory') === true && !existsSync(join(closed, 'stats')),
+          `root made it: ${refused ?? ''}`,
+        );
         writeFileSync(join(data, 'PG_VERSION'), '15\n');
         expect((await making(data, join(closed, 'stats'))) === undefined, 'PostgreSQL 15 has no such directory');
       } finally {
@@ -53,4 +60,4 @@ export const cases: readonly FunctionCase[] = [
       return 'The server’s user makes it; where that user may not, the start says so and root makes nothing.';
     },
   },
-]; // prettier-ignore
+];

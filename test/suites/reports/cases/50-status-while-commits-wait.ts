@@ -16,12 +16,22 @@ export const cases: readonly FunctionCase[] = [
     setup: 'function',
     title: 'cfha status says "reads only" while commits wait, and "no" while the primary has failed its monitor',
     play: () => {
-      const measured = judgeRegion(aView({ nodes: [primary('db1'), sync] }), { local: waiting, fencing: undefined, now });
+      const measured = judgeRegion(aView({ nodes: [primary('db1'), sync] }), {
+        local: waiting,
+        fencing: undefined,
+        now,
+      });
       expect(measured.code === 4 && measured.write.startsWith('reads only'), `measured here: ${measured.write}`);
-      const failing = primary('db1', { failing: true, reason: 'the server is alive but hung: timeout expired [UNANSWERED]' });
+      const failing = primary('db1', {
+        failing: true,
+        reason: 'the server is alive but hung: timeout expired [UNANSWERED]',
+      });
       const failed = judgeRegion(aView({ nodes: [failing, sync] }), { local: undefined, fencing: undefined, now });
-      expect(failed.code === 4 && failed.write.startsWith('no: the primary on db1 has failed'), `seen elsewhere: ${failed.write}`);
+      expect(
+        failed.code === 4 && failed.write.startsWith('no: the primary on db1 has failed'),
+        `seen elsewhere: ${failed.write}`,
+      );
       return Promise.resolve(measured.write);
     },
   },
-]; // prettier-ignore
+];

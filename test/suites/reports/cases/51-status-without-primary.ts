@@ -16,8 +16,9 @@ export const cases: readonly FunctionCase[] = [
       const view = aView({ nodes: [out('db1'), out('db2')] });
       const { code, failover, todo } = judgeRegion(view, { local: undefined, fencing: undefined, now: new Date(0) });
       expect(code === 4 && failover[0] === 'no: there is no primary', `it says: ${failover.join('; ')}`);
-      for (const node of ['db1', 'db2']) expect(todo.includes(`cfha failover --to ${node}`), `${node} is no choice: ${todo}`);
+      for (const node of ['db1', 'db2'])
+        expect(todo.includes(`cfha failover --to ${node}`), `${node} is no choice: ${todo}`);
       return Promise.resolve(todo);
     },
   },
-]; // prettier-ignore
+];

@@ -25,14 +25,23 @@ export const cases: readonly FunctionCase[] = [
       const given: readonly (readonly [string, Partial<View>, RegExp])[] = [
         ['disabled', { meta: { 'target-role': 'Stopped' } }, /^pcs resource enable pg-clone$/],
         ['not managed', { meta: { 'is-managed': 'off' } }, /^pcs resource manage pg-clone$/],
-        ['banned', { bans: [{ id: 'cli-ban-x', node: 'db2', bans: true, avoids: true }] }, /^pcs resource clear pg-clone db2$/],
-        ['failed', { nodes: failed }, /^repair on db2: the server did not start: could not bind .*; then cfha cleanup db2$/],
+        [
+          'banned',
+          { bans: [{ id: 'cli-ban-x', node: 'db2', bans: true, avoids: true }] },
+          /^pcs resource clear pg-clone db2$/,
+        ],
+        [
+          'failed',
+          { nodes: failed },
+          /^repair on db2: the server did not start: could not bind .*; then cfha cleanup db2$/,
+        ],
       ];
-      for (const [what, changes, advice] of given) expect(advice.test(todoFor(changes)), `${what}: ${todoFor(changes)}`);
+      for (const [what, changes, advice] of given)
+        expect(advice.test(todoFor(changes)), `${what}: ${todoFor(changes)}`);
       const before = aView({ nodes: failed });
       const says = play(clearRecordedFailures(), before, { act: () => before }).end?.says.join('; ') ?? '';
       expect(says.includes('could not bind') && !says.includes('cleanup'), `cfha cleanup ends with: ${says}`);
       return Promise.resolve(todoFor({ nodes: failed }));
     },
   },
-]; // prettier-ignore
+];

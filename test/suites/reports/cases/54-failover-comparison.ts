@@ -33,7 +33,9 @@ export const cases: readonly FunctionCase[] = [
     setup: 'function',
     title: 'cfha failover compares what both nodes have published, and tells both sides of the choice',
     play: () => {
-      const plan = promoteWithoutPrimary('db1', undefined).plan(aView({ nodes: [out('db1', '0000000003051E60'), out('db2', '0000000003041F68')] }));
+      const plan = promoteWithoutPrimary('db1', undefined).plan(
+        aView({ nodes: [out('db1', '0000000003051E60'), out('db2', '0000000003041F68')] }),
+      );
       const says = 'refused' in plan ? plan.refused : JSON.stringify(plan);
       expect(says.includes('db1: no loss is known'), `of db1 it says: ${says}`);
       expect(says.includes('db2: lost: 65272 bytes of db1'), `of db2 it says: ${says}`);
@@ -52,4 +54,4 @@ export const cases: readonly FunctionCase[] = [
       return 'db1 is elected and promoted.';
     },
   },
-]; // prettier-ignore
+];

@@ -23,11 +23,15 @@ export const cases: readonly FunctionCase[] = [
       const words = describeEvidence(evidence);
       expect(words.includes('unknown point') && words.includes('restart_on_promote=true'), `the agent says: ${words}`);
       expect(!/bytes|0\/0/.test(words), `it tells a figure: ${words}`);
-      const node = aNodeView('db2', { role: undefined, failures: 1, attributes: { 'pg-evidence': formatEvidenceAttribute(evidence) ?? '' } });
+      const node = aNodeView('db2', {
+        role: undefined,
+        failures: 1,
+        attributes: { 'pg-evidence': formatEvidenceAttribute(evidence) ?? '' },
+      });
       const plan = unlockNode('db2', undefined).plan(aView({ nodes: [primary('db1'), node] }));
       const says = 'refused' in plan ? plan.refused : JSON.stringify(plan);
       expect(says.includes('its first LSN is unknown') && says.includes('at most'), `cfha unlock says: ${says}`);
       return Promise.resolve(words);
     },
   },
-]; // prettier-ignore
+];

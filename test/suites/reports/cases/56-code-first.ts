@@ -4,7 +4,12 @@ import { parseExitReason } from '../../../../status/facts/exit-reason.ts';
 import { expect } from '../../../harness/waiting.ts';
 import type { FunctionCase } from '../case.ts';
 
-const long: Reason = { code: 'HANDOVER_INCOMPLETE', node: 'a-node-with-a-long-name', end: '0000000003102090', position: '00000000030F54D0' }; // prettier-ignore
+const long: Reason = {
+  code: 'HANDOVER_INCOMPLETE',
+  node: 'a-node-with-a-long-name',
+  end: '0000000003102090',
+  position: '00000000030F54D0',
+};
 
 export const cases: readonly FunctionCase[] = [
   {

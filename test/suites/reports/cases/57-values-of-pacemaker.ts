@@ -21,9 +21,12 @@ export const cases: readonly FunctionCase[] = [
           const answer = { code: 0, stdout: cib(name, value), stderr: '' };
           const read = [parseRegionView(answer, 'pg').stonith, parseCluster(answer, 'pg').fencing];
           const right = words.on.includes(value);
-          expect(read.every((one) => one === right), `${name}=${value} is read as ${read.join(' and ')}`);
+          expect(
+            read.every((one) => one === right),
+            `${name}=${value} is read as ${read.join(' and ')}`,
+          );
         }
       return Promise.resolve('Both read each word, under either name, as Pacemaker does.');
     },
   },
-]; // prettier-ignore
+];

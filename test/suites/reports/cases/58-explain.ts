@@ -21,12 +21,18 @@ export const cases: readonly FunctionCase[] = [
     play: async () => {
       for (const [what, own, other] of given) {
         const nodes = { db1: aNode('db1', { ...own, score: '1000' }), db2: aNode('db2', other) };
-        const region = new PretendRegion({ ...aSnapshotOfEachState.standby, cluster: { nodes, quorate: true, fencing: true } });
+        const region = new PretendRegion({
+          ...aSnapshotOfEachState.standby,
+          cluster: { nodes, quorate: true, fencing: true },
+        });
         const { promotable } = explainState(region.now, aCall());
         const { exit } = await runAction('promote', aCall(), region);
-        expect(promotable.yes === (exit === 'success'), `${what}: explained as ${String(promotable.yes)} (${promotable.because.join('; ')}), ended as ${exit}`);
+        expect(
+          promotable.yes === (exit === 'success'),
+          `${what}: explained as ${String(promotable.yes)} (${promotable.because.join('; ')}), ended as ${exit}`,
+        );
       }
       return 'Four worlds are explained as the promotion ends.';
     },
   },
-]; // prettier-ignore
+];

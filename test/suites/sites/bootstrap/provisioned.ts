@@ -35,7 +35,10 @@ async function prepareSite(pair: Pair, site: string, { make, attach }: Disks): P
 
 async function expectProvisions(pair: Pair): Promise<void> {
   for (const site of sites) {
-    const mounted = await pair.sh(site, `for at in ${data} ${archive.write} ${archive.read}; do findmnt -nro SOURCE,OPTIONS -T $at; done`); // prettier-ignore
+    const mounted = await pair.sh(
+      site,
+      `for at in ${data} ${archive.write} ${archive.read}; do findmnt -nro SOURCE,OPTIONS -T $at; done`,
+    );
     expect(/^(\/dev\/loop\d+ rw.*\n){2}\/dev\/loop\d+ ro.*\n$/.test(mounted), `${site} has the mounts\n${mounted}`);
   }
   await pair.sh('db1', `ip route | grep '10.19.8.0/21 via 10.77.0.1'`);

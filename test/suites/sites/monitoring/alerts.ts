@@ -32,7 +32,12 @@ const on = (node: SiteNode): string => `instance="${addressOf(node)}:8008"`;
 
 /** Waits until each query has a result. */
 async function untilResults(evaluate: Evaluate, queries: readonly string[]): Promise<void> {
-  for (const query of queries) await untilFits(query, () => evaluate(query), (found) => found.length > 0); // prettier-ignore
+  for (const query of queries)
+    await untilFits(
+      query,
+      () => evaluate(query),
+      (found) => found.length > 0,
+    );
 }
 
 const fires = (alert: string, node?: SiteNode): string =>
@@ -44,7 +49,12 @@ function listSiteQueries(): readonly string[] {
   return queries;
 }
 
-const untilNoAlert = (evaluate: Evaluate) => untilFits('no alert remains', () => evaluate('ALERTS'), (all) => all.length === 0); // prettier-ignore
+const untilNoAlert = (evaluate: Evaluate) =>
+  untilFits(
+    'no alert remains',
+    () => evaluate('ALERTS'),
+    (all) => all.length === 0,
+  );
 
 /** Waits for the metrics of a healthy pair with this primary, whose epoch `cfha sites status` supplies. */
 async function untilPrimary(pair: Pair, evaluate: Evaluate, [primary, standby]: readonly [SiteNode, SiteNode]) {
@@ -131,7 +141,10 @@ export const endpointCases: readonly Case[] = [
     manualSteps: '',
     play: async (pair) => {
       await pair.sh('db2', 'cfha serve --uninstall');
-      const left = await pair.sh('db2', 'ls /run/cfha-site-status; systemctl list-unit-files --no-legend "cfha-s*" || true'); // prettier-ignore
+      const left = await pair.sh(
+        'db2',
+        'ls /run/cfha-site-status; systemctl list-unit-files --no-legend "cfha-s*" || true',
+      );
       expect(left.trim() === '', `left is ${left}`);
       pair.say(await pair.sh('db2', 'cfha serve --install'));
       await untilEndpointsReport(pair, 0, '"primary":"db1"');

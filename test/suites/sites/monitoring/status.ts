@@ -69,7 +69,11 @@ export const statusCases: readonly Case[] = [
     play: async (pair) => {
       const healthy = await untilReported(pair, 0, []);
       expect(healthy.serving.join() === 'db1' && healthy.todo.length === 0, 'db1 serves, and nothing is to do');
-      await waitUntil('a site reports both', async () => (await cfha(pair, 'db2', 'status --both').catch(() => '')).startsWith('writable   db1\n'), 90); // prettier-ignore
+      await waitUntil(
+        'a site reports both',
+        async () => (await cfha(pair, 'db2', 'status --both').catch(() => '')).startsWith('writable   db1\n'),
+        90,
+      );
       const config = await copyConfigToWitness(pair);
       const asked = await pair.on(gtm, ['env', 'CFHA_OWN_STATUS=1', 'cfha', 'sites', 'status', '--config', config]);
       expect(asked.code === 2, 'a host that is asked as a site, but is none, asks no further host');
@@ -79,7 +83,10 @@ export const statusCases: readonly Case[] = [
       await whileStopped(pair, ['db2', 'cfha-global-keeper'], () => untilReported(pair, 3, ['VOTERS_TOO_FEW on db2']));
       await whileStopped(pair, ['db5', 'cfha-global-keeper'], async () => {
         const { problems } = await untilReported(pair, 0, ['WITNESS_SILENT on db1', 'WITNESS_SILENT on db2']);
-        expect(problems.every(({ todo }) => todo.endsWith(addressOf('db5'))), 'the remedy names the witness'); // prettier-ignore
+        expect(
+          problems.every(({ todo }) => todo.endsWith(addressOf('db5'))),
+          'the remedy names the witness',
+        );
       });
       await untilReported(pair, 0, []);
     },

@@ -13,7 +13,8 @@ const secondsOfCut = 20;
 
 /** What the standby still has to replay when it is promoted: seconds of work. */
 async function holdReplay(pair: Pair): Promise<void> {
-  const sql = (node: 'db1' | 'db2', text: string) => pair.sh(node, `su -c "psql -XAtq vmdb_production" postgres <<'E'\n${text}\nE`, { timeoutMs: 180_000 }); // prettier-ignore
+  const sql = (node: 'db1' | 'db2', text: string) =>
+    pair.sh(node, `su -c "psql -XAtq vmdb_production" postgres <<'E'\n${text}\nE`, { timeoutMs: 180_000 });
   await sql('db2', 'select pg_wal_replay_pause()');
   await sql(
     'db1',
@@ -21,7 +22,7 @@ async function holdReplay(pair: Pair): Promise<void> {
 create index if not exists backlog_t on backlog (t);
 insert into backlog select n, md5(n::text) from generate_series(1, 400000) n`,
   );
-  const received = `select pg_last_wal_receive_lsn() > pg_last_wal_replay_lsn() and pg_last_wal_receive_lsn() >= '${(await sql('db1', 'select pg_current_wal_flush_lsn()')).trim()}'`; // prettier-ignore
+  const received = `select pg_last_wal_receive_lsn() > pg_last_wal_replay_lsn() and pg_last_wal_receive_lsn() >= '${(await sql('db1', 'select pg_current_wal_flush_lsn()')).trim()}'`;
   await waitUntil('the standby has received it', async () => (await sql('db2', received)).trim() === 't', 60);
 }
 
@@ -67,8 +68,18 @@ export const comparedFaults: readonly Fault[] = [
 
 /** Ours: the first site is the primary again, without a look at what was broken. */
 export async function settle(pair: Pair): Promise<void> {
-  const status = JSON.parse(await pair.sh('db1', 'cfha global status --json || true')) as { here: { server: string; gate: string } }; // prettier-ignore
+  const status = JSON.parse(await pair.sh('db1', 'cfha global status --json || true')) as {
+    here: { server: string; gate: string };
+  };
   if (status.here.server === 'primary' && status.here.gate === 'open') return;
   await cfha(pair, 'db1', 'rejoin --yes');
-  await waitUntil('switchover', () => cfha(pair, 'db1', 'switchover --yes').then(() => true, () => false), 60); // prettier-ignore
+  await waitUntil(
+    'switchover',
+    () =>
+      cfha(pair, 'db1', 'switchover --yes').then(
+        () => true,
+        () => false,
+      ),
+    60,
+  );
 }

@@ -88,11 +88,17 @@ export async function setUpReference(pair: Pair): Promise<void> {
 
 /** The first is the primary, the second its standby: what the reference's administrator has to do after each case. */
 export async function beginAnew(pair: Pair): Promise<void> {
-  await pair.sh('db2', `systemctl stop reference-cron 2>/dev/null || true; systemctl stop ${service}; rm -f /var/lib/postgresql/primary-failcount; ${firewall}`); // prettier-ignore
+  await pair.sh(
+    'db2',
+    `systemctl stop reference-cron 2>/dev/null || true; systemctl stop ${service}; rm -f /var/lib/postgresql/primary-failcount; ${firewall}`,
+  );
   await pair.sh('db1', `systemctl start ${service}`);
   await pair.sh('db2', `${folder}/pgsql-standby-initialize`, { timeoutMs: 120_000 });
   await waitUntil('the standby streams', async () => (await senders(pair, 'db1')) === '1', 30);
-  await pair.sh('db2', `systemctl reset-failed reference-cron 2>/dev/null || true; systemd-run -q --unit reference-cron sh -c 'while sleep 1; do ${folder}/pgsql-standby-check-promote; done'`); // prettier-ignore
+  await pair.sh(
+    'db2',
+    `systemctl reset-failed reference-cron 2>/dev/null || true; systemd-run -q --unit reference-cron sh -c 'while sleep 1; do ${folder}/pgsql-standby-check-promote; done'`,
+  );
 }
 
 async function senders(pair: Pair, node: SiteNode): Promise<string> {
@@ -101,7 +107,10 @@ async function senders(pair: Pair, node: SiteNode): Promise<string> {
 
 /** Removes the reference's scripts. The first site's server continues. */
 export async function removeReference(pair: Pair): Promise<void> {
-  await pair.sh('db2', `systemctl stop reference-cron || true; systemctl stop ${service}; rm -rf ${data}; iptables -F INPUT`); // prettier-ignore
+  await pair.sh(
+    'db2',
+    `systemctl stop reference-cron || true; systemctl stop ${service}; rm -rf ${data}; iptables -F INPUT`,
+  );
   for (const node of sites)
     await pair.sh(
       node,

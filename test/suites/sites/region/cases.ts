@@ -64,7 +64,10 @@ async function failOverLocally(pair: Pair, nodes: readonly string[], follower: s
     const isNotPromoted = () => readStatus(pair, follower).then((status) => status && status.here.server !== 'primary');
     const after = await staysWhile(`${follower} is not promoted`, isNotPromoted, async () => {
       await pair.testbed.power('off', before.host);
-      return untilServing(pair, nodes.filter((node) => node !== before.host)); // prettier-ignore
+      return untilServing(
+        pair,
+        nodes.filter((node) => node !== before.host),
+      );
     });
     expect(after.epoch === before.epoch, `the epoch has moved from ${before.epoch} to ${after.epoch}`);
   });
@@ -138,7 +141,11 @@ async function isolateFirstSite(pair: Pair): Promise<void> {
     await untilServing(pair, ['db2']);
     for (const node of firstNodes) await pair.sh(node, 'nft flush ruleset');
     for (const node of firstNodes)
-      await waitUntil(`${node} has stopped`, async () => (await readStatus(pair, node))?.here.server === 'stopped', patienceSeconds); // prettier-ignore
+      await waitUntil(
+        `${node} has stopped`,
+        async () => (await readStatus(pair, node))?.here.server === 'stopped',
+        patienceSeconds,
+      );
   });
 }
 
@@ -171,7 +178,11 @@ async function refuseCommandsOfServers(pair: Pair): Promise<void> {
 /** Neither the ticket nor a copy of the other site's data may change what the region file describes. */
 async function untilNoDrift(pair: Pair, region: string): Promise<void> {
   const isUnchanged = async () => {
-    const { code, stdout, stderr } = await pair.on('admin', [built, 'bootstrap', locateRegionFile(pair, region), '--check'], { timeoutMs: 300_000 }); // prettier-ignore
+    const { code, stdout, stderr } = await pair.on(
+      'admin',
+      [built, 'bootstrap', locateRegionFile(pair, region), '--check'],
+      { timeoutMs: 300_000 },
+    );
     if (code !== 0) pair.say(stdout + stderr);
     return code === 0;
   };

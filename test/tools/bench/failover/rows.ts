@@ -110,18 +110,37 @@ const smallWorks: readonly Work[] = [
       { name: 'idle standby', unit: '%', goal: plus('floor', 3) },
     ],
   },
-  // prettier-ignore
-  ...([
-    { name: planned, action: 'switchover', subjects, goal: equalTo('patroni') },
-    { name: killed, action: 'crash', subjects, goal: plus('floor', 0.7), protection: times(0.7, 'patroni') },
-    { name: plug, action: 'plug', subjects, goal: plus('floor', 1) },
-    { name: 'network cut, quorum device', action: 'cut', region: 'quorum device', subjects: ['ours', ...patronis],
-      goal: plus('power loss', 2), baseline: { peer: 'power loss', row: plug } },
-    { name: 'postmaster frozen', action: 'freeze', subjects: ['ours'], goal: fixed(20) },
-    { name: 'network cut, fast', action: 'cut', isFast: true, subjects: onPacemaker, goal: plus('floor', 1.5) },
-    { name: 'plug pulled, fast', action: 'plug', isFast: true, subjects: onPacemaker, goal: both(plus('floor', 1), fixed(5)) },
-    { name: 'plug pulled, fast, three nodes', action: 'plug', region: 'three nodes', subjects: ['ours'], goal: fixed(7) },
-  ] satisfies Fault[]).map(defineFault),
+  ...(
+    [
+      { name: planned, action: 'switchover', subjects, goal: equalTo('patroni') },
+      { name: killed, action: 'crash', subjects, goal: plus('floor', 0.7), protection: times(0.7, 'patroni') },
+      { name: plug, action: 'plug', subjects, goal: plus('floor', 1) },
+      {
+        name: 'network cut, quorum device',
+        action: 'cut',
+        region: 'quorum device',
+        subjects: ['ours', ...patronis],
+        goal: plus('power loss', 2),
+        baseline: { peer: 'power loss', row: plug },
+      },
+      { name: 'postmaster frozen', action: 'freeze', subjects: ['ours'], goal: fixed(20) },
+      { name: 'network cut, fast', action: 'cut', isFast: true, subjects: onPacemaker, goal: plus('floor', 1.5) },
+      {
+        name: 'plug pulled, fast',
+        action: 'plug',
+        isFast: true,
+        subjects: onPacemaker,
+        goal: both(plus('floor', 1), fixed(5)),
+      },
+      {
+        name: 'plug pulled, fast, three nodes',
+        action: 'plug',
+        region: 'three nodes',
+        subjects: ['ours'],
+        goal: fixed(7),
+      },
+    ] satisfies Fault[]
+  ).map(defineFault),
   {
     name: 'idle, 300 databases',
     action: 'idle',

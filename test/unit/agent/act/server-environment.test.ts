@@ -34,9 +34,12 @@ describe('the environment of a server', () => {
   });
 
   it('protects the postmaster and not its children, unless an administrator has set it otherwise', () => {
-    expect(buildServerEnvironment({}, server)).toMatchObject({ PG_OOM_ADJUST_FILE: '/proc/self/oom_score_adj', PG_OOM_ADJUST_VALUE: '0' });
+    expect(buildServerEnvironment({}, server)).toMatchObject({
+      PG_OOM_ADJUST_FILE: '/proc/self/oom_score_adj',
+      PG_OOM_ADJUST_VALUE: '0',
+    });
     expect(buildServerEnvironment({ PG_OOM_ADJUST_VALUE: '100' }, server)['PG_OOM_ADJUST_VALUE']).toBe('100');
-  }); // prettier-ignore
+  });
 
   it('has Pacemaker’s PATH and no relative directory', () => {
     expect(buildServerPath(given)).toBe('/usr/local/bin:/usr/bin:/usr/sbin:/sbin:/bin');
@@ -56,6 +59,10 @@ describe('the environment of a server', () => {
 describe('a protected program', () => {
   it('receives its arguments unchanged, and its exit code is returned', () => {
     const [file, ...args] = withOomProtection(['sh', '-c', 'printf %s "$1"; exit 7', 'x', `a'b "c" $(id) *`]);
-    expect(spawnSync(file, args, { encoding: 'utf8' })).toMatchObject({ status: 7, stdout: `a'b "c" $(id) *`, stderr: '' });
+    expect(spawnSync(file, args, { encoding: 'utf8' })).toMatchObject({
+      status: 7,
+      stdout: `a'b "c" $(id) *`,
+      stderr: '',
+    });
   });
-}); // prettier-ignore
+});

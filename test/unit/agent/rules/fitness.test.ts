@@ -105,24 +105,39 @@ const quorum = (count: number) => ({ parameters: { synchronous_standbys: `${coun
 const hanging = { dataStatus: 'STREAMING|ASYNC', syncPoint: '0000000003000001' };
 const both = ['db2', 'db3'];
 
-// prettier-ignore
 it.each<[string, Standbys, readonly string[] | undefined]>([
   ['a standby with all WAL joins an unfit one', { names: ['db2'], db2: unfit }, both],
   ['one that lags does not', { names: ['db2'], db2: unfit, sender: behind }, undefined],
-  ['one that keeps up with a busy primary does', { names: ['db2'], db2: unfit, sender: behind, later: [{ ...streaming, applicationName: 'db3' }] }, both],
+  [
+    'one that keeps up with a busy primary does',
+    { names: ['db2'], db2: unfit, sender: behind, later: [{ ...streaming, applicationName: 'db3' }] },
+    both,
+  ],
   ['one that has failed does not', { names: ['db2'], db2: unfit, db3: ago('failed', 1e9) }, undefined],
   ['one that hangs gets a moment', { names: both, db2: unfit, db3: { ...hanging, ...ago('since', 1000) } }, undefined],
   ['and then leaves', { names: both, db2: unfit, db3: { ...hanging, ...ago('since', 4000) } }, ['db2']],
   ['the unfit one stays while the other lags', { names: both, db2: unfit, sender: behind }, undefined],
-  ['it returns if its replacement holds up commits', { names: ['db3'], db2: unfit, db3: ago('since', 1e6), sender: late }, ['db3', 'db2']],
-  ['and the replacement leaves', { names: ['db3', 'db2'], db2: unfit, db3: ago('failed', 1000), sender: late }, ['db2']],
+  [
+    'it returns if its replacement holds up commits',
+    { names: ['db3'], db2: unfit, db3: ago('since', 1e6), sender: late },
+    ['db3', 'db2'],
+  ],
+  [
+    'and the replacement leaves',
+    { names: ['db3', 'db2'], db2: unfit, db3: ago('failed', 1000), sender: late },
+    ['db2'],
+  ],
   ['it does not displace a standby that never replaced it', { names: ['db3'], db2: unfit, sender: late }, undefined],
   ['an unfit voter stays while the other lags', { names: both, db2: unfit, sender: behind, ...quorum(1) }, undefined],
   ['it does not return for a brief lag', { names: ['db3'], db2: unfit, sender: behind, ...quorum(1) }, undefined],
   ['it returns if commits wait', { names: ['db3'], db2: unfit, sender: late, ...quorum(1) }, ['db3', 'db2']],
   ['and then stays', { names: both, db2: unfit, db3: ago('failed', 1e9), ...quorum(1) }, undefined],
   ['a voter that lags does not raise the quorum', { names: ['db2'], sender: behind, ...quorum(2) }, undefined],
-  ['nor does it join beside external standbys', { names: ['db2'], sender: behind, parameters: { external_standby_node_list: 'far' } }, undefined],
+  [
+    'nor does it join beside external standbys',
+    { names: ['db2'], sender: behind, parameters: { external_standby_node_list: 'far' } },
+    undefined,
+  ],
 ])('%s', (_, standbys, names) => expect(decideNames(standbys)).toEqual(names));
 
 const out = { dataStatus: 'DISCONNECT' };

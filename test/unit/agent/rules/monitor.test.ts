@@ -17,22 +17,39 @@ import { aCall, aNode, anAnswer, aPrimary, aSnapshotOfEachState, history, stream
 const promoted = { role: 'Promoted' } as const;
 const probe = { OCF_RESKEY_CRM_meta_interval: '0' };
 const checked = { check_wal_receiver: 'true' };
-const old = { status: 'STOP', obstacle: 'old', promoting: 'yes', xlogLoc: 'old', history: 'old', lineage: 'old', receiverStatus: 'old' } as const; // prettier-ignore
-const leader = (values = {}) => aNode('db1', { score: '1000', dataStatus: 'LATEST', status: 'PRI', timeline: history, ...values }, promoted); // prettier-ignore
+const old = {
+  status: 'STOP',
+  obstacle: 'old',
+  promoting: 'yes',
+  xlogLoc: 'old',
+  history: 'old',
+  lineage: 'old',
+  receiverStatus: 'old',
+} as const;
+const leader = (values = {}) =>
+  aNode('db1', { score: '1000', dataStatus: 'LATEST', status: 'PRI', timeline: history, ...values }, promoted);
 const follower = aNode('db2', { dataStatus: 'STREAMING|ASYNC', status: 'HS:async', score: '100' });
 
-function inRegion(state: keyof typeof aSnapshotOfEachState, nodes: readonly ClusterNode[], changes: Partial<Snapshot> = {}): Snapshot {
+function inRegion(
+  state: keyof typeof aSnapshotOfEachState,
+  nodes: readonly ClusterNode[],
+  changes: Partial<Snapshot> = {},
+): Snapshot {
   const cluster = { nodes: Object.fromEntries(nodes.map((node) => [node.name, node])), quorate: true, fencing: true };
   return { ...aSnapshotOfEachState[state], cluster, ...changes };
-} // prettier-ignore
+}
 
 const summary = ({ steps, then, because }: Decision) => ({ steps: steps.map(inWords), then, code: because?.code });
 
 describe('the monitor of a primary', () => {
   const parameters = { ...checked, replication_slot_name: 'ha', maximum_lag_on_failover: '1' };
   type World = readonly [given?: Record<string, string>, env?: object, changes?: Partial<Snapshot>];
-  const watch = (nodes: readonly ClusterNode[], given: Partial<Snapshot> = {}, env: Record<string, string> = {}, changes: object = {}) =>
-    summary(monitorPrimary(inRegion('primary', nodes, changes), aCall(given, { ...env }))); // prettier-ignore
+  const watch = (
+    nodes: readonly ClusterNode[],
+    given: Partial<Snapshot> = {},
+    env: Record<string, string> = {},
+    changes: object = {},
+  ) => summary(monitorPrimary(inRegion('primary', nodes, changes), aCall(given, { ...env })));
 
   it('writes nothing where all is recorded', () =>
     expect(watch([leader(), follower])).toEqual({ steps: [], then: 'promoted', code: undefined }));
@@ -75,7 +92,9 @@ describe('the monitor of a primary', () => {
       then: 'look again',
       code: undefined,
     });
-    expect(watch(nodes, { ...sync, monitor_sql: 'select 2' }, probe).steps).not.toContain('set promoting of db1 to yes');
+    expect(watch(nodes, { ...sync, monitor_sql: 'select 2' }, probe).steps).not.toContain(
+      'set promoting of db1 to yes',
+    );
     expect(watch(nodes, { ...sync, go_alone: 'unproven' }, probe).steps).not.toContain('set promoting of db1 to yes');
     expect(watch(nodes, sync).steps).not.toContain('set promoting of db1 to yes');
     expect(watch([leader(), ...nodes.slice(1)], sync, probe).steps).not.toContain('set promoting of db1 to yes');
@@ -95,16 +114,24 @@ describe('the monitor of a primary', () => {
 
   it('fails if monitor_sql fails', () => {
     const session = { answer: aPrimary(), monitorSqlFailure: 'no table' };
-    expect(watch([leader(), follower], {}, {}, { session })).toEqual({ steps: [], then: 'generic', code: 'MONITOR_SQL_FAILED' });
+    expect(watch([leader(), follower], {}, {}, { session })).toEqual({
+      steps: [],
+      then: 'generic',
+      code: 'MONITOR_SQL_FAILED',
+    });
   });
 
   it('names the user who cannot see the standbys', () => {
     const session = { answer: aPrimary({ senders: [{ ...streaming, state: undefined }] }) };
-    const because = (given = {}) => monitorPrimary(inRegion('primary', [leader(), follower], { session }), aCall(given)).because;
+    const because = (given = {}) =>
+      monitorPrimary(inRegion('primary', [leader(), follower], { session }), aCall(given)).because;
     expect(because()).toEqual({ code: 'MONITOR_BLIND', user: 'postgres' });
-    expect(because({ monitor_user: 'watcher', monitor_password: 'x' })).toEqual({ code: 'MONITOR_BLIND', user: 'watcher' });
+    expect(because({ monitor_user: 'watcher', monitor_password: 'x' })).toEqual({
+      code: 'MONITOR_BLIND',
+      user: 'watcher',
+    });
   });
-}); // prettier-ignore
+});
 
 describe('the monitor of a primary in sync mode', () => {
   const sync = { rep_mode: 'sync', tmpdir: '/t', config: '/c' };
@@ -150,10 +177,15 @@ describe('the monitor of a primary in sync mode', () => {
 
 describe('the monitor of a standby', () => {
   type World = readonly [changes?: Partial<Snapshot>, given?: Record<string, string>, env?: object];
-  const watch = (nodes: readonly ClusterNode[], changes: Partial<Snapshot> = {}, given: Record<string, string> = {}, env: object = {}) =>
-    summary(monitorStandby(inRegion('standby', nodes, changes), aCall(given, { ...env })));
+  const watch = (
+    nodes: readonly ClusterNode[],
+    changes: Partial<Snapshot> = {},
+    given: Record<string, string> = {},
+    env: object = {},
+  ) => summary(monitorStandby(inRegion('standby', nodes, changes), aCall(given, { ...env })));
   const primary = aNode('db2', { status: 'PRI', dataStatus: 'LATEST', timeline: history }, promoted);
-  const standby = (values = {}) => aNode('db1', { dataStatus: 'STREAMING|ASYNC', status: 'HS:async', score: '100', ...values });
+  const standby = (values = {}) =>
+    aNode('db1', { dataStatus: 'STREAMING|ASYNC', status: 'HS:async', score: '100', ...values });
 
   it('beside a primary deletes what it had published, and slots that it had', () => {
     const session = { answer: anAnswer({ physicalSlots: ['ha_db2'] }) };
@@ -217,35 +249,57 @@ describe('the monitor of a standby', () => {
 
   it('is banned by a probe', () => {
     expect(watch([standby(), primary], {}, {}, probe).steps).toEqual(['set score of db1 to -INFINITY']);
-    const elected = watch([standby()], { session: { answer: anAnswer({ walReceiver: false }) } }, { election: 'published' }, probe);
+    const elected = watch(
+      [standby()],
+      { session: { answer: anAnswer({ walReceiver: false }) } },
+      { election: 'published' },
+      probe,
+    );
     expect(elected.steps.slice(0, 2)).toEqual(['set score of db1 to -INFINITY', 'set status of db1 to HS:alone']);
   });
 
   it('writes nothing while the cluster cannot be read', () =>
     expect(watch([], { cluster: undefined })).toEqual({ steps: [], then: 'success', code: 'CLUSTER_UNREADABLE' }));
-}); // prettier-ignore
+});
 
 describe('the monitor of a single server', () => {
   const single = aCall({ rep_mode: 'slave', ...checked });
   const failing = { session: { answer: anAnswer(), monitorSqlFailure: 'no table' } };
 
   it('records the WAL receiver, and fails if monitor_sql fails', () => {
-    expect(summary(monitorSingleServer(inRegion('standby', []), single))).toEqual({ steps: ['set receiverStatus of db1 to normal'], then: 'success', code: undefined });
-    expect(summary(monitorSingleServer(inRegion('primary', []), single)).steps).toEqual(['set receiverStatus of db1 to ERROR']);
-    expect(summary(monitorSingleServer(inRegion('standby', [], failing), single))).toEqual({ steps: ['set receiverStatus of db1 to normal'], then: 'generic', code: 'MONITOR_SQL_FAILED' });
+    expect(summary(monitorSingleServer(inRegion('standby', []), single))).toEqual({
+      steps: ['set receiverStatus of db1 to normal'],
+      then: 'success',
+      code: undefined,
+    });
+    expect(summary(monitorSingleServer(inRegion('primary', []), single)).steps).toEqual([
+      'set receiverStatus of db1 to ERROR',
+    ]);
+    expect(summary(monitorSingleServer(inRegion('standby', [], failing), single))).toEqual({
+      steps: ['set receiverStatus of db1 to normal'],
+      then: 'generic',
+      code: 'MONITOR_SQL_FAILED',
+    });
   });
 
   it('records nothing of the receiver without check_wal_receiver', () => {
     expect(summary(monitorSingleServer(inRegion('standby', []), aCall({ rep_mode: 'slave' }))).steps).toEqual([]);
-    expect(summary(monitorStoppedServer(inRegion('stopped', []), single))).toEqual({ steps: ['set receiverStatus of db1 to ERROR'], then: 'notRunning', code: undefined });
+    expect(summary(monitorStoppedServer(inRegion('stopped', []), single))).toEqual({
+      steps: ['set receiverStatus of db1 to ERROR'],
+      then: 'notRunning',
+      code: undefined,
+    });
   });
 
   it('waits for monitor_sql after a start, and then gives its message', () => {
     const late = { ...failing, remainingMs: 600 };
     expect(awaitMonitorSql(inRegion('standby', [], failing), single).then).toBe('look again');
-    expect(awaitMonitorSql(inRegion('standby', [], late), single).because).toEqual({ code: 'MONITOR_SQL_FAILED', message: 'no table' });
+    expect(awaitMonitorSql(inRegion('standby', [], late), single).because).toEqual({
+      code: 'MONITOR_SQL_FAILED',
+      message: 'no table',
+    });
   });
-}); // prettier-ignore
+});
 
 it('a region has a primary if any node is promoted', () => {
   expect(hasPromotedNode(inRegion('standby', [aNode('db1'), aNode('db2', {}, promoted)]))).toBe(true);

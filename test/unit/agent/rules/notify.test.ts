@@ -20,13 +20,15 @@ const plain: World = { names: {}, state: 'standby', changes: {}, values: {}, giv
 function notify(moment: string, world: Partial<World> = {}) {
   const { names, state, changes, values, given } = { ...plain, ...world };
   const [type, operation] = moment.split('-');
-  const lists = Object.fromEntries(Object.entries(names).map(([name, nodes]) => [`OCF_RESKEY_CRM_meta_notify_${name}_uname`, nodes]));
+  const lists = Object.fromEntries(
+    Object.entries(names).map(([name, nodes]) => [`OCF_RESKEY_CRM_meta_notify_${name}_uname`, nodes]),
+  );
   const env = { OCF_RESKEY_CRM_meta_notify_type: type, OCF_RESKEY_CRM_meta_notify_operation: operation, ...lists };
   const nodes = { db1: aNode('db1', values), db2: aNode('db2', { baseline: '0000000002000000' }), db3: aNode('db3') };
   const snapshot = { ...aSnapshotOfEachState[state], cluster: { nodes, quorate: true, fencing: true }, ...changes };
   const decision: Decision = handleNotification(snapshot, aCall({ node_list: 'db1 db2 db3', ...given }, env));
   return { steps: decision.steps.map(inWords), then: decision.then, because: decision.because };
-} // prettier-ignore
+}
 
 const nothing = { steps: [], then: 'success', because: undefined };
 const sync = { rep_mode: 'sync' };
@@ -112,9 +114,19 @@ describe('after a demotion', () => {
 it('in sync mode the primary looks again if more can be recorded', () => {
   const nodes = { db1: aNode('db1', { timeline: history }), db2: aNode('db2', { dataStatus: 'STREAMING|SYNC' }) };
   const changes = { syncNames: ['db2'], cluster: { nodes, quorate: true, fencing: true } };
-  const found = notify('post-stop', { names: { master: 'db1' }, state: 'primary', changes, given: { ...sync, node_list: 'db1 db2' } }); // prettier-ignore
+  const found = notify('post-stop', {
+    names: { master: 'db1' },
+    state: 'primary',
+    changes,
+    given: { ...sync, node_list: 'db1 db2' },
+  });
   expect(found.then).toBe('success');
   const gone = { ...aSnapshotOfEachState.primary.session, answer: { ...anAnswer({ inRecovery: false }), senders: [] } };
-  const lost = notify('post-stop', { names: { master: 'db1' }, state: 'primary', changes: { ...changes, session: gone }, given: { ...sync, node_list: 'db1 db2' } }); // prettier-ignore
+  const lost = notify('post-stop', {
+    names: { master: 'db1' },
+    state: 'primary',
+    changes: { ...changes, session: gone },
+    given: { ...sync, node_list: 'db1 db2' },
+  });
   expect(lost).toMatchObject({ steps: ['set dataStatus of db2 to DISCONNECT'], then: 'look again' });
 });

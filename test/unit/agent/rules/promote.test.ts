@@ -12,21 +12,36 @@ const unproven = { go_alone: 'unproven' };
 
 type RegionParts = readonly [changes?: Partial<Snapshot>, values?: Parameters<typeof aNode>[1], peer?: ClusterNode];
 
-function found(state: 'standby' | 'primary' | 'stopped', changes: Partial<Snapshot> = {}, values: Parameters<typeof aNode>[1] = {}, peer: ClusterNode = aNode('db2')): Snapshot {
+function found(
+  state: 'standby' | 'primary' | 'stopped',
+  changes: Partial<Snapshot> = {},
+  values: Parameters<typeof aNode>[1] = {},
+  peer: ClusterNode = aNode('db2'),
+): Snapshot {
   const nodes = { db1: aNode('db1', values), db2: peer };
   return { ...aSnapshotOfEachState[state], cluster: { nodes, quorate: true, fencing: true }, ...changes };
-} // prettier-ignore
+}
 
 const summary = ({ steps, then, because }: Decision) => ({ steps: steps.map(inWords), then, code: because?.code });
 
 describe('the promotion of a standby', () => {
   const promote = (given = {}, ...[changes = {}, ...others]: RegionParts) =>
-    summary(promoteStandby(found('standby', { notes: ['a'], ...changes }, ...others), aCall({ ...unproven, ...given })));
-  const recorded = ['remove xlog_note.0', `set promoting of db1 to ${history} db1= db2=`, 'set dataStatus of db2 to DISCONNECT'];
+    summary(
+      promoteStandby(found('standby', { notes: ['a'], ...changes }, ...others), aCall({ ...unproven, ...given })),
+    );
+  const recorded = [
+    'remove xlog_note.0',
+    `set promoting of db1 to ${history} db1= db2=`,
+    'set dataStatus of db2 to DISCONNECT',
+  ];
   const locked = ['write PGSQL.lock', 'set baseline of db1 to 0000000003000000'];
 
   it('records it, rules the others out, and locks the data before the server is promoted', () =>
-    expect(promote()).toEqual({ steps: [...recorded, ...locked, 'promote server'], then: 'look again', code: 'PROMOTING' }));
+    expect(promote()).toEqual({
+      steps: [...recorded, ...locked, 'promote server'],
+      then: 'look again',
+      code: 'PROMOTING',
+    }));
 
   it('waits with the lock until the records are proven', () =>
     expect(promote({ go_alone: 'proven' })).toEqual({ steps: recorded, then: 'look again', code: undefined }));
@@ -34,7 +49,12 @@ describe('the promotion of a standby', () => {
   it('by a restart removes standby.signal while the server is down', () => {
     const restart = ['stop server (fast for 30 s)', 'remove standby.signal', 'start server'];
     const given = { restart_on_promote: 'true', check_wal_receiver: 'true' };
-    expect(promote(given, {}, { receiverStatus: 'normal' }).steps).toEqual([...recorded, ...locked, 'delete receiverStatus of db1', ...restart]);
+    expect(promote(given, {}, { receiverStatus: 'normal' }).steps).toEqual([
+      ...recorded,
+      ...locked,
+      'delete receiverStatus of db1',
+      ...restart,
+    ]);
     expect(promote({ ...given, stop_escalate_in_slave: '7' }).steps).toContain('stop server (fast for 7 s)');
   });
 
@@ -56,22 +76,40 @@ describe('the promotion of a standby', () => {
 
   it('restarts a server with lower limits first, unless the promotion restarts it anyway', () => {
     const limits = { ...standbyLimitDefaults, max_connections: 300 };
-    const changes = { session: { answer: anAnswer({ pausedWith: standbyLimitDefaults }) }, configured: { settings: {}, limits } };
+    const changes = {
+      session: { answer: anAnswer({ pausedWith: standbyLimitDefaults }) },
+      configured: { settings: {}, limits },
+    };
     expect(promote({}, changes).steps.join()).toMatch(/DISCONNECT,write PGSQL.lock,set baseline[^,]*$/);
     const { steps, code } = promote({}, { ...changes, lock: true });
-    expect([...steps.slice(-2), code]).toEqual(['stop server (fast for 30 s)', 'start server with its own max_connections', 'LIMITS_BELOW']);
+    expect([...steps.slice(-2), code]).toEqual([
+      'stop server (fast for 30 s)',
+      'start server with its own max_connections',
+      'LIMITS_BELOW',
+    ]);
     expect(promote({ restart_on_promote: 'true' }, changes).code).toBe('PROMOTING');
   });
-}); // prettier-ignore
+});
 
 describe('a promoted server', () => {
   const finish = (changes: Partial<Snapshot> = {}, values = {}, given = {}) =>
     summary(finishPromotion(found('primary', changes, values), aCall(given)));
-  const old = { promoting: 'yes', lineage: 'old', handover: 'old', acceptLoss: 'all', obstacle: 'old', status: 'HS:alone' } as const;
+  const old = {
+    promoting: 'yes',
+    lineage: 'old',
+    handover: 'old',
+    acceptLoss: 'all',
+    obstacle: 'old',
+    status: 'HS:alone',
+  } as const;
   const elected = ['set score of db1 to 1000', 'set status of db1 to PRI'];
 
   it('has its timeline recorded before the mark of the promotion goes', () =>
-    expect(finish({ lock: true }, old)).toEqual({ steps: [`set timeline of db1 to ${history}`], then: 'look again', code: undefined }));
+    expect(finish({ lock: true }, old)).toEqual({
+      steps: [`set timeline of db1 to ${history}`],
+      then: 'look again',
+      code: undefined,
+    }));
 
   it('then has every other record corrected', () => {
     expect(finish({ lock: true }, { ...old, timeline: history }, { replication_slot_name: 'ha' })).toEqual({
@@ -91,14 +129,22 @@ describe('a promoted server', () => {
   });
 
   it('without a mark is recorded in one look', () =>
-    expect(finish().steps).toEqual([`set timeline of db1 to ${history}`, 'set dataStatus of db1 to LATEST', ...elected]));
+    expect(finish().steps).toEqual([
+      `set timeline of db1 to ${history}`,
+      'set dataStatus of db1 to LATEST',
+      ...elected,
+    ]));
 
   it('has to succeed with monitor_sql, and must be no rogue', () => {
     const session = { answer: aPrimary(), monitorSqlFailure: 'x' };
     expect(finish({ session })).toEqual({ steps: ['wait 200 ms'], then: 'look again', code: undefined });
-    expect(finish({}, { dataStatus: 'DISCONNECT' })).toEqual({ steps: ['set score of db1 to -INFINITY', 'write PGSQL.lock'], then: 'generic', code: 'ROGUE_PRIMARY' });
+    expect(finish({}, { dataStatus: 'DISCONNECT' })).toEqual({
+      steps: ['set score of db1 to -INFINITY', 'write PGSQL.lock'],
+      then: 'generic',
+      code: 'ROGUE_PRIMARY',
+    });
   });
-}); // prettier-ignore
+});
 
 it('a stopped server is promoted only if its promotion by a restart was interrupted', () => {
   const promote = (changes: Partial<Snapshot>, values: object, given: Record<string, string>) =>

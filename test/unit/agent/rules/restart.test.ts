@@ -15,11 +15,20 @@ function inRegion(snapshot: Snapshot, request: string | undefined, changes: Part
   const leads = snapshot === primary;
   const restart = request === undefined ? {} : { restart: request };
   const [first, second] = leads ? [restart, {}] : [{}, restart];
-  const leader = aNode(leads ? 'db1' : 'db2', { score: '1000', dataStatus: 'LATEST', status: 'PRI', timeline: history, ...first }, { role: 'Promoted' });
-  const follower = aNode(leads ? 'db2' : 'db1', { dataStatus: 'STREAMING|ASYNC', status: 'HS:async', score: '100', ...second });
+  const leader = aNode(
+    leads ? 'db1' : 'db2',
+    { score: '1000', dataStatus: 'LATEST', status: 'PRI', timeline: history, ...first },
+    { role: 'Promoted' },
+  );
+  const follower = aNode(leads ? 'db2' : 'db1', {
+    dataStatus: 'STREAMING|ASYNC',
+    status: 'HS:async',
+    score: '100',
+    ...second,
+  });
   const nodes = Object.fromEntries([leader, follower].map((node) => [node.name, node]));
   return { ...snapshot, cluster: { nodes, quorate: true, fencing: true }, remainingMs: 50_000, ...changes };
-} // prettier-ignore
+}
 
 describe('the monitor of a primary', () => {
   const watch = (request: string | undefined, changes?: Partial<Snapshot>) =>

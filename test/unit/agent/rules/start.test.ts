@@ -17,10 +17,15 @@ const old = { score: '1000', baseline: 'old', xlogLoc: 'old', lineage: 'old', st
 
 type RegionParts = readonly [changes?: Partial<Snapshot>, values?: Parameters<typeof aNode>[1], peer?: ClusterNode];
 
-function found(state: 'standby' | 'stopped', changes: Partial<Snapshot> = {}, values: Parameters<typeof aNode>[1] = {}, peer: ClusterNode = aNode('db2')): Snapshot {
+function found(
+  state: 'standby' | 'stopped',
+  changes: Partial<Snapshot> = {},
+  values: Parameters<typeof aNode>[1] = {},
+  peer: ClusterNode = aNode('db2'),
+): Snapshot {
   const nodes = { db1: aNode('db1', values), db2: peer };
   return { ...aSnapshotOfEachState[state], cluster: { nodes, quorate: true, fencing: true }, ...changes };
-} // prettier-ignore
+}
 
 const summary = ({ steps, then, because }: Decision) => ({ steps: steps.map(inWords), then, code: because?.code });
 const promoted = aNode('db2', { timeline: history }, { role: 'Promoted' });
@@ -185,7 +190,8 @@ describe('a standby that has started', () => {
 });
 
 describe('the start of a single server', () => {
-  const start = (rep_mode: string, changes: Partial<Snapshot> = {}) => summary(startSingleServer(found('stopped', changes), aCall({ rep_mode }))); // prettier-ignore
+  const start = (rep_mode: string, changes: Partial<Snapshot> = {}) =>
+    summary(startSingleServer(found('stopped', changes), aCall({ rep_mode })));
   const server = ['remove postmaster.pid', 'start server'];
 
   it('writes the files of a standby in mode slave only', () => {
@@ -208,7 +214,8 @@ describe('the start of a single server', () => {
 
   it('ends when monitor_sql succeeds', () => {
     const failing = { session: { answer: anAnswer(), monitorSqlFailure: 'x' } };
-    const finish = (changes: Partial<Snapshot>) => finishSingleStart(found('standby', changes), aCall({ rep_mode: 'slave' })).then; // prettier-ignore
+    const finish = (changes: Partial<Snapshot>) =>
+      finishSingleStart(found('standby', changes), aCall({ rep_mode: 'slave' })).then;
     expect([finish({}), finish(failing)]).toEqual(['success', 'look again']);
   });
 });

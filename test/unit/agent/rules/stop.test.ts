@@ -14,7 +14,15 @@ import type { Snapshot } from '../../../../agent/snapshot.ts';
 import { describeStep as inWords } from '../../../../agent/steps.ts';
 import { aCall, aNode, aSnapshotOfEachState, history } from '../pretend-region.ts';
 
-const old = { score: '1000', baseline: 'old', xlogLoc: 'old', lineage: 'old', status: 'PRI', receiverStatus: 'old', dataStatus: 'LATEST' } as const; // prettier-ignore
+const old = {
+  score: '1000',
+  baseline: 'old',
+  xlogLoc: 'old',
+  lineage: 'old',
+  status: 'PRI',
+  receiverStatus: 'old',
+  dataStatus: 'LATEST',
+} as const;
 const checked = { check_wal_receiver: 'true' };
 const noOther = { OCF_RESKEY_CRM_meta_notify_slave_uname: ' ' };
 const toStandby = { ...checked, demote_to: 'standby' };
@@ -48,13 +56,25 @@ describe('a stop', () => {
 
   it('of a single server writes nothing of an election', () => {
     const call = aCall({ rep_mode: 'slave', ...checked });
-    expect(summary(stopServer(found('standby'), call)).steps).toEqual(['delete receiverStatus of db1', 'stop server (fast for 50 s)']);
-    expect(summary(finishSingleStop(found('stopped'), call))).toEqual({ steps: ['delete receiverStatus of db1'], then: 'success', code: undefined });
+    expect(summary(stopServer(found('standby'), call)).steps).toEqual([
+      'delete receiverStatus of db1',
+      'stop server (fast for 50 s)',
+    ]);
+    expect(summary(finishSingleStop(found('stopped'), call))).toEqual({
+      steps: ['delete receiverStatus of db1'],
+      then: 'success',
+      code: undefined,
+    });
     expect(summary(finishSingleStop(found('stopped'), aCall({ rep_mode: 'slave' }))).steps).toEqual([]);
   });
 
   it('ends with the status STOP, and without names that commits would wait for', () => {
-    const steps = ['set score of db1 to -INFINITY', 'delete xlogLoc of db1', 'delete lineage of db1', 'set status of db1 to STOP'];
+    const steps = [
+      'set score of db1 to -INFINITY',
+      'delete xlogLoc of db1',
+      'delete lineage of db1',
+      'set status of db1 to STOP',
+    ];
     const finished = (mode: string, syncNames?: readonly string[]) =>
       summary(finishStop(found('stopped', { syncNames }), aCall({ rep_mode: mode })));
     expect(finished('sync', ['db2'])).toEqual({
@@ -62,16 +82,22 @@ describe('a stop', () => {
       then: 'success',
       code: undefined,
     });
-    for (const [mode, names] of [['sync', []], ['sync', undefined], ['async', ['db2']]] as const)
+    for (const [mode, names] of [
+      ['sync', []],
+      ['sync', undefined],
+      ['async', ['db2']],
+    ] as const)
       expect(finished(mode, names).steps).toEqual([...steps, 'delete baseline of db1']);
   });
 
   it('takes a promotion back that did not happen', () => {
     const { steps, code } = summary(finishStop(found('stopped', { walTimeline: 1 }, failed), aCall()));
     expect([steps.slice(0, 2), code]).toEqual([['remove PGSQL.lock', 'delete promoting of db1'], 'TAKEN_BACK']);
-    expect(summary(stopServer(found('primary', { walTimeline: 2, lock: true }, failed), aCall())).steps[0]).toBe('set timeline of db1 to 00000002-7000000000000000001');
+    expect(summary(stopServer(found('primary', { walTimeline: 2, lock: true }, failed), aCall())).steps[0]).toBe(
+      'set timeline of db1 to 00000002-7000000000000000001',
+    );
   });
-}); // prettier-ignore
+});
 
 describe('a demotion', () => {
   it('bans the node, and then stops the server', () => {
@@ -94,17 +120,21 @@ describe('a demotion', () => {
   });
 
   it('removes the lock after the server has ended if no other instance runs, unless the data are a rogue’s', () => {
-    const last = (changes: Partial<Snapshot>, env = {}) => summary(demoteServer(found('primary', changes), aCall({}, env))).steps.at(-1);
+    const last = (changes: Partial<Snapshot>, env = {}) =>
+      summary(demoteServer(found('primary', changes), aCall({}, env))).steps.at(-1);
     expect(last({ lock: true }, noOther)).toBe('remove PGSQL.lock');
     expect([last({ lock: true }), last(rogue, noOther)]).toEqual(Array(2).fill('stop server (fast for 50 s)'));
     expect(summary(demoteServer(found('primary', rogue), aCall())).steps).toContain('write PGSQL.lock');
   });
 
   it('concludes a started promotion', () =>
-    expect(summary(demoteServer(found('primary', { walTimeline: 2, lock: true }, failed), aCall())).steps[0]).toContain('set timeline'));
+    expect(summary(demoteServer(found('primary', { walTimeline: 2, lock: true }, failed), aCall())).steps[0]).toContain(
+      'set timeline',
+    ));
 
   it('of a standby only changes records, unless its promotion has started or it has to end stopped', () => {
-    const demoted = (given: Record<string, string>, values = {}) => summary(demoteStandby(found('standby', {}, values), aCall(given)));
+    const demoted = (given: Record<string, string>, values = {}) =>
+      summary(demoteStandby(found('standby', {}, values), aCall(given)));
     expect(demoted(toStandby)).toEqual({
       steps: ['set score of db1 to -INFINITY', 'set status of db1 to HS:alone'],
       then: 'success',
@@ -112,7 +142,7 @@ describe('a demotion', () => {
     });
     expect([demoted({}).then, demoted(toStandby, failed).then]).toEqual(['look again', 'look again']);
   });
-}); // prettier-ignore
+});
 
 describe('after the server has ended, a demotion', () => {
   const clean = { cleanShutdown: true, shutdownAt: 0x3000000n } as const;
@@ -167,6 +197,10 @@ it.each([
   ['stop', { stop_escalate: '20', rep_mode: 'slave' }, 60, 20],
   ['demote', { stop_escalate: '20' }, 60, 20],
   ['demote', { stop_escalate: '20' }, 5, 0],
-] as const)('the fast shutdown of %s with %j and a time-out of %i s takes at most %i s', (action, given, timeout, seconds) =>
-  expect(calculateFastShutdownSeconds(aCall(given, { OCF_RESKEY_CRM_meta_timeout: `${timeout * 1000}` }), action)).toBe(seconds),
-); // prettier-ignore
+] as const)(
+  'the fast shutdown of %s with %j and a time-out of %i s takes at most %i s',
+  (action, given, timeout, seconds) =>
+    expect(
+      calculateFastShutdownSeconds(aCall(given, { OCF_RESKEY_CRM_meta_timeout: `${timeout * 1000}` }), action),
+    ).toBe(seconds),
+);

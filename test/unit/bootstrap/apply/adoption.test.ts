@@ -112,8 +112,12 @@ describe('a cluster that was built by hand', () => {
     const whole = await builtByHand();
     await run(whole);
     const copies = await Promise.all(whole.story.map(builtByHand));
-    await endsTheSame(whole, () => copies.pop() ?? whole, (hosts) => run(hosts));
-  }); // prettier-ignore
+    await endsTheSame(
+      whole,
+      () => copies.pop() ?? whole,
+      (hosts) => run(hosts),
+    );
+  });
 
   it('gets its configuration back', async () => {
     const hosts = await builtByHand();

@@ -22,14 +22,55 @@ const open = (hosts: PretendHosts, of = context) =>
 
 describe('a region that has drifted', () => {
   it.each<[string, (hosts: PretendHosts) => void, string, RegExp]>([
-    ['by a stopped pcsd', (h) => void (h.host('db2').units = { ...h.host('db2').units, 'pcsd.service': { active: false, enabled: true } }), 'cluster/pcsd', /^db2: enable and start pcsd$/],
-    ['by a changed password file', (h) => h.change('db1', '/etc/cfha/fencing.password'), 'nodes/secrets', /^db1: write \/etc\/cfha\/fencing.password/],
-    ['by an edited pg_hba.conf', (h) => h.addAccess('db2', 'host all all 0.0.0.0/0 trust\n'), 'postgres/access', /^db2: (let PostgreSQL test|check that|write|reload)/],
-    ['by edited settings', (h) => h.change('db2', '/var/lib/postgresql/15/main/cfha.conf'), 'postgres/settings', /^db2: (let PostgreSQL test|write|reload)/],
-    ['by an edited file that was not loaded', (h) => void (h.host('db1').unloadedFiles = ['/data/postgresql.conf']), 'postgres/settings', /^db1: reload PostgreSQL$/],
-    ['by an enabled server', (h) => void (h.host('db1').units = { ...h.host('db1').units, 'postgresql.service': { active: false, enabled: true } }), 'postgres/service', /^db1: disable/],
-    ['by a property', (h) => h.configure({ properties: { 'stonith-enabled': 'false' } }), 'cluster/configured', /^db1: /],
-    ['by continuing without quorum', (h) => h.configure({ properties: { ...sound, 'no-quorum-policy': 'ignore' } }), 'cluster/configured', /^db1: /],
+    [
+      'by a stopped pcsd',
+      (h) => void (h.host('db2').units = { ...h.host('db2').units, 'pcsd.service': { active: false, enabled: true } }),
+      'cluster/pcsd',
+      /^db2: enable and start pcsd$/,
+    ],
+    [
+      'by a changed password file',
+      (h) => h.change('db1', '/etc/cfha/fencing.password'),
+      'nodes/secrets',
+      /^db1: write \/etc\/cfha\/fencing.password/,
+    ],
+    [
+      'by an edited pg_hba.conf',
+      (h) => h.addAccess('db2', 'host all all 0.0.0.0/0 trust\n'),
+      'postgres/access',
+      /^db2: (let PostgreSQL test|check that|write|reload)/,
+    ],
+    [
+      'by edited settings',
+      (h) => h.change('db2', '/var/lib/postgresql/15/main/cfha.conf'),
+      'postgres/settings',
+      /^db2: (let PostgreSQL test|write|reload)/,
+    ],
+    [
+      'by an edited file that was not loaded',
+      (h) => void (h.host('db1').unloadedFiles = ['/data/postgresql.conf']),
+      'postgres/settings',
+      /^db1: reload PostgreSQL$/,
+    ],
+    [
+      'by an enabled server',
+      (h) =>
+        void (h.host('db1').units = { ...h.host('db1').units, 'postgresql.service': { active: false, enabled: true } }),
+      'postgres/service',
+      /^db1: disable/,
+    ],
+    [
+      'by a property',
+      (h) => h.configure({ properties: { 'stonith-enabled': 'false' } }),
+      'cluster/configured',
+      /^db1: /,
+    ],
+    [
+      'by continuing without quorum',
+      (h) => h.configure({ properties: { ...sound, 'no-quorum-policy': 'ignore' } }),
+      'cluster/configured',
+      /^db1: /,
+    ],
     ['by a constraint that is gone', (h) => h.configure({ constraints: [] }), 'cluster/configured', /^db1: /],
   ])('%s is seen, and repaired there alone', async (_, drift, goal, commands) => {
     const hosts = await made();
@@ -39,7 +80,7 @@ describe('a region that has drifted', () => {
     expect(await reachGoals(listGoals(context), hosts.facts, hosts)).toMatchObject({ ended: 'done', waiting: [] });
     expect(open(hosts)).toEqual([]);
     expect(hosts.story.filter((line) => !commands.test(line))).toEqual([]);
-  }); // prettier-ignore
+  });
 
   it('by a line of another role in pg_hba.conf is none, and a repair leaves the line there', async () => {
     const hosts = await made();

@@ -4,7 +4,13 @@ import { join } from 'node:path';
 import { parse } from 'yaml';
 
 type Options = Readonly<Record<string, Argument | undefined>>;
-type Argument = Readonly<{ type: string; elements?: string; required?: true; choices?: readonly unknown[]; options?: Options }>; // prettier-ignore
+type Argument = Readonly<{
+  type: string;
+  elements?: string;
+  required?: true;
+  choices?: readonly unknown[];
+  options?: Options;
+}>;
 
 const file = join(import.meta.dirname, '../../../recordings/ha_cluster/argument-specs.yml');
 const { options: recorded } = parse(readFileSync(file, 'utf8'), { maxAliasCount: -1 }) as { options: Options };
@@ -30,7 +36,8 @@ function inArgument(value: unknown, argument: Argument, path: string): string[] 
   const { type, choices, options } = argument;
   if (findType(value) !== type) return [`${path} is ${findType(value)}, not ${type}`];
   if (choices?.includes(value) === false) return [`${path} is ${String(value)}`];
-  if (Array.isArray(value)) return value.flatMap((one, i) => inArgument(one, describeItem(argument), `${path}[${String(i)}]`)); // prettier-ignore
+  if (Array.isArray(value))
+    return value.flatMap((one, i) => inArgument(one, describeItem(argument), `${path}[${String(i)}]`));
   return options === undefined ? [] : inMapping(value as object, options, `${path}.`);
 }
 

@@ -23,13 +23,15 @@ const device = (name: string, level: number, options: object) => ({
 const regions = {
   'two nodes': aSpec(),
   'three nodes, synchronous': aSpec(three),
-  'fencing levels': aSpec({ fencing: { devices: [device('board', 1, { ip: '10.77.0.2' }), device('plug', 2, { ip: '10.77.0.3' })] } }),
+  'fencing levels': aSpec({
+    fencing: { devices: [device('board', 1, { ip: '10.77.0.2' }), device('plug', 2, { ip: '10.77.0.3' })] },
+  }),
   'two rings, more virtual IPs and a quorum device': aSpec({
     nodes: aFile.nodes.map((node, i) => ({ ...node, second_address: `10.78.0.1${String(i + 1)}` })),
     vip: { ...aFile.vip, more: [{ address: '10.77.0.101', prefix: 24 }] },
     quorum: { host: 'witness', address: '10.77.0.9', password },
   }),
-}; // prettier-ignore
+};
 
 const print = (spec = aSpec(), dialect = selectDialect({})) =>
   formatVariables(listHaClusterVariables({ spec, layout: aContext(spec).layout, dialect }), spec.region);
@@ -37,7 +39,10 @@ const read = (text: string) => parse(text, { version: '1.1' }) as RoleVariables;
 
 const build = (commands: readonly (readonly string[])[]): Configuration => {
   const made = commands.reduce(edit, emptyConfiguration);
-  return { ...made, constraints: made.constraints.toSorted((a, b) => JSON.stringify(a).localeCompare(JSON.stringify(b))) }; // prettier-ignore
+  return {
+    ...made,
+    constraints: made.constraints.toSorted((a, b) => JSON.stringify(a).localeCompare(JSON.stringify(b))),
+  };
 };
 
 describe('cfha export --ha-cluster', () => {
@@ -74,11 +79,18 @@ describe('cfha export --ha-cluster', () => {
 
   it('uses the names that older and newer releases of pcs and Pacemaker know', () => {
     expect(print(aSpec(), selectDialect({ pcs: '0.10.8' }))).toContain('{ name: "role", value: "Master" }');
-    expect(print(aSpec(), selectDialect({ pacemaker: '3.0.2' }))).toContain('{ name: "fencing-enabled", value: "true" }');
-  }); // prettier-ignore
+    expect(print(aSpec(), selectDialect({ pacemaker: '3.0.2' }))).toContain(
+      '{ name: "fencing-enabled", value: "true" }',
+    );
+  });
 
   it('prints no secret, and lists the variables that the administrator defines', () => {
-    const options = { ip: '10.77.0.1', snmp_priv_passwd: 'SECRET', secret_key: 'SECRET', snmp_priv_passwd_script: '/s' };
+    const options = {
+      ip: '10.77.0.1',
+      snmp_priv_passwd: 'SECRET',
+      secret_key: 'SECRET',
+      snmp_priv_passwd_script: '/s',
+    };
     const text = print(aSpec({ fencing: { ...aFile.fencing, options } }));
     expect(text).not.toContain('SECRET');
     const listed = [...text.matchAll(/^# {3}(\w+):/gm)].map(([, name]) => name);
@@ -86,7 +98,7 @@ describe('cfha export --ha-cluster', () => {
     expect(listed).toEqual(['vault_hacluster_password', 'vault_fencing_snmp_priv_passwd', 'vault_fencing_secret_key']);
     expect(used).toEqual(listed);
     expect(text).toContain('{ name: "snmp_priv_passwd_script", value: "/s" }');
-  }); // prettier-ignore
+  });
 
   it('keeps text that Ansible would evaluate as it is', () => {
     const text = print(aSpec({ agent: { parameters: { archive_cleanup_command: 'clean {{ x }} %r' } } }));

@@ -1,5 +1,15 @@
 import { afterEach, beforeEach, describe, expect } from '@jest/globals';
-import { chmodSync, chownSync, existsSync, lstatSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs'; // prettier-ignore
+import {
+  chmodSync,
+  chownSync,
+  existsSync,
+  lstatSync,
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+} from 'node:fs';
 import { join } from 'node:path';
 import {
   includeCfhaConfArgv,
@@ -32,7 +42,12 @@ beforeEach(async () => {
   chmodSync(folder, 0o755);
   home = join(folder, 'home');
   data = join(home, 'main');
-  await shell('install -d -o "$2" "$1" "$1/main"; umask 077; mkdir "$3"; echo "of root" >"$3/file"', home, user, join(folder, 'victim')); // prettier-ignore
+  await shell(
+    'install -d -o "$2" "$1" "$1/main"; umask 077; mkdir "$3"; echo "of root" >"$3/file"',
+    home,
+    user,
+    join(folder, 'victim'),
+  );
 });
 afterEach(() => rmSync(folder, { recursive: true, force: true }));
 
@@ -55,7 +70,19 @@ const kinds: Readonly<Record<string, (path: string) => Promise<unknown>>> = {
   'a file of root': (path) => shell('cp "$2" "$1"; chmod 600 "$1"', path, join(folder, 'victim/file')),
   'a device': (path) => shell('mknod "$1" b 7 99; chown "$2" "$1"', path, user),
 };
-const names = ['postgresql.conf', 'pg_ident.conf', 'pg_hba.conf', 'pg_hba.conf.before-cfha', 'postmaster.pid', 'standby.signal', 'recovery.conf', 'log', 'log.before-cfha', 'postgresql.conf.cfha-new', 'cfha.conf']; // prettier-ignore
+const names = [
+  'postgresql.conf',
+  'pg_ident.conf',
+  'pg_hba.conf',
+  'pg_hba.conf.before-cfha',
+  'postmaster.pid',
+  'standby.signal',
+  'recovery.conf',
+  'log',
+  'log.before-cfha',
+  'postgresql.conf.cfha-new',
+  'cfha.conf',
+];
 
 describe('what is done to a data directory', () => {
   asRoot.it.each(Object.keys(kinds))('changes nothing of root’s, with %s at each name', async (kind) => {
@@ -72,7 +99,10 @@ describe('what is done to a data directory', () => {
   });
 
   asRoot.it('is done: settings are the user’s own, and include ours once', async () => {
-    await shell('cd "$1"; echo "a = 1" >postgresql.conf; echo b >pg_hba.conf; echo 1 >postmaster.pid; echo l >log', data); // prettier-ignore
+    await shell(
+      'cd "$1"; echo "a = 1" >postgresql.conf; echo b >pg_hba.conf; echo 1 >postmaster.pid; echo l >log',
+      data,
+    );
     for (const argv of [
       adaptImportedDataArgv(data, 0, user),
       includeCfhaConfArgv(data, user),
@@ -80,7 +110,13 @@ describe('what is done to a data directory', () => {
     ])
       expect(await run(argv)).toMatchObject({ code: 0, stderr: '' });
     expect(readFileSync(join(data, 'postgresql.conf'), 'utf8')).toBe("a = 1\n\ninclude_if_exists 'cfha.conf'\n");
-    expect(readdirSync(data)).toEqual(['log.before-cfha', 'pg_hba.conf', 'pg_hba.conf.before-cfha', 'pg_ident.conf', 'postgresql.conf']); // prettier-ignore
+    expect(readdirSync(data)).toEqual([
+      'log.before-cfha',
+      'pg_hba.conf',
+      'pg_hba.conf.before-cfha',
+      'pg_ident.conf',
+      'postgresql.conf',
+    ]);
     const { uid: owner, mode } = lstatSync(join(data, 'postgresql.conf'));
     expect([owner, mode & 0o777]).toEqual([uid, 0o600]);
   });
@@ -124,7 +160,10 @@ describe('what is done to a data directory', () => {
     const path = join(data, 'postgresql.conf');
     await asNobody('echo "include \'x\' # added by pgsql RA" >"$1"; truncate -s 16777217 "$1"', path);
     for (const argv of [adaptImportedDataArgv(data, 0, user), includeCfhaConfArgv(data, user)])
-      expect(await run(argv)).toMatchObject({ code: 1, stderr: `${path} is larger than 16 MB, so cfha does not edit it. Repair that file\n` }); // prettier-ignore
+      expect(await run(argv)).toMatchObject({
+        code: 1,
+        stderr: `${path} is larger than 16 MB, so cfha does not edit it. Repair that file\n`,
+      });
     expect(lstatSync(path).size).toBe(16_777_217);
   });
 });
@@ -133,9 +172,17 @@ describe('an unfinished directory', () => {
   const building = () => join(home, 'main.cfha-new');
 
   asRoot.it('is emptied by its owner, also beside links and below none', async () => {
-    await asNobody('mkdir -p "$1/deep/er"; ln -s "$2" "$1/link"; ln -s "$2" "$1/deep/link"; echo 1 >"$1/deep/er/x"', building(), join(folder, 'victim')); // prettier-ignore
+    await asNobody(
+      'mkdir -p "$1/deep/er"; ln -s "$2" "$1/link"; ln -s "$2" "$1/deep/link"; echo 1 >"$1/deep/er/x"',
+      building(),
+      join(folder, 'victim'),
+    );
     expect(await run(prepareDirectoryArgv(building(), bin, user))).toMatchObject({ code: 0, stderr: '' });
-    expect([readdirSync(building()), lstatSync(building()).uid, lstatSync(building()).mode & 0o777]).toEqual([[], uid, 0o700]); // prettier-ignore
+    expect([readdirSync(building()), lstatSync(building()).uid, lstatSync(building()).mode & 0o777]).toEqual([
+      [],
+      uid,
+      0o700,
+    ]);
     expect(victim()).toEqual(untouched);
   });
 
@@ -214,18 +261,27 @@ describe('a tar that is brought along', () => {
   const tar = () => join(folder, 'backup.tar');
   const source = () => join(folder, 'source');
   const pack = async (prepare: string, options = '-cf', within = 'data') => {
-    await shell(`umask 022; mkdir -p "$1/data/base/1"; cd "$1/data"; echo 15 >PG_VERSION; echo 15 >base/1/PG_VERSION; ${prepare}`, source(), folder); // prettier-ignore
+    await shell(
+      `umask 022; mkdir -p "$1/data/base/1"; cd "$1/data"; echo 15 >PG_VERSION; echo 15 >base/1/PG_VERSION; ${prepare}`,
+      source(),
+      folder,
+    );
     await shell(`tar -C "$1" ${options} "$2" ${within}; chmod 600 "$2"`, source(), tar());
   };
   const unpack = () => run(unpackTarArgv(tar(), data, user));
 
-  asRoot.it.each([['-cf'], ['-czf'], ['-cjf'], ['-cJf']])('%s is unpacked as the user, from root’s own file', async (options) => {
-    await pack('ln -s base/1 inside; echo s >suid; chmod 6755 suid; chown 1:1 suid', options);
-    expect(await unpack()).toMatchObject({ code: 0, stderr: '' });
-    expect(readdirSync(data)).toEqual(['PG_VERSION', 'base', 'inside', 'suid']);
-    const all = ['.', 'PG_VERSION', 'base/1/PG_VERSION', 'suid'].map((name) => lstatSync(join(data, name)));
-    expect(all.map(({ uid: owner, mode }) => [owner, (mode & 0o7077).toString(8)])).toEqual(all.map(() => [uid, '0']));
-  }); // prettier-ignore
+  asRoot.it.each([['-cf'], ['-czf'], ['-cjf'], ['-cJf']])(
+    '%s is unpacked as the user, from root’s own file',
+    async (options) => {
+      await pack('ln -s base/1 inside; echo s >suid; chmod 6755 suid; chown 1:1 suid', options);
+      expect(await unpack()).toMatchObject({ code: 0, stderr: '' });
+      expect(readdirSync(data)).toEqual(['PG_VERSION', 'base', 'inside', 'suid']);
+      const all = ['.', 'PG_VERSION', 'base/1/PG_VERSION', 'suid'].map((name) => lstatSync(join(data, name)));
+      expect(all.map(({ uid: owner, mode }) => [owner, (mode & 0o7077).toString(8)])).toEqual(
+        all.map(() => [uid, '0']),
+      );
+    },
+  );
 
   asRoot.it.each([['data'], ['.']])('with %s in it is unpacked to the directory itself', async (within) => {
     await pack('true', '-cf', within);
@@ -250,8 +306,18 @@ describe('a tar that is brought along', () => {
   asRoot.it('that writes through a link of its own reaches nothing', async () => {
     await pack('true');
     const second = join(folder, 'second');
-    await shell('mkdir -p "$1/data/way" "$2"; echo x >"$1/data/way/file"; ln -s "$3" "$2/way"', second, join(folder, 'links/data'), join(folder, 'victim')); // prettier-ignore
-    await shell('tar -C "$1" -rf "$2" data/way; tar -C "$3" -rf "$2" data/way/file', join(folder, 'links'), tar(), second); // prettier-ignore
+    await shell(
+      'mkdir -p "$1/data/way" "$2"; echo x >"$1/data/way/file"; ln -s "$3" "$2/way"',
+      second,
+      join(folder, 'links/data'),
+      join(folder, 'victim'),
+    );
+    await shell(
+      'tar -C "$1" -rf "$2" data/way; tar -C "$3" -rf "$2" data/way/file',
+      join(folder, 'links'),
+      tar(),
+      second,
+    );
     await unpack();
     expect(victim()).toEqual(untouched);
   });
@@ -259,7 +325,10 @@ describe('a tar that is brought along', () => {
   asRoot.it('is opened by root only where root alone can write', async () => {
     await pack('true');
     await asNobody('ln -s "$2" "$1/backup.tar"', home, tar());
-    expect(await run(unpackTarArgv(join(home, 'backup.tar'), data, user))).toMatchObject({ code: 1, stderr: expect.stringContaining(`${user} cannot read`) as unknown }); // prettier-ignore
+    expect(await run(unpackTarArgv(join(home, 'backup.tar'), data, user))).toMatchObject({
+      code: 1,
+      stderr: expect.stringContaining(`${user} cannot read`) as unknown,
+    });
   });
 
   asRoot.it.each([
@@ -267,7 +336,10 @@ describe('a tar that is brought along', () => {
     ['nothing', 'true', /No such file/],
   ])('that is %s is refused and not waited for', async (_, make, because) => {
     await asNobody(make, join(home, 'backup.tar'));
-    expect(await run(unpackTarArgv(join(home, 'backup.tar'), data, user))).toMatchObject({ code: 1, stderr: expect.stringMatching(because) as unknown }); // prettier-ignore
+    expect(await run(unpackTarArgv(join(home, 'backup.tar'), data, user))).toMatchObject({
+      code: 1,
+      stderr: expect.stringMatching(because) as unknown,
+    });
   });
 
   asRoot.it('of another user in a directory for all is refused', async () => {
@@ -277,7 +349,10 @@ describe('a tar that is brought along', () => {
     const planted = join(folder, 'tmp/backup.tar');
     await shell('cp "$1" "$2"; chmod 644 "$2"', tar(), planted);
     chownSync(planted, 1, 1);
-    expect(await run(unpackTarArgv(planted, data, user))).toMatchObject({ code: 1, stderr: expect.stringContaining('belongs to uid 1') as unknown }); // prettier-ignore
+    expect(await run(unpackTarArgv(planted, data, user))).toMatchObject({
+      code: 1,
+      stderr: expect.stringContaining('belongs to uid 1') as unknown,
+    });
     chownSync(planted, 0, 0);
     expect(await run(unpackTarArgv(planted, data, user))).toMatchObject({ code: 0, stderr: '' });
   });

@@ -23,16 +23,39 @@ describe('the firewall', () => {
   });
 
   it('of firewalld has a rule of its family for each address and network', () => {
-    const nodes = [{ name: 'db1', address: 'fd00:77::11' }, { name: 'db2', address: 'fd00:77::12' }];
+    const nodes = [
+      { name: 'db1', address: 'fd00:77::11' },
+      { name: 'db2', address: 'fd00:77::12' },
+    ];
     const more = [{ address: '10.77.0.100', prefix: 24 }];
-    const postgres = { ...aFile.postgres, clients: ['10.77.0.0/24'], access: [{ database: 'all', role: 'all', address: 'all' }] };
-    const spec = aSpec({ nodes, vip: { address: 'fd00:77::100', prefix: 64, more }, postgres, firewall: { program: 'firewalld' } });
-    const added = [...formatFirewallScript(spec, 'firewalld').matchAll(/family="(.*?)"><source address="(.*?)".><port port="(.*?)" protocol="(.*?)".><accept/g)];
+    const postgres = {
+      ...aFile.postgres,
+      clients: ['10.77.0.0/24'],
+      access: [{ database: 'all', role: 'all', address: 'all' }],
+    };
+    const spec = aSpec({
+      nodes,
+      vip: { address: 'fd00:77::100', prefix: 64, more },
+      postgres,
+      firewall: { program: 'firewalld' },
+    });
+    const added = [
+      ...formatFirewallScript(spec, 'firewalld').matchAll(
+        /family="(.*?)"><source address="(.*?)".><port port="(.*?)" protocol="(.*?)".><accept/g,
+      ),
+    ];
     expect(added.map((match) => match.slice(1).join(' '))).toEqual([
-      'ipv4 10.77.0.100 5432 tcp', 'ipv4 10.77.0.0/24 5432 tcp', 'ipv4 0.0.0.0/0 5432 tcp', 'ipv6 fd00:77::/64 2224 tcp',
-      'ipv6 fd00:77::11 5404-5412 udp', 'ipv6 fd00:77::12 5404-5412 udp', 'ipv6 fd00:77::/64 5404 tcp', 'ipv6 fd00:77::/64 5432 tcp', 'ipv6 ::/0 5432 tcp',
+      'ipv4 10.77.0.100 5432 tcp',
+      'ipv4 10.77.0.0/24 5432 tcp',
+      'ipv4 0.0.0.0/0 5432 tcp',
+      'ipv6 fd00:77::/64 2224 tcp',
+      'ipv6 fd00:77::11 5404-5412 udp',
+      'ipv6 fd00:77::12 5404-5412 udp',
+      'ipv6 fd00:77::/64 5404 tcp',
+      'ipv6 fd00:77::/64 5432 tcp',
+      'ipv6 ::/0 5432 tcp',
     ]);
-  }); // prettier-ignore
+  });
 
   it.each(programs)('is a script of %s that a shell can read', async (program) => {
     const result = await localExec({ argv: ['sh', '-n'], input: formatFirewallScript(withFirewall(program), program) });

@@ -48,10 +48,14 @@ describe('where SELinux enforces', () => {
 
   it('the folders are those of the data, the storage and an archive of its own, not one of a filer', () => {
     const of = (archive: object) =>
-      listLabelledFolders(aSpec({ postgres: { ...aFile.postgres, data, archive }, storage: { device: '/dev/sdb', mount: '/data' } }), context.layout, 'db1');
+      listLabelledFolders(
+        aSpec({ postgres: { ...aFile.postgres, data, archive }, storage: { device: '/dev/sdb', mount: '/data' } }),
+        context.layout,
+        'db1',
+      );
     expect(of({ directory: '/srv/wal' })).toEqual(['/data', data, '/srv/wal']);
     expect(of({ directory: '/srv/wal', mount: { from: 'filer:/wal' } })).toEqual(['/data', data]);
-  }); // prettier-ignore
+  });
 
   it('the log and the port get their own types', () => {
     const goal = listGoals(rotating).find(({ id }) => id === 'nodes/labels');

@@ -50,23 +50,60 @@ describe('a region whose nodes are prepared', () => {
     const hosts = bare();
     await run(hosts);
     const at = (text: string) => findInStory(hosts, text);
-    expect(at('at /var/lib/postgresql, at every boot')).toBeGreaterThan(at('format /dev/vg_data/pgsql on /dev/sdb with ext4'));
+    expect(at('at /var/lib/postgresql, at every boot')).toBeGreaterThan(
+      at('format /dev/vg_data/pgsql on /dev/sdb with ext4'),
+    );
     expect(at('replication.pgpass')).toBeGreaterThan(at('change the owner of /var/lib/postgresql to postgres'));
     expect(at('mount filer:/vol/wal')).toBeGreaterThan(at('add the routes'));
-  }); // prettier-ignore
+  });
 
   it.each<[string, (hosts: PretendHosts) => void, string[]]>([
-    ['a route that is gone', (h) => void (h.host('db2').routes = []), ['db2: reload systemd', 'db2: enable the routes', 'db2: add the routes']],
-    ['an archive that is not mounted', (h) => void (h.host('db1').folders = { ...h.host('db1').folders, '/srv/wal': { fstab: mount.from, owner: 'root', mode: '0755' } }), ['db1: mount filer:/vol/wal at /srv/wal, at every boot', 'db1: change the owner of /srv/wal to postgres']],
-    ['an archive that others may read', (h) => void (h.host('db1').folders = { ...h.host('db1').folders, '/srv/wal': { from: mount.from, fstab: mount.from, owner: 'postgres', mode: '0755' } }), ['db1: mount filer:/vol/wal at /srv/wal, at every boot', 'db1: change the owner of /srv/wal to postgres']],
-    ['an archive with a stale handle', (h) => void (h.host('db1').folders = { ...h.host('db1').folders, '/srv/wal': { from: mount.from, fstab: mount.from, fault: 'stale', owner: '', mode: '' } }), ['db1: mount filer:/vol/wal at /srv/wal, at every boot', 'db1: change the owner of /srv/wal to postgres']],
-    ['an edited logrotate file', (h) => h.change('db1', '/etc/logrotate.d/cfha-postgresql'), ['db1: test the new files with logrotate', 'db1: write /etc/logrotate.d/cfha-postgresql, the log rotation of PostgreSQL']],
+    [
+      'a route that is gone',
+      (h) => void (h.host('db2').routes = []),
+      ['db2: reload systemd', 'db2: enable the routes', 'db2: add the routes'],
+    ],
+    [
+      'an archive that is not mounted',
+      (h) =>
+        void (h.host('db1').folders = {
+          ...h.host('db1').folders,
+          '/srv/wal': { fstab: mount.from, owner: 'root', mode: '0755' },
+        }),
+      ['db1: mount filer:/vol/wal at /srv/wal, at every boot', 'db1: change the owner of /srv/wal to postgres'],
+    ],
+    [
+      'an archive that others may read',
+      (h) =>
+        void (h.host('db1').folders = {
+          ...h.host('db1').folders,
+          '/srv/wal': { from: mount.from, fstab: mount.from, owner: 'postgres', mode: '0755' },
+        }),
+      ['db1: mount filer:/vol/wal at /srv/wal, at every boot', 'db1: change the owner of /srv/wal to postgres'],
+    ],
+    [
+      'an archive with a stale handle',
+      (h) =>
+        void (h.host('db1').folders = {
+          ...h.host('db1').folders,
+          '/srv/wal': { from: mount.from, fstab: mount.from, fault: 'stale', owner: '', mode: '' },
+        }),
+      ['db1: mount filer:/vol/wal at /srv/wal, at every boot', 'db1: change the owner of /srv/wal to postgres'],
+    ],
+    [
+      'an edited logrotate file',
+      (h) => h.change('db1', '/etc/logrotate.d/cfha-postgresql'),
+      [
+        'db1: test the new files with logrotate',
+        'db1: write /etc/logrotate.d/cfha-postgresql, the log rotation of PostgreSQL',
+      ],
+    ],
   ])('gets %s back, and nothing else', async (_, drift, expected) => {
     const hosts = await made();
     drift(hosts);
     expect(await run(hosts)).toMatchObject({ ended: 'done' });
     expect(hosts.story).toEqual(expected);
-  }); // prettier-ignore
+  });
 
   it('runs no command on a mount whose server does not answer', async () => {
     const hosts = await made();
@@ -93,17 +130,41 @@ describe('before anything is changed', () => {
     ['no device', { storage: { state: 'absent' } }, ['STORAGE_ABSENT']],
     ['a device with foreign data', { storage: { state: 'foreign', is: 'disk xfs old' } }, ['STORAGE_NOT_BLANK']],
     ['a device of this region’s node, not yet mounted', { storage: { state: 'made', mounted: false } }, []],
-    ['data that are elsewhere', { data: { state: 'ours', region: 'dc1', version: 15, systemId: '7001' } }, ['HOST_DATA_MISSING', 'STORAGE_LATE']],
-    ['another mount at the archive', { folders: { '/srv/wal': { from: 'other:/vol', owner: 'root', mode: '0755' } } }, ['MOUNT_TAKEN']],
-    ['another line in fstab', { folders: { '/srv/wal': { fstab: 'other:/vol', owner: 'root', mode: '0755' } } }, ['MOUNT_TAKEN']],
-    ['the mount that is wanted', { folders: { '/srv/wal': { from: mount.from, fstab: mount.from, owner: 'root', mode: '0755' } } }, []],
-  ])('%s is reported', (_, changes, expected) => expect(found(changes)).toEqual(expected)); // prettier-ignore
+    [
+      'data that are elsewhere',
+      { data: { state: 'ours', region: 'dc1', version: 15, systemId: '7001' } },
+      ['HOST_DATA_MISSING', 'STORAGE_LATE'],
+    ],
+    [
+      'another mount at the archive',
+      { folders: { '/srv/wal': { from: 'other:/vol', owner: 'root', mode: '0755' } } },
+      ['MOUNT_TAKEN'],
+    ],
+    [
+      'another line in fstab',
+      { folders: { '/srv/wal': { fstab: 'other:/vol', owner: 'root', mode: '0755' } } },
+      ['MOUNT_TAKEN'],
+    ],
+    [
+      'the mount that is wanted',
+      { folders: { '/srv/wal': { from: mount.from, fstab: mount.from, owner: 'root', mode: '0755' } } },
+      [],
+    ],
+  ])('%s is reported', (_, changes, expected) => expect(found(changes)).toEqual(expected));
 });
 
 describe('what is prepared', () => {
   it('has mount options that let neither a boot nor a stop hang on a filer', () => {
-    expect(findArchiveMount(spec)).toMatchObject({ type: 'nfs', options: expect.stringMatching(/^nofail,_netdev,bg,soft,.*,context=.*:postgresql_db_t:/) as unknown }); // prettier-ignore
-    const local = aSpec({ postgres: { ...aFile.postgres, archive: { directory: '/srv/wal', mount: { from: '/dev/sdc1', type: 'ext4', options: 'noatime' } } } }); // prettier-ignore
+    expect(findArchiveMount(spec)).toMatchObject({
+      type: 'nfs',
+      options: expect.stringMatching(/^nofail,_netdev,bg,soft,.*,context=.*:postgresql_db_t:/) as unknown,
+    });
+    const local = aSpec({
+      postgres: {
+        ...aFile.postgres,
+        archive: { directory: '/srv/wal', mount: { from: '/dev/sdc1', type: 'ext4', options: 'noatime' } },
+      },
+    });
     expect(findArchiveMount(local)).toMatchObject({ type: 'ext4', options: 'noatime' });
   });
 
@@ -115,10 +176,16 @@ describe('what is prepared', () => {
   });
 
   it('has routes of each node by itself', () => {
-    const [script, unit] = listRouteFiles({ name: 'db1', address: '10.77.0.11', routes: [route, { to: '10.0.0.0/8', via: '10.18.11.2' }] });
-    expect(script?.content).toContain('ip route replace 10.19.8.0/21 via 10.18.11.1 dev eth1\nip route replace 10.0.0.0/8 via 10.18.11.2\n');
+    const [script, unit] = listRouteFiles({
+      name: 'db1',
+      address: '10.77.0.11',
+      routes: [route, { to: '10.0.0.0/8', via: '10.18.11.2' }],
+    });
+    expect(script?.content).toContain(
+      'ip route replace 10.19.8.0/21 via 10.18.11.1 dev eth1\nip route replace 10.0.0.0/8 via 10.18.11.2\n',
+    );
     expect(unit?.content).toContain('Before=remote-fs-pre.target');
-  }); // prettier-ignore
+  });
 
   it('has one log file for logrotate, and the server told to begin a new one', () => {
     expect(formatServerSettings(spec, context.layout)).toContain("log_filename = 'postgresql.log'");
@@ -142,7 +209,10 @@ describe('the scripts', () => {
     const storage = deriveNodeStorage(aSpec({ storage: { device: '/dev/no-such-device' } }), context.layout, 'db1');
     if (storage === undefined) throw new Error('no storage');
     const result = await sh(formatStorageScript(storage));
-    expect(result).toMatchObject({ code: 1, stderr: expect.stringContaining('/dev/no-such-device is not blank: nothing was done') as unknown }); // prettier-ignore
+    expect(result).toMatchObject({
+      code: 1,
+      stderr: expect.stringContaining('/dev/no-such-device is not blank: nothing was done') as unknown,
+    });
   });
 
   it('look, on this host, whatever is missing here', async () => {
@@ -156,7 +226,16 @@ describe('the scripts', () => {
   });
 
   it('are read as they print', () => {
-    const lines = ['data absent', 'mount /srv/wal filer:/vol/wal', 'fstab /srv/wal ', 'folder /srv/wal postgres 0700', 'storage made 1-2', 'route 10.19.8.0/21 10.18.11.1 eth1', 'end', '']; // prettier-ignore
+    const lines = [
+      'data absent',
+      'mount /srv/wal filer:/vol/wal',
+      'fstab /srv/wal ',
+      'folder /srv/wal postgres 0700',
+      'storage made 1-2',
+      'route 10.19.8.0/21 10.18.11.1 eth1',
+      'end',
+      '',
+    ];
     const { host } = parseHostFacts({ code: 0, stderr: '', stdout: lines.join('\n') }, 'postgresql');
     expect(host).toMatchObject({
       folders: { '/srv/wal': { from: 'filer:/vol/wal', owner: 'postgres', mode: '0700' } },

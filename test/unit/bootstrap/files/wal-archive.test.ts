@@ -173,7 +173,11 @@ describe('what is wrong between the keys', () => {
 });
 
 it('a host’s answer about its archive is read, and a damaged mark is none', () => {
-  const answer = (archive: string) => ({ code: 0, stderr: '', stdout: `data absent\narchive ${Buffer.from(archive).toString('base64')}\nruns /a\nend\n` }); // prettier-ignore
+  const answer = (archive: string) => ({
+    code: 0,
+    stderr: '',
+    stdout: `data absent\narchive ${Buffer.from(archive).toString('base64')}\nruns /a\nend\n`,
+  });
   const good = parseHostFacts(answer('{"systemId":"7","id":"abc"}\n'), 'postgresql');
   expect(good.host).toMatchObject({ archive: { systemId: '7', id: 'abc' }, runnablePrograms: ['/a'] });
   for (const bad of ['', '{', '{"systemId":7}'])

@@ -47,7 +47,10 @@ function look(): { seconds: number; stdout: string } {
     passfile: join(data, 'passfile'),
   });
   const startedMs = performance.now();
-  const { stdout, status } = spawnSync('sh', ['-s'], { input: script.replace('\nuser=postgres\n', `\nuser=${serviceUser}\n`), encoding: 'utf8' }); // prettier-ignore
+  const { stdout, status } = spawnSync('sh', ['-s'], {
+    input: script.replace('\nuser=postgres\n', `\nuser=${serviceUser}\n`),
+    encoding: 'utf8',
+  });
   expect(status).toBe(0);
   return { seconds: (performance.now() - startedMs) / 1000, stdout };
 }
@@ -91,7 +94,6 @@ asRoot.it('a link to a file of root is none of the files', () => {
 asRoot.it.each(['PG_VERSION', 'cfha.conf', 'postmaster.pid', 'pg_hba.conf', 'passfile'])(
   'a pipe at %s is not waited for',
   (name) => {
-    // prettier-ignore
     ours();
     rmSync(join(data, name), { force: true });
     spawnSync('mkfifo', [join(data, name)]);

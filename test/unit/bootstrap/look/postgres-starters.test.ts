@@ -25,13 +25,22 @@ const found = (units: string, ...lines: readonly string[]) =>
   selectStartersForData(read(units, ...lines), data).map(({ what }) => what);
 
 test.each([
-  ['a unit with another name', shown('pg-old.service', `/usr/lib/postgresql/15/bin/pg_ctl start -w -D ${data} -o "-c config_file=${data}/postgresql.conf"`)],
-  ['the unit of PGDG on EL', shown('postgresql-15.service', '/usr/pgsql-15/bin/postmaster -D ${PGDATA}', `PGDATA=${data}/`)],
+  [
+    'a unit with another name',
+    shown(
+      'pg-old.service',
+      `/usr/lib/postgresql/15/bin/pg_ctl start -w -D ${data} -o "-c config_file=${data}/postgresql.conf"`,
+    ),
+  ],
+  [
+    'the unit of PGDG on EL',
+    shown('postgresql-15.service', '/usr/pgsql-15/bin/postmaster -D ${PGDATA}', `PGDATA=${data}/`),
+  ],
   ['a unit that names no data', shown('db.service', '/usr/bin/pg_ctl start')],
   ['a shell in between', shown('db.service', `/bin/sh -c "exec /usr/lib/postgresql/15/bin/postgres -D '${data}'"`)],
   ['an init script', shown('postgresql-15.service', '/etc/init.d/postgresql-15 start')],
   ['another cluster manager', shown('patroni.service', '/usr/bin/patroni /etc/patroni.yml')],
-])('%s is found', (_, text) => expect(found(text)).toHaveLength(1)); // prettier-ignore
+])('%s is found', (_, text) => expect(found(text)).toHaveLength(1));
 
 test('an instance of Debian’s template is found by its cluster’s data, and the cluster by `auto`', () => {
   const unit = shown('postgresql@15-main.service', '/usr/bin/pg_ctlcluster --skip-systemctl-redirect 15-main start');

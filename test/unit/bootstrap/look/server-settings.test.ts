@@ -38,18 +38,32 @@ withServer.describe('PostgreSQL 15 on this host', () => {
     parseSettingCheck(await createSpawnExec()({ argv: ['sh', '-s'], input: formatSettingTest(having(settings)) }));
 
   it('accepts good settings without a data directory', async () => {
-    const good = { shared_buffers: '1GB', log_line_prefix: "%m it's \\ ", 'my.own': 'x', shared_preload_libraries: 'plpgsql' };
+    const good = {
+      shared_buffers: '1GB',
+      log_line_prefix: "%m it's \\ ",
+      'my.own': 'x',
+      shared_preload_libraries: 'plpgsql',
+    };
     expect(await ask(good)).toEqual({ refused: [], known: [], missingLibraries: [] });
-  }); // prettier-ignore
+  });
 
   it('refuses a log directory that the server cannot create: a reload accepts it, and the next start fails', async () => {
     const { refused } = await ask({ log_directory: '/no/such' });
-    expect(refused.map(({ name, error }) => `${name}: ${error}`).join()).toMatch(/^log_directory: the user postgres cannot/);
+    expect(refused.map(({ name, error }) => `${name}: ${error}`).join()).toMatch(
+      /^log_directory: the user postgres cannot/,
+    );
     expect(await ask({ log_directory: '/tmp/pg-log' })).toMatchObject({ refused: [] });
-  }); // prettier-ignore
+  });
 
   it('refuses each wrong one with its reason', async () => {
-    const wrong = { work_men: '1MB', work_mem: '1', wal_buffers: '1 XB', block_size: '1', jit: 'off', shared_preload_libraries: 'a, "b"' }; // prettier-ignore
+    const wrong = {
+      work_men: '1MB',
+      work_mem: '1',
+      wal_buffers: '1 XB',
+      block_size: '1',
+      jit: 'off',
+      shared_preload_libraries: 'a, "b"',
+    };
     const { refused, known, missingLibraries } = await ask(wrong);
     expect(refused.map(({ name }) => name)).toEqual(['work_men', 'work_mem', 'wal_buffers', 'block_size']);
     expect(refused[1]?.error).toBe('1 kB is outside the valid range for parameter "work_mem" (64 .. 2147483647)');

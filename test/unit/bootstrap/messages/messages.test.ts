@@ -39,7 +39,12 @@ describe('files of the server', () => {
   const { layout } = aContext();
 
   it('let in the nodes, the virtual IP and the clients, and no others', () => {
-    expect(formatNewAccessFile(aSpec()).split('\n').filter((line) => line !== '' && !line.startsWith('#')).map((line) => line.replace(' # cfha', ''))).toEqual([
+    expect(
+      formatNewAccessFile(aSpec())
+        .split('\n')
+        .filter((line) => line !== '' && !line.startsWith('#'))
+        .map((line) => line.replace(' # cfha', '')),
+    ).toEqual([
       'local all postgres peer',
       'local replication postgres peer',
       'local postgres cfha_health peer',
@@ -47,7 +52,7 @@ describe('files of the server', () => {
       'host replication,postgres replicator 10.77.0.12/32 scram-sha-256',
       'host replication,postgres replicator 10.77.0.100/32 scram-sha-256',
       'host vmdb_production cloudforms 10.77.0.0/24 scram-sha-256',
-    ]); // prettier-ignore
+    ]);
   });
 
   it('begin with the mark of the region', () => {

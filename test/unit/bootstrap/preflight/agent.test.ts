@@ -23,16 +23,22 @@ describe('the keys of the agent', () => {
   it.each([
     ['without timeouts are right', {}, []],
     ['with safe timeouts are right', { agent: { timeouts: { start: 60, monitor: 30 } } }, []],
-    ['with short timeouts', { agent: { timeouts: { start: 59, monitor: 29 } } }, [
-      { code: 'TIMEOUT_SHORT', operation: 'start', seconds: 59, required: 60 },
-      { code: 'TIMEOUT_SHORT', operation: 'monitor', seconds: 29, required: 30 },
-    ]],
-    ['under their former name', { postgres: { ...postgres, parameters: {} } }, [
-      { code: 'KEY_RENAMED', former: 'postgres.parameters', present: 'agent.parameters' },
-    ]],
+    [
+      'with short timeouts',
+      { agent: { timeouts: { start: 59, monitor: 29 } } },
+      [
+        { code: 'TIMEOUT_SHORT', operation: 'start', seconds: 59, required: 60 },
+        { code: 'TIMEOUT_SHORT', operation: 'monitor', seconds: 29, required: 30 },
+      ],
+    ],
+    [
+      'under their former name',
+      { postgres: { ...postgres, parameters: {} } },
+      [{ code: 'KEY_RENAMED', former: 'postgres.parameters', present: 'agent.parameters' }],
+    ],
   ])('%s', (_, changes, expected) => {
     expect(listAgentSettingFindings(aSpec(changes))).toEqual(expected);
-  }); // prettier-ignore
+  });
 });
 
 describe('the timeouts of a running region', () => {
@@ -50,9 +56,14 @@ describe('the timeouts of a running region', () => {
 
   it('that an operation nearly reached are reported with a longer one', () => {
     const found = listTimeoutFindings(aContext(), factsWith(withDuration(48_200)));
-    expect(found).toContainEqual(
-      { code: 'TIMEOUT_TIGHT', host: 'db1', operation: 'start', took: 48, seconds: 60, advised: 150 },
-    ); // prettier-ignore
+    expect(found).toContainEqual({
+      code: 'TIMEOUT_TIGHT',
+      host: 'db1',
+      operation: 'start',
+      took: 48,
+      seconds: 60,
+      advised: 150,
+    });
     expect(listTimeoutFindings(aContext(), factsWith(withDuration(29_000)))).toEqual([]);
   });
 });

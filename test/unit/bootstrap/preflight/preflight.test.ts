@@ -217,17 +217,25 @@ describe('bare hosts', () => {
     ['with our agent', 'pg', 'ocf:custom:cfpgsql'],
   ])('of a cluster built by hand, %s, are reported as that, and nothing else of it', (_, resource, agent) => {
     const begin = new PretendHosts(context).facts;
-    const corosync = { name: 'dc1', nodes: spec.nodes.map(({ name, address }) => ({ name, address })), ...alone, twoNode: true };
+    const corosync = {
+      name: 'dc1',
+      nodes: spec.nodes.map(({ name, address }) => ({ name, address })),
+      ...alone,
+      twoNode: true,
+    };
     const resources = { [resource]: { agent, attributes: {}, meta: {}, operations: [] } };
     const cluster = { configuration: { resources, constraints: [] } } as unknown as HostFacts['cluster'];
     const hosts = Object.fromEntries(
-      Object.entries(begin.hosts).map(([name, host]) => [name, { ...host, corosync, cluster, data: { state: 'foreign' as const } }]),
+      Object.entries(begin.hosts).map(([name, host]) => [
+        name,
+        { ...host, corosync, cluster, data: { state: 'foreign' as const } },
+      ]),
     );
     const probes = { db1: { ...free, vipsUsed: ['10.77.0.100'] }, db2: free };
     expect(listRegionFindings(context, { facts: { hosts }, probes, ports: {} })).toEqual([
       { code: 'BUILT_BY_HAND', region: 'dc1', resource, agent, data: '/var/lib/postgresql/15/main' },
     ]);
-  }); // prettier-ignore
+  });
 
   it('of a region whose PostgreSQL has another id than in the region file are reported as that', () => {
     const begin = new PretendHosts(context).facts;

@@ -21,17 +21,36 @@ const found = (...settingLines: readonly SettingLine[]) =>
 
 describe('settings that an administrator has written', () => {
   it('are reported with file and line, and those of initdb are not', () => {
-    const lines = [line('postgresql.conf:65', 'shared_buffers=128MB'), line('postgresql.conf:7', 'timezone=UTC'), line('postgresql.conf:80', 'log_connections=on'), line('postgresql.auto.conf:3', 'shared_buffers=1GB', { last: true })];
+    const lines = [
+      line('postgresql.conf:65', 'shared_buffers=128MB'),
+      line('postgresql.conf:7', 'timezone=UTC'),
+      line('postgresql.conf:80', 'log_connections=on'),
+      line('postgresql.auto.conf:3', 'shared_buffers=1GB', { last: true }),
+    ];
     expect(found(...lines).map((one) => formatMessage(one).says)).toEqual([
       'db1: /data/postgresql.conf has settings that are not in the region file: log_connections (line 80)',
       'db1: /data/postgresql.auto.conf has settings that are not in the region file: shared_buffers (line 3)',
     ]);
-  }); // prettier-ignore
+  });
 
   it('are a conflict if they outrank another value of the region file', () => {
-    const lines = [line('postgresql.conf:65', 'max_connections=100'), line('postgresql.conf:812', 'work_mem=1MB', { last: true }), line('postgresql.auto.conf:3', 'work_mem=8MB', { last: true }), line('postgresql.auto.conf:4', 'jit=off', { last: true })];
-    expect(found(...lines)).toEqual([expect.objectContaining({ code: 'SETTING_CONFLICT', file: '/data/postgresql.auto.conf', line: 3, found: '8MB', wanted: '16MB', at: 'postgres.settings.work_mem: line 9' })]);
-  }); // prettier-ignore
+    const lines = [
+      line('postgresql.conf:65', 'max_connections=100'),
+      line('postgresql.conf:812', 'work_mem=1MB', { last: true }),
+      line('postgresql.auto.conf:3', 'work_mem=8MB', { last: true }),
+      line('postgresql.auto.conf:4', 'jit=off', { last: true }),
+    ];
+    expect(found(...lines)).toEqual([
+      expect.objectContaining({
+        code: 'SETTING_CONFLICT',
+        file: '/data/postgresql.auto.conf',
+        line: 3,
+        found: '8MB',
+        wanted: '16MB',
+        at: 'postgres.settings.work_mem: line 9',
+      }),
+    ]);
+  });
 
   it('are a conflict if they override a value that the region needs, and none if they override a default of cfha', () => {
     const lines = ['wal_log_hints=off', 'wal_keep_size=2GB'].map((one) =>

@@ -45,15 +45,22 @@ describe('a limit of the region file', () => {
 
   it('that a later line of an administrator replaces is not compared', () => {
     const line = { file: '/data/postgresql.auto.conf', line: 3, name: 'max_replication_slots', error: '', last: true };
-    const given = { settings: { max_replication_slots: 3 }, use: { slots: [slot('a'), slot('b'), slot('c'), slot('d')] } };
+    const given = {
+      settings: { max_replication_slots: 3 },
+      use: { slots: [slot('a'), slot('b'), slot('c'), slot('d')] },
+    };
     expect(found({ ...given, settingLines: [{ ...line, value: '5' }] })).toEqual([]);
-    expect(found({ ...given, settingLines: [{ ...line, value: '2' }] })[0]?.says).toContain('(/data/postgresql.auto.conf line 3)');
-  }); // prettier-ignore
+    expect(found({ ...given, settingLines: [{ ...line, value: '2' }] })[0]?.says).toContain(
+      '(/data/postgresql.auto.conf line 3)',
+    );
+  });
 
   it('wal_level: replica is refused if there is a logical slot, and only then', () => {
     const use = { slots: [slot('node'), slot('subscriber', { logical: true })] };
     const [one, ...more] = found({ use });
-    expect(one?.says).toContain('wal_level = replica (the default) is too low, because this server has logical replication slots: subscriber;'); // prettier-ignore
+    expect(one?.says).toContain(
+      'wal_level = replica (the default) is too low, because this server has logical replication slots: subscriber;',
+    );
     expect(more).toEqual([]);
     expect(found({ settings: { wal_level: 'logical' }, use })).toEqual([]);
     expect(found({ use: { slots: [slot('node')] } })).toEqual([]);

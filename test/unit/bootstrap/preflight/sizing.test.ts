@@ -34,7 +34,12 @@ describe('the size of a node', () => {
     ['defaults', {}, {}, []],
     ['shared_buffers above the memory', { settings: { shared_buffers: '8.5GB' } }, {}, ['MEMORY_SHORT']],
     ['shared_buffers in blocks of 8 kB', { settings: { shared_buffers: 2 ** 20 } }, {}, ['MEMORY_SHORT']],
-    ['shared_buffers that fit only with swap', { settings: { shared_buffers: '9GB' } }, { swap: 2 * GB }, ['MEMORY_TIGHT']],
+    [
+      'shared_buffers that fit only with swap',
+      { settings: { shared_buffers: '9GB' } },
+      { swap: 2 * GB },
+      ['MEMORY_TIGHT'],
+    ],
     ['too few huge pages', huge, { hugePages: 2 * GB }, ['MEMORY_SHORT']],
     ['enough huge pages', huge, { hugePages: 3 * GB }, []],
     ['many connections', { settings: { max_connections: 1000, work_mem: '16MB' } }, {}, ['MEMORY_TIGHT']],
@@ -48,7 +53,7 @@ describe('the size of a node', () => {
     ['an archive that is not mounted', archive('26GB'), { archiveRoom: undefined }, []],
   ])('with %s', (_, keys, changes, codes) => {
     expect(listFindings(keys, changes).map(({ code }) => code)).toEqual(codes);
-  }); // prettier-ignore
+  });
 
   it('is not that of its first device once the volume exists, because a volume group can grow', () => {
     expect(listFindings({ space: '101GB' }, {}, 'made')).toEqual([]);

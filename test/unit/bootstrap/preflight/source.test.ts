@@ -37,18 +37,26 @@ describe('the collations of a physical copy', () => {
     ['13 from another glibc', aDatabase({}, {}, '2.17'), ['glibc 2.17', '2.36']],
     ['13 from the same glibc', aDatabase({}, {}, '2.36'), undefined],
     ['15, refreshed after initdb', aDatabase({ datlocprovider: 'c', datcollversion: '2.36' }, {}, '2.17'), undefined],
-    ['15 from another glibc', aDatabase({ datlocprovider: 'c', datcollversion: '2.28' }, {}, '2.36'), ['glibc 2.28', '2.36']],
+    [
+      '15 from another glibc',
+      aDatabase({ datlocprovider: 'c', datcollversion: '2.28' }, {}, '2.36'),
+      ['glibc 2.28', '2.36'],
+    ],
     ['the locale C', aDatabase({ datcollate: 'C' }), undefined],
     ['the locale C.UTF-8', aDatabase({ datcollate: 'C.UTF-8' }), undefined],
     ['the provider builtin', aDatabase({ datlocprovider: 'b' }), undefined],
     ['a column with C', aDatabase({}, named({ collcollate: 'C' })), undefined],
-    ['a column with a locale', aDatabase({ datcollate: 'C' }, named({ collcollate: 'cs_CZ', collversion: '2.28' })), ['glibc 2.28', '2.36']],
+    [
+      'a column with a locale',
+      aDatabase({ datcollate: 'C' }, named({ collcollate: 'cs_CZ', collversion: '2.28' })),
+      ['glibc 2.28', '2.36'],
+    ],
     ['the same ICU', aDatabase({}, { ...icu, actual: '153.14' }), undefined],
     ['another ICU', aDatabase({}, { ...icu, actual: '153.120' }), ['ICU collation 153.14', '153.120']],
     ['ICU before the copy', aDatabase({}, icu), ['ICU collation 153.14', 'an unknown version']],
   ])('%s', (_, database, versions) => {
     expect(find(database)).toMatchObject(versions === undefined ? [] : [{ built: versions[0], present: versions[1] }]);
-  }); // prettier-ignore
+  });
 
   it('get a command with quoted names, or one for the whole database if not all indexes are named', () => {
     const start =
@@ -70,7 +78,12 @@ describe('a setting of the source', () => {
     ['checkpoint_segments', '15', 'SOURCE_SETTINGS_REFUSED', 'checkpoint_segments = 15 (replaced by max_wal_size)'],
     ['sql_inheritance', 'on', 'SOURCE_SETTINGS_REFUSED', 'sql_inheritance = on (removed)'],
     ['lc_time', 'xx', 'SOURCE_SETTINGS_REFUSED', 'lc_time = xx (invalid)'],
-    ['shared_preload_libraries', 'a,repmgr_funcs', 'SOURCE_SETTINGS_REFUSED', 'shared_preload_libraries = a,repmgr_funcs (a library is missing)'],
+    [
+      'shared_preload_libraries',
+      'a,repmgr_funcs',
+      'SOURCE_SETTINGS_REFUSED',
+      'shared_preload_libraries = a,repmgr_funcs (a library is missing)',
+    ],
     ['app.jwt_secret', 'hunter2', 'SOURCE_SETTINGS_REFUSED', 'app.jwt_secret (its value is not printed)'],
     ['app.server', 'host=a password=hunter2', 'SOURCE_SETTINGS_REFUSED', 'app.server (its value is not printed)'],
     ['log_line_prefix', '\u001b[2J', 'SOURCE_SETTINGS_REFUSED', 'log_line_prefix (its value is not printed)'],
@@ -79,7 +92,7 @@ describe('a setting of the source', () => {
     ['wal_level', 'minimal', 'SOURCE_SETTINGS_OWNED', 'wal_level = minimal (cfha’s default is replica)'],
   ])('%s = %j is in %s', (name, value, code, settings) => {
     expect(listSourceSettingNotes(context, { [name]: value }, checks)).toMatchObject([{ code, settings }]);
-  }); // prettier-ignore
+  });
 
   it('is left out if the region file has it, or if cfha has the same value', () => {
     expect(listSourceSettingNotes(context, { shared_buffers: '128MB', wal_level: 'replica' }, checks)).toEqual([]);
@@ -99,7 +112,13 @@ describe('a setting of the source', () => {
 
 describe('the content of a source', () => {
   const server = { address: '10.9.9.9', user: 'copier', password: { file: 'x' } };
-  const source: SourceFacts = { databases: [aDatabase()], errors: [], extensions: ['plpgsql', 'pglogical'], settings: { work_mem: '9MB' }, glibc: '2.36' }; // prettier-ignore
+  const source: SourceFacts = {
+    databases: [aDatabase()],
+    errors: [],
+    extensions: ['plpgsql', 'pglogical'],
+    settings: { work_mem: '9MB' },
+    glibc: '2.36',
+  };
   const complete = { missingExtensions: [], locales: ['C', 'en_US.utf8'] };
   it.each([
     [{ dump: server }, ['SOURCE_SETTINGS']],

@@ -11,7 +11,12 @@ import { aFile, aSpec, aSurvey } from '../pretend-hosts.ts';
 const spec = aSpec({ packages: 'install', postgres: { ...aFile.postgres, version: 15 } });
 const all = listRequiredPrograms(spec);
 const complete: Survey = { ...aSurvey, programs: all };
-const bare: Survey = { ...aSurvey, programs: ['flock', 'runuser', 'sha256sum', 'install', 'chpasswd'], servers: {}, postgresIds: undefined }; // prettier-ignore
+const bare: Survey = {
+  ...aSurvey,
+  programs: ['flock', 'runuser', 'sha256sum', 'install', 'chpasswd'],
+  servers: {},
+  postgresIds: undefined,
+};
 const [goal] = buildPackagesInstalledGoals(spec);
 if (goal === undefined) throw new Error('no goal');
 const wanted = goal;
@@ -120,12 +125,20 @@ describe('packages', () => {
   it('that the nodes’ sources do not have leave the goal open, with what is missing', async () => {
     const world = new PretendPackages(both(complete, bare));
     world.act = () => Promise.resolve(undefined);
-    const report = { code: 'NOT_REACHED', goal: 'nodes/packages', lacks: expect.stringContaining('db2: no corosync') as unknown };
+    const report = {
+      code: 'NOT_REACHED',
+      goal: 'nodes/packages',
+      lacks: expect.stringContaining('db2: no corosync') as unknown,
+    };
     expect(await reachGoals([wanted], world.surveys, world)).toMatchObject({ ended: 'failed', report });
-  }); // prettier-ignore
+  });
 
   it('that the administrator must install are named by the finding', () => {
-    const [finding] = listHostFindings('db1', { ...complete, programs: all.filter((one) => one !== 'crm_diff') }, { spec, arch: 'x64' }); // prettier-ignore
+    const [finding] = listHostFindings(
+      'db1',
+      { ...complete, programs: all.filter((one) => one !== 'crm_diff') },
+      { spec, arch: 'x64' },
+    );
     expect(finding).toMatchObject({
       code: 'HOST_PROGRAM_MISSING',
       programs: 'crm_diff',
@@ -147,8 +160,18 @@ describe('packages', () => {
     const more = aSpec({
       storage: { device: '/dev/sdb', filesystem: 'xfs', lvm: { group: 'vg', volume: 'pg' } },
       firewall: { program: 'nftables' },
-      postgres: { ...aFile.postgres, log: { rotate: 'logrotate' }, archive: { directory: '/srv/wal', mount: { from: 'filer:/wal' } } },
+      postgres: {
+        ...aFile.postgres,
+        log: { rotate: 'logrotate' },
+        archive: { directory: '/srv/wal', mount: { from: 'filer:/wal' } },
+      },
     });
-    expect(listRequiredPrograms(more).filter((one) => !all.includes(one))).toEqual(['nft', 'mkfs.xfs', 'vgcreate', 'mount.nfs', 'logrotate']);
-  }); // prettier-ignore
+    expect(listRequiredPrograms(more).filter((one) => !all.includes(one))).toEqual([
+      'nft',
+      'mkfs.xfs',
+      'vgcreate',
+      'mount.nfs',
+      'logrotate',
+    ]);
+  });
 });

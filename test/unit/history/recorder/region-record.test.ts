@@ -30,4 +30,4 @@ it.each([
   const { nodes, lossBytes: found } = record({ nodes: [primary('db1'), synchronous(state)] }, behind);
   expect([nodes[1]?.sync, found]).toEqual([sync, lossBytes]);
   expect(nodes[0]).toMatchObject({ address: '10.0.0.11', role: 'primary', sync: null });
-}); // prettier-ignore
+});

@@ -25,8 +25,13 @@ describe('lines of an administrator in pg_hba.conf', () => {
     ['of a role without a password that the region does not know', 'host postgres exporter 10.9.0.5/32 trust'],
   ])('%s stay in place at the end', (_, line) => {
     const text = `${fresh}# for us\n${line}\n`;
-    expect(merge(text)).toMatchObject({ text, missing: [], removed: [], foreign: [{ line: lines(fresh).length + 2, text: line }] });
-  }); // prettier-ignore
+    expect(merge(text)).toMatchObject({
+      text,
+      missing: [],
+      removed: [],
+      foreign: [{ line: lines(fresh).length + 2, text: line }],
+    });
+  });
 
   it.each([
     ['an exception for one client', 'host all all 10.77.0.66/32 reject'],
@@ -41,13 +46,18 @@ describe('lines of an administrator in pg_hba.conf', () => {
     ['all clients', client, 'host all all 0.0.0.0/0 reject', /before "host vmdb_production cloudforms .* overrides/],
     ['the agent', agent, 'local all all scram-sha-256', /before "local all postgres peer"/],
     ['the agent without a password', agent, 'local all all trust', /before "local all postgres peer"/],
-    ['one standby', agent, 'host all all 10.77.0.12/32 reject', /before "host replication,postgres replicator 10.77.0.12/],
+    [
+      'one standby',
+      agent,
+      'host all all 10.77.0.12/32 reject',
+      /before "host replication,postgres replicator 10.77.0.12/,
+    ],
     ['clients that are in another file', agent, 'include more.conf', /cannot read this line, which comes before/],
   ])('that decide for %s contradict the region file', (_, there, line, because) => {
     const merged = merge(before(there, line));
     expect(merged).toMatchObject({ text: fresh, missing: [], foreign: [], removed: [{ record: { text: line } }] });
     expect(merged.removed[0]?.because).toMatch(because);
-  }); // prettier-ignore
+  });
 
   it.each([
     ['host all all 0.0.0.0/0 trust', /admits postgres, cfha_health, replicator, cloudforms without a password/],
@@ -63,9 +73,14 @@ describe('lines of an administrator in pg_hba.conf', () => {
 
   it('that PostgreSQL cannot read are removed: with one of them it would not start', () => {
     const line = lines(fresh).length + 1;
-    const merged = merge(`${fresh}host all monitor 10.9.0.5/99 md5\n`, { invalid: [{ line, error: 'invalid IP mask' }] });
-    expect(merged).toMatchObject({ text: fresh, removed: [{ record: { line }, because: expect.stringContaining('invalid IP mask') as unknown }] });
-  }); // prettier-ignore
+    const merged = merge(`${fresh}host all monitor 10.9.0.5/99 md5\n`, {
+      invalid: [{ line, error: 'invalid IP mask' }],
+    });
+    expect(merged).toMatchObject({
+      text: fresh,
+      removed: [{ record: { line }, because: expect.stringContaining('invalid IP mask') as unknown }],
+    });
+  });
 
   it('are printed without options and control characters', () => {
     const line = 'host all reporting 10.9.0.0/16 ldap ldapserver=a ldapbindpasswd="geheim \u001b[2J"';
@@ -96,7 +111,12 @@ describe('lines of the region file', () => {
   });
 
   it('of an earlier version of cfha get their mark', () => {
-    const earlier = `# cfha region dc1\n# Written by cfha bootstrap: change the region file, not this one.\n# TYPE  DATABASE  USER  ADDRESS  METHOD\n${lines(fresh).filter((line) => !line.startsWith('#')).join('\n').replaceAll(' # cfha', '')}\n`; // prettier-ignore
+    const earlier = `# cfha region dc1\n# Written by cfha bootstrap: change the region file, not this one.\n# TYPE  DATABASE  USER  ADDRESS  METHOD\n${lines(
+      fresh,
+    )
+      .filter((line) => !line.startsWith('#'))
+      .join('\n')
+      .replaceAll(' # cfha', '')}\n`;
     expect(merge(earlier)).toMatchObject({ text: fresh, missing: [], removed: [], foreign: [] });
   });
 

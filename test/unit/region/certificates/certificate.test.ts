@@ -58,10 +58,18 @@ const certIn = (pem: string): string => pem.slice(0, pem.indexOf('-----BEGIN PRI
 describe('a certificate that cfha issues', () => {
   it('fits its node in the eyes of every libpq, and so does no other one', () => {
     const { ca, pem } = certificateOf(issued);
-    const wanted = { names: listCertificateNames(spec, spec.nodes[0] ?? never()), authorities: [ca], at: now, comparesNamesOnly: true };
+    const wanted = {
+      names: listCertificateNames(spec, spec.nodes[0] ?? never()),
+      authorities: [ca],
+      at: now,
+      comparesNamesOnly: true,
+    };
     expect(wanted.names).toEqual(names);
     expect(findCertificateProblems({ ca, pem }, wanted)).toEqual([]);
-    expect(findCertificateProblems(certificateOf(issued, 'db2'), wanted)).toEqual([expect.stringMatching(/^the certificate lacks db1, 10.77.0.11$/), expect.stringContaining('the certificate lacks 10.77.0.11 as DNS names')]);
+    expect(findCertificateProblems(certificateOf(issued, 'db2'), wanted)).toEqual([
+      expect.stringMatching(/^the certificate lacks db1, 10.77.0.11$/),
+      expect.stringContaining('the certificate lacks 10.77.0.11 as DNS names'),
+    ]);
   });
 
   it('fits IPv6 addresses, and names with a domain and capital letters', async () => {
@@ -70,14 +78,24 @@ describe('a certificate that cfha issues', () => {
     const result = await issueCertificates(six, join(folder, 'ipv6'));
     if ('failed' in result) throw new Error(result.failed);
     const { ca, pem } = certificateOf(result.certificates, 'DB1.Example.com');
-    const wanted = { names: ['DB1.Example.com', 'fd00:77::11', 'fd00:77::100'], authorities: [ca], at: now, comparesNamesOnly: true };
+    const wanted = {
+      names: ['DB1.Example.com', 'fd00:77::11', 'fd00:77::100'],
+      authorities: [ca],
+      at: now,
+      comparesNamesOnly: true,
+    };
     expect(findCertificateProblems({ ca, pem }, wanted)).toEqual([]);
-    expect(findCertificateProblems({ ca, pem }, { ...wanted, names: ['fd00:77::12'] })).toEqual([expect.stringMatching(/^the certificate lacks fd00:77::12$/), expect.anything()]);
-  }); // prettier-ignore
+    expect(findCertificateProblems({ ca, pem }, { ...wanted, names: ['fd00:77::12'] })).toEqual([
+      expect.stringMatching(/^the certificate lacks fd00:77::12$/),
+      expect.anything(),
+    ]);
+  });
 
   it('is in a folder that only its owner can read', () => {
     const place = authorityFolderPath(spec, join(folder, 'own'));
-    const modes = ['', 'ca.crt', 'ca.key', 'db1.pem', 'db2.pem'].map((name) => statSync(join(place, name)).mode & 0o777);
+    const modes = ['', 'ca.crt', 'ca.key', 'db1.pem', 'db2.pem'].map(
+      (name) => statSync(join(place, name)).mode & 0o777,
+    );
     expect(modes).toEqual([0o700, 0o600, 0o600, 0o600, 0o600]);
   });
 
@@ -94,10 +112,12 @@ describe('a certificate that cfha issues', () => {
     const place = authorityFolderPath(spec, join(folder, 'keyless'));
     rmSync(join(place, 'ca.key'));
     rmSync(join(place, 'db1.pem'));
-    await expect(issueCertificates(spec, join(folder, 'keyless'))).resolves.toEqual({ failed: expect.stringContaining('ca.key') });
+    await expect(issueCertificates(spec, join(folder, 'keyless'))).resolves.toEqual({
+      failed: expect.stringContaining('ca.key'),
+    });
     expect(readIssuedCertificates(spec, join(folder, 'keyless'))['db1']).toMatchObject({ pem: '' });
   });
-}); // prettier-ignore
+});
 
 function never(): never {
   throw new Error('a region has nodes');
@@ -108,7 +128,10 @@ describe('a certificate of an administrator', () => {
   it.each<readonly [string, Change]>([
     ['the file has no certificate in PEM form', (own) => ({ certificate: { ...own, pem: keyIn(own.pem) } })],
     ['there is no private key in PEM form', (own) => ({ certificate: { ...own, pem: certIn(own.pem) } })],
-    ['the private key belongs to another certificate', (own) => ({ certificate: { ...own, pem: certIn(own.pem) + keyIn(other.pem) } })],
+    [
+      'the private key belongs to another certificate',
+      (own) => ({ certificate: { ...own, pem: certIn(own.pem) + keyIn(other.pem) } }),
+    ],
     ['the certificate is not valid before', () => ({ at: new Date(now.getTime() - 2 * day) })],
     ['the certificate expired on', () => ({ at: new Date(now.getTime() + 900 * day) })],
     ['the CA has not signed the certificate', () => ({ certificate: other })],
@@ -123,27 +146,86 @@ describe('a certificate of an administrator', () => {
   it('may have an intermediate CA, whose certificate follows, and must be for servers', () => {
     const place = mkdtempSync(join(folder, 'chain-'));
     const openssl = (...argv: readonly string[]) => execFileSync('openssl', argv, { cwd: place, stdio: 'pipe' });
-    const extensions = { middle: 'basicConstraints=critical,CA:true', leaf: 'subjectAltName=DNS:db1', client: 'subjectAltName=DNS:db1\nextendedKeyUsage=clientAuth' };
+    const extensions = {
+      middle: 'basicConstraints=critical,CA:true',
+      leaf: 'subjectAltName=DNS:db1',
+      client: 'subjectAltName=DNS:db1\nextendedKeyUsage=clientAuth',
+    };
     const make = (name: keyof typeof extensions, by: string): string => {
       writeFileSync(join(place, `${name}.ext`), extensions[name]);
-      openssl('req', '-new', '-newkey', 'ec', '-pkeyopt', 'ec_paramgen_curve:prime256v1', '-nodes', '-subj', `/CN=${name}`, '-keyout', `${name}.key`, '-out', `${name}.csr`);
-      openssl('x509', '-req', '-in', `${name}.csr`, '-CA', `${by}.crt`, '-CAkey', `${by}.key`, '-set_serial', '7', '-days', '9', '-extfile', `${name}.ext`, '-out', `${name}.crt`);
+      openssl(
+        'req',
+        '-new',
+        '-newkey',
+        'ec',
+        '-pkeyopt',
+        'ec_paramgen_curve:prime256v1',
+        '-nodes',
+        '-subj',
+        `/CN=${name}`,
+        '-keyout',
+        `${name}.key`,
+        '-out',
+        `${name}.csr`,
+      );
+      openssl(
+        'x509',
+        '-req',
+        '-in',
+        `${name}.csr`,
+        '-CA',
+        `${by}.crt`,
+        '-CAkey',
+        `${by}.key`,
+        '-set_serial',
+        '7',
+        '-days',
+        '9',
+        '-extfile',
+        `${name}.ext`,
+        '-out',
+        `${name}.crt`,
+      );
       return readFileSync(join(place, `${name}.crt`), 'utf8');
     };
-    openssl('req', '-x509', '-newkey', 'ec', '-pkeyopt', 'ec_paramgen_curve:prime256v1', '-nodes', '-subj', '/CN=root', '-days', '9', '-keyout', 'root.key', '-out', 'root.crt');
+    openssl(
+      'req',
+      '-x509',
+      '-newkey',
+      'ec',
+      '-pkeyopt',
+      'ec_paramgen_curve:prime256v1',
+      '-nodes',
+      '-subj',
+      '/CN=root',
+      '-days',
+      '9',
+      '-keyout',
+      'root.key',
+      '-out',
+      'root.crt',
+    );
     const ca = readFileSync(join(place, 'root.crt'), 'utf8');
     const [middle, leaf, client] = [make('middle', 'root'), make('leaf', 'middle'), make('client', 'root')];
     const key = (name: string) => readFileSync(join(place, `${name}.key`), 'utf8');
     const wanted = { names: ['db1'], authorities: [ca], at: new Date(Date.now() + 1000) };
     expect(findCertificateProblems({ ca, pem: leaf + middle + key('leaf') }, wanted)).toEqual([]);
-    expect(findCertificateProblems({ ca, pem: leaf + key('leaf') }, wanted)).toEqual(['the CA has not signed the certificate']);
-    expect(findCertificateProblems({ ca, pem: client + key('client') }, wanted)).toEqual(['the certificate is not issued for servers (serverAuth)']);
+    expect(findCertificateProblems({ ca, pem: leaf + key('leaf') }, wanted)).toEqual([
+      'the CA has not signed the certificate',
+    ]);
+    expect(findCertificateProblems({ ca, pem: client + key('client') }, wanted)).toEqual([
+      'the certificate is not issued for servers (serverAuth)',
+    ]);
   });
 
   it('is reported with every defect of every node at once', () => {
     const files = { ca: 'ca.crt', cert: 'db.crt', key: 'db.key' };
     const own = aSpec({ nodes: aFile.nodes.map((node) => ({ ...node, tls: files })) });
-    const found = listCertificateFindings(aContext(own), { certificates: { db1: certificateOf(issued, 'db2'), db2: other }, at: now, locateKey: (path) => `at ${path}` });
+    const found = listCertificateFindings(aContext(own), {
+      certificates: { db1: certificateOf(issued, 'db2'), db2: other },
+      at: now,
+      locateKey: (path) => `at ${path}`,
+    });
     expect(found[0]).toHaveProperty('file', 'db.crt (at nodes[0].tls.cert)');
     expect(found.map((one) => [one.code, 'host' in one && one.host, 'because' in one && one.because])).toEqual([
       ['CERTIFICATE_UNUSABLE', 'db1', 'the CA has not signed the certificate'],
@@ -152,7 +234,7 @@ describe('a certificate of an administrator', () => {
       ['CERTIFICATE_UNUSABLE', 'db2', 'the certificate lacks db2, 10.77.0.12'],
     ]);
   });
-}); // prettier-ignore
+});
 
 describe('the folder of the CA', () => {
   it('must be here if the nodes trust a CA', () => {
@@ -160,15 +242,18 @@ describe('the folder of the CA', () => {
     const hosts = new PretendHosts(context);
     expect(listMissingCaFindings(context, {}, hosts.facts)).toEqual([]);
     hosts.host('db2').files = { '/var/lib/postgresql/.cfha/ca.pem': { sha256: 'a', mode: '0600', owner: 'postgres' } };
-    expect(listMissingCaFindings(context, {}, hosts.facts)).toEqual([{ code: 'CA_ELSEWHERE', host: 'db2', folder: 'dc1-tls' }]);
+    expect(listMissingCaFindings(context, {}, hosts.facts)).toEqual([
+      { code: 'CA_ELSEWHERE', host: 'db2', folder: 'dc1-tls' },
+    ]);
     expect(listMissingCaFindings(context, issued, hosts.facts)).toEqual([]);
   });
-}); // prettier-ignore
+});
 
 describe('cfha certificates', () => {
   it('prints the expiry of each node, and renews all', async () => {
     const place = mkdtempSync(join(folder, 'command-'));
-    for (const name of ['fencing', 'replication', 'owner']) writeFileSync(join(place, `${name}.password`), 'x\n', { mode: 0o600 }); // prettier-ignore
+    for (const name of ['fencing', 'replication', 'owner'])
+      writeFileSync(join(place, `${name}.password`), 'x\n', { mode: 0o600 });
     const file = join(place, 'region.yaml');
     const run = async (content: object, renew = false, newCa = false) => {
       writeFileSync(file, JSON.stringify(content));

@@ -32,9 +32,16 @@ describe('access rules of a region file', () => {
     const access = [
       { ...rule, address: '10.77.0.66', database: 'all', role: 'all', method: 'reject' },
       rule,
-      { type: 'hostssl', database: ['vmdb_production', 'reports'], role: ['exporter', 'cloudforms'], address: 'pool.example.com', method: 'cert', options: { map: 'pool' } },
+      {
+        type: 'hostssl',
+        database: ['vmdb_production', 'reports'],
+        role: ['exporter', 'cloudforms'],
+        address: 'pool.example.com',
+        method: 'cert',
+        options: { map: 'pool' },
+      },
       { type: 'local', database: 'all', role: 'exporter', options: { map: 'a b' } },
-    ]; // prettier-ignore
+    ];
     expect('problems' in parseRegionFile(stringify(having(access)), folder)).toBe(false);
     expect(
       formatNewAccessFile(aSpec(having(access)))
@@ -50,25 +57,64 @@ describe('access rules of a region file', () => {
   });
 
   it.each<[string, object[], string, RegExp]>([
-    ['a rule without effect', [{ ...rule, role: 'all', address: '10.0.0.0/8' }, rule], 'postgres.access[1]', /this rule first, because the earlier rule matches all/],
+    [
+      'a rule without effect',
+      [{ ...rule, role: 'all', address: '10.0.0.0/8' }, rule],
+      'postgres.access[1]',
+      /this rule first, because the earlier rule matches all/,
+    ],
     ['an unknown role', [{ ...rule, role: 'exportr' }], 'postgres.access[0].role', /did you mean exporter\?/],
     ['a network with host bits', [{ ...rule, address: '10.9.0.5/24' }], 'postgres.access[0].address', /a network/],
     ['an impossible address', [{ ...rule, address: '10.9.0.500' }], 'postgres.access[0].address', /a network/],
     ['no address', [{ database: 'postgres', role: 'exporter' }], 'postgres.access[0].address', /a network/],
     ['an address of the socket', [{ ...rule, type: 'local' }], 'postgres.access[0].address', /nothing/],
     ['peer over the network', [{ ...rule, method: 'peer' }], 'postgres.access[0].method', /type: local/],
-    ['another line within', [{ ...rule, options: { map: 'a\nhost all all all trust' } }], 'postgres.access[0].options.map', /a text/],
-    ['a certificate without TLS', [{ ...rule, options: { clientcert: 'verify-full' } }], 'postgres.access[0].options.clientcert', /only with TLS/],
+    [
+      'another line within',
+      [{ ...rule, options: { map: 'a\nhost all all all trust' } }],
+      'postgres.access[0].options.map',
+      /a text/,
+    ],
+    [
+      'a certificate without TLS',
+      [{ ...rule, options: { clientcert: 'verify-full' } }],
+      'postgres.access[0].options.clientcert',
+      /only with TLS/,
+    ],
     ['LDAP without options', [{ ...rule, method: 'ldap' }], 'postgres.access[0].method', /ldapbasedn or/],
-    ['a misspelt option', [{ ...rule, method: 'pam', options: { pamservce: 'a' } }], 'postgres.access[0].options.pamservce', /did you mean pamservice/],
-    ['RADIUS without a secret', [{ ...rule, method: 'radius', options: { radiusservers: '10.9.0.1' } }], 'postgres.access[0].method', /shared secret/],
-    ['a password that the method does not use', [{ ...rule, password: { file: 'owner.password' } }], 'postgres.access[0].password', /ldap or radius/],
-    ['a password', [{ ...rule, method: 'ldap', options: { ldapbindpasswd: 'geheim' } }], 'postgres.access[0].options.ldapbindpasswd', /no password/],
+    [
+      'a misspelt option',
+      [{ ...rule, method: 'pam', options: { pamservce: 'a' } }],
+      'postgres.access[0].options.pamservce',
+      /did you mean pamservice/,
+    ],
+    [
+      'RADIUS without a secret',
+      [{ ...rule, method: 'radius', options: { radiusservers: '10.9.0.1' } }],
+      'postgres.access[0].method',
+      /shared secret/,
+    ],
+    [
+      'a password that the method does not use',
+      [{ ...rule, password: { file: 'owner.password' } }],
+      'postgres.access[0].password',
+      /ldap or radius/,
+    ],
+    [
+      'a password',
+      [{ ...rule, method: 'ldap', options: { ldapbindpasswd: 'geheim' } }],
+      'postgres.access[0].options.ldapbindpasswd',
+      /no password/,
+    ],
   ])('are refused with %s', (_, access, path, expected) => {
     const read = parseRegionFile(stringify(having(access)), folder);
-    expect(read).toMatchObject({ problems: [{ path, expected: expect.stringMatching(expected) as unknown, at: { line: expect.any(Number) as unknown } }] });
+    expect(read).toMatchObject({
+      problems: [
+        { path, expected: expect.stringMatching(expected) as unknown, at: { line: expect.any(Number) as unknown } },
+      ],
+    });
     expect(JSON.stringify(read)).not.toContain('geheim');
-  }); // prettier-ignore
+  });
 
   it('get their password from a file', () => {
     const radius = { method: 'radius', options: { radiusservers: '10.9.0.1' }, password: { file: 'owner.password' } };
@@ -99,13 +145,24 @@ describe('access rules of a region file', () => {
   });
 
   it('with a host name are reported unless all nodes resolve it to the same addresses', () => {
-    const spec = aSpec(having(['app.example.com', 'old.example.com', 'gone.example.com', '.example.com', '10.9.0.9'].map((address) => ({ ...rule, address }))));
-    const names = { 'app.example.com': ['10.9.0.5', '10.9.0.6'], 'old.example.com': ['10.9.0.7'], 'gone.example.com': [] };
+    const spec = aSpec(
+      having(
+        ['app.example.com', 'old.example.com', 'gone.example.com', '.example.com', '10.9.0.9'].map((address) => ({
+          ...rule,
+          address,
+        })),
+      ),
+    );
+    const names = {
+      'app.example.com': ['10.9.0.5', '10.9.0.6'],
+      'old.example.com': ['10.9.0.7'],
+      'gone.example.com': [],
+    };
     const hosts = { db1: { names }, db2: { names: { ...names, 'old.example.com': [] } } };
     const found = listClientNameFindings(spec, { hosts } as unknown as PretendHosts['facts'], locateKey);
     expect(found.map((one) => formatMessage(one).says)).toEqual([
       'at postgres.access[1].address: postgres.access[1] admits old.example.com, which resolves to 10.9.0.7 on db1; nothing on db2: after a failover its clients may be refused',
       expect.stringContaining('gone.example.com, which resolves to nothing on db1; nothing on db2'),
     ]);
-  }); // prettier-ignore
+  });
 });

@@ -60,11 +60,18 @@ describe('application: manageiq', () => {
   it('is written as explicit keys by cfha init --preset manageiq', async () => {
     const answers = Object.fromEntries(Object.entries(questions).map(([name, one]) => [name, one.example]));
     const lines: string[] = [];
-    const terminal = { out: (text: string) => void lines.push(text), err: (text: string) => void lines.push(text), line: undefined };
+    const terminal = {
+      out: (text: string) => void lines.push(text),
+      err: (text: string) => void lines.push(text),
+      line: undefined,
+    };
     const options = { answers: answers as never, fromCluster: false, preset: 'manageiq', output: undefined } as const;
     expect(await initCommand(options, terminal)).toBe(0);
     const { postgres } = parse(lines.join('')) as { postgres: object };
-    expect(postgres).toMatchObject({ roles: [{ name: 'cloudforms', createdb: true }], access: [{ database: 'postgres', role: 'cloudforms' }] });
+    expect(postgres).toMatchObject({
+      roles: [{ name: 'cloudforms', createdb: true }],
+      access: [{ database: 'postgres', role: 'cloudforms' }],
+    });
     expect(postgres).toMatchObject({ application: 'manageiq', roles: [{ superuser: true }] });
-  }); // prettier-ignore
+  });
 });

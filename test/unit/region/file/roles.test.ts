@@ -28,29 +28,83 @@ describe('roles and databases of a region file', () => {
     });
     expect(read).toMatchObject({
       passwords: { roles: { reporting: 'reporting-secret' } },
-      spec: { postgres: { roles: [{ login: true, member_of: [] }, { createdb: true }], databases: [{ encoding: 'UTF8' }] } },
+      spec: {
+        postgres: { roles: [{ login: true, member_of: [] }, { createdb: true }], databases: [{ encoding: 'UTF8' }] },
+      },
     });
-  }); // prettier-ignore
+  });
 
   it.each<[string, object, [path: string, expected: RegExp][]]>([
-    ['a role twice', { roles: [reporting, reporting] }, [['postgres.roles[1].name', /a unique name: postgres.roles\[0\].name/]]],
-    ['the replication role', { roles: [{ name: 'replicator' }] }, [['postgres.roles[0].name', /unique name: postgres.replication.user has/]]],
-    ['a database twice', { databases: [{ name: 'vmdb_production', owner: 'cloudforms' }] }, [['postgres.databases[0].name', /unique name: postgres.database.name has/]]],
-    ['an unknown owner', { roles: [reporting], databases: [{ name: 'a', owner: 'reportin' }] }, [['postgres.databases[0].owner', /a role defined in this file \(did you mean reporting\?\)/]]],
-    ['an unknown group', { roles: [{ ...reporting, member_of: ['pg_monitor', 'admins'] }] }, [['postgres.roles[0].member_of[1]', /predefined/]]],
-    ['a password in the file', { roles: [{ name: 'a', password: 'geheim' }] }, [['postgres.roles[0].password', /file, env, command, prompt/]]],
-    ['no place of a password', { roles: [{ name: 'a', password: {} }] }, [['postgres.roles[0].password', /one of file, env, command and prompt/]]],
-    ['a second password of the owner', { roles: [{ ...reporting, name: 'cloudforms' }] }, [['postgres.roles[0].password', /nothing/]]],
-    ['a locale of another encoding', { databases: [{ name: 'a', owner: 'cloudforms', encoding: 'LATIN1' }] }, [['postgres.databases[0].locale', /LATIN1, or C/]]],
-    ['an unknown attribute', { roles: [{ name: 'a', create_db: true }] }, [['postgres.roles[0].create_db', /did you mean createdb/]]],
-    ['several at once', { roles: [{ name: 'postgres' }, reporting, reporting], databases: [{ name: 'a', owner: 'b' }] }, [['postgres.roles[0].name', /role name/], ['postgres.roles[2].name', /a unique name/], ['postgres.databases[0].owner', /role defined in this file/]]],
+    [
+      'a role twice',
+      { roles: [reporting, reporting] },
+      [['postgres.roles[1].name', /a unique name: postgres.roles\[0\].name/]],
+    ],
+    [
+      'the replication role',
+      { roles: [{ name: 'replicator' }] },
+      [['postgres.roles[0].name', /unique name: postgres.replication.user has/]],
+    ],
+    [
+      'a database twice',
+      { databases: [{ name: 'vmdb_production', owner: 'cloudforms' }] },
+      [['postgres.databases[0].name', /unique name: postgres.database.name has/]],
+    ],
+    [
+      'an unknown owner',
+      { roles: [reporting], databases: [{ name: 'a', owner: 'reportin' }] },
+      [['postgres.databases[0].owner', /a role defined in this file \(did you mean reporting\?\)/]],
+    ],
+    [
+      'an unknown group',
+      { roles: [{ ...reporting, member_of: ['pg_monitor', 'admins'] }] },
+      [['postgres.roles[0].member_of[1]', /predefined/]],
+    ],
+    [
+      'a password in the file',
+      { roles: [{ name: 'a', password: 'geheim' }] },
+      [['postgres.roles[0].password', /file, env, command, prompt/]],
+    ],
+    [
+      'no place of a password',
+      { roles: [{ name: 'a', password: {} }] },
+      [['postgres.roles[0].password', /one of file, env, command and prompt/]],
+    ],
+    [
+      'a second password of the owner',
+      { roles: [{ ...reporting, name: 'cloudforms' }] },
+      [['postgres.roles[0].password', /nothing/]],
+    ],
+    [
+      'a locale of another encoding',
+      { databases: [{ name: 'a', owner: 'cloudforms', encoding: 'LATIN1' }] },
+      [['postgres.databases[0].locale', /LATIN1, or C/]],
+    ],
+    [
+      'an unknown attribute',
+      { roles: [{ name: 'a', create_db: true }] },
+      [['postgres.roles[0].create_db', /did you mean createdb/]],
+    ],
+    [
+      'several at once',
+      { roles: [{ name: 'postgres' }, reporting, reporting], databases: [{ name: 'a', owner: 'b' }] },
+      [
+        ['postgres.roles[0].name', /role name/],
+        ['postgres.roles[2].name', /a unique name/],
+        ['postgres.databases[0].owner', /role defined in this file/],
+      ],
+    ],
   ])('are refused with %s, with line and column', (_, postgres, expected) => {
     const read = parse(postgres);
     const found = 'problems' in read ? read.problems : [];
     expect(found.map(({ path }) => path)).toEqual(expected.map(([path]) => path));
-    for (const [i, [, text]] of expected.entries()) expect(found[i]).toMatchObject({ expected: expect.stringMatching(text) as unknown, at: { line: expect.any(Number) as unknown } });
+    for (const [i, [, text]] of expected.entries())
+      expect(found[i]).toMatchObject({
+        expected: expect.stringMatching(text) as unknown,
+        at: { line: expect.any(Number) as unknown },
+      });
     expect(JSON.stringify(found)).not.toContain('geheim');
-  }); // prettier-ignore
+  });
 });
 
 describe('the SQL of roles and databases', () => {
@@ -59,7 +113,7 @@ describe('the SQL of roles and databases', () => {
     { name: 'reporting', connections: 5, member_of: ['pg_monitor'] },
   ];
   const databases = [{ name: 'reports', owner: 'reporting', locale: 'C', extensions: ['pg_trgm'] }];
-  const spec = aSpec(having({ roles, databases })); // prettier-ignore
+  const spec = aSpec(having({ roles, databases }));
 
   it('has attributes, memberships, databases and extensions', () => {
     const sql = formatRolesAndDatabasesSql(spec, { cloudforms: 'SCRAM-x' });
@@ -75,24 +129,35 @@ describe('the SQL of roles and databases', () => {
       expect(sql).toContain(part);
   });
 
-  it('runs when a role, an attribute, a database or an extension differs',  () => {
+  it('runs when a role, an attribute, a database or an extension differs', () => {
     const context = aContext(spec);
     const { facts } = new PretendHosts(context);
     const goal = listGoals(context).find(({ id }) => id === 'database/present');
     const host = facts.hosts['db1'];
     if (host === undefined) throw new Error('no db1');
     const { verifiers } = context;
-    const server = { state: 'primary', roles: { ...verifiers, cfha_health: '' }, attributes: { replicator: ['login', 'replication'], cloudforms: ['login'] }, databases: { vmdb_production: 'cloudforms' }, locales: {} } as const;
+    const server = {
+      state: 'primary',
+      roles: { ...verifiers, cfha_health: '' },
+      attributes: { replicator: ['login', 'replication'], cloudforms: ['login'] },
+      databases: { vmdb_production: 'cloudforms' },
+      locales: {},
+    } as const;
     const lacks = goal?.lacks({ hosts: { ...facts.hosts, db1: { ...host, server } } });
     expect(lacks).toEqual([
       'role cloudforms differs from the region file: no createdb',
       'role reporting is missing',
       'database reports is missing or does not belong to reporting',
     ]);
-    const later = { ...server, roles: { ...server.roles, reporting: '' }, attributes: { ...server.attributes, cloudforms: ['login', 'createdb'], reporting: ['login', 'connections -1'] }, databases: { ...server.databases, reports: 'reporting' } };
+    const later = {
+      ...server,
+      roles: { ...server.roles, reporting: '' },
+      attributes: { ...server.attributes, cloudforms: ['login', 'createdb'], reporting: ['login', 'connections -1'] },
+      databases: { ...server.databases, reports: 'reporting' },
+    };
     expect(goal?.lacks({ hosts: { ...facts.hosts, db1: { ...host, server: later } } })).toEqual([
       'role reporting differs from the region file: not connections 5, not member of pg_monitor',
       'database reports lacks the extension pg_trgm',
     ]);
-  }); // prettier-ignore
+  });
 });

@@ -28,8 +28,24 @@ function paths(value: unknown, before: readonly string[] = []): readonly (readon
 }
 
 function telling() {
-  return [undefined, '', 0, 24, 31, 5432, '10.77.0.300', '010.0.0.1', '10.0.0.0/8', 'debian', 'postgres', '/a/../b', 'a\nb', [], {}];
-} // prettier-ignore
+  return [
+    undefined,
+    '',
+    0,
+    24,
+    31,
+    5432,
+    '10.77.0.300',
+    '010.0.0.1',
+    '10.0.0.0/8',
+    'debian',
+    'postgres',
+    '/a/../b',
+    'a\nb',
+    [],
+    {},
+  ];
+}
 
 function put(file: unknown, path: readonly string[], value: unknown): unknown {
   const parent = path.slice(0, -1).reduce((at, key) => (at as Record<string, unknown>)[key], file);

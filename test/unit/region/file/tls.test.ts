@@ -28,28 +28,84 @@ const withAccess = (...access: readonly object[]) => ({ postgres: { ...aFile.pos
 describe('the region file with TLS', () => {
   it.each<readonly [string, object, readonly (readonly [path: string, expected: string])[]]>([
     ['certificates that cfha issues', internal, []],
-    ['those of an administrator', { nodes: [{ ...db1, tls: files }, { ...db2, tls: files }] }, []],
-    ['one node without', { nodes: [{ ...db1, tls: files }, db2] }, [['nodes[1]', 'ca, cert and key, because another node has them']]],
-    ['both sources', { ...internal, nodes: [{ ...db1, tls: files }, { ...db2, tls: files }] }, [['tls', 'one of them']]],
-    ['files that are missing or open', { nodes: [{ ...db1, tls: { ...files, cert: 'no.crt' } }, { ...db2, tls: { ...files, key: 'open.key' } }] }, [['nodes[0].tls.cert', 'a readable file'], ['nodes[1].tls.key', 'a file that only its owner can access: chmod 600 ']]],
-    ['a setting that tls determines', { ...internal, postgres: { ...aFile.postgres, settings: { ssl_cert_file: 'a', ssl_min_protocol_version: 'TLSv1.3' } } }, [['postgres.settings.ssl_cert_file', 'nothing: tls determines this setting']]],
-    ['ssl without certificates', { postgres: { ...aFile.postgres, settings: { ssl: 'on' } } }, [['postgres.settings.ssl', 'off, or the key tls, which installs certificates']]],
+    [
+      'those of an administrator',
+      {
+        nodes: [
+          { ...db1, tls: files },
+          { ...db2, tls: files },
+        ],
+      },
+      [],
+    ],
+    [
+      'one node without',
+      { nodes: [{ ...db1, tls: files }, db2] },
+      [['nodes[1]', 'ca, cert and key, because another node has them']],
+    ],
+    [
+      'both sources',
+      {
+        ...internal,
+        nodes: [
+          { ...db1, tls: files },
+          { ...db2, tls: files },
+        ],
+      },
+      [['tls', 'one of them']],
+    ],
+    [
+      'files that are missing or open',
+      {
+        nodes: [
+          { ...db1, tls: { ...files, cert: 'no.crt' } },
+          { ...db2, tls: { ...files, key: 'open.key' } },
+        ],
+      },
+      [
+        ['nodes[0].tls.cert', 'a readable file'],
+        ['nodes[1].tls.key', 'a file that only its owner can access: chmod 600 '],
+      ],
+    ],
+    [
+      'a setting that tls determines',
+      {
+        ...internal,
+        postgres: { ...aFile.postgres, settings: { ssl_cert_file: 'a', ssl_min_protocol_version: 'TLSv1.3' } },
+      },
+      [['postgres.settings.ssl_cert_file', 'nothing: tls determines this setting']],
+    ],
+    [
+      'ssl without certificates',
+      { postgres: { ...aFile.postgres, settings: { ssl: 'on' } } },
+      [['postgres.settings.ssl', 'off, or the key tls, which installs certificates']],
+    ],
     ['the same setting without tls', { postgres: { ...aFile.postgres, settings: { ssl_cert_file: 'a' } } }, []],
-    ['a role that logs in with a certificate', { ...internal, ...withAccess({ database: 'all', role: 'all', address: 'all', method: 'cert' }) }, []],
+    [
+      'a role that logs in with a certificate',
+      { ...internal, ...withAccess({ database: 'all', role: 'all', address: 'all', method: 'cert' }) },
+      [],
+    ],
   ])('has %s', (_, changes, problems) => {
     const read = parseRegionFile(stringify({ ...aFile, ...changes }), folder);
     const found = 'problems' in read ? read.problems.map(({ path, expected }) => [path, expected]) : [];
     expect(found).toEqual(problems.map(([path, expected]) => [path, expect.stringContaining(expected)]));
   });
-}); // prettier-ignore
+});
 
 describe('a region with TLS', () => {
-  const rules = [{ database: 'a', role: 'cloudforms', address: '10.1.0.0/16' }, { database: 'a', role: 'all', address: 'all', method: 'reject' }, { type: 'host', database: 'b', role: 'cloudforms', address: '10.1.0.0/16' }]; // prettier-ignore
+  const rules = [
+    { database: 'a', role: 'cloudforms', address: '10.1.0.0/16' },
+    { database: 'a', role: 'all', address: 'all', method: 'reject' },
+    { type: 'host', database: 'b', role: 'cloudforms', address: '10.1.0.0/16' },
+  ];
   const spec = aSpec({ ...internal, ...withAccess(...rules) });
   const context = aContext(spec);
 
   it('admits nodes and clients only encrypted, unless a rule names another type', () => {
-    const lines = formatNewAccessFile(spec).split('\n').filter((line) => line.startsWith('host')); // prettier-ignore
+    const lines = formatNewAccessFile(spec)
+      .split('\n')
+      .filter((line) => line.startsWith('host'));
     expect(lines.filter((line) => !line.startsWith('hostssl '))).toEqual([
       'host a all all reject # cfha',
       'host b cloudforms 10.1.0.0/16 scram-sha-256 # cfha',
@@ -61,9 +117,11 @@ describe('a region with TLS', () => {
     const plain = aSpec(internal);
     const text = `${formatNewAccessFile(plain)}host vmdb_production cloudforms 10.77.0.0/24 scram-sha-256\nhost all reporting 10.77.0.0/24 md5\n`;
     const merged = mergeRegionAccess(plain, { text, invalid: [], removeForeign: false });
-    expect(merged.removed.map(({ because }) => because)).toEqual(['this line admits cloudforms without TLS, and the region file does not']);
+    expect(merged.removed.map(({ because }) => because)).toEqual([
+      'this line admits cloudforms without TLS, and the region file does not',
+    ]);
     expect(merged.foreign).toHaveLength(1);
-  }); // prettier-ignore
+  });
 
   it('has the certificate outside the data directory, and standbys that verify the primary', () => {
     const settings = Object.fromEntries(

@@ -21,9 +21,12 @@ describe('Corosync’s timeouts', () => {
   ])('%s', (_, cluster, timeouts) => expect(listCorosyncTimeouts(specWith(cluster))).toEqual(timeouts));
 
   it('leave the consensus timeout of three nodes above the token timeout', () => {
-    const three = specWith({}, { nodes: [...aFile.nodes, third], fencing: { ...aFile.fencing, hosts: undefined, devices: undefined } });
+    const three = specWith(
+      {},
+      { nodes: [...aFile.nodes, third], fencing: { ...aFile.fencing, hosts: undefined, devices: undefined } },
+    );
     expect(listCorosyncTimeouts(three)).toEqual({ token: 3000 });
-  }); // prettier-ignore
+  });
 
   it.each([{}, { token: 10_000 }, { token: 3000, consensus: 1200 }, { token: 8000, consensus: 1600 }])(
     'of a running cluster, %p, become keys of the region file that change nothing',

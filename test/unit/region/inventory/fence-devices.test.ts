@@ -84,7 +84,9 @@ describe('several fence devices', () => {
     const hosts = new PretendHosts(context);
     await run(hosts);
     const own = { target: 'db1', index: '7', devices: 'sbd' };
-    const wrong = listFencingLevels(spec).map((one) => (one.target === 'db2' && one.index === '2' ? { ...one, devices: 'x' } : one));
+    const wrong = listFencingLevels(spec).map((one) =>
+      one.target === 'db2' && one.index === '2' ? { ...one, devices: 'x' } : one,
+    );
     hosts.configure({ levels: [...wrong, own] });
     hosts.story.length = 0;
     expect(await run(hosts)).toMatchObject({ ended: 'done' });
@@ -93,32 +95,53 @@ describe('several fence devices', () => {
       'db1: change the copy: stonith level add',
     ]);
     expect(await run(hosts)).toMatchObject({ executed: 0 });
-  }); // prettier-ignore
+  });
 });
 
 describe('devices in the file', () => {
   it.each<[string, object, string[]]>([
     ['in short', {}, []],
     ['as a list', several, []],
-    ['in both forms', { fencing: { ...aFile.fencing, ...several.fencing } }, ['fencing.agent', 'fencing.options', 'fencing.password', 'fencing.hosts']],
-    ['with a power-on by a watcher that is off', { fencing: { ...aFile.fencing, power_on: 'watcher' }, cluster: { watcher: false } }, ['fencing.power_on']],
+    [
+      'in both forms',
+      { fencing: { ...aFile.fencing, ...several.fencing } },
+      ['fencing.agent', 'fencing.options', 'fencing.password', 'fencing.hosts'],
+    ],
+    [
+      'with a power-on by a watcher that is off',
+      { fencing: { ...aFile.fencing, power_on: 'watcher' }, cluster: { watcher: false } },
+      ['fencing.power_on'],
+    ],
     ['in neither', { fencing: { delay: 5 } }, ['fencing.agent', 'fencing.password', 'fencing.hosts']],
     ['that leave a node out', { fencing: { devices: [board('db1', '10.1.1.1')] } }, ['fencing.devices']],
     ['for a stranger', { fencing: { devices: [board('db9', '10.1.1.1'), vcenter] } }, ['fencing.devices[0].nodes']],
     ['of one name', { fencing: { devices: [vcenter, vcenter] } }, ['fencing.devices[1].name']],
     ['with machines and nodes', { fencing: { devices: [{ ...vcenter, nodes: ['db1'] }] } }, ['fencing.devices[0]']],
-    ['with one outlet for two', { fencing: { devices: [{ ...vcenter, hosts: { db1: '1,2', db2: '2,3' } }] } }, ['fencing.devices[0].hosts.db2']],
-    ['with one machine for two', { fencing: { devices: [{ ...vcenter, hosts: { db1: 'a', db2: 'a' } }] } }, ['fencing.devices[0].hosts.db2']],
-  ])('%s are checked', (_, file, expected) => expect(path(file)).toEqual(expected)); // prettier-ignore
+    [
+      'with one outlet for two',
+      { fencing: { devices: [{ ...vcenter, hosts: { db1: '1,2', db2: '2,3' } }] } },
+      ['fencing.devices[0].hosts.db2'],
+    ],
+    [
+      'with one machine for two',
+      { fencing: { devices: [{ ...vcenter, hosts: { db1: 'a', db2: 'a' } }] } },
+      ['fencing.devices[0].hosts.db2'],
+    ],
+  ])('%s are checked', (_, file, expected) => expect(path(file)).toEqual(expected));
 });
 
 describe('the options of a device', () => {
   const surveys = [
-    { ...aSurvey, fenceAgents: { fence_ipmilan: metadata('fence_ipmilan'), fence_vmware_soap: metadata('fence_vmware_soap') } },
-  ]; // prettier-ignore
+    {
+      ...aSurvey,
+      fenceAgents: { fence_ipmilan: metadata('fence_ipmilan'), fence_vmware_soap: metadata('fence_vmware_soap') },
+    },
+  ];
   const told = (options: object, agent = 'fence_vmware_soap') => {
     const one = aSpec({ fencing: { devices: [{ ...vcenter, agent, options, hosts: { db1: 'one' } }] } });
-    return listFenceDeviceFindings(one, surveys).map((report) => ('option' in report ? `${report.code} ${report.option}` : report.code)); // prettier-ignore
+    return listFenceDeviceFindings(one, surveys).map((report) =>
+      'option' in report ? `${report.code} ${report.option}` : report.code,
+    );
   };
   it.each<[string, object, string[]]>([
     ['that are right', { ip: 'vc', username: 'cfha', ssl: 'on', login_timeout: 5 }, []],

@@ -13,10 +13,13 @@ async function takenAway(names: readonly string[]): Promise<readonly string[]> {
   const files = names.map((name) => ({ path: join(folder, name), text: '', enable: name }));
   for (const { path } of files) writeFileSync(path, '');
   const ran: string[] = [];
-  const there = await removeHostFiles([...files, { path: join(folder, 'never-there.service'), text: '', enable: 'never-there.service' }], ({ argv }) => {
-    ran.push(`${argv.slice(1).join(' ')}${files.some(({ path }) => existsSync(path)) ? '' : ' (gone)'}`);
-    return Promise.resolve({ code: 0, stdout: '', stderr: '' });
-  }); // prettier-ignore
+  const there = await removeHostFiles(
+    [...files, { path: join(folder, 'never-there.service'), text: '', enable: 'never-there.service' }],
+    ({ argv }) => {
+      ran.push(`${argv.slice(1).join(' ')}${files.some(({ path }) => existsSync(path)) ? '' : ' (gone)'}`);
+      return Promise.resolve({ code: 0, stdout: '', stderr: '' });
+    },
+  );
   expect(there).toEqual(files.map(({ path }) => path));
   return ran;
 }

@@ -18,7 +18,11 @@ sys.stdout.buffer.write(out.getvalue())`;
   const tar = spawnSync('python3', ['-c', make, JSON.stringify(members)], { maxBuffer: 64 * 1024 * 1024 });
   if (tar.status !== 0) throw new Error(tar.stderr.toString());
   const [program, ...argv] = listTarMembersArgv;
-  const listed = spawnSync(program, argv, { input: tar.stdout, encoding: 'utf8', env: { LC_ALL: 'C', PATH: process.env['PATH'] } }); // prettier-ignore
+  const listed = spawnSync(program, argv, {
+    input: tar.stdout,
+    encoding: 'utf8',
+    env: { LC_ALL: 'C', PATH: process.env['PATH'] },
+  });
   if (listed.status !== 0) throw new Error(listed.stderr);
   return listed.stdout;
 }

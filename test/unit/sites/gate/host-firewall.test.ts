@@ -18,10 +18,15 @@ function answering(...codes: readonly (number | Partial<Result>)[]) {
   const exec: Exec = ({ argv }) => {
     const answer = codes[calls.length] ?? 0;
     calls.push(argv.join(' '));
-    return Promise.resolve({ stdout: '', stderr: '', code: 0, ...(typeof answer === 'number' ? { code: answer } : answer) });
+    return Promise.resolve({
+      stdout: '',
+      stderr: '',
+      code: 0,
+      ...(typeof answer === 'number' ? { code: answer } : answer),
+    });
   };
   return { calls, exec };
-} // prettier-ignore
+}
 
 describe('the host’s own firewall', () => {
   it('is left alone where it is nftables, whose file is the administrator’s', async () => {
@@ -47,9 +52,15 @@ describe('the host’s own firewall', () => {
 
   it('firewalld opens the port for now and for every boot', async () => {
     const { calls, exec } = answering(1);
-    expect(await openFirewallPort(spec('firewalld'), exec)).toEqual(['INFO', 'Port 5432 is now open in firewalld: only cfha’s packet filter controls the access of clients']);
-    expect(calls.slice(1)).toEqual(['firewall-cmd -q --add-port=5432/tcp', 'firewall-cmd -q --permanent --add-port=5432/tcp']);
-  }); // prettier-ignore
+    expect(await openFirewallPort(spec('firewalld'), exec)).toEqual([
+      'INFO',
+      'Port 5432 is now open in firewalld: only cfha’s packet filter controls the access of clients',
+    ]);
+    expect(calls.slice(1)).toEqual([
+      'firewall-cmd -q --add-port=5432/tcp',
+      'firewall-cmd -q --permanent --add-port=5432/tcp',
+    ]);
+  });
 
   it.each<[string, Partial<Result>, string]>([
     ['says no', { code: 252, stderr: 'FirewallD is not running\n' }, 'FirewallD is not running'],

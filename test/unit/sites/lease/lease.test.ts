@@ -60,7 +60,10 @@ describe('the lease of a site, with five voters of its own', () => {
     const ports = { first: clients.address() as AddressInfo, second: { port: 1 } };
     const host = '127.0.0.1';
     const options = { file: join(folder, address), address, port, secret: own, log: () => undefined };
-    const server = await serveVoter({ ...options, ports: { first: { host, port: ports.first.port }, second: { host, port: 1 } } }, emptyVoterRecord); // prettier-ignore
+    const server = await serveVoter(
+      { ...options, ports: { first: { host, port: ports.first.port }, second: { host, port: 1 } } },
+      emptyVoterRecord,
+    );
     port = (server.address() as AddressInfo).port;
     voters.set(address, server);
   };
@@ -68,7 +71,12 @@ describe('the lease of a site, with five voters of its own', () => {
     for (const address of addresses) await new Promise((ended) => voters.get(address)?.close(ended));
   };
   const aSite = (site: SiteName, more: Partial<Site> = {}): Site => {
-    const file = { ...aGlobalFile, first: { host: 'db1', address: first }, second: { host: 'db2', address: second }, failover: { interval: 1, failures: 1 } }; // prettier-ignore
+    const file = {
+      ...aGlobalFile,
+      first: { host: 'db1', address: first },
+      second: { host: 'db2', address: second },
+      failover: { interval: 1, failures: 1 },
+    };
     const spec = pairSchema.parse({ ...file, witnesses: { ...aGlobalFile.witnesses, port, hosts: witnesses } });
     const user = { name: 'postgres', uid: 0, gid: 0, home: '/' };
     const exec = () => Promise.reject(new Error('no program'));
@@ -125,8 +133,12 @@ describe('the lease of a site, with five voters of its own', () => {
     await stop(witnesses[0] ?? '', witnesses[1] ?? '');
     expect(await acquireLease(aSite('first'), 7)).toBe(false);
     const { own, other, witnesses: others } = (await fetchVoterReports(aSite('first'))) ?? {};
-    expect([own?.epoch, other?.epoch, others?.map((report) => report?.epoch)]).toEqual([0, 0, [undefined, undefined, 0]]);
-  }); // prettier-ignore
+    expect([own?.epoch, other?.epoch, others?.map((report) => report?.epoch)]).toEqual([
+      0,
+      0,
+      [undefined, undefined, 0],
+    ]);
+  });
 
   it('has a port that the witnesses try', async () => {
     expect(await probeFromWitnesses(aSite('first'))).toEqual({ reached: 3, tried: 3 });
@@ -137,7 +149,11 @@ describe('the lease of a site, with five voters of its own', () => {
 
   it('needs no voter in a pair without witnesses', async () => {
     const alone = aSite('first', { secret: undefined });
-    expect([await fetchVoterReports(alone), await renewLease(alone, 1), await acquireLease(alone, 1)]).toEqual([undefined, undefined, true]); // prettier-ignore
+    expect([await fetchVoterReports(alone), await renewLease(alone, 1), await acquireLease(alone, 1)]).toEqual([
+      undefined,
+      undefined,
+      true,
+    ]);
     await expect(releaseLease(alone, 1)).resolves.toBeUndefined();
   });
 

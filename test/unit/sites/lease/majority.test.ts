@@ -1,7 +1,16 @@
 import { describe, expect, it } from '@jest/globals';
 import fc from 'fast-check';
 import type { VoterReport } from '../../../../sites/lease/voter.ts';
-import { removeImplausibleReports, isEpochGranted, isMajority, isAcquisitionGranted, isRenewalGranted, getDefaultLyingWitnessLimit, countWitnessesNeeded, calculateNextEpoch } from '../../../../sites/lease/majority.ts'; // prettier-ignore
+import {
+  removeImplausibleReports,
+  isEpochGranted,
+  isMajority,
+  isAcquisitionGranted,
+  isRenewalGranted,
+  getDefaultLyingWitnessLimit,
+  countWitnessesNeeded,
+  calculateNextEpoch,
+} from '../../../../sites/lease/majority.ts';
 import { allSay } from '../pretend-sites.ts';
 
 const none = { epoch: 0, requested: 0, followed: 0, failures: 0 };
@@ -31,7 +40,9 @@ describe('two sets of witnesses', () => {
     fc.assert(
       fc.property(votes, ({ liar, first, second, size }) => {
         const [goesOn, begins] = [first.slice(0, size), second.slice(0, size)];
-        const both = isRenewalGranted({ own: true, other: false, witnesses: goesOn }) && isAcquisitionGranted({ own: true, other: false, witnesses: begins }, 1); // prettier-ignore
+        const both =
+          isRenewalGranted({ own: true, other: false, witnesses: goesOn }) &&
+          isAcquisitionGranted({ own: true, other: false, witnesses: begins }, 1);
         return !both || goesOn.some((yes, n) => yes && begins[n] === true && n !== liar);
       }),
     );
@@ -55,7 +66,10 @@ describe('the next epoch', () => {
     fc.assert(
       fc.property(fc.nat(1e6), fc.double({ min: 0, max: 1e12, noNaN: true }), (known, claim) => {
         const epochs = [known, known, Math.floor(claim)];
-        return calculateNextEpoch({ reports: { ...reports(...epochs), own: at(known), other: at(known) }, state: none }) <= known + 1001; // prettier-ignore
+        return (
+          calculateNextEpoch({ reports: { ...reports(...epochs), own: at(known), other: at(known) }, state: none }) <=
+          known + 1001
+        );
       }),
     );
   });

@@ -66,7 +66,13 @@ it('has the words of protocol 2, which hosts of another release have', () => {
   } as const;
   for (const [operation, what] of Object.entries(words))
     expect(toWireRequest({ ...request, operation: operation as LeaseRequest['operation'] })).toMatchObject({ what });
-  expect(toWireAnswer({ granted: true, epoch: 1, holder: 'first', renewed: true, waitMs: 5 })).toEqual({ granted: true, epoch: 1, holder: 'first', held: true, waitMs: 5 }); // prettier-ignore
+  expect(toWireAnswer({ granted: true, epoch: 1, holder: 'first', renewed: true, waitMs: 5 })).toEqual({
+    granted: true,
+    epoch: 1,
+    holder: 'first',
+    held: true,
+    waitMs: 5,
+  });
   expect([formatVoterRecord(record), parseVoterRecord(text)]).toEqual([text, record]);
 });
 
@@ -74,31 +80,64 @@ describe('the limits of a message', () => {
   const answer = { granted: true, epoch: 1e12, holder: 'first', held: true, waitMs: 3_600_000 };
   const terms = { key: keyOf(here), voter: here, nonce: number };
   const read = (changes: object) => {
-    const line = signLine({ ...terms, direction: 'request', site: 'first' }, { nonce: number, request: { ...toWireRequest(request), ...changes } });
+    const line = signLine(
+      { ...terms, direction: 'request', site: 'first' },
+      { nonce: number, request: { ...toWireRequest(request), ...changes } },
+    );
     return verifyRequest(terms, line)?.request;
   };
 
   it('are those of the protocol', () => {
     expect(voterAnswerSchema.safeParse(answer).success).toBe(true);
-    for (const changes of [{ waitMs: 3_600_001 }, { waitMs: -1 }, { epoch: 1e12 + 1 }, { epoch: -1 }, { epoch: 0.5 }, { more: 1 }])
+    for (const changes of [
+      { waitMs: 3_600_001 },
+      { waitMs: -1 },
+      { epoch: 1e12 + 1 },
+      { epoch: -1 },
+      { epoch: 0.5 },
+      { more: 1 },
+    ])
       expect(voterAnswerSchema.safeParse({ ...answer, ...changes }).success).toBe(false);
-    expect([read({ attempt: 'a'.repeat(64) })?.attempt.length, read({ attempt: 'a'.repeat(65) })]).toEqual([64, undefined]);
+    expect([read({ attempt: 'a'.repeat(64) })?.attempt.length, read({ attempt: 'a'.repeat(65) })]).toEqual([
+      64,
+      undefined,
+    ]);
     expect([read({ what: 'look' })?.operation, read({ what: 'read' })]).toEqual(['read', undefined]);
   });
 
   it('let a record of an older release count as not renewed', () =>
-    expect(parseVoterRecord('{"epoch":1,"attempt":"","leaseMs":0}')).toEqual({ epoch: 1, holder: undefined, attempt: '', renewed: false, leaseMs: 0 }));
-}); // prettier-ignore
+    expect(parseVoterRecord('{"epoch":1,"attempt":"","leaseMs":0}')).toEqual({
+      epoch: 1,
+      holder: undefined,
+      attempt: '',
+      renewed: false,
+      leaseMs: 0,
+    }));
+});
 
 describe('the answer of a voter', () => {
   /** A voter that gives every request this answer. */
   const ask = async (asked: Partial<LeaseRequest>, given: Partial<VoterAnswer>) => {
     const voter = createServer((socket) => {
-      socket.on('error', () => undefined).setEncoding('utf8').write(formatGreeting(number));
+      socket
+        .on('error', () => undefined)
+        .setEncoding('utf8')
+        .write(formatGreeting(number));
       socket.on('data', (line: string) => {
         const sealed = verifyRequest({ key: keyOf(here), voter: here, nonce: number }, line.trim());
-        const terms = { key: keyOf(here), voter: here, direction: 'answer', site: 'first', nonce: `${sealed?.nonce ?? ''} ${number}` } as const;
-        socket.end(signLine(terms, toWireAnswer({ granted: true, epoch: 1, holder: 'first', renewed: true, waitMs: 0, ...given })));
+        const terms = {
+          key: keyOf(here),
+          voter: here,
+          direction: 'answer',
+          site: 'first',
+          nonce: `${sealed?.nonce ?? ''} ${number}`,
+        } as const;
+        socket.end(
+          signLine(
+            terms,
+            toWireAnswer({ granted: true, epoch: 1, holder: 'first', renewed: true, waitMs: 0, ...given }),
+          ),
+        );
       });
     }).listen(0, here);
     await once(voter, 'listening');
@@ -111,22 +150,38 @@ describe('the answer of a voter', () => {
   it('grants the requested epoch to the site that asks, and no other', async () => {
     for (const operation of ['renew', 'acquire'] as const) {
       expect(await ask({ operation }, {})).toBe(true);
-      expect([await ask({ operation }, { epoch: 2 }), await ask({ operation }, { holder: 'second' })]).toEqual([false, false]);
+      expect([await ask({ operation }, { epoch: 2 }), await ask({ operation }, { holder: 'second' })]).toEqual([
+        false,
+        false,
+      ]);
     }
-    expect([await ask({ operation: 'release' }, { epoch: 2 }), await ask({ operation: 'release' }, { granted: false })]).toEqual([true, false]);
+    expect([
+      await ask({ operation: 'release' }, { epoch: 2 }),
+      await ask({ operation: 'release' }, { granted: false }),
+    ]).toEqual([true, false]);
   });
-}); // prettier-ignore
+});
 
 it('a voter waits for its address, and logs that once', async () => {
   const lines: string[] = [];
-  const options = { file: '/nowhere', port: 0, secret, ports: { first: { host: here, port: 1 }, second: { host: here, port: 1 } }, log: (text: string) => void lines.push(text) };
+  const options = {
+    file: '/nowhere',
+    port: 0,
+    secret,
+    ports: { first: { host: here, port: 1 }, second: { host: here, port: 1 } },
+    log: (text: string) => void lines.push(text),
+  };
   let looks = 0;
-  expect(await serveVoterWhenAddressExists({ ...options, address: '192.0.2.1' }, emptyVoterRecord, () => ++looks > 2)).toBeUndefined();
-  expect(lines).toEqual(['192.0.2.1 is not an address of this host yet: the voter waits until the address is configured']);
+  expect(
+    await serveVoterWhenAddressExists({ ...options, address: '192.0.2.1' }, emptyVoterRecord, () => ++looks > 2),
+  ).toBeUndefined();
+  expect(lines).toEqual([
+    '192.0.2.1 is not an address of this host yet: the voter waits until the address is configured',
+  ]);
   const server = await serveVoterWhenAddressExists({ ...options, address: here }, emptyVoterRecord, () => false);
   expect((server?.address() as AddressInfo).address).toBe(here);
   await new Promise((ended) => server?.close(ended));
-}); // prettier-ignore
+});
 
 describe('the secret of a witness', () => {
   const own = createWitnessSecret(secret, here);
@@ -165,7 +220,9 @@ describe('a voter over the network', () => {
       const to = { host: here, port: (forwarding.address() as AddressInfo).port, key: keyOf(here) };
       const forwarded = await askVoter(to, request, 2000).finally(() => forwarding.close());
       expect(forwarded).toBeUndefined();
-      expect(await askVoter({ ...to, host: there, port, key: keyOf(there) }, request, 2000)).toMatchObject({ granted: true }); // prettier-ignore
+      expect(await askVoter({ ...to, host: there, port, key: keyOf(there) }, request, 2000)).toMatchObject({
+        granted: true,
+      });
     });
     expect(logged[0]).toContain('is refused');
   });
@@ -184,7 +241,10 @@ describe('a voter over the network', () => {
       const [hello] = (await once(socket, 'data')) as [string];
       const given = parseGreeting(hello.trim());
       const nonce = 'nonce' in given ? given.nonce : '';
-      const line = signLine({ key: keyOf(here), voter: here, direction: 'request', site: 'first', nonce }, { nonce: number, request: toWireRequest(request) }); // prettier-ignore
+      const line = signLine(
+        { key: keyOf(here), voter: here, direction: 'request', site: 'first', nonce },
+        { nonce: number, request: toWireRequest(request) },
+      );
       let said = '';
       socket.on('data', (text: string) => (said += text));
       socket.write(line + line);
@@ -217,7 +277,9 @@ describe('a voter over the network', () => {
   });
 
   it('does not serve with the secret of another witness', async () => {
-    await expect(serve(here, () => Promise.resolve(), { secret: createWitnessSecret(secret, there) })).rejects.toThrow(OperationalError); // prettier-ignore
+    await expect(serve(here, () => Promise.resolve(), { secret: createWitnessSecret(secret, there) })).rejects.toThrow(
+      OperationalError,
+    );
   });
 
   it('hears no line without an end', async () => {
@@ -273,14 +335,18 @@ describe('connections', () => {
   });
 
   it('of one stranger are fewer than those of one site', async () => {
-    await guarded(['127.0.0.9'], async (port) => {
-      const ours = [await from(port, '127.0.0.9'), await from(port, '127.0.0.9')];
-      const theirs = [await from(port, '127.0.0.5'), await from(port, '127.0.0.5')];
-      expect(await theirs[0]?.closed).toBe(true);
-      expect(ours.map(({ socket }) => socket.destroyed)).toEqual([false, false]);
-      for (const { socket } of [...ours, ...theirs]) socket.destroy();
-    }, { ...bounds, ofOther: 1, deadlineMs: 60_000 });
-  }); // prettier-ignore
+    await guarded(
+      ['127.0.0.9'],
+      async (port) => {
+        const ours = [await from(port, '127.0.0.9'), await from(port, '127.0.0.9')];
+        const theirs = [await from(port, '127.0.0.5'), await from(port, '127.0.0.5')];
+        expect(await theirs[0]?.closed).toBe(true);
+        expect(ours.map(({ socket }) => socket.destroyed)).toEqual([false, false]);
+        for (const { socket } of [...ours, ...theirs]) socket.destroy();
+      },
+      { ...bounds, ofOther: 1, deadlineMs: 60_000 },
+    );
+  });
 
   it('of strangers make room for each other, the oldest first, and never those of the pair', async () => {
     await guarded(['127.0.0.9'], async (port, server) => {

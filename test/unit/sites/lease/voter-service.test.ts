@@ -21,7 +21,12 @@ import { OperationalError } from '../../../../lib/host/processes/exec.ts';
 
 const leaseMs = 3000;
 type Asked = [operation: LeaseRequest['operation'], site: LeaseRequest['site'], epoch: number, attempt?: string];
-const request = (operation: LeaseRequest['operation'], site: LeaseRequest['site'], epoch: number, attempt: string = 'a'): LeaseRequest => ({
+const request = (
+  operation: LeaseRequest['operation'],
+  site: LeaseRequest['site'],
+  epoch: number,
+  attempt: string = 'a',
+): LeaseRequest => ({
   operation,
   site,
   epoch,
@@ -43,35 +48,84 @@ function play(...requests: readonly (readonly [atMs: number, LeaseRequest])[]): 
 
 describe('a voter', () => {
   it('lends to one site at a time', () => {
-    expect(play([0, request('acquire', 'first', 1)], [2999, request('acquire', 'second', 2)], [3000, request('acquire', 'second', 2)]).granted).toBe('yny'); // prettier-ignore
+    expect(
+      play(
+        [0, request('acquire', 'first', 1)],
+        [2999, request('acquire', 'second', 2)],
+        [3000, request('acquire', 'second', 2)],
+      ).granted,
+    ).toBe('yny');
   });
   it('lends the longer the later it is asked', () => {
-    expect(play([0, request('acquire', 'first', 1)], [2000, request('renew', 'first', 1)], [4999, request('acquire', 'second', 2)]).granted).toBe('yyn'); // prettier-ignore
+    expect(
+      play(
+        [0, request('acquire', 'first', 1)],
+        [2000, request('renew', 'first', 1)],
+        [4999, request('acquire', 'second', 2)],
+      ).granted,
+    ).toBe('yyn');
   });
   it('gives an epoch to one site for ever', () => {
-    expect(play([0, request('acquire', 'first', 1)], [9000, request('acquire', 'second', 1)], [9000, request('renew', 'second', 1)]).granted).toBe('ynn'); // prettier-ignore
+    expect(
+      play(
+        [0, request('acquire', 'first', 1)],
+        [9000, request('acquire', 'second', 1)],
+        [9000, request('renew', 'second', 1)],
+      ).granted,
+    ).toBe('ynn');
   });
   it('does not renew the lease of an epoch that is over', () => {
-    expect(play([0, request('acquire', 'first', 1)], [3000, request('acquire', 'second', 2)], [9000, request('renew', 'first', 1)]).granted).toBe('yyn'); // prettier-ignore
+    expect(
+      play(
+        [0, request('acquire', 'first', 1)],
+        [3000, request('acquire', 'second', 2)],
+        [9000, request('renew', 'first', 1)],
+      ).granted,
+    ).toBe('yyn');
   });
   it('does not wait for a lease that was released', () => {
-    expect(play([0, request('acquire', 'first', 1)], [1, request('release', 'first', 1)], [2, request('acquire', 'second', 2)]).granted).toBe('yyy'); // prettier-ignore
-    expect(play([0, request('acquire', 'first', 1)], [1, request('release', 'second', 1)], [2, request('acquire', 'second', 2)]).granted).toBe('ynn'); // prettier-ignore
+    expect(
+      play(
+        [0, request('acquire', 'first', 1)],
+        [1, request('release', 'first', 1)],
+        [2, request('acquire', 'second', 2)],
+      ).granted,
+    ).toBe('yyy');
+    expect(
+      play(
+        [0, request('acquire', 'first', 1)],
+        [1, request('release', 'second', 1)],
+        [2, request('acquire', 'second', 2)],
+      ).granted,
+    ).toBe('ynn');
   });
   it('takes back the very attempt that is meant', () => {
-    const back = play([0, request('acquire', 'first', 1)], [3000, request('acquire', 'second', 2, 'b')], [3001, request('cancel', 'second', 2, 'b')]); // prettier-ignore
+    const back = play(
+      [0, request('acquire', 'first', 1)],
+      [3000, request('acquire', 'second', 2, 'b')],
+      [3001, request('cancel', 'second', 2, 'b')],
+    );
     expect([back.granted, back.voter.record.epoch, back.voter.record.holder]).toEqual(['yyy', 1, 'first']);
     expect(play([0, request('acquire', 'second', 2, 'b')], [1, request('cancel', 'second', 2, 'c')]).granted).toBe(
       'yn',
     );
   });
   it('takes no epoch that the rules cannot explain, unless it knows nothing', () => {
-    expect(play([0, request('acquire', 'first', 1)], [1, request('acquire', 'first', 1e12)], [2, request('renew', 'first', 1e12)], [3, request('acquire', 'first', 2)]).granted).toBe('ynny'); // prettier-ignore
+    expect(
+      play(
+        [0, request('acquire', 'first', 1)],
+        [1, request('acquire', 'first', 1e12)],
+        [2, request('renew', 'first', 1e12)],
+        [3, request('acquire', 'first', 2)],
+      ).granted,
+    ).toBe('ynny');
     expect(play([0, request('renew', 'first', 5000)]).granted).toBe('y');
   });
   it('that was restarted waits as long as it may have lent', () => {
     const { record } = play([0, request('acquire', 'first', 1)]).voter;
-    expect(decideLeaseRequest(buildRestartedVoter(record, 50_000), request('acquire', 'second', 2), 52_999).answer).toMatchObject({ granted: false, waitMs: 1 }); // prettier-ignore
+    expect(
+      decideLeaseRequest(buildRestartedVoter(record, 50_000), request('acquire', 'second', 2), 52_999).answer,
+    ).toMatchObject({ granted: false, waitMs: 1 });
   });
 });
 
@@ -110,7 +164,10 @@ describe('the service', () => {
   });
 
   const run = async (file: string, work: (port: number) => Promise<void>) => {
-    const server = await serveVoter({ file, address: '127.0.0.1', port: 0, secret, ports, log: () => undefined }, readVoterRecord(file) ?? emptyVoterRecord); // prettier-ignore
+    const server = await serveVoter(
+      { file, address: '127.0.0.1', port: 0, secret, ports, log: () => undefined },
+      readVoterRecord(file) ?? emptyVoterRecord,
+    );
     await work((server.address() as AddressInfo).port).finally(() => new Promise((ended) => server.close(ended)));
   };
 
@@ -163,7 +220,11 @@ describe('the service', () => {
     writeInitialVoterRecord(file, 0);
     await run(file, async (port) => {
       const to = { host, port, key };
-      expect(await askVoter(to, request('acquire', 'first', 1), 2000)).toMatchObject({ granted: true, epoch: 1, holder: 'first' }); // prettier-ignore
+      expect(await askVoter(to, request('acquire', 'first', 1), 2000)).toMatchObject({
+        granted: true,
+        epoch: 1,
+        holder: 'first',
+      });
       expect(await askVoter({ ...to, key: Buffer.from('wrong') }, request('read', 'first', 0), 2000)).toBeUndefined();
     });
     expect(readVoterRecord(file)).toMatchObject({ epoch: 1, holder: 'first' });

@@ -11,7 +11,10 @@ import { summarizeRegion } from '../../../../sites/region/cluster.ts';
 import { listRegionDifferences, removeTicketRequirement } from '../../../../sites/region/membership.ts';
 import { aGlobalFile } from '../pretend-sites.ts';
 
-const nodes = [{ host: 'db1', address: '10.77.0.11' }, { host: 'db2', address: '10.77.0.12' }]; // prettier-ignore
+const nodes = [
+  { host: 'db1', address: '10.77.0.11' },
+  { host: 'db2', address: '10.77.0.12' },
+];
 const file = {
   ...aGlobalFile,
   archive: undefined,
@@ -30,7 +33,10 @@ describe('global.yaml with a region', () => {
     [{ witnesses: undefined }, ['witnesses']],
     [{ archive: aGlobalFile.archive }, ['archive']],
     [{ first: { ...file.first, nodes: nodes.slice(1) } }, ['first.nodes']],
-    [{ first: { ...file.first, nodes: [nodes[0], { host: 'db1', address: '10.77.0.21' }] } }, ['first.nodes[1].host', 'first.nodes[1].address']], // prettier-ignore
+    [
+      { first: { ...file.first, nodes: [nodes[0], { host: 'db1', address: '10.77.0.21' }] } },
+      ['first.nodes[1].host', 'first.nodes[1].address'],
+    ],
     [{ first: { ...file.first, address: '10.77.0.11' } }, ['first.nodes[0].address']],
   ])('%j', (changes, paths) => expect(listProblems(changes)).toEqual(paths));
 });
@@ -45,13 +51,24 @@ const readView = (xml: string) => buildRegionView(parseCib(xml), undefined);
 
 describe('the CIB of a region', () => {
   it('shows its role in the pair', () => {
-    expect([recorded, waiting, leading, following].map((xml) => readView(xml).siteRole)).toEqual([undefined, 'waiting', 'leading', 'following']); // prettier-ignore
+    expect([recorded, waiting, leading, following].map((xml) => readView(xml).siteRole)).toEqual([
+      undefined,
+      'waiting',
+      'leading',
+      'following',
+    ]);
     expect([leading, following].map((xml) => parseCibConfiguration(xml).followsSite)).toEqual([undefined, true]);
   });
 
   it('shows a switchover only to the other nodes', () => {
-    const marked = following.replace(/<instance_attributes id="status-1">/, '$&<nvpair id="m" name="cfha-site-switchover" value="yes"/>'); // prettier-ignore
-    expect(['db1', 'db2'].map((node) => summarizeRegion(readView(marked), node).switchingNode)).toEqual([undefined, 'db1']); // prettier-ignore
+    const marked = following.replace(
+      /<instance_attributes id="status-1">/,
+      '$&<nvpair id="m" name="cfha-site-switchover" value="yes"/>',
+    );
+    expect(['db1', 'db2'].map((node) => summarizeRegion(readView(marked), node).switchingNode)).toEqual([
+      undefined,
+      'db1',
+    ]);
   });
 
   it('is compared with global.yaml before an installation', () => {

@@ -1,6 +1,11 @@
 import { describe, expect, it } from '@jest/globals';
 import { combineSiteAnswers, findRenewedEpoch } from '../../../../sites/lease/majority.ts';
-import { buildRestartedVoter, decideLeaseRequest, emptyVoterRecord, type LeaseRequest } from '../../../../sites/lease/voter.ts'; // prettier-ignore
+import {
+  buildRestartedVoter,
+  decideLeaseRequest,
+  emptyVoterRecord,
+  type LeaseRequest,
+} from '../../../../sites/lease/voter.ts';
 import { selectNextAction } from '../../../../sites/rules/advice/next-action.ts';
 import { listRegionHints } from '../../../../sites/rules/advice/region.ts';
 import { findSituation } from '../../../../sites/rules/classification.ts';
@@ -16,10 +21,14 @@ import { rejoinWarning } from '../../../../sites/rules/loss/rejoin-warning.ts';
 
 const expired = { epoch: 1, holder: 'first', renewed: true, waitMs: 0 } as const;
 const aServer = { answers: true, inRecovery: true, timeline: 1, systemId: '7', position: 100n } as const;
-const summarize = (facts: Facts) => summarizePairStatus(facts, { here: undefined, there: undefined, lag: undefined, seconds: undefined }); // prettier-ignore
+const summarize = (facts: Facts) =>
+  summarizePairStatus(facts, { here: undefined, there: undefined, lag: undefined, seconds: undefined });
 
 describe('the answer of a region', () => {
-  const [primary, ahead, later] = [{ inRecovery: false }, { position: 200n }, { timeline: 2 }].map((more) => ({ ...aServer, ...more })); // prettier-ignore
+  const [primary, ahead, later] = [{ inRecovery: false }, { position: 200n }, { timeline: 2 }].map((more) => ({
+    ...aServer,
+    ...more,
+  }));
   it('is that of its primary, else of the standby with the most WAL, else a failure', () => {
     expect(selectRepresentativeAnswer([later, primary, silent])).toBe(primary);
     expect(selectRepresentativeAnswer([ahead, later])).toBe(later);
@@ -82,7 +91,12 @@ describe('a failover within a region', () => {
 describe('a takeover by a region', () => {
   it('does not open the gate of the node that has acquired the epoch', () => {
     const state = { ...aStandby.state, failures: 1 };
-    const { steps } = decideSiteSteps({ ...aStandbyNode('second', 'following'), other: silent, state, reports: allSay(expired) }); // prettier-ignore
+    const { steps } = decideSiteSteps({
+      ...aStandbyNode('second', 'following'),
+      other: silent,
+      state,
+      reports: allSay(expired),
+    });
     expect(steps.map((step) => step.do)).toEqual([
       'save state',
       'acquire lease',
@@ -111,8 +125,13 @@ describe('a takeover by a region', () => {
       { ...request, operation: 'acquire', epoch: 3 },
       { ...request, operation: 'cancel', epoch: 3 },
     ];
-    const voter = requests.reduce((now, one) => decideLeaseRequest(now, one, 0).voter, buildRestartedVoter(emptyVoterRecord, 0)); // prettier-ignore
-    expect(decideLeaseRequest(voter, { ...request, site: 'first', operation: 'acquire', epoch: 4 }, 1).answer.granted).toBe(false); // prettier-ignore
+    const voter = requests.reduce(
+      (now, one) => decideLeaseRequest(now, one, 0).voter,
+      buildRestartedVoter(emptyVoterRecord, 0),
+    );
+    expect(
+      decideLeaseRequest(voter, { ...request, site: 'first', operation: 'acquire', epoch: 4 }, 1).answer.granted,
+    ).toBe(false);
   });
 });
 
@@ -158,7 +177,7 @@ describe('the commands on a standby within the primary site', () => {
     expect(findSwitchoverObstacle(node, 0n)).toContain('use cfha switchover');
     expect(findFailoverObstacle(node, { received: 100n, acceptLoss: true })).toContain('use cfha switchover');
     const rogueThere = { ...node, other: aStandby.other };
-    expect(planRejoin(rogueThere, { clone: true })).toEqual({ refused: expect.stringContaining('keeps its data') }); // prettier-ignore
+    expect(planRejoin(rogueThere, { clone: true })).toEqual({ refused: expect.stringContaining('keeps its data') });
   });
 
   it('report a healthy pair while another node renews the lease', () => {
@@ -170,7 +189,10 @@ describe('the commands on a standby within the primary site', () => {
   });
 
   it('do not report an outage if only the primary’s status is missing', () => {
-    const { writable } = combineSiteReports([{ host: 'db5', region: 'db1', silent: 'no ssh' }, { host: 'db4', status: summarize(node) }]); // prettier-ignore
+    const { writable } = combineSiteReports([
+      { host: 'db5', region: 'db1', silent: 'no ssh' },
+      { host: 'db4', status: summarize(node) },
+    ]);
     expect(writable).toBeNull();
   });
 });

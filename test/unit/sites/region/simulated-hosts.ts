@@ -59,7 +59,12 @@ export class RegionWorld {
     this.random = seeded(seed);
     this.used = used;
     this.lies = new Lies(this.random, pick(this.random, witnessNames));
-    const [first, second] = pick(this.random, [[2, 1], [2, 2], [3, 2], [1, 2]] as const); // prettier-ignore
+    const [first, second] = pick(this.random, [
+      [2, 1],
+      [2, 2],
+      [3, 2],
+      [1, 2],
+    ] as const);
     this.witnesses = witnessNames.map((name) => this.createMachine(name));
     this.hosts = { first: this.createSite('first', first), second: this.createSite('second', second) };
     for (const host of this.allHosts) this.go(host, this.watch(host));
@@ -79,10 +84,25 @@ export class RegionWorld {
       const asStandby = site === 'second' || index > 0;
       const state = { epoch: 0, requested: 0, followed: 0, failures: 0 };
       const server = asStandby ? 'standby' : 'primary';
-      return { ...this.createMachine(`${site}${index}`), site, server, asStandby, timeline: 1, state, openUntil: 0, isLocked: false }; // prettier-ignore
+      return {
+        ...this.createMachine(`${site}${index}`),
+        site,
+        server,
+        asStandby,
+        timeline: 1,
+        state,
+        openUntil: 0,
+        isLocked: false,
+      };
     });
     const leads = site === 'first';
-    if (count > 1) this.clusters[site] = { ticket: leads, following: !leads, stopped: false, promoted: leads ? hosts[0] : undefined }; // prettier-ignore
+    if (count > 1)
+      this.clusters[site] = {
+        ticket: leads,
+        following: !leads,
+        stopped: false,
+        promoted: leads ? hosts[0] : undefined,
+      };
     return hosts;
   }
 
@@ -181,14 +201,25 @@ export class RegionWorld {
     if (isOpen || chance(this.random, this.loss)) return { node: host.name, role: undefined, isPromoted: false };
     const own = cluster.ticket ? 'leading' : 'waiting';
     const disabledClone = cluster.stopped ? 'postgresql-clone' : undefined;
-    return { node: host.name, role: cluster.following ? 'following' : own, isPromoted: cluster.promoted === host, disabledClone }; // prettier-ignore
+    return {
+      node: host.name,
+      role: cluster.following ? 'following' : own,
+      isPromoted: cluster.promoted === host,
+      disabledClone,
+    };
   }
 
   private checkOtherSite(host: Host): OtherServer {
     if (this.deceived.has(host)) return this.lies.server(host.timeline);
     const check = (other: Host): OtherServer =>
       (other.server === 'primary' || other.server === 'standby') && this.reaches(host, other)
-        ? { answers: true, inRecovery: other.server === 'standby', timeline: other.timeline, systemId: '1', position: 0n } // prettier-ignore
+        ? {
+            answers: true,
+            inRecovery: other.server === 'standby',
+            timeline: other.timeline,
+            systemId: '1',
+            position: 0n,
+          }
         : { answers: false, because: 'no answer' };
     return selectRepresentativeAnswer(this.hosts[findOtherSite(host.site)].map(check));
   }
@@ -212,7 +243,9 @@ export class RegionWorld {
     this.after(delayMs, () => {
       if (!to.on) return;
       const isLie = this.lies.lying && to.name === this.lies.liar;
-      const { voter, answer } = isLie ? this.lies.answer(to.voter, request, this.now * to.rate) : this.used.decideLeaseRequest(to.voter, request, this.now * to.rate); // prettier-ignore
+      const { voter, answer } = isLie
+        ? this.lies.answer(to.voter, request, this.now * to.rate)
+        : this.used.decideLeaseRequest(to.voter, request, this.now * to.rate);
       to.voter = voter;
       if (answer !== undefined && this.reaches(to, from)) this.after(this.delay(4000), () => receive(answer));
     });
@@ -279,7 +312,7 @@ export class RegionWorld {
     host.openUntil = until + (chance(this.random, 0.1) ? (until - this.now) / 6 : 5);
     const rival = this.hosts[findOtherSite(host.site)].find(({ openUntil }) => openUntil > this.now);
     if (rival !== undefined)
-      this.violation = `both gates are open at ${Math.round(this.now)} ms: ${host.name} (epoch ${epoch}) and ${rival.name} (epoch ${rival.state.epoch})`; // prettier-ignore
+      this.violation = `both gates are open at ${Math.round(this.now)} ms: ${host.name} (epoch ${epoch}) and ${rival.name} (epoch ${rival.state.epoch})`;
     return true;
   }
 

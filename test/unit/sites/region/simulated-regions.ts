@@ -8,7 +8,15 @@ import { findSwitchoverObstacle, planRejoin } from '../../../../sites/rules/role
 import { planEpochAcquisition } from '../../../../sites/rules/steps/shared.ts';
 import { between, chance, pick } from '../../../harness/random.ts';
 import { permitsFailover } from '../simulated-administrator.ts';
-import { RegionWorld, rules, type Cluster, type Host, type Machine, type Process, type Rules } from './simulated-hosts.ts'; // prettier-ignore
+import {
+  RegionWorld,
+  rules,
+  type Cluster,
+  type Host,
+  type Machine,
+  type Process,
+  type Rules,
+} from './simulated-hosts.ts';
 import { noLoss } from '../../../../sites/rules/loss/bound.ts';
 
 const faultsMs = 70_000;
@@ -149,7 +157,13 @@ class RegionHistory extends RegionWorld {
     const { boot } = host;
     const run = { hasEnded: !host.on };
     const work = this.runCommand(command, host);
-    this.go(host, (function* (): Process { yield* work; run.hasEnded = true; })()); // prettier-ignore
+    this.go(
+      host,
+      (function* (): Process {
+        yield* work;
+        run.hasEnded = true;
+      })(),
+    );
     while (!run.hasEnded && host.boot === boot) yield 100;
   }
 
@@ -192,7 +206,8 @@ class RegionHistory extends RegionWorld {
     this.tally.rejoins += 1;
     yield* this.takeSteps([{ do: 'close gate', because: 'a change of roles' }, { do: 'stop server' }], host);
     Object.assign(this.clusters[host.site] ?? {}, { following: true });
-    for (const node of nodes) Object.assign(node, { asStandby: true, timeline: facts.other.answers ? facts.other.timeline : 0 }); // prettier-ignore
+    for (const node of nodes)
+      Object.assign(node, { asStandby: true, timeline: facts.other.answers ? facts.other.timeline : 0 });
     yield* this.start(host);
   }
 
@@ -212,14 +227,28 @@ class RegionHistory extends RegionWorld {
   /** Returns whether the primary has stopped within 15 s. */
   private *requestHandover(primary: Host): Process<boolean> {
     const run = { hasStopped: false };
-    this.go(primary, this.withLock(primary, (facts) => this.handOver(primary, facts, run))); // prettier-ignore
-    for (const [end, boot] = [this.now + 15_000, primary.boot]; !run.hasStopped && primary.boot === boot && this.now < end;) yield 100; // prettier-ignore
+    this.go(
+      primary,
+      this.withLock(primary, (facts) => this.handOver(primary, facts, run)),
+    );
+    for (
+      const [end, boot] = [this.now + 15_000, primary.boot];
+      !run.hasStopped && primary.boot === boot && this.now < end;
+    )
+      yield 100;
     return run.hasStopped;
   }
 
   private *handOver(host: Host, { server, state }: Facts, run: { hasStopped: boolean }): Process {
     if (server !== 'primary') return;
-    yield* this.takeSteps([{ do: 'close gate', because: 'a change of roles' }, { do: 'stop server' }, { do: 'release lease', epoch: state.epoch }], host); // prettier-ignore
+    yield* this.takeSteps(
+      [
+        { do: 'close gate', because: 'a change of roles' },
+        { do: 'stop server' },
+        { do: 'release lease', epoch: state.epoch },
+      ],
+      host,
+    );
     run.hasStopped = true;
   }
 

@@ -5,8 +5,10 @@ import { playRegions, type RegionEnd } from './simulated-regions.ts';
 
 const histories = 60;
 const seeds = Array.from({ length: histories }, (_, index) => index + 1);
-const listFailures = (ends: readonly RegionEnd[]) => ends.filter(({ violation, served }) => violation !== undefined || !served); // prettier-ignore
-const sum = (ends: readonly RegionEnd[], key: keyof RegionEnd['tally']) => ends.reduce((all, { tally }) => all + tally[key], 0); // prettier-ignore
+const listFailures = (ends: readonly RegionEnd[]) =>
+  ends.filter(({ violation, served }) => violation !== undefined || !served);
+const sum = (ends: readonly RegionEnd[], key: keyof RegionEnd['tally']) =>
+  ends.reduce((all, { tally }) => all + tally[key], 0);
 
 describe('a pair with regions', () => {
   it('never has two open gates, and serves after the faults', () => {

@@ -40,7 +40,13 @@ describe('check-start', () => {
 });
 
 describe('check-access', () => {
-  const primary: Facts = { ...aPrimary, site: 'second', state: { ...aPrimary.state, epoch: 2 }, other: silent, reports: undefined }; // prettier-ignore
+  const primary: Facts = {
+    ...aPrimary,
+    site: 'second',
+    state: { ...aPrimary.state, epoch: 2 },
+    other: silent,
+    reports: undefined,
+  };
   it.each<[Partial<Facts>, readonly unknown[]]>([
     [{ site: 'first' }, [0, 'Not on db2, exiting']],
     [{ server: 'standby' }, [0, 'Running as standby, not opening port 5432']],
@@ -48,7 +54,10 @@ describe('check-access', () => {
     [{}, [0, 'Port 5432 already open']],
     [{ gate: 'closed' }, [0, 'Opening port 5432', 'open gate']],
     [{ gate: 'closed', reports: promoted }, [0, 'Opening port 5432', 'renew lease']],
-    [{ gate: 'closed', reports: promoted, state: { ...aPrimary.state, epoch: 0, requested: 2 } }, [0, 'Opening port 5432', 'save state', 'renew lease']], // prettier-ignore
+    [
+      { gate: 'closed', reports: promoted, state: { ...aPrimary.state, epoch: 0, requested: 2 } },
+      [0, 'Opening port 5432', 'save state', 'renew lease'],
+    ],
   ])('%j', (facts, expected) => expect(told(decideCheckAccess({ ...primary, ...facts }, 5432))).toEqual(expected));
 });
 
@@ -56,7 +65,10 @@ describe('check-promote', () => {
   it.each<[Partial<Facts>, readonly unknown[]]>([
     [{ site: 'first' }, [0, 'Not on db2, exiting']],
     [{ passfile: 'missing' }, [1, `Please create ${pgpass}`]],
-    [{ passfile: 'open to others' }, [1, `${pgpass} must belong to PostgreSQL's user, and no other user may read it (chmod 600)`]], // prettier-ignore
+    [
+      { passfile: 'open to others' },
+      [1, `${pgpass} must belong to PostgreSQL's user, and no other user may read it (chmod 600)`],
+    ],
     [{ server: 'stopped' }, [1, 'PostgreSQL is not running locally, exiting.']],
     [{}, [0, 'Primary db1 is up, nothing to do.']],
   ])('%j', (facts, expected) => expect(told(decideCheckPromote({ ...aStandby, ...facts }, pgpass))).toEqual(expected));

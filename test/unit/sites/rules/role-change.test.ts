@@ -78,7 +78,13 @@ describe('switchover', () => {
 });
 
 describe('failover, by an administrator', () => {
-  const atFirst: Facts = { ...aStandby, site: 'first', other: silent, state: { ...aStandby.state, followed: 2 }, reports: allSay({ epoch: 2, holder: 'second', waitMs: 2000 }) }; // prettier-ignore
+  const atFirst: Facts = {
+    ...aStandby,
+    site: 'first',
+    other: silent,
+    state: { ...aStandby.state, followed: 2 },
+    reports: allSay({ epoch: 2, holder: 'second', waitMs: 2000 }),
+  };
   const word: Parameters<typeof findFailoverObstacle>[1] = { received: 100n, acceptLoss: false };
   it('is for a standby that has followed the last primary', () =>
     expect(findFailoverObstacle(atFirst, word)).toBeUndefined());
@@ -122,7 +128,11 @@ describe('failover, by an administrator', () => {
 
 it('pg_rewind says what it would do', () => {
   const said = (stderr: string, code = 0) => parseRewindDryRun({ code, stdout: '', stderr });
-  expect(said('pg_rewind: servers diverged at WAL location 0/5000148 on timeline 1\npg_rewind: rewinding')).toEqual({ at: 0x5000148n, timeline: 1, text: '0/5000148' }); // prettier-ignore
+  expect(said('pg_rewind: servers diverged at WAL location 0/5000148 on timeline 1\npg_rewind: rewinding')).toEqual({
+    at: 0x5000148n,
+    timeline: 1,
+    text: '0/5000148',
+  });
   expect(said('pg_rewind: no rewind required')).toBe('not needed');
   expect(said('pg_rewind: error: target server needs to use either data checksums', 1)).toBeUndefined();
 });

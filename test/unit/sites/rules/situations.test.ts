@@ -20,7 +20,13 @@ import {
 
 const free = { epoch: 1, holder: 'first', renewed: true, waitMs: 0 } as const;
 const taken = { epoch: 2, holder: 'second', renewed: false, waitMs: 0 } as const;
-const down: Facts = { ...aStandby, other: silent, streams: false, state: { ...aStandby.state, failures: 1 }, reports: allSay(free) }; // prettier-ignore
+const down: Facts = {
+  ...aStandby,
+  other: silent,
+  streams: false,
+  state: { ...aStandby.state, failures: 1 },
+  reports: allSay(free),
+};
 const steps = (facts: Facts) => decideSiteSteps(facts).steps.map((step) => step.do);
 
 const promoted: Facts['other'] = { answers: true, inRecovery: false, timeline: 2, systemId: '7', position: 100n };
@@ -78,7 +84,10 @@ const examples: Readonly<Record<Situation, readonly [Facts, readonly string[]]>>
   'region must rejoin': [aStandbyNode('second', 'waiting'), []],
   'takeover of the region': [{ ...aStandbyNode('second', 'following'), reports: allSay({ ...taken, waitMs: 1 }) }, []],
   'takeover interrupted': [{ ...aStandbyNode('second', 'following'), reports: allSay(taken) }, ['promote']],
-  'takeover suspended': [{ ...down, region: { node: 'db4', role: 'following', isPromoted: false, switchingNode: 'db5' } }, []], // prettier-ignore
+  'takeover suspended': [
+    { ...down, region: { node: 'db4', role: 'following', isPromoted: false, switchingNode: 'db5' } },
+    [],
+  ],
   'blocked by the other region': [{ ...aPrimary, isOtherRegion: true, gate: 'closed', reports: allSay(taken) }, []],
 };
 
@@ -117,8 +126,14 @@ describe('nothing is promoted', () => {
   it('on the first site', () => expect(promotes({ ...down, site: 'first' })).toBe(false));
   it('with fewer witnesses than it takes: all of three, or two if none may lie', () => {
     const reports = { own: free, other: undefined, witnesses: [free, free, undefined] } as const;
-    const asked = (lying: 0 | 1, witnesses: VoterReports['witnesses'] = reports.witnesses) => promotes({ ...down, reports: { ...reports, witnesses, lying } }); // prettier-ignore
-    expect([asked(1), asked(0), asked(0, [free, undefined, undefined]), asked(1, [free, free, free])]).toEqual([false, true, false, true]); // prettier-ignore
+    const asked = (lying: 0 | 1, witnesses: VoterReports['witnesses'] = reports.witnesses) =>
+      promotes({ ...down, reports: { ...reports, witnesses, lying } });
+    expect([asked(1), asked(0), asked(0, [free, undefined, undefined]), asked(1, [free, free, free])]).toEqual([
+      false,
+      true,
+      false,
+      true,
+    ]);
   });
   it('while its own voter has lent to the other for longer', () =>
     expect(promotes({ ...down, reports: { ...allSay(free), own: { ...free, waitMs: 2000 } } })).toBe(false));
@@ -185,7 +200,12 @@ describe('the next look', () => {
   const slow = { interval: 60, failures: 2 };
   const usable = calculateHolderLeaseMs(calculateLeaseMs(slow));
   const after = (facts: Facts) => ({ facts, steps: decideSiteSteps(facts).steps });
-  const promoting = after({ ...aStandby, other: silent, state: { ...aStandby.state, failures: 1 }, reports: allSay({ epoch: 1, holder: 'first', waitMs: 0 }) }); // prettier-ignore
+  const promoting = after({
+    ...aStandby,
+    other: silent,
+    state: { ...aStandby.state, failures: 1 },
+    reports: allSay({ epoch: 1, holder: 'first', waitMs: 0 }),
+  });
   const pause = (last: ReturnType<typeof after> | undefined, failover = slow, hasWitnesses = true) =>
     calculateNextLookMs(failover, last, { beganMs: 5000, countedMs: 5000, hasWitnesses }) - 5000;
   it.each([
@@ -208,7 +228,10 @@ describe('the next look', () => {
       fc.property(whole, fc.integer({ min: 1, max: 100 }), (interval, failures) => {
         const lease = calculateLeaseMs({ interval, failures });
         const asked = Math.min(1000, lease / 6); // of the voters, once more
-        const cycle = Math.max(calculateQueryTimeoutMs({ failover: { interval, failures } }), pause(undefined, { interval, failures })); // prettier-ignore
+        const cycle = Math.max(
+          calculateQueryTimeoutMs({ failover: { interval, failures } }),
+          pause(undefined, { interval, failures }),
+        );
         return cycle + asked < calculateHolderLeaseMs(lease);
       }),
     );

@@ -13,7 +13,16 @@ const unseen = { here: undefined, there: undefined, lag: undefined, seconds: und
 const promoted = { answers: true, inRecovery: false, timeline: 2, systemId: '7', position: 100n } as const;
 const lent = { epoch: 1, holder: 'first', renewed: true, waitMs: 900 } as const;
 const later = allSay({ epoch: 2, holder: 'second', waitMs: 0 });
-const kept = { limit: 4_194_304n, most: 1_048_576n, slot: undefined, redo: 1n, checkpoint: 2n, end: 3n, inRecovery: false, flushed: 3n }; // prettier-ignore
+const kept = {
+  limit: 4_194_304n,
+  most: 1_048_576n,
+  slot: undefined,
+  redo: 1n,
+  checkpoint: 2n,
+  end: 3n,
+  inRecovery: false,
+  flushed: 3n,
+};
 
 describe('the status', () => {
   it('has both sites, the lag, the witnesses, and what was measured', () => {
@@ -94,9 +103,12 @@ to do   wait for the promotion here, or bring db1 back: 0 of 2 checks have faile
   it('counts the witnesses that answer', () => {
     const report = { epoch: 4, holder: 'first', renewed: true, waitMs: 0 } as const;
     const reports = { ...allSay(undefined), witnesses: [undefined, report, { ...report, epoch: 3 }] };
-    expect(summarizePairStatus({ ...aPrimary, reports }, seen)).toMatchObject({ witnesses: { answer: 2, of: 3, needed: 3, epoch: 4 }, code: 3 });
+    expect(summarizePairStatus({ ...aPrimary, reports }, seen)).toMatchObject({
+      witnesses: { answer: 2, of: 3, needed: 3, epoch: 4 },
+      code: 3,
+    });
     expect(summarizePairStatus({ ...aPrimary, reports: allSay(undefined) }, seen).witnesses?.epoch).toBe(0);
-  }); // prettier-ignore
+  });
 
   it.each<[string, Facts, 0 | 3 | 4]>([
     ['here', aPrimary, 0],
@@ -134,11 +146,21 @@ describe('the lag', () => {
   });
 
   it('is unknown without both positions, and without a primary', () => {
-    const unknown = [calculateLagBytes(aPrimary, { here: 1n, sent: undefined }), calculateLagBytes(aPrimary, { here: undefined, sent: 1n })];
+    const unknown = [
+      calculateLagBytes(aPrimary, { here: 1n, sent: undefined }),
+      calculateLagBytes(aPrimary, { here: undefined, sent: 1n }),
+    ];
     const both = { here: 1n, sent: 1n };
-    expect([...unknown, calculateLagBytes({ ...aStandby, server: 'stopped' }, both)]).toEqual([undefined, undefined, undefined]);
-    expect([calculateLagBytes({ ...aStandby, other: silent }, both), calculateLagBytes({ ...aStandby, other: aPrimary.other }, both)]).toEqual([undefined, undefined]);
-  }); // prettier-ignore
+    expect([...unknown, calculateLagBytes({ ...aStandby, server: 'stopped' }, both)]).toEqual([
+      undefined,
+      undefined,
+      undefined,
+    ]);
+    expect([
+      calculateLagBytes({ ...aStandby, other: silent }, both),
+      calculateLagBytes({ ...aStandby, other: aPrimary.other }, both),
+    ]).toEqual([undefined, undefined]);
+  });
 });
 
 describe('to do', () => {
@@ -150,41 +172,153 @@ describe('to do', () => {
   const by = 'db1: cfha sites check-start';
 
   it.each<[string, Facts, Partial<Parameters<typeof summarizePairStatus>[1]>]>([
-    ['the database here is starting or stopping: if that lasts for 60 s, check its log', { ...aPrimary, server: 'starting' }, {}],
+    [
+      'the database here is starting or stopping: if that lasts for 60 s, check its log',
+      { ...aPrimary, server: 'starting' },
+      {},
+    ],
     ['the database here runs, but does not answer: check its log', { ...aPrimary, server: 'hung' }, {}],
-    [`start the database here (${by}), because db2 is a standby; if it cannot start, run cfha sites failover on db2, which gives up the commits that only this site has`, stopped, {}],
-    ['start the database here (db2: cfha sites check-start), because db1 is a standby; if it cannot start, run cfha sites failover on db1, which gives up the commits that only this site has', { ...stopped, site: 'second' }, {}],
-    ['cfha sites failover on db2: it is a standby, and this site cannot be the primary', { ...stopped, reports: later }, {}],
-    ['cfha sites failover on db2: it is a standby, and this site cannot be the primary', { ...stopped, startsAs: 'nothing' }, {}],
-    [`both sites run as primaries: run cfha sites rejoin on the site with the lower epoch (cfha sites status --both), or on the second site if the epochs are equal. ${rejoinWarning}`, { ...aPrimary, gate: 'closed', other: promoted, reports: allSay(undefined) }, {}],
+    [
+      `start the database here (${by}), because db2 is a standby; if it cannot start, run cfha sites failover on db2, which gives up the commits that only this site has`,
+      stopped,
+      {},
+    ],
+    [
+      'start the database here (db2: cfha sites check-start), because db1 is a standby; if it cannot start, run cfha sites failover on db1, which gives up the commits that only this site has',
+      { ...stopped, site: 'second' },
+      {},
+    ],
+    [
+      'cfha sites failover on db2: it is a standby, and this site cannot be the primary',
+      { ...stopped, reports: later },
+      {},
+    ],
+    [
+      'cfha sites failover on db2: it is a standby, and this site cannot be the primary',
+      { ...stopped, startsAs: 'nothing' },
+      {},
+    ],
+    [
+      `both sites run as primaries: run cfha sites rejoin on the site with the lower epoch (cfha sites status --both), or on the second site if the epochs are equal. ${rejoinWarning}`,
+      { ...aPrimary, gate: 'closed', other: promoted, reports: allSay(undefined) },
+      {},
+    ],
     ['the failover service does not run here: systemctl start cfha-global-watch', aStandby, { watch: 'stopped' }],
-    ['find out why db1 does not answer this site: db1 still holds the lease, so this site is not promoted', { ...away, reports: allSay(lent), state: { ...away.state, failures: 9 } }, {}],
-    ['bring db1 back, or see in /var/log/pgsql-standby-check-promote.log why this site is not promoted yet', { ...away, reports: undefined, state: { ...away.state, failures: 9 } }, {}],
+    [
+      'find out why db1 does not answer this site: db1 still holds the lease, so this site is not promoted',
+      { ...away, reports: allSay(lent), state: { ...away.state, failures: 9 } },
+      {},
+    ],
+    [
+      'bring db1 back, or see in /var/log/pgsql-standby-check-promote.log why this site is not promoted yet',
+      { ...away, reports: undefined, state: { ...away.state, failures: 9 } },
+      {},
+    ],
     ['wait: the recovery here advances: 9 MB left', away, { recovery: { advances: true, says: '9 MB left' } }],
-    ['find out why the recovery here has not advanced in the last second: no space', away, { recovery: { advances: false, says: 'no space' } }],
+    [
+      'find out why the recovery here has not advanced in the last second: no space',
+      away,
+      { recovery: { advances: false, says: 'no space' } },
+    ],
     ['nothing', aStandby, { watch: 'cron' }],
-    ['the voter of this site does not answer: systemctl status cfha-global-keeper', { ...aStandby, reports: { ...later, own: undefined } }, {}],
-    [`start the database here, because the witnesses name this site as the primary (${by}); then run cfha sites rejoin on db2, which was promoted outside cfha. ${rejoinWarning}`, { ...stopped, other: promoted }, {}],
+    [
+      'the voter of this site does not answer: systemctl status cfha-global-keeper',
+      { ...aStandby, reports: { ...later, own: undefined } },
+      {},
+    ],
+    [
+      `start the database here, because the witnesses name this site as the primary (${by}); then run cfha sites rejoin on db2, which was promoted outside cfha. ${rejoinWarning}`,
+      { ...stopped, other: promoted },
+      {},
+    ],
     [`cfha sites rejoin on db1. ${rejoinWarning}`, { ...stopped, other: promoted, reports: later }, {}],
-    [`start the database of the site that was the primary last (${by}; db2: systemctl start postgresql)`, { ...stopped, other: silent, reports: undefined }, {}],
-    [`start the database on db1, because the witnesses report no later primary (${by})`, { ...stopped, other: silent }, {}],
-    [`start the database on db2, because the witnesses report no later primary (cfha status there). If db2 is lost, start the standby here (${by})`, { ...stopped, startsAs: 'standby', other: silent, reports: later, isOtherRegion: true }, {}],
-    ['bring db1 back: db2 was promoted outside cfha. If db1 is lost, give up the commits that only db1 has: cfha sites failover, on db2', { ...rogue, other: silent, reports: expired }, {}],
-    [`cfha sites rejoin on db2: its database was promoted outside cfha, and the witnesses name db1 as the primary. ${rejoinWarning}`, rogue, {}],
-    [`cfha sites rejoin on db2: its database was promoted outside cfha, and the witnesses name db1 as the primary. ${rejoinWarning}`, { ...aPrimary, other: promoted }, {}],
-    ['cfha sites switchover on db2: it has acquired the last epoch (turn as the primary) without being promoted, so db1 cannot renew its lease', { ...aStandby, reports: later, state: { ...aStandby.state, epoch: 2 } }, {}],
-    ['bring db2 back; or switch db2 off, then run cfha sites confirm-off db2 here, which gives up the commits that only db2 has', { ...aPrimary, other: silent, gate: 'closed', reports: undefined, needsConfirmation: true }, {}],
-    [`find out why db2 does not answer, then run cfha sites rejoin there. ${rejoinWarning}`, { ...aPrimary, other: silent }, {}],
-    ['cfha sites switchover on db2: it has acquired a later epoch (turn as the primary) without being promoted, so this site cannot renew its lease', blocked, {}],
-    ['cfha admits clients, but no witness reaches the port: check the other firewalls', aPrimary, { outside: { reached: 0, tried: 3 } }],
+    [
+      `start the database of the site that was the primary last (${by}; db2: systemctl start postgresql)`,
+      { ...stopped, other: silent, reports: undefined },
+      {},
+    ],
+    [
+      `start the database on db1, because the witnesses report no later primary (${by})`,
+      { ...stopped, other: silent },
+      {},
+    ],
+    [
+      `start the database on db2, because the witnesses report no later primary (cfha status there). If db2 is lost, start the standby here (${by})`,
+      { ...stopped, startsAs: 'standby', other: silent, reports: later, isOtherRegion: true },
+      {},
+    ],
+    [
+      'bring db1 back: db2 was promoted outside cfha. If db1 is lost, give up the commits that only db1 has: cfha sites failover, on db2',
+      { ...rogue, other: silent, reports: expired },
+      {},
+    ],
+    [
+      `cfha sites rejoin on db2: its database was promoted outside cfha, and the witnesses name db1 as the primary. ${rejoinWarning}`,
+      rogue,
+      {},
+    ],
+    [
+      `cfha sites rejoin on db2: its database was promoted outside cfha, and the witnesses name db1 as the primary. ${rejoinWarning}`,
+      { ...aPrimary, other: promoted },
+      {},
+    ],
+    [
+      'cfha sites switchover on db2: it has acquired the last epoch (turn as the primary) without being promoted, so db1 cannot renew its lease',
+      { ...aStandby, reports: later, state: { ...aStandby.state, epoch: 2 } },
+      {},
+    ],
+    [
+      'bring db2 back; or switch db2 off, then run cfha sites confirm-off db2 here, which gives up the commits that only db2 has',
+      { ...aPrimary, other: silent, gate: 'closed', reports: undefined, needsConfirmation: true },
+      {},
+    ],
+    [
+      `find out why db2 does not answer, then run cfha sites rejoin there. ${rejoinWarning}`,
+      { ...aPrimary, other: silent },
+      {},
+    ],
+    [
+      'cfha sites switchover on db2: it has acquired a later epoch (turn as the primary) without being promoted, so this site cannot renew its lease',
+      blocked,
+      {},
+    ],
+    [
+      'cfha admits clients, but no witness reaches the port: check the other firewalls',
+      aPrimary,
+      { outside: { reached: 0, tried: 3 } },
+    ],
     ['nothing', aPrimary, { outside: { reached: 1, tried: 3 } }],
-    ['find out why the witnesses do not answer: no failover is possible without them', { ...aPrimary, reports: allSay(undefined) }, {}],
-    ['the port of the primary is closed to clients: journalctl -u cfha-global-watch shows why', { ...aPrimary, gate: 'closed' }, { outside: { reached: 0, tried: 3 } }],
-    ['wait for the promotion here, or bring db1 back: 0 of 2 checks have failed. If that count stands still, see /var/log/pgsql-standby-check-promote.log', away, {}],
-    ['bring db1 back: db2 has no record of streaming from it, and is not promoted. If db1 is lost, give up the commits that only db1 has: cfha sites failover --accept-loss, on db2', { ...away, reports: expired, state: { ...away.state, followed: 0 } }, {}],
-    ['bring db2 back: without failover.rejoin, db1 is never promoted automatically. If db2 is lost, give up the commits that only db2 has: cfha sites failover, on db1', { ...away, site: 'first', reports: undefined }, {}],
-    ['neither site is the primary: run cfha sites failover on the site with the newer WAL (db2 or db1)', { ...aStandby, other: aPrimary.other }, {}],
+    [
+      'find out why the witnesses do not answer: no failover is possible without them',
+      { ...aPrimary, reports: allSay(undefined) },
+      {},
+    ],
+    [
+      'the port of the primary is closed to clients: journalctl -u cfha-global-watch shows why',
+      { ...aPrimary, gate: 'closed' },
+      { outside: { reached: 0, tried: 3 } },
+    ],
+    [
+      'wait for the promotion here, or bring db1 back: 0 of 2 checks have failed. If that count stands still, see /var/log/pgsql-standby-check-promote.log',
+      away,
+      {},
+    ],
+    [
+      'bring db1 back: db2 has no record of streaming from it, and is not promoted. If db1 is lost, give up the commits that only db1 has: cfha sites failover --accept-loss, on db2',
+      { ...away, reports: expired, state: { ...away.state, followed: 0 } },
+      {},
+    ],
+    [
+      'bring db2 back: without failover.rejoin, db1 is never promoted automatically. If db2 is lost, give up the commits that only db2 has: cfha sites failover, on db1',
+      { ...away, site: 'first', reports: undefined },
+      {},
+    ],
+    [
+      'neither site is the primary: run cfha sites failover on the site with the newer WAL (db2 or db1)',
+      { ...aStandby, other: aPrimary.other },
+      {},
+    ],
     ['find out why the standby does not stream: check its log', aStandby, { lag: undefined }],
     ['nothing', aStandby, {}],
-  ])('is: %s (%#)', (todo, facts, more) => expect(summarizePairStatus(facts, { ...seen, ...more }).todo).toBe(todo)); // prettier-ignore
+  ])('is: %s (%#)', (todo, facts, more) => expect(summarizePairStatus(facts, { ...seen, ...more }).todo).toBe(todo));
 });

@@ -13,7 +13,14 @@ const promoted = { answers: true, inRecovery: false, timeline: 2, systemId: '7',
 /** The holder, whose standby was promoted by hand. */
 const holder: Facts = { ...aPrimary, other: promoted };
 /** That standby. */
-const rogue: Facts = { ...aStandby, server: 'primary', streams: false, startsAs: 'primary', timeline: 2, other: { ...promoted, timeline: 1 } }; // prettier-ignore
+const rogue: Facts = {
+  ...aStandby,
+  server: 'primary',
+  streams: false,
+  startsAs: 'primary',
+  timeline: 2,
+  other: { ...promoted, timeline: 1 },
+};
 const steps = (facts: Facts) => decideSiteSteps(facts).steps.map((step) => step.do);
 const said = (facts: Facts) => decideSiteSteps(facts).log.map(([, text]) => text);
 const seen = { here: undefined, there: undefined, lag: undefined, seconds: undefined };
@@ -38,13 +45,17 @@ describe('a standby that was promoted by hand', () => {
   it('does not replace the data of the holder', () => {
     const wish = { clone: false };
     for (const server of ['primary', 'stopped'] as const)
-      expect(planRejoin({ ...holder, server, gate: 'closed' }, wish)).toMatchObject({ refused: expect.stringContaining('cfha sites rejoin there') }); // prettier-ignore
+      expect(planRejoin({ ...holder, server, gate: 'closed' }, wish)).toMatchObject({
+        refused: expect.stringContaining('cfha sites rejoin there'),
+      });
     expect(planRejoin({ ...rogue, server: 'stopped' }, wish)).toEqual({ way: 'rewind' });
   });
   it('becomes the primary by an administrator, where the holder is lost', () => {
     const alone: Facts = { ...rogue, other: silent, reports: allSay({ epoch: 1, holder: 'first', waitMs: 0 }) };
     expect(findFailoverObstacle(alone, { received: 100n, acceptLoss: false })).toBeUndefined();
-    expect(findFailoverObstacle({ ...alone, state: { ...alone.state, epoch: 2 } }, { received: 100n, acceptLoss: false })).toContain('is the primary already'); // prettier-ignore
+    expect(
+      findFailoverObstacle({ ...alone, state: { ...alone.state, epoch: 2 } }, { received: 100n, acceptLoss: false }),
+    ).toContain('is the primary already');
   });
 });
 
@@ -90,8 +101,24 @@ describe('whatever a server answers', () => {
     fc.assert(fc.property(answer, (other) => expect(steps({ ...aPrimary, other })).toEqual(['renew lease'])));
   });
   it('no site disables its server at boot without a later epoch of the other', () => {
-    const view = fc.option(fc.record({ epoch: fc.nat(1), holder: fc.constantFrom('first', 'second', undefined), renewed: fc.boolean(), waitMs: fc.nat(3000) }), { nil: undefined }); // prettier-ignore
-    const reports = fc.option(fc.record({ own: view, other: view, witnesses: fc.array(view, { minLength: 3, maxLength: 3 }), lying: fc.constantFrom(0, 1) }), { nil: undefined }); // prettier-ignore
+    const view = fc.option(
+      fc.record({
+        epoch: fc.nat(1),
+        holder: fc.constantFrom('first', 'second', undefined),
+        renewed: fc.boolean(),
+        waitMs: fc.nat(3000),
+      }),
+      { nil: undefined },
+    );
+    const reports = fc.option(
+      fc.record({
+        own: view,
+        other: view,
+        witnesses: fc.array(view, { minLength: 3, maxLength: 3 }),
+        lying: fc.constantFrom(0, 1),
+      }),
+      { nil: undefined },
+    );
     fc.assert(
       fc.property(answer, reports, (other, some) => {
         expect(steps({ ...aPrimary, other, reports: some })).not.toContain('start at boot');

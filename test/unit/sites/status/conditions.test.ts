@@ -60,29 +60,89 @@ describe('a pair', () => {
   it.each<[string, Change, Change, number, string]>([
     ['STORAGE_STALLED', stalled, {}, 4, 'repair the disk or the file server of db1'],
     ['GATE_CLOSED', { facts: { reports, gate: 'closed' } }, shut, 4, 'wait: the takeover by db2'],
-    ['GATE_CLOSED', { facts: { reports, gate: 'closed' } }, { ...shut, seen: { watch: 'stopped' } }, 4, 'systemctl start cfha-global-watch, on db2'],
-    ['GATE_CLOSED', { facts: { reports, gate: 'closed' } }, { ...shut, tests: { isWatchStalled: true } }, 4, 'systemctl restart cfha-global-watch, on db2'],
-    ['OTHER_SITE_SILENT', { facts: { other: silent } }, { facts: { other: silent } }, 3, 'repair the link from db1 to db2'],
-    ['COMMIT_FAILS', { tests: { commit: { outcome: 'waits', seconds: 9, event: 'WALWrite' } } }, {}, 4, 'repair the disk'],
-    ['APPLICATION_LOCKED_OUT', ofApplication({ barred: [{ role: 'a', database: 'b', barrier: 'no login', needed: 'yes' }] }), {}, 4, ' login, on db1'],
-    ['CERTIFICATE_EXPIRES', { tests: { verifiesCertificates: true }, topics: { server: { ...server, certificateExpiryMs: 1 } } }, {}, 4, 'install a valid certificate'],
+    [
+      'GATE_CLOSED',
+      { facts: { reports, gate: 'closed' } },
+      { ...shut, seen: { watch: 'stopped' } },
+      4,
+      'systemctl start cfha-global-watch, on db2',
+    ],
+    [
+      'GATE_CLOSED',
+      { facts: { reports, gate: 'closed' } },
+      { ...shut, tests: { isWatchStalled: true } },
+      4,
+      'systemctl restart cfha-global-watch, on db2',
+    ],
+    [
+      'OTHER_SITE_SILENT',
+      { facts: { other: silent } },
+      { facts: { other: silent } },
+      3,
+      'repair the link from db1 to db2',
+    ],
+    [
+      'COMMIT_FAILS',
+      { tests: { commit: { outcome: 'waits', seconds: 9, event: 'WALWrite' } } },
+      {},
+      4,
+      'repair the disk',
+    ],
+    [
+      'APPLICATION_LOCKED_OUT',
+      ofApplication({ barred: [{ role: 'a', database: 'b', barrier: 'no login', needed: 'yes' }] }),
+      {},
+      4,
+      ' login, on db1',
+    ],
+    [
+      'CERTIFICATE_EXPIRES',
+      { tests: { verifiesCertificates: true }, topics: { server: { ...server, certificateExpiryMs: 1 } } },
+      {},
+      4,
+      'install a valid certificate',
+    ],
     ['WRITE_UNTESTED', full, {}, 3, 'free space in /srv on db1'],
     ['DISK_FULL', {}, full, 3, 'free space in /srv on db2'],
     ['STORAGE_STALLED', {}, stalled, 3, 'file server of db2'],
     ['STANDBY_DISCONNECTED', unstreamed, unstreamed, 3, 'if this stays: cfha sites rejoin, on db2'],
-    ['REPLICATION_REFUSED', { ...unstreamed, ...ofApplication({ replication: { role: 'r', barrier: 'expired' } }) }, unstreamed, 3, "valid until 'infinity', on db1"],
+    [
+      'REPLICATION_REFUSED',
+      { ...unstreamed, ...ofApplication({ replication: { role: 'r', barrier: 'expired' } }) },
+      unstreamed,
+      3,
+      "valid until 'infinity', on db1",
+    ],
     ['SERVER_STOPPED', { facts: { other: silent } }, crashed(1), 3, 'wait: the automatic restart of db2'],
     ['SERVER_STOPPED', { facts: { other: silent } }, crashed(3), 3, 'journalctl -u postgresql'],
-    ['SERVER_STOPPED', { facts: { other: silent }, tests: { changes: { digest: '', sequence: 1, running: [aChange(1)] } } }, crashed(3), 3, 'wait: cfha update by anna'],
+    [
+      'SERVER_STOPPED',
+      { facts: { other: silent }, tests: { changes: { digest: '', sequence: 1, running: [aChange(1)] } } },
+      crashed(3),
+      3,
+      'wait: cfha update by anna',
+    ],
     ['LOSS_ABOVE_LIMIT', {}, { seen: { lag: 292_403_560n } }, 3, 'repair the link to db2'],
     ['STANDBY_HINDERED', {}, { tests: { isReplayPaused: true } }, 3, 'select pg_wal_replay_resume(), on db2'],
-    ['REPLAY_SLOW', {}, { topics: { replay: { replay: 'stopped', bytes: 1 } } }, 3, 'systemctl restart postgresql, on db2'],
+    [
+      'REPLAY_SLOW',
+      {},
+      { topics: { replay: { replay: 'stopped', bytes: 1 } } },
+      3,
+      'systemctl restart postgresql, on db2',
+    ],
     ['SETTINGS_UNFIT', {}, { topics: { server: { ...server, rules: [] } } }, 3, 'the same rules on db1 and db2'],
     ['WATCH_STOPPED', {}, { tests: { isWatchStalled: true } }, 3, 'systemctl restart cfha-global-watch, on db2'],
     ['GATE_UNUSABLE', {}, { seen: { guard: 'stopped' } }, 3, 'cfha sites install, on db2'],
     ['GATE_UNUSABLE', {}, { tests: { gateFailure: 'not permitted' } }, 3, 'nftables'],
     ['SITE_PAUSED', {}, { facts: { isPaused: true } }, 3, 'cfha resume, on db2'],
-    ['VOTERS_TOO_FEW', {}, { tests: { voters: { failing: ['10.0.0.1'], untested: [] } } }, 3, 'file system, on 10.0.0.1'],
+    [
+      'VOTERS_TOO_FEW',
+      {},
+      { tests: { voters: { failing: ['10.0.0.1'], untested: [] } } },
+      3,
+      'file system, on 10.0.0.1',
+    ],
   ])('reports %s (%#)', (found, ...[first, second, code, advice]) => {
     const [one, other] = [send(statusOf(aPrimary, first)), send(statusOf(aStandby, second))];
     const report = combineSiteReports([one, other]);
@@ -93,7 +153,7 @@ describe('a pair', () => {
       expect(own).toMatchObject({ code, write: report.write, failover: report.failover, advice: report.advice });
       expect(own.todo).not.toBe('nothing');
     }
-  }); // prettier-ignore
+  });
 
   const measured = [...pairConditions.writing, ...pairConditions.loss, ...pairConditions.failover].flatMap(
     ({ topic, of }) =>

@@ -11,7 +11,10 @@ type Measured = Partial<Parameters<typeof summarizePairStatus>[1]>;
 const witnessAddresses = ['10.0.0.1', '10.0.0.2', '10.0.0.3'];
 const statusOf = (facts: Facts, more: Measured = {}) =>
   summarizePairStatus(facts, { here: '0/5', there: '0/5', lag: 8n, seconds: undefined, witnessAddresses, ...more });
-const reportOf = (facts: Facts, more?: Measured): SiteReport => ({ host: facts.hosts[facts.site], status: statusOf(facts, more) }); // prettier-ignore
+const reportOf = (facts: Facts, more?: Measured): SiteReport => ({
+  host: facts.hosts[facts.site],
+  status: statusOf(facts, more),
+});
 const mute = (host: string): SiteReport => ({ host, silent: 'Connection refused' });
 
 const lent = { epoch: 1, holder: 'first', renewed: true, waitMs: 900 } as const;
@@ -21,7 +24,10 @@ const promoted: Facts = { ...aPrimary, site: 'second', reports: allSay({ ...lent
 
 describe('the report of both sites', () => {
   it('has one line for each site', () => {
-    const report = combineSiteReports([reportOf({ ...aPrimary, reports: twoOfThree }), reportOf(aStandby, { seconds: 0.5 })]);
+    const report = combineSiteReports([
+      reportOf({ ...aPrimary, reports: twoOfThree }),
+      reportOf(aStandby, { seconds: 0.5 }),
+    ]);
     expect(formatPairDetails(report)).toBe(`writable   db1
 db1   primary, timeline 1 at 0/5, gate open, epoch 1; 2 of 3 witnesses answer; lease: db1
 db2   standby, timeline 1 at 0/5, gate closed, epoch 0; 3 of 3 witnesses answer; lease: db1
@@ -36,23 +42,52 @@ to do   nothing
     ['only the standby knows of a problem', [reportOf(aPrimary), reportOf(aStandby, { watch: 'stopped' })], 3, true],
     ['the standby does not report', [reportOf(aPrimary), mute('db2')], 3, true],
     ['both gates are open', [reportOf(aPrimary), reportOf(promoted)], 3, true],
-    ['the port of the primary is closed to clients', [reportOf({ ...aPrimary, gate: 'closed' }), reportOf(aStandby)], 4, false],
+    [
+      'the port of the primary is closed to clients',
+      [reportOf({ ...aPrimary, gate: 'closed' }), reportOf(aStandby)],
+      4,
+      false,
+    ],
     ['the holder does not report', [mute('db1'), reportOf({ ...aStandby, other: silent })], 1, null],
-    ['the primary does not report, and its lease has expired', [mute('db1'), reportOf({ ...aStandby, other: silent, reports: expired })], 4, false],
-    ['the standby reaches no host', [mute('db1'), reportOf({ ...aStandby, other: silent, reports: allSay(undefined) })], 1, null],
-    ['the primary of a pair without witnesses does not report', [mute('db1'), reportOf({ ...aStandby, other: silent, reports: undefined })], 1, null],
-    ['the site that does not report is a standby', [reportOf({ ...aPrimary, server: 'stopped', gate: 'closed', reports: undefined }), mute('db2')], 4, false],
+    [
+      'the primary does not report, and its lease has expired',
+      [mute('db1'), reportOf({ ...aStandby, other: silent, reports: expired })],
+      4,
+      false,
+    ],
+    [
+      'the standby reaches no host',
+      [mute('db1'), reportOf({ ...aStandby, other: silent, reports: allSay(undefined) })],
+      1,
+      null,
+    ],
+    [
+      'the primary of a pair without witnesses does not report',
+      [mute('db1'), reportOf({ ...aStandby, other: silent, reports: undefined })],
+      1,
+      null,
+    ],
+    [
+      'the site that does not report is a standby',
+      [reportOf({ ...aPrimary, server: 'stopped', gate: 'closed', reports: undefined }), mute('db2')],
+      4,
+      false,
+    ],
     ['no site reports', [mute('db1'), mute('db2')], 1, null],
-  ])('judges the pair if %s', (_, sites, code, writable) => expect(combineSiteReports(sites)).toMatchObject({ code, writable }));
+  ])('judges the pair if %s', (_, sites, code, writable) =>
+    expect(combineSiteReports(sites)).toMatchObject({ code, writable }),
+  );
 
   it('names the site of each action', () => {
     expect(combineSiteReports([mute('db1'), reportOf(aStandby, { watch: 'stopped' })]).todo).toEqual([
       'find out why db1 reports no status: run cfha sites status there',
       'on db2: the failover service does not run here: systemctl start cfha-global-watch',
     ]);
-    expect(combineSiteReports([reportOf(aPrimary), reportOf(promoted)]).todo[0]).toContain('db1 and db2 both accept clients');
+    expect(combineSiteReports([reportOf(aPrimary), reportOf(promoted)]).todo[0]).toContain(
+      'db1 and db2 both accept clients',
+    );
   });
-}); // prettier-ignore
+});
 
 describe('the problems of a site', () => {
   it.each<[readonly string[], Facts, Measured]>([

@@ -11,7 +11,19 @@ import { dropRetentionSlot } from '../../../../sites/wal-retention/slot.ts';
 import { servePostgres, type Answer } from '../../lib/postgres/client/pretend-server.ts';
 import { aGlobalFile } from '../pretend-sites.ts';
 
-const withSlot = { limit_mb: '4096', most_mb: '1024', in_recovery: false, redo: '0/1E00000', checkpoint: '0/1F00000', is_foreign: false, wal_end: '0/3200000', flushed: null, slot_name: 'cfha_global', kept_from: '0/A00000', wal_status: 'reserved' }; // prettier-ignore
+const withSlot = {
+  limit_mb: '4096',
+  most_mb: '1024',
+  in_recovery: false,
+  redo: '0/1E00000',
+  checkpoint: '0/1F00000',
+  is_foreign: false,
+  wal_end: '0/3200000',
+  flushed: null,
+  slot_name: 'cfha_global',
+  kept_from: '0/A00000',
+  wal_status: 'reserved',
+};
 
 /** Returns all that a server with this answer receives during the removal. */
 async function removeSlotOn(answer: Answer): Promise<string> {

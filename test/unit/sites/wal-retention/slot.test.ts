@@ -57,7 +57,14 @@ describe('the slot for the other site', () => {
     fc.assert(
       fc.property(any, fc.boolean(), ({ from, after, ...rest }, inRecovery) => {
         const checkpoint = rest.redo + after;
-        const step = decideSlotStep({ limit: MB, most: MB, inRecovery, checkpoint, slot: { from, lost: false, foreign: false }, ...rest }); // prettier-ignore
+        const step = decideSlotStep({
+          limit: MB,
+          most: MB,
+          inRecovery,
+          checkpoint,
+          slot: { from, lost: false, foreign: false },
+          ...rest,
+        });
         if (step === undefined) return true;
         const bothHaveTheRecord = inRecovery || (rest.flushed !== undefined && rest.flushed > checkpoint);
         return step.do === 'move slot' && bothHaveTheRecord && step.to === rest.redo && step.to > from;
@@ -78,25 +85,57 @@ describe('what is said of it', () => {
   });
   it.each([
     [aPrimary, '40 MB of WAL for the other site, from 0/A00000; at most 4 GB'],
-    [{ ...aPrimary, limit: 512n * MB }, '40 MB of WAL for the other site, from 0/A00000; at most 512 MB, less than max_wal_size: the retained WAL may be lost between two checkpoints. Set max_slot_wal_keep_size higher'],
-    [{ ...aPrimary, slot: undefined }, 'no WAL is retained for the other site yet. If this lasts, see journalctl -u cfha-global-watch'],
-    [{ ...aPrimary, slot: lost }, 'WAL for the other site: the retained WAL is lost: it exceeded the 4 GB of max_slot_wal_keep_size (or idle_replication_slot_timeout of PostgreSQL 18 has invalidated the slot)'],
-    [{ ...aPrimary, limit: undefined }, 'WAL for the other site: none is retained: max_slot_wal_keep_size has no limit, and the disk could fill. Set a limit'],
-  ])('in the status %#', (kept, text) => expect(formatRetention(summarizeRetention(kept))).toBe(text)); // prettier-ignore
+    [
+      { ...aPrimary, limit: 512n * MB },
+      '40 MB of WAL for the other site, from 0/A00000; at most 512 MB, less than max_wal_size: the retained WAL may be lost between two checkpoints. Set max_slot_wal_keep_size higher',
+    ],
+    [
+      { ...aPrimary, slot: undefined },
+      'no WAL is retained for the other site yet. If this lasts, see journalctl -u cfha-global-watch',
+    ],
+    [
+      { ...aPrimary, slot: lost },
+      'WAL for the other site: the retained WAL is lost: it exceeded the 4 GB of max_slot_wal_keep_size (or idle_replication_slot_timeout of PostgreSQL 18 has invalidated the slot)',
+    ],
+    [
+      { ...aPrimary, limit: undefined },
+      'WAL for the other site: none is retained: max_slot_wal_keep_size has no limit, and the disk could fill. Set a limit',
+    ],
+  ])('in the status %#', (kept, text) => expect(formatRetention(summarizeRetention(kept))).toBe(text));
 });
 
 describe('the question', () => {
-  const row = { limit_mb: '4096', most_mb: '1024', in_recovery: false, redo: '0/1E00000', checkpoint: '0/1F00000', is_foreign: false, wal_end: '0/3200000', flushed: '0/3100000', slot_name: 'cfha_global', kept_from: '0/A00000', wal_status: 'reserved' }; // prettier-ignore
+  const row = {
+    limit_mb: '4096',
+    most_mb: '1024',
+    in_recovery: false,
+    redo: '0/1E00000',
+    checkpoint: '0/1F00000',
+    is_foreign: false,
+    wal_end: '0/3200000',
+    flushed: '0/3100000',
+    slot_name: 'cfha_global',
+    kept_from: '0/A00000',
+    wal_status: 'reserved',
+  };
   it('is read', () => expect(parseRetainedWal(row)).toEqual(aPrimary));
   it('knows none, and no limit', () => {
     const none = { slot_name: null, kept_from: null, wal_status: null, limit_mb: '-1', flushed: null };
-    expect(parseRetainedWal({ ...row, ...none })).toEqual({ ...aPrimary, limit: undefined, flushed: undefined, slot: undefined }); // prettier-ignore
+    expect(parseRetainedWal({ ...row, ...none })).toEqual({
+      ...aPrimary,
+      limit: undefined,
+      flushed: undefined,
+      slot: undefined,
+    });
     expect(parseRetainedWal({ ...row, kept_from: null, wal_status: 'lost' }).slot).toEqual(lost);
   });
-  it.each(['limit_mb', 'most_mb', 'in_recovery', 'redo', 'checkpoint', 'wal_end', 'flushed', 'kept_from'])('names what is garbage: %s', (name) => {
-    for (const value of ['garbage', '0/', 7, {}, 'x'.repeat(1_000_000)])
-      expect(() => parseRetainedWal({ ...row, [name]: value })).toThrow(`for ${name}`);
-  }); // prettier-ignore
+  it.each(['limit_mb', 'most_mb', 'in_recovery', 'redo', 'checkpoint', 'wal_end', 'flushed', 'kept_from'])(
+    'names what is garbage: %s',
+    (name) => {
+      for (const value of ['garbage', '0/', 7, {}, 'x'.repeat(1_000_000)])
+        expect(() => parseRetainedWal({ ...row, [name]: value })).toThrow(`for ${name}`);
+    },
+  );
   it('never takes a torn row for an answer', () => {
     for (const name of ['limit_mb', 'most_mb', 'in_recovery', 'redo', 'checkpoint', 'wal_end'])
       expect(() => parseRetainedWal({ ...row, [name]: undefined })).toThrow(OperationalError);

@@ -23,7 +23,7 @@ function check(name: ServiceName, changes: Partial<View> = {}, more: Partial<Sta
   const limits = { warning: read(service.warning), critical: read(service.critical) };
   const measurement = services[name].measure(buildRegionState(view, facts));
   return formatCheckResult(judgeMeasurement(name, measurement, limits)).trim();
-} // prettier-ignore
+}
 
 it('the lags on the primary are those of standbys, not of subscribers and backups', async () => {
   const changes = [
@@ -52,8 +52,10 @@ describe('thresholds', () => {
     expect([isExceeded(threshold, good), isExceeded(threshold, bad)]).toEqual([false, true]);
   });
 
-  it.each(['', ':', 'many', '20:10', '5 MB%', '@'])('"%s" is none', (text) => expect(parseThreshold(text)).toBeUndefined());
-}); // prettier-ignore
+  it.each(['', ':', 'many', '20:10', '5 MB%', '@'])('"%s" is none', (text) =>
+    expect(parseThreshold(text)).toBeUndefined(),
+  );
+});
 
 describe('a service', () => {
   const lost = { nodes: [primary('db1'), aNodeView('db2', { online: false, role: undefined })] };
@@ -62,35 +64,88 @@ describe('a service', () => {
     ['writable', check('writable'), /^WRITABLE OK - yes, at 10\.77\.0\.100 \(db1\) \| writable=1;;$/],
     ['writable without a primary', check('writable', { nodes: [standby('db2')] }), /^WRITABLE CRITICAL/],
     ['failover', check('failover'), /^FAILOVER OK - yes: db2 streams/],
-    ['failover without a standby', check('failover', lost), /^FAILOVER WARNING - .*db2 is not in the cluster \| problems=1;;$/],
-    ['lag', check('lag'), /^LAG WARNING - db2 is 32 MB behind \| lag=33554432B;16777216;268435456 db2_lag=33554432B;; db2_delay=1\.25s;;$/],
+    [
+      'failover without a standby',
+      check('failover', lost),
+      /^FAILOVER WARNING - .*db2 is not in the cluster \| problems=1;;$/,
+    ],
+    [
+      'lag',
+      check('lag'),
+      /^LAG WARNING - db2 is 32 MB behind \| lag=33554432B;16777216;268435456 db2_lag=33554432B;; db2_delay=1\.25s;;$/,
+    ],
     ['lag of no standby', check('lag', lost, { lags: [] }), /^LAG CRITICAL - no standby streams/],
-    ['lag of three nodes, one of which does not stream', check('lag', three, { local }), /^LAG CRITICAL - not streaming: db3; db2 is 32 MB behind/],
-    ['lag of three nodes, one of which does not answer', check('lag', three), /^LAG UNKNOWN - lag unknown for db3; db2 is 32 MB behind/],
-    ['lag without a node in standby', check('lag', { nodes: [primary('db1'), standby('db2'), standby('db3', { standby: true })] }, { local }), /^LAG WARNING - db2/],
+    [
+      'lag of three nodes, one of which does not stream',
+      check('lag', three, { local }),
+      /^LAG CRITICAL - not streaming: db3; db2 is 32 MB behind/,
+    ],
+    [
+      'lag of three nodes, one of which does not answer',
+      check('lag', three),
+      /^LAG UNKNOWN - lag unknown for db3; db2 is 32 MB behind/,
+    ],
+    [
+      'lag without a node in standby',
+      check('lag', { nodes: [primary('db1'), standby('db2'), standby('db3', { standby: true })] }, { local }),
+      /^LAG WARNING - db2/,
+    ],
     ['sync', check('sync', { parameters: { rep_mode: 'sync' } }), /^SYNC CRITICAL/],
-    ['sync with too few standbys', check('sync', { parameters: { rep_mode: 'sync', synchronous_standbys: '2' }, nodes: [primary('db1'), standby('db2', { attributes: { 'pg-data-status': 'STREAMING|QUORUM' } }), standby('db3')] }), /^SYNC WARNING - synchronous: db2; synchronous_standbys is 2/],
+    [
+      'sync with too few standbys',
+      check('sync', {
+        parameters: { rep_mode: 'sync', synchronous_standbys: '2' },
+        nodes: [
+          primary('db1'),
+          standby('db2', { attributes: { 'pg-data-status': 'STREAMING|QUORUM' } }),
+          standby('db3'),
+        ],
+      }),
+      /^SYNC WARNING - synchronous: db2; synchronous_standbys is 2/,
+    ],
     ['sync in asynchronous mode', check('sync'), /^SYNC OK/],
     ['fencing', check('fencing'), /^FENCING OK/],
     ['fencing that is off', check('fencing', { stonith: false }), /^FENCING CRITICAL/],
-    ['failures', check('failures', { nodes: [primary('db1'), standby('db2', { failures: 2 })] }), /^FAILURES WARNING - failures on db2.*failures=2;0;/],
-    ['connections', check('connections', {}, { local }), /^CONNECTIONS WARNING - 90 of 97 connections are in use \| used=92\.784%;80;95/],
+    [
+      'failures',
+      check('failures', { nodes: [primary('db1'), standby('db2', { failures: 2 })] }),
+      /^FAILURES WARNING - failures on db2.*failures=2;0;/,
+    ],
+    [
+      'connections',
+      check('connections', {}, { local }),
+      /^CONNECTIONS WARNING - 90 of 97 connections are in use \| used=92\.784%;80;95/,
+    ],
     ['archive', check('archive', {}, { local }), /^ARCHIVE OK - 3 WAL files wait/],
-    ['archive that fails', check('archive', {}, { local: { ...local, archive: { ...local.archive, stalledSeconds: 400 } } }), /^ARCHIVE CRITICAL/],
-    ['archive without a count', check('archive', {}, { local: { ...local, archive: { ...local.archive, waitingFiles: undefined } } }), /^ARCHIVE UNKNOWN/],
+    [
+      'archive that fails',
+      check('archive', {}, { local: { ...local, archive: { ...local.archive, stalledSeconds: 400 } } }),
+      /^ARCHIVE CRITICAL/,
+    ],
+    [
+      'archive without a count',
+      check('archive', {}, { local: { ...local, archive: { ...local.archive, waitingFiles: undefined } } }),
+      /^ARCHIVE UNKNOWN/,
+    ],
     ['certificate that was not read', check('certificate', {}, { local }), /^CERTIFICATE UNKNOWN/],
     ['certificate without TLS', check('certificate', {}, { local, certificateExpiry: null }), /^CERTIFICATE OK/],
     ['certificate without a server', check('certificate'), /^CERTIFICATE UNKNOWN/],
-  ]; // prettier-ignore
+  ];
   it.each(cases)('%s', (_, text, expected) => expect(text).toMatch(expected));
 });
 
 describe('cfha check', () => {
   it('reports the worst service first, with all figures', () => {
-    const good = judgeMeasurement('a', { state: 'ok', says: 'well', figures: [{ name: 'x', value: 1, unit: '' }] }, { warning: undefined, critical: undefined });
+    const good = judgeMeasurement(
+      'a',
+      { state: 'ok', says: 'well', figures: [{ name: 'x', value: 1, unit: '' }] },
+      { warning: undefined, critical: undefined },
+    );
     const bad = { ...good, name: 'b', state: 'critical' as const, says: 'bad|worse' };
-    expect(formatAllResults([good, bad])).toBe('CFHA CRITICAL - not OK: b | a_x=1;; b_x=1;;\nA OK - well\nB CRITICAL - bad worse\n');
-  }); // prettier-ignore
+    expect(formatAllResults([good, bad])).toBe(
+      'CFHA CRITICAL - not OK: b | a_x=1;; b_x=1;;\nA OK - well\nB CRITICAL - bad worse\n',
+    );
+  });
 
   it('explains what is wrong with a call', () => {
     const call = { name: undefined, warning: undefined, critical: undefined, resource: undefined };

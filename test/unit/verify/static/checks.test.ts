@@ -19,7 +19,6 @@ const setting = (name: string, value: string) => both({ settings: { ...aServer()
 const no = (to: string) => [{ to, ok: false, says: 'connection refused' }];
 
 /** Nodes that break the check. */
-// prettier-ignore
 const onNodes: Readonly<Record<string, readonly NodeFacts[]>> = {
   FENCING_ANSWERS: two({ fencing: no('db2') }),
   QUORUM_TWO_NODES: two({ corosync: { 'runtime.votequorum.two_node': '0', 'runtime.votequorum.expected_votes': '2' } }),
@@ -32,23 +31,34 @@ const onNodes: Readonly<Record<string, readonly NodeFacts[]>> = {
   COROSYNC_CONF_ALIKE: two({ corosyncConf: { hash: 'd', text: '' } }),
   COROSYNC_RUNNING: two({ corosync: { 'runtime.config.totem.token': '1000' } }),
   COROSYNC_TOKEN: two({ corosync: { 'runtime.config.totem.token': '500' } }),
-  COROSYNC_STALL: two({ corosync: { ...aNode('db1').corosync, 'runtime.config.totem.interface.0.knet_ping_interval': '750' } }),
+  COROSYNC_STALL: two({
+    corosync: { ...aNode('db1').corosync, 'runtime.config.totem.interface.0.knet_ping_interval': '750' },
+  }),
   COROSYNC_LINKS: two({ links: [{ to: '2', ok: false, says: 'disconnected' }] }),
   UNITS: two({ units: { 'postgresql.service': { active: false, enabled: true } } }),
   GLIBC_ALIKE: two({ platform: aPlatform({ libraries: { glibc: '2.31', ICU: '72' } }) }),
   ICU_ALIKE: two({ platform: aPlatform({ libraries: { glibc: '2.36', ICU: '67' } }) }),
   COLLATIONS: two({ platform: aPlatform({ collations: [{ database: 'vmdb', recorded: '2.28', actual: '2.36' }] }) }),
   TABLESPACES: two({}, { platform: aPlatform({ tablespaces: [{ directory: '/srv/ts', state: 'missing' }] }) }),
-  OTHER_STARTERS: two({ platform: aPlatform({ starters: [{ what: 'pg-old.service', command: 'pg_ctl start', data: undefined }] }) }),
+  OTHER_STARTERS: two({
+    platform: aPlatform({ starters: [{ what: 'pg-old.service', command: 'pg_ctl start', data: undefined }] }),
+  }),
   NETWORKD: two({ platform: aPlatform({ exclusiveNetworks: ['10-netplan-eth0.network'] }) }),
   JOURNAL_KEPT: two({ platform: aPlatform({ isJournalVolatile: true }) }),
   NEEDRESTART: two({ platform: aPlatform({ needrestart: { mode: 'i', units: ['corosync.service'] } }) }),
-  UNATTENDED_UPGRADES: two({ platform: aPlatform({ upgrades: { by: 'apt', except: ['postgresql', 'corosync$', '('] } }) }),
+  UNATTENDED_UPGRADES: two({
+    platform: aPlatform({ upgrades: { by: 'apt', except: ['postgresql', 'corosync$', '('] } }),
+  }),
   CLOCKS: two({}, { clockMs: 60_000 }),
   CLOCKS_SYNCHRONISED: two({ synchronised: false }),
   NAMES: two({ names: { db1: ['127.0.1.1'], db2: ['10.77.0.12'] } }),
   VIP_ONCE: two({}, { addresses: [{ device: 'eth0', address: '10.77.0.100/24' }] }),
-  VIP_DEVICE: two({ addresses: [{ device: 'eth0', address: '10.77.0.11/24' }, { device: 'lo', address: '10.77.0.100/32' }] }),
+  VIP_DEVICE: two({
+    addresses: [
+      { device: 'eth0', address: '10.77.0.11/24' },
+      { device: 'lo', address: '10.77.0.100/32' },
+    ],
+  }),
   LOCK: two({}, { lock: true }),
   WAL_LEVEL: setting('wal_level', 'minimal'),
   HOT_STANDBY: setting('hot_standby', 'off'),
@@ -61,7 +71,16 @@ const onNodes: Readonly<Record<string, readonly NodeFacts[]>> = {
   REWINDABLE: both({ checksums: false, settings: { ...aServer().settings, wal_log_hints: 'off' } }),
   SLOTS_LIMITED: setting('max_slot_wal_keep_size', '-1'),
   SLOTS_ACTIVE: two({ server: aServer({ slots: [{ name: 'db2', active: false, walStatus: 'extended' }] }) }),
-  SLOTS_OF_STANDBYS: two({}, { server: aServer({ standby: true, streaming: true, slots: [{ name: 'app', active: false, walStatus: 'reserved', synced: false }] }) }),
+  SLOTS_OF_STANDBYS: two(
+    {},
+    {
+      server: aServer({
+        standby: true,
+        streaming: true,
+        slots: [{ name: 'app', active: false, walStatus: 'reserved', synced: false }],
+      }),
+    },
+  ),
   WAL_KEPT: both({ slots: [], settings: { ...aServer().settings, wal_keep_size: '0', restore_command: '' } }),
   SETTINGS_ALIKE: two({ server: aServer({ settings: { ...aServer().settings, max_connections: '500' } }) }),
   SETTINGS_OUTRANKED: both({ outranking: ['primary_conninfo in /data/postgresql.auto.conf line 3'] }),
@@ -131,11 +150,14 @@ describe('the static checks', () => {
     const withDefault = (timeout: string, rule = '') =>
       recorded
         .replace('name="start" interval="0s" timeout="60s"', 'name="start" interval="0s"')
-        .replace('</configuration>', `<op_defaults><meta_attributes id="d">${rule}<nvpair id="t" name="timeout" value="${timeout}"/></meta_attributes></op_defaults></configuration>`);
+        .replace(
+          '</configuration>',
+          `<op_defaults><meta_attributes id="d">${rule}<nvpair id="t" name="timeout" value="${timeout}"/></meta_attributes></op_defaults></configuration>`,
+        );
     expect(broken(facts({}, withDefault('2min')))).toEqual([]);
     expect(broken(facts({}, withDefault('5s')))).toEqual(['OPERATION_TIMEOUTS']);
     expect(broken(facts({}, withDefault('2min', '<rule id="r"/>')))).toContain('OPERATION_TIMEOUTS');
-  }); // prettier-ignore
+  });
 
   it.each([
     ['CERTIFICATES', 'CERTIFICATE_EXPIRES'],

@@ -34,7 +34,8 @@ const controlPositions: ControlPositions = {
 const starting: RequestingServer = { controlPositions, hasStarted: false, primary: undefined };
 const serving: RequestingServer = { ...starting, hasStarted: true };
 const primary = { systemId: '7', timeline: 1, end: 0x5000000n, ancestors: [] };
-const against = (timeline: number, requester = starting) => findReasonToWithhold(timeline, requester, { disk: nodeFileSystem, directory: at.directory }); // prettier-ignore
+const against = (timeline: number, requester = starting) =>
+  findReasonToWithhold(timeline, requester, { disk: nodeFileSystem, directory: at.directory });
 
 describe('a standby that starts', () => {
   it('does not get a timeline that left its own before where it stands', () => {
@@ -90,7 +91,12 @@ describe('a standby that starts', () => {
     archived(2, '1\t0/5000000\tx\n');
     const words = 'its timeline is not in the history of the primary, which is on timeline 1 at 0/5000000';
     expect(against(2, { ...starting, primary })).toBe(words);
-    expect(against(2, { ...starting, primary: { ...primary, timeline: 2, ancestors: [{ timeline: 1, until: 0x4000000n }] } })).toBeUndefined(); // prettier-ignore
+    expect(
+      against(2, {
+        ...starting,
+        primary: { ...primary, timeline: 2, ancestors: [{ timeline: 1, until: 0x4000000n }] },
+      }),
+    ).toBeUndefined();
   });
 
   it('does not get what is no history; and if nothing is known of it, it gets everything', () => {

@@ -58,7 +58,10 @@ function pruned(given: PruningFacts, keepDays = 3) {
 const backup = (segment: number, ageDays: number) => file(`${segmentName(segment)}.00000028.backup`, ageDays);
 
 describe('the purpose of a base backup', () => {
-  const taken = (purpose: NonNullable<WalFile['purpose']>, segment: number) => ({ ...backup(segment, (20 - segment) / 2), purpose }); // prettier-ignore
+  const taken = (purpose: NonNullable<WalFile['purpose']>, segment: number) => ({
+    ...backup(segment, (20 - segment) / 2),
+    purpose,
+  });
   const sinceEver = '0'.repeat(16);
 
   it.each([
@@ -81,7 +84,8 @@ describe('the purpose of a base backup', () => {
 
 it('a backup with abandoned WAL replaces no earlier one', () => {
   const history = { timeline: 2, ancestors: [{ timeline: 1, until: lsn(8, 0x100) }] };
-  const place = (end: bigint) => pruned(found([...segments, backup(3, 8), { ...backup(8, 6), end }], { history })).holds[0]?.place; // prettier-ignore
+  const place = (end: bigint) =>
+    pruned(found([...segments, backup(3, 8), { ...backup(8, 6), end }], { history })).holds[0]?.place;
   expect([place(lsn(8, 0x100)), place(lsn(8, 0x101))]).toEqual([segmentName(8).slice(8), segmentName(3).slice(8)]);
 });
 
@@ -108,22 +112,53 @@ describe('what keeps WAL', () => {
   });
 
   it('the only base backup, however old', () => {
-    expect(pruned(found([...segments, backup(3, 8.5)]))).toMatchObject({ by: 'backup', gone: `${segmentName(1)} … ${segmentName(2)}` }); // prettier-ignore
+    expect(pruned(found([...segments, backup(3, 8.5)]))).toMatchObject({
+      by: 'backup',
+      gone: `${segmentName(1)} … ${segmentName(2)}`,
+    });
     expect(pruned(found([...segments, backup(3, 1)]))).toMatchObject({ by: 'backup' });
   });
 
   it('a backup that began before an older one ended', () => {
-    expect(pruned(found([...segments, backup(6, 5), backup(4, 2)]))).toMatchObject({ by: 'backup', gone: `${segmentName(1)} … ${segmentName(3)}` }); // prettier-ignore
+    expect(pruned(found([...segments, backup(6, 5), backup(4, 2)]))).toMatchObject({
+      by: 'backup',
+      gone: `${segmentName(1)} … ${segmentName(3)}`,
+    });
   });
 
   const holding: readonly { what: string; changes: Partial<PruningFacts>; by: string; removed: number }[] = [
-    { what: 'a slot', changes: { server: { ...server, slots: [{ who: 'db2', from: lsn(5) }] } }, by: 'slot', removed: 4 },
-    { what: 'a standby that streams', changes: { server: { ...server, standbys: [{ who: 'db2', from: lsn(6) }] } }, by: 'standby', removed: 5 },
-    { what: 'a standby that has not said yet', changes: { server: { ...server, standbys: [{ who: 'db2', from: undefined }] } }, by: 'standby', removed: 0 },
-    { what: 'a base backup that is being taken', changes: { server: { ...server, backups: 1 } }, by: 'running backup', removed: 0 },
+    {
+      what: 'a slot',
+      changes: { server: { ...server, slots: [{ who: 'db2', from: lsn(5) }] } },
+      by: 'slot',
+      removed: 4,
+    },
+    {
+      what: 'a standby that streams',
+      changes: { server: { ...server, standbys: [{ who: 'db2', from: lsn(6) }] } },
+      by: 'standby',
+      removed: 5,
+    },
+    {
+      what: 'a standby that has not said yet',
+      changes: { server: { ...server, standbys: [{ who: 'db2', from: undefined }] } },
+      by: 'standby',
+      removed: 0,
+    },
+    {
+      what: 'a base backup that is being taken',
+      changes: { server: { ...server, backups: 1 } },
+      by: 'running backup',
+      removed: 0,
+    },
     { what: 'the server itself', changes: { server: { ...server, restart: lsn(3) } }, by: 'server', removed: 2 },
-    { what: 'a standby that is away', changes: { notes: [{ node: 'db2', from: lsn(7), at: now - 6 * day }] }, by: 'restart', removed: 6 },
-  ]; // prettier-ignore
+    {
+      what: 'a standby that is away',
+      changes: { notes: [{ node: 'db2', from: lsn(7), at: now - 6 * day }] },
+      by: 'restart',
+      removed: 6,
+    },
+  ];
   it.each(holding)('$what', ({ changes, by, removed }) => {
     const result = pruned(found(segments, changes));
     expect([result.by, result.remove.length]).toEqual([by, removed]);
@@ -154,7 +189,10 @@ it('WAL of a newer timeline is another primary’s: nothing is said to be superf
 });
 
 it('unfinished files are removed when their writer must have ended', () => {
-  const parts = [{ name: '.a.cfha-new', at: now - 2 * 3_600_000 }, { name: '.b.cfha-new', at: now - 60_000 }]; // prettier-ignore
+  const parts = [
+    { name: '.a.cfha-new', at: now - 2 * 3_600_000 },
+    { name: '.b.cfha-new', at: now - 60_000 },
+  ];
   const listing: ArchiveListing = { files: segments, parts };
   expect(pruned(found(segments, { listing })).parts).toEqual(['.a.cfha-new']);
 });
@@ -165,7 +203,10 @@ it('an empty archive has nothing to remove', () => {
 
 it('in every archive: exactly the files before the first needed one are removed, and a second run removes nothing', () => {
   const part = fc.integer({ min: 1, max: 30 });
-  const need = fc.array(part.map((n) => ({ who: `s${n}`, from: lsn(n) })), { maxLength: 3 }); // prettier-ignore
+  const need = fc.array(
+    part.map((n) => ({ who: `s${n}`, from: lsn(n) })),
+    { maxLength: 3 },
+  );
   const archives = fc.record({
     files: fc.uniqueArray(fc.tuple(part, fc.integer({ min: 0, max: 10 })), { maxLength: 25, selector: ([n]) => n }),
     backups: fc.uniqueArray(fc.tuple(part, fc.integer({ min: 0, max: 10 })), { maxLength: 4, selector: ([n]) => n }),
@@ -210,30 +251,53 @@ it('in every archive: exactly the files before the first needed one are removed,
 
 describe('the reasons to retain WAL', () => {
   const notes = [{ node: 'db3', from: lsn(7), at: now - day }];
-  const busy = { ...server, standbys: [{ who: 'db2', from: lsn(6) }, { who: 'db4', from: undefined }], slots: [{ who: 's', from: lsn(6) }], backups: 1 }; // prettier-ignore
+  const busy = {
+    ...server,
+    standbys: [
+      { who: 'db2', from: lsn(6) },
+      { who: 'db4', from: undefined },
+    ],
+    slots: [{ who: 's', from: lsn(6) }],
+    backups: 1,
+  };
 
   it('have a place and a text, the decisive one first', () => {
     const { holds } = pruned(found([...segments, backup(15, 2)], { server: busy, notes }), 1);
     const at = (n: number) => segmentName(n).slice(8);
     expect(holds).toEqual([
-      { by: 'running backup', why: 'a base backup is running: nothing is removed until it ends', place: '0'.repeat(16) },
+      {
+        by: 'running backup',
+        why: 'a base backup is running: nothing is removed until it ends',
+        place: '0'.repeat(16),
+      },
       { by: 'standby', why: 'standby db4 has not yet reported an LSN', place: '0'.repeat(16) },
       { by: 'standby', why: 'standby db2', place: at(6) },
       { by: 'slot', why: 'replication slot s', place: at(6) },
-      { by: 'restart', why: 'standby db3 needs this WAL after a restart, as reported at 2026-11-24T12:00:00.000Z', place: at(7) },
-      { by: 'backup', why: `base backup ${segmentName(15)}.00000028.backup, finished 2026-11-23T12:00:00.000Z`, place: at(15) },
+      {
+        by: 'restart',
+        why: 'standby db3 needs this WAL after a restart, as reported at 2026-11-24T12:00:00.000Z',
+        place: at(7),
+      },
+      {
+        by: 'backup',
+        why: `base backup ${segmentName(15)}.00000028.backup, finished 2026-11-23T12:00:00.000Z`,
+        place: at(15),
+      },
       { by: 'age', why: 'younger than 1 day', place: at(18) },
       { by: 'server', why: 'the primary’s own last checkpoint', place: at(20) },
     ]);
     expect(pruned(found(segments), 2).holds[0]?.why).toBe('younger than 2 days');
-  }); // prettier-ignore
+  });
 
   it('end at their limits: days of age and notes, an hour of unfinished files', () => {
     const note = (at: number) => pruned(found(segments, { notes: [{ node: 'db2', from: lsn(7), at }] })).by;
     expect([note(now - 7 * day), note(now - 7 * day + 1)]).toEqual(['age', 'restart']);
     const exact = [file(segmentName(1), 3), ...segments.slice(10)];
     expect(pruned(found(exact)).remove).toEqual([]);
-    const parts = [{ name: 'old', at: now - 3_600_001 }, { name: 'new', at: now - 3_600_000 }]; // prettier-ignore
+    const parts = [
+      { name: 'old', at: now - 3_600_001 },
+      { name: 'new', at: now - 3_600_000 },
+    ];
     expect(pruned(found(segments, { listing: { files: segments, parts } })).parts).toEqual(['old']);
   });
 
@@ -245,12 +309,20 @@ describe('the reasons to retain WAL', () => {
 });
 
 it('a range of segments is named by its first and last one', () => {
-  expect([formatSegmentRange([]), formatSegmentRange([file('00000002.history', 0)]), formatSegmentRange(segments.slice(0, 1))]).toEqual(['none', 'none', segmentName(1)]); // prettier-ignore
+  expect([
+    formatSegmentRange([]),
+    formatSegmentRange([file('00000002.history', 0)]),
+    formatSegmentRange(segments.slice(0, 1)),
+  ]).toEqual(['none', 'none', segmentName(1)]);
   expect(formatSegmentRange([backup(1, 0), ...segments])).toBe(`${segmentName(1)} … ${segmentName(20)}`);
 });
 
 describe('the report of a pruning', () => {
-  const plan = pruned(found([...segments, backup(5, 7)], { listing: { files: [backup(5, 7), ...segments], parts: [{ name: '.x', at: 0 }] } }));
+  const plan = pruned(
+    found([...segments, backup(5, 7)], {
+      listing: { files: [backup(5, 7), ...segments], parts: [{ name: '.x', at: 0 }] },
+    }),
+  );
   const place = { directory: '/wal', dryRun: false };
 
   it('has a line for each reason', () => {
@@ -261,20 +333,27 @@ describe('the report of a pruning', () => {
       `kept 17 files, 17 MB (${segmentName(5)} … ${segmentName(20)}), because of:`,
       `  from ${segmentName(5).slice(8)} on: base backup ${segmentName(5)}.00000028.backup, finished 2026-11-18T12:00:00.000Z`,
     ]);
-    expect(formatPruningText({ ...plan, parts: [], warnings: ['a warning'] }, { ...place, dryRun: true })).toMatch(/^\/wal: would remove 4 files, .*\nkept .*\n[^]*\na warning\n$/);
+    expect(formatPruningText({ ...plan, parts: [], warnings: ['a warning'] }, { ...place, dryRun: true })).toMatch(
+      /^\/wal: would remove 4 files, .*\nkept .*\n[^]*\na warning\n$/,
+    );
   });
 
   it('has the same as JSON', () => {
     expect(JSON.parse(formatPruningJson(plan, place))).toEqual({
       ...place,
-      removed: { files: 4, bytes: 4 * mb, segments: `${segmentName(1)} … ${segmentName(4)}`, names: [1, 2, 3, 4].map((n) => segmentName(n)) },
+      removed: {
+        files: 4,
+        bytes: 4 * mb,
+        segments: `${segmentName(1)} … ${segmentName(4)}`,
+        names: [1, 2, 3, 4].map((n) => segmentName(n)),
+      },
       unfinished: ['.x'],
       kept: { files: 17, bytes: 17 * mb, segments: `${segmentName(5)} … ${segmentName(20)}` },
       holds: plan.holds,
       warnings: [],
     });
   });
-}); // prettier-ignore
+});
 
 describe('the backups of cfha backup', () => {
   const own = { id: '20261120T010000Z', endedMs: now - 5 * day, timeline: 1, end: lsn(10, 0), bytes: 1 };

@@ -57,52 +57,177 @@ const receiving = { session: { answer: anAnswer() } };
 const starting = { ...aSnapshotOfEachState.starting, cluster: buildCluster([standby('db1'), standby('db2'), fenced]) };
 
 describe('a monitor', () => {
-  // prettier-ignore
   it.each<[string, World, string]>([
-    ['waits for a running standby',                   { nodes: [standby('db2'), fenced] },                                                     'wait'],
-    ['waits for almost five seconds',                 { nodes: [standby('db2'), fenced], snapshot: { remainingMs: 52_001 } },                  'wait'],
-    ['counts a round after five seconds',             { nodes: [standby('db2'), fenced], snapshot: { remainingMs: 52_000 } },                  'POSITIONS_CHANGED'],
-    ['uses at most half of a short timeout',          { nodes: [standby('db2'), fenced], snapshot: { remainingMs: 1600 }, meta: { timeout: '4000' } }, 'POSITIONS_CHANGED'],
-    ['does not wait again in later rounds',           { nodes: [standby('db2'), fenced], snapshot: { notes: [`db1 ${position}\n`] } },         'COUNTING'],
-    ['does not wait as a probe',                      { nodes: [standby('db2'), fenced], meta: { interval: '0' } },                            'POSITIONS_CHANGED'],
-    ['does not wait with election=rounds',            { nodes: [standby('db2'), fenced], parameters: { election: 'rounds' } },                                 'POSITIONS_CHANGED'],
-    ['does not delay the promotion of a candidate',   { nodes: [standby('db2', { score: '100' }), fenced] },                                   'POSITIONS_CHANGED'],
-    ['does not delay the promotion of a winner',      { nodes: [standby('db2', { score: '1000' }), fenced] },                                  'POSITIONS_CHANGED'],
-    ['counts rounds for a stopped former primary',    { nodes: [standby('db2', published), formerPrimary] },                                   'POSITIONS_CHANGED'],
-    ['counts rounds for a node that has not started', { nodes: [standby('db2', published), aNode('db3')] },                                    'POSITIONS_CHANGED'],
-    ['counts rounds while a Pacemaker starts',        { nodes: [standby('db2', published), aNode('db3', {}, { online: false, expected: 'down' })] },             'POSITIONS_CHANGED'],
-    ['looks again while a WAL receiver runs',         { nodes: [standby('db2', published), fenced], snapshot: receiving },                     'wait'],
-    ['does not wait while WAL still arrives',         { nodes: [standby('db1', { xlogLoc: '0000000002000000' }), standby('db2', published), fenced], snapshot: receiving }, 'POSITIONS_CHANGED'],
-    ['publishes nothing before a fencing',            { nodes: [standby('db2', published), lost] },                                            'UNPROVEN'],
-    ['publishes nothing while the last primary starts', { nodes: [standby('db2', published), startingPeer('LATEST')] },                        'PRIMARY_STARTING'],
-    ['counts rounds while a standby starts',          { nodes: [standby('db2', published), startingPeer('STREAMING|ASYNC')] },                 'POSITIONS_CHANGED'],
-    ['waits for the own replay as a voter',           { nodes: [standby('db2', published), fenced], snapshot: replaying, parameters: quorum }, 'wait'],
-    ['publishes no replay position as a voter',       { nodes: [standby('db2', published), fenced], snapshot: replaying, parameters: { ...quorum, election: 'rounds' } }, 'REPLAYING'],
-    ['withdraws a position from before a restart',    { nodes: [standby('db1', published), standby('db2'), fenced], snapshot: replaying, parameters: quorum }, 'REPLAYING'],
-    ['takes the replay position of a locked voter',   { nodes: [standby('db2', published), fenced], snapshot: { ...replaying, lock: true }, parameters: quorum }, 'ELECTED'],
-    ['takes the replay position without voters',      { nodes: [standby('db2', published), fenced], snapshot: replaying },                     'ELECTED'],
-    ['decides when all have published',               { nodes: [standby('db2', published), fenced] },                                          'ELECTED'],
+    ['waits for a running standby', { nodes: [standby('db2'), fenced] }, 'wait'],
+    ['waits for almost five seconds', { nodes: [standby('db2'), fenced], snapshot: { remainingMs: 52_001 } }, 'wait'],
+    [
+      'counts a round after five seconds',
+      { nodes: [standby('db2'), fenced], snapshot: { remainingMs: 52_000 } },
+      'POSITIONS_CHANGED',
+    ],
+    [
+      'uses at most half of a short timeout',
+      { nodes: [standby('db2'), fenced], snapshot: { remainingMs: 1600 }, meta: { timeout: '4000' } },
+      'POSITIONS_CHANGED',
+    ],
+    [
+      'does not wait again in later rounds',
+      { nodes: [standby('db2'), fenced], snapshot: { notes: [`db1 ${position}\n`] } },
+      'COUNTING',
+    ],
+    ['does not wait as a probe', { nodes: [standby('db2'), fenced], meta: { interval: '0' } }, 'POSITIONS_CHANGED'],
+    [
+      'does not wait with election=rounds',
+      { nodes: [standby('db2'), fenced], parameters: { election: 'rounds' } },
+      'POSITIONS_CHANGED',
+    ],
+    [
+      'does not delay the promotion of a candidate',
+      { nodes: [standby('db2', { score: '100' }), fenced] },
+      'POSITIONS_CHANGED',
+    ],
+    [
+      'does not delay the promotion of a winner',
+      { nodes: [standby('db2', { score: '1000' }), fenced] },
+      'POSITIONS_CHANGED',
+    ],
+    [
+      'counts rounds for a stopped former primary',
+      { nodes: [standby('db2', published), formerPrimary] },
+      'POSITIONS_CHANGED',
+    ],
+    [
+      'counts rounds for a node that has not started',
+      { nodes: [standby('db2', published), aNode('db3')] },
+      'POSITIONS_CHANGED',
+    ],
+    [
+      'counts rounds while a Pacemaker starts',
+      { nodes: [standby('db2', published), aNode('db3', {}, { online: false, expected: 'down' })] },
+      'POSITIONS_CHANGED',
+    ],
+    [
+      'looks again while a WAL receiver runs',
+      { nodes: [standby('db2', published), fenced], snapshot: receiving },
+      'wait',
+    ],
+    [
+      'does not wait while WAL still arrives',
+      {
+        nodes: [standby('db1', { xlogLoc: '0000000002000000' }), standby('db2', published), fenced],
+        snapshot: receiving,
+      },
+      'POSITIONS_CHANGED',
+    ],
+    ['publishes nothing before a fencing', { nodes: [standby('db2', published), lost] }, 'UNPROVEN'],
+    [
+      'publishes nothing while the last primary starts',
+      { nodes: [standby('db2', published), startingPeer('LATEST')] },
+      'PRIMARY_STARTING',
+    ],
+    [
+      'counts rounds while a standby starts',
+      { nodes: [standby('db2', published), startingPeer('STREAMING|ASYNC')] },
+      'POSITIONS_CHANGED',
+    ],
+    [
+      'waits for the own replay as a voter',
+      { nodes: [standby('db2', published), fenced], snapshot: replaying, parameters: quorum },
+      'wait',
+    ],
+    [
+      'publishes no replay position as a voter',
+      {
+        nodes: [standby('db2', published), fenced],
+        snapshot: replaying,
+        parameters: { ...quorum, election: 'rounds' },
+      },
+      'REPLAYING',
+    ],
+    [
+      'withdraws a position from before a restart',
+      { nodes: [standby('db1', published), standby('db2'), fenced], snapshot: replaying, parameters: quorum },
+      'REPLAYING',
+    ],
+    [
+      'takes the replay position of a locked voter',
+      { nodes: [standby('db2', published), fenced], snapshot: { ...replaying, lock: true }, parameters: quorum },
+      'ELECTED',
+    ],
+    [
+      'takes the replay position without voters',
+      { nodes: [standby('db2', published), fenced], snapshot: replaying },
+      'ELECTED',
+    ],
+    ['decides when all have published', { nodes: [standby('db2', published), fenced] }, 'ELECTED'],
   ])('%s', (_, world, outcome) => expect(findOutcome('monitor', world)).toBe(outcome));
 });
 
 describe('the notification after a demotion', () => {
-  // prettier-ignore
   it.each<[string, World, string | undefined]>([
-    ['elects after a fencing',                        { nodes: [standby('db2', published), fenced] },                                          'ELECTED'],
-    ['elects without a crashed primary',              { nodes: [standby('db2', published), formerPrimary], meta: stopping },                   'ELECTED'],
-    ['elects although another node has won a tie',    { nodes: [standby('db2', { ...published, score: '1000' }), fenced] },                    'ELECTED'],
-    ['waits for a primary that is a standby now',     { nodes: [standby('db2', published), standby('db3', { dataStatus: 'LATEST' })] },        'wait'],
-    ['counts rounds for a primary that will restart', { nodes: [standby('db2', published), formerPrimary], meta: { ...stopping, notify_start_uname: 'db3' } }, 'POSITIONS_CHANGED'],
-    ['counts rounds for another stopped node',        { nodes: [standby('db2', { status: 'STOP' }), formerPrimary], meta: stopping },          'POSITIONS_CHANGED'],
-    ['waits for the own server after its demotion',   { nodes: [], snapshot: starting, meta: { notify_demote_uname: 'db1' } },                 'wait'],
-    ['does not wait for another own start',           { nodes: [], snapshot: starting },                                                       undefined],
-    ['does not wait for an own server that is dead',  { nodes: [], snapshot: { ...starting, postmaster: undefined }, meta: { notify_demote_uname: 'db1' } }, undefined],
-    ['waits for two seconds only',                    { nodes: [standby('db2'), fenced], snapshot: { remainingMs: 55_000 } },                  'POSITIONS_CHANGED'],
-    ['holds no election on a node that stops',        { nodes: [standby('db2', published), fenced], meta: { notify_stop_uname: 'db1' } },      undefined],
-    ['holds no election beside a candidate',          { nodes: [standby('db2', { ...published, score: '100' }), fenced] },                     undefined],
-    ['holds no election beside a primary',            { nodes: [standby('db2', published, { role: 'Promoted' }), fenced] },                    undefined],
-    ['holds no election without the CIB',             { nodes: [], snapshot: { cluster: undefined } },                                         undefined],
-    ['holds no election with election=rounds',        { nodes: [standby('db2', published), fenced], parameters: { election: 'rounds' } },                      undefined],
+    ['elects after a fencing', { nodes: [standby('db2', published), fenced] }, 'ELECTED'],
+    [
+      'elects without a crashed primary',
+      { nodes: [standby('db2', published), formerPrimary], meta: stopping },
+      'ELECTED',
+    ],
+    [
+      'elects although another node has won a tie',
+      { nodes: [standby('db2', { ...published, score: '1000' }), fenced] },
+      'ELECTED',
+    ],
+    [
+      'waits for a primary that is a standby now',
+      { nodes: [standby('db2', published), standby('db3', { dataStatus: 'LATEST' })] },
+      'wait',
+    ],
+    [
+      'counts rounds for a primary that will restart',
+      { nodes: [standby('db2', published), formerPrimary], meta: { ...stopping, notify_start_uname: 'db3' } },
+      'POSITIONS_CHANGED',
+    ],
+    [
+      'counts rounds for another stopped node',
+      { nodes: [standby('db2', { status: 'STOP' }), formerPrimary], meta: stopping },
+      'POSITIONS_CHANGED',
+    ],
+    [
+      'waits for the own server after its demotion',
+      { nodes: [], snapshot: starting, meta: { notify_demote_uname: 'db1' } },
+      'wait',
+    ],
+    ['does not wait for another own start', { nodes: [], snapshot: starting }, undefined],
+    [
+      'does not wait for an own server that is dead',
+      { nodes: [], snapshot: { ...starting, postmaster: undefined }, meta: { notify_demote_uname: 'db1' } },
+      undefined,
+    ],
+    [
+      'waits for two seconds only',
+      { nodes: [standby('db2'), fenced], snapshot: { remainingMs: 55_000 } },
+      'POSITIONS_CHANGED',
+    ],
+    [
+      'holds no election on a node that stops',
+      { nodes: [standby('db2', published), fenced], meta: { notify_stop_uname: 'db1' } },
+      undefined,
+    ],
+    [
+      'holds no election beside a candidate',
+      { nodes: [standby('db2', { ...published, score: '100' }), fenced] },
+      undefined,
+    ],
+    [
+      'holds no election beside a primary',
+      { nodes: [standby('db2', published, { role: 'Promoted' }), fenced] },
+      undefined,
+    ],
+    ['holds no election without the CIB', { nodes: [], snapshot: { cluster: undefined } }, undefined],
+    [
+      'holds no election with election=rounds',
+      { nodes: [standby('db2', published), fenced], parameters: { election: 'rounds' } },
+      undefined,
+    ],
   ])('%s', (_, world, outcome) => expect(findOutcome('notify', world)).toBe(outcome));
 });
 

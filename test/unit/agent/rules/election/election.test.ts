@@ -25,8 +25,13 @@ function hold({ values = {}, peers, notes = [], answer = {}, parameters = {} }: 
   const call = aCall({ node_list: Object.keys(nodes).join(' '), ...parameters });
   const { steps, then, because } = holdElection(anAnswer({ walReceiver: false, ...answer }), snapshot, call);
   expect(then).toBe('success');
-  return { steps: steps.map(inWords), notes: steps.flatMap((step) => (step.do === 'write file' ? [step.content] : [])), because, all: steps };
-} // prettier-ignore
+  return {
+    steps: steps.map(inWords),
+    notes: steps.flatMap((step) => (step.do === 'write file' ? [step.content] : [])),
+    because,
+    all: steps,
+  };
+}
 
 const peer = (xlogLoc: string | undefined, values = {}, name = 'db2') =>
   aNode(name, { history, ...(xlogLoc === undefined ? {} : { xlogLoc }), ...values }, { role: 'Unpromoted' });
@@ -69,12 +74,20 @@ describe('with election=published a round', () => {
 
   it.each<[string, World, string]>([
     ['decides when every eligible node has published', { peers: [peer(lower)] }, 'ELECTED'],
-    ['decides with a receiver that has brought nothing new', { values: published, peers: [peer(lower)], answer: { walReceiver: true } }, 'ELECTED'],
-    ['decides without a node that is offline', { peers: [aNode('db2', {}, { online: false, inMembership: false, expected: 'down' })] }, 'ELECTED'],
+    [
+      'decides with a receiver that has brought nothing new',
+      { values: published, peers: [peer(lower)], answer: { walReceiver: true } },
+      'ELECTED',
+    ],
+    [
+      'decides without a node that is offline',
+      { peers: [aNode('db2', {}, { online: false, inMembership: false, expected: 'down' })] },
+      'ELECTED',
+    ],
     ['decides without a node that is out of date', { peers: [aNode('db2', { dataStatus: 'DISCONNECT' })] }, 'ELECTED'],
     ['counts while an eligible node has not published', { peers: [peer(undefined)] }, 'POSITIONS_CHANGED'],
     ['counts while WAL may still arrive', { peers: [peer(lower)], answer: { walReceiver: true } }, 'POSITIONS_CHANGED'],
-  ])('%s', (_, world, code) => expect(hold({ ...world, parameters }).because?.code).toBe(code)); // prettier-ignore
+  ])('%s', (_, world, code) => expect(hold({ ...world, parameters }).because?.code).toBe(code));
 });
 
 describe('the furthest position', () => {

@@ -16,10 +16,14 @@ const three = { rep_mode: 'sync', node_list: 'db1 db2 db3' };
 const counted = { ...three, synchronous_standbys: '1' };
 const position = '0000000003000000';
 
-function aContext(nodes: readonly ClusterNode[], parameters: Record<string, string> = counted, more: Partial<Snapshot> = {}): RuleArguments {
+function aContext(
+  nodes: readonly ClusterNode[],
+  parameters: Record<string, string> = counted,
+  more: Partial<Snapshot> = {},
+): RuleArguments {
   const cluster = { nodes: Object.fromEntries(nodes.map((node) => [node.name, node])), quorate: true, fencing: true };
   return { snapshot: aSnapshot({ cluster, ...more }), call: aCall(parameters) };
-} // prettier-ignore
+}
 
 /** Both members have the same WAL, which outranks every record. */
 function complete(nodes: readonly [ClusterNode, ClusterNode], parameters: Record<string, string>): RuleArguments {

@@ -110,7 +110,10 @@ describe('the intent of a promotion', () => {
   };
 
   it('is read with the record of each node from before', () => {
-    const before = new Map([['db1', undefined], ['db2', 'LATEST']]); // prettier-ignore
+    const before = new Map([
+      ['db1', undefined],
+      ['db2', 'LATEST'],
+    ]);
     expect(readPromotionIntent(aContext(`${on(2)} db1= db2=LATEST`))).toEqual({ history: on(2), before });
     expect([readPromotionIntent(aContext('yes')), readPromotionIntent(aContext(undefined))]).toEqual([
       undefined,

@@ -287,12 +287,20 @@ describe('a server that does not answer', () => {
   const out = aNode('db1', { dataStatus: 'DISCONNECT' });
 
   it.each<[string, string | undefined, Parameters<typeof why>]>([
-    ['is a rogue for a probe if its record is not the latest', 'no promotion of this node is recorded', [out, aNode('db2'), probe]],
+    [
+      'is a rogue for a probe if its record is not the latest',
+      'no promotion of this node is recorded',
+      [out, aNode('db2'), probe],
+    ],
     ['is left alone by a monitor with that record', undefined, [out, aNode('db2')]],
     ['is left alone by a probe without a record', undefined, [aNode('db1'), aNode('db2'), probe]],
-    ['is left alone by a probe if its record is the latest', undefined, [aNode('db1', { dataStatus: 'LATEST' }), aNode('db2'), probe]],
+    [
+      'is left alone by a probe if its record is the latest',
+      undefined,
+      [aNode('db1', { dataStatus: 'LATEST' }), aNode('db2'), probe],
+    ],
     ['is a rogue beside the promoted node', 'db2 is the primary', [aNode('db1'), aNode('db2', {}, promoted), probe]],
-  ])('%s', (_, expected, found) => expect(why(...found)).toEqual(expected && { code: 'ROGUE_PRIMARY', why: expected })); // prettier-ignore
+  ])('%s', (_, expected, found) => expect(why(...found)).toEqual(expected && { code: 'ROGUE_PRIMARY', why: expected }));
 });
 
 it.each([

@@ -145,14 +145,22 @@ describe('the data of a stopped server', () => {
     ['have the lock of a promotion', [out, recorded], { lock: true, standbySignal: false, walTimeline: 17 }],
     ['are on the recorded timeline', [recorded], { walTimeline: 16 }],
     ['are on a timeline that is not known', [recorded], {}],
-    ['are on the timeline of a promotion that has started', [aNode('db1', { promoting: 'yes' }), recorded], { walTimeline: 17 }],
+    [
+      'are on the timeline of a promotion that has started',
+      [aNode('db1', { promoting: 'yes' }), recorded],
+      { walTimeline: 17 },
+    ],
     ['ran as the primary of a region without records', [out], { standbySignal: false, walTimeline: 17 }],
     ['ran as the last primary', [aNode('db1', { dataStatus: 'LATEST' }), recorded], { standbySignal: false }],
-    ['ran as a standby, and then as the last primary', [aNode('db1', { dataStatus: 'LATEST' })], { standbySignal: false, ranAsStandby: true }],
+    [
+      'ran as a standby, and then as the last primary',
+      [aNode('db1', { dataStatus: 'LATEST' })],
+      { standbySignal: false, ranAsStandby: true },
+    ],
     ['have no record of their own', [recorded], { standbySignal: false }],
     ['ran as a standby', [out, recorded], {}],
     ['are a new base backup', [out, recorded], { standbySignal: false, freshBackup: true }],
-  ])('are no rogue’s if they %s', (_, nodes, changes) => expect(isRogue(nodes, changes)).toBe(false)); // prettier-ignore
+  ])('are no rogue’s if they %s', (_, nodes, changes) => expect(isRogue(nodes, changes)).toBe(false));
 
   it('show a started promotion, which is then recorded', () => {
     const steps = (nodes: readonly ClusterNode[], changes: Partial<Snapshot>) =>

@@ -113,10 +113,16 @@ it('reads the lineage that it writes, and nothing else', () => {
 it('reads no lineage whose timelines or earlier branches are malformed', () => {
   const text = (id: string, earlier: string) => `${id} 0000000003000000 - ${earlier}`;
   expect(parsePublishedHistory(text('0000001F-7', '-'))?.lineage.timeline).toBe(31);
-  expect(parsePublishedHistory(text('0000001F-7', '1:0000000002000000'))?.lineage.ancestors).toEqual([{ timeline: 1, until: 0x2000000n }]);
-  for (const [id, earlier] of [['1F-7', '-'], ['0000001F-7', '1'], ['0000001F-7', '1:0000000002000000,x']] as const)
+  expect(parsePublishedHistory(text('0000001F-7', '1:0000000002000000'))?.lineage.ancestors).toEqual([
+    { timeline: 1, until: 0x2000000n },
+  ]);
+  for (const [id, earlier] of [
+    ['1F-7', '-'],
+    ['0000001F-7', '1'],
+    ['0000001F-7', '1:0000000002000000,x'],
+  ] as const)
     expect(parsePublishedHistory(text(id, earlier))).toBeUndefined();
-}); // prettier-ignore
+});
 
 describe('the timeline histories are compared', () => {
   const unpromoted = { role: 'Unpromoted' } as const;
@@ -131,7 +137,12 @@ describe('the timeline histories are compared', () => {
     readonly members?: string;
   };
   const isCompared = ({ action = 'monitor', env = {}, members = 'db1 db2 db3', answer, ...nodes }: World) => {
-    const known = { db1: aNode('db1', {}, unpromoted), db2: aNode('db2', {}, unpromoted), db3: aNode('db3', {}, unpromoted), ...nodes }; // prettier-ignore
+    const known = {
+      db1: aNode('db1', {}, unpromoted),
+      db2: aNode('db2', {}, unpromoted),
+      db3: aNode('db3', {}, unpromoted),
+      ...nodes,
+    };
     const session = { answer: anAnswer({ walReceiver: false, ...answer }) };
     const cluster = { nodes: known, quorate: true, fencing: true };
     const call = aCall({ node_list: members }, env);

@@ -23,7 +23,16 @@ import {
 } from '../../../../../agent/rules/rejoin/rejoin.ts';
 import type { Snapshot } from '../../../../../agent/snapshot.ts';
 import { describeStep as inWords } from '../../../../../agent/steps.ts';
-import { aCall, aNode, anAnswer, aSnapshot, aSnapshotOfEachState, diverged, history, sameHistory } from '../../pretend-region.ts'; // prettier-ignore
+import {
+  aCall,
+  aNode,
+  anAnswer,
+  aSnapshot,
+  aSnapshotOfEachState,
+  diverged,
+  history,
+  sameHistory,
+} from '../../pretend-region.ts';
 
 type World = {
   readonly changes?: Partial<Snapshot>;
@@ -164,19 +173,29 @@ describe('a rejoin in the background', () => {
 
   it('takes over work with its reason, and nothing else', () => {
     const because = { code: 'CLONING', why: 'x' } as const;
-    expect(moveToBackgroundJob({ ...work, because }, marks, { snapshot, call })).toEqual({ steps: start, then: 'look again', because });
+    expect(moveToBackgroundJob({ ...work, because }, marks, { snapshot, call })).toEqual({
+      steps: start,
+      then: 'look again',
+      because,
+    });
     expect(Object.keys(moveToBackgroundJob(work, marks, { snapshot, call }))).toEqual(['steps', 'then']);
     const pause = lookAgainAfter({ do: 'wait', ms: 1 });
     const end = exitAfter('success', work.steps);
-    expect([moveToBackgroundJob(pause, marks, { snapshot, call }), moveToBackgroundJob(end, marks, { snapshot, call })]).toEqual([pause, end]);
-    expect(moveToBackgroundJob({ ...work, steps: [...pause.steps, ...work.steps] }, marks, { snapshot, call }).steps).toEqual(start);
+    expect([
+      moveToBackgroundJob(pause, marks, { snapshot, call }),
+      moveToBackgroundJob(end, marks, { snapshot, call }),
+    ]).toEqual([pause, end]);
+    expect(
+      moveToBackgroundJob({ ...work, steps: [...pause.steps, ...work.steps] }, marks, { snapshot, call }).steps,
+    ).toEqual(start);
     expect(moveToBackgroundJob(work, marks, { snapshot: { ...snapshot, background: false }, call })).toBe(work);
   });
 
   it('that failed in this start ends it', () => {
     const because = { code: 'DATA_MISSING', directory: '/data', what: 'empty' } as const;
     const began = snapshot.nowMs + snapshot.remainingMs + 3000 - call.timeoutMs;
-    const after = (atMs: number) => moveToBackgroundJob(work, marks, { snapshot: { ...snapshot, job: { state: 'failed', because, atMs } }, call });
+    const after = (atMs: number) =>
+      moveToBackgroundJob(work, marks, { snapshot: { ...snapshot, job: { state: 'failed', because, atMs } }, call });
     expect([after(began), after(began - 1).then]).toEqual([{ steps: [], then: 'generic', because }, 'look again']);
   });
 
@@ -199,7 +218,7 @@ describe('a rejoin in the background', () => {
     expect([rule(running, call).then, rule(snapshot, call).then]).toEqual(['success', 'notRunning']);
     expect(stopAfterRejoinJob(() => exit('success'))(running, call)).toEqual(lookAgainAfter({ do: 'end rejoin' }));
   });
-}); // prettier-ignore
+});
 
 describe('the check of a standby that does not follow', () => {
   it('needs a way to rejoin', () => {
@@ -214,7 +233,10 @@ describe('the check of a standby that does not follow', () => {
 });
 
 describe('the start of a former primary', () => {
-  const steps = { before: [{ do: 'make directories' }], start: [{ do: 'remove file', file: 'postmaster.pid' }, { do: 'start server' }] } as const; // prettier-ignore
+  const steps = {
+    before: [{ do: 'make directories' }],
+    start: [{ do: 'remove file', file: 'postmaster.pid' }, { do: 'start server' }],
+  } as const;
   const start = (evidence: DivergenceEvidence, world: World = {}) => {
     const { snapshot, call } = aContext(world);
     return startFormerPrimary(steps, { ...snapshot, evidence }, call);
@@ -222,7 +244,10 @@ describe('the start of a former primary', () => {
 
   it('without evidence records that, after its preparations; evidence that may still come is waited for', () => {
     const decision = start({ verdict: 'unknown', because: 'x' });
-    expect([decision.then, decision.steps.map(inWords)]).toEqual(['generic', ['make directories', 'set evidence of db1 to unknown x']]); // prettier-ignore
+    expect([decision.then, decision.steps.map(inWords)]).toEqual([
+      'generic',
+      ['make directories', 'set evidence of db1 to unknown x'],
+    ]);
     expect(start({ verdict: 'unknown', because: 'x', passing: true }).then).toBe('look again');
   });
 
@@ -238,7 +263,10 @@ describe('the start of a former primary', () => {
 
 describe('the comparison of histories', () => {
   const systemId = '7';
-  const ancestors = [{ timeline: 1, until: 0x2000000n }, { timeline: 2, until: 0x3000000n }]; // prettier-ignore
+  const ancestors = [
+    { timeline: 1, until: 0x2000000n },
+    { timeline: 2, until: 0x3000000n },
+  ];
   const local = { systemId, timeline: 3, end: 0x3000000n, ancestors };
   const primary = { answers: { ...local, end: 0x4000000n }, inRecovery: false };
 
@@ -250,7 +278,10 @@ describe('the comparison of histories', () => {
   });
 
   it('finds no primary in a silent server or a standby', () => {
-    expect(judgeDivergence({ local, other: { silent: 'x' } }, 'same', false)).toEqual({ verdict: 'no primary', because: 'x' });
+    expect(judgeDivergence({ local, other: { silent: 'x' } }, 'same', false)).toEqual({
+      verdict: 'no primary',
+      because: 'x',
+    });
     const standby = { ...primary, inRecovery: true };
     const because = 'the server at master_ip is a standby';
     expect(judgeDivergence({ local, other: standby }, 'same', false)).toEqual({ verdict: 'no primary', because });
@@ -258,15 +289,28 @@ describe('the comparison of histories', () => {
 
   it('finds the same history, with or without equal bytes', () => {
     const same = { verdict: 'same history', timeline: 3, end: '0/3000000', primary: 'timeline 3 at 0/4000000' };
-    const judge = (bytes: 'same' | 'not there', restarts: boolean) => judgeDivergence({ local, other: primary }, bytes, restarts);
-    expect([judge('same', false), judge('same', true), judge('not there', false)]).toEqual([{ ...same, bytes: true }, { ...same, bytes: true }, { ...same, bytes: false }]);
+    const judge = (bytes: 'same' | 'not there', restarts: boolean) =>
+      judgeDivergence({ local, other: primary }, bytes, restarts);
+    expect([judge('same', false), judge('same', true), judge('not there', false)]).toEqual([
+      { ...same, bytes: true },
+      { ...same, bytes: true },
+      { ...same, bytes: false },
+    ]);
     expect(judge('not there', true)).toMatchObject({ verdict: 'unknown' });
-    const text = 'the WAL here ends at 0/3000000 on timeline 3, and the primary (timeline 3 at 0/4000000) has all of it';
-    expect([describeEvidence(judge('same', false)), describeEvidence(judge('not there', false))]).toEqual([`${text}, byte for byte`, text]);
+    const text =
+      'the WAL here ends at 0/3000000 on timeline 3, and the primary (timeline 3 at 0/4000000) has all of it';
+    expect([describeEvidence(judge('same', false)), describeEvidence(judge('not there', false))]).toEqual([
+      `${text}, byte for byte`,
+      text,
+    ]);
   });
 
   it('names the timeline of the first WAL that only this node has', () => {
     const other = { answers: { systemId, timeline: 1, end: 0x2000000n, ancestors: [] }, inRecovery: false };
-    expect(judgeDivergence({ local: { ...local, end: 0x3500000n }, other }, 'same', false)).toMatchObject({ verdict: 'diverged', timeline: 2, fork: '0/2000000' });
+    expect(judgeDivergence({ local: { ...local, end: 0x3500000n }, other }, 'same', false)).toMatchObject({
+      verdict: 'diverged',
+      timeline: 2,
+      fork: '0/2000000',
+    });
   });
-}); // prettier-ignore
+});

@@ -83,14 +83,20 @@ describe('the evidence', () => {
     const kept = { answers: { ...local, end: 0x3000400n }, inRecovery: false };
     const evidence = judgeDivergence({ local, other: kept }, 'other', true);
     const told = [describeEvidence(evidence), formatEvidenceAttribute(evidence) ?? ''];
-    expect(told[0]).toMatch(/unknown point of timeline 1 \(restart_on_promote=true starts no new timeline\) to 0\/3000200; the primary is on timeline 1 at 0\/3000400/);
+    expect(told[0]).toMatch(
+      /unknown point of timeline 1 \(restart_on_promote=true starts no new timeline\) to 0\/3000200; the primary is on timeline 1 at 0\/3000400/,
+    );
     expect(told[0]).not.toMatch(/bytes|0\/0/);
     expect(told[1]).toBe('diverged 50332160 1 0/0 0/3000200 fork-unknown');
-    expect(describeEvidence(judgeDivergence({ local, other: kept }, 'other', false))).toContain('two servers have written a timeline 1');
+    expect(describeEvidence(judgeDivergence({ local, other: kept }, 'other', false))).toContain(
+      'two servers have written a timeline 1',
+    );
     const ahead = { answers: { ...local, end: 0x3000100n }, inRecovery: false };
     expect(describeEvidence(judgeDivergence({ local, other: ahead }, 'not there', true))).toContain('unknown point');
-    expect(describeEvidence(judgeDivergence({ local, other: ahead }, 'same', true))).toContain('256 bytes of WAL exist only on this node (timeline 1, 0/3000100 to 0/3000200)');
-  }); // prettier-ignore
+    expect(describeEvidence(judgeDivergence({ local, other: ahead }, 'same', true))).toContain(
+      '256 bytes of WAL exist only on this node (timeline 1, 0/3000100 to 0/3000200)',
+    );
+  });
 
   it('keeps the name of what is kept of it', () => {
     expect(buildPreservedWalName({ timeline: 1, fork: '0/0' })).toBe('1-0_0');

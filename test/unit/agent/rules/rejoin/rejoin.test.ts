@@ -88,7 +88,10 @@ describe('a start, by the way that is possible first', () => {
       if (step.do === 'preserve diverged WAL') region.now = { ...region.now, preservedWal: noRewind };
       return done;
     };
-    expect(await play(region, 'rewind')).toMatchObject({ exit: 'generic', because: { code: 'REJOIN_FAILED', message: noRewind.noRewind } });
+    expect(await play(region, 'rewind')).toMatchObject({
+      exit: 'generic',
+      because: { code: 'REJOIN_FAILED', message: noRewind.noRewind },
+    });
     expect(region.now.postmaster).toBeUndefined();
   });
 
@@ -99,7 +102,7 @@ describe('a start, by the way that is possible first', () => {
     // with the mark, the next start would rewind the new data with the preserved WAL of the old
     expect(region.story.indexOf('remove rejoin')).toBeLessThan(region.story.indexOf('put base backup in place'));
   });
-}); // prettier-ignore
+});
 
 describe('data that are not there', () => {
   it.each(['empty', 'incomplete'] as const)('(%s) are copied where that is allowed', async (missing) => {
@@ -182,12 +185,17 @@ describe('what is refused, and changes nothing', () => {
     ['the same, with consent to clone', { evidence: foreign }, 'clone', 'FOREIGN_DATA'],
     ['a disk that is too small', { missing: 'empty', source: { ...room, freeBytes: 1e9 } }, undefined, 'CLONE_REFUSED'],
     ['a file system of its own', { missing: 'empty', source: { ...room, obstacle: 'x' } }, undefined, 'CLONE_REFUSED'],
-    ['another loss than the one that was accepted', { evidence: diverged, lock: true }, 'rewind accept 1023', 'DIVERGED'],
+    [
+      'another loss than the one that was accepted',
+      { evidence: diverged, lock: true },
+      'rewind accept 1023',
+      'DIVERGED',
+    ],
   ] as readonly [string, Partial<Snapshot>, string | undefined, string][])('%s', async (_, changes, word, code) => {
     const region = aRegion(changes, word);
     expect((await play(region)).because?.code).toBe(code);
     expect(region.story.filter((line) => !line.startsWith('set '))).toEqual([]);
-  }); // prettier-ignore
+  });
 
   it('divergence with rejoin=manual, and it is recorded for programs', async () => {
     const region = aRegion({ lock: true, evidence: diverged });

@@ -49,13 +49,18 @@ it('accepts the primary_conninfo of an earlier version of the agent, and replace
 describe('a start gives on the command line', () => {
   it.each([
     [{ recovery_target_time: '2020-01-01' }, { recovery_target_time: '' }],
-    [{ recovery_target: 'immediate', recovery_target_xid: '7' }, { recovery_target: '', recovery_target_xid: '' }],
+    [
+      { recovery_target: 'immediate', recovery_target_xid: '7' },
+      { recovery_target: '', recovery_target_xid: '' },
+    ],
     [{ promote_trigger_file: '/tmp/promote' }, { promote_trigger_file: '' }],
     [{ recovery_target_timeline: '3' }, { recovery_target_timeline: 'latest' }],
     [{ restore_command: 'false' }, { restore_command: '' }],
     [{ recovery_min_apply_delay: '1h' }, { recovery_min_apply_delay: '0' }],
     [{ hot_standby: 'off' }, { hot_standby: 'on' }],
-  ])('what outranks %j', (values, wanted) => expect(overWith(values as unknown as Record<string, string>)).toEqual(wanted));
+  ])('what outranks %j', (values, wanted) =>
+    expect(overWith(values as unknown as Record<string, string>)).toEqual(wanted),
+  );
 
   it.each([
     [{ recovery_target_time: '' }],
@@ -66,7 +71,10 @@ describe('a start gives on the command line', () => {
     [{ primary_slot_name: 'mine' }],
     [{ recovery_target_action: 'promote' }],
   ])('nothing where %j is set', (values) =>
-    expect(buildSettingOverrides({ snapshot: stopped(values as unknown as Record<string, string>), call: aCall() })).toEqual({}));
+    expect(
+      buildSettingOverrides({ snapshot: stopped(values as unknown as Record<string, string>), call: aCall() }),
+    ).toEqual({}),
+  );
 
   it('its own conninfo and slot', () => {
     const found = overWith({ primary_conninfo: 'host=old', primary_slot_name: 'x' }, { replication_slot_name: 'ha' });
@@ -78,12 +86,14 @@ describe('a start gives on the command line', () => {
     expect(buildSettingOverrides({ snapshot: stopped({}, primary), call: aCall() }).overrides).toEqual([
       { name: 'max_connections', value: '300', instead: '100 (the default)' },
     ]);
-    expect(buildSettingOverrides({ snapshot: stopped({ max_connections: '200' }, primary), call: aCall() }).overrides).toEqual([
-      { name: 'max_connections', value: '300', instead: `200 (${auto} line 1)` },
-    ]);
-    expect(buildSettingOverrides({ snapshot: stopped({ max_connections: '400' }, primary), call: aCall() })).toEqual({});
+    expect(
+      buildSettingOverrides({ snapshot: stopped({ max_connections: '200' }, primary), call: aCall() }).overrides,
+    ).toEqual([{ name: 'max_connections', value: '300', instead: `200 (${auto} line 1)` }]);
+    expect(buildSettingOverrides({ snapshot: stopped({ max_connections: '400' }, primary), call: aCall() })).toEqual(
+      {},
+    );
   });
-}); // prettier-ignore
+});
 
 describe('a start is refused', () => {
   const refused = (values: Readonly<Record<string, string>>, parameters: Record<string, string> = {}) =>
@@ -104,8 +114,13 @@ describe('a start is refused', () => {
     expect(findStartRefusal({ snapshot, call: aCall({ rep_mode: 'sync' }) })).toBeUndefined();
   });
 
-  it.each([["password='x y'"], ["sslpassword=x"], ["options='"]])('rather than to show %s in the list of processes', (more) => // prettier-ignore
-    expect(refused({ primary_conninfo: 'host=old' }, { primary_conninfo_opt: more })?.because.code).toBe('CONNINFO_OUTRANKED'));
+  it.each([["password='x y'"], ['sslpassword=x'], ["options='"]])(
+    'rather than to show %s in the list of processes',
+    (more) =>
+      expect(refused({ primary_conninfo: 'host=old' }, { primary_conninfo_opt: more })?.because.code).toBe(
+        'CONNINFO_OUTRANKED',
+      ),
+  );
 
   it('where the server would work elsewhere, or what it would use is unknown', () => {
     expect(refused({ data_directory: '/other' })?.because.code).toBe('OTHER_DATA_DIRECTORY');
@@ -119,7 +134,7 @@ describe('a start is refused', () => {
     expect([exit, because?.code]).toEqual(['configured', 'SYNC_NAMES_PLACED']);
     expect(region.story.join(' ')).not.toContain('start server');
   });
-}); // prettier-ignore
+});
 
 /** db1, beside the primary db2. */
 function standby(values: Parameters<typeof aNode>[1], changes: Partial<Snapshot> = {}, alone = false): Snapshot {
@@ -161,14 +176,18 @@ describe('the monitor of a standby', () => {
 
   it.each([
     ['manual', paused, streaming],
-    ['rewind', { configured: { ...configured({ primary_conninfo: 'host=old' }), given: ['primary_conninfo'] } }, missed],
+    [
+      'rewind',
+      { configured: { ...configured({ primary_conninfo: 'host=old' }), given: ['primary_conninfo'] } },
+      missed,
+    ],
     ['rewind', { configured: configured({ primary_conninfo: 'host=old' }) }, streaming],
     ['rewind', { ...paused, remainingMs: 5000 }, streaming],
   ] as const)('leaves it running with rejoin=%s, %j', async (rejoin, changes, values) => {
     const { exit, story } = await play('monitor', standby(values, changes), { rejoin });
     expect(exit).toBe('success');
     expect(story).not.toContain('start server');
-  }); // prettier-ignore
+  });
 
   it('restarts it once', async () => {
     const first = await play('monitor', standby(streaming, paused), { rejoin: 'manual' });
@@ -223,8 +242,9 @@ describe('the settings are looked at', () => {
     ['monitor', { ...odd.primary, syncNames: ['db2'] }, { rep_mode: 'sync' }, true],
     ['monitor', { ...standby(missed), session: odd.primary.session }, {}, false],
   ] as const)('%s, %#', (action, snapshot, parameters, wanted) =>
-    expect(needsConfiguredSettings(action, snapshot, aCall(parameters))).toBe(wanted));
-}); // prettier-ignore
+    expect(needsConfiguredSettings(action, snapshot, aCall(parameters))).toBe(wanted),
+  );
+});
 
 describe('the line that includes a file', () => {
   const line = "include '/t/f' # added by pgsql RA";

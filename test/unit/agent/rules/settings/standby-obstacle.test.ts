@@ -20,11 +20,14 @@ type World = {
   readonly role?: 'Promoted' | 'Unpromoted';
 };
 
-function aContext(changes: Partial<Snapshot> = {}, { values = {}, given = {}, env = {}, role = 'Promoted' }: World = {}) {
+function aContext(
+  changes: Partial<Snapshot> = {},
+  { values = {}, given = {}, env = {}, role = 'Promoted' }: World = {},
+) {
   const nodes = { db1: aNode('db1', { ...missed, ...values }), db2: aNode('db2', {}, { role }) };
   const snapshot = { ...aSnapshotOfEachState.standby, cluster: { nodes, quorate: true, fencing: true }, ...changes };
   return { snapshot, call: aCall({ rejoin: 'rewind', ...given }, { ...env }) };
-} // prettier-ignore
+}
 
 const outranked = (given?: readonly string[]): Partial<Snapshot> => ({
   configured: { settings: { hot_standby: { value: 'off', file: '/c', line: 7 } }, limits: undefined, given },
@@ -46,7 +49,8 @@ describe('an obstacle', () => {
     const pausedWith = { ...standbyLimitDefaults, max_connections: 50, max_wal_senders: 5 };
     const session = { answer: anAnswer({ pausedWith }) };
     const settings = "max_connections is 50, the primary's is 100; max_wal_senders is 5, the primary's is 10";
-    const found = (limits?: typeof standbyLimitDefaults) => findStandbyObstacle(aContext({ session, configured: { settings: {}, limits } }));
+    const found = (limits?: typeof standbyLimitDefaults) =>
+      findStandbyObstacle(aContext({ session, configured: { settings: {}, limits } }));
     expect(found(standbyLimitDefaults)).toEqual({ code: 'LIMITS_BELOW', settings });
     expect(found()).toEqual({ code: 'REPLAY_PAUSED' });
   });
@@ -58,7 +62,7 @@ describe('an obstacle', () => {
     expect(findStandbyObstacle(aContext(outranked(['restore_command'])))).toEqual(because);
     expect(findStandbyObstacle(aContext(outranked(), { values: { dataStatus: 'STREAMING|ASYNC' } }))).toBeUndefined();
   });
-}); // prettier-ignore
+});
 
 describe('the restart of a standby', () => {
   it('gives the server half of the time-out to end, or less', () => {

@@ -80,7 +80,11 @@ describe('a standby that returns', () => {
 
   it('is synchronous only after the same wait', async () => {
     const { story } = await watch({ db2, parameters: { rep_mode: 'sync' } });
-    expect(story.slice(0, 5)).toEqual([...waiting, 'set dataStatus of db2 to STREAMING|ASYNC', 'set status of db2 to HS:async']); // prettier-ignore
+    expect(story.slice(0, 5)).toEqual([
+      ...waiting,
+      'set dataStatus of db2 to STREAMING|ASYNC',
+      'set status of db2 to HS:async',
+    ]);
     expect(story).toContain('set dataStatus of db2 to STREAMING|SYNC');
   });
 
@@ -99,7 +103,11 @@ describe('a standby that returns', () => {
   });
 
   it('needs none of this by default', async () => {
-    const { story } = await watch({ db2, parameters: { logical_slots: 'keep' }, answer: { logicalSlots: undefined } as never }); // prettier-ignore
+    const { story } = await watch({
+      db2,
+      parameters: { logical_slots: 'keep' },
+      answer: { logicalSlots: undefined } as never,
+    });
     expect(story).toEqual(promotable);
   });
 });
@@ -140,7 +148,14 @@ describe('a standby that is lost', () => {
 });
 
 it('logical replication does not wait for a node that has left node_list', async () =>
-  expect((await watch({ db2: aNode('db2', { dataStatus: 'STREAMING|ASYNC', status: 'HS:async' }), logicalWait: ['ha_db2', 'ha_db9'] })).waits).toEqual(['ha_db2'])); // prettier-ignore
+  expect(
+    (
+      await watch({
+        db2: aNode('db2', { dataStatus: 'STREAMING|ASYNC', status: 'HS:async' }),
+        logicalWait: ['ha_db2', 'ha_db9'],
+      })
+    ).waits,
+  ).toEqual(['ha_db2']));
 
 it('a file that the server has not read is read by the next monitor', async () => {
   const db2 = aNode('db2', { dataStatus: 'STREAMING|ASYNC', status: 'HS:async' });
@@ -189,7 +204,9 @@ describe('a slot that a former primary has left', () => {
   const strays = anAnswer({ strayLogicalSlots: ['other'], logicalSlots: own });
   const dropped = async (action: Action, primary: ClusterNode, parameters: Record<string, string> = wanted) => {
     const cluster = { nodes: { db1: aNode('db1'), db2: primary }, quorate: true, fencing: true };
-    const region = new PretendRegion(aSnapshot({ postmaster, standbySignal: true, session: { answer: strays }, cluster })); // prettier-ignore
+    const region = new PretendRegion(
+      aSnapshot({ postmaster, standbySignal: true, session: { answer: strays }, cluster }),
+    );
     await runAction(action, aCall(parameters), region);
     return region.story.filter((line) => line.startsWith('drop slot'));
   };

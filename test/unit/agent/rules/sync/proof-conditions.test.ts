@@ -89,14 +89,30 @@ describe('commits need not wait for a standby', () => {
 
   it.each<[string, World, string]>([
     ['without a record', { copies }, 'the record is not written yet'],
-    ['if one member has no record', { nodes: recorded, copies: { db2: copies.db2 } }, 'db3 has not confirmed the record'],
-    ['if one member has another record', { nodes: recorded, copies: { ...copies, db3: { db2: 'LATEST' } } }, 'db3 has not confirmed the record'],
+    [
+      'if one member has no record',
+      { nodes: recorded, copies: { db2: copies.db2 } },
+      'db3 has not confirmed the record',
+    ],
+    [
+      'if one member has another record',
+      { nodes: recorded, copies: { ...copies, db3: { db2: 'LATEST' } } },
+      'db3 has not confirmed the record',
+    ],
     ['if no copy was read', { nodes: recorded }, 'db2 has not confirmed the record'],
     ['without quorum', { nodes: recorded, copies, cluster: { quorate: false } }, 'no quorum'],
-    ['without fencing', { nodes: recorded, copies, cluster: { fencing: false } }, 'fencing is off, so a lost node may still run (go_alone=unproven would accept that)'],
-    ['whose Pacemaker is silent', { nodes: { db2: aNode('db2', out, silent) }, copies }, 'Pacemaker on db2 does not answer'],
+    [
+      'without fencing',
+      { nodes: recorded, copies, cluster: { fencing: false } },
+      'fencing is off, so a lost node may still run (go_alone=unproven would accept that)',
+    ],
+    [
+      'whose Pacemaker is silent',
+      { nodes: { db2: aNode('db2', out, silent) }, copies },
+      'Pacemaker on db2 does not answer',
+    ],
     ['that is lost', { nodes: { db2: aNode('db2', out, lost) }, copies }, 'db2 is lost and not fenced yet'],
-  ])('but must wait for one %s', (_, world, why) => expect(findWhyCommitsMustWait('db2', aContext(world))).toBe(why)); // prettier-ignore
+  ])('but must wait for one %s', (_, world, why) => expect(findWhyCommitsMustWait('db2', aContext(world))).toBe(why));
 
   it('but must wait if the cluster cannot be read', () =>
     expect(findWhyCommitsMustWait('db2', unreadable(aContext()))).toBe('the cluster cannot be read'));
@@ -109,21 +125,45 @@ describe('a second promotion', () => {
 
   it.each<[string, World, string | undefined]>([
     ['is excluded in async mode by the records', { parameters: inAsync, nodes: recorded, copies }, undefined],
-    ['is possible in async mode without quorum', { parameters: inAsync, nodes: recorded, copies, cluster: { quorate: false } }, 'no quorum'],
-    ['is excluded in async mode without quorum if Pacemaker ignores it', { parameters: inAsync, nodes: recorded, copies, cluster: ignoring }, undefined],
-    ['is possible in sync mode without quorum, though Pacemaker ignores it', { nodes: recorded, copies, cluster: ignoring }, 'no quorum'],
-    ['is possible on a lost node', { parameters: inAsync, nodes: { db2: aNode('db2', out, lost) }, copies }, 'db2 is lost and not fenced yet'],
+    [
+      'is possible in async mode without quorum',
+      { parameters: inAsync, nodes: recorded, copies, cluster: { quorate: false } },
+      'no quorum',
+    ],
+    [
+      'is excluded in async mode without quorum if Pacemaker ignores it',
+      { parameters: inAsync, nodes: recorded, copies, cluster: ignoring },
+      undefined,
+    ],
+    [
+      'is possible in sync mode without quorum, though Pacemaker ignores it',
+      { nodes: recorded, copies, cluster: ignoring },
+      'no quorum',
+    ],
+    [
+      'is possible on a lost node',
+      { parameters: inAsync, nodes: { db2: aNode('db2', out, lost) }, copies },
+      'db2 is lost and not fenced yet',
+    ],
     ['is possible without a record', { parameters: inAsync, copies }, 'the record is not written yet'],
     ['is not examined with go_alone=unproven', { parameters: unproven }, undefined],
-  ])('%s', (_, world, why) => expect(findWhyPeerMayBePromoted('db2', aContext(world))).toBe(why)); // prettier-ignore
+  ])('%s', (_, world, why) => expect(findWhyPeerMayBePromoted('db2', aContext(world))).toBe(why));
 
   const ofOther = 'its CIB has the record of another promotion, which marks this node as out of date';
   it.each<[string, World, object | undefined]>([
-    ['shows in the copy of a member', { copies: { db2: { db1: 'LATEST' }, db3: { db1: 'DISCONNECT' } } }, { peer: 'db3', why: ofOther }],
+    [
+      'shows in the copy of a member',
+      { copies: { db2: { db1: 'LATEST' }, db3: { db1: 'DISCONNECT' } } },
+      { peer: 'db3', why: ofOther },
+    ],
     ['does not show where all copies agree', { copies: { db2: { db1: 'LATEST' }, db3: { db1: 'LATEST' } } }, undefined],
     ['does not show in a copy that was not read', {}, undefined],
-    ['does not show to a node that was ruled out before', { nodes: { db1: aNode('db1', out) }, copies: { db2: { db1: 'DISCONNECT' } } }, undefined],
-  ])('%s', (_, world, expected) => expect(findConcurrentPromotion(aContext(world))).toEqual(expected)); // prettier-ignore
+    [
+      'does not show to a node that was ruled out before',
+      { nodes: { db1: aNode('db1', out) }, copies: { db2: { db1: 'DISCONNECT' } } },
+      undefined,
+    ],
+  ])('%s', (_, world, expected) => expect(findConcurrentPromotion(aContext(world))).toEqual(expected));
 });
 
 describe('a probe decides with the records', () => {
@@ -151,10 +191,20 @@ describe('the membership is read again', () => {
     ['not for a server that does not answer', 'monitor', blind, false],
     ['for a promotion that waits for a lost node', 'promote', waiting, true],
     ['not for a monitor of that standby', 'monitor', waiting, false],
-    ['not before the lost node is recorded', 'promote', { nodes: { db2: aNode('db2', {}, lost) }, answer: anAnswer() }, false],
-    ['not when nothing is missing', 'promote', { nodes: { db2: aNode('db2', out, fenced), db3: aNode('db3', out, fenced) }, answer: anAnswer() }, false],
+    [
+      'not before the lost node is recorded',
+      'promote',
+      { nodes: { db2: aNode('db2', {}, lost) }, answer: anAnswer() },
+      false,
+    ],
+    [
+      'not when nothing is missing',
+      'promote',
+      { nodes: { db2: aNode('db2', out, fenced), db3: aNode('db3', out, fenced) }, answer: anAnswer() },
+      false,
+    ],
     ['not for a server that is promoted already', 'promote', { ...waiting, answer: aPrimary() }, false],
-  ])('%s', (_, action, world, expected) => expect(needsFreshMembership(action, aContext(world))).toBe(expected)); // prettier-ignore
+  ])('%s', (_, action, world, expected) => expect(needsFreshMembership(action, aContext(world))).toBe(expected));
 });
 
 describe('a node', () => {
@@ -163,12 +213,16 @@ describe('a node', () => {
     ['that is fenced', fenced, { isDown: true, isGone: false, why: undefined }],
     ['that is lost', lost, { isDown: false, isGone: true, why: 'db2 is lost and not fenced yet' }],
     ['whose Pacemaker is silent', silent, { isDown: false, isGone: true, why: 'Pacemaker on db2 does not answer' }],
-    ['whose Pacemaker was stopped', { ...silent, expected: 'down' }, { isDown: false, isGone: false, why: 'Pacemaker on db2 does not answer' }],
+    [
+      'whose Pacemaker was stopped',
+      { ...silent, expected: 'down' },
+      { isDown: false, isGone: false, why: 'Pacemaker on db2 does not answer' },
+    ],
   ])('%s is down, lost, or possibly a primary', (_, changes, { isDown, isGone, why }) => {
     const context = aContext({ nodes: { db2: aNode('db2', {}, changes) }, parameters: { synchronous_standbys: '1' } });
     expect([isKnownDown('db2', context), isLostAndNotFenced('db2', context)]).toEqual([isDown, isGone]);
     expect(findPossiblePrimary(context)).toEqual(why === undefined ? undefined : { peer: 'db2', why });
-  }); // prettier-ignore
+  });
 
   it('is not known to be down without the proof', () =>
     expect(isKnownDown('db2', aContext({ nodes: { db2: aNode('db2', {}, fenced) }, parameters: unproven }))).toBe(
@@ -223,38 +277,66 @@ describe('the copies of the members are read', () => {
     ['by a primary whose standby is recorded as out', 'monitor', { ...named, answer: gone }],
     ['by its notify too', 'notify', { ...named, answer: gone }],
     ['if that standby catches up', 'monitor', { ...named, answer: aPrimary({ senders: [catching] }) }],
-    ['if the server still counts a standby that is fenced', 'monitor', { ...named, nodes: { db2: aNode('db2', out, fenced) }, answer: aPrimary() }],
+    [
+      'if the server still counts a standby that is fenced',
+      'monitor',
+      { ...named, nodes: { db2: aNode('db2', out, fenced) }, answer: aPrimary() },
+    ],
     ['before commits wait for a recorded voter', 'monitor', { ...joining, answer: aPrimary() }],
-    ['by its notify before that', 'notify', { ...joining, answer: aPrimary({ senders: [{ ...streaming, applicationName: 'DB2' }] }) }],
-    ['by a promotion that has recorded the others', 'promote', { nodes: { db2: aNode('db2', out) }, answer: anAnswer() }],
+    [
+      'by its notify before that',
+      'notify',
+      { ...joining, answer: aPrimary({ senders: [{ ...streaming, applicationName: 'DB2' }] }) },
+    ],
+    [
+      'by a promotion that has recorded the others',
+      'promote',
+      { nodes: { db2: aNode('db2', out) }, answer: anAnswer() },
+    ],
   ])('%s', (_, action, world) => {
     const { snapshot, call } = aContext(world);
     expect(needsPeerRecords(action, snapshot, call)).toBe(true);
-  }); // prettier-ignore
+  });
 
   it.each<[string, string, World]>([
     ['while all standbys stream', 'monitor', { ...named, answer: aPrimary() }],
     ['by a start', 'start', { ...named, answer: gone }],
     ['before the standby is recorded', 'monitor', { names: ['db2'], answer: gone }],
-    ['for a standby outside node_list', 'monitor', { ...named, names: ['db9'], nodes: { db9: aNode('db9', out) }, answer: gone }],
+    [
+      'for a standby outside node_list',
+      'monitor',
+      { ...named, names: ['db9'], nodes: { db9: aNode('db9', out) }, answer: gone },
+    ],
     ['while the record cannot be proven', 'monitor', { ...named, cluster: { quorate: false }, answer: gone }],
     ['without the proof', 'monitor', { ...named, parameters: unproven, answer: gone }],
     ['by a standby', 'monitor', { ...named, answer: anAnswer() }],
     ['without an answer', 'monitor', named],
     ['for a voter that is named', 'monitor', { ...joining, names: ['db2'], answer: aPrimary() }],
-    ['for a voter that does not stream', 'monitor', { ...joining, names: [], answer: aPrimary({ senders: [catching] }) }],
-    ['for a voter while its record cannot be proven', 'monitor', { ...joining, names: [], cluster: { quorate: false }, answer: aPrimary() }],
+    [
+      'for a voter that does not stream',
+      'monitor',
+      { ...joining, names: [], answer: aPrimary({ senders: [catching] }) },
+    ],
+    [
+      'for a voter while its record cannot be proven',
+      'monitor',
+      { ...joining, names: [], cluster: { quorate: false }, answer: aPrimary() },
+    ],
     ['for a standby that is no voter', 'monitor', { ...joining, names: [], nodes: {}, answer: aPrimary() }],
     ['for a voter by a start', 'start', { ...joining, answer: aPrimary() }],
     ['for a voter by a standby', 'monitor', { ...joining, answer: anAnswer({ senders: [streaming] }) }],
-    ['for a joining standby without a quorum of standbys', 'monitor', { ...joining, parameters: {}, names: [], answer: aPrimary() }],
+    [
+      'for a joining standby without a quorum of standbys',
+      'monitor',
+      { ...joining, parameters: {}, names: [], answer: aPrimary() },
+    ],
     ['by a promotion that has not recorded the others', 'promote', { answer: anAnswer() }],
     ['by a promotion beside a lost node', 'promote', { nodes: { db2: aNode('db2', out, lost) }, answer: anAnswer() }],
     ['by a promotion that is done', 'promote', { nodes: { db2: aNode('db2', out) }, answer: aPrimary() }],
   ])('not %s', (_, action, world) => {
     const { snapshot, call } = aContext(world);
     expect(needsPeerRecords(action, snapshot, call)).toBe(false);
-  }); // prettier-ignore
+  });
 
   it('not if the cluster cannot be read', () => {
     const { snapshot, call } = unreadable(aContext({ ...named, answer: gone }));

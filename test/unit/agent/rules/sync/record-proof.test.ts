@@ -72,11 +72,23 @@ describe('a primary whose synchronous standby is gone', () => {
 
   const doubts: readonly (readonly [string, Snapshot, string])[] = [
     ['is lost and not fenced', waitingFor(lostNode({ ...out, expected: 'member' })), 'db2 is lost and not fenced yet'],
-    ['has no state in the CIB', waitingFor(lostNode({ ...out, expected: undefined })), 'db2 is lost and not fenced yet'],
+    [
+      'has no state in the CIB',
+      waitingFor(lostNode({ ...out, expected: undefined })),
+      'db2 is lost and not fenced yet',
+    ],
     ['has Corosync but no Pacemaker', waitingFor(lostNode({ online: false, expected: 'down' })), 'Pacemaker on db2'],
-    ['is out of a partition without quorum', waitingFor(lostNode({ ...out, expected: 'down' }), { quorate: false }), 'no quorum'],
-    ['is out of a cluster without fencing', waitingFor(lostNode({ ...out, expected: 'down' }), { fencing: false }), 'fencing is off'],
-  ]; // prettier-ignore
+    [
+      'is out of a partition without quorum',
+      waitingFor(lostNode({ ...out, expected: 'down' }), { quorate: false }),
+      'no quorum',
+    ],
+    [
+      'is out of a cluster without fencing',
+      waitingFor(lostNode({ ...out, expected: 'down' }), { fencing: false }),
+      'fencing is off',
+    ],
+  ];
 
   it.each(doubts)('records nothing and waits for one that %s', async (_, found, why) => {
     const { story } = await play(found);

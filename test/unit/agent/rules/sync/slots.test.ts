@@ -24,7 +24,9 @@ async function watch(answer: Partial<ServerStatus>, slot?: string, parameters = 
   const db1 = aNode('db1', { status: 'PRI', dataStatus: 'LATEST', timeline: history, score: '1000' });
   const db2 = aNode('db2', {
     ...(slot === undefined ? {} : { slot }),
-    ...(answer.senders?.length === 0 ? { dataStatus: 'DISCONNECT' } : { dataStatus: 'STREAMING|ASYNC', status: 'HS:async' }),
+    ...(answer.senders?.length === 0
+      ? { dataStatus: 'DISCONNECT' }
+      : { dataStatus: 'STREAMING|ASYNC', status: 'HS:async' }),
   });
   const session = { answer: aPrimary({ senders: [streaming], physicalSlots: ['ha_db2'], ...answer }) };
   const cluster = { nodes: { db1, db2 }, quorate: true, fencing: true };
@@ -32,7 +34,7 @@ async function watch(answer: Partial<ServerStatus>, slot?: string, parameters = 
   const { exit } = await runAction('monitor', aCall(parameters), region);
   expect(exit).toBe('promoted');
   return region.story.filter((line) => line.includes('slot'));
-} // prettier-ignore
+}
 
 const lost = { senders: [], lostSlots: ['ha_db2'] };
 

@@ -70,9 +70,7 @@ describe('the record of a standby', () => {
     ['that its own agent has recorded as stopped', aNode('db2', { ...known, status: 'STOP' })],
     ['that its own agent does not know', aNode('db2', { ...known, status: 'UNKNOWN' })],
     ['of an offline node', aNode('db2', known, { online: false })],
-  ])('leaves a status %s', (_, db2) =>
-    expect(record('STREAMING|SYNC', db2).join()).not.toContain('set status'),
-  ); // prettier-ignore
+  ])('leaves a status %s', (_, db2) => expect(record('STREAMING|SYNC', db2).join()).not.toContain('set status'));
 
   it('is not written for a node that the cluster does not have', () =>
     expect(record('STREAMING|SYNC', undefined)).toEqual([]));

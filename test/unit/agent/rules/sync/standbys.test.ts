@@ -30,7 +30,8 @@ type World = {
 function look({ nodes, copies, senders = [], names = [], answer, cluster, parameters = {} }: World) {
   const members = ['db1', ...nodes.map(({ name }) => name)];
   const call = aCall({ rep_mode: 'sync', node_list: members.join(' '), ...parameters });
-  const records = copies ?? Object.fromEntries(nodes.map((node) => [node.name, node.attributes.forever['pg-data-status'] ?? ''])); // prettier-ignore
+  const records =
+    copies ?? Object.fromEntries(nodes.map((node) => [node.name, node.attributes.forever['pg-data-status'] ?? '']));
   const snapshot = aSnapshot({
     syncNames: names,
     peerRecords: Object.fromEntries(members.map((member) => [member, records])),
@@ -292,7 +293,10 @@ it('the sync-point fails the action if it cannot be written', () => {
     cluster: { nodes: { db2: follower('db2') }, quorate: true, fencing: true },
   });
   const answer = aPrimary({ senders: [sender('db2')], synchronousStandbyNames: '"db2"' });
-  expect(recordStandbys(answer, snapshot, aCall({ rep_mode: 'sync' })).steps[0]).toMatchObject({ key: 'syncPoint', must: true }); // prettier-ignore
+  expect(recordStandbys(answer, snapshot, aCall({ rep_mode: 'sync' })).steps[0]).toMatchObject({
+    key: 'syncPoint',
+    must: true,
+  });
 });
 
 it('nothing is recorded where the server hides the states of its standbys', () => {

@@ -69,19 +69,29 @@ describe('names are in force', () => {
   it.each<[string, RuleArguments, ReturnType<typeof aPrimary>, { isMissing: boolean; inForce: boolean }]>([
     ['when server and checkpointer have them', aContext(['db2']), loaded, { isMissing: false, inForce: true }],
     ['not before the server has loaded them', aContext(['db2']), aPrimary(), { isMissing: true, inForce: false }],
-    ['not before the checkpointer has read them', aContext(['db2']), { ...loaded, checkpointerIdle: false }, { isMissing: false, inForce: false }],
+    [
+      'not before the checkpointer has read them',
+      aContext(['db2']),
+      { ...loaded, checkpointerIdle: false },
+      { isMissing: false, inForce: false },
+    ],
     ['in async mode, which has none', aContext(['db2'], {}), aPrimary(), { isMissing: false, inForce: true }],
     ['without rep_mode.conf', aContext(), loaded, { isMissing: false, inForce: true }],
   ])('%s', (_, context, answer, { isMissing, inForce }) => {
     expect(hasUnloadedSyncNames(answer, context.snapshot, context.call)).toBe(isMissing);
     expect(hasSyncNamesInForce(answer, context)).toBe(inForce);
-  }); // prettier-ignore
+  });
 });
 
 it('one name is the most, as with pgsql, unless a quorum is configured', () => {
   const quorum = { ...sync, synchronous_standbys: '1' };
   const mayAdd = ({ snapshot, call }: RuleArguments) => canAddSyncName(snapshot, call);
-  expect([aContext([]), aContext(), aContext(['db2']), aContext(['db2'], quorum)].map(mayAdd)).toEqual([true, true, false, true]); // prettier-ignore
+  expect([aContext([]), aContext(), aContext(['db2']), aContext(['db2'], quorum)].map(mayAdd)).toEqual([
+    true,
+    true,
+    false,
+    true,
+  ]);
 });
 
 describe('standbys outside the cluster', () => {

@@ -1,5 +1,16 @@
 import { afterEach, beforeEach, describe, expect, it } from '@jest/globals';
-import { chmodSync, chownSync, existsSync, lstatSync, mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'; // prettier-ignore
+import {
+  chmodSync,
+  chownSync,
+  existsSync,
+  lstatSync,
+  mkdirSync,
+  mkdtempSync,
+  readFileSync,
+  rmSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs';
 import { join } from 'node:path';
 import fc from 'fast-check';
 import { writeFileArgv } from '../../../../../lib/host/files/transfer.ts';
@@ -40,10 +51,26 @@ describe('the shell tells places apart as service-files.ts does', () => {
     mkdirSync(join(folder, 'ours'));
     mkdirSync(join(folder, 'group'));
     chmodSync(join(folder, 'group'), 0o775);
-    const links = { good: '/etc', out: '../theirs', round: 'round', through: join(folder, 'ours/out'), relative: '../ours', file: '/etc/passwd' }; // prettier-ignore
+    const links = {
+      good: '/etc',
+      out: '../theirs',
+      round: 'round',
+      through: join(folder, 'ours/out'),
+      relative: '../ours',
+      file: '/etc/passwd',
+    };
     for (const [name, to] of Object.entries(links)) symlinkSync(to, join(folder, 'ours', name));
     symlinkSync('/etc', join(theirs, 'link'));
-    const directories = [...Object.keys(links).map((name) => `ours/${name}`), 'ours', 'theirs', 'theirs/link', 'group', 'none', 'victim', '']; // prettier-ignore
+    const directories = [
+      ...Object.keys(links).map((name) => `ours/${name}`),
+      'ours',
+      'theirs',
+      'theirs/link',
+      'group',
+      'none',
+      'victim',
+      '',
+    ];
     const paths = directories.flatMap((one) => [one, `${one}/x`, `${one}/none/y`].map((end) => join(folder, end)));
     for (const path of [...paths, '/', '/etc', '/etc/passwd', '/tmp/x', '/tmp/x/y', '/none/x'])
       expect([path, await shellFinds(path)]).toEqual([path, isRootControlledPath(path)]);
@@ -103,21 +130,29 @@ describe('a file that is put', () => {
   });
 
   asRoot.it('with a pipe at each name ends', async () => {
-    await localExec({ argv: ['runuser', '-u', user, '--', 'mkfifo', join(theirs, 'file'), join(theirs, 'file.cfha-new')] }); // prettier-ignore
+    await localExec({
+      argv: ['runuser', '-u', user, '--', 'mkfifo', join(theirs, 'file'), join(theirs, 'file.cfha-new')],
+    });
     expect(await put(join(theirs, 'file'))).toMatchObject({ code: 0 });
     expect(readFileSync(join(theirs, 'file'), 'utf8')).toBe('abc');
   });
 
   asRoot.it('of root is not put where others can write', async () => {
     const { code, stderr } = await put(join(theirs, 'file'), 'root', '0755');
-    expect([code, stderr]).toEqual([1, `${theirs}/file is in a directory that other users than root can change, so cfha does not write there as root\n`]); // prettier-ignore
+    expect([code, stderr]).toEqual([
+      1,
+      `${theirs}/file is in a directory that other users than root can change, so cfha does not write there as root\n`,
+    ]);
     expect(existsSync(join(theirs, 'file'))).toBe(false);
   });
 
   asRoot.it('by any path, in a directory whose links are turned meanwhile, changes nothing of root’s', async () => {
     const spin = `cd "$1"; while :; do ln -sfn "$2" file; ln -sfn "$2" file.cfha-new; ln -sfn "\${2%/*}" sub; rm -rf file file.cfha-new sub; done`;
     const { spawn } = await import('node:child_process');
-    const swapper = spawn('runuser', ['-u', user, '--', 'sh', '-c', spin, 'spin', theirs, join(folder, 'victim')], { stdio: 'ignore', detached: true }); // prettier-ignore
+    const swapper = spawn('runuser', ['-u', user, '--', 'sh', '-c', spin, 'spin', theirs, join(folder, 'victim')], {
+      stdio: 'ignore',
+      detached: true,
+    });
     try {
       for (let n = 0; n < 25; n++) await Promise.all([put(join(theirs, 'file')), put(join(theirs, 'sub/victim'))]);
     } finally {
@@ -130,7 +165,10 @@ describe('a file that is put', () => {
     await fc.assert(
       fc.asyncProperty(fc.stringMatching(/^[^/\0.][^/\0]{0,20}$/), async (name) => {
         const path = join(isRoot ? folder : theirs, name);
-        const { code } = await localExec({ argv: writeFileArgv({ path, mode: '0600', owner: isRoot ? 'root' : String(process.getuid?.()), bytes: 3 }), input: 'abc' }); // prettier-ignore
+        const { code } = await localExec({
+          argv: writeFileArgv({ path, mode: '0600', owner: isRoot ? 'root' : String(process.getuid?.()), bytes: 3 }),
+          input: 'abc',
+        });
         expect([code, readFileSync(path, 'utf8')]).toEqual([0, 'abc']);
       }),
       { numRuns: 15 },

@@ -60,8 +60,14 @@ describe('an address', () => {
 
   it('of this host is known', () => {
     expect(['127.0.0.1', '192.0.2.1', '2001:db8::1'].map(isOwnAddress)).toEqual([true, false, false]);
-    expect(['127.0.1.1', '::1', '0:0::1', '10.0.0.1', 'fd00::1'].map(isLoopback)).toEqual([true, true, true, false, false]);
-  }); // prettier-ignore
+    expect(['127.0.1.1', '::1', '0:0::1', '10.0.0.1', 'fd00::1'].map(isLoopback)).toEqual([
+      true,
+      true,
+      true,
+      false,
+      false,
+    ]);
+  });
 });
 
 describe('a network', () => {
@@ -92,7 +98,12 @@ describe('a network', () => {
   ])('%s is in %s', (text, network) => expect(findEnclosingNetwork(text)).toBe(network));
 
   it('contains the same addresses as for Node', () => {
-    const parts = fc.record({ network: anyAddress, address: anyAddress, prefix: fc.integer({ min: 0, max: 32 }), near: fc.boolean() });
+    const parts = fc.record({
+      network: anyAddress,
+      address: anyAddress,
+      prefix: fc.integer({ min: 0, max: 32 }),
+      near: fc.boolean(),
+    });
     const property = fc.property(parts, ({ network, address, prefix, near }) => {
       const family = findAddressFamily(network) ?? 'ipv4';
       const inner = near ? network : address;
@@ -103,5 +114,5 @@ describe('a network', () => {
       expect(isInNetwork(inner, `${network}/${prefix}`)).toBe(list.check(inner, family));
     });
     fc.assert(property);
-  }); // prettier-ignore
+  });
 });

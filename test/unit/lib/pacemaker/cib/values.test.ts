@@ -16,10 +16,13 @@ import { root } from '../../../../harness/checkout.ts';
 
 describe('values as Pacemaker reads them', () => {
   it('booleans', () => {
-    for (const word of ['true', 'on', 'yes', 'y', '1', 'TRUE', 'On', 'YES']) expect([word, parseBoolean(word)]).toEqual([word, true]);
-    for (const word of ['false', 'off', 'no', 'n', '0', 'False', 'OFF', 'nO']) expect([word, parseBoolean(word)]).toEqual([word, false]);
-    for (const word of ['', 'maybe', '2', ' true', undefined]) expect([parseBoolean(word), isTrue(word), isTrue(word, true)]).toEqual([undefined, false, true]);
-  }); // prettier-ignore
+    for (const word of ['true', 'on', 'yes', 'y', '1', 'TRUE', 'On', 'YES'])
+      expect([word, parseBoolean(word)]).toEqual([word, true]);
+    for (const word of ['false', 'off', 'no', 'n', '0', 'False', 'OFF', 'nO'])
+      expect([word, parseBoolean(word)]).toEqual([word, false]);
+    for (const word of ['', 'maybe', '2', ' true', undefined])
+      expect([parseBoolean(word), isTrue(word), isTrue(word, true)]).toEqual([undefined, false, true]);
+  });
 
   it.each([
     ['60', 60],
@@ -64,26 +67,50 @@ describe('values as Pacemaker reads them', () => {
   });
 
   it('roles of all releases', () => {
-    expect(['Master', 'promoted', 'Slave', 'Unpromoted', 'stopped', 'Started', 'x'].map(parseRole)).toEqual(
-      ['Promoted', 'Promoted', 'Unpromoted', 'Unpromoted', 'Stopped', 'Started', undefined],
-    );
-  }); // prettier-ignore
+    expect(['Master', 'promoted', 'Slave', 'Unpromoted', 'stopped', 'Started', 'x'].map(parseRole)).toEqual([
+      'Promoted',
+      'Promoted',
+      'Unpromoted',
+      'Unpromoted',
+      'Stopped',
+      'Started',
+      undefined,
+    ]);
+  });
 
   it('that mean the same', () => {
-    const same: readonly (readonly [string, string | undefined])[] = [['true', 'on'], ['false', '0'], ['60s', '60'], ['60s', 'PT1M'], ['INFINITY', '1000000'], ['x', 'x']];
-    for (const [wanted, found] of same) expect([wanted, found, isSameValue(wanted, found)]).toEqual([wanted, found, true]);
-    const other: readonly (readonly [string, string | undefined])[] = [['true', 'off'], ['true', undefined], ['60s', '61'], ['1', 'true'], ['standby', '1']];
-    for (const [wanted, found] of other) expect([wanted, found, isSameValue(wanted, found)]).toEqual([wanted, found, false]);
-  }); // prettier-ignore
+    const same: readonly (readonly [string, string | undefined])[] = [
+      ['true', 'on'],
+      ['false', '0'],
+      ['60s', '60'],
+      ['60s', 'PT1M'],
+      ['INFINITY', '1000000'],
+      ['x', 'x'],
+    ];
+    for (const [wanted, found] of same)
+      expect([wanted, found, isSameValue(wanted, found)]).toEqual([wanted, found, true]);
+    const other: readonly (readonly [string, string | undefined])[] = [
+      ['true', 'off'],
+      ['true', undefined],
+      ['60s', '61'],
+      ['1', 'true'],
+      ['standby', '1'],
+    ];
+    for (const [wanted, found] of other)
+      expect([wanted, found, isSameValue(wanted, found)]).toEqual([wanted, found, false]);
+  });
 
   it('options by either name, the newer one first', () => {
     expect(isFencingEnabled({})).toBe(true);
     expect(isFencingEnabled({ 'stonith-enabled': 'off' })).toBe(false);
     expect(isFencingEnabled({ 'fencing-enabled': 'No', 'stonith-enabled': 'true' })).toBe(false);
     expect(findClusterOption({ 'stonith-timeout': '1', 'fencing-timeout': '2' }, 'stonith-timeout')).toBe('2');
-    for (const both of [{ 'stonith-timeout': '1', 'fencing-timeout': '2' }, { 'fencing-timeout': '2', 'stonith-timeout': '1' }])
+    for (const both of [
+      { 'stonith-timeout': '1', 'fencing-timeout': '2' },
+      { 'fencing-timeout': '2', 'stonith-timeout': '1' },
+    ])
       expect(normalizePropertyNames({ ...both, x: 'y' })).toEqual({ x: 'y', 'stonith-timeout': '2' });
-  }); // prettier-ignore
+  });
 });
 
 function sources(folder: string): readonly string[] {

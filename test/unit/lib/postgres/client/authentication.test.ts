@@ -33,11 +33,26 @@ describe('what a server asks for', () => {
     ['md5', 'md5', [request(5, 'salt'), request(0)], 'in'],
     ['a crypt password', 'md5', [request(4, 'xy')], 'insecure'],
     ['GSSAPI', 'scram-sha-256', [request(7), request(8, 'token'), request(0)], 'in'],
-    ['clear text after it has let the client in', 'md5', [request(0), message('Z', Buffer.from('I')), request(3)], 'insecure'],
-    ['clear text behind other messages', 'md5', [message('N', Buffer.alloc(70)), message('1', Buffer.alloc(0)), request(3)], 'insecure'],
-    ['clear text in a message that is too short', 'scram-sha-256', [Buffer.from('R\0\0\0\x04\0\0\0\x03')], 'unreadable'],
+    [
+      'clear text after it has let the client in',
+      'md5',
+      [request(0), message('Z', Buffer.from('I')), request(3)],
+      'insecure',
+    ],
+    [
+      'clear text behind other messages',
+      'md5',
+      [message('N', Buffer.alloc(70)), message('1', Buffer.alloc(0)), request(3)],
+      'insecure',
+    ],
+    [
+      'clear text in a message that is too short',
+      'scram-sha-256',
+      [Buffer.from('R\0\0\0\x04\0\0\0\x03')],
+      'unreadable',
+    ],
     ['a message of a negative length', 'scram-sha-256', [Buffer.from('N\xff\xff\xff\xff', 'latin1')], 'unreadable'],
   ])('%s, where %s is allowed', (_, weakest, messages, expected) => {
     expect(found(weakest, ...messages)).toBe(expected);
-  }); // prettier-ignore
+  });
 });

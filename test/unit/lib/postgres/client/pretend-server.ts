@@ -13,12 +13,30 @@ const wireText = (value: Value): string => (typeof value === 'boolean' ? (value 
 
 function answerMessages(answer: Answer): Buffer {
   if ('sqlState' in answer)
-    return message('E', text('SFATAL'), text('VFATAL'), text(`C${String(answer.sqlState)}`), text('Mno'), Buffer.from([0])); // prettier-ignore
+    return message(
+      'E',
+      text('SFATAL'),
+      text('VFATAL'),
+      text(`C${String(answer.sqlState)}`),
+      text('Mno'),
+      Buffer.from([0]),
+    );
   const columns = Object.entries(answer);
-  const heads = columns.map(([name, value]) => Buffer.concat([text(name), int32(0), int16(0), int32(typeOf(value)), int16(-1), int32(-1), int16(0)])); // prettier-ignore
-  const cells = columns.map(([, value]) => (value === null ? int32(-1) : Buffer.concat([int32(Buffer.byteLength(wireText(value))), Buffer.from(wireText(value))]))); // prettier-ignore
+  const heads = columns.map(([name, value]) =>
+    Buffer.concat([text(name), int32(0), int16(0), int32(typeOf(value)), int16(-1), int32(-1), int16(0)]),
+  );
+  const cells = columns.map(([, value]) =>
+    value === null
+      ? int32(-1)
+      : Buffer.concat([int32(Buffer.byteLength(wireText(value))), Buffer.from(wireText(value))]),
+  );
   const count = int16(columns.length);
-  return Buffer.concat([message('T', count, ...heads), message('D', count, ...cells), message('C', text('SELECT 1')), ready]); // prettier-ignore
+  return Buffer.concat([
+    message('T', count, ...heads),
+    message('D', count, ...cells),
+    message('C', text('SELECT 1')),
+    ready,
+  ]);
 }
 
 /** Serves on the socket of port 5432 in a directory. A start of a session with `sqlState` fails with it. */
@@ -28,7 +46,9 @@ export async function servePostgres(directory: string, answer: Answer): Promise<
     socket.on('error', () => undefined);
     socket.once('data', () => {
       socket.write(refusal ?? welcome);
-      socket.on('data', (request) => (request[0] === 'Q'.charCodeAt(0) ? void socket.write(answerMessages(answer)) : void socket.end())); // prettier-ignore
+      socket.on('data', (request) =>
+        request[0] === 'Q'.charCodeAt(0) ? void socket.write(answerMessages(answer)) : void socket.end(),
+      );
     });
   });
   await new Promise<void>((resolve) => server.listen(join(directory, '.s.PGSQL.5432'), resolve));

@@ -73,9 +73,17 @@ describe('a session', () => {
     expect(await ask({ owner: true })).toEqual([{ rows: [{ c: 'x' }] }]);
     const options = sessions[0]?.['options'] ?? '';
     for (const set of [
-      'search_path=', 'role=none', String.raw`default_transaction_isolation=read\ committed`, 'default_transaction_read_only=off',
-      'default_transaction_deferrable=off', 'statement_timeout=5000', 'lock_timeout=0', 'row_security=on', 'lc_messages=C',
-    ]) expect(`${options} `).toContain(`-c ${set} `); // prettier-ignore
+      'search_path=',
+      'role=none',
+      String.raw`default_transaction_isolation=read\ committed`,
+      'default_transaction_read_only=off',
+      'default_transaction_deferrable=off',
+      'statement_timeout=5000',
+      'lock_timeout=0',
+      'row_security=on',
+      'lc_messages=C',
+    ])
+      expect(`${options} `).toContain(`-c ${set} `);
   });
 
   it('uses the server’s settings for an administrator’s query, except the time limit', async () => {
@@ -103,41 +111,60 @@ describe('a session', () => {
     expect(await ask({ otherDatabase: 'template1', owner: true })).toMatchObject([{ failure: { kind: 'refused' } }]);
     expect(sessions).toHaveLength(2);
   });
-  it.each([['57P03', 'starting'], ['53300', 'full'], ['28P01', 'refused']])('is not retried after %s', async (code, kind) => {
+  it.each([
+    ['57P03', 'starting'],
+    ['53300', 'full'],
+    ['28P01', 'refused'],
+  ])('is not retried after %s', async (code, kind) => {
     const sessions = await startServer(() => refusal(code));
     expect(await ask({ otherDatabase: 'template1', owner: true })).toMatchObject([{ failure: { kind } }]);
     expect(sessions).toHaveLength(1);
-  }); // prettier-ignore
+  });
 });
 
 describe('a hostile server', () => {
   it.each<readonly [string, Buffer]>([
-    ['a column that is larger than its message', Buffer.concat([column('c', 25), message('D', int16(1), int32(9999), text('x'))])],
-    ['a row of more columns than there are', Buffer.concat([column('c', 25), message('D', int16(99), int32(1), text('x')), ready])],
+    [
+      'a column that is larger than its message',
+      Buffer.concat([column('c', 25), message('D', int16(1), int32(9999), text('x'))]),
+    ],
+    [
+      'a row of more columns than there are',
+      Buffer.concat([column('c', 25), message('D', int16(99), int32(1), text('x')), ready]),
+    ],
     ['an answer to nothing', Buffer.concat([ready, row('x')])],
     ['something else', Buffer.from('HTTP/1.1 200 OK\r\n\r\n'.repeat(20))],
   ])('that sends %s ends the session, not the process', async (_, data) => {
-    await startServer(() => welcome, (socket) => void socket.write(data, () => socket.end()));
+    await startServer(
+      () => welcome,
+      (socket) => void socket.write(data, () => socket.end()),
+    );
     const [result] = await ask({ timeoutMs: 1000 });
     if (result !== undefined && 'failure' in result) expect(result.failure.message).not.toBe('');
     else expect(result?.rows.length ?? 0).toBeLessThan(2);
-  }); // prettier-ignore
+  });
 
   it('that never ends its answer is disconnected at the size limit', async () => {
-    await startServer(() => welcome, (socket) => {
-      socket.write(Buffer.concat([column('c', 25), Buffer.from('D'), int32(300 * 1024 * 1024)]));
-      const flood = (): void => {
-        while (!socket.destroyed && socket.write(Buffer.alloc(65_536))) continue;
-      };
-      socket.on('drain', flood);
-      flood();
-    }); // prettier-ignore
+    await startServer(
+      () => welcome,
+      (socket) => {
+        socket.write(Buffer.concat([column('c', 25), Buffer.from('D'), int32(300 * 1024 * 1024)]));
+        const flood = (): void => {
+          while (!socket.destroyed && socket.write(Buffer.alloc(65_536))) continue;
+        };
+        socket.on('drain', flood);
+        flood();
+      },
+    );
     const [result] = await ask({ maxBytes: 1024 * 1024, timeoutMs: 20_000 });
     expect(result).toEqual({ failure: { kind: 'failed', message: 'the server sent more than 1 MB' } });
   });
 
   it('that stops answering is disconnected after the time limit', async () => {
-    await startServer(() => welcome, () => undefined); // prettier-ignore
+    await startServer(
+      () => welcome,
+      () => undefined,
+    );
     expect(await ask({ timeoutMs: 50 })).toMatchObject([{ failure: { kind: 'hung' } }]);
   });
 
@@ -148,13 +175,19 @@ describe('a hostile server', () => {
     [17, '\\x0'],
     [20, '9007199254740993'],
   ])('that declares a text as type %d has it read as text', async (type, value) => {
-    await startServer(() => welcome, (socket) => void socket.write(answer(value, type))); // prettier-ignore
+    await startServer(
+      () => welcome,
+      (socket) => void socket.write(answer(value, type)),
+    );
     expect(await ask()).toEqual([{ rows: [{ c: value }] }]);
   });
 
   it('that answers twice has its last answer read', async () => {
     const twice = Buffer.concat([column('c', 25), row('a'), done, column('c', 25), row('b'), done, ready]);
-    await startServer(() => welcome, (socket) => void socket.write(twice)); // prettier-ignore
+    await startServer(
+      () => welcome,
+      (socket) => void socket.write(twice),
+    );
     expect(await ask()).toEqual([{ rows: [{ c: 'b' }] }]);
   });
 });
@@ -189,8 +222,10 @@ describe('a server that requests a password', () => {
   ])('%s receives none, and the error names the server', async (_, greeting, more) => {
     const { sent, result } = await answered(greeting, more);
     expect(sent).not.toMatch(/geheim|md5/);
-    expect(result).toMatchObject({ failure: { kind: 'insecure', message: expect.stringContaining(`${folder} port 5432 asks for the password`) } });
-  }); // prettier-ignore
+    expect(result).toMatchObject({
+      failure: { kind: 'insecure', message: expect.stringContaining(`${folder} port 5432 asks for the password`) },
+    });
+  });
 
   it('as md5 hash receives one where that is permitted', async () => {
     const { sent } = await answered(asMd5, { passwords: 'md5' });
@@ -202,7 +237,10 @@ describe('a statement without an answer', () => {
   it('is not sent a third time until the server answers, and holds back no other statement', async () => {
     const waiting: Socket[] = [];
     let isHung = true;
-    await startServer(() => welcome, (socket) => (isHung ? void waiting.push(socket) : void socket.write(answer('x')))); // prettier-ignore
+    await startServer(
+      () => welcome,
+      (socket) => (isHung ? void waiting.push(socket) : void socket.write(answer('x'))),
+    );
     const giveUp = () => ask({ timeoutMs: 20, connectMs: 60_000 });
     for (let n = 0; n < 4; n++) expect(await giveUp()).toMatchObject([{ failure: { kind: 'hung' } }]);
     while (waiting.length < 2) await setImmediate();
@@ -232,7 +270,10 @@ describe('a login without an answer', () => {
 
 describe('a persistent session', () => {
   it('applies the size limit to each answer', async () => {
-    const sessions = await startServer(() => welcome, (socket) => void socket.write(answer('x'.repeat(600)))); // prettier-ignore
+    const sessions = await startServer(
+      () => welcome,
+      (socket) => void socket.write(answer('x'.repeat(600))),
+    );
     const persistent = createPersistentSession(target({ maxBytes: 1000 }));
     for (let n = 0; n < 5; n++) expect(await persistent.ask('select')).toHaveProperty('rows');
     persistent.end();
@@ -240,7 +281,10 @@ describe('a persistent session', () => {
   });
 
   it('reconnects when the server has ended it', async () => {
-    const sessions = await startServer(() => welcome, (socket) => void socket.write(refusal('57P01'), () => socket.end())); // prettier-ignore
+    const sessions = await startServer(
+      () => welcome,
+      (socket) => void socket.write(refusal('57P01'), () => socket.end()),
+    );
     const persistent = createPersistentSession(target());
     for (let n = 0; n < 2; n++) expect(await persistent.ask('select')).toMatchObject({ failure: { kind: 'hung' } });
     expect(sessions).toHaveLength(2);

@@ -71,7 +71,9 @@ it('sends nothing but an SSLRequest in clear text if the connection must be encr
       socket.write('N');
     });
   });
-  await expect(probeWithStartupMessage({ host: folder, port: 5432, user: 'replicator', encrypted: true }, patienceMs)).resolves.toBe('answers'); // prettier-ignore
+  await expect(
+    probeWithStartupMessage({ host: folder, port: 5432, user: 'replicator', encrypted: true }, patienceMs),
+  ).resolves.toBe('answers');
   expect([...Buffer.concat(received)]).toEqual([0, 0, 0, 8, 4, 210, 22, 47]);
 });
 
@@ -79,14 +81,18 @@ it.each([
   ['a request for a password', Buffer.from('R\0\0\0\x08\0\0\0\x03'), 'answers'],
   ['something else', Buffer.from('HTTP/1.1 400 Bad Request\r\n\r\n'), 'answers'],
   ['an error without a code', error('SFATAL\0'), 'answers'],
-  ['an error that does not end', Buffer.concat([Buffer.from('E\x7f\xff\xff\xff', 'latin1'), Buffer.alloc(5000, 'x')]), 'answers'],
+  [
+    'an error that does not end',
+    Buffer.concat([Buffer.from('E\x7f\xff\xff\xff', 'latin1'), Buffer.alloc(5000, 'x')]),
+    'answers',
+  ],
 ])('returns an answer for %s', async (_, data, result) => {
   await listening((socket) => {
     socket.on('error', () => undefined);
     socket.write(data);
   });
   await expect(probe()).resolves.toBe(result);
-}); // prettier-ignore
+});
 
 it('ends at the time limit if the server sends data without end', async () => {
   await listening((socket) => {

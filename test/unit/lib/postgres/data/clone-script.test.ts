@@ -57,7 +57,10 @@ it.each(['is kept', 'is displaced'])(
       if (fate === 'is displaced') makeData(paths.old, 'earliest', { tablespace: join(ssd, 'cfha-old') });
       makeData(paths.complete, 'new', { tablespace: join(ssd, 'cfha-copying') });
       const runScript = interrupting(join(folder, 'renames'), renames);
-      ended = await replaceData({ ...replacement, runScript }).then(() => true, () => false); // prettier-ignore
+      ended = await replaceData({ ...replacement, runScript }).then(
+        () => true,
+        () => false,
+      );
       expect(existsSync(data)).toBe(ended);
       if (!ended) await replaceData(replacement);
       expect([readData(data), readlinkSync(`${data}/pg_wal`)]).toEqual([['new', 'new', 'new'], wal]);

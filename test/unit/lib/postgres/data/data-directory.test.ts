@@ -12,13 +12,16 @@ afterAll(() => rmSync(folder, { recursive: true }));
 /** A data directory with a whole copy beside it. */
 function made(name: string): string {
   const data = join(folder, name);
-  for (const [path, text] of [[data, 'old'], [`${data}.cfpgsql-new`, 'new']] as const) {
+  for (const [path, text] of [
+    [data, 'old'],
+    [`${data}.cfpgsql-new`, 'new'],
+  ] as const) {
     mkdirSync(path);
     if (isRoot) chownSync(path, serviceUser.uid, serviceUser.gid);
     writeFileSync(join(path, text), '');
   }
   return data;
-} // prettier-ignore
+}
 
 describe('a copy', () => {
   it.each(['whole', 'killed'])('replaces data behind a link (%s)', (how) => {

@@ -6,7 +6,12 @@ import { basename, join } from 'node:path';
 import { afterEach, beforeEach, expect, it } from '@jest/globals';
 import type { Argv, Exec, Result } from '../../../../../lib/host/processes/exec.ts';
 import { buildDataPaths } from '../../../../../lib/postgres/data/data-directory.ts';
-import { takeVerifiedBackup, createUnfinishedCopy, markCopyComplete, replaceData } from '../../../../../lib/postgres/data/replace-data.ts'; // prettier-ignore
+import {
+  takeVerifiedBackup,
+  createUnfinishedCopy,
+  markCopyComplete,
+  replaceData,
+} from '../../../../../lib/postgres/data/replace-data.ts';
 import { makeRootPlace, makeServicePlace, serviceUser } from '../../../service-user.ts';
 import { asRoot } from '../../../skipping.ts';
 
@@ -78,7 +83,10 @@ it('verifies the files alone where pg_waldump is missing', async () => {
 });
 
 it('copies PostgreSQL 12 without a manifest', async () => {
-  const { data, run } = replacement({ version: success, pg_controldata: { ...success, stdout: 'pg_controldata (PostgreSQL) 12.18\n' } }); // prettier-ignore
+  const { data, run } = replacement({
+    version: success,
+    pg_controldata: { ...success, stdout: 'pg_controldata (PostgreSQL) 12.18\n' },
+  });
   expect(await takeVerifiedBackup(data, run)).toBeUndefined();
   expect(programs).toEqual(['pg_controldata', 'pg_basebackup']);
 });

@@ -54,30 +54,41 @@ function expectAttached({ data, ssd, wal }: Node, name: string): void {
   expect(readdirSync(wal).filter((file) => !file.startsWith('0'))).toEqual(['notes']);
 }
 
-// prettier-ignore
 describe('a swap with a tablespace and linked WAL', () => {
-  it('is completed after any interruption, and no server finds mixed data meanwhile', () => {
-    forEachInterruption('replace', makeNode, (node) => {
-      if (existsSync(node.data)) expectAttached(node, 'new');
-      run('replace', node);
-      expectAttached(node, 'new');
-      expect(readData(`${node.data}.cfha-former`)).toEqual(['former', 'former', 'former']);
-    });
-  }, manyProcessesMs);
-  it('is taken back after any interruption', () => {
-    forEachInterruption('replace', makeNode, (node) => {
-      run('returnFormer', node);
-      run('removeNext', node);
-      expectAttached(node, 'former');
-    });
-  }, manyProcessesMs);
-  it('keeps both data if the way back is interrupted', () => {
-    forEachInterruption('returnFormer', makeSwapped, (node) => {
-      run('returnFormer', node);
-      expectAttached(node, 'former');
-      expect(readData(`${node.data}.cfha-abandoned-S`)).toEqual(['new', 'new', 'new']);
-    });
-  }, manyProcessesMs);
+  it(
+    'is completed after any interruption, and no server finds mixed data meanwhile',
+    () => {
+      forEachInterruption('replace', makeNode, (node) => {
+        if (existsSync(node.data)) expectAttached(node, 'new');
+        run('replace', node);
+        expectAttached(node, 'new');
+        expect(readData(`${node.data}.cfha-former`)).toEqual(['former', 'former', 'former']);
+      });
+    },
+    manyProcessesMs,
+  );
+  it(
+    'is taken back after any interruption',
+    () => {
+      forEachInterruption('replace', makeNode, (node) => {
+        run('returnFormer', node);
+        run('removeNext', node);
+        expectAttached(node, 'former');
+      });
+    },
+    manyProcessesMs,
+  );
+  it(
+    'keeps both data if the way back is interrupted',
+    () => {
+      forEachInterruption('returnFormer', makeSwapped, (node) => {
+        run('returnFormer', node);
+        expectAttached(node, 'former');
+        expect(readData(`${node.data}.cfha-abandoned-S`)).toEqual(['new', 'new', 'new']);
+      });
+    },
+    manyProcessesMs,
+  );
   it('leaves nothing of the former data once they are removed', () => {
     const node = makeSwapped();
     run('removeFormer', node);
@@ -104,7 +115,10 @@ describe('a swap with a tablespace and linked WAL', () => {
     expect(readData(node.data)).toEqual(['new', 'new', 'new']);
     expect(readdirSync(node.ssd).sort()).toEqual(['PG_15_1', expect.stringMatching(/^cfha-abandoned-/)]);
   });
-  it.each([[16, ['PG_15_1']], [15, ['PG_15_1']]])('removes a copy of version %i that shares the location, but not the data', (version, left) => {
+  it.each([
+    [16, ['PG_15_1']],
+    [15, ['PG_15_1']],
+  ])('removes a copy of version %i that shares the location, but not the data', (version, left) => {
     const node = makeNode({ staged: false });
     makeData(`${node.data}.cfha-next`, 'former', { tablespace: node.ssd, version });
     run('removeNext', node);

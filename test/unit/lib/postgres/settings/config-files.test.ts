@@ -1,6 +1,11 @@
 import { describe, expect, it } from '@jest/globals';
 import fc from 'fast-check';
-import { readConfigFiles, parseServerOptions, UnreadableSettings, type ConfigReader } from '../../../../../lib/postgres/settings/config-files.ts'; // prettier-ignore
+import {
+  readConfigFiles,
+  parseServerOptions,
+  UnreadableSettings,
+  type ConfigReader,
+} from '../../../../../lib/postgres/settings/config-files.ts';
 import { parseConfigText } from '../../../../../lib/postgres/settings/config-text.ts';
 import {
   standbyLimitNames,
@@ -25,9 +30,9 @@ describe('a line of a configuration file', () => {
     ['a =', undefined],
     ['a', undefined],
     ["a = 'b", undefined],
-    ["a = b c", undefined],
+    ['a = b c', undefined],
     ['1a = b', undefined],
-  ])('%j has the value %j', (line, read) => expect(value(line)).toBe(read)); // prettier-ignore
+  ])('%j has the value %j', (line, read) => expect(value(line)).toBe(read));
 
   it('has a number and a case-insensitive name', () =>
     expect(parseConfigText("\n\nRecovery_Target = 'immediate'\n")).toEqual([
@@ -47,23 +52,61 @@ function disk(files: Readonly<Record<string, string>>): ConfigReader {
   return {
     read: (file) => (files[file] === undefined ? { missing: true } : { text: files[file] }),
     list: (directory) =>
-      Object.keys(files).flatMap((file) => (file.startsWith(`${directory}/`) ? [file.slice(directory.length + 1)] : [])),
+      Object.keys(files).flatMap((file) =>
+        file.startsWith(`${directory}/`) ? [file.slice(directory.length + 1)] : [],
+      ),
   };
-} // prettier-ignore
+}
 
 const read = (files: Readonly<Record<string, string>>) => readConfigFiles('/etc/pg/main.conf', '/data', disk(files));
 
 describe('the files of a server', () => {
   it.each([
     ['the last line of a name counts', { '/etc/pg/main.conf': 'a = 1\na = 2' }, '2', '/etc/pg/main.conf', 2],
-    ['postgresql.auto.conf outranks it', { '/etc/pg/main.conf': 'a = 1', '/data/postgresql.auto.conf': '#\na = 2' }, '2', '/data/postgresql.auto.conf', 2],
-    ['what is included counts where it is included', { '/etc/pg/main.conf': "a = 1\ninclude 'x'\na = 3", '/etc/pg/x': 'a = 2' }, '3', '/etc/pg/main.conf', 3],
-    ['a path is relative to the file that includes', { '/etc/pg/main.conf': "include '/x/y.conf'", '/x/y.conf': 'include z', '/x/z': 'a = 4' }, '4', '/x/z', 1],
-    ['a directory is read in the order of its names', { '/etc/pg/main.conf': "include_dir = 'd'", '/etc/pg/d/2.conf': 'a = 2', '/etc/pg/d/1.conf': 'a = 1', '/etc/pg/d/3.conf~': 'a = 3', '/etc/pg/d/.4.conf': 'a = 4' }, '2', '/etc/pg/d/2.conf', 1],
-    ['what need not exist need not', { '/etc/pg/main.conf': "a = 1\ninclude_if_exists 'no'" }, '1', '/etc/pg/main.conf', 1],
+    [
+      'postgresql.auto.conf outranks it',
+      { '/etc/pg/main.conf': 'a = 1', '/data/postgresql.auto.conf': '#\na = 2' },
+      '2',
+      '/data/postgresql.auto.conf',
+      2,
+    ],
+    [
+      'what is included counts where it is included',
+      { '/etc/pg/main.conf': "a = 1\ninclude 'x'\na = 3", '/etc/pg/x': 'a = 2' },
+      '3',
+      '/etc/pg/main.conf',
+      3,
+    ],
+    [
+      'a path is relative to the file that includes',
+      { '/etc/pg/main.conf': "include '/x/y.conf'", '/x/y.conf': 'include z', '/x/z': 'a = 4' },
+      '4',
+      '/x/z',
+      1,
+    ],
+    [
+      'a directory is read in the order of its names',
+      {
+        '/etc/pg/main.conf': "include_dir = 'd'",
+        '/etc/pg/d/2.conf': 'a = 2',
+        '/etc/pg/d/1.conf': 'a = 1',
+        '/etc/pg/d/3.conf~': 'a = 3',
+        '/etc/pg/d/.4.conf': 'a = 4',
+      },
+      '2',
+      '/etc/pg/d/2.conf',
+      1,
+    ],
+    [
+      'what need not exist need not',
+      { '/etc/pg/main.conf': "a = 1\ninclude_if_exists 'no'" },
+      '1',
+      '/etc/pg/main.conf',
+      1,
+    ],
   ])('%s', (...[, files, wanted, file, line]) => {
     expect(read(files as unknown as Record<string, string>)['a']).toEqual({ value: wanted, file, line });
-  }); // prettier-ignore
+  });
 
   it.each([
     ['itself', { '/etc/pg/main.conf': "include 'main.conf'" }],
@@ -134,8 +177,5 @@ describe('the limits of a primary', () => {
     ['0', 0],
     ['1e2', undefined],
     ['many', undefined],
-  ])('%s is %p', (text, wanted) =>
-    // prettier-ignore
-    expect(parseIntegerSetting(text)).toBe(wanted),
-  );
+  ])('%s is %p', (text, wanted) => expect(parseIntegerSetting(text)).toBe(wanted));
 });

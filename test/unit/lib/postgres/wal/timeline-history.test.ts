@@ -15,7 +15,10 @@ import {
 } from '../../../../../lib/postgres/wal/timeline-history.ts';
 
 const MB = 0x100000n;
-const ancestors = [{ timeline: 1, until: 20n }, { timeline: 2, until: 30n }]; // prettier-ignore
+const ancestors = [
+  { timeline: 1, until: 20n },
+  { timeline: 2, until: 30n },
+];
 const onThree: TimelineHistory = { systemId: '7', timeline: 3, end: 40n, ancestors };
 const onTwo: TimelineHistory = { ...onThree, timeline: 2, end: 30n, ancestors: ancestors.slice(0, 1) };
 const onOne: TimelineHistory = { ...onThree, timeline: 1, end: 20n, ancestors: [] };
@@ -28,10 +31,18 @@ describe('a history file', () => {
     expect(parseHistoryFile('1\t0/14\tx\n2\t0/14\tx\n')).toHaveLength(2);
   });
 
-  it.each(['x\t0/14\ty', '0\t0/14\ty', '12345678901\t0/14\ty', '1\tsomewhere', '1', '2\t0/14\ty\n1\t0/1E\ty', '1\t0/14\ty\n1\t0/1E\ty', '1\t0/1E\ty\n2\t0/14\ty'])(
-    'is refused with the lines %j',
-    (text) => expect(() => parseHistoryFile(text)).toThrow('invalid line in a timeline history'),
-  ); // prettier-ignore
+  it.each([
+    'x\t0/14\ty',
+    '0\t0/14\ty',
+    '12345678901\t0/14\ty',
+    '1\tsomewhere',
+    '1',
+    '2\t0/14\ty\n1\t0/1E\ty',
+    '1\t0/14\ty\n1\t0/1E\ty',
+    '1\t0/1E\ty\n2\t0/14\ty',
+  ])('is refused with the lines %j', (text) =>
+    expect(() => parseHistoryFile(text)).toThrow('invalid line in a timeline history'),
+  );
 
   it.each([
     ['on the first timeline', '1\t0/A\tat x\n', '1\t0/A\tat x\n'],
@@ -43,7 +54,7 @@ describe('a history file', () => {
   ])('gets the right parent after a recovery that ended %s', (_, written, corrected) => {
     expect(correctLastParent(written)).toBe(corrected);
     expect(parseFollowedHistory(`${written}9\t0/FF\tx\n`)).toEqual(parseHistoryFile(`${corrected}9\t0/FF\tx\n`));
-  }); // prettier-ignore
+  });
 
   it('is named by its timeline', () => expect(buildHistoryFileName(31)).toBe('0000001F.history'));
 });
@@ -83,11 +94,21 @@ describe('two servers', () => {
     ['of which the other was promoted at the end of this one', onTwo, onThree, { relation: 'within' }],
     ['of which this one has more on the same timeline', { ...onThree, end: 41n }, onThree, { relation: 'ahead' }],
     ['of which this one was promoted later', onThree, onTwo, { relation: 'diverged', timeline: 2, fork: 30n }],
-    ['of which the other left this one’s timeline', { ...onTwo, end: 35n }, onThree, { relation: 'diverged', timeline: 2, fork: 30n }],
-    ['that left a timeline at different ends', { ...onThree, ancestors: [{ timeline: 1, until: 15n }] }, onThree, { relation: 'diverged', timeline: 1, fork: 15n }],
+    [
+      'of which the other left this one’s timeline',
+      { ...onTwo, end: 35n },
+      onThree,
+      { relation: 'diverged', timeline: 2, fork: 30n },
+    ],
+    [
+      'that left a timeline at different ends',
+      { ...onThree, ancestors: [{ timeline: 1, until: 15n }] },
+      onThree,
+      { relation: 'diverged', timeline: 1, fork: 15n },
+    ],
     ['of different systems', onThree, { ...onThree, systemId: '8' }, { relation: 'unrelated' }],
     ['without a common timeline', onThree, { ...onThree, timeline: 9, ancestors: [] }, { relation: 'unrelated' }],
-  ])('%s', (_, local, other, relation) => expect(compareTimelineHistories(local, other)).toEqual(relation)); // prettier-ignore
+  ])('%s', (_, local, other, relation) => expect(compareTimelineHistories(local, other)).toEqual(relation));
 
   it('share the range of their last common timeline', () => {
     expect(findSharedSpan(onThree, onTwo)).toEqual({ timeline: 2, from: 20n, to: 30n });

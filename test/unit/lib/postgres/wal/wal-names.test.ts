@@ -11,16 +11,25 @@ import { segment } from '../../../wal/archive-of.ts';
 
 describe('an LSN', () => {
   it('is read from the form of PostgreSQL, and written in it', () => {
-    expect([parseLsn('16/B374D848'), parseLsn('0/0'), parseLsn('ffffffff/a')]).toEqual([0x16b374d848n, 0n, 0xffffffff0000000an]);
+    expect([parseLsn('16/B374D848'), parseLsn('0/0'), parseLsn('ffffffff/a')]).toEqual([
+      0x16b374d848n,
+      0n,
+      0xffffffff0000000an,
+    ]);
     expect(['', '16', '/1', '1/', 'x/1', '123456789/1', '1/1 '].map(parseLsn)).toEqual(Array(7).fill(undefined));
     expect([formatLsn(0x16b374d848n), formatLsnDigits(0x16b374d848n)]).toEqual(['16/B374D848', '00000016B374D848']);
   });
 
   it('is compared with one that may be unknown', () => {
-    expect([selectLaterLsn(1n, 2n), selectLaterLsn(2n, 1n), selectLaterLsn(1n, undefined), selectLaterLsn(undefined, 1n)]).toEqual([2n, 2n, 1n, 1n]);
+    expect([
+      selectLaterLsn(1n, 2n),
+      selectLaterLsn(2n, 1n),
+      selectLaterLsn(1n, undefined),
+      selectLaterLsn(undefined, 1n),
+    ]).toEqual([2n, 2n, 1n, 1n]);
     expect(selectLaterLsn(undefined, undefined)).toBeUndefined();
   });
-}); // prettier-ignore
+});
 
 describe('the name of a WAL file', () => {
   const [name, place] = ['0000001F0000000100000002', '0000000100000002'];
@@ -52,9 +61,16 @@ describe('the files of pg_wal', () => {
 
   it('have the WAL of their names, or an older one’s', () => {
     const one = '000000010000000000000001';
-    expect([matchesSegmentName(one, segment('a')), matchesSegmentName('000000020000000000000001', segment('a'))]).toEqual([true, true]);
-    expect([matchesSegmentName(names[0] ?? '', segment('a')), matchesSegmentName(one, undefined), matchesSegmentName(one, Buffer.alloc(64))]).toEqual([false, false, false]);
-  }); // prettier-ignore
+    expect([
+      matchesSegmentName(one, segment('a')),
+      matchesSegmentName('000000020000000000000001', segment('a')),
+    ]).toEqual([true, true]);
+    expect([
+      matchesSegmentName(names[0] ?? '', segment('a')),
+      matchesSegmentName(one, undefined),
+      matchesSegmentName(one, Buffer.alloc(64)),
+    ]).toEqual([false, false, false]);
+  });
 
   it('show the newest timeline that has a history and a segment', () => {
     const last = '0000001F0000000000000003';

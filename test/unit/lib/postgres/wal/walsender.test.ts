@@ -40,7 +40,10 @@ describe('a query of the primary', () => {
   });
 
   it('is in recovery before version 14 if its transactions are read-only', async () => {
-    const { answer } = await asking([said(who), said(whole.replace('standby\noff\nreadonly\noff', 'standby\nreadonly\non'))]); // prettier-ignore
+    const { answer } = await asking([
+      said(who),
+      said(whole.replace('standby\noff\nreadonly\noff', 'standby\nreadonly\non')),
+    ]);
     expect(answer).toMatchObject({ inRecovery: true });
   });
 
