@@ -1,5 +1,5 @@
-// The context that every function of one action needs: Pacemaker's call, the service user and the deadline. `cfha explain` uses this
-// context too.
+// The context that every function of one action needs: Pacemaker's call, the service user and the deadline.
+// `cfha explain` uses this context too.
 import { monotonicMs } from '../lib/host/clock.ts';
 import { readFirstLine } from '../lib/host/files/bounded-read.ts';
 import {
@@ -37,18 +37,20 @@ export type ActionContext = {
   readonly call: AgentCall;
   readonly user: User;
   readonly exec: Exec;
-  /** The time at which the agent must end, in ms of the monotonic clock. The deadline lies before Pacemaker's time-out. */
+  /**
+   * The time at which the agent must end, in ms of the monotonic clock. The deadline lies before Pacemaker's time-out.
+   */
   readonly deadline: number;
   /**
-   * Returns the environment variables of this process. The field is a function, because listing process.env is slow and most actions do not
-   * need the variables.
+   * Returns the environment variables of this process. The field is a function, because listing process.env is slow and
+   * most actions do not need the variables.
    */
   readonly environment?: () => Environment;
   /** The CIB query that the agent's start script (meta/launcher.ts) has started, if any. */
   readonly prefetched?: PrefetchedCib | undefined;
   /**
-   * True in the systemd unit that rewinds or clones this node (the rejoin job). Pacemaker's time-out does not apply to the job's steps.
-   * After each step the job waits at most `maxWaitMs` ms, for example for the server to become ready.
+   * True in the systemd unit that rewinds or clones this node (the rejoin job). Pacemaker's time-out does not apply to
+   * the job's steps. After each step the job waits at most `maxWaitMs` ms, for example for the server to become ready.
    */
   readonly job?: true;
   readonly maxWaitMs?: number;
@@ -62,8 +64,8 @@ export function timeLeftMs(context: Pick<ActionContext, 'deadline'>): number {
 }
 
 /**
- * Returns Pacemaker's call as typed values, and an error message for each invalid parameter. In the returned call, an invalid parameter has
- * its default value.
+ * Returns Pacemaker's call as typed values, and an error message for each invalid parameter. In the returned call, an
+ * invalid parameter has its default value.
  */
 export async function readActionCall(
   action: string,
@@ -73,7 +75,8 @@ export async function readActionCall(
   const { parameters, problems } = readParameters(env);
   const node = await readNodeName(env, { parameters }, exec);
   const call = readAgentCall(env, parameters, selectDefaultTimeoutMs(action));
-  // `call.probe` so far means only that the call has no interval. Start, stop and other actions have none either, but are not probes.
+  // `call.probe` so far means only that the call has no interval. Start, stop and other actions have none either, but
+  // are not probes.
   const probe = call.probe && action === 'monitor';
   return { call: { ...call, node, probe, serverMajor: readServerMajorVersion(parameters.pgdata) }, problems };
 }
@@ -84,8 +87,9 @@ function readServerMajorVersion(pgdata: string): number | undefined {
 }
 
 /**
- * Takes the major version from the programs if there are no data. A start then clones the node and writes primary_conninfo, whose options
- * depend on that version. Programs that do not answer make the clone fail, with their error.
+ * Takes the major version from the programs if there are no data. A start then clones the node and writes
+ * primary_conninfo, whose options depend on that version. Programs that do not answer make the clone fail, with their
+ * error.
  */
 export async function completeServerMajor(
   call: AgentCall,
@@ -97,8 +101,8 @@ export async function completeServerMajor(
 }
 
 /**
- * Returns the node's name, which Pacemaker passes to every action. If an administrator runs the agent by hand in a replication mode, the
- * function gets the name from crm_node.
+ * Returns the node's name, which Pacemaker passes to every action. If an administrator runs the agent by hand in a
+ * replication mode, the function gets the name from crm_node.
  */
 async function readNodeName(env: Environment, call: Pick<AgentCall, 'parameters'>, exec: Exec): Promise<string> {
   const passedName = env['OCF_RESKEY_CRM_meta_on_node'];
@@ -115,7 +119,10 @@ export function calculateDeadline(call: AgentCall, startedMs: number): number {
   return startedMs + call.timeoutMs - calculateTimeoutMarginMs(call);
 }
 
-/** Returns the environment for Pacemaker's command-line tools: the variables that the tools read, and a PATH that finds the tools. */
+/**
+ * Returns the environment for Pacemaker's command-line tools: the variables that the tools read, and a PATH that finds
+ * the tools.
+ */
 export function buildPacemakerEnvironment(env: Environment): Record<string, string> {
   const known = /^(HA_|PCMK_|CIB_|OCF_ROOT$)/;
   const passed = Object.entries(env).filter(
@@ -129,8 +136,8 @@ export function buildPacemakerEnvironment(env: Environment): Record<string, stri
 }
 
 /**
- * Returns the first failed check of the parameters or of this node; undefined if all checks pass. A stop ignores wrong parameters: if a
- * typing error made a stop fail, the node would be fenced.
+ * Returns the first failed check of the parameters or of this node; undefined if all checks pass. A stop ignores wrong
+ * parameters: if a typing error made a stop fail, the node would be fenced.
  */
 export function findValidationFailure(
   action: string,
@@ -163,8 +170,9 @@ const unknownFileFacts: FileFacts = { configText: undefined, dataWritable: false
 
 function readFileFacts({ config, pgdata }: AgentCall['parameters'], user: User): FileFacts {
   return {
-    // The configuration file may exist although the service user cannot read it. The likely cause is then a wrong pgdba or pgdata. So an
-    // unreadable file counts as empty, not as missing. Validation then reports that pgdata is not writable, which is closer to the cause.
+    // The configuration file may exist although the service user cannot read it. The likely cause is then a wrong pgdba
+    // or pgdata. So an unreadable file counts as empty, not as missing. Validation then reports that pgdata is not
+    // writable, which is closer to the cause.
     configText: readText(config) ?? (isMissing(config) ? undefined : ''),
     runsWithConfig: isMissing(config) && wasStartedWith(config, pgdata),
     dataWritable: canWriteDirectory(pgdata, { uid: user.uid, groups: listGroups(user) }),
@@ -179,12 +187,13 @@ function wasStartedWith(config: string, pgdata: string): boolean {
 }
 
 /**
- * Returns true if a missing or incomplete data directory is not an error. Data may be missing while a base backup replaces them, or if the
- * parameter rejoin lets the next start repair this node.
+ * Returns true if a missing or incomplete data directory is not an error. Data may be missing while a base backup
+ * replaces them, or if the parameter rejoin lets the next start repair this node.
  */
 function isMissingDataAllowed({ resource, parameters: { pgdata, rejoin } }: AgentCall, user: User): boolean {
   if (hasRejoinJob(resource)) return true;
-  // The files are read as the path's owner, because a data directory on a newly mounted volume may still belong to root.
+  // The files are read as the path's owner, because a data directory on a newly mounted volume may still belong to
+  // root.
   return asPathOwner(`${pgdata}/PG_VERSION`, user, () => {
     return exists(buildDataPaths(pgdata).complete) || (rejoin.length > 0 && classifyMissingData(pgdata) !== undefined);
   });

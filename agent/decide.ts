@@ -15,7 +15,8 @@ export type Action = TableAction | 'notify';
 
 export function decide(action: Action, snapshot: Snapshot, call: AgentCall): Decision {
   if (action === 'notify') return handleNotification(snapshot, call);
-  // An orphan may still commit, and it blocks a start and a rewind. A monitor reports the crash without waiting for that end.
+  // An orphan may still commit, and it blocks a start and a rewind. A monitor reports the crash without waiting for
+  // that end.
   if (snapshot.hasOrphans === true && action !== 'monitor') return lookAgainAfter({ do: 'kill orphans' });
   const stop = action === 'monitor' ? stopMarkedServer({ snapshot, call }) : undefined;
   if (stop !== undefined) return stop;

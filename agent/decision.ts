@@ -1,5 +1,5 @@
-// A rule returns a decision: the steps to execute, and how the action continues. After the steps, the action either exits or looks again:
-// it takes a new snapshot of the server and the cluster.
+// A rule returns a decision: the steps to execute, and how the action continues. After the steps, the action either
+// exits or looks again: it takes a new snapshot of the server and the cluster.
 import type { ExitCodeName } from '../meta/exit-codes.ts';
 import { calculateTimeoutMarginMs, type AgentCall } from './invocation.ts';
 import type { Reason } from './reasons.ts';
@@ -10,8 +10,8 @@ export type Decision = {
   readonly steps: readonly Step[];
   readonly then: 'look again' | ExitCodeName;
   /**
-   * How the action ends if the steps have no effect, which shows when the next decision has the same steps. Without this field, such a
-   * repetition fails the action with NO_PROGRESS.
+   * How the action ends if the steps have no effect, which shows when the next decision has the same steps. Without
+   * this field, such a repetition fails the action with NO_PROGRESS.
    */
   readonly otherwise?: { readonly exit: ExitCodeName; readonly because: Reason };
   /** The reason for the exit code. After a failure Pacemaker shows this text as the exit reason. */
@@ -24,7 +24,10 @@ export type RuleArguments = { readonly snapshot: Snapshot; readonly call: AgentC
 /** A function that decides the agent's steps for one state and one action. */
 export type Rule = (snapshot: Snapshot, call: AgentCall) => Decision;
 
-/** Returns the decision to end the action with this exit code, without a step. The function itself does not end the process. */
+/**
+ * Returns the decision to end the action with this exit code, without a step. The function itself does not end the
+ * process.
+ */
 export function exit(then: ExitCodeName, because?: Reason): Decision {
   return { steps: [], then, ...(because === undefined ? {} : { because }) };
 }
@@ -48,8 +51,8 @@ const pollMs = 200;
 const minRemainingMs = 500;
 
 /**
- * Returns a rule that waits briefly and takes a new snapshot, until the state of the server or cluster changes. Shortly before the deadline
- * the action fails with the reason that `because` returns.
+ * Returns a rule that waits briefly and takes a new snapshot, until the state of the server or cluster changes. Shortly
+ * before the deadline the action fails with the reason that `because` returns.
  */
 export function waitOrFail(
   because: (snapshot: Snapshot, call: AgentCall) => Reason,

@@ -18,7 +18,10 @@ import {
 import { describeStep, type Step } from './steps.ts';
 import type { TableAction } from './table.ts';
 
-/** What `cfha explain` reports about one node: the state of its server, the outcome of each action, and whether it can be promoted. */
+/**
+ * What `cfha explain` reports about one node: the state of its server, the outcome of each action, and whether it can
+ * be promoted.
+ */
 export type Explanation = {
   readonly resource: string;
   readonly node: string;
@@ -123,12 +126,15 @@ function findServerStateObjections(snapshot: Snapshot): readonly string[] {
   ]);
 }
 
-/** The maximum number of snapshots in a simulated promotion. A real promotion needs fewer snapshots to reach the step `promote server`. */
+/**
+ * The maximum number of snapshots in a simulated promotion. A real promotion needs fewer snapshots to reach the step
+ * `promote server`.
+ */
 const maxSimulatedSnapshots = 5;
 
 /**
- * Returns why the agent would refuse a promotion now; undefined if it would promote. The function applies the rule for `promote` to
- * simulated snapshots, and assumes that every write of an attribute succeeds.
+ * Returns why the agent would refuse a promotion now; undefined if it would promote. The function applies the rule for
+ * `promote` to simulated snapshots, and assumes that every write of an attribute succeeds.
  */
 function simulatePromotionRefusal(before: Snapshot, call: AgentCall): string | undefined {
   let snapshot = before;
@@ -158,9 +164,9 @@ function simulateStep(snapshot: Snapshot, step: Step, call: AgentCall): Snapshot
 }
 
 /**
- * Returns, for each other online node, the attribute `data-status` of all nodes in that node's copy of the CIB. `before` is the real
- * snapshot, and `now` the simulated one. If a copy was not queried, or the simulation has changed the value, the function uses the value in
- * this node's CIB.
+ * Returns, for each other online node, the attribute `data-status` of all nodes in that node's copy of the CIB.
+ * `before` is the real snapshot, and `now` the simulated one. If a copy was not queried, or the simulation has changed
+ * the value, the function uses the value in this node's CIB.
  */
 function simulatePeerRecords(now: Snapshot, before: Snapshot, call: AgentCall): NonNullable<Snapshot['peerRecords']> {
   const recorded = (snapshot: Snapshot, node: string) => readAttribute(snapshot, call, { node, key: 'dataStatus' });

@@ -1,4 +1,5 @@
-// Parses the environment variables with which Pacemaker calls the agent into typed values, and collects an error for each invalid one.
+// Parses the environment variables with which Pacemaker calls the agent into typed values, and collects an error for
+// each invalid one.
 import {
   parameters as declared,
   type ParameterDeclaration,
@@ -21,7 +22,10 @@ export type Notification = {
   readonly promoted: readonly string[];
 };
 
-/** One call of the agent by Pacemaker, parsed from the environment variables: the resource, its parameters and the time-out. */
+/**
+ * One call of the agent by Pacemaker, parsed from the environment variables: the resource, its parameters and the
+ * time-out.
+ */
 export type AgentCall = {
   /** The name of the resource without its instance number: `postgresql` for `postgresql:1`. */
   readonly resource: string;
@@ -44,13 +48,16 @@ export type AgentCall = {
   readonly thorough: boolean;
   readonly timeoutMs: number;
   readonly notification: Notification | undefined;
-  /** True if Pacemaker reports that no other instance runs. No other node can then get newer data, so a demotion may remove PGSQL.lock. */
+  /**
+   * True if Pacemaker reports that no other instance runs. No other node can then get newer data, so a demotion may
+   * remove PGSQL.lock.
+   */
   readonly alone: boolean;
 };
 
 /**
- * Returns the resource's parameters, and an error message for each invalid one. An invalid value is replaced by the default. An empty value
- * means the default too, unless the parameter is a string.
+ * Returns the resource's parameters, and an error message for each invalid one. An invalid value is replaced by the
+ * default. An empty value means the default too, unless the parameter is a string.
  */
 export function readParameters(env: Environment): {
   readonly parameters: ParameterValues;
@@ -77,8 +84,8 @@ const splitNodeNames = (text: string | undefined): readonly string[] =>
   (text ?? '').toLowerCase().split(/\s+/).filter(Boolean);
 
 /**
- * Parses Pacemaker's call from the environment variables. The result lacks the node's name, because finding the name may need a run of
- * crm_node.
+ * Parses Pacemaker's call from the environment variables. The result lacks the node's name, because finding the name
+ * may need a run of crm_node.
  */
 export function readAgentCall(
   env: Environment,
@@ -104,31 +111,34 @@ export function readAgentCall(
 }
 
 /**
- * Returns how many ms before Pacemaker's time-out the agent ends. The agent ends early because Pacemaker shows no exit reason for an action
- * that has timed out.
+ * Returns how many ms before Pacemaker's time-out the agent ends. The agent ends early because Pacemaker shows no exit
+ * reason for an action that has timed out.
  */
 export function calculateTimeoutMarginMs({ timeoutMs }: Pick<AgentCall, 'timeoutMs'>): number {
   return Math.min(3000, timeoutMs / 10);
 }
 
 /**
- * Subtracts the age of this process (`startupMs`, rounded down to seconds) from the call's time-out. Pacemaker's time-out runs from the
- * start of the process, and an overloaded node needs seconds to load the executable. At most half of the time-out is subtracted, because
- * the age can be too high. A long-running shell that starts the agent by `exec` passes its own age on.
+ * Subtracts the age of this process (`startupMs`, rounded down to seconds) from the call's time-out. Pacemaker's
+ * time-out runs from the start of the process, and an overloaded node needs seconds to load the executable. At most
+ * half of the time-out is subtracted, because the age can be too high. A long-running shell that starts the agent by
+ * `exec` passes its own age on.
  */
 export function deductStartup<Call extends Pick<AgentCall, 'timeoutMs'>>(call: Call, startupMs: number): Call {
   const seconds = Math.floor(Math.min(startupMs, call.timeoutMs / 2) / 1000);
   return seconds > 0 ? { ...call, timeoutMs: call.timeoutMs - seconds * 1000 } : call;
 }
 
-/** Returns 0 for a missing or invalid number: in Pacemaker's meta-attributes, 0 and a missing value both mean "not set". */
+/**
+ * Returns 0 for a missing or invalid number: in Pacemaker's meta-attributes, 0 and a missing value both mean "not set".
+ */
 function parseNumberOrZero(text: string | undefined): number {
   return Math.max(0, Number(text ?? '0')) || 0;
 }
 
 /**
- * Returns Pacemaker's list of unpromoted nodes; a single space means an empty list. Undefined means that Pacemaker has passed no list, so
- * other instances may be running.
+ * Returns Pacemaker's list of unpromoted nodes; a single space means an empty list. Undefined means that Pacemaker has
+ * passed no list, so other instances may be running.
  */
 function readUnpromotedNodes(env: Environment): string | undefined {
   return readMetaVariable(env, 'notify_slave_uname') ?? readMetaVariable(env, 'notify_unpromoted_uname');
@@ -160,8 +170,9 @@ export function isReplicated(call: Pick<AgentCall, 'parameters'>): boolean {
 }
 
 /**
- * Returns true if the agent acts on the notifications after a demotion and a promotion. Pacemaker waits for them, and so do the clients. Two
- * nodes with election=published need neither: the promotion deletes the new primary's position, and the standby's next monitor its own.
+ * Returns true if the agent acts on the notifications after a demotion and a promotion. Pacemaker waits for them, and
+ * so do the clients. Two nodes with election=published need neither: the promotion deletes the new primary's position,
+ * and the standby's next monitor its own.
  */
 export function needsRoleNotifications({ parameters, members }: Pick<AgentCall, 'parameters' | 'members'>): boolean {
   return parameters.election !== 'published' || members.length > 2;

@@ -1,5 +1,5 @@
-// The loop of an action: take a snapshot (look), decide, and execute the steps. The loop repeats until a decision has an exit code. A rule
-// contains no loop: to wait or retry, it returns `look again`.
+// The loop of an action: take a snapshot (look), decide, and execute the steps. The loop repeats until a decision has
+// an exit code. A rule contains no loop: to wait or retry, it returns `look again`.
 import type { ExitCodeName } from '../meta/exit-codes.ts';
 import type { AgentCall } from './invocation.ts';
 import { decide, type Action } from './decide.ts';
@@ -9,8 +9,8 @@ import type { Snapshot } from './snapshot.ts';
 import { describeStep, isOverlapping, type Step } from './steps.ts';
 
 /**
- * The loop reads and changes the server and the cluster through this interface. The simulator in test/harness/simulation has its own
- * implementation.
+ * The loop reads and changes the server and the cluster through this interface. The simulator in
+ * test/harness/simulation has its own implementation.
  */
 export interface NodeInterface {
   look(): Promise<Snapshot>;
@@ -22,8 +22,8 @@ export interface NodeInterface {
 export type ActionResult = { readonly exit: ExitCodeName; readonly because?: Reason };
 
 /**
- * A request of the loop to its caller: take a snapshot, log a decision, or execute a step. `begin` starts a step without waiting for it, and
- * `join` waits for all such steps.
+ * A request of the loop to its caller: take a snapshot, log a decision, or execute a step. `begin` starts a step
+ * without waiting for it, and `join` waits for all such steps.
  */
 export type LoopRequest =
   | { readonly turn: 'look' }
@@ -34,7 +34,10 @@ export type LoopRequest =
 /** The caller's reply: a snapshot for `look`; for `act`, the reason if the step has failed. */
 export type LoopReply = Snapshot | Reason | undefined;
 
-/** Runs the loop of one action as a generator of requests. The caller may stop after any request, to simulate an agent that is killed. */
+/**
+ * Runs the loop of one action as a generator of requests. The caller may stop after any request, to simulate an agent
+ * that is killed.
+ */
 export function* generateLoopRequests(
   action: Action,
   call: AgentCall,
@@ -59,7 +62,8 @@ export function* generateLoopRequests(
 function* generateStepRequests(steps: readonly Step[]): Generator<LoopRequest, ActionResult | undefined, LoopReply> {
   for (const step of steps) {
     const because = (yield { turn: isOverlapping(step) ? 'begin' : 'act', step }) as Reason | undefined;
-    // If a directory cannot be created, the exit code `permission` lets Pacemaker try another node, as with the pgsql agent.
+    // If a directory cannot be created, the exit code `permission` lets Pacemaker try another node, as with the pgsql
+    // agent.
     if (because !== undefined) return { exit: step.do === 'make directories' ? 'permission' : 'generic', because };
   }
   return undefined;
@@ -110,7 +114,10 @@ const repeatableSteps: readonly Step['do'][] = [
   'kill orphans',
 ];
 
-/** Returns the steps whose effect the next snapshot must show: all but the repeatable ones, and none if the decision ends the action. */
+/**
+ * Returns the steps whose effect the next snapshot must show: all but the repeatable ones, and none if the decision
+ * ends the action.
+ */
 function selectChangingSteps({ steps, then }: Decision): readonly Step[] {
   return then === 'look again' ? steps.filter((step) => !repeatableSteps.includes(step.do)) : [];
 }
@@ -120,8 +127,9 @@ function areSameSteps(now: readonly Step[], before: readonly Step[]): boolean {
 }
 
 /**
- * Ends an action whose steps have changed nothing, because the loop would repeat them forever. If the repeated steps include a start of the
- * server, the server must have exited after that start. The action then reports the error from the server's log.
+ * Ends an action whose steps have changed nothing, because the loop would repeat them forever. If the repeated steps
+ * include a start of the server, the server must have exited after that start. The action then reports the error from
+ * the server's log.
  */
 function endWithoutProgress({ steps, otherwise }: Decision): Decision {
   if (otherwise !== undefined) return { steps: [], then: otherwise.exit, because: otherwise.because };

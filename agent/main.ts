@@ -43,8 +43,8 @@ const writeLogLine: WriteLogLine = (severity, text) =>
   process.stderr.write(cleanLines(formatStderrLine(`${severity.toUpperCase()}: `, text)));
 
 /**
- * Runs an OCF action or, for the arguments `rejoin RESOURCE`, the background job that rewinds or clones this node. Fails with the usage
- * message for other arguments.
+ * Runs an OCF action or, for the arguments `rejoin RESOURCE`, the background job that rewinds or clones this node.
+ * Fails with the usage message for other arguments.
  */
 async function handleCall([argument, ...more]: readonly string[], started: number): Promise<ActionResult> {
   if (argument === 'rejoin' && more.length === 1) return runBackgroundRejoin(more.join(), started);
@@ -73,8 +73,8 @@ const getCallerUid = (): number => process.getuid?.() ?? -1;
 const rootUser: User = { name: 'root', uid: 0, gid: 0, home: '/root' };
 
 /**
- * Returns the owner of the data directory. The agent acts as this owner if the user in pgdba does not exist, because a stop must still end
- * the server.
+ * Returns the owner of the data directory. The agent acts as this owner if the user in pgdba does not exist, because a
+ * stop must still end the server.
  */
 function findDataOwner({ pgdata, pgdba: name }: AgentCall['parameters']): User {
   const owner = readFileOwner(pgdata);
@@ -82,14 +82,14 @@ function findDataOwner({ pgdata, pgdba: name }: AgentCall['parameters']): User {
 }
 
 /**
- * The time limit of the background job that rewinds or clones this node. 14 days is longer than any base backup, and below the limit of
- * setTimeout (24.8 days).
+ * The time limit of the background job that rewinds or clones this node. 14 days is longer than any base backup, and
+ * below the limit of setTimeout (24.8 days).
  */
 const maxRejoinMs = 14 * 86_400_000;
 
 /**
- * The main function of the background job's systemd unit. Runs the action `start` without Pacemaker's time-out, so that a rewind or base
- * backup can take hours. docs/decisions/0010.
+ * The main function of the background job's systemd unit. Runs the action `start` without Pacemaker's time-out, so that
+ * a rewind or base backup can take hours. docs/decisions/0010.
  */
 async function runBackgroundRejoin(resource: string, started: number): Promise<ActionResult> {
   const record = readRejoinJobRecord(resource);
@@ -179,16 +179,16 @@ async function runRules(context: ActionContext, nodeInterface: NodeInterface | u
 }
 
 /**
- * Returns true for a recurring monitor that queries the CIB. Such a monitor starts to take its first snapshot while the parameters are
- * still being validated. That is safe, because taking a snapshot changes nothing. docs/decisions/0011.
+ * Returns true for a recurring monitor that queries the CIB. Such a monitor starts to take its first snapshot while the
+ * parameters are still being validated. That is safe, because taking a snapshot changes nothing. docs/decisions/0011.
  */
 function canTakeSnapshotEarly(action: string, { call }: Pick<ActionContext, 'call'>, isStatusAction = false): boolean {
   return action === 'monitor' && !isStatusAction && !call.probe && selectQueries(action, call).cluster;
 }
 
 /**
- * Returns after one turn of the event loop. By then Node.js has sent the first packet to PostgreSQL, so PostgreSQL works while the agent
- * validates the parameters.
+ * Returns after one turn of the event loop. By then Node.js has sent the first packet to PostgreSQL, so PostgreSQL
+ * works while the agent validates the parameters.
  */
 function yieldToEventLoop(): Promise<void> {
   return new Promise((resolve) => setImmediate(resolve));

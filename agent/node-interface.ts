@@ -42,8 +42,8 @@ export function createNodeInterface(context: ActionContext, log: WriteLogLine): 
 }
 
 /**
- * Starts to take a snapshot at once, and returns an interface whose first `look` returns that snapshot. The caller can validate the
- * parameters meanwhile.
+ * Starts to take a snapshot at once, and returns an interface whose first `look` returns that snapshot. The caller can
+ * validate the parameters meanwhile.
  */
 export function startFirstSnapshot(nodeInterface: NodeInterface): NodeInterface {
   let first: Promise<Snapshot> | undefined = nodeInterface.look();

@@ -1,5 +1,5 @@
-// Every message of the agent. Tests and alerts match the message code; the text is for administrators. docs/messages.md lists the messages,
-// and remedies.ts has the remedy for each.
+// Every message of the agent. Tests and alerts match the message code; the text is for administrators. docs/messages.md
+// lists the messages, and remedies.ts has the remedy for each.
 import { quoted } from '../lib/host/processes/shell.ts';
 import { describeUnknownVersion, supportedVersions, unknownVersionEffect } from '../lib/postgres/versions.ts';
 
@@ -220,8 +220,8 @@ export const maxExitReasonBytes = 127;
 export const truncationMark = '… cfha explain';
 
 /**
- * Returns the exit reason for Pacemaker, in at most `maxExitReasonBytes` bytes. A longer text is truncated, and ends with the command that
- * prints the complete text.
+ * Returns the exit reason for Pacemaker, in at most `maxExitReasonBytes` bytes. A longer text is truncated, and ends
+ * with the command that prints the complete text.
  */
 export function formatExitReason(reason: Reason): string {
   const text = formatReason(reason);

@@ -1,5 +1,5 @@
-// What an administrator does about each message of the agent. `cfha explain CODE` and docs/messages.md print this text. Links are relative
-// to docs/.
+// What an administrator does about each message of the agent. `cfha explain CODE` and docs/messages.md print this text.
+// Links are relative to docs/.
 import { supportedVersions } from '../lib/postgres/versions.ts';
 import { defectReportAdvice } from '../meta/defect-report.ts';
 import type { reasons } from './reasons.ts';

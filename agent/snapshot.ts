@@ -1,4 +1,5 @@
-// Defines the snapshot: the facts that the agent reads before it decides. Also derives the state of the server from a snapshot.
+// Defines the snapshot: the facts that the agent reads before it decides. Also derives the state of the server from a
+// snapshot.
 import type { SourceTablespace } from '../lib/postgres/data/base-backup.ts';
 import type { Lsn } from '../lib/postgres/wal/lsn.ts';
 import type { PostmasterStatus } from '../lib/postgres/server/pidfile.ts';
@@ -23,7 +24,10 @@ export type StatusQueryResult =
 /** The state of the background job that rewinds or clones this node. */
 export type RejoinJob =
   | { readonly state: 'runs' }
-  /** The job has failed or was killed. `atMs`: the time when the job failed or, if it was killed, when it started, in ms since 1970. */
+  /**
+   * The job has failed or was killed. `atMs`: the time when the job failed or, if it was killed, when it started, in ms
+   * since 1970.
+   */
   | { readonly state: 'failed'; readonly because: Reason; readonly atMs: number };
 
 /** The state of the diverged WAL that the agent saves before a rewind or clone, and the result of that rewind. */
@@ -41,8 +45,8 @@ export type FailedBackup = {
   /** The name of the primary's node. */
   readonly primary: string;
   /**
-   * `error`: the error message that all these attempts had. `words`: the warnings and errors of the failed program, for the message to the
-   * administrator.
+   * `error`: the error message that all these attempts had. `words`: the warnings and errors of the failed program, for
+   * the message to the administrator.
    */
   readonly error: string;
   readonly words: string;
@@ -51,7 +55,10 @@ export type FailedBackup = {
   readonly byConsent: boolean;
 };
 
-/** The size and tablespaces of the primary's data, and whether this node can take a base backup. `unknown`: why the query has failed. */
+/**
+ * The size and tablespaces of the primary's data, and whether this node can take a base backup. `unknown`: why the
+ * query has failed.
+ */
 export type BaseBackupFacts =
   | {
       readonly bytes: number;
@@ -64,15 +71,15 @@ export type BaseBackupFacts =
   | { readonly unknown: string };
 
 /**
- * The values with which the server would start now, for the settings that the agent relies on. A setting that is not configured anywhere is
- * left out.
+ * The values with which the server would start now, for the settings that the agent relies on. A setting that is not
+ * configured anywhere is left out.
  */
 export type ConfiguredSettings =
   | {
       readonly settings: Settings;
       /**
-       * The primary's values of settings that a standby must at least match, such as max_connections. Read from pg_control; undefined if
-       * unknown.
+       * The primary's values of settings that a standby must at least match, such as max_connections. Read from
+       * pg_control; undefined if unknown.
        */
       readonly limits: StandbyLimits | undefined;
       /** The names of the settings on the running server's command line. */
@@ -81,14 +88,14 @@ export type ConfiguredSettings =
   | { readonly unreadable: string };
 
 /**
- * The timeline history that a standby publishes for a comparison of WAL, with a checksum of the last part of its WAL. The checksum is
- * undefined if pg_wal lacks that WAL.
+ * The timeline history that a standby publishes for a comparison of WAL, with a checksum of the last part of its WAL.
+ * The checksum is undefined if pg_wal lacks that WAL.
  */
 export type PublishedHistory = { readonly lineage: TimelineHistory; readonly sum: string | undefined };
 
 /**
- * The timeline history and checksum of this node. `sums`: for each other node, the checksum of this node's WAL just before that node's end
- * of WAL.
+ * The timeline history and checksum of this node. `sums`: for each other node, the checksum of this node's WAL just
+ * before that node's end of WAL.
  */
 export type HistoryComparison = PublishedHistory & { readonly sums: Readonly<Record<string, string | undefined>> };
 
@@ -136,19 +143,29 @@ export type Snapshot = {
   readonly cleanShutdown?: boolean | undefined;
   /** The LSN of the shutdown checkpoint of a former primary. Undefined: not queried, or none. */
   readonly shutdownAt?: Lsn | undefined;
-  /** How long recovery has waited for the current restore_command. Undefined: not queried, or recovery does not wait. */
+  /**
+   * How long recovery has waited for the current restore_command. Undefined: not queried, or recovery does not wait.
+   */
   readonly restoringMs?: number | undefined;
   readonly recovery?: RecoveryProgress | undefined;
   readonly order?: ServerOrder | undefined;
   /** Why the server has ended or its recovery has failed; empty if no cause was found. Undefined: not queried. */
   readonly cause?: string | undefined;
-  /** True if PGSQL.lock exists. The agent writes that file before a promotion, so the file marks a current or former primary. */
+  /**
+   * True if PGSQL.lock exists. The agent writes that file before a promotion, so the file marks a current or former
+   * primary.
+   */
   readonly lock: boolean;
   /** True if the data directory is a base backup that was never started. Undefined: not queried. */
   readonly freshBackup?: boolean;
-  /** True if the data have not diverged, and pg_wal has files that this node has not archived. A standby would remove them. */
+  /**
+   * True if the data have not diverged, and pg_wal has files that this node has not archived. A standby would remove
+   * them.
+   */
   readonly unarchivedWal?: true;
-  /** True if the agent wrote PGSQL.lock because this node has run as a primary without a recorded promotion (a rogue). */
+  /**
+   * True if the agent wrote PGSQL.lock because this node has run as a primary without a recorded promotion (a rogue).
+   */
   readonly rogueLock?: boolean;
   /** True if tmpdir has recovery.conf, which the agent writes whenever it starts a standby. */
   readonly ranAsStandby?: boolean;
@@ -170,7 +187,9 @@ export type Snapshot = {
   readonly failedCopy?: FailedBackup | undefined;
   /** The systemd unit that rewinds or clones this node; undefined if there is none. */
   readonly job?: RejoinJob | undefined;
-  /** True if this action can start a background job: systemd runs on this node, and the action is not itself that job. */
+  /**
+   * True if this action can start a background job: systemd runs on this node, and the action is not itself that job.
+   */
   readonly background?: boolean;
   /** True if this start is the background job, for which Pacemaker does not wait. */
   readonly isJob?: boolean;
@@ -198,11 +217,14 @@ export type Snapshot = {
   readonly summarizerFiles?: SummarizerFiles;
   /** Undefined: no rule needs them. */
   readonly addresses?: AddressFacts | undefined;
-  /** The state of the cluster from the CIB. Undefined: not queried, or unreadable; `clusterFailure` then has the error. */
+  /**
+   * The state of the cluster from the CIB. Undefined: not queried, or unreadable; `clusterFailure` then has the error.
+   */
   readonly cluster: Cluster | undefined;
   readonly clusterFailure?: string | undefined;
   /**
-   * The attribute `data-status` of each node in the CIB copy of each other online node. The entry of a node that does not answer is empty.
+   * The attribute `data-status` of each node in the CIB copy of each other online node. The entry of a node that does
+   * not answer is empty.
    */
   readonly peerRecords?: Readonly<Record<string, Readonly<Record<string, string>>>> | undefined;
   /** The time of this snapshot, in ms since 1970. */
@@ -216,7 +238,8 @@ export type Snapshot = {
  * - `stopped`: no postmaster runs.
  * - `starting`: the server is recovering, and accepts no connections yet.
  * - `stopping`: the server is shutting down.
- * - `standby`, `primary`: the server answers in that role. If the action does not query the server, standby.signal shows the role.
+ * - `standby`, `primary`: the server answers in that role. If the action does not query the server, standby.signal
+ *   shows the role.
  * - `full`: all connections are in use.
  * - `locked`: the server works, but refuses the agent's login or its query.
  * - `hung`: the server accepts a connection, but does not answer.

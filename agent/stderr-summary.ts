@@ -15,8 +15,8 @@ export function convertErrorToResult(error: unknown): ActionResult {
 }
 
 /**
- * Returns the result of an action as text for stderr. For a failure, the output has Pacemaker's exit reason, preceded by the complete
- * message if the exit reason is truncated.
+ * Returns the result of an action as text for stderr. For a failure, the output has Pacemaker's exit reason, preceded
+ * by the complete message if the exit reason is truncated.
  */
 export function formatActionResult({ exit, because }: Required<ActionResult>): string {
   const isHealthy = exit === 'success' || exit === 'promoted' || exit === 'notRunning';
@@ -28,7 +28,10 @@ export function formatActionResult({ exit, because }: Required<ActionResult>): s
 
 const maxLineLength = 8000;
 
-/** Returns the prefix and the text as exactly one line, because a line break in the text could forge a second exit reason. */
+/**
+ * Returns the prefix and the text as exactly one line, because a line break in the text could forge a second exit
+ * reason.
+ */
 export function formatStderrLine(prefix: string, text: string): string {
   return `${prefix}${cleanLine(text, maxLineLength)}\n`;
 }

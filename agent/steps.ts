@@ -1,10 +1,11 @@
-// The changes that the agent can make, as data. Executing a step needs no further decision, and a step can be repeated without harm.
+// The changes that the agent can make, as data. Executing a step needs no further decision, and a step can be repeated
+// without harm.
 import type { SummarizerStep } from '../lib/postgres/summarizer/rule.ts';
 import type { AttributeKey } from '../meta/attributes.ts';
 
 /**
- * Files that the agent writes or removes. standby.signal and postmaster.pid are in the data directory. The file `rejoin` marks an
- * unfinished rewind, and is in the agent's state directory. The others are in tmpdir.
+ * Files that the agent writes or removes. standby.signal and postmaster.pid are in the data directory. The file
+ * `rejoin` marks an unfinished rewind, and is in the agent's state directory. The others are in tmpdir.
  */
 export type AgentFileName =
   | 'recovery.conf'
@@ -27,8 +28,8 @@ export type EarlyAddress = { readonly address: string; readonly device: string }
 
 export type Step =
   /**
-   * `must`: the action fails if the attribute cannot be written, because later steps rely on it. Without `must`, a failed write is only
-   * logged, and the next monitor tries again. `overlaps`: see `overlapWrites`.
+   * `must`: the action fails if the attribute cannot be written, because later steps rely on it. Without `must`, a
+   * failed write is only logged, and the next monitor tries again. `overlaps`: see `overlapWrites`.
    */
   | {
       readonly do: 'set attribute';
@@ -56,13 +57,17 @@ export type Step =
       /** Settings for the server's command line, because the configuration has other values. */
       readonly overrides?: readonly SettingOverride[];
       /**
-       * True if the standby follows no primary and no WAL archive, because its data must first be compared with those of the next primary.
+       * True if the standby follows no primary and no WAL archive, because its data must first be compared with those
+       * of the next primary.
        */
       readonly isolated?: true;
     }
   /** Fails the action, and reports from the server's log why the server exited soon after its start. */
   | { readonly do: 'report ended server' }
-  /** Appends the WAL of the node `from` to this standby's, whose positions are decimal LSNs. A failure does not fail the action. */
+  /**
+   * Appends the WAL of the node `from` to this standby's, whose positions are decimal LSNs. A failure does not fail the
+   * action.
+   */
   | {
       readonly do: 'fetch unsent WAL';
       readonly from: string;
@@ -73,15 +78,20 @@ export type Step =
     }
   /** Like `start server`, this step waits only a few seconds. The next snapshots show the rest of a long recovery. */
   | { readonly do: 'promote server' }
-  /** Repeats the request to promote, which a restart would lose, and waits briefly. A failure does not fail the action. */
+  /**
+   * Repeats the request to promote, which a restart would lose, and waits briefly. A failure does not fail the action.
+   */
   | { readonly do: 'continue promotion' }
   /** Ends the first segment of a new timeline, so that it is archived. A failure does not fail the action. */
   | { readonly do: 'archive first segment' }
-  /** Waits briefly for the recovery of the promoted node. Unlike `wait`, this step prolongs the time limit of the background job. */
+  /**
+   * Waits briefly for the recovery of the promoted node. Unlike `wait`, this step prolongs the time limit of the
+   * background job.
+   */
   | { readonly do: 'await primary' }
   /**
-   * Starts a fast shutdown, changes to an immediate shutdown after `fastSeconds`, and sends SIGKILL before the deadline. The step ends when
-   * no postmaster runs.
+   * Starts a fast shutdown, changes to an immediate shutdown after `fastSeconds`, and sends SIGKILL before the
+   * deadline. The step ends when no postmaster runs.
    */
   | { readonly do: 'stop server'; readonly fastSeconds: number }
   /** Kills the processes that have outlived the postmaster. The action fails if one is left at its deadline. */
@@ -98,14 +108,18 @@ export type Step =
   | SummarizerStep
   /** Creates a slot. A failure does not fail the action. */
   | { readonly do: 'create slot'; readonly name: string }
-  /** Drops a slot if no client uses it. `evenActive`: ends the client's session first. A failure does not fail the action. */
+  /**
+   * Drops a slot if no client uses it. `evenActive`: ends the client's session first. A failure does not fail the
+   * action.
+   */
   | { readonly do: 'drop slot'; readonly name: string; readonly evenActive?: true }
   /** Drops the slot and creates it again. */
   | { readonly do: 'renew slot'; readonly name: string }
   /** Runs crash recovery in single-user mode, and shuts the server down cleanly. */
   | { readonly do: 'recover server' }
   /**
-   * Saves the WAL that a rewind or clone would discard, in the folder `folder` of TMPDIR/kept. LSNs have the form that PostgreSQL prints.
+   * Saves the WAL that a rewind or clone would discard, in the folder `folder` of TMPDIR/kept. LSNs have the form that
+   * PostgreSQL prints.
    */
   | {
       readonly do: 'preserve diverged WAL';
@@ -120,17 +134,23 @@ export type Step =
   | { readonly do: 'keep unarchived WAL'; readonly end: string }
   | { readonly do: 'rewind'; readonly folder: string }
   /**
-   * Takes a base backup into a sibling of the data directory. Renames that directory when the backup is complete and flushed with fsync.
-   * `bytes`: the approximate size of the backup.
+   * Takes a base backup into a sibling of the data directory. Renames that directory when the backup is complete and
+   * flushed with fsync. `bytes`: the approximate size of the backup.
    */
   | {
       readonly do: 'take base backup';
       readonly bytes: number;
-      /** The primary's node, and whether an administrator has requested the backup. Both are recorded if the backup fails. */
+      /**
+       * The primary's node, and whether an administrator has requested the backup. Both are recorded if the backup
+       * fails.
+       */
       readonly from?: string;
       readonly byConsent?: true;
     }
-  /** Records that an administrator's request for a base backup is used up, so that only a new request allows another attempt. */
+  /**
+   * Records that an administrator's request for a base backup is used up, so that only a new request allows another
+   * attempt.
+   */
   | { readonly do: 'end consent' }
   /** Makes the complete base backup the data directory. The old data remain in a sibling directory. */
   | { readonly do: 'put base backup in place' }
@@ -139,7 +159,10 @@ export type Step =
   | { readonly do: 'start rejoin' }
   /** Stops the systemd unit that `start rejoin` has started. */
   | { readonly do: 'end rejoin' }
-  /** Refuses new connections to PostgreSQL's port at these addresses, until `open addresses`. A failure does not fail the action. */
+  /**
+   * Refuses new connections to PostgreSQL's port at these addresses, until `open addresses`. A failure does not fail
+   * the action.
+   */
   | { readonly do: 'close addresses'; readonly addresses: readonly string[] }
   | { readonly do: 'open addresses' }
   /** Adds and announces the address. A failure does not fail the action. */
@@ -151,9 +174,9 @@ export type Step =
   | { readonly do: 'wait'; readonly ms: number; readonly rereadsCib?: true };
 
 /**
- * Lets the following steps start while these attributes are written. The next snapshot and the end of the action wait for the writes. A
- * write with `must` never overlaps. So no step can rely on an overlapping write, which might just as well have failed. The following steps
- * must not write the same attributes.
+ * Lets the following steps start while these attributes are written. The next snapshot and the end of the action wait
+ * for the writes. A write with `must` never overlaps. So no step can rely on an overlapping write, which might just as
+ * well have failed. The following steps must not write the same attributes.
  */
 export function overlapWrites(steps: readonly Step[]): readonly Step[] {
   return steps.map((step) => (step.do === 'set attribute' && step.must !== true ? { ...step, overlaps: true } : step));
@@ -163,7 +186,10 @@ export function isOverlapping(step: Step): boolean {
   return step.do === 'set attribute' && step.overlaps === true;
 }
 
-/** Describes a step in one line, for logs and generated pages. File contents are left out, because they may include a password. */
+/**
+ * Describes a step in one line, for logs and generated pages. File contents are left out, because they may include a
+ * password.
+ */
 export function describeStep(step: Step): string {
   switch (step.do) {
     case 'set attribute':

@@ -1,7 +1,7 @@
-// The rules of the agent in one table: a row for each state of the server, and a column for each action. docs/reference/behaviour.md shows the table.
-// A rule gets only the current snapshot, and nothing from earlier snapshots. One action can use several rows (demote: primary, then
-// stopped), so each rule must be correct regardless of the earlier steps. Facts that must outlive an action are in Pacemaker's node
-// attributes.
+// The rules of the agent in one table: a row for each state of the server, and a column for each action.
+// docs/reference/behaviour.md shows the table. A rule gets only the current snapshot, and nothing from earlier
+// snapshots. One action can use several rows (demote: primary, then stopped), so each rule must be correct regardless
+// of the earlier steps. Facts that must outlive an action are in Pacemaker's node attributes.
 import { exit, waitOrFail, type Decision, type Rule } from './decision.ts';
 import { freeConnectionsForPromotion } from './rules/election/full-standby.ts';
 import { describeServerFailure, type ServerState } from './snapshot.ts';

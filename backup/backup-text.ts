@@ -17,7 +17,9 @@ export function buildBackupJson(backup: Backup, lineage: Lineage): object {
   };
 }
 
-/** Returns the end time of a backup, rounded up to a second, so that a restore to the printed time can use this backup. */
+/**
+ * Returns the end time of a backup, rounded up to a second, so that a restore to the printed time can use this backup.
+ */
 export const formatEndTime = ({ endedMs }: Backup): string => formatTime(Math.ceil(endedMs / 1000) * 1000);
 
 export function formatBackup(backup: Backup, lineage: Lineage): string {

@@ -1,4 +1,5 @@
-// Implements the reading of `cfha backup check`: the files of the backups, their WAL, the archive's end and the age of the newest backup.
+// Implements the reading of `cfha backup check`: the files of the backups, their WAL, the archive's end and the age of
+// the newest backup.
 import { timeOfDayMs } from '../lib/host/clock.ts';
 import { OperationalError } from '../lib/host/processes/exec.ts';
 import type { Job } from '../lib/jobs/job.ts';
@@ -26,7 +27,10 @@ type StoreCheck = {
   readonly text: string;
 };
 
-/** `mayRotate`: of a large store, read only the day's backup and the WAL after it. The names of all segments are still checked. */
+/**
+ * `mayRotate`: of a large store, read only the day's backup and the WAL after it. The names of all segments are still
+ * checked.
+ */
 export async function checkStore(job: Job, mayRotate: boolean): Promise<StoreCheck> {
   const reach = await surveyReach(job);
   const usable = listUsableBackups(reach.store);

@@ -1,5 +1,5 @@
-// Implements `cfha backup take`, `list`, `check`, `prove` and `run`. Each command returns its exit code, and throws if it cannot do its
-// work.
+// Implements `cfha backup take`, `list`, `check`, `prove` and `run`. Each command returns its exit code, and throws if
+// it cannot do its work.
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { PlannedSteps } from '../lib/command/plan.ts';
 import type { Preview } from '../lib/command/unattended.ts';
@@ -24,7 +24,8 @@ import { addBackup, describeBackup, type BackupRequest } from './take.ts';
 import { listUndelayedStandbys } from '../lib/pacemaker/standbys.ts';
 
 /**
- * Runs `work`. If `work` throws, stores the error as the job's result, and throws it again. An interruption is not stored.
+ * Runs `work`. If `work` throws, stores the error as the job's result, and throws it again. An interruption is not
+ * stored.
  */
 async function runAndPublishFailure<T>(job: Job, name: JobName, work: () => Promise<T>): Promise<T> {
   try {
@@ -65,8 +66,9 @@ async function expectBackupNode(job: Job): Promise<void> {
 }
 
 /**
- * Throws unless this node runs the primary or a streaming standby. A backup of a disconnected standby, or of a primary that the cluster has
- * not promoted, has old data. Such a backup would still count as the newest one, so older backups with better data could expire.
+ * Throws unless this node runs the primary or a streaming standby. A backup of a disconnected standby, or of a primary
+ * that the cluster has not promoted, has old data. Such a backup would still count as the newest one, so older backups
+ * with better data could expire.
  */
 async function expectBackupSource(job: Job): Promise<ServerStatus> {
   getBackupSettings(job);
@@ -108,8 +110,8 @@ export async function listBackups(job: Job): Promise<0> {
 }
 
 /**
- * Returns exit code 3 if a backup or its WAL is damaged or missing, or if the newest backup is too old. `mayRotate`: of a large store, read
- * only the day's part.
+ * Returns exit code 3 if a backup or its WAL is damaged or missing, or if the newest backup is too old. `mayRotate`: of
+ * a large store, read only the day's part.
  */
 export async function checkBackups(job: Job, mayRotate = false): Promise<0 | 3> {
   getBackupSettings(job);
@@ -133,9 +135,9 @@ export async function planProof(job: Job): Promise<PlannedSteps> {
 }
 
 /**
- * Runs a restore proof: a trial restore that must contain the newest marker row (markers.ts). The trial needs a backup, and a marker row
- * that was archived after that backup. If either is missing, the function throws; in a run of cfha-backup.timer (`isScheduled`), it returns
- * 0 instead.
+ * Runs a restore proof: a trial restore that must contain the newest marker row (markers.ts). The trial needs a backup,
+ * and a marker row that was archived after that backup. If either is missing, the function throws; in a run of
+ * cfha-backup.timer (`isScheduled`), it returns 0 instead.
  */
 export async function proveBackup(job: Job, isScheduled = false): Promise<0> {
   await expectBackupSource(job);
@@ -155,7 +157,8 @@ export async function proveBackup(job: Job, isScheduled = false): Promise<0> {
 type Roles = Pick<ScheduleFacts, 'node' | 'primary' | 'standbys'> & { readonly nodes: readonly NodeAttributes[] };
 
 async function readRoles({ cluster, site, settings }: Job): Promise<Roles> {
-  // Only the primary of a pair is sure to have the newest WAL in its archive, so it also does the work of a region's standby.
+  // Only the primary of a pair is sure to have the newest WAL in its archive, so it also does the work of a region's
+  // standby.
   if (site !== undefined)
     return { node: site.name, primary: site.name, standbys: [site.name], nodes: await readSiteResults(settings.data) };
   if (cluster === undefined)
@@ -192,8 +195,8 @@ export async function planDueWork(job: Job): Promise<Preview> {
 }
 
 /**
- * Runs the steps that are due on this node. These are writing a marker row (markers.ts), completing the archive, taking and checking a backup, and
- * a trial restore (proof.ts). If a step fails, the later steps still run.
+ * Runs the steps that are due on this node. These are writing a marker row (markers.ts), completing the archive, taking
+ * and checking a backup, and a trial restore (proof.ts). If a step fails, the later steps still run.
  */
 export async function runDueWork(job: Job): Promise<0> {
   if (await isIdleSite(job)) return 0;
@@ -226,7 +229,10 @@ async function takeDueBackup(job: Job): Promise<void> {
   await checkBackups(job, due.mayRotate);
 }
 
-/** The timer cannot start the service again while a long backup runs. So that run writes the markers, until `signal` is aborted. */
+/**
+ * The timer cannot start the service again while a long backup runs. So that run writes the markers, until `signal` is
+ * aborted.
+ */
 async function writeHourlyMarkers(job: Job, signal: AbortSignal, report: (error: unknown) => unknown): Promise<void> {
   while (!signal.aborted)
     await sleep(3_600_000, undefined, { signal })

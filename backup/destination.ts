@@ -1,5 +1,5 @@
-// Keeps a restore out of directories that belong to the live server or to the archive. A copy there would get into each backup and clone,
-// and vanish when those data are replaced.
+// Keeps a restore out of directories that belong to the live server or to the archive. A copy there would get into each
+// backup and clone, and vanish when those data are replaced.
 import { basename, dirname, join, resolve } from 'node:path';
 import { exists, isMissing, realPath } from '../lib/host/files/disk.ts';
 import { OperationalError } from '../lib/host/processes/exec.ts';

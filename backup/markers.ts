@@ -1,5 +1,5 @@
-// Writes and reads markers. A marker is a row that the primary inserts each hour; the primary then archives that row's WAL at once. If
-// restored data contain the newest marker, they also contain all earlier commits.
+// Writes and reads markers. A marker is a row that the primary inserts each hour; the primary then archives that row's
+// WAL at once. If restored data contain the newest marker, they also contain all earlier commits.
 import { randomUUID } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { monotonicMs } from '../lib/host/clock.ts';
@@ -26,8 +26,8 @@ export async function writeMarker(job: Job): Promise<void> {
  delete from cfha_jobs.markers where at not between now() - interval '30 days' and now()`,
   );
   await queryServer(data, 'insert into cfha_jobs.markers values ($1, now())', [token]);
-  // The trial restore uses the returned LSN as its recovery target. A recovery reaches a target only if a WAL record follows that LSN. This
-  // update changes no value, but writes such a record.
+  // The trial restore uses the returned LSN as its recovery target. A recovery reaches a target only if a WAL record
+  // follows that LSN. This update changes no value, but writes such a record.
   const [written] = await queryServer(
     data,
     'update cfha_jobs.markers set at = at from (select pg_current_wal_lsn() as lsn offset 0) now where token = $1 returning lsn',
@@ -61,7 +61,10 @@ async function waitUntilArchived({ settings: { data }, signal }: Job, name: stri
   }
 }
 
-/** Queries the PostgreSQL server of this node, and returns the newest marker whose WAL is archived; undefined if no server runs. */
+/**
+ * Queries the PostgreSQL server of this node, and returns the newest marker whose WAL is archived; undefined if no
+ * server runs.
+ */
 export async function findNewestMarker(data: string): Promise<Marker | undefined> {
   const server = await queryServerStatus(data);
   if (server === undefined) return undefined;

@@ -1,5 +1,6 @@
-// Implements `cfha backup prove`, the restore proof: restores the newest backup with its WAL into a temporary server, and reads every
-// table. The restored data must contain the newest marker, a row that the primary writes each hour (markers.ts).
+// Implements `cfha backup prove`, the restore proof: restores the newest backup with its WAL into a temporary server,
+// and reads every table. The restored data must contain the newest marker, a row that the primary writes each hour
+// (markers.ts).
 import { monotonicMs, timeOfDayMs } from '../lib/host/clock.ts';
 import { OperationalError } from '../lib/host/processes/exec.ts';
 import { getOwnPid } from '../lib/host/processes/processes.ts';
@@ -20,13 +21,15 @@ import { withWorkDirectory } from './work-directory.ts';
 export type TrialRestorePlan = { readonly store: BackupStore; readonly backup: Backup; readonly marker: Marker };
 
 /**
- * The maximum age of the marker row that a trial restore looks for. Finding an older row would not show that archiving still works. The
- * primary inserts such a row each hour, but not while an administrator's own backup command holds the lock.
+ * The maximum age of the marker row that a trial restore looks for. Finding an older row would not show that archiving
+ * still works. The primary inserts such a row each hour, but not while an administrator's own backup command holds the
+ * lock.
  */
 const maxMarkerAgeMs = 12 * 3_600_000;
 
 /**
- * Returns the newest marker row, and the newest backup before that row; undefined if either is missing. Throws if the marker is too old.
+ * Returns the newest marker row, and the newest backup before that row; undefined if either is missing. Throws if the
+ * marker is too old.
  */
 export async function planTrialRestore(job: Job): Promise<TrialRestorePlan | undefined> {
   const marker = await findNewestMarker(job.settings.data);
@@ -42,7 +45,10 @@ export async function planTrialRestore(job: Job): Promise<TrialRestorePlan | und
 
 const locateWork = (job: Job): string => buildScratchPath(job, 'cfha-proof');
 
-/** Returns the steps of a trial restore, for `--plan`; none without a backup that precedes the marker. The primary writes a new marker. */
+/**
+ * Returns the steps of a trial restore, for `--plan`; none without a backup that precedes the marker. The primary
+ * writes a new marker.
+ */
 export async function describeTrialRestore(job: Job): Promise<readonly string[]> {
   const marker = await planMarker(job);
   const store = marker.length > 0 ? await openBackupStore(job) : undefined;
@@ -58,8 +64,8 @@ export async function describeTrialRestore(job: Job): Promise<readonly string[]>
 }
 
 /**
- * Restores the backup into a temporary server. Throws if the restore fails, or if the restored data lack the marker row or have an
- * unreadable table or page.
+ * Restores the backup into a temporary server. Throws if the restore fails, or if the restored data lack the marker row
+ * or have an unreadable table or page.
  */
 export async function runTrialRestore(job: Job, { store, backup, marker }: TrialRestorePlan): Promise<void> {
   await lowerPriority(job, getOwnPid());

@@ -1,4 +1,5 @@
-// Finds out how far a restore can get. Compares the names of the archived segments with what the server takes for archived.
+// Finds out how far a restore can get. Compares the names of the archived segments with what the server takes for
+// archived.
 import { timeOfDayMs } from '../lib/host/clock.ts';
 import { describeError, type Job } from '../lib/jobs/job.ts';
 import { queryServer, queryServerStatus } from '../lib/jobs/server.ts';

@@ -33,8 +33,8 @@ export async function chooseBackup(job: Job, request: RestoreRequest): Promise<P
 
 export async function planRecovery(job: Job, request: RestoreRequest): Promise<Omit<RecoveryPlan, 'work' | 'purpose'>> {
   const { target, timeline, settings } = request;
-  // On the primary, `writeMarker` switches to a new WAL segment and waits for the archiver, so the archive gets the last commits. An error
-  // is only reported, because a broken primary must not prevent the restore.
+  // On the primary, `writeMarker` switches to a new WAL segment and waits for the archiver, so the archive gets the
+  // last commits. An error is only reported, because a broken primary must not prevent the restore.
   await writeMarker(job).catch((error: unknown) =>
     job.progress(`the archive may lack the last commits: ${describeError(error)}`),
   );

@@ -1,4 +1,5 @@
-// Implements `cfha backup restore`: restores into a new directory, or into a temporary server that is removed when the command ends.
+// Implements `cfha backup restore`: restores into a new directory, or into a temporary server that is removed when the
+// command ends.
 import { once } from 'node:events';
 import type { Preview } from '../lib/command/unattended.ts';
 import { isMissing, renameFile } from '../lib/host/files/disk.ts';
@@ -55,8 +56,9 @@ function expectNewDestination(job: Job, into: string): void {
 type Destination = { readonly into: string; readonly purpose: 'keep' | 'stage' | 'stage-free' };
 
 /**
- * Restores into the new directory `into`. The data get that name only if the recovery has reached the target, and every database can be
- * read. Data with an unreadable database are kept under another name, because the other databases may be all that is left.
+ * Restores into the new directory `into`. The data get that name only if the recovery has reached the target, and every
+ * database can be read. Data with an unreadable database are kept under another name, because the other databases may
+ * be all that is left.
  */
 export async function restoreIntoDirectory(
   job: Job,
@@ -110,7 +112,10 @@ export function restoreTemporarily(job: Job, request: RestoreRequest): Promise<0
   });
 }
 
-/** The keys are those of --json. `databases`: the databases that were opened, and that have the files of all their tables. */
+/**
+ * The keys are those of --json. `databases`: the databases that were opened, and that have the files of all their
+ * tables.
+ */
 type RestoreResult = {
   readonly backup: string;
   readonly lsn: string;

@@ -1,4 +1,5 @@
-// Selects the backup tool that the region file names, lists its backups, and finds the timeline that a restore must reach.
+// Selects the backup tool that the region file names, lists its backups, and finds the timeline that a restore must
+// reach.
 import { join } from 'node:path';
 import { OperationalError } from '../lib/host/processes/exec.ts';
 import { findExternalTool } from '../lib/jobs/external-tools.ts';
@@ -32,7 +33,10 @@ export function getBackupSettings({ settings: { backup } }: Job): BackupSettings
   return backup;
 }
 
-/** Returns the path of a work directory for restored data: in `backup.scratch`, or else in the service user's home directory. */
+/**
+ * Returns the path of a work directory for restored data: in `backup.scratch`, or else in the service user's home
+ * directory.
+ */
 export const buildScratchPath = (job: Job, name: string): string =>
   join(getBackupSettings(job).scratch ?? job.home, name);
 
@@ -48,8 +52,9 @@ function openShared(job: Job): Pick<BackupStore, 'tool' | 'verified'> {
 export const getBackupTool = (job: Job): BackupTool => openShared(job).tool;
 
 /**
- * Returns the backup tool, its backups and the history of `timeline`. `timeline` defaults to the primary's timeline if this node runs the
- * primary or a streaming standby. On other nodes the default is the newest timeline that can be restored.
+ * Returns the backup tool, its backups and the history of `timeline`. `timeline` defaults to the primary's timeline if
+ * this node runs the primary or a streaming standby. On other nodes the default is the newest timeline that can be
+ * restored.
  */
 export async function openBackupStore(job: Job, timeline?: number): Promise<BackupStore> {
   const { tool, verified } = openShared(job);

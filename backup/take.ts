@@ -1,4 +1,5 @@
-// Implements the work of `cfha backup take`: looks for files that the server has lost, has the tool take a backup, and removes expired ones.
+// Implements the work of `cfha backup take`: looks for files that the server has lost, has the tool take a backup, and
+// removes expired ones.
 import { timeOfDayMs } from '../lib/host/clock.ts';
 import { OperationalError } from '../lib/host/processes/exec.ts';
 import { describeError, type Job } from '../lib/jobs/job.ts';
@@ -11,7 +12,10 @@ import { dayMs, isDatedAhead, selectParentBackup } from './rules/retention.ts';
 import { getBackupSettings, openBackupStore, type BackupStore } from './store.ts';
 import type { BackupOrder } from './tools/tool.ts';
 
-/** `isFull`: take a full backup even if an incremental one is possible. `isScheduled`: cfha-backup.timer has started the command. */
+/**
+ * `isFull`: take a full backup even if an incremental one is possible. `isScheduled`: cfha-backup.timer has started the
+ * command.
+ */
 export type BackupRequest = { readonly isFull: boolean; readonly isScheduled: boolean };
 
 const remedy = 'Take the backup on another node, and run cfha scan on this one';
@@ -30,8 +34,8 @@ async function prepareBackup(
   // The timer repeats a failed backup each hour. While no backup expires, that would fill the archive.
   if (doubt !== undefined && isScheduled && dated.some(({ endedMs }) => endedMs > timeOfDayMs() - dayMs))
     throw new OperationalError(`${doubt}. ${remedy}`);
-  // Backups start at the same hour each day, but the age of a full backup counts from its end. After exactly full_days, the last full
-  // backup would thus be slightly too young to be replaced. Subtracting half a day prevents that.
+  // Backups start at the same hour each day, but the age of a full backup counts from its end. After exactly full_days,
+  // the last full backup would thus be slightly too young to be replaced. Subtracting half a day prevents that.
   const sinceMs = timeOfDayMs() - (getBackupSettings(job).full_days - 0.5) * dayMs;
   const full = isFull ? undefined : selectParentBackup(dated, lineage, sinceMs);
   const parent = full && (await tool.canBuildOn(full)) ? full : undefined;
@@ -57,7 +61,10 @@ export async function describeBackup(
   };
 }
 
-/** Takes a backup, and prints it. If the server may have lost files, throws afterwards: that backup stays, because it has all other data. */
+/**
+ * Takes a backup, and prints it. If the server may have lost files, throws afterwards: that backup stays, because it
+ * has all other data.
+ */
 export async function addBackup(job: Job, request: BackupRequest): Promise<void> {
   const { store, order } = await prepareBackup(job, request);
   const [{ tool, backups, lineage }, { doubt }] = [store, order];

@@ -14,7 +14,10 @@ import { findLastTransactionEnd, surveyWal } from './wal-survey.ts';
 
 type Archive = { readonly tool: BackupTool; readonly backups: readonly Backup[] };
 
-/** Returns a timeline with the ancestors that the store shows. This node's pg_wal is no source, because it may be lost before a restore. */
+/**
+ * Returns a timeline with the ancestors that the store shows. This node's pg_wal is no source, because it may be lost
+ * before a restore.
+ */
 export async function readLineage(job: Job, tool: BackupTool, timeline: number): Promise<Lineage> {
   const lineage = { timeline, ancestors: (await recoverHistory(job, tool, timeline)).ancestors };
   await expectSameHistoryAsServer(job, tool, timeline);
@@ -22,10 +25,10 @@ export async function readLineage(job: Job, tool: BackupTool, timeline: number):
 }
 
 /**
- * Throws if the archived history file of `timeline` differs from the one in pg_wal. The check applies only in a pair of sites, to a site
- * with a mirror: a read-only copy of the other site's archive. Each site numbers a new timeline by itself, so two promotions can use the
- * same number. An outdated mirror may then have another server's history file under the same name, for example after a promotion by
- * mistake.
+ * Throws if the archived history file of `timeline` differs from the one in pg_wal. The check applies only in a pair of
+ * sites, to a site with a mirror: a read-only copy of the other site's archive. Each site numbers a new timeline by
+ * itself, so two promotions can use the same number. An outdated mirror may then have another server's history file
+ * under the same name, for example after a promotion by mistake.
  */
 async function expectSameHistoryAsServer(
   { settings: { archive, data } }: Job,
@@ -60,8 +63,8 @@ export const listTimelines = (names: readonly string[]): readonly number[] =>
   [...new Set(names.flatMap((name) => parseWalName(name)?.timeline ?? []))].sort((a, b) => b - a);
 
 /**
- * Returns the highest timeline that has WAL or a backup, and that a backup leads to. A timeline with only a history file is passed over:
- * its primary was lost right after the promotion.
+ * Returns the highest timeline that has WAL or a backup, and that a backup leads to. A timeline with only a history
+ * file is passed over: its primary was lost right after the promotion.
  */
 export async function findRestorableLineage(job: Job, { tool, backups }: Archive): Promise<Lineage> {
   const names = await tool.listWal();
@@ -87,8 +90,9 @@ export async function findRestorableLineage(job: Job, { tool, backups }: Archive
 const searchedSegments = 8;
 
 /**
- * Returns a sentence if a timeline outside a history has later commits than that history. The highest number does not show which server
- * was the region's. A copy that was promoted for a test may have archived its timeline while the region continued.
+ * Returns a sentence if a timeline outside a history has later commits than that history. The highest number does not
+ * show which server was the region's. A copy that was promoted for a test may have archived its timeline while the
+ * region continued.
  */
 export async function describeLaterCommits(job: Job, tool: BackupTool, lineage: Lineage): Promise<string | undefined> {
   const wal = await surveyWal(tool);

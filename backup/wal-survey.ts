@@ -1,4 +1,5 @@
-// Looks at the archived WAL through the backup tool: which segments exist, and which transactions and timelines end in them.
+// Looks at the archived WAL through the backup tool: which segments exist, and which transactions and timelines end in
+// them.
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { readByteRange } from '../lib/host/files/bounded-read.ts';
@@ -38,7 +39,10 @@ export async function surveyWal(tool: BackupTool): Promise<SurveyedWal | undefin
 /** A tool that archives in parallel can store a later segment shortly before an earlier one. */
 const gapRecheckDelayMs = 5000;
 
-/** Returns a sentence if `list` lacks some of the `needed` segments, also after a short wait. `place`: the archive's name in messages. */
+/**
+ * Returns a sentence if `list` lacks some of the `needed` segments, also after a short wait. `place`: the archive's
+ * name in messages.
+ */
 export async function findGap(
   needed: readonly string[],
   list: BackupTool['listWal'],
@@ -51,7 +55,10 @@ export async function findGap(
 const promotionPattern =
   /lsn: (\S+), prev \S+ desc: (?:END_OF_RECOVERY|CHECKPOINT_SHUTDOWN).* tli (\d+); prev tli (\d+);/g;
 
-/** Returns the parent of a timeline, from the record with which the timeline begins; undefined if the archive lacks that record. */
+/**
+ * Returns the parent of a timeline, from the record with which the timeline begins; undefined if the archive lacks that
+ * record.
+ */
 export async function findPromotion(
   job: Job,
   tool: BackupTool,
@@ -83,7 +90,10 @@ export type TransactionEnd = { readonly lsn: Lsn; readonly atMs: number };
 
 const transactionEndPattern = /lsn: (\S+), prev \S+ desc: (?:COMMIT|ABORT)(?:_PREPARED \d+:)? (\S+) (\S+) UTC/g;
 
-/** Returns the last end of a transaction in a range of LSNs. `segments`: the names of the segments to search, in the order of the WAL. */
+/**
+ * Returns the last end of a transaction in a range of LSNs. `segments`: the names of the segments to search, in the
+ * order of the WAL.
+ */
 export function findLastTransactionEnd(
   job: Job,
   { tool, lineage }: { readonly tool: BackupTool; readonly lineage?: Lineage },
@@ -102,7 +112,9 @@ export function findLastTransactionEnd(
   });
 }
 
-/** pg_waldump fails at the end of the WAL, so its exit code says nothing here. The records before a failure are valid. */
+/**
+ * pg_waldump fails at the end of the WAL, so its exit code says nothing here. The records before a failure are valid.
+ */
 async function listTransactionEnds(job: Job, segment: string): Promise<readonly TransactionEnd[]> {
   const { stdout } = await tryProgram(job, [
     'env',

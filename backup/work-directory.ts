@@ -1,5 +1,5 @@
-// Creates and removes the work directories of backups and restores. The process already runs as the service user when it calls these
-// functions.
+// Creates and removes the work directories of backups and restores. The process already runs as the service user when
+// it calls these functions.
 import { mkdirSync, statfsSync, statSync } from 'node:fs';
 import { mkdir, mkdtemp, open, rm, writeFile, type FileHandle } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -23,8 +23,8 @@ export const openToRead = (path: string): Promise<FileHandle> => open(path, 'r')
 export const openPipe = (path: string): Promise<FileHandle> => open(path, 'r+');
 
 /**
- * Calls `work` with an empty directory, which is removed afterwards. An existing directory is removed first: the caller holds a lock, so
- * that directory can only be left over from a killed run.
+ * Calls `work` with an empty directory, which is removed afterwards. An existing directory is removed first: the caller
+ * holds a lock, so that directory can only be left over from a killed run.
  */
 export async function withWorkDirectory<T>(path: string, work: (path: string) => Promise<T>): Promise<T> {
   await removeTree(path);
@@ -37,8 +37,8 @@ export async function withWorkDirectory<T>(path: string, work: (path: string) =>
 }
 
 /**
- * Calls `work` with a new directory in /tmp, for small files, and removes the directory afterwards. The caller needs no lock. The path is
- * short enough for a Unix socket.
+ * Calls `work` with a new directory in /tmp, for small files, and removes the directory afterwards. The caller needs no
+ * lock. The path is short enough for a Unix socket.
  */
 export async function withTemporaryDirectory<T>(work: (path: string) => Promise<T>): Promise<T> {
   const path = await mkdtemp(join('/tmp', 'cfha-backup-'));
@@ -53,7 +53,9 @@ export function writePrivateFile(file: string, text: string): void {
 export const writeScratchFile = (file: string, bytes: Buffer | AsyncIterable<Buffer>): Promise<void> =>
   writeFile(file, bytes, { mode: 0o600 });
 
-/** The disk space that must remain free: for the WAL of a recovery, and for a PostgreSQL server on the same file system. */
+/**
+ * The disk space that must remain free: for the WAL of a recovery, and for a PostgreSQL server on the same file system.
+ */
 const reserveBytes = 2 * 1024 ** 3;
 
 /** A copy that is about to be written. Negative `bytes` take a part off another entry. */
@@ -65,8 +67,8 @@ function readFreeBytes(directory: string): number {
 }
 
 /**
- * Throws unless each file system has free space for 120 % of its copies plus `reserveBytes`. A full disk would stop the running server or
- * its WAL archiving.
+ * Throws unless each file system has free space for 120 % of its copies plus `reserveBytes`. A full disk would stop the
+ * running server or its WAL archiving.
  */
 export function expectFreeSpace(needs: readonly SpaceNeed[]): void {
   for (const shared of Map.groupBy(needs, ({ directory }) => statSync(directory).dev).values()) {

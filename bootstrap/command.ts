@@ -33,8 +33,8 @@ export type BootstrapOptions = {
 };
 
 /**
- * The process that runs the command: its output, processor architecture, privileges and process id, and whether an administrator
- * interrupted it.
+ * The process that runs the command: its output, processor architecture, privileges and process id, and whether an
+ * administrator interrupted it.
  */
 export type BootstrapProcess = ChangeTerminal & {
   readonly arch: string;
@@ -44,8 +44,8 @@ export type BootstrapProcess = ChangeTerminal & {
 };
 
 /**
- * Reads the region file and builds the region. With --plan or --check, the command only compares the region with the file. Returns the exit
- * code. `cfha sites bootstrap` passes a `build` function that builds a pair of sites instead.
+ * Reads the region file and builds the region. With --plan or --check, the command only compares the region with the
+ * file. Returns the exit code. `cfha sites bootstrap` passes a `build` function that builds a pair of sites instead.
  */
 export async function bootstrapCommand(
   {

@@ -1,5 +1,5 @@
-// The input from which bootstrap derives the desired states (goals) of a region. The input has the region file, paths, passwords, and the
-// files that must be on the nodes.
+// The input from which bootstrap derives the desired states (goals) of a region. The input has the region file, paths,
+// passwords, and the files that must be on the nodes.
 import { randomBytes } from 'node:crypto';
 import { hashText, type FileDestination } from '../lib/host/files/transfer.ts';
 import { formatNewAccessFile } from '../region/access/region-rules.ts';
@@ -63,8 +63,8 @@ export type RegionContext = {
   readonly verifiers: Readonly<Record<string, string>>;
   readonly executable: CfhaExecutable;
   /**
-   * The scripts that Pacemaker calls as the resource agent, one for ocf:custom:cfpgsql and one for the alias ocf:cfha:pgsql. The scripts
-   * start cfha.
+   * The scripts that Pacemaker calls as the resource agent, one for ocf:custom:cfpgsql and one for the alias
+   * ocf:cfha:pgsql. The scripts start cfha.
    */
   readonly agentFiles: readonly WantedFile[];
   /** The password files for replication and for the fence devices. These files are outside the data directory. */
@@ -78,19 +78,22 @@ export type RegionContext = {
   /** The logrotate configuration for PostgreSQL's log; none if PostgreSQL rotates the log itself. */
   readonly logFiles: readonly WantedFile[];
   /**
-   * The files that bootstrap writes into the data directory of every node. The only one is cfha.conf, with the region's PostgreSQL
-   * settings.
+   * The files that bootstrap writes into the data directory of every node. The only one is cfha.conf, with the region's
+   * PostgreSQL settings.
    */
   readonly serverFiles: readonly WantedFile[];
   /** pg_hba.conf for a new PostgreSQL instance. */
   readonly accessFile: WantedFile;
-  /** Whether bootstrap removes the PostgreSQL settings and the pg_hba.conf lines that an administrator has added (--remove-foreign). */
+  /**
+   * Whether bootstrap removes the PostgreSQL settings and the pg_hba.conf lines that an administrator has added
+   * (--remove-foreign).
+   */
   readonly removeForeign?: boolean | undefined;
   /** Whether settings that need a restart are applied by a switchover instead of a restart of the primary. */
   readonly switchover?: boolean | undefined;
   /**
-   * `adopt`: bootstrap takes over a running cluster that it has not built. `release`: bootstrap restores the configuration that the cluster
-   * had before the adoption.
+   * `adopt`: bootstrap takes over a running cluster that it has not built. `release`: bootstrap restores the
+   * configuration that the cluster had before the adoption.
    */
   readonly adoption?: AdoptionMode | undefined;
   /** The name of the lost node that a new machine replaces (--replace). `layout.first` is then another node. */
@@ -100,11 +103,14 @@ export type RegionContext = {
   /** The settings of `cfha wal`, and the systemd service and timer that prune the WAL archive. */
   readonly archiveFiles: readonly WantedFile[];
   /**
-   * The settings file of cfha-status.service, which saves the status history and sends events; none without `monitoring` in the region
-   * file.
+   * The settings file of cfha-status.service, which saves the status history and sends events; none without
+   * `monitoring` in the region file.
    */
   readonly monitoringFiles: readonly WantedFile[];
-  /** The settings and systemd units of the background jobs (see files/jobs.ts), and the file that lists the PgBouncer instances. */
+  /**
+   * The settings and systemd units of the background jobs (see files/jobs.ts), and the file that lists the PgBouncer
+   * instances.
+   */
   readonly jobFiles: readonly WantedFile[];
 };
 

@@ -1,4 +1,5 @@
-// The part of a run that regions, pairs and changes of nodes share: the preflight, the overview, the consent, and the goals.
+// The part of a run that regions, pairs and changes of nodes share: the preflight, the overview, the consent, and the
+// goals.
 import { isDeepStrictEqual } from 'node:util';
 import { reviewFile, type Review } from './applied/review.ts';
 import { predictPendingRestarts } from './applied/settings.ts';
@@ -26,8 +27,8 @@ export type RunSteps<F extends Facts> = {
   readonly hostNames: readonly string[];
   readonly collectFindings: (facts: F) => Promise<Message[]>;
   /**
-   * A last check before the first change. Returns a finding that stops the run; undefined if there is none. `facts`: the state of the
-   * hosts, read after they were locked.
+   * A last check before the first change. Returns a finding that stops the run; undefined if there is none. `facts`:
+   * the state of the hosts, read after they were locked.
    */
   readonly findObstacle: (facts: F) => Message | undefined;
   readonly listGoals: (context: RegionContext) => Goal<F>[];
@@ -41,8 +42,8 @@ export type RunSteps<F extends Facts> = {
 type GoalRun<F extends Facts> = BootstrapRunContext & Readonly<{ steps: RunSteps<F>; accepted: readonly string[] }>;
 
 /**
- * Runs the read-only checks (the preflight). If they pass, prints the plan or changes the nodes; otherwise nothing is changed. `before`:
- * the findings that the caller has collected already.
+ * Runs the read-only checks (the preflight). If they pass, prints the plan or changes the nodes; otherwise nothing is
+ * changed. `before`: the findings that the caller has collected already.
  */
 export async function runPreflightAndGoals<F extends Facts>(
   given: BootstrapRunContext,
@@ -113,8 +114,8 @@ function stopBeforeQuestion<F extends Facts>(run: GoalRun<F>, facts: F): ExitCod
 }
 
 /**
- * Brings the nodes into each desired state (goal), while all nodes are locked. Collects the facts again first, because another run may have
- * changed the nodes before the lock was taken.
+ * Brings the nodes into each desired state (goal), while all nodes are locked. Collects the facts again first, because
+ * another run may have changed the nodes before the lock was taken.
  */
 async function reachGoalsUnderLock<F extends Facts>(run: GoalRun<F>, shown: Overview): Promise<ExitCode> {
   const { request, context, steps, accepted } = run;
@@ -142,7 +143,10 @@ function announceGoals<F extends Facts>({ request, steps, changedNodes }: GoalRu
   if (changedNodes !== true) request.printer.expect(goals.concat(steps.sequel?.id ?? []));
 }
 
-/** Issues missing or expiring certificates if the region file has `tls: { issue: internal }`. Returns the TLS files of all nodes. */
+/**
+ * Issues missing or expiring certificates if the region file has `tls: { issue: internal }`. Returns the TLS files of
+ * all nodes.
+ */
 async function issueMissingCertificates({
   request,
   context,

@@ -1,4 +1,5 @@
-// Locks the nodes of a file for the change that this process makes. The lock ends with the command, even if that is killed.
+// Locks the nodes of a file for the change that this process makes. The lock ends with the command, even if that is
+// killed.
 import { openChange } from '../lib/changes/change.ts';
 import { getCurrentChange, type HoldingHosts, type NodeRefusal } from '../lib/changes/current.ts';
 import { lockedCode, testLockArgv } from '../lib/changes/holder.ts';
@@ -21,7 +22,10 @@ export function describeLockFailure(message: LockMessage): string {
     : `${message.host} does not answer over ssh: ${message.because}`;
 }
 
-/** Locks all nodes or none. The change of a command keeps its nodes until the outcome is recorded, whenever `release` is called. */
+/**
+ * Locks all nodes or none. The change of a command keeps its nodes until the outcome is recorded, whenever `release` is
+ * called.
+ */
 export async function lockNodes(hosts: HoldingHosts, names: readonly string[]): Promise<NodesLock | LockMessage> {
   const change = getCurrentChange();
   const unrecorded = openChange(
@@ -32,7 +36,10 @@ export async function lockNodes(hosts: HoldingHosts, names: readonly string[]): 
   return refusal === undefined ? { release: () => unrecorded.end() } : toMessage(refusal);
 }
 
-/** Looks for another change, without a lock and without waiting for that change's programs. A silent node counts as free. */
+/**
+ * Looks for another change, without a lock and without waiting for that change's programs. A silent node counts as
+ * free.
+ */
 export async function findLockedNode(hosts: HoldingHosts, names: readonly string[]): Promise<LockMessage | undefined> {
   if (getCurrentChange()?.getLockOwner() !== undefined) return undefined;
   const test = async (node: string): Promise<readonly LockMessage[]> => {

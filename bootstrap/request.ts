@@ -13,15 +13,21 @@ export type BootstrapRequest = {
   /** The region file: its name for messages, its text, and the directory to which its paths are relative. */
   readonly file: { readonly name: string; readonly text: string; readonly folder: string };
   /**
-   * `apply` changes the nodes. `check` only prints how they differ from the region file. `plan` also prints the commands that would correct
-   * the differences, without running them.
+   * `apply` changes the nodes. `check` only prints how they differ from the region file. `plan` also prints the
+   * commands that would correct the differences, without running them.
    */
   readonly mode: 'apply' | 'plan' | 'check';
   /** Whether bootstrap is allowed to restart PostgreSQL and the virtual IP, which interrupts clients (--restart). */
   readonly mayRestart: boolean;
-  /** Whether bootstrap is allowed to restart the standbys and switch over, for settings that need a restart (--switchover). */
+  /**
+   * Whether bootstrap is allowed to restart the standbys and switch over, for settings that need a restart
+   * (--switchover).
+   */
   readonly switchover: boolean;
-  /** Whether bootstrap removes the PostgreSQL settings and the pg_hba.conf lines that an administrator has added (--remove-foreign). */
+  /**
+   * Whether bootstrap removes the PostgreSQL settings and the pg_hba.conf lines that an administrator has added
+   * (--remove-foreign).
+   */
   readonly removeForeign: boolean;
   /** Whether the run adopts a running cluster, or releases it (`cfha adopt`); undefined for `cfha bootstrap`. */
   readonly adoption: AdoptionMode | undefined;
@@ -33,7 +39,10 @@ export type BootstrapRequest = {
   readonly replaced: string | undefined;
   /** The nodes to whose removal the administrator consents (--remove), each as NODE or NODE=ADDRESS. */
   readonly removed?: readonly string[] | undefined;
-  /** What `cfha bootstrap` does before its preflight and goals, if the nodes of a running region differ from the region file. */
+  /**
+   * What `cfha bootstrap` does before its preflight and goals, if the nodes of a running region differ from the region
+   * file.
+   */
   readonly changeNodes?:
     ((run: BootstrapRunContext, surveyed: readonly Message[]) => Promise<NodeChangeOutcome>) | undefined;
   /** Codes of the preflight warnings that the administrator accepts. */

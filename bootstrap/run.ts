@@ -1,5 +1,5 @@
-// The steps of `cfha bootstrap` and `cfha apply`: read the region file, read the nodes' installed software, and run the preflight checks.
-// Then print the plan, or bring the nodes into each desired state (goal).
+// The steps of `cfha bootstrap` and `cfha apply`: read the region file, read the nodes' installed software, and run the
+// preflight checks. Then print the plan, or bring the nodes into each desired state (goal).
 import { connectHosts, type Connections } from '../lib/host/connections.ts';
 import { openRunLog } from './apply/run-log.ts';
 import { runPreflightAndGoals, type RunSteps } from './goal-run.ts';
@@ -49,7 +49,10 @@ import { classifyFindings, reportFailedPreflight } from './preflight/classified-
 import { listUnloggedNotes } from './preflight/unlogged.ts';
 import { findRemovalProblems } from './nodes/removal-option.ts';
 
-/** Builds a region, corrects its differences from the region file, or continues an interrupted run. Returns the exit code. */
+/**
+ * Builds a region, corrects its differences from the region file, or continues an interrupted run. Returns the exit
+ * code.
+ */
 export async function bootstrapRegion(request: BootstrapRequest): Promise<ExitCode> {
   const read = parseRegionFile(request.file.text, request.file.folder);
   if ('problems' in read) {
@@ -150,7 +153,10 @@ async function changeRegion(given: BootstrapRunContext, surveyed: readonly Messa
   return runPreflightAndGoals(run, buildRegionRunSteps(run), surveyed);
 }
 
-/** Returns the findings that follow from the region file and from each node's distribution, programs and versions (its survey). */
+/**
+ * Returns the findings that follow from the region file and from each node's distribution, programs and versions (its
+ * survey).
+ */
 export function listSurveyFindings(
   { executable, arch }: BootstrapRequest,
   spec: RegionSpec,
@@ -194,7 +200,10 @@ export function findUnapprovedRestart({ request, context }: BootstrapRunContext,
   return { code: 'RESTART_NEEDED', restarts: goal.restarts.join(' and '), what: goal.lacks.join('; ') };
 }
 
-/** Returns the findings about the nodes. `probe` runs the slow tests, such as those of fence devices and ports; --check omits them. */
+/**
+ * Returns the findings about the nodes. `probe` runs the slow tests, such as those of fence devices and ports; --check
+ * omits them.
+ */
 export async function collectFindings(
   { request: { mode }, locateKey, certificates, context, hosts }: BootstrapRunContext,
   facts: Facts,

@@ -20,7 +20,10 @@ import {
 
 type CertificatesOptions = ChangeOptions & { readonly file: string; readonly renew: boolean; readonly newCa: boolean };
 
-/** Returns the exit code. 0: printed or issued; 1: openssl failed; 2: the region file is invalid, or cfha issues no certificates for it. */
+/**
+ * Returns the exit code. 0: printed or issued; 1: openssl failed; 2: the region file is invalid, or cfha issues no
+ * certificates for it.
+ */
 export async function certificatesCommand(options: CertificatesOptions, output: Output): Promise<number> {
   const read = readRegionFileWithoutPasswords(options.file, output);
   if (read === undefined) return 2;

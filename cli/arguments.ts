@@ -1,5 +1,6 @@
-// Settles the arguments of every command before yargs validates them. By itself, yargs makes a list of a repeated option, and false of
-// `--dry-run=yes` or `--no-why`. yargs reads `--port ""` as 0 and `--port 5 --port 1` as 6, and ignores all words after `--`.
+// Settles the arguments of every command before yargs validates them. By itself, yargs makes a list of a repeated
+// option, and false of `--dry-run=yes` or `--no-why`. yargs reads `--port ""` as 0 and `--port 5 --port 1` as 6, and
+// ignores all words after `--`.
 import { Parser } from 'yargs/helpers';
 import { getOwn } from '../lib/own-property.ts';
 import { parseBoolean } from '../lib/pacemaker/cib/values.ts';
@@ -21,7 +22,10 @@ type Option = Readonly<{
 type Use = Readonly<{ option: Option; text: string | undefined }>;
 type Values = Record<string, unknown>;
 
-/** Gives each option in `values` one value of its declared type, or throws `UsageError`. `args`: the words that yargs has parsed. */
+/**
+ * Gives each option in `values` one value of its declared type, or throws `UsageError`. `args`: the words that yargs
+ * has parsed.
+ */
 export function settleArguments(values: Values, args: readonly string[], parameters: readonly Parameter[]): void {
   const uses = listUses(args, parameters.map(toOption));
   for (const [option, own] of Map.groupBy(uses, (use) => use.option)) {
@@ -34,7 +38,10 @@ export function settleArguments(values: Values, args: readonly string[], paramet
 /** An option with its value, or another word alone. */
 type WordGroup = Readonly<{ option: string | undefined; words: readonly string[] }>;
 
-/** Groups the words of a command line, which may still be invalid. Of a list, only the first value stays with its option. */
+/**
+ * Groups the words of a command line, which may still be invalid. Of a list, only the first value stays with its
+ * option.
+ */
 export function groupWords(args: readonly string[], parameters: readonly Parameter[]): readonly WordGroup[] {
   const [word] = args;
   if (word === undefined) return [];
@@ -55,7 +62,9 @@ function toOption(parameter: Parameter): Option {
   };
 }
 
-/** Returns the appearances of the declared options, and checks the other words. yargs itself refuses an unknown option. */
+/**
+ * Returns the appearances of the declared options, and checks the other words. yargs itself refuses an unknown option.
+ */
 function listUses(args: readonly string[], options: readonly Option[]): readonly Use[] {
   const uses: Use[] = [];
   const rest = [...args];

@@ -11,7 +11,10 @@ import { UsageError } from './usage-error.ts';
 /** A call for help has only `node`. */
 type Call = Readonly<{ node: CommandNode; values?: Values; run?: (context: CommandContext) => Promise<number> }>;
 
-/** Leaves yargs at once. After a handler that returns, yargs formats its own help, which takes longer than all the parsing. */
+/**
+ * Leaves yargs at once. After a handler that returns, yargs formats its own help, which takes longer than all the
+ * parsing.
+ */
 class ParsingEnded extends Error {}
 
 /** Returns a parser that throws `UsageError`. For --version, it prints `version` and ends the process. */
@@ -62,7 +65,10 @@ function endParsing(): never {
   throw new ParsingEnded();
 }
 
-/** `words`: those after the name of the node, if known. `report` gets each node that yargs enters, and at last the whole call. */
+/**
+ * `words`: those after the name of the node, if known. `report` gets each node that yargs enters, and at last the whole
+ * call.
+ */
 type Descent = Readonly<{ words: readonly string[]; report: (call: Call) => void }>;
 
 function register(parser: Argv, node: CommandNode, descent: Descent): void {
@@ -74,7 +80,9 @@ function register(parser: Argv, node: CommandNode, descent: Descent): void {
   else parser.check((values) => command.check?.(values as never) ?? true);
 }
 
-/** If the next word names a command, yargs needs no other. Otherwise it needs all, to skip options or to suggest a name. */
+/**
+ * If the next word names a command, yargs needs no other. Otherwise it needs all, to skip options or to suggest a name.
+ */
 function registerSubcommands(parser: Argv, family: CommandNode, { words, report }: Descent): void {
   const called = findSubcommand(family, words[0]);
   for (const node of called === undefined ? family.subcommands : [called]) {

@@ -5,13 +5,13 @@ import type { Output, openTerminal } from '../lib/host/terminal.ts';
 
 export type CommandContext = {
   /**
-   * Returns the terminal for output and questions. The call installs the signal handlers that let a command finish its current step after
-   * Ctrl-C (see `openTerminal`).
+   * Returns the terminal for output and questions. The call installs the signal handlers that let a command finish its
+   * current step after Ctrl-C (see `openTerminal`).
    */
   readonly terminal: () => ReturnType<typeof openTerminal>;
   /**
-   * Output that installs no signal handlers, for a command that handles signals itself or keeps their default effect. Such a command must
-   * not call `terminal`.
+   * Output that installs no signal handlers, for a command that handles signals itself or keeps their default effect.
+   * Such a command must not call `terminal`.
    */
   readonly output: Output;
   /** Who has sent the command from another host. */

@@ -1,4 +1,5 @@
-// What a command declares. The parser, the help, the manual pages, the completion and docs/reference/commands.md are derived from it.
+// What a command declares. The parser, the help, the manual pages, the completion and docs/reference/commands.md are
+// derived from it.
 import type { ArgumentsCamelCase, InferredOptionTypes, Options } from 'yargs';
 import type { Output } from '../lib/host/terminal.ts';
 import type { DescribedPair } from '../sites/remote/described-pair.ts';
@@ -34,9 +35,9 @@ export const targetTexts = {
 } as const;
 
 /**
- * The most that a command does, with any of its options. `changes hosts`: only units, certificates, packet filters or cfha itself.
- * `changes data`: also the data, their copies, the roles, or what decides the roles. A command that `reads` may still store its own result:
- * in a new file, or for `cfha status`.
+ * The most that a command does, with any of its options. `changes hosts`: only units, certificates, packet filters or
+ * cfha itself. `changes data`: also the data, their copies, the roles, or what decides the roles. A command that
+ * `reads` may still store its own result: in a new file, or for `cfha status`.
  */
 type Effect = 'reads' | 'changes hosts' | 'changes data';
 
@@ -68,8 +69,8 @@ type PairBehaviour<Values> = Readonly<{
   /** Whether a call without a file, on a site of one server, means the pair of that site. */
   isDefaultOnSite?: boolean;
   /**
-   * Throws `OperationalError` to refuse. Without this function, a command for `one node` runs unchanged on the site that it `prefers`, and
-   * any other command gets the file in its own `run`.
+   * Throws `OperationalError` to refuse. Without this function, a command for `one node` runs unchanged on the site
+   * that it `prefers`, and any other command gets the file in its own `run`.
    */
   run?: (values: Values, pair: DescribedPair, context: CommandContext) => Promise<number>;
 }>;
@@ -84,7 +85,10 @@ type Behaviour<Values> = Readonly<{
   needsRegion?: (values: Values) => boolean;
   /** For the target `one node`: the node to choose if it answers; by default the primary. */
   prefers?: PreferredRole;
-  /** For the target `one node`: returns the options with times, in a form that names the zone. May throw `OperationalError`. */
+  /**
+   * For the target `one node`: returns the options with times, in a form that names the zone. May throw
+   * `OperationalError`.
+   */
   resolveTimes?: (values: Values) => Readonly<Record<string, string>>;
   /** For the target `one node`: replaces the usual message and exit code if no node gives a result. */
   reportFailure?: (problem: string, output: Output) => number;
@@ -104,8 +108,8 @@ type KnownKeys<All> = { [Key in keyof All as string extends Key ? never : Key]: 
 type ValuesOf<Declared extends ParametersByName> = KnownKeys<ArgumentsCamelCase<InferredOptionTypes<Declared>>>;
 
 /**
- * An administrator's command that changes something must declare --plan, --yes and --json. The parser does not add them by itself, because a
- * command that ignored --plan would be worse than one that refuses it.
+ * An administrator's command that changes something must declare --plan, --yes and --json. The parser does not add them
+ * by itself, because a command that ignored --plan would be worse than one that refuses it.
  */
 type ChangeContract<Own> = 'plan' | 'yes' | 'json' extends keyof KnownKeys<Own>
   ? unknown

@@ -1,7 +1,8 @@
-// The executable runs as the resource agent if it is started under the name cfpgsql, and as cfha under any other name. To start faster, the
-// executable contains a snapshot of V8's heap with the agent, `cfha wal archive` and `cfha wal restore`. The build loads this code and runs
-// the agent's monitor, so that the snapshot contains compiled code (docs/decisions/0011). The services and the rest of cfha are separate
-// bundles in the same executable. https://nodejs.org/docs/latest-v26.x/api/v8.html#startup-snapshot-api
+// The executable runs as the resource agent if it is started under the name cfpgsql, and as cfha under any other name.
+// To start faster, the executable contains a snapshot of V8's heap with the agent, `cfha wal archive` and
+// `cfha wal restore`. The build loads this code and runs the agent's monitor, so that the snapshot contains compiled
+// code (docs/decisions/0011). The services and the rest of cfha are separate bundles in the same executable.
+// https://nodejs.org/docs/latest-v26.x/api/v8.html#startup-snapshot-api
 import { basename } from 'node:path';
 import { startupSnapshot } from 'node:v8';
 import { main as agent } from '../agent/main.ts';
@@ -60,15 +61,16 @@ function loadBundle(name: string): unknown {
 }
 
 /**
- * Runs the agent's monitor once for each node of a simulated cluster (scripts/rehearsal.ts) during the build, so that the snapshot contains
- * the monitor's compiled code.
+ * Runs the agent's monitor once for each node of a simulated cluster (scripts/rehearsal.ts) during the build, so that
+ * the snapshot contains the monitor's compiled code.
  */
 async function warmUpMonitors(nodes: readonly string[]): Promise<void> {
   const codes: number[] = [];
   for (const node of nodes) {
     process.env['OCF_RESKEY_CRM_meta_on_node'] = node;
-    // The first monitor queries the CIB. The second monitor reads the CIB from file descriptor 3, as in production, where the shell script
-    // that Pacemaker calls starts cibadmin before the agent. During the build, scripts/build.ts writes the CIB to that descriptor.
+    // The first monitor queries the CIB. The second monitor reads the CIB from file descriptor 3, as in production,
+    // where the shell script that Pacemaker calls starts cibadmin before the agent. During the build, scripts/build.ts
+    // writes the CIB to that descriptor.
     if (codes.length > 0) process.env[prefetchVariableName] = '3 0';
     codes.push(await agent(['monitor']));
   }

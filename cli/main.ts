@@ -13,7 +13,10 @@ import { openTerminal, standardOutput, type Dialogue } from '../lib/host/termina
 import { UsageError, formatUsageError } from './usage-error.ts';
 import { regionVariable } from '../lib/region-variable.ts';
 
-/** Parses the command line and runs the command. Returns the exit code. 0: done; 1: failed; 2: invalid call or configuration. */
+/**
+ * Parses the command line and runs the command. Returns the exit code. 0: done; 1: failed; 2: invalid call or
+ * configuration.
+ */
 export async function main(): Promise<number> {
   closeInheritedTerminals();
   const args = resolveArguments(process.argv0, process.argv.slice(2));
@@ -44,9 +47,9 @@ async function runCommandLine(args: readonly string[], dialogue?: Dialogue, defa
 }
 
 /**
- * Returns the command's arguments. Symbolic links to cfha replace Red Hat's `pgsql-*` failover scripts for CloudForms, so that existing
- * calls of those scripts keep working. If cfha was started through such a link, the result starts with `sites` and the subcommand that
- * replaces the script.
+ * Returns the command's arguments. Symbolic links to cfha replace Red Hat's `pgsql-*` failover scripts for CloudForms,
+ * so that existing calls of those scripts keep working. If cfha was started through such a link, the result starts with
+ * `sites` and the subcommand that replaces the script.
  */
 function resolveArguments(name: string, args: readonly string[]): readonly string[] {
   const job = findJobByScriptName(basename(name));

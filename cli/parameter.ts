@@ -17,7 +17,10 @@ export function listParameters(declared: ParametersByName = {}): readonly Parame
 export const takesValue = ({ type }: Parameter): boolean => type !== 'boolean';
 export const isList = ({ type, array }: Parameter): boolean => type === 'array' || array === true;
 
-/** Returns the spellings of an option, such as `-w` and `--watch`. A switch that is on by default is spelled `--no-NAME`. */
+/**
+ * Returns the spellings of an option, such as `-w` and `--watch`. A switch that is on by default is spelled
+ * `--no-NAME`.
+ */
 export function listFlags({ name, alias = [], default: value }: Parameter): readonly string[] {
   if (value === true) return [`--no-${name}`];
   return [alias, name].flat().map((word) => (word.length === 1 ? `-${word}` : `--${word}`));

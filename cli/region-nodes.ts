@@ -1,13 +1,13 @@
-// Connects to the nodes for commands that change nothing, such as `cfha history`. With a region file, all nodes are reached over ssh.
-// Without a region file, commands run only on this host.
+// Connects to the nodes for commands that change nothing, such as `cfha history`. With a region file, all nodes are
+// reached over ssh. Without a region file, commands run only on this host.
 import { hostname } from 'node:os';
 import { dirname, resolve } from 'node:path';
 import type { Connections } from '../lib/host/connections.ts';
 import type { Output } from '../lib/host/terminal.ts';
 
 /**
- * Returns the nodes, with the name of their region, which is empty without a region file. If the region file is invalid, prints its
- * problems and returns undefined.
+ * Returns the nodes, with the name of their region, which is empty without a region file. If the region file is
+ * invalid, prints its problems and returns undefined.
  */
 export async function openRegionNodes(
   file: string | undefined,

@@ -1,5 +1,5 @@
-// Lets commands such as `cfha status` print their saved output from the tar file that `cfha report` writes, instead of querying a running
-// region.
+// Lets commands such as `cfha status` print their saved output from the tar file that `cfha report` writes, instead of
+// querying a running region.
 import { readByteRange } from '../lib/host/files/bounded-read.ts';
 import type { Output } from '../lib/host/terminal.ts';
 import type { SavedOutputOptions, ReportedCommand } from '../report/answers.ts';
@@ -7,8 +7,8 @@ import type { SavedOutputOptions, ReportedCommand } from '../report/answers.ts';
 type ReportArchiveOptions = Omit<SavedOutputOptions, 'file'> & { readonly file: string | undefined };
 
 /**
- * Prints the command's output that is saved in the archive, and returns the saved exit code. Returns undefined unless the file is an
- * archive.
+ * Prints the command's output that is saved in the archive, and returns the saved exit code. Returns undefined unless
+ * the file is an archive.
  */
 export async function printFromReportArchive(
   command: ReportedCommand,

@@ -15,7 +15,10 @@ import { UsageError } from './usage-error.ts';
 /** Tells a region file from the name of a node, a check or a resource, and from a quoted name of SQL. */
 const regionFilePattern = /^(?![-"]|.*\.".*"$).*(\/|\.ya?ml$)/is;
 
-/** Writes the region file among the arguments of a command for one node as `--file`, so that the others keep their positions. */
+/**
+ * Writes the region file among the arguments of a command for one node as `--file`, so that the others keep their
+ * positions.
+ */
 export function markRegionFile(node: CommandNode, args: readonly string[]): readonly string[] {
   const called = findSubcommand(node, args[0]);
   if (called !== undefined) return [...args.slice(0, 1), ...markRegionFile(called, args.slice(1))];

@@ -1,4 +1,5 @@
-// cfha diagnose: collects the same facts as `cfha verify --static`, and prints the verdict of each troubleshooting step.
+// cfha diagnose: collects the same facts as `cfha verify --static`, and prints the verdict of each troubleshooting
+// step.
 import { OperationalError } from '../lib/host/processes/exec.ts';
 import type { Output } from '../lib/host/terminal.ts';
 import type { Hosts } from '../lib/host/hosts.ts';

@@ -1,4 +1,5 @@
-// Finds, step by step, what is wrong with a region, from the facts that `cfha verify` has collected. No function here does I/O.
+// Finds, step by step, what is wrong with a region, from the facts that `cfha verify` has collected. No function here
+// does I/O.
 import { quoted } from '../lib/host/processes/shell.ts';
 import { getOwn } from '../lib/own-property.ts';
 import { isSameNode } from '../lib/pacemaker/node-name.ts';
@@ -10,7 +11,10 @@ import { conditionChecks } from '../verify/static/checks/conditions.ts';
 import type { VerifyFacts } from '../verify/static/facts.ts';
 import { diagnosisSteps, stepForOtherCodes, type DiagnosisStep } from './steps.ts';
 
-/** One reason why a diagnosis step fails. `command`: the remedy that `cfha status` recommends; undefined if there is none. */
+/**
+ * One reason why a diagnosis step fails. `command`: the remedy that `cfha status` recommends; undefined if there is
+ * none.
+ */
 export type DiagnosedProblem = {
   readonly code: string;
   readonly says: string;
@@ -37,7 +41,10 @@ export type Diagnosis = {
   readonly first: string | undefined;
 };
 
-/** Returns the verdict of every diagnosis step. `file` is the path of the region file, if there is one; the suggested commands use it. */
+/**
+ * Returns the verdict of every diagnosis step. `file` is the path of the region file, if there is one; the suggested
+ * commands use it.
+ */
 export function diagnoseRegion(facts: VerifyFacts, file: string | undefined, now: Date): Diagnosis {
   const checks = judgeStaticChecks(facts).filter(({ code }) => conditionChecks.every((one) => one.code !== code));
   const findings = listStatusFindings(facts, now);
@@ -78,14 +85,17 @@ export function diagnoseRegion(facts: VerifyFacts, file: string | undefined, now
     : { steps: steps.map((step) => deferTo(describeFinding(blocking), step)), first: blocking.todo };
 }
 
-/** While a fencing fails, Pacemaker recovers nothing, and the lost node runs no command. And no remedy may disturb a colleague's change. */
+/**
+ * While a fencing fails, Pacemaker recovers nothing, and the lost node runs no command. And no remedy may disturb a
+ * colleague's change.
+ */
 function deferTo({ command }: DiagnosedProblem, step: JudgedStep): JudgedStep {
   return step.verdict === 'broken' ? { ...step, command, found: step.found.map((one) => ({ ...one, command })) } : step;
 }
 
 /**
- * Judges the region as `cfha status` does. A PostgreSQL server counts as not responding if Pacemaker reports it as running but it did not
- * answer the local query.
+ * Judges the region as `cfha status` does. A PostgreSQL server counts as not responding if Pacemaker reports it as
+ * running but it did not answer the local query.
  */
 function judgeStatus({ cib: { view }, nodes }: VerifyFacts, now: Date): RegionStatus {
   const silent = nodes.filter(
@@ -95,7 +105,10 @@ function judgeStatus({ cib: { view }, nodes }: VerifyFacts, now: Date): RegionSt
   return judgeRegion(view, { local: undefined, fencing: undefined, silent: because, now });
 }
 
-/** The nodes know most, and some problems show only on one of them. The judgement of the CIB adds to that, and serves nodes without cfha. */
+/**
+ * The nodes know most, and some problems show only on one of them. The judgement of the CIB adds to that, and serves
+ * nodes without cfha.
+ */
 function listStatusFindings(facts: VerifyFacts, now: Date): readonly ReportedProblem[] {
   const { notWritable, problems } = judgeStatus(facts, now).judgement;
   const ofNodes = facts.nodes.flatMap(({ status }) => (status === undefined ? [] : listReported(status)));
@@ -124,7 +137,10 @@ function describeFinding(finding: ReportedProblem): DiagnosedProblem {
   return { code, says: readCause(finding), node: node ?? undefined, command: todo === '' ? undefined : todo };
 }
 
-/** Returns the node that a line such as `db2: …`, `db2 has …` or `db1 → db2: …` is about. In all three examples that node is db2. */
+/**
+ * Returns the node that a line such as `db2: …`, `db2 has …` or `db1 → db2: …` is about. In all three examples that
+ * node is db2.
+ */
 function findNodeInEvidence(line: string, names: readonly string[]): string | undefined {
   const [, node] = /^(?:\S+ → )?([^\s:]+)[: ]/.exec(line) ?? [];
   return names.find((name) => node !== undefined && isSameNode(name, node));

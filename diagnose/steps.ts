@@ -1,13 +1,13 @@
-// The steps of `cfha diagnose`, as data, in the order of the troubleshooting guide in Red Hat's reference architecture for CloudForms
-// databases (Appendix C). Each step lists problem codes of `cfha status` and `cfha verify`. The step fails if one of these codes is
-// reported.
+// The steps of `cfha diagnose`, as data, in the order of the troubleshooting guide in Red Hat's reference architecture
+// for CloudForms databases (Appendix C). Each step lists problem codes of `cfha status` and `cfha verify`. The step
+// fails if one of these codes is reported.
 import { listStatusCodes } from '../meta/status/codes.ts';
 import type { DiagnosisTopic } from '../meta/status/declaration.ts';
 
 export type DiagnosisStep = {
   /**
-   * The section of the troubleshooting guide (Appendix C) in Red Hat's CloudForms reference architecture; `-` if the appendix has no such
-   * step.
+   * The section of the troubleshooting guide (Appendix C) in Red Hat's CloudForms reference architecture; `-` if the
+   * appendix has no such step.
    */
   readonly section: string;
   /** The condition that must hold. */
@@ -15,8 +15,8 @@ export type DiagnosisStep = {
   /** Codes of `cfha verify` and `cfha status` that show that the condition does not hold. */
   readonly codes: readonly string[];
   /**
-   * The command to suggest if `cfha status` recommends no command for the step's problems. NODE, CLONE and REGION are placeholders for the
-   * actual names.
+   * The command to suggest if `cfha status` recommends no command for the step's problems. NODE, CLONE and REGION are
+   * placeholders for the actual names.
    */
   readonly command: string;
 };

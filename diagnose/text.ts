@@ -17,7 +17,9 @@ export function formatDiagnosis({ steps, first, losses = [] }: Diagnosis): strin
   return `${[...steps.flatMap(formatStep), '', ...reactions, summary].join('\n')}\n`;
 }
 
-/** Returns the lines of one diagnosis step. The suggested command is not wrapped, so that an administrator can copy it. */
+/**
+ * Returns the lines of one diagnosis step. The suggested command is not wrapped, so that an administrator can copy it.
+ */
 function formatStep({ section, says, verdict, found, command }: JudgedStep): readonly string[] {
   const [first = '', ...rest] = wrapWords(says, terminalColumns - lineIndent.length);
   const evidence = found.map((one) => `${cleanLine(one.says)} (${one.code})`);

@@ -1,5 +1,5 @@
-// cfha explain: prints the state that the resource agent finds on this node, and whether the node can be promoted. The command also
-// predicts the result of each of the agent's actions.
+// cfha explain: prints the state that the resource agent finds on this node, and whether the node can be promoted. The
+// command also predicts the result of each of the agent's actions.
 import { accessSync, constants } from 'node:fs';
 import { isMissing } from '../lib/host/files/disk.ts';
 import { explainState, type Explanation } from '../agent/explain.ts';
@@ -41,8 +41,8 @@ type ExplainOptions = {
 };
 
 /**
- * Returns the exit code. 0: explained; 1: the cluster does not answer, the service user does not exist, or the validation has failed; 2:
- * unknown resource.
+ * Returns the exit code. 0: explained; 1: the cluster does not answer, the service user does not exist, or the
+ * validation has failed; 2: unknown resource.
  */
 export async function explainCommand(options: ExplainOptions, env: Environment, { out, err }: Output): Promise<number> {
   const exec = createSpawnExec(() => buildPacemakerEnvironment(env));
@@ -59,8 +59,8 @@ export async function explainCommand(options: ExplainOptions, env: Environment, 
     );
     return 1;
   }
-  // The configuration is validated for the action `start`, although no start follows. The agent's validation for `start` includes the
-  // checks of all other actions.
+  // The configuration is validated for the action `start`, although no start follows. The agent's validation for
+  // `start` includes the checks of all other actions.
   const refusal = options.validate
     ? findValidationFailure('start', problems, { call, user, callerUid: getOwnIdentity().uid })
     : undefined;

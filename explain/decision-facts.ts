@@ -1,5 +1,6 @@
-// `cfha explain --facts`: prints the state of PostgreSQL and of the cluster from which the agent chooses its next action, as JSON without
-// passwords. The tests in test/tools/stories feed such JSON to the agent's rules, to reproduce a decision.
+// `cfha explain --facts`: prints the state of PostgreSQL and of the cluster from which the agent chooses its next
+// action, as JSON without passwords. The tests in test/tools/stories feed such JSON to the agent's rules, to reproduce
+// a decision.
 import { getOwn } from '../lib/own-property.ts';
 import type { AgentCall } from '../agent/invocation.ts';
 import { classifyServer, type Snapshot } from '../agent/snapshot.ts';
@@ -9,8 +10,8 @@ import { attributes } from '../meta/attributes.ts';
 import { parameters as declared, type ParameterName } from '../meta/parameters.ts';
 
 /**
- * The agent's parameters on which its decisions depend. The other parameters are omitted: they might contain a password, or describe only
- * this host.
+ * The agent's parameters on which its decisions depend. The other parameters are omitted: they might contain a
+ * password, or describe only this host.
  */
 const decisionParameters: readonly ParameterName[] = [
   'rep_mode',

@@ -37,8 +37,9 @@ export function formatAnchor(code: string, anchor: string = code): string {
 type ExplainCodeOptions = { readonly json: boolean; readonly messages: readonly DocumentedMessage[] };
 
 /**
- * Prints every message with this code. Returns the exit code: 0, or 2 for a misspelt code. Returns undefined if `word` is neither a code
- * nor close to one, so that the caller can treat `word` as a resource ID. Codes consist of capital letters and underscores.
+ * Prints every message with this code. Returns the exit code: 0, or 2 for a misspelt code. Returns undefined if `word`
+ * is neither a code nor close to one, so that the caller can treat `word` as a resource ID. Codes consist of capital
+ * letters and underscores.
  */
 export function explainCode(
   word: string,

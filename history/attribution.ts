@@ -22,7 +22,9 @@ function describeCause({ cause, phases }: HistoryEntry, change: ChangeEntry, cha
   return start === undefined ? stop : `${stop}, and started by ${start.by} with ${start.command}`;
 }
 
-/** `offsetMs`: how far the nodes' clocks are ahead of the times in `entries`. A failure is never blamed on a command. */
+/**
+ * `offsetMs`: how far the nodes' clocks are ahead of the times in `entries`. A failure is never blamed on a command.
+ */
 export function attributeEntries(
   entries: readonly HistoryEntry[],
   recorded: readonly ChangeEntry[],

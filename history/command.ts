@@ -42,8 +42,8 @@ const commandTimeoutMs = 10_000;
 const logReadTimeoutMs = 60_000;
 
 /**
- * Returns the exit code. 0: printed; 1: no node could be read. If only some nodes cannot be read, a message names them and the exit code is
- * 0.
+ * Returns the exit code. 0: printed; 1: no node could be read. If only some nodes cannot be read, a message names them
+ * and the exit code is 0.
  */
 export async function historyCommand(options: HistoryOptions, hosts: Hosts, { out, err }: Output): Promise<0 | 1> {
   try {
@@ -101,7 +101,10 @@ export type RegionHistory = {
   readonly cib: string | undefined;
 };
 
-/** Builds the history from the logs of all nodes. Throws `OperationalError` if nodes answer, but none of them has a CIB file. */
+/**
+ * Builds the history from the logs of all nodes. Throws `OperationalError` if nodes answer, but none of them has a CIB
+ * file.
+ */
 export async function readRegionHistory(
   options: Pick<HistoryOptions, 'resource' | 'sinceMs'>,
   hosts: Hosts,
@@ -119,7 +122,10 @@ export async function readRegionHistory(
   return { entries, changes: selectChanges(record, options.sinceMs), missing, cib: findCibText(found) };
 }
 
-/** Adds the lines of nodes that are not asked, are off, or have rotated their logs. `offsetMs` stands in for the clock of such a node. */
+/**
+ * Adds the lines of nodes that are not asked, are off, or have rotated their logs. `offsetMs` stands in for the clock
+ * of such a node.
+ */
 function addRecordedLines(
   found: readonly NodeWithLogs[],
   { items }: RegionChanges,
@@ -154,7 +160,8 @@ async function fetchNodeLogs(
   { run }: Hosts,
   { sinceMs }: Pick<HistoryOptions, 'sinceMs'>,
 ): Promise<NodeWithLogs | { readonly node: string; readonly problem: string }> {
-  // The first command opens the ssh connection, so that the time to connect does not distort the clock offset that is measured next.
+  // The first command opens the ssh connection, so that the time to connect does not distort the clock offset that is
+  // measured next.
   const first = await run(node, { argv: ['id', '-u'], timeoutMs: commandTimeoutMs });
   if (first.code !== 0) return { node, problem: describeProgramExit(first) };
   if (first.stdout.trim() !== '0') return { node, problem: 'only root can read them: run cfha as root' };

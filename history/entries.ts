@@ -1,5 +1,5 @@
-// Builds the history of a region from its logged events: failovers, switchovers, fencings, rejoins, and the agent's refusals to start or
-// promote. Pure.
+// Builds the history of a region from its logged events: failovers, switchovers, fencings, rejoins, and the agent's
+// refusals to start or promote. Pure.
 import { isSameNode } from '../lib/pacemaker/node-name.ts';
 import { returnCaller } from '../lib/pacemaker/placement/preference.ts';
 import { asyncmonFailureExplanation } from '../meta/watcher.ts';
@@ -44,9 +44,9 @@ type EventsAroundPromotion = {
 };
 
 /**
- * Returns the primary before a promotion, and the events that were logged while that node was the primary. A node's logs lack the
- * promotions that happened while the node was offline. So `from`, the node of the previous logged promotion, can be outdated. A later
- * `found primary` event, which a node logs when it returns, then replaces `from`.
+ * Returns the primary before a promotion, and the events that were logged while that node was the primary. A node's
+ * logs lack the promotions that happened while the node was offline. So `from`, the node of the previous logged
+ * promotion, can be outdated. A later `found primary` event, which a node logs when it returns, then replaces `from`.
  */
 function findFormerPrimary(
   from: string | undefined,
@@ -59,7 +59,10 @@ function findFormerPrimary(
     : { from, during };
 }
 
-/** Returns the history entry for one promotion: a failover, a switchover, a restart of the primary, or the start of the region. */
+/**
+ * Returns the history entry for one promotion: a failover, a switchover, a restart of the primary, or the start of the
+ * region.
+ */
 function buildPromotionEntry(
   promotion: Promotion,
   around: EventsAroundPromotion,
@@ -100,7 +103,10 @@ function classifyPlannedChange(
     : { kind: 'switchover' };
 }
 
-/** Returns the administrator who ran `cfha failover` after `endMs`, when the previous primary lost its role; undefined if there is none. */
+/**
+ * Returns the administrator who ran `cfha failover` after `endMs`, when the previous primary lost its role; undefined
+ * if there is none.
+ */
 function findManualFailoverInitiator(during: readonly LoggedEvent[], endMs: number): string | undefined {
   const request = findConfirmedPlan(during, Infinity);
   return request !== undefined && request.beganMs > endMs ? request.by : undefined;
@@ -109,22 +115,22 @@ function findManualFailoverInitiator(during: readonly LoggedEvent[], endMs: numb
 type PhaseWithOptionalTime = readonly [phase: PhaseName, atMs: number | undefined];
 
 /**
- * The longest time that the cluster needs to detect a frozen primary. If the last commit precedes the detection by more than this time, the
- * database was merely idle. The outage then did not start at that commit.
+ * The longest time that the cluster needs to detect a frozen primary. If the last commit precedes the detection by more
+ * than this time, the database was merely idle. The outage then did not start at that commit.
  */
 const maxDetectionMs = 180_000;
 
 /**
- * Returns the first phases of the write outage. In a switchover, the outage starts later than the administrator's request, because clients
- * can write until the old primary stops.
+ * Returns the first phases of the write outage. In a switchover, the outage starts later than the administrator's
+ * request, because clients can write until the old primary stops.
  */
 function findOutageStartPhases(
   events: EventsAroundPromotion,
   { beganMs, isPlanned }: Trigger,
 ): readonly PhaseWithOptionalTime[] {
   const [writtenMs, stoppingMs] = [findLastEventMs(events.during, 'last write'), findStoppingMs(events, beganMs)];
-  // If no cfha command has logged a request, `beganMs` is the time of the first logged event, which can be the finished demotion.
-  // PostgreSQL stops before that event, so the outage can start before `beganMs`.
+  // If no cfha command has logged a request, `beganMs` is the time of the first logged event, which can be the finished
+  // demotion. PostgreSQL stops before that event, so the outage can start before `beganMs`.
   if (isPlanned && beganMs - stoppingMs < maxConfirmationAgeMs)
     return [writtenMs >= Math.min(beganMs, stoppingMs) ? ['last write', writtenMs] : ['stopping', stoppingMs]];
   if (writtenMs >= beganMs) return [['last write', writtenMs]];
@@ -136,8 +142,8 @@ function findOutageStartPhases(
 }
 
 /**
- * Returns when the former primary withdrew its promotion score before its demotion; -Infinity if that is not logged. Later withdrawals,
- * during a restart of the cluster, do not start the outage.
+ * Returns when the former primary withdrew its promotion score before its demotion; -Infinity if that is not logged.
+ * Later withdrawals, during a restart of the cluster, do not start the outage.
  */
 function findStoppingMs(events: EventsAroundPromotion, beganMs: number): number {
   const own = listFormerPrimaryEvents(events);
@@ -171,7 +177,10 @@ function findFormerPrimaryPhases(
 /** What made the previous primary lose its role, when, and who initiated that. */
 type Trigger = { readonly beganMs: number; readonly isPlanned: boolean; readonly cause: string; readonly by: string };
 
-/** Returns why the previous primary lost its role: an administrator's request, or the first logged failure, shutdown or demotion. */
+/**
+ * Returns why the previous primary lost its role: an administrator's request, or the first logged failure, shutdown or
+ * demotion.
+ */
 function findRoleLossCause({ from = '', during }: EventsAroundPromotion): Trigger | undefined {
   const own = findRoleLossEvent(
     removeFalseNodeLosses(during).filter((event) => 'node' in event && isSameNode(event.node, from)),
@@ -191,8 +200,9 @@ function attributeRoleLoss(event: LoggedEvent, from: string): Omit<Trigger, 'beg
 }
 
 /**
- * Returns the last `cfha` command that an administrator confirmed shortly before the promotion, and whose plan changes the primary. Returns
- * undefined if there is none, or if the confirmation came after the previous primary had lost its role.
+ * Returns the last `cfha` command that an administrator confirmed shortly before the promotion, and whose plan changes
+ * the primary. Returns undefined if there is none, or if the confirmation came after the previous primary had lost its
+ * role.
  */
 function findConfirmedPlan(during: readonly LoggedEvent[], endMs: number): Trigger | undefined {
   const lastMs = during.at(-1)?.atMs ?? 0;
@@ -225,12 +235,12 @@ const roleLossKinds: readonly LoggedEvent['kind'][] = [
 ];
 
 /**
- * Removes the events that report a running primary as lost. A standby that is cut off logs the primary as lost. Such an event is wrong if
- * the log later shows the same node as the primary, or shows later commits of that node.
+ * Removes the events that report a running primary as lost. A standby that is cut off logs the primary as lost. Such an
+ * event is wrong if the log later shows the same node as the primary, or shows later commits of that node.
  */
 function removeFalseNodeLosses(events: readonly LoggedEvent[]): readonly LoggedEvent[] {
-  // If only Corosync's network is cut, the standby still receives commits between the `lost` event and the fencing. So only a commit more
-  // than a minute after that event proves that the primary survived.
+  // If only Corosync's network is cut, the standby still receives commits between the `lost` event and the fencing. So
+  // only a commit more than a minute after that event proves that the primary survived.
   const aliveMs = Math.max(
     findLastEventMs(events, 'found primary'),
     findLastEventMs(events, 'last write') - 2 * maxMembershipDelayMs,
@@ -239,15 +249,15 @@ function removeFalseNodeLosses(events: readonly LoggedEvent[]): readonly LoggedE
 }
 
 /**
- * Events about the primary that are further apart than this belong to separate incidents. Only the last incident counts as the cause of a
- * role change.
+ * Events about the primary that are further apart than this belong to separate incidents. Only the last incident counts
+ * as the cause of a role change.
  */
 const maxIncidentGapMs = 3_600_000;
 
 /**
- * Returns the first event of the incident in which the primary lost its role. The event `resigned` (PostgreSQL has stopped) is returned
- * only if the incident has no other event. When PostgreSQL fails, `resigned` is logged before the event `failed`. Taken as the cause,
- * `resigned` would make the failover look like a planned demotion.
+ * Returns the first event of the incident in which the primary lost its role. The event `resigned` (PostgreSQL has
+ * stopped) is returned only if the incident has no other event. When PostgreSQL fails, `resigned` is logged before the
+ * event `failed`. Taken as the cause, `resigned` would make the failover look like a planned demotion.
  */
 function findRoleLossEvent(events: readonly LoggedEvent[]): LoggedEvent | undefined {
   const ends = events.filter(({ kind }) => roleLossKinds.includes(kind) || kind === 'resigned');

@@ -2,9 +2,10 @@
 import type { Loss } from './loss.ts';
 
 /**
- * The milestones of a change of the primary. `last write`: the last commit that the new primary had replayed. `noticed`: the first log line
- * about the change. `stopping`: the former primary is about to stop PostgreSQL. `membership`: the cluster has declared the former primary
- * lost. `address`: the virtual IP has started on the new primary.
+ * The milestones of a change of the primary. `last write`: the last commit that the new primary had replayed.
+ * `noticed`: the first log line about the change. `stopping`: the former primary is about to stop PostgreSQL.
+ * `membership`: the cluster has declared the former primary lost. `address`: the virtual IP has started on the new
+ * primary.
  */
 export type PhaseName =
   'last write' | 'noticed' | 'stopping' | 'membership' | 'fenced' | 'demoted' | 'promoted' | 'address';
@@ -14,12 +15,14 @@ export type Phase = { readonly phase: PhaseName; readonly atMs: number; readonly
 
 export type HistoryEntry = {
   /**
-   * `restart`: the same node was promoted again. `start`: the region was down, or the logs have no earlier primary. `refusal`: the agent has refused to start or
-   * promote PostgreSQL.
+   * `restart`: the same node was promoted again. `start`: the region was down, or the logs have no earlier primary.
+   * `refusal`: the agent has refused to start or promote PostgreSQL.
    */
   readonly kind: 'failover' | 'switchover' | 'restart' | 'start' | 'fencing' | 'rejoin' | 'refusal';
   readonly atMs: number;
-  /** The node that the entry is about: the promoted, fenced or rejoined node, or the node whose agent refused an action. */
+  /**
+   * The node that the entry is about: the promoted, fenced or rejoined node, or the node whose agent refused an action.
+   */
   readonly node: string;
   /** The primary before a failover or a switchover. */
   readonly from?: string | undefined;
@@ -28,7 +31,10 @@ export type HistoryEntry = {
   readonly code?: string | undefined;
   /** The node that was promoted right after this one had refused for lack of WAL. Nothing was to decide then. */
   readonly winner?: string | undefined;
-  /** Who started the event: `Pacemaker`, `the agent`, a fencing client, an administrator, such as `anna on db1`, or `unknown`. */
+  /**
+   * Who started the event: `Pacemaker`, `the agent`, a fencing client, an administrator, such as `anna on db1`, or
+   * `unknown`.
+   */
   readonly by: string;
   /** True if the former primary has lost its role without a failure. */
   readonly isPlanned?: boolean;
@@ -39,7 +45,7 @@ export type HistoryEntry = {
 export const automaticInitiator = 'Pacemaker';
 
 /**
- * A message or a failed fencing that repeats within this time belongs to the same entry. A message still gets a new entry if any node was
- * promoted in between, or if the message's node has streamed in between.
+ * A message or a failed fencing that repeats within this time belongs to the same entry. A message still gets a new
+ * entry if any node was promoted in between, or if the message's node has streamed in between.
  */
 export const repetitionWindowMs = 600_000;

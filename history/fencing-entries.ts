@@ -30,8 +30,8 @@ function buildConfirmationEntry({ atMs, node }: Fencing): HistoryEntry {
 }
 
 /**
- * Returns the reason that Pacemaker has logged since the node's last successful fencing; undefined if there is none. Only the DC logs the
- * reason, so the logs at hand may lack it.
+ * Returns the reason that Pacemaker has logged since the node's last successful fencing; undefined if there is none.
+ * Only the DC logs the reason, so the logs at hand may lack it.
  */
 function findFencingReason(events: readonly LoggedEvent[], { node, atMs }: Fencing): string | undefined {
   const last = events.findLast(
@@ -43,8 +43,8 @@ function findFencingReason(events: readonly LoggedEvent[], { node, atMs }: Fenci
 }
 
 /**
- * Returns true if a failed fencing is a retry of the previous failed fencing of the same node. Pacemaker repeats a failed fencing
- * indefinitely.
+ * Returns true if a failed fencing is a retry of the previous failed fencing of the same node. Pacemaker repeats a
+ * failed fencing indefinitely.
  */
 function isFencingRetry({ ok, node, atMs }: Fencing, before: Fencing | undefined): boolean {
   return !ok && before?.ok === false && isSameNode(before.node, node) && atMs - before.atMs < repetitionWindowMs;

@@ -31,15 +31,19 @@ type Circumstances = Readonly<Record<'during' | 'later', readonly LoggedEvent[]>
   readonly protection: Protection | undefined;
 };
 
-/** What the new primary had at its promotion: all WAL after a clean shutdown, the synchronous commits, or an unknown part. */
+/**
+ * What the new primary had at its promotion: all WAL after a clean shutdown, the synchronous commits, or an unknown
+ * part.
+ */
 type Holding = 'all' | 'synchronous' | 'unknown';
 
 /** What the former primary has found at its return. `hasCommits`: undefined until that WAL has been saved and read. */
 type Comparison = Loss & { readonly hasCommits?: boolean };
 
 /**
- * Returns how much WAL the promotion lost. The best evidence comes from the former primary's rejoin, which compares its WAL with the new
- * primary's. Until that rejoin, the result comes from the message that the new primary logged at its promotion.
+ * Returns how much WAL the promotion lost. The best evidence comes from the former primary's rejoin, which compares its
+ * WAL with the new primary's. Until that rejoin, the result comes from the message that the new primary logged at its
+ * promotion.
  */
 export function findLoss(node: string, from: string, circumstances: Circumstances): Loss | undefined {
   const { during, later, protection } = circumstances;
@@ -110,13 +114,16 @@ function listMessages(events: readonly LoggedEvent[], node: string): readonly Me
 }
 
 /**
- * The agent logs UNLOCKED when it removes a former primary's PGSQL.lock. If that message starts with this text, the new primary has all WAL
- * of that node. The agent also removes PGSQL.lock while there is no primary. In that case the agent has compared no WAL, and its UNLOCKED
- * message starts with another text.
+ * The agent logs UNLOCKED when it removes a former primary's PGSQL.lock. If that message starts with this text, the new
+ * primary has all WAL of that node. The agent also removes PGSQL.lock while there is no primary. In that case the agent
+ * has compared no WAL, and its UNLOCKED message starts with another text.
  */
 const losslessUnlockPrefix = reasons.UNLOCKED({ evidence: sameHistoryPrefix });
 
-/** Returns the loss that the former primary found by comparing its WAL with the new primary's; undefined for any other message. */
+/**
+ * Returns the loss that the former primary found by comparing its WAL with the new primary's; undefined for any other
+ * message.
+ */
 function parseLossFromRejoinMessage({ code, text }: Message, from: string): Loss | undefined {
   if (code === 'UNLOCKED' && text.startsWith(losslessUnlockPrefix))
     return { bytes: 0, says: `none: the new primary has all WAL of ${from}` };

@@ -25,8 +25,8 @@ const refusalCodes = [
 export const historyMessageCodes = [...rejoinCodes, ...refusalCodes, 'PROMOTING', 'WAL_PRESERVED'];
 
 /**
- * Returns a key that is the same for all repetitions of a message. For a clone or a rewind the key includes the text, so that each reason
- * gets its own history entry.
+ * Returns a key that is the same for all repetitions of a message. For a clone or a rewind the key includes the text,
+ * so that each reason gets its own history entry.
  */
 export const buildMessageKey = ({ node, code, text }: Message): string =>
   [node.toLowerCase(), code, ...(['CLONING', 'REWINDING'].includes(code) ? [text] : [])].join(' ');
@@ -36,7 +36,10 @@ function classifyMessage(code: string): 'rejoin' | 'refusal' | undefined {
   return refusalCodes.includes(code) ? 'refusal' : undefined;
 }
 
-/** Returns the history entries for the agent's messages about rejoins and about refused starts or promotions, without repetitions. */
+/**
+ * Returns the history entries for the agent's messages about rejoins and about refused starts or promotions, without
+ * repetitions.
+ */
 export function findMessageEntries(events: readonly LoggedEvent[]): readonly HistoryEntry[] {
   const last = new Map<string, Message>();
   return events.flatMap((event) => {

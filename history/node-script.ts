@@ -8,7 +8,10 @@ import { humanDelegate, parseFenceHistory } from '../lib/pacemaker/fencing/histo
 import { parseClusterLog, type ClusterLogLine, clusterLogsFunction } from '../lib/pacemaker/cluster-log.ts';
 import { loggedEventPatterns, type LoggedEvent } from './signs.ts';
 
-/** The file in which cfha-status.service saves log lines for a year, because log rotation deletes the original logs sooner. */
+/**
+ * The file in which cfha-status.service saves log lines for a year, because log rotation deletes the original logs
+ * sooner.
+ */
 export const savedLinesFile = `${statusStateDirectory}/history.json`;
 
 /** The CIB, the log lines and the fencing history of one node. All times come from that node's clock. */
@@ -20,9 +23,10 @@ export type NodeRecords = {
 };
 
 /**
- * Returns the shell script that prints a node's logs. The script needs root and changes nothing. `sinceSeconds`: the earliest time to read,
- * in seconds since 1970. The script reads the rotated Pacemaker logs oldest first, so that its `tail` keeps the latest lines. The script
- * reads only root's lines from the journal, because any other user could forge an event by logging with the identifier `cfha`.
+ * Returns the shell script that prints a node's logs. The script needs root and changes nothing. `sinceSeconds`: the
+ * earliest time to read, in seconds since 1970. The script reads the rotated Pacemaker logs oldest first, so that its
+ * `tail` keeps the latest lines. The script reads only root's lines from the journal, because any other user could
+ * forge an event by logging with the identifier `cfha`.
  */
 export function buildHistoryScript(sinceSeconds: number): string {
   return `${clusterLogsFunction}words=${quoted(loggedEventPatterns.join('|'))}

@@ -7,7 +7,10 @@ import { printItemsScript } from '../lib/changes/store.ts';
 import type { Hosts } from '../lib/host/hosts.ts';
 import { parseSiteEvents, siteHistoryFile, type SiteEvent } from '../lib/pair/site-history.ts';
 
-/** The key of `site_login` permits exactly this text. Each line of its output is an event, an item of the record, or neither. */
+/**
+ * The key of `site_login` permits exactly this text. Each line of its output is an event, an item of the record, or
+ * neither.
+ */
 export const pairRecordsScript = `set -e
 [ ! -e ${siteHistoryFile} ] || tail -n 1000 ${siteHistoryFile}
 echo

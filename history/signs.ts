@@ -8,17 +8,23 @@ import { attributes, type PromotionScore } from '../meta/attributes.ts';
 export type LoggedEvent = { readonly atMs: number } & (
   | { readonly kind: 'promoted' | 'demoted' | 'lost' | 'shut down' | 'in standby' | 'address'; readonly node: string }
   /**
-   * Other nodes log these events about a node. `found primary`: the node is already the primary when another node joins the cluster.
-   * `stopping`: the node is about to stop PostgreSQL. `resigned`: the node has stopped PostgreSQL.
+   * Other nodes log these events about a node. `found primary`: the node is already the primary when another node joins
+   * the cluster. `stopping`: the node is about to stop PostgreSQL. `resigned`: the node has stopped PostgreSQL.
    */
   | { readonly kind: 'found primary' | 'stopping' | 'resigned'; readonly node: string }
   /** The node's status attribute now shows a standby that streams from the primary. */
   | { readonly kind: 'streaming'; readonly node: string }
   /** The time of the last commit that the promoted node had replayed before its promotion. */
   | { readonly kind: 'last write' }
-  /** A Pacemaker operation of the PostgreSQL resource has failed on the node. Only that node logs the reason (`because`). */
+  /**
+   * A Pacemaker operation of the PostgreSQL resource has failed on the node. Only that node logs the reason
+   * (`because`).
+   */
   | { readonly kind: 'failed'; readonly node: string; readonly operation: string; readonly because?: string }
-  /** A watcher has measured whether the primary's settings let every commit wait for its disk and its synchronous standbys. */
+  /**
+   * A watcher has measured whether the primary's settings let every commit wait for its disk and its synchronous
+   * standbys.
+   */
   | { readonly kind: 'commits protected' }
   | { readonly kind: 'commits unprotected'; readonly because: string }
   /** Corosync has logged that it cannot reach another node. */
@@ -48,14 +54,14 @@ type EventLine = ClusterLogLine & {
 type EventParser = (found: readonly string[], line: EventLine, resources: RegionResources) => LoggedEvent | undefined;
 
 /**
- * The change of the promotion score that marks the event `stopping`. The primary's agent lowers its score from 1000 to -INFINITY just
- * before it stops PostgreSQL.
+ * The change of the promotion score that marks the event `stopping`. The primary's agent lowers its score from 1000 to
+ * -INFINITY just before it stops PostgreSQL.
  */
 const scoreWithdrawalText: `${PromotionScore} -> ${PromotionScore}` = '1000 -> -INFINITY';
 
 /**
- * Pairs of a pattern and the function that converts its match into an event. Each pattern contains a fixed text, so that grep can select
- * the lines on the nodes (`loggedEventPatterns`).
+ * Pairs of a pattern and the function that converts its match into an event. Each pattern contains a fixed text, so
+ * that grep can select the lines on the nodes (`loggedEventPatterns`).
  */
 const eventParsers: readonly (readonly [RegExp, EventParser])[] = [
   [/^Result of (\w+) operation for (\S+) on (\S+): (.*)$/, parseOperationResult],
@@ -75,8 +81,8 @@ const eventParsers: readonly (readonly [RegExp, EventParser])[] = [
       atMs,
     }),
   ],
-  // Every node logs this change of a node attribute. So the other nodes' logs show a promotion even if the promoted node is now powered
-  // off.
+  // Every node logs this change of a node attribute. So the other nodes' logs show a promotion even if the promoted
+  // node is now powered off.
   [
     /^Setting (\S+)-status\[(\S+)\](?: in \S+)?: HS:\w+ -> PRI\b/,
     ([name, node = ''], { atMs }, { resource }) => (name === resource ? { kind: 'promoted', node, atMs } : undefined),
@@ -133,8 +139,8 @@ const eventParsers: readonly (readonly [RegExp, EventParser])[] = [
 ];
 
 /**
- * Returns true if a line of a plan names the next primary. A plan is the list of changes that a command prints before it asks for
- * confirmation. The plans of `cfha switchover`, `failover` and `standby` have such a line.
+ * Returns true if a line of a plan names the next primary. A plan is the list of changes that a command prints before
+ * it asks for confirmation. The plans of `cfha switchover`, `failover` and `standby` have such a line.
  */
 export const isPromotionPlan = (line: string): boolean => parsePlannedPrimary(line) !== undefined;
 
@@ -143,8 +149,8 @@ export const parsePlannedPrimary = (line: string): string | undefined =>
   /^(\S+|a standby) (?:is promoted|becomes the primary)/.exec(line)?.[1];
 
 /**
- * Returns an artificial log line with the time of the last commit before a promotion, which Pacemaker's log lacks. cfha-status.service
- * saves it with the real lines.
+ * Returns an artificial log line with the time of the last commit before a promotion, which Pacemaker's log lacks.
+ * cfha-status.service saves it with the real lines.
  */
 export const createLastWriteLine = (atMs: number): ClusterLogLine => ({
   atMs,
@@ -153,8 +159,8 @@ export const createLastWriteLine = (atMs: number): ClusterLogLine => ({
 });
 
 /**
- * Returns an artificial log line that names the primary, for a primary whose promotion is older than the logs. cfha-status.service saves it
- * with the real lines.
+ * Returns an artificial log line that names the primary, for a primary whose promotion is older than the logs.
+ * cfha-status.service saves it with the real lines.
  */
 export const createPrimaryLine = (node: string, atMs: number): ClusterLogLine => ({
   atMs,
@@ -180,8 +186,8 @@ export const loggedEventPatterns = [
 ];
 
 /**
- * Operation results that are not failures: `promoted` (formerly `master`) is the result of a primary's monitor. Pacemaker 3 writes the
- * results with capital letters.
+ * Operation results that are not failures: `promoted` (formerly `master`) is the result of a primary's monitor.
+ * Pacemaker 3 writes the results with capital letters.
  */
 const harmlessResults: readonly string[] = ['ok', 'cancelled', 'promoted', 'master', 'pending'];
 
@@ -209,8 +215,8 @@ function parsePostgresOperationResult({ operation, node, result, atMs }: Operati
 }
 
 /**
- * Returns the events parsed from `lines` together with the events in `others`, in order of time. An event that several nodes have logged at
- * the same time is returned once.
+ * Returns the events parsed from `lines` together with the events in `others`, in order of time. An event that several
+ * nodes have logged at the same time is returned once.
  */
 export function parseLoggedEvents(
   lines: readonly EventLine[],
@@ -234,8 +240,8 @@ export function parseLoggedEvents(
 }
 
 /**
- * Returns true if `event` duplicates an event in `earlier`. If a node has left the primary's role between two of its promotions, both
- * promotions count, however close they are.
+ * Returns true if `event` duplicates an event in `earlier`. If a node has left the primary's role between two of its
+ * promotions, both promotions count, however close they are.
  */
 function isRepetition(event: LoggedEvent, earlier: readonly LoggedEvent[]): boolean {
   const isResignation = (other: LoggedEvent): boolean =>
@@ -246,8 +252,8 @@ function isRepetition(event: LoggedEvent, earlier: readonly LoggedEvent[]): bool
 /** Equal events that are logged at most this far apart, for example by two nodes, count as one event. */
 const sameEventWindowMs = 1500;
 /**
- * Two log lines about a node's promotion count as one promotion if they are at most this far apart. Each promotion is logged twice: when
- * the agent sets the status attribute to PRI, and when Pacemaker's promote operation ends.
+ * Two log lines about a node's promotion count as one promotion if they are at most this far apart. Each promotion is
+ * logged twice: when the agent sets the status attribute to PRI, and when Pacemaker's promote operation ends.
  */
 const samePromotionWindowMs = 20_000;
 

@@ -1,4 +1,5 @@
-// The commands `cfha init`, which writes a region file, and `cfha schema`, which prints the JSON Schema of region files.
+// The commands `cfha init`, which writes a region file, and `cfha schema`, which prints the JSON Schema of region
+// files.
 import { accessSync, constants } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { findValueAt } from '../lib/config-file/yaml-file.ts';
@@ -39,7 +40,10 @@ export function schemaCommand({ out }: Output): number {
   return 0;
 }
 
-/** Writes a region file. Exit codes: 0 written, 1 the cluster does not answer, 2 an answer is missing or invalid, or the file exists. */
+/**
+ * Writes a region file. Exit codes: 0 written, 1 the cluster does not answer, 2 an answer is missing or invalid, or the
+ * file exists.
+ */
 export async function initCommand(options: InitOptions, terminal: InitTerminal): Promise<number> {
   const hasChoices = Object.values(options.choices ?? {}).some((flag) => flag !== undefined);
   if (options.fromCluster && hasChoices)
@@ -86,7 +90,9 @@ async function initFromAnswers(options: InitOptions, terminal: InitTerminal): Pr
   return wrong === undefined ? writeNewRegion(file, options, dialogue) : refuse(wrong, terminal);
 }
 
-/** Without the questions, a file gets the defaults of the region file, which are less safe than the proposed answers. */
+/**
+ * Without the questions, a file gets the defaults of the region file, which are less safe than the proposed answers.
+ */
 function listUnaskedRisks({ mode, tls }: CommandLineChoices): readonly string[] {
   return [
     ...(mode === undefined
@@ -179,8 +185,8 @@ function writePasswordFiles(
 }
 
 /**
- * Writes the region file to the given path or to standard output. Refuses to overwrite an existing file. The file gets mode 0600, because
- * options of fence devices can be secret.
+ * Writes the region file to the given path or to standard output. Refuses to overwrite an existing file. The file gets
+ * mode 0600, because options of fence devices can be secret.
  */
 export function writeRegionFile(text: string, { output }: Pick<InitOptions, 'output'>, { out, err }: Output): number {
   if (output === undefined) {

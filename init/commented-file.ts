@@ -1,4 +1,5 @@
-// Formats a region file for a reader: the given keys, a few remarks, and examples of the keys that are most often added.
+// Formats a region file for a reader: the given keys, a few remarks, and examples of the keys that are most often
+// added.
 import { formatYaml } from '../lib/config-file/yaml/writer.ts';
 import { getOwn } from '../lib/own-property.ts';
 import { listRegionFileKeys, type RegionFileKey } from '../region/file/key-list.ts';
@@ -44,7 +45,8 @@ function formatMapping(values: Mapping, path: string, indent: string): string[] 
   return listDirectKeys(path).flatMap((key) => {
     const name = key.path.slice(path === '' ? 0 : path.length + 1);
     const given = getOwn(values, name);
-    // An empty mapping is treated as a missing value, because YAML would read a key with only comments below it as null.
+    // An empty mapping is treated as a missing value, because YAML would read a key with only comments below it as
+    // null.
     const value = isMapping(given) && Object.keys(given).length === 0 ? undefined : given;
     return (value === undefined ? formatMissingKey(name, key) : formatEntry(name, value, key.path)).map(
       (line) => indent + line,
@@ -93,7 +95,10 @@ function isMapping(value: unknown): value is Mapping {
   return typeof value === 'object' && value !== null && !Array.isArray(value);
 }
 
-/** Returns the keys one level below `path`, without the keys of list entries. An empty `path` means the top level of the region file. */
+/**
+ * Returns the keys one level below `path`, without the keys of list entries. An empty `path` means the top level of the
+ * region file.
+ */
 function listDirectKeys(path: string): readonly RegionFileKey[] {
   const depth = path === '' ? 1 : path.split('.').length + 1;
   const before = path === '' ? '' : `${path}.`;

@@ -1,5 +1,5 @@
-// Finds the passwords that are readable in the CIB of a running cluster. The derived region file refers to password files instead of
-// containing these passwords.
+// Finds the passwords that are readable in the CIB of a running cluster. The derived region file refers to password
+// files instead of containing these passwords.
 import type { NamedResource } from '../lib/pacemaker/cib/configuration.ts';
 import { parseConninfoOrEmpty } from '../lib/postgres/client/conninfo.ts';
 import { hiddenValue } from '../lib/pacemaker/fencing/agent-call.ts';

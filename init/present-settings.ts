@@ -1,5 +1,6 @@
-// Selects the settings of a running server that cfha's own configuration file, cfha.conf, would change. `cfha init --from-cluster` writes
-// the current values of these settings into the region file, so that `cfha adopt` does not change them.
+// Selects the settings of a running server that cfha's own configuration file, cfha.conf, would change.
+// `cfha init --from-cluster` writes the current values of these settings into the region file, so that `cfha adopt`
+// does not change them.
 import { getOwn } from '../lib/own-property.ts';
 import { parseConfigText } from '../lib/postgres/settings/config-text.ts';
 import { formatServerSettings } from '../bootstrap/files/server-settings.ts';
@@ -11,8 +12,8 @@ import { buildRegionFile, type Answers } from './answers/questions.ts';
 type Settings = Readonly<Record<string, string>>;
 
 /**
- * Arbitrary valid answers to the questions of `cfha init`. The region file built from these answers is only used to compute cfha's default
- * settings, which are the same for all regions.
+ * Arbitrary valid answers to the questions of `cfha init`. The region file built from these answers is only used to
+ * compute cfha's default settings, which are the same for all regions.
  */
 const exampleAnswers: Answers = {
   region: 'any',
@@ -26,7 +27,10 @@ const exampleAnswers: Answers = {
   clients: '192.0.2.0/24',
 };
 
-/** Returns each setting for which cfha.conf has a default and the running server has another value. postgres.port has the port. */
+/**
+ * Returns each setting for which cfha.conf has a default and the running server has another value. postgres.port has
+ * the port.
+ */
 function listDifferences(present: Settings): readonly Readonly<{ name: string; now: string; own: string }>[] {
   const written = parseConfigText(
     formatServerSettings(regionFileSchema.parse(buildRegionFile(exampleAnswers)), { home: '' }),

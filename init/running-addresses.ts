@@ -12,7 +12,10 @@ import type { RunningCluster } from '../region/cluster-facts.ts';
 
 type VipKeys = Readonly<{ address: string; prefix: number; network?: string }>;
 
-/** `rings`: the rings of Corosync in whose network the region file expects this address. Elsewhere it needs the key `network`. */
+/**
+ * `rings`: the rings of Corosync in whose network the region file expects this address. Elsewhere it needs the key
+ * `network`.
+ */
 export function deriveVipKeys(
   vip: NamedResource | undefined,
   { addresses = [], corosync }: RunningCluster,

@@ -32,7 +32,10 @@ type DerivedFile = {
   readonly unsetPasswords: readonly string[];
 };
 
-/** Returns the region file for a running cluster, and notes about missing values and about resources that a region file cannot describe. */
+/**
+ * Returns the region file for a running cluster, and notes about missing values and about resources that a region file
+ * cannot describe.
+ */
 export function deriveRegionFile(running: RunningCluster): DerivedFile | { problem: string } {
   const resources = listNamedResources(running.configuration);
   const database = resources.find(({ agent }) => isPostgresAgent(agent));
@@ -100,7 +103,9 @@ type RegionResources = {
   readonly replicationVip: NamedResource | undefined;
 };
 
-/** Returns the comment lines for the top of the derived region file: what is missing or left out, and what to do next. */
+/**
+ * Returns the comment lines for the top of the derived region file: what is missing or left out, and what to do next.
+ */
 function listNotes(
   { database, vip, replicationVip, fences }: RegionResources & { fences: readonly NamedResource[] },
   all: readonly NamedResource[],
@@ -160,7 +165,9 @@ function usesCfhaCa({ attributes }: NamedResource): boolean {
   return attributes['primary_conninfo_opt']?.includes('/.cfha/ca.pem') === true;
 }
 
-/** Returns the value of the region-file key `cluster`: the ids of the resources, and how Pacemaker reacts to failures. */
+/**
+ * Returns the value of the region-file key `cluster`: the ids of the resources, and how Pacemaker reacts to failures.
+ */
 function deriveClusterKeys(
   { database, vip, replicationVip }: RegionResources,
   { configuration, corosync }: RunningCluster,
@@ -237,8 +244,8 @@ function selectTimeoutsAboveDefault({ operations }: NamedResource): object {
 }
 
 /**
- * Returns the intervals of the monitors in seconds, for `agent.intervals`. Returns {} unless the primary and the standbys have different
- * intervals in whole seconds, because the region file accepts nothing else.
+ * Returns the intervals of the monitors in seconds, for `agent.intervals`. Returns {} unless the primary and the
+ * standbys have different intervals in whole seconds, because the region file accepts nothing else.
  */
 function deriveMonitorIntervals({ operations }: NamedResource): object {
   const monitors = operations.filter(({ name }) => name === 'monitor');

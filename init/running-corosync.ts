@@ -17,7 +17,10 @@ function deriveRoleKeys(reader: Reader | undefined): object {
   return reader.delaySeconds === 0 ? { role: 'reader' } : { role: 'reader', replay_delay: reader.delaySeconds };
 }
 
-/** Returns the key `quorum`. Returns {} without a quorum device, or unless both the name and the address of its host are known. */
+/**
+ * Returns the key `quorum`. Returns {} without a quorum device, or unless both the name and the address of its host are
+ * known.
+ */
 export function deriveQuorumKey({ corosync: { device }, quorumAddress }: RunningCluster): { quorum?: object } {
   if (device === undefined || quorumAddress === undefined || findAddressFamily(device.host) !== undefined) return {};
   const algorithm = device.algorithm === '' ? {} : { algorithm: device.algorithm };

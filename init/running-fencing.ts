@@ -12,13 +12,16 @@ import { singleDeviceName } from '../region/inventory/fence-devices.ts';
 import { fencePasswordFile } from './present-passwords.ts';
 import type { RunningCluster } from '../region/cluster-facts.ts';
 
-/** Matches the options of a fence device that cfha sets itself or does not allow. The region file's `options` must not contain them. */
+/**
+ * Matches the options of a fence device that cfha sets itself or does not allow. The region file's `options` must not
+ * contain them.
+ */
 const reservedOptionPattern =
   /^(passwd|password|passwd_script|password_script|action|plug|port|pcmk_host_(map|list|check))$/;
 
 /**
- * Returns a note for each secret option that is left out of the region file. The password gets no note, because the region file refers to a
- * password file for it.
+ * Returns a note for each secret option that is left out of the region file. The password gets no note, because the
+ * region file refers to a password file for it.
  */
 export function listFencingNotes(fences: readonly NamedResource[]): string[] {
   return fences.flatMap(({ id, attributes }) =>
@@ -32,8 +35,8 @@ export function listFencingNotes(fences: readonly NamedResource[]): string[] {
 }
 
 /**
- * Returns the value of the key `fencing`. A single device with the default id is described by the keys directly under `fencing`. Any other
- * devices are listed in `fencing.devices`.
+ * Returns the value of the key `fencing`. A single device with the default id is described by the keys directly under
+ * `fencing`. Any other devices are listed in `fencing.devices`.
  */
 export function deriveFencingKeys(
   fences: readonly NamedResource[],
@@ -48,8 +51,8 @@ export function deriveFencingKeys(
   return {
     devices: devices.map((one, i) => {
       const level = levels.find((other) => other.devices.split(',').includes(one.name))?.index;
-      // Without fencing levels, Pacemaker tries the devices of a node one after the other. Each further device of a node therefore gets the
-      // next level.
+      // Without fencing levels, Pacemaker tries the devices of a node one after the other. Each further device of a
+      // node therefore gets the next level.
       const earlier = devices
         .slice(0, i)
         .filter(({ hosts }) => Object.keys(hosts).some((node) => Object.hasOwn(one.hosts, node)));

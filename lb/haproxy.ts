@@ -4,8 +4,8 @@ import { megabyte } from '../lib/units/size.ts';
 import type { LoadBalancerRegion } from './region.ts';
 
 /**
- * Returns the whole haproxy.cfg. The file has one listener for writers, one for readers, and one for ManageIQ's web interface if the region
- * has appliances.
+ * Returns the whole haproxy.cfg. The file has one listener for writers, one for readers, and one for ManageIQ's web
+ * interface if the region has appliances.
  */
 export function formatHaproxyConfiguration(region: LoadBalancerRegion): string {
   const { name, appliances, port } = region;

@@ -1,5 +1,5 @@
-// Generates the keepalived configuration for two HAProxy hosts. The hosts share an IP address, which moves to a host whose HAProxy runs.
-// See keepalived.conf(5).
+// Generates the keepalived configuration for two HAProxy hosts. The hosts share an IP address, which moves to a host
+// whose HAProxy runs. See keepalived.conf(5).
 
 export type KeepalivedOptions = {
   readonly region: string;
@@ -43,8 +43,8 @@ vrrp_instance ${region} {
 }
 
 /**
- * Returns a VRRP router ID from 1 to 255. The ID is derived from the last part of the address, so that two shared addresses in one network
- * usually get different IDs.
+ * Returns a VRRP router ID from 1 to 255. The ID is derived from the last part of the address, so that two shared
+ * addresses in one network usually get different IDs.
  */
 function deriveRouterId(address: string): number {
   const [host = ''] = address.split('/');

@@ -8,7 +8,10 @@ export type LoadBalancerRegion = {
   readonly port: number;
   /** The port of `cfha serve`. */
   readonly healthPort: number;
-  /** TLS for the health check. `server`: the endpoint has a certificate. `both`: the load balancer needs a client certificate too. */
+  /**
+   * TLS for the health check. `server`: the endpoint has a certificate. `both`: the load balancer needs a client
+   * certificate too.
+   */
   readonly healthTls?: 'none' | 'server' | 'both';
   readonly databases: readonly string[];
   /** The addresses of the ManageIQ appliances that serve the web interface; empty if there are none. */

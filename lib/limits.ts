@@ -1,4 +1,5 @@
-// Declares each limit of the size, count, nesting or rate of an input. docs/reference/limits.md is generated from this list, in its order.
+// Declares each limit of the size, count, nesting or rate of an input. docs/reference/limits.md is generated from this
+// list, in its order.
 import { formatSize, kilobyte, megabyte } from './units/size.ts';
 
 export type Limit = Readonly<{

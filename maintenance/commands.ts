@@ -1,5 +1,5 @@
-// cfha maintenance: vacuums bloated tables and rebuilds bloated indexes. One VACUUM or REINDEX is a task. The command prints the planned
-// tasks, runs them once, or runs as a service that repeats the tasks while this node is the primary.
+// cfha maintenance: vacuums bloated tables and rebuilds bloated indexes. One VACUUM or REINDEX is a task. The command
+// prints the planned tasks, runs them once, or runs as a service that repeats the tasks while this node is the primary.
 import type { Preview } from '../lib/command/unattended.ts';
 import { monotonicMs } from '../lib/host/clock.ts';
 import { cleanLine } from '../lib/host/foreign-text.ts';
@@ -41,7 +41,10 @@ async function readPlan(job: Job) {
   };
 }
 
-/** Formats a task as one line. Control characters are removed, because any role could put terminal escape sequences into a table's name. */
+/**
+ * Formats a task as one line. Control characters are removed, because any role could put terminal escape sequences into
+ * a table's name.
+ */
 const formatTask = (task: Task): string =>
   cleanLine(`${formatTaskName(task)} (${formatSize(task.bytes)}): ${task.why}`);
 const formatAdvice = ({ code, says, todo }: Advice): string =>
@@ -90,8 +93,9 @@ export async function maintainOnce(job: Job): Promise<0 | 3> {
 }
 
 /**
- * Drops the invalid indexes of interrupted rebuilds, even after a signal to stop. A drop is cancelled only if it blocks another session.
- * Returns the databases in which a drop has failed. A long transaction can cause that, and would make each further rebuild there fail too.
+ * Drops the invalid indexes of interrupted rebuilds, even after a signal to stop. A drop is cancelled only if it blocks
+ * another session. Returns the databases in which a drop has failed. A long transaction can cause that, and would make
+ * each further rebuild there fail too.
  */
 async function dropInvalidIndexes(job: Job, log: (text: string) => void): Promise<ReadonlySet<string>> {
   const { data } = job.settings;
@@ -116,7 +120,8 @@ type Round = {
 };
 
 /**
- * Runs the tasks in order. Returns why the remaining tasks could not start, such as a standby's lag; undefined if all tasks have started.
+ * Runs the tasks in order. Returns why the remaining tasks could not start, such as a standby's lag; undefined if all
+ * tasks have started.
  */
 function runTasks(job: Job, tasks: readonly Task[], round: Round): Promise<string | undefined> {
   return withSession({ data: job.settings.data, timeoutMs: 10_000 }, async (session) => {
@@ -162,22 +167,22 @@ async function runAndReportTask(job: Job, task: Task, governor: Governor): Promi
 }
 
 /**
- * How often the service checks whether this node is the primary, in ms. A failover can interrupt a rebuild, and leave an invalid index. The
- * new primary starts to drop that index within this time.
+ * How often the service checks whether this node is the primary, in ms. A failover can interrupt a rebuild, and leave
+ * an invalid index. The new primary starts to drop that index within this time.
  */
 const roleCheckIntervalMs = 10_000;
 const hourMs = 3_600_000;
 /**
- * The delay before a failed or stopped task is retried, as a multiple of `maintenance.interval`. The delay is long because a stopped index
- * rebuild loses all its work, so frequent retries would only add load.
+ * The delay before a failed or stopped task is retried, as a multiple of `maintenance.interval`. The delay is long
+ * because a stopped index rebuild loses all its work, so frequent retries would only add load.
  */
 const retryDelayIntervals = 12;
 
 /** Repeats the maintenance until a signal stops the service. */
 export async function maintainContinuously(job: Job): Promise<0> {
   const intervalMs = getMaintenanceSettings(job).interval * 1000;
-  // The earliest time (monotonic clock, ms) at which something is due again. The key is a task's name, a log message, `drops`, or
-  // `round` for the next search for bloat.
+  // The earliest time (monotonic clock, ms) at which something is due again. The key is a task's name, a log message,
+  // `drops`, or `round` for the next search for bloat.
   const nextDueMs = new Map<string, number>();
   const isDue = (name: string): boolean => monotonicMs() >= (nextDueMs.get(name) ?? 0);
   const postpone = (name: string, ms: number): void => void nextDueMs.set(name, monotonicMs() + ms);

@@ -1,5 +1,5 @@
-// Records the index rebuilds in the table cfha_jobs.indexes of the database `postgres`: unfinished rebuilds, and each index's bytes per row
-// after its rebuild. The records are replicated, so a new primary has them too.
+// Records the index rebuilds in the table cfha_jobs.indexes of the database `postgres`: unfinished rebuilds, and each
+// index's bytes per row after its rebuild. The records are replicated, so a new primary has them too.
 import * as z from 'zod';
 import { describeError } from '../lib/jobs/job.ts';
 import { formatCreateTableSql, queryServer, readJobTable, withSession } from '../lib/jobs/server.ts';
@@ -11,13 +11,14 @@ import { emptyIndexBytes, quoteRelation, type Relation } from './rules/tasks.ts'
 export const taskApplicationName = 'cfha maintenance';
 
 /**
- * The lock_timeout of a task. The value exceeds any usual deadlock_timeout, so PostgreSQL has time to cancel an autovacuum that blocks the
- * task. While a task waits for a lock, it blocks no reader or writer.
+ * The lock_timeout of a task. The value exceeds any usual deadlock_timeout, so PostgreSQL has time to cancel an
+ * autovacuum that blocks the task. While a task waits for a lock, it blocks no reader or writer.
  */
 export const lockTimeout = '15s';
 
-// `rebuilding`: the OID of the index's table. The value becomes null when the rebuild has finished or has been cleaned up.
-// `spared`: the table's indexes that were invalid before the rebuild. cfha did not create those indexes, and does not drop them.
+// `rebuilding`: the OID of the index's table. The value becomes null when the rebuild has finished or has been cleaned
+// up. `spared`: the table's indexes that were invalid before the rebuild. cfha did not create those indexes, and does
+// not drop them.
 const createRecordsTableSql = formatCreateTableSql(
   'indexes (database text, name text, bytes_per_row float8, rebuilding oid, spared oid[], primary key (database, name))',
 );
@@ -46,8 +47,9 @@ export async function readRebuiltIndexSizes(data: string): Promise<(index: Relat
 }
 
 /**
- * Records in cfha_jobs.indexes that the rebuild of an index starts. The record precedes the rebuild in the WAL, so every server with the
- * invalid index of an interrupted rebuild also has the record. After a failover, the new primary can therefore find and drop that index.
+ * Records in cfha_jobs.indexes that the rebuild of an index starts. The record precedes the rebuild in the WAL, so
+ * every server with the invalid index of an interrupted rebuild also has the record. After a failover, the new primary
+ * can therefore find and drop that index.
  */
 export async function recordRebuildStart(data: string, index: Relation, { query }: Session): Promise<void> {
   const sql =
@@ -61,7 +63,10 @@ export async function recordRebuildStart(data: string, index: Relation, { query 
   );
 }
 
-/** For an index with fewer rows than this, the bytes per row are not recorded: the partly filled last page would distort the value. */
+/**
+ * For an index with fewer rows than this, the bytes per row are not recorded: the partly filled last page would distort
+ * the value.
+ */
 const minMeasuredRows = 1000;
 
 /** Records the bytes per row of a rebuilt index, and returns the index's size in bytes. */
@@ -87,9 +92,9 @@ const leftoverIndexesSql = `select nspname, relname from pg_index join pg_class 
 type Cleanup = { readonly dropped: readonly string[]; readonly failures: ReadonlyMap<string, string> };
 
 /**
- * Drops the invalid indexes of interrupted rebuilds. An invalid index that stays would still be updated by every write. The caller holds
- * the lock that allows only one `cfha maintenance` on a node. So any session whose application_name is `taskApplicationName` is left from
- * a killed run, and this function terminates it.
+ * Drops the invalid indexes of interrupted rebuilds. An invalid index that stays would still be updated by every write.
+ * The caller holds the lock that allows only one `cfha maintenance` on a node. So any session whose application_name is
+ * `taskApplicationName` is left from a killed run, and this function terminates it.
  */
 export async function dropLeftoverIndexes(
   data: string,

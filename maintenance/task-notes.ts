@@ -1,4 +1,5 @@
-// Keeps the service from repeating a task during which the server has ended, on any node. An administrator's own run tries all tasks.
+// Keeps the service from repeating a task during which the server has ended, on any node. An administrator's own run
+// tries all tasks.
 import type { Job } from '../lib/jobs/job.ts';
 import { queryServer, withSession } from '../lib/jobs/server.ts';
 import { formatClearingSql, formatNoteQuery, isHalted, isSameTable, parseNote } from '../lib/postgres/attempts/note.ts';

@@ -1,5 +1,5 @@
-// Runs one maintenance task (a VACUUM or a REINDEX), while another session measures the region's load. The governor (rules/governor.ts)
-// stops the task if that load is too high.
+// Runs one maintenance task (a VACUUM or a REINDEX), while another session measures the region's load. The governor
+// (rules/governor.ts) stops the task if that load is too high.
 import { setTimeout as sleep } from 'node:timers/promises';
 import { monotonicMs } from '../lib/host/clock.ts';
 import { describeError, type Job } from '../lib/jobs/job.ts';
@@ -13,7 +13,9 @@ import { findLackOfRoom } from './rules/room.ts';
 import { findSearchPathRemedy } from './rules/search-path.ts';
 import { formatTaskSql, type Task } from './rules/tasks.ts';
 
-/** Returns why no task is allowed to run now, or undefined. `pid`: the backend of the running task; 0 if no task runs. */
+/**
+ * Returns why no task is allowed to run now, or undefined. `pid`: the backend of the running task; 0 if no task runs.
+ */
 export type Governor = (pid: number) => Promise<string | undefined>;
 
 const [checkIntervalMs, progressIntervalMs] = [100, 30_000];
@@ -26,8 +28,8 @@ const taskSessionSettings = {
 };
 
 /**
- * Runs a task, and returns the bytes freed on the disk. Throws if the task fails, if a file system lacks room for it, or if `governor`
- * returns a reason to stop it. A task has no time limit, because its duration grows with the relation.
+ * Runs a task, and returns the bytes freed on the disk. Throws if the task fails, if a file system lacks room for it,
+ * or if `governor` returns a reason to stop it. A task has no time limit, because its duration grows with the relation.
  */
 export function runTask(job: Job, task: Task, governor: Governor): Promise<number> {
   const { data } = job.settings;
@@ -52,8 +54,8 @@ export function runTask(job: Job, task: Task, governor: Governor): Promise<numbe
 }
 
 /**
- * Runs a statement, and terminates its session as soon as the callback `governor` returns a reason to stop. Throws the statement's error,
- * or an error with that reason.
+ * Runs a statement, and terminates its session as soon as the callback `governor` returns a reason to stop. Throws the
+ * statement's error, or an error with that reason.
  */
 export async function runGovernedStatement(
   job: Job,
@@ -79,8 +81,8 @@ const progressSql = `select format('%s, %s of %s blocks', phase, blocks_done, bl
 type RunningTask = { readonly pid: number; readonly ended: AbortSignal };
 
 /**
- * Returns why the task must stop; undefined when the task has finished. The task also stops if `governor` throws, because the load is then
- * unknown.
+ * Returns why the task must stop; undefined when the task has finished. The task also stops if `governor` throws,
+ * because the load is then unknown.
  */
 async function watchTask(job: Job, { pid, ended }: RunningTask, governor: Governor): Promise<string | undefined> {
   let printedMs = monotonicMs();

@@ -1,12 +1,13 @@
-// The agent's node attributes in Pacemaker. Scripts and monitoring systems read the names, lifetimes and values that ClusterLabs' pgsql
-// agent uses. New information therefore goes into new attributes, never into new values of the pgsql agent's attributes. The exception is the
-// data status of a reader, which every agent must take for out of date.
+// The agent's node attributes in Pacemaker. Scripts and monitoring systems read the names, lifetimes and values that
+// ClusterLabs' pgsql agent uses. New information therefore goes into new attributes, never into new values of the pgsql
+// agent's attributes. The exception is the data status of a reader, which every agent must take for out of date.
 
 /**
- * `reboot`: Pacemaker deletes the attribute when the node leaves the cluster. `forever`: the attribute is stored in the cluster
- * configuration. A synchronous standby writes no `forever` attribute except to start its promotion or to record itself as out of date. The
- * reason: such a write raises the version of the standby's CIB copy, and the highest version wins when partitions merge. The standby's
- * outdated copy could then replace the primary's (docs/internals/safety-proof.md, section "Going alone").
+ * `reboot`: Pacemaker deletes the attribute when the node leaves the cluster. `forever`: the attribute is stored in the
+ * cluster configuration. A synchronous standby writes no `forever` attribute except to start its promotion or to record
+ * itself as out of date. The reason: such a write raises the version of the standby's CIB copy, and the highest version
+ * wins when partitions merge. The standby's outdated copy could then replace the primary's
+ * (docs/internals/safety-proof.md, section "Going alone").
  */
 export type AttributeLifetime = 'reboot' | 'forever';
 
@@ -183,7 +184,10 @@ export const attributes = {
   },
 } as const satisfies Record<string, AttributeDeclaration>;
 
-/** The key by which this program refers to a node attribute. `attributes[key].name(resource)` returns the attribute's name in Pacemaker. */
+/**
+ * The key by which this program refers to a node attribute. `attributes[key].name(resource)` returns the attribute's
+ * name in Pacemaker.
+ */
 export type AttributeKey = keyof typeof attributes;
 
 /** Returns true if commits wait for a standby whose attribute `dataStatus` has this value. */
@@ -191,7 +195,10 @@ export function isSynchronousStatus(dataStatus: string | undefined): boolean {
   return dataStatus === 'STREAMING|SYNC' || dataStatus === 'STREAMING|QUORUM';
 }
 
-/** The promotion score of a node. -INFINITY: the node must not be promoted. 100: a candidate. 1000: the elected node or the primary. */
+/**
+ * The promotion score of a node. -INFINITY: the node must not be promoted. 100: a candidate. 1000: the elected node or
+ * the primary.
+ */
 export type PromotionScore = '-INFINITY' | '100' | '1000';
 
 /** Returns true if the attribute `obstacle` has a value that a promotion neither removes nor waits out. */

@@ -1,9 +1,10 @@
-// The results of the periodic jobs. Each result is a permanent node attribute, so every node can report the results of all nodes.
+// The results of the periodic jobs. Each result is a permanent node attribute, so every node can report the results of
+// all nodes.
 
 /**
- * `backup`: a base backup. `check`: the verification of the stored backups and their WAL. `proof`: a trial restore. `scan`: the damage
- * that a scan has found on a node. `scanrun`: whether the last scan of a node could read everything. `scancrash`: the index
- * whose test has crashed a server.
+ * `backup`: a base backup. `check`: the verification of the stored backups and their WAL. `proof`: a trial restore.
+ * `scan`: the damage that a scan has found on a node. `scanrun`: whether the last scan of a node could read everything.
+ * `scancrash`: the index whose test has crashed a server.
  */
 export const jobNames = ['backup', 'check', 'proof', 'scan', 'scanrun', 'scancrash'] as const;
 export type JobName = (typeof jobNames)[number];
@@ -19,14 +20,17 @@ export type JobResult = {
 
 const day = 86_400;
 
-/** The longest permitted time between two successes, in seconds: the interval of the job, plus a margin for one late run. */
+/**
+ * The longest permitted time between two successes, in seconds: the interval of the job, plus a margin for one late
+ * run.
+ */
 export const maxJobAgeSeconds = { backup: 1.5 * day, proof: 9 * day } as const;
 
 export const buildJobAttributeName = (job: JobName): `cfha-${JobName}` => `cfha-${job}`;
 
 /**
- * The attribute with the time when bootstrap installed the backup timer on a node. A backup or trial restore that has never finished is
- * overdue `maxJobAgeSeconds` after this time.
+ * The attribute with the time when bootstrap installed the backup timer on a node. A backup or trial restore that has
+ * never finished is overdue `maxJobAgeSeconds` after this time.
  */
 export const backupTimerInstallAttribute = 'cfha-backup-since';
 
@@ -46,8 +50,9 @@ export function readJobResult(
 export type NodeAttributes = { readonly name: string; readonly attributes: Parameters<typeof readJobResult>[0] };
 
 /**
- * Returns the newest result of a job on any node, with the time of the last success on any node. A time more than a day after `nowMs` comes
- * from a wrong clock, and counts as 0. Otherwise that result would stay the newest, and the job would never be due.
+ * Returns the newest result of a job on any node, with the time of the last success on any node. A time more than a day
+ * after `nowMs` comes from a wrong clock, and counts as 0. Otherwise that result would stay the newest, and the job
+ * would never be due.
  */
 export function findNewestJobResult(
   nodes: readonly NodeAttributes[],
@@ -66,8 +71,8 @@ export function findNewestJobResult(
 }
 
 /**
- * Returns the earliest time when bootstrap installed the backup timer on a node, in seconds since 1970; undefined in a region without
- * backups.
+ * Returns the earliest time when bootstrap installed the backup timer on a node, in seconds since 1970; undefined in a
+ * region without backups.
  */
 export function findBackupTimerInstallTime(nodes: readonly NodeAttributes[]): number | undefined {
   const times = nodes.flatMap(

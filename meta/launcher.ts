@@ -1,19 +1,19 @@
-// Builds the launcher: the bash script that Pacemaker calls as the resource agent, and that starts the agent's executable.
-// docs/decisions/0011 has measurements of the agent's start-up time.
+// Builds the launcher: the bash script that Pacemaker calls as the resource agent, and that starts the agent's
+// executable. docs/decisions/0011 has measurements of the agent's start-up time.
 import { exitCodes } from './exit-codes.ts';
 import { watcherReplyTimeoutSeconds, locateMonitorChannel, watcherDirectory } from './watcher.ts';
 import { agentAlias, formatAgentName, ownAgent } from './agent-names.ts';
 
 /**
- * The environment variable by which the launcher script passes a running CIB query to the agent. The value has the file descriptor of the
- * query's output, and the pid of cibadmin.
+ * The environment variable by which the launcher script passes a running CIB query to the agent. The value has the file
+ * descriptor of the query's output, and the pid of cibadmin.
  */
 export const prefetchVariableName = 'CFPGSQL_ASKED';
 
 /**
- * The part of the script that exits at once if the agent would ignore the notification (see `selectNotifyQueries`). This shortens a
- * failover, because Pacemaker waits for most of these notifications. If Pacemaker has not passed the node's name, the script cannot decide,
- * and starts the agent.
+ * The part of the script that exits at once if the agent would ignore the notification (see `selectNotifyQueries`).
+ * This shortens a failover, because Pacemaker waits for most of these notifications. If Pacemaker has not passed the
+ * node's name, the script cannot decide, and starts the agent.
  */
 const notificationFilter = `has_this_node() { [[ " $* " == *" $OCF_RESKEY_CRM_meta_on_node "* ]]; }
 has_three_nodes() { [[ $OCF_RESKEY_node_list =~ ([^[:space:]]+[[:space:]]+){2}[^[:space:]] ]]; }
@@ -32,16 +32,17 @@ case $1/\${OCF_RESKEY_CRM_meta_on_node:+$OCF_RESKEY_CRM_meta_notify_type-$OCF_RE
 esac`;
 
 /**
- * The launcher asks the service cfha-watcher (watcher.ts) for a monitor's result only if the monitor's timeout is at least this long. If
- * the watcher does not reply, the agent starts late, but must still end before Pacemaker's timeout. The agent's safety margin is a tenth of
- * the timeout, at most 3 s (`calculateTimeoutMarginMs`). With this minimum, that margin is at least twice the wait for the watcher.
+ * The launcher asks the service cfha-watcher (watcher.ts) for a monitor's result only if the monitor's timeout is at
+ * least this long. If the watcher does not reply, the agent starts late, but must still end before Pacemaker's timeout.
+ * The agent's safety margin is a tenth of the timeout, at most 3 s (`calculateTimeoutMarginMs`). With this minimum,
+ * that margin is at least twice the wait for the watcher.
  */
 const minTimeoutForWatcherMs = 20_000 * watcherReplyTimeoutSeconds;
 
 /**
- * Returns the script that is installed under the agent's second name, ocf:cfha:pgsql. The script runs the launcher by `exec`, so the
- * agent's processes have the same name and path under both names. The script sets the OCF provider and type itself, so that the metadata
- * show the second name even if the caller is not Pacemaker.
+ * Returns the script that is installed under the agent's second name, ocf:cfha:pgsql. The script runs the launcher by
+ * `exec`, so the agent's processes have the same name and path under both names. The script sets the OCF provider and
+ * type itself, so that the metadata show the second name even if the caller is not Pacemaker.
  */
 export function buildAliasScript(launcher: string): string {
   return `#!/bin/bash
@@ -51,11 +52,11 @@ OCF_RESOURCE_PROVIDER=${agentAlias.provider} OCF_RESOURCE_TYPE=${agentAlias.type
 }
 
 /**
- * Returns the bash script that is installed as the resource agent. The script runs the executable by `exec`, under the name cfpgsql. For a
- * recurring monitor the script first asks the service cfha-watcher for the result, if that service runs. Without a result from the watcher,
- * and for the actions of a failover, the script starts the query of this node's CIB (cibadmin(8)). The query runs while the executable
- * loads, and so adds no time: loading takes about twice as long. A symbolic link named cfpgsql to the executable also works as the agent,
- * but is slower than this script.
+ * Returns the bash script that is installed as the resource agent. The script runs the executable by `exec`, under the
+ * name cfpgsql. For a recurring monitor the script first asks the service cfha-watcher for the result, if that service
+ * runs. Without a result from the watcher, and for the actions of a failover, the script starts the query of this
+ * node's CIB (cibadmin(8)). The query runs while the executable loads, and so adds no time: loading takes about twice
+ * as long. A symbolic link named cfpgsql to the executable also works as the agent, but is slower than this script.
  */
 export function buildLauncherScript(executable: string, directory = watcherDirectory): string {
   const { requests, replies, program, hold } = locateMonitorChannel(directory, '${OCF_RESOURCE_INSTANCE%%:*}');
@@ -103,8 +104,8 @@ become_agent "$@"
 }
 
 /**
- * Returns the functions that keep a hang of the storage from failing a monitor, while the storage guard handles that hang
- * (`shouldHoldMonitor`). The agent cannot do this, because it may hang at its first look at the data directory.
+ * Returns the functions that keep a hang of the storage from failing a monitor, while the storage guard handles that
+ * hang (`shouldHoldMonitor`). The agent cannot do this, because it may hang at its first look at the data directory.
  */
 function buildStorageHold(hold: string): string {
   return `storage_hangs() {

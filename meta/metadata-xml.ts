@@ -31,9 +31,9 @@ function formatAction(action: AdvertisedAction): string {
 }
 
 /**
- * Returns the output of the action `meta-data`. The default of the parameter `config` is a file in `pgdata`, as with the pgsql agent.
- * `provider` selects the agent's name, cfpgsql or pgsql, because OCF requires the name in the metadata to match the name of the called
- * file.
+ * Returns the output of the action `meta-data`. The default of the parameter `config` is a file in `pgdata`, as with
+ * the pgsql agent. `provider` selects the agent's name, cfpgsql or pgsql, because OCF requires the name in the metadata
+ * to match the name of the called file.
  */
 export function formatMetadata(pgdata: string = parameters.pgdata.default, provider?: string): string {
   const { type } = provider === agentAlias.provider ? agentAlias : ownAgent;

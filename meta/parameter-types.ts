@@ -9,8 +9,8 @@ export const parameterTypes = {
     expects: 'a whole number',
     read: (raw: string): number | undefined => (/^\d{1,9}$/.test(raw) ? Number(raw) : undefined),
   },
-  // As with the shell function `ocf_is_true` of other resource agents, every value that is not in `trueTexts` means false. So no value of a
-  // boolean parameter is invalid.
+  // As with the shell function `ocf_is_true` of other resource agents, every value that is not in `trueTexts` means
+  // false. So no value of a boolean parameter is invalid.
   boolean: { xml: 'boolean', expects: 'true or false', read: (raw: string): boolean | undefined => trueTexts.has(raw) },
   goAlone: { xml: 'string', expects: 'proven or unproven', read: createChoiceParser('proven', 'unproven') },
   rejoin: {
@@ -35,8 +35,8 @@ export const parameterTypes = {
 export type RejoinMethod = 'rewind' | 'clone';
 
 /**
- * Returns the methods in a list such as `rewind,clone`; undefined if the list is invalid or repeats a method. `manual` means no method, and
- * must stand alone.
+ * Returns the methods in a list such as `rewind,clone`; undefined if the list is invalid or repeats a method. `manual`
+ * means no method, and must stand alone.
  */
 export function parseRejoinMethods(raw: string): readonly RejoinMethod[] | undefined {
   const words = raw.split(/[\s,]+/).filter(Boolean);

@@ -1,5 +1,6 @@
-// Every parameter of the resource. A parameter that also exists in ClusterLabs' pgsql agent has the same name, type and default in both
-// agents. Metadata, validation, docs/reference/parameters.md and the arguments of `pcs resource create` are generated from this declaration.
+// Every parameter of the resource. A parameter that also exists in ClusterLabs' pgsql agent has the same name, type and
+// default in both agents. Metadata, validation, docs/reference/parameters.md and the arguments of `pcs resource create`
+// are generated from this declaration.
 import type { ParameterTypeName, ParameterValue } from './parameter-types.ts';
 
 export type ParameterDeclaration = {
@@ -209,8 +210,8 @@ export const parameters = {
     short: 'Standbys outside the cluster',
     long: 'Values of application_name, separated by spaces, of standbys outside the cluster that take part in synchronous replication. Requires rep_mode=sync.',
   },
-  // The pgsql agent does not have the following parameters. The defaults keep the behaviour of the pgsql agent, except for go_alone and
-  // password_auth.
+  // The pgsql agent does not have the following parameters. The defaults keep the behaviour of the pgsql agent, except
+  // for go_alone and password_auth.
   demote_to: {
     type: 'string',
     default: 'stopped',
@@ -267,7 +268,10 @@ export const parameters = {
   },
 } as const satisfies Record<string, ParameterDeclaration>;
 
-/** Parameters that ClusterLabs' pgsql agent does not have. Remove these parameters from a resource that returns to the pgsql agent. */
+/**
+ * Parameters that ClusterLabs' pgsql agent does not have. Remove these parameters from a resource that returns to the
+ * pgsql agent.
+ */
 export const parametersUnknownToPgsql: readonly string[] = [
   'demote_to',
   'passfile',

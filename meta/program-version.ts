@@ -1,4 +1,5 @@
-// Version, git commit and time of that commit. scripts/build.ts sets these values. A program that runs from source reports placeholders.
+// Version, git commit and time of that commit. scripts/build.ts sets these values. A program that runs from source
+// reports placeholders.
 declare const CFHA_VERSION: string | undefined;
 declare const CFHA_COMMIT: string | undefined;
 declare const CFHA_COMMITTED: string | undefined;
@@ -8,9 +9,9 @@ export const programCommit = typeof CFHA_COMMIT === 'undefined' ? 'source' : CFH
 const programCommitted = typeof CFHA_COMMITTED === 'undefined' ? '' : CFHA_COMMITTED;
 
 /**
- * The version number of the format of the node attributes and files that cfha leaves on a node. Each release of cfha reads its own format
- * and all lower formats. Raise the number if an earlier version would misread what this version writes: cfha then refuses a downgrade to
- * such a version. The next number is `readableStateFormat` + 1.
+ * The version number of the format of the node attributes and files that cfha leaves on a node. Each release of cfha
+ * reads its own format and all lower formats. Raise the number if an earlier version would misread what this version
+ * writes: cfha then refuses a downgrade to such a version. The next number is `readableStateFormat` + 1.
  */
 const stateFormat = 1;
 
@@ -29,14 +30,17 @@ export function formatVersionLine(nodeVersion: string, { hasCompressedWal = fals
 export type Build = {
   /** The version and the commit, for messages. */
   readonly name: string;
-  /** The three numbers of the version, then the time of the commit. The first number that differs decides which build is newer. */
+  /**
+   * The three numbers of the version, then the time of the commit. The first number that differs decides which build is
+   * newer.
+   */
   readonly rank: readonly number[];
   readonly stateFormat: number;
 };
 
 /**
- * Parses the output of `cfha --version`; returns undefined for any other text. Early builds print no commit time and no state format; they
- * count as format 1.
+ * Parses the output of `cfha --version`; returns undefined for any other text. Early builds print no commit time and no
+ * state format; they count as format 1.
  */
 export function parseVersionLine(line: string): Build | undefined {
   const find = (pattern: RegExp) => pattern.exec(line)?.[1] ?? '';

@@ -1,5 +1,5 @@
-// The node attribute `recovery`: a recovery that takes more than a few seconds. The agent's next action continues from this record, and
-// `cfha status` shows it on every node. docs/decisions/0040.
+// The node attribute `recovery`: a recovery that takes more than a few seconds. The agent's next action continues from
+// this record, and `cfha status` shows it on every node. docs/decisions/0040.
 
 /** What the recovery belongs to. `restart`: the server had run before, and Pacemaker has not stopped it. */
 export type RecoveryPurpose = 'start' | 'restart' | 'promotion';
@@ -19,7 +19,10 @@ export type RecoveryRecord = {
   /** The WAL to replay at the time `at`, and at the time `since`. Both are 0 while the amount is unknown. */
   readonly bytesLeft: number;
   readonly totalBytes: number;
-  /** In seconds since 1970. The record is renewed only while the recovery advances, so `at` is the time of the last known advance. */
+  /**
+   * In seconds since 1970. The record is renewed only while the recovery advances, so `at` is the time of the last
+   * known advance.
+   */
   readonly since: number;
   readonly at: number;
   /** The startup process, and how many such processes have tried this recovery. */
@@ -55,8 +58,9 @@ export function parseRecoveryRecord(text: string | undefined): RecoveryRecord | 
 const maxRecoveries = 3;
 
 /**
- * Returns a function for a command that waits. The function takes the attribute of each node, and tells whether a recovery has advanced
- * since the last call. A server that fails and begins again for ever must not prolong the wait, so only the first recoveries count.
+ * Returns a function for a command that waits. The function takes the attribute of each node, and tells whether a
+ * recovery has advanced since the last call. A server that fails and begins again for ever must not prolong the wait,
+ * so only the first recoveries count.
  */
 export function watchRecoveryRecords(): (records: readonly (string | undefined)[]) => boolean {
   let last = '';

@@ -1,11 +1,15 @@
-// The names and paths of the watcher: the service on each node that detects failures early, and answers the monitors of a healthy server.
+// The names and paths of the watcher: the service on each node that detects failures early, and answers the monitors of
+// a healthy server.
 
-/** The name of the watcher's systemd unit, and the tag that identifies the watcher's requests in Pacemaker's fencing history. */
+/**
+ * The name of the watcher's systemd unit, and the tag that identifies the watcher's requests in Pacemaker's fencing
+ * history.
+ */
 export const watcherName = 'cfha-watcher';
 
 /**
- * The explanation for a failure that Pacemaker shows as `asyncmon` and "Simulated failure". Pacemaker uses these words for every failure
- * reported by `crm_resource --fail`, which the watcher runs when the postmaster dies.
+ * The explanation for a failure that Pacemaker shows as `asyncmon` and "Simulated failure". Pacemaker uses these words
+ * for every failure reported by `crm_resource --fail`, which the watcher runs when the postmaster dies.
  */
 export const asyncmonFailureExplanation = `the postmaster has died (journalctl -u ${watcherName}), or an administrator has reported a failure to Pacemaker`;
 
@@ -15,7 +19,10 @@ export const watcherDirectory = `/run/${watcherName}`;
 /** What the watcher keeps over a reboot. */
 export const watcherStateDirectory = '/var/lib/cfha-watcher';
 
-/** The transient unit in which the watcher returns the primary to the preferred node, and the file with that unit's last message. */
+/**
+ * The transient unit in which the watcher returns the primary to the preferred node, and the file with that unit's last
+ * message.
+ */
 export const returnUnit = 'cfha-return.service';
 export const returnResultFile = '/run/cfha-return.result';
 
@@ -31,13 +38,16 @@ export type MonitorChannel = {
   /** A pipe with one line for each monitor: a request ID (ticket) that starts with the launcher's pid. */
   readonly requests: string;
   /**
-   * A pipe with one line for each request: the ticket, and either an exit code or the word `agent`. That word means that the agent must
-   * run.
+   * A pipe with one line for each request: the ticket, and either an exit code or the word `agent`. That word means
+   * that the agent must run.
    */
   readonly replies: string;
   /** A link to /proc/PID/exe of the watcher. The link shows that the watcher runs, and from which executable. */
   readonly program: string;
-  /** A file with the uptime until which the monitor reports an unchanged role, because this node's storage hangs (docs/concepts/storage.md). */
+  /**
+   * A file with the uptime until which the monitor reports an unchanged role, because this node's storage hangs
+   * (docs/concepts/storage.md).
+   */
   readonly hold: string;
 };
 
@@ -52,7 +62,10 @@ export const watcherReplyTimeoutSeconds = 1;
 /** The default of `cluster.failure_timeout`. With a longer timeout, the watcher clears no failure. */
 export const defaultFailureTimeoutSeconds = 60;
 
-/** A standby fences a primary whose storage has made no progress for this time, unless `cluster.storage_timeout` has another value. */
+/**
+ * A standby fences a primary whose storage has made no progress for this time, unless `cluster.storage_timeout` has
+ * another value.
+ */
 export const defaultStorageLimitSeconds = 30;
 /** The guards need this time to notice a stall and to tell each other. */
 export const minStorageLimitSeconds = 15;

@@ -1,5 +1,5 @@
-// cfha migrate: replace ClusterLabs' resource agent ocf:heartbeat:pgsql by cfha's agent ocf:custom:cfpgsql while PostgreSQL runs. With
-// --back, the command does the reverse.
+// cfha migrate: replace ClusterLabs' resource agent ocf:heartbeat:pgsql by cfha's agent ocf:custom:cfpgsql while
+// PostgreSQL runs. With --back, the command does the reverse.
 import { performChange, type ChangeOptions, type Proposal } from '../lib/command/change.ts';
 import { createFailureReporter, printPlan, type NoSteps } from '../lib/command/plan.ts';
 import { askVersionRefusal } from '../lib/postgres/known-version.ts';
@@ -32,8 +32,8 @@ type MigrateOptions = ChangeOptions & {
   readonly resource: string;
   readonly back: boolean;
   /**
-   * The directory in which `cfha adopt`, which takes over a hand-built cluster, has saved the former and the new configuration as CIB
-   * files. The migration applies their difference in the same CIB update that replaces the agent.
+   * The directory in which `cfha adopt`, which takes over a hand-built cluster, has saved the former and the new
+   * configuration as CIB files. The migration applies their difference in the same CIB update that replaces the agent.
    */
   readonly configuration: string | undefined;
 };
@@ -113,9 +113,9 @@ function describeObstacle(obstacle: NoSteps | undefined): string {
 }
 
 /**
- * Names each promotion record that contradicts the running primary, and the command that deletes the record. A promotion record is a node
- * attribute with the timeline of the node's last promotion. Because of such a record, cfpgsql would treat the primary as wrongly promoted
- * and stop it.
+ * Names each promotion record that contradicts the running primary, and the command that deletes the record. A
+ * promotion record is a node attribute with the timeline of the node's last promotion. Because of such a record,
+ * cfpgsql would treat the primary as wrongly promoted and stop it.
  */
 async function describeContradictingPromotions(resource: string, exec: Exec): Promise<readonly string[]> {
   try {

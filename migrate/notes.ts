@@ -1,12 +1,13 @@
-// The notes that `cfha migrate` prints before it replaces ClusterLabs' pgsql agent by cfpgsql, the resource agent of cfha.
+// The notes that `cfha migrate` prints before it replaces ClusterLabs' pgsql agent by cfpgsql, the resource agent of
+// cfha.
 import { formatBox } from '../lib/host/text-box.ts';
 import type { ResourceState } from '../lib/pacemaker/cib/migration.ts';
 import { parameterTypes } from '../meta/parameter-types.ts';
 import { classifyAgent } from './steps.ts';
 
 /**
- * Returns the text that is printed before cfpgsql replaces the pgsql agent. The text is empty if the resource will behave as before, or if
- * its present agent is not the pgsql agent.
+ * Returns the text that is printed before cfpgsql replaces the pgsql agent. The text is empty if the resource will
+ * behave as before, or if its present agent is not the pgsql agent.
  */
 export function describeNewBehaviour({ agent, parameters }: ResourceState, resource: string): string {
   if (classifyAgent(agent) !== 'pgsql') return '';
@@ -22,7 +23,10 @@ function formatRestartOnPromoteNote(resource: string): string {
   return `note: restart_on_promote=true stays set, so a promotion starts no new timeline. After a partition with writes on both sides, the LSN of the divergence is then unknown. To change it: pcs resource update ${resource} restart_on_promote=false\n`;
 }
 
-/** Returns the note that commits wait longer for a lost standby than with the pgsql agent. See docs/decisions/0006-going-alone.md. */
+/**
+ * Returns the note that commits wait longer for a lost standby than with the pgsql agent. See
+ * docs/decisions/0006-going-alone.md.
+ */
 function describeWaitingCommits(resource: string): string {
   return formatBox('rep_mode=sync: commits wait longer for a lost standby', [
     'When the only synchronous standby is lost, the pgsql agent lets commits continue without it at the next monitor.',

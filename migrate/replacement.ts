@@ -81,8 +81,8 @@ function describeStep(step: MigrationStep): string {
 type AbortConditions = { readonly isStopping: boolean; readonly isLate: boolean };
 
 /**
- * Replaces the next step by a refusal after Ctrl-C, or if a wait exceeds the time limit. The refusal starts the rollback to the old agent.
- * If the rollback also exceeds the time limit, the migration ends.
+ * Replaces the next step by a refusal after Ctrl-C, or if a wait exceeds the time limit. The refusal starts the
+ * rollback to the old agent. If the rollback also exceeds the time limit, the migration ends.
  */
 function refuseIfInterruptedOrLate(
   next: MigrationStep,

@@ -1,5 +1,6 @@
-// The steps of `cfha migrate`. In maintenance mode, the new agent probes PostgreSQL on all nodes. If the new agent finds the same roles as
-// the old agent, maintenance mode ends. If the roles differ, the old agent is restored before maintenance mode ends.
+// The steps of `cfha migrate`. In maintenance mode, the new agent probes PostgreSQL on all nodes. If the new agent
+// finds the same roles as the old agent, maintenance mode ends. If the roles differ, the old agent is restored before
+// maintenance mode ends.
 import { getOwn } from '../lib/own-property.ts';
 import type { ResourceState } from '../lib/pacemaker/cib/migration.ts';
 import { parametersUnknownToPgsql } from '../meta/parameters.ts';
@@ -13,8 +14,8 @@ export const agentNames = {
 export type TargetAgent = keyof typeof agentNames;
 
 /**
- * Returns which of the two agents has this name; undefined for any other agent. `ocf:cfha:pgsql` is an alias of cfpgsql, although its type
- * is `pgsql`.
+ * Returns which of the two agents has this name; undefined for any other agent. `ocf:cfha:pgsql` is an alias of
+ * cfpgsql, although its type is `pgsql`.
  */
 export function classifyAgent(agent: AgentName | undefined): TargetAgent | undefined {
   if (agent === undefined) return undefined;
@@ -23,7 +24,8 @@ export function classifyAgent(agent: AgentName | undefined): TargetAgent | undef
 }
 
 /**
- * One step of `cfha migrate`. `finished` ends the migration. `refused` restores the old agent if necessary, and then ends the migration.
+ * One step of `cfha migrate`. `finished` ends the migration. `refused` restores the old agent if necessary, and then
+ * ends the migration.
  */
 export type MigrationStep =
   | { readonly do: 'maintenance on' | 'maintenance off' }
@@ -83,8 +85,9 @@ function nextStepBeforeAgentChange(
     return progress.done.at(-1)?.do === 'maintenance on'
       ? { do: 'wait', for: 'maintenance mode' }
       : { do: 'maintenance on' };
-  // Wait for the monitors to stop. A later step refreshes the resource, which deletes the primary's operation history from the CIB. A
-  // monitor that still ran on a standby would then find no primary in the CIB, and would start to elect a new one.
+  // Wait for the monitors to stop. A later step refreshes the resource, which deletes the primary's operation history
+  // from the CIB. A monitor that still ran on a standby would then find no primary in the CIB, and would start to elect
+  // a new one.
   const watched = Object.entries(running.probes).filter(([, probe]) => probe?.recurring === true);
   if (watched.length === 0) return { do: 'set agent', agent: wanted };
   return { do: 'wait', for: `the recurring monitors on ${watched.map(([node]) => node).join(', ')} to end` };
@@ -105,8 +108,8 @@ function findMigrationObstacle(running: ResourceState, progress: MigrationProgre
 }
 
 /**
- * Returns the resource's parameters that the target agent does not support. The list is empty if the migration also replaces the
- * parameters.
+ * Returns the resource's parameters that the target agent does not support. The list is empty if the migration also
+ * replaces the parameters.
  */
 function listUnsupportedParameters(
   { parameters }: ResourceState,
@@ -123,8 +126,8 @@ function describeMaintenanceObstacle(
   running: ResourceState,
   { resource, target }: Pick<MigrationProgress, 'resource' | 'target'>,
 ): string {
-  // The agent was replaced, but has not probed every node. If maintenance mode ended now, Pacemaker would notice the changed agent and
-  // restart PostgreSQL.
+  // The agent was replaced, but has not probed every node. If maintenance mode ended now, Pacemaker would notice the
+  // changed agent and restart PostgreSQL.
   if (hasUnprobedNodes(running)) {
     const there = otherAgent(target) === 'pgsql' ? ' --back' : '';
     return `an earlier change of the agent was interrupted, and the cluster is in maintenance mode; finish that change first: cfha migrate ${resource}${there} --yes`;
@@ -149,7 +152,9 @@ function describeUnhealthyRegion(roles: MonitorExitCodes): string | undefined {
   return `the region is not healthy: one node must be promoted (8) and the others unpromoted (0), but the monitors report ${formatExitCodes(roles)}`;
 }
 
-/** True if the monitors report exactly one promoted node (exit code 8), and all other nodes as unpromoted (exit code 0). */
+/**
+ * True if the monitors report exactly one promoted node (exit code 8), and all other nodes as unpromoted (exit code 0).
+ */
 function isRegionHealthy(roles: MonitorExitCodes): boolean {
   const all = Object.values(roles);
   return all.filter((code) => code === 8).length === 1 && all.every((code) => code === 8 || code === 0);
@@ -180,8 +185,9 @@ function nextStepAfterAgentChange(
 }
 
 /**
- * Returns the next step after maintenance mode has ended. If another administrator has ended that mode, Pacemaker itself runs the new
- * agent, or restarts PostgreSQL with the new agent. The migration then ends when the agent reports a primary and its standbys.
+ * Returns the next step after maintenance mode has ended. If another administrator has ended that mode, Pacemaker
+ * itself runs the new agent, or restarts PostgreSQL with the new agent. The migration then ends when the agent reports
+ * a primary and its standbys.
  */
 function finishOutsideMaintenance(
   running: ResourceState,
@@ -199,7 +205,10 @@ function finishOutsideMaintenance(
   return end.do === 'finished' ? { ...end, endedEarly: true } : end;
 }
 
-/** Ends maintenance mode if the probes report the same roles as before, or if this is the rollback. Otherwise starts the rollback. */
+/**
+ * Ends maintenance mode if the probes report the same roles as before, or if this is the rollback. Otherwise starts the
+ * rollback.
+ */
 function decideAfterProbes(
   running: ResourceState,
   { before, rollback }: MigrationProgress,
@@ -214,8 +223,8 @@ function decideAfterProbes(
 }
 
 /**
- * Returns the step that probes the next node. The primary comes last, because the refresh for a probe deletes the node's operation history.
- * While that history still shows a primary, no standby starts to elect a new one.
+ * Returns the step that probes the next node. The primary comes last, because the refresh for a probe deletes the
+ * node's operation history. While that history still shows a primary, no standby starts to elect a new one.
  */
 function nextProbeStep(open: readonly string[], running: ResourceState, { done }: MigrationProgress): MigrationStep {
   const node = open.find((name) => getOwn(running.probes, name)?.code !== 8) ?? open[0] ?? '';
@@ -226,7 +235,8 @@ function nextProbeStep(open: readonly string[], running: ResourceState, { done }
 }
 
 /**
- * Returns advice on ending maintenance mode, for the case that an administrator or a killed `cfha migrate` has already replaced the agent.
+ * Returns advice on ending maintenance mode, for the case that an administrator or a killed `cfha migrate` has already
+ * replaced the agent.
  */
 function describeUnfinishedMigration(running: ResourceState, { resource }: MigrationProgress): string {
   const already = `${resource} has the agent ${describeAgent(running)} already, and the cluster is in maintenance mode`;
@@ -237,9 +247,9 @@ function describeUnfinishedMigration(running: ResourceState, { resource }: Migra
 }
 
 /**
- * Describes the nodes whose role the new agent reports differently from the old agent; undefined if there are none. `before` has the old
- * agent's results, and might be incomplete if an earlier `cfha migrate` was killed. In that case the function only checks that one node is
- * promoted and all others are unpromoted.
+ * Describes the nodes whose role the new agent reports differently from the old agent; undefined if there are none.
+ * `before` has the old agent's results, and might be incomplete if an earlier `cfha migrate` was killed. In that case
+ * the function only checks that one node is promoted and all others are unpromoted.
  */
 function describeRoleChanges(roles: MonitorExitCodes, before: MonitorExitCodes): string | undefined {
   const known = isRegionHealthy(before);

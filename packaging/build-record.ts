@@ -1,4 +1,5 @@
-// The record that scripts/build.ts writes into the folder of an executable. The build of the packages reads this record.
+// The record that scripts/build.ts writes into the folder of an executable. The build of the packages reads this
+// record.
 
 /** A processor architecture, as Node.js names it. */
 export type Architecture = 'x64' | 'arm64';
@@ -12,7 +13,10 @@ export type BuildRecord = Readonly<{
   bundles: Readonly<Record<string, string>>;
 }>;
 
-/** Names a build folder that a test run has built and still uses. The build of the packages takes that executable as it is. */
+/**
+ * Names a build folder that a test run has built and still uses. The build of the packages takes that executable as it
+ * is.
+ */
 export const heldBuildVariable = 'CFHA_HELD_BUILD';
 
 export const buildRecordName = 'build.json';

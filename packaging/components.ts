@@ -12,7 +12,10 @@ export type Component = Readonly<{
   notice: string;
 }>;
 
-/** A library inside Node.js. Node.js reports the versions of only some. `licence` is set if the notice of Node.js lacks the library. */
+/**
+ * A library inside Node.js. Node.js reports the versions of only some. `licence` is set if the notice of Node.js lacks
+ * the library.
+ */
 export type NodeLibrary = Readonly<{ name: string; version?: string; licence?: string }>;
 
 export type Components = Readonly<{
@@ -38,7 +41,8 @@ const versionKeys = new Map([
 ]);
 
 /**
- * Returns name, version and licence of the running Node.js and of the npm packages in these folders. Throws if a package lacks its licence.
+ * Returns name, version and licence of the running Node.js and of the npm packages in these folders. Throws if a
+ * package lacks its licence.
  */
 export function readComponents(packageFolders: readonly string[]): Components {
   const notice = readFileSync(join(realpathSync(process.execPath), '../../LICENSE'), 'utf8');

@@ -27,7 +27,10 @@ Description: ${packageSummary}
 ${packageDescription.map((line) => ` ${line}\n`).join('')}`;
 }
 
-/** Returns the changelog that Debian requires of every package. The text only refers to CHANGELOG.md, which lists the changes. */
+/**
+ * Returns the changelog that Debian requires of every package. The text only refers to CHANGELOG.md, which lists the
+ * changes.
+ */
 export function formatDebianChangelog({ version, committed, packager }: Release): string {
   return `cfha (${version}) unstable; urgency=medium
 
@@ -37,15 +40,19 @@ export function formatDebianChangelog({ version, committed, packager }: Release)
 `;
 }
 
-/** The script that dpkg runs before it removes the package. https://www.debian.org/doc/debian-policy/ch-maintainerscripts.html */
+/**
+ * The script that dpkg runs before it removes the package.
+ * https://www.debian.org/doc/debian-policy/ch-maintainerscripts.html
+ */
 export const prermScript = `#!/bin/sh
 set -e
 [ "$1" = remove ] || exit 0
 ${beforeRemovalScript}`;
 
 /**
- * The script that dpkg runs after it has unpacked another version over this one. If the script fails, dpkg puts this version back. prerm
- * cannot refuse, because dpkg would then ask the other version's prerm. The versions that cannot read compressed WAL have no postrm.
+ * The script that dpkg runs after it has unpacked another version over this one. If the script fails, dpkg puts this
+ * version back. prerm cannot refuse, because dpkg would then ask the other version's prerm. The versions that cannot
+ * read compressed WAL have no postrm.
  */
 export const postrmScript = `#!/bin/sh
 set -e

@@ -22,7 +22,9 @@ function readBuildRecord(architecture: Architecture): BuildRecord {
   return JSON.parse(readFileSync(locateBuildRecord(architecture), 'utf8')) as BuildRecord;
 }
 
-/** Builds the cfha executable, unless the existing build is from the checked-out commit and no tracked file has changed. */
+/**
+ * Builds the cfha executable, unless the existing build is from the checked-out commit and no tracked file has changed.
+ */
 export function buildExecutableIfStale(architecture: Architecture): void {
   if (process.env[heldBuildVariable] === join(repositoryFolder, findBuildFolder(architecture))) return;
   const isBuilt = existsSync(locateBuildRecord(architecture));

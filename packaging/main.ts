@@ -61,7 +61,10 @@ function parsePackageOptions(args: readonly string[]): PackageOptions | undefine
   };
 }
 
-/** Builds the packages in the folder `work`. If `key` is set, also builds the signed tar file. Returns the paths of all built files. */
+/**
+ * Builds the packages in the folder `work`. If `key` is set, also builds the signed tar file. Returns the paths of all
+ * built files.
+ */
 function buildPackageFiles(
   { release, kinds, compression, key, ...options }: PackageOptions,
   work: string,

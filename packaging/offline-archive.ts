@@ -1,4 +1,5 @@
-// Builds one signed archive for hosts without Internet access: the packages, their checksums, and docs/start/install.md.
+// Builds one signed archive for hosts without Internet access: the packages, their checksums, and
+// docs/start/install.md.
 import { execFileSync } from 'node:child_process';
 import { hash } from 'node:crypto';
 import { copyFileSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';

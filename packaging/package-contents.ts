@@ -1,4 +1,5 @@
-// Defines the files and the description of cfha's .deb and .rpm packages, and the check that runs before a package is removed.
+// Defines the files and the description of cfha's .deb and .rpm packages, and the check that runs before a package is
+// removed.
 import { agentAliasPath, agentPath, executablePath } from '../region/inventory/paths.ts';
 
 export type PackageKind = 'deb' | 'rpm';
@@ -29,8 +30,9 @@ export const selinuxModulePath = '/usr/share/cfha/selinux/cfha.cil';
 const documentsFolder = '/usr/share/doc/cfha';
 
 /**
- * Returns the files that a package installs. The list leaves out the systemd units, users and links that commands of cfha create. These
- * items depend on the region file or global.yaml, and the commands themselves repair and remove them.
+ * Returns the files that a package installs. The list leaves out the systemd units, users and links that commands of
+ * cfha create. These items depend on the region file or global.yaml, and the commands themselves repair and remove
+ * them.
  */
 export function listPackagedFiles(
   kind: PackageKind,
@@ -94,8 +96,8 @@ export type ReleaseVersion = Readonly<{
 }>;
 
 /**
- * Returns the package version, such as 1.0.0, or 1.0.0+git20261222093000.COMMIT for a later build. Package managers sort such a build
- * after 1.0.0 and before 1.0.1.
+ * Returns the package version, such as 1.0.0, or 1.0.0+git20261222093000.COMMIT for a later build. Package managers
+ * sort such a build after 1.0.0 and before 1.0.1.
  */
 export function formatVersion({ version, since }: ReleaseVersion): string {
   if (since === undefined) return version;
@@ -113,16 +115,16 @@ export const packageDescription: readonly string[] = [
 ];
 
 /**
- * The oldest versions of the C and C++ libraries with which cfha runs. EL 8 and Debian 11 have these versions. On arm64 cfha also needs
- * libatomic, because only the x86-64 build includes a substitute for that library.
+ * The oldest versions of the C and C++ libraries with which cfha runs. EL 8 and Debian 11 have these versions. On arm64
+ * cfha also needs libatomic, because only the x86-64 build includes a substitute for that library.
  */
 export const requiredLibraries = { glibc: '2.28', libstdcxx: '8' } as const;
 
 export const compressedWalRefusal = `cfha: the earlier version cannot read the compressed segments of the WAL archive. See Compression in ${documentsFolder}/docs/operate/wal.md`;
 
 /**
- * Shell script that refuses to remove the package while the cluster or a pair of sites uses cfha. Without the agent, Pacemaker could not
- * stop PostgreSQL. An upgrade does not run this script.
+ * Shell script that refuses to remove the package while the cluster or a pair of sites uses cfha. Without the agent,
+ * Pacemaker could not stop PostgreSQL. An upgrade does not run this script.
  */
 export const beforeRemovalScript = `if systemctl --quiet is-active pacemaker 2>/dev/null && grep -q -e 'type="cfpgsql"' -e 'provider="cfha"' /var/lib/pacemaker/cib/cib.xml 2>/dev/null; then
   echo 'cfha: the cluster on this node runs ocf:custom:cfpgsql or ocf:cfha:pgsql. First run: pcs cluster stop, or cfha migrate RESOURCE --back' >&2

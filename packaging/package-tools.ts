@@ -8,7 +8,10 @@ import { isConfigurationFile, type Release } from './package-contents.ts';
 import { copyIntoTree, type PackageSources } from './package-tree.ts';
 import { formatSpecFile } from './rpm.ts';
 
-/** The options of dpkg-deb and rpmbuild for each level of compression. zstd is not offered, because dpkg of Debian 11 cannot unpack it. */
+/**
+ * The options of dpkg-deb and rpmbuild for each level of compression. zstd is not offered, because dpkg of Debian 11
+ * cannot unpack it.
+ */
 const compressions = {
   smallest: { deb: ['-Zxz', '-z9'], rpm: 'w9.xzdio' },
   fastest: { deb: ['-Zgzip', '-z1'], rpm: 'w1.gzdio' },

@@ -26,8 +26,8 @@ export type PackageSources = Readonly<{
 }>;
 
 /**
- * Generates the licence notices, the SBOM, the Debian changelog and the files for /usr/share in the folder `work`. Returns the sources of
- * both packages.
+ * Generates the licence notices, the SBOM, the Debian changelog and the files for /usr/share in the folder `work`.
+ * Returns the sources of both packages.
  */
 export function prepareSources(release: Release, architecture: Architecture, work: string): PackageSources {
   const { version, committed } = release;
@@ -51,7 +51,10 @@ export function prepareSources(release: Release, architecture: Architecture, wor
   };
 }
 
-/** Returns the files below a folder, relative to it. Skips the `__pycache__` folders that a run of the Ansible role creates. */
+/**
+ * Returns the files below a folder, relative to it. Skips the `__pycache__` folders that a run of the Ansible role
+ * creates.
+ */
 function listFiles(folder: string): readonly string[] {
   const root = resolve(repositoryFolder, folder);
   return readdirSync(root, { recursive: true, withFileTypes: true })

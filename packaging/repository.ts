@@ -1,4 +1,5 @@
-// Reads the commit, version, time and packager of the sources. These values do not depend on the machine or the time of the build.
+// Reads the commit, version, time and packager of the sources. These values do not depend on the machine or the time of
+// the build.
 import { execFileSync } from 'node:child_process';
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -6,7 +7,10 @@ import { formatVersion, type Release } from './package-contents.ts';
 
 export const repositoryFolder = join(import.meta.dirname, '..');
 
-/** A commit is a release if its subject is this text followed by the version. Git tags are not used, because a clone may lack them. */
+/**
+ * A commit is a release if its subject is this text followed by the version. Git tags are not used, because a clone may
+ * lack them.
+ */
 export const releaseSubject = 'release: set version';
 
 /** `id`: the first 12 digits of the hash. `author` has the form `NAME <ADDRESS>`. */
@@ -20,8 +24,9 @@ function runGit(...args: string[]): string {
 }
 
 /**
- * Returns the commit of a checkout, or of the output of `git archive`; undefined for any other copy of the sources. For a git URL of a
- * known forge, npm downloads such an archive. `git archive` replaces the format in archived-commit.txt by its values (gitattributes(5)).
+ * Returns the commit of a checkout, or of the output of `git archive`; undefined for any other copy of the sources. For
+ * a git URL of a known forge, npm downloads such an archive. `git archive` replaces the format in archived-commit.txt
+ * by its values (gitattributes(5)).
  */
 export function readCommit(): Commit | undefined {
   const archived = readFileSync(join(import.meta.dirname, 'archived-commit.txt'), 'utf8');

@@ -18,8 +18,8 @@ function formatFileEntry(file: PackagedFile): string {
 }
 
 /**
- * Returns `%config`, `%license` or no directive for a file. `%doc` is not needed: rpm adds it for files below /usr/share/doc and
- * /usr/share/man.
+ * Returns `%config`, `%license` or no directive for a file. `%doc` is not needed: rpm adds it for files below
+ * /usr/share/doc and /usr/share/man.
  */
 function selectFileDirective(file: PackagedFile): string {
   if (isConfigurationFile(file)) return '%config(noreplace) ';
@@ -32,8 +32,8 @@ function formatChangelogDate(date: Date): string {
 }
 
 /**
- * Returns the spec file. The file prevents rpmbuild from stripping the executable, because stripping would remove the embedded code of
- * cfha.
+ * Returns the spec file. The file prevents rpmbuild from stripping the executable, because stripping would remove the
+ * embedded code of cfha.
  */
 export function formatSpecFile({ version, committed, packager, licence, architecture, files }: SpecValues): string {
   // shellcheck disable=all -- a spec file

@@ -9,8 +9,8 @@ export type Edition = Readonly<{ version: string; committed?: Date }>;
 type SbomValues = Edition & Readonly<{ record: BuildRecord; components: Components }>;
 
 /**
- * Returns the SBOM as JSON. The text has neither a random serial number nor the time of the build, so each build of a commit gives the same
- * SBOM.
+ * Returns the SBOM as JSON. The text has neither a random serial number nor the time of the build, so each build of a
+ * commit gives the same SBOM.
  */
 export function formatSbom({ version, committed, record, components }: SbomValues): string {
   const contained = [describeNode(components), ...components.packages.map(describePackage)];
@@ -39,7 +39,10 @@ function describePackage({ name, version, licence }: Component) {
   return { type: 'library', 'bom-ref': purl, name, version, purl, licenses: [{ expression: licence }] };
 }
 
-/** Returns the SBOM entry of Node.js and its libraries. Scanners find the vulnerabilities of Node.js and OpenSSL by their CPE names. */
+/**
+ * Returns the SBOM entry of Node.js and its libraries. Scanners find the vulnerabilities of Node.js and OpenSSL by
+ * their CPE names.
+ */
 function describeNode({ node: { name, version, licence }, nodeLibraries }: Components) {
   const formatCpe = (product: string, release: string) => `cpe:2.3:a:${product}:${release}:*:*:*:*:*:*:*`;
   const libraries = nodeLibraries.map((library) => ({

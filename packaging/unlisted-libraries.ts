@@ -1,5 +1,6 @@
-// The libraries in the binary of Node.js that its file LICENSE omits. Most are parts of its parts: V8, LIEF, Temporal and amaro.
-// test/suites/install/inventory.ts compares this list with the binary. Check it for each new version of Node.js.
+// The libraries in the binary of Node.js that its file LICENSE omits. Most are parts of its parts: V8, LIEF, Temporal
+// and amaro. test/suites/install/inventory.ts compares this list with the binary. Check it for each new version of
+// Node.js.
 
 type UnlistedLibraries = Readonly<{
   names: readonly string[];

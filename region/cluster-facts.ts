@@ -4,7 +4,9 @@ import type { CorosyncConf } from '../lib/pacemaker/corosync/conf.ts';
 
 export type RunningCluster = {
   readonly corosync: CorosyncConf;
-  /** The address of the quorum device's host; undefined without a quorum device, or if the host's name does not resolve. */
+  /**
+   * The address of the quorum device's host; undefined without a quorum device, or if the host's name does not resolve.
+   */
   readonly quorumAddress?: string | undefined;
   readonly configuration: Configuration;
   /** The addresses of this node, each with its prefix. */

@@ -1,16 +1,21 @@
-// Every message of `cfha bootstrap`: its code, the problem and the remedy. docs/messages.md is generated from this list.
+// Every message of `cfha bootstrap`: its code, the problem and the remedy. docs/messages.md is generated from this
+// list.
 //
 // A new message belongs to one of five lists:
 // - `preflightErrors`: the run ends before anything is changed
-// - `preflightWarnings`: the same, unless an administrator accepts the code (--accept CODE, or `accept` in the region file)
+// - `preflightWarnings`: the same, unless an administrator accepts the code (--accept CODE, or `accept` in the region
+//   file)
 // - `preflightNotes`: the message is printed, and the run continues
 // - `runFailures`: after the preflight, a command has failed or has not established its desired state (goal)
 // - `pairErrors`: only `cfha sites bootstrap` prints the message, and ends
 //
 // A new check of the preflight takes its facts from one of three read-only scripts:
-// - The survey script (bootstrap/survey/survey.ts) reads the distribution, programs and versions. Runs before the package installation.
-// - The facts script (bootstrap/look/look-script.ts) reads the state that bootstrap changes: files, units, data, cluster. Runs after each change.
-// - The probe script (bootstrap/look/probe.ts) runs slow checks that only the preflight needs: virtual IP, disk space, fence devices.
+// - The survey script (bootstrap/survey/survey.ts) reads the distribution, programs and versions. Runs before the
+//   package installation.
+// - The facts script (bootstrap/look/look-script.ts) reads the state that bootstrap changes: files, units, data,
+//   cluster. Runs after each change.
+// - The probe script (bootstrap/look/probe.ts) runs slow checks that only the preflight needs: virtual IP, disk space,
+//   fence devices.
 // bootstrap/preflight/findings/ compares the facts with the region file and returns the messages.
 import { quoted } from '../lib/host/processes/shell.ts';
 import { supportedVersionsText } from '../lib/postgres/versions.ts';
@@ -20,7 +25,10 @@ export type MessageText = readonly [text: string, remedy: string];
 /** The host that a message is about. The host's name is printed before the text. */
 export type HostDetails = { readonly host: string };
 
-/** A value is null if that server has no such setting, or if the source does not tell it. `restart`: the change waits for a restart. */
+/**
+ * A value is null if that server has no such setting, or if the source does not tell it. `restart`: the change waits
+ * for a restart.
+ */
 export type SettingChange = Readonly<{ name: string; before: string | null; after: string | null; restart: boolean }>;
 
 /** Messages that end the preflight: bootstrap changes nothing until the problem is corrected. */
@@ -863,15 +871,18 @@ export type Message = {
 }[keyof MessageDetails];
 
 /**
- * Returns a message's problem (`says`) and remedy (`todo`), named as in the output of --json. A problem of one host starts with the host's
- * name.
+ * Returns a message's problem (`says`) and remedy (`todo`), named as in the output of --json. A problem of one host
+ * starts with the host's name.
  */
 export function formatMessage(message: Message): { says: string; todo: string } {
   const [text, remedy] = (messageTexts[message.code] as (details: Message) => MessageText)(message);
   return { says: 'host' in message ? `${message.host}: ${text}` : text, todo: remedy };
 }
 
-/** The codes that `--accept` takes. An accepted warning no longer blocks the run, and an accepted note is no longer printed. */
+/**
+ * The codes that `--accept` takes. An accepted warning no longer blocks the run, and an accepted note is no longer
+ * printed.
+ */
 export const acceptableCodes = Object.keys({ ...preflightWarnings, ...preflightNotes });
 
 /** Whether the code is that of a preflight warning, which blocks a run until an administrator accepts it. */
@@ -879,7 +890,10 @@ export function isPreflightWarningCode(code: string): boolean {
   return Object.hasOwn(preflightWarnings, code);
 }
 
-/** Whether a note is about a difference between the region file and the region, or about an expiry. `cfha bootstrap --check` prints no other notes. */
+/**
+ * Whether a note is about a difference between the region file and the region, or about an expiry.
+ * `cfha bootstrap --check` prints no other notes.
+ */
 export function isDriftNote({ code }: Message): boolean {
   return [
     'ACCESS_FOREIGN',

@@ -1,5 +1,5 @@
-// `cfha report` saves the output of `cfha status`, `history`, `diagnose` and `verify` in its tar file. Each of these commands can later
-// print its saved output from that file.
+// `cfha report` saves the output of `cfha status`, `history`, `diagnose` and `verify` in its tar file. Each of these
+// commands can later print its saved output from that file.
 import { dirname, resolve } from 'node:path';
 import * as z from 'zod';
 import { readFileSize } from '../lib/host/files/bounded-read.ts';
@@ -20,7 +20,10 @@ import type { BundleFile } from './tar.ts';
 
 export const savedOutputsFileName = 'answers.json';
 
-/** The exit code of a command, and its output as text and as JSON. The output of `cfha history` has one part for each event. */
+/**
+ * The exit code of a command, and its output as text and as JSON. The output of `cfha history` has one part for each
+ * event.
+ */
 const savedOutputSchema = z.object({
   code: z.int().min(0).max(4),
   parts: z.array(z.object({ text: z.string(), json: z.unknown() })),
@@ -67,7 +70,10 @@ export function collectCommandOutputs({ now, files, entries, diagnosis, checks }
   };
 }
 
-/** Of the nodes' outputs of `cfha status`, returns the one with the highest exit code; undefined if no node has sent a status. */
+/**
+ * Of the nodes' outputs of `cfha status`, returns the one with the highest exit code; undefined if no node has sent a
+ * status.
+ */
 function selectWorstStatus(files: readonly BundleFile[]): SavedOutputs['status'] | undefined {
   const all = files.flatMap((file) => {
     const json = file.name.endsWith(`/${statusFileNames.json}`) ? parseStatusJson(file.text) : undefined;
@@ -86,8 +92,8 @@ export type SavedOutputOptions = {
 };
 
 /**
- * Prints a command's saved output from a report archive, and returns the saved exit code. Returns 2 if the file is not a report. Nothing is
- * unpacked to the disk.
+ * Prints a command's saved output from a report archive, and returns the saved exit code. Returns 2 if the file is not
+ * a report. Nothing is unpacked to the disk.
  */
 export async function printSavedOutput(
   command: ReportedCommand,

@@ -1,5 +1,5 @@
-// cfha report: collects the status, configuration and logs of a region for a support case, removes the secrets, and writes one .tar.gz
-// file.
+// cfha report: collects the status, configuration and logs of a region for a support case, removes the secrets, and
+// writes one .tar.gz file.
 import { resolve } from 'node:path';
 import { gzipSync } from 'node:zlib';
 import { decodeBase64, parseScriptOutput } from '../lib/host/processes/script-output.ts';
@@ -90,7 +90,10 @@ export async function reportCommand(
 
 type CollectedNodeFiles = { readonly files: readonly BundleFile[]; readonly secrets: readonly string[] };
 
-/** Returns the files collected on a node, and the secrets found there. The caller must remove these secrets from all files. */
+/**
+ * Returns the files collected on a node, and the secrets found there. The caller must remove these secrets from all
+ * files.
+ */
 async function collectNodeFiles(hosts: Hosts, node: string, text: string): Promise<CollectedNodeFiles> {
   try {
     const answer = parseScriptOutput(await runScript(hosts, node, { text }));

@@ -17,7 +17,10 @@ export type ReportFacts = {
   readonly missing: readonly { readonly node: string; readonly problem: string }[];
 };
 
-/** Returns the report's first page: the verdict, the nodes that did not answer, the status, the diagnosis and the last five events. */
+/**
+ * Returns the report's first page: the verdict, the nodes that did not answer, the status, the diagnosis and the last
+ * five events.
+ */
 export function formatFirstPage(facts: ReportFacts): string {
   const { region, now, version, diagnosis, status, entries, missing } = facts;
   const { first } = diagnosis;

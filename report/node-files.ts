@@ -1,5 +1,5 @@
-// The script that prints a node's status, configuration and logs for `cfha report`. The script changes nothing. The script also prints the
-// node's secrets, but only so that cfha can mask them in the collected files.
+// The script that prints a node's status, configuration and logs for `cfha report`. The script changes nothing. The
+// script also prints the node's secrets, but only so that cfha can mask them in the collected files.
 import { groupLogDirectory } from '../region/inventory/paths.ts';
 import { ownerShellFunctions } from '../lib/host/files/owner-script.ts';
 import { formatAssignments } from '../lib/host/processes/shell.ts';
@@ -17,15 +17,18 @@ export const statusFileNames = { text: 'status.txt', json: 'status.json' } as co
 export type TimeSpan = { readonly sinceMs: number; readonly untilMs: number };
 
 /**
- * The time ranges for which `cfha report` collects logs. `failure` is the time around the last failure, and `now` is the time just before
- * the report.
+ * The time ranges for which `cfha report` collects logs. `failure` is the time around the last failure, and `now` is
+ * the time just before the report.
  */
 export type LogSpans = Readonly<Partial<Record<'failure' | 'now', TimeSpan>>>;
 
 const minuteMs = 60_000;
 const failureKinds: readonly HistoryEntry['kind'][] = ['failover', 'restart', 'fencing', 'refusal'];
 
-/** Returns two time ranges: around the last failure, and the last half hour. If there was no failure, returns the last two hours. */
+/**
+ * Returns two time ranges: around the last failure, and the last half hour. If there was no failure, returns the last
+ * two hours.
+ */
 export function selectLogSpans(entries: readonly HistoryEntry[], nowMs: number): LogSpans {
   const failure = entries.findLast(({ kind }) => failureKinds.includes(kind));
   if (failure === undefined) return { now: { sinceMs: nowMs - 120 * minuteMs, untilMs: nowMs } };
@@ -35,15 +38,18 @@ export function selectLogSpans(entries: readonly HistoryEntry[], nowMs: number):
 }
 
 /**
- * Selects lines of pacemaker.log by their time, such as `Dec 24 13:00:09.123`. These timestamps have no year, so a range across New Year
- * has `since` > `until`.
+ * Selects lines of pacemaker.log by their time, such as `Dec 24 13:00:09.123`. These timestamps have no year, so a
+ * range across New Year has `since` > `until`.
  */
 const selectLogLinesAwk = `{
   key = sprintf("%02d%02d%s", (index("JanFebMarAprMayJunJulAugSepOctNovDec", $1) + 2) / 3, $2, $3)
   if (since <= until ? key >= since && key <= until : key >= since || key <= until) print
 }`;
 
-/** Filters the lines of ps. Only the cluster's own programs keep their arguments, because any other program may have secrets there. */
+/**
+ * Filters the lines of ps. Only the cluster's own programs keep their arguments, because any other program may have
+ * secrets there.
+ */
 const omitForeignArgumentsAwk = `{
   program = $4; sub(".*/", "", program)
   if (program ~ /^(cfha|cfpgsql|corosync(-[a-z]+)?|pacemaker(d|-[a-z]+)|postgres|postmaster|sbd):?$/) print $0

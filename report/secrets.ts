@@ -2,7 +2,10 @@
 import { isSecretName } from '../lib/host/secrets/names.ts';
 import { listPossiblePasswords } from '../lib/postgres/client/passfile.ts';
 
-/** Returns the secrets in a password file: the password field of each line in .pgpass format, and every other line as a whole. */
+/**
+ * Returns the secrets in a password file: the password field of each line in .pgpass format, and every other line as a
+ * whole.
+ */
 export function parseSecretFile(text: string): readonly string[] {
   return text
     .split('\n')
@@ -21,7 +24,10 @@ function decodeEntity(entity: string, name: string): string {
   return code <= 0x10ffff ? String.fromCodePoint(code) : (namedEntities.get(name) ?? entity);
 }
 
-/** Returns the passwords and other secrets in the XML of a CIB. The text is not parsed, because a damaged CIB has secrets too. */
+/**
+ * Returns the passwords and other secrets in the XML of a CIB. The text is not parsed, because a damaged CIB has
+ * secrets too.
+ */
 export function listConfiguredSecrets(cib: string): readonly string[] {
   return [...cib.matchAll(/\bname="([^"]+)"\s+value="([^"]+)"/g)].flatMap(([, name = '', value = '']) =>
     isSecretName(name) ? [value.replace(/&(#?\w+);/g, decodeEntity)] : [],

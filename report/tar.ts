@@ -1,4 +1,5 @@
-// Writes a tar archive of texts (POSIX ustar). https://pubs.opengroup.org/onlinepubs/9799919799/utilities/pax.html#tag_20_94_13_06
+// Writes a tar archive of texts (POSIX ustar).
+// https://pubs.opengroup.org/onlinepubs/9799919799/utilities/pax.html#tag_20_94_13_06
 import { posix } from 'node:path';
 
 /** One file in the tar file that `cfha report` writes. */

@@ -19,7 +19,10 @@ import {
   type RegionCommand,
 } from './region-command.ts';
 
-/** Returns the online nodes that have a failure of PostgreSQL. If `only` is set, only the node with that name is considered. */
+/**
+ * Returns the online nodes that have a failure of PostgreSQL. If `only` is set, only the node with that name is
+ * considered.
+ */
 function listFailedNodes(view: View, only: string | undefined): readonly NodeView[] {
   const chosen = view.nodes.filter(({ name, online }) => (only === undefined ? online : isSameNode(name, only)));
   return chosen.filter(hasFailureRecord);
@@ -55,7 +58,10 @@ function planCleanup(view: View, name: string | undefined): CommandPlan {
 /** A cleanup deletes the count and the time of a failure separately, and after `crm_resource` has ended. */
 const cleanupSettlingMs = 5000;
 
-/** Returns true if the node has another failure than before the command. A busy cluster still shows the former one for a while. */
+/**
+ * Returns true if the node has another failure than before the command. A busy cluster still shows the former one for a
+ * while.
+ */
 export function hasFailedAgain(view: View, { before, sinceMs }: CommandProgress, name: string): boolean {
   const node = findNode(view, name);
   if (node === undefined || node.failures === 0 || sinceMs < cleanupSettlingMs) return false;

@@ -16,7 +16,10 @@ export function findNewFailure(view: View, before: View, name: string): string |
     : findDeparture(view, before, name);
 }
 
-/** Like `findNewFailure`, without failed monitors. A standby's monitor fails on purpose if a start must rewind or clone the node. */
+/**
+ * Like `findNewFailure`, without failed monitors. A standby's monitor fails on purpose if a start must rewind or clone
+ * the node.
+ */
 export function findFailedStart(view: View, before: View, name: string): string | undefined {
   return (findNode(view, name)?.failures === Infinity ? findNewFailure : findDeparture)(view, before, name);
 }

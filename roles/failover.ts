@@ -41,8 +41,8 @@ import { quoted } from '../lib/host/processes/shell.ts';
 const promotionLimitSeconds = 120;
 
 /**
- * Returns the command `cfha failover`, which promotes the node `to`. `loss`: the accepted loss, a number of bytes or `all`; undefined if
- * none is accepted.
+ * Returns the command `cfha failover`, which promotes the node `to`. `loss`: the accepted loss, a number of bytes or
+ * `all`; undefined if none is accepted.
  */
 export function promoteWithoutPrimary(to: string, loss: string | undefined): RegionCommand {
   return {
@@ -67,9 +67,9 @@ function refuseIfPrimaryExists(primary: NodeView | undefined, to: string): Comma
 }
 
 /**
- * Returns the line of the plan about the logical slots that the agent drops after `--accept-loss all`. A subscriber might have received WAL
- * that the promoted node lacks. That subscriber would resume at an LSN beyond the promoted node's end of WAL. So if its slot remained, the
- * subscriber would skip new commits without an error.
+ * Returns the line of the plan about the logical slots that the agent drops after `--accept-loss all`. A subscriber
+ * might have received WAL that the promoted node lacks. That subscriber would resume at an LSN beyond the promoted
+ * node's end of WAL. So if its slot remained, the subscriber would skip new commits without an error.
  */
 function describeDroppedSlots(view: View, loss: string | undefined): readonly string[] {
   const slots = listLogicalSlots(view);
@@ -103,8 +103,8 @@ function buildFailoverPlan(view: View, node: NodeView | undefined, loss: string 
 }
 
 /**
- * Returns a text with the data that the promotion of each running standby might lose. The text is empty unless there are several such
- * standbys to choose from.
+ * Returns a text with the data that the promotion of each running standby might lose. The text is empty unless there
+ * are several such standbys to choose from.
  */
 function formatCandidateLosses(view: View): string {
   const all = listCandidateLosses(view);
@@ -144,8 +144,8 @@ function refuseUnfencedNode({ nodes, stonith }: View): CommandPlan | undefined {
 }
 
 /**
- * Returns messages about the WAL that a promotion of `node` might lose. If the node's data-status attribute shows that a primary continued
- * without the node, the first message reports that.
+ * Returns messages about the WAL that a promotion of `node` might lose. If the node's data-status attribute shows that
+ * a primary continued without the node, the first message reports that.
  */
 export function findPossibleLosses(view: View, node: NodeView | undefined): readonly string[] {
   if (node === undefined) return [];
@@ -176,8 +176,8 @@ function nextFailoverStep(view: View, progress: CommandProgress, { to, loss }: F
   return { do: 'wait', for: `${name} is promoted`, seconds: promotionLimitSeconds };
 
   /**
-   * Returns the step that deletes the attribute with the accepted loss, or `last` if there is none. The administrator has accepted the loss
-   * for this promotion only.
+   * Returns the step that deletes the attribute with the accepted loss, or `last` if there is none. The administrator
+   * has accepted the loss for this promotion only.
    */
   function deleteAcceptedLoss(now: View, { done }: CommandProgress, last: CommandStep): CommandStep {
     const argv = acceptedLossArgv(now, name, undefined);

@@ -28,8 +28,8 @@ import {
 import { isFollowing } from '../lib/pacemaker/standbys.ts';
 
 /**
- * Begins a pause: Pacemaker's maintenance mode for a limited time. In a region that is paused already, the command changes the end time and
- * the reason.
+ * Begins a pause: Pacemaker's maintenance mode for a limited time. In a region that is paused already, the command
+ * changes the end time and the reason.
  */
 export function pauseRegion(wanted: Pause): RegionCommand {
   return { plan: (view) => planPause(view, wanted), next: (view, progress) => nextPauseStep(view, progress, wanted) };
@@ -63,8 +63,8 @@ function planPause(view: View, { until, why }: Pause): CommandPlan {
 }
 
 /**
- * Returns a warning about offline nodes, which do not receive the new end time of the pause. During a network split, each partition has its
- * own copy of the CIB, so the other partition keeps the old end time.
+ * Returns a warning about offline nodes, which do not receive the new end time of the pause. During a network split,
+ * each partition has its own copy of the CIB, so the other partition keeps the old end time.
  */
 function describeNodesMissingNewEndTime({ pause: present, nodes }: View): readonly string[] {
   const names = nodes
@@ -75,7 +75,10 @@ function describeNodesMissingNewEndTime({ pause: present, nodes }: View): readon
   return [`${names} cannot receive the new end time. ${describePartitionRisk(names, present)}`];
 }
 
-/** Returns the warning that the unreachable nodes `names` would end the pause at its old end time, and then fence this partition. */
+/**
+ * Returns the warning that the unreachable nodes `names` would end the pause at its old end time, and then fence this
+ * partition.
+ */
 function describePartitionRisk(names: string, { until }: Pause): string {
   return `If PostgreSQL runs there without a connection to this node, run the same command on ${names}, too: otherwise that partition ends the pause at ${formatLocalTime(until)} and fences this one`;
 }
@@ -108,7 +111,10 @@ function nextPauseStep(view: View, progress: CommandProgress, wanted: Pause): Co
   return finishPauseCommand(view, progress.before, `the region is paused until ${formatLocalTime(view.pause.until)}`);
 }
 
-/** Returns the last step of `cfha pause`. The exit code is 1 if the primary was lost, or a node went offline, while the command ran. */
+/**
+ * Returns the last step of `cfha pause`. The exit code is 1 if the primary was lost, or a node went offline, while the
+ * command ran.
+ */
 function finishPauseCommand(view: View, before: View, result: string): CommandStep {
   if (isPrimary(before, findPrimaryNode(before)) && !isPrimary(view, findPrimaryNode(view)))
     return endCommand(
@@ -130,8 +136,9 @@ function finishPauseCommand(view: View, before: View, result: string): CommandSt
 }
 
 /**
- * Returns the next step that begins the pause. The pause is a maintenance-mode option with a date rule in the CIB. Any maintenance-mode
- * option without a rule is deleted first, because it would override the pause, even with the value false.
+ * Returns the next step that begins the pause. The pause is a maintenance-mode option with a date rule in the CIB. Any
+ * maintenance-mode option without a rule is deleted first, because it would override the pause, even with the value
+ * false.
  */
 function nextStepToBeginPause({ before, done, stopping }: CommandProgress, wanted: Pause): CommandStep {
   if (stopping) return endCommand(1, 'interrupted; the region is not paused');

@@ -1,10 +1,13 @@
-// The types and helpers shared by the commands that change a region. A command first prints a plan, then takes steps until the region has
-// the intended state.
+// The types and helpers shared by the commands that change a region. A command first prints a plan, then takes steps
+// until the region has the intended state.
 import type { Argv } from '../lib/host/processes/exec.ts';
 import type { NodeView, View } from '../lib/pacemaker/cib/region-view.ts';
 import { holdsUpCommits } from '../lib/pacemaker/standbys.ts';
 
-/** What a command prints before it acts: its plan, why there is `nothing` to do, or why it is `refused` and the remedy (`todo`). */
+/**
+ * What a command prints before it acts: its plan, why there is `nothing` to do, or why it is `refused` and the remedy
+ * (`todo`).
+ */
 export type CommandPlan =
   /** `plan`: what the command will do. `wait`: how long database clients wait meanwhile. */
   | { readonly plan: readonly string[]; readonly wait: string }
@@ -12,8 +15,8 @@ export type CommandPlan =
   | { readonly refused: string; readonly todo: string };
 
 /**
- * The next action of a command: run a program, wait for a state, or end. `says`: the text for the administrator. `mark`: the name under
- * which the finished step is listed in `CommandProgress.done`.
+ * The next action of a command: run a program, wait for a state, or end. `says`: the text for the administrator.
+ * `mark`: the name under which the finished step is listed in `CommandProgress.done`.
  */
 export type CommandStep =
   | { readonly do: 'run'; readonly says: string; readonly argv: Argv; readonly mark: string }
@@ -34,7 +37,10 @@ export type CommandProgress = {
   readonly preparedMs?: number | undefined;
   /** Milliseconds since the last `run` step, or since a recovery has last advanced. */
   readonly sinceMs: number;
-  /** Milliseconds without progress: the time since the description of the awaited state (`for` in a `wait` step) last changed. */
+  /**
+   * Milliseconds without progress: the time since the description of the awaited state (`for` in a `wait` step) last
+   * changed.
+   */
   readonly quietMs: number;
   /** The present time, in milliseconds since 1970. */
   readonly nowMs: number;
@@ -46,7 +52,10 @@ export type CommandProgress = {
   readonly stopping: boolean;
 };
 
-/** Returns a command's next step. After Ctrl-C, a command that has changed nothing yet ends instead of making its first change. */
+/**
+ * Returns a command's next step. After Ctrl-C, a command that has changed nothing yet ends instead of making its first
+ * change.
+ */
 export function selectNextStep(command: RegionCommand, view: View, progress: CommandProgress): CommandStep {
   const step = command.next(view, progress);
   const isFirstChange = step.do === 'run' && progress.done.length === 0;
@@ -62,19 +71,31 @@ export type Preparation = {
   readonly restarted?: NodeView | undefined;
 };
 
-/** A command that changes a region. `plan` describes or refuses the change. `next` is called repeatedly, until it returns an `end` step. */
+/**
+ * A command that changes a region. `plan` describes or refuses the change. `next` is called repeatedly, until it
+ * returns an `end` step.
+ */
 export type RegionCommand = {
   readonly plan: (view: View) => CommandPlan;
   readonly next: (view: View, progress: CommandProgress) => CommandStep;
-  /** Returns true if the command replaces a running primary. The plan then also names the unlogged tables that are emptied. */
+  /**
+   * Returns true if the command replaces a running primary. The plan then also names the unlogged tables that are
+   * emptied.
+   */
   readonly movesPrimary?: (view: View) => boolean;
-  /** Returns true if the command shuts the primary down now. The plan then names the long transactions, and the poolers pause. */
+  /**
+   * Returns true if the command shuts the primary down now. The plan then names the long transactions, and the poolers
+   * pause.
+   */
   readonly stopsPrimary?: (view: View) => boolean;
   /** Returns undefined if there is nothing to prepare for a shutdown. */
   readonly preparation?: (view: View) => Preparation | undefined;
   /** The node whose standby may replay WAL for a long time before it streams. */
   readonly awaitsStandby?: string;
-  /** Returns true once the former primary may serve again: it has restarted, or the command was cancelled. The poolers then resume. */
+  /**
+   * Returns true once the former primary may serve again: it has restarted, or the command was cancelled. The poolers
+   * then resume.
+   */
   readonly isStopOver?: (view: View, progress: CommandProgress) => boolean;
 };
 
@@ -121,8 +142,8 @@ export function endIfFailed(failure: string | undefined): CommandStep | undefine
 const waitLimitSeconds = 120;
 
 /**
- * Returns a step that waits for the state that the text `awaitedState` describes. After Ctrl-C or after 120 s, returns a step that fails
- * the command. `timeoutAdvice` is printed only after the 120 s.
+ * Returns a step that waits for the state that the text `awaitedState` describes. After Ctrl-C or after 120 s, returns
+ * a step that fails the command. `timeoutAdvice` is printed only after the 120 s.
  */
 export function waitUntilLimit(
   { sinceMs, stopping }: CommandProgress,
@@ -150,8 +171,8 @@ export function describeStandbyStopWait(
 }
 
 /**
- * Returns how long clients wait for a planned change of the primary. With more than two nodes, the standbys may first compare their WAL to
- * elect the next primary, which takes longer.
+ * Returns how long clients wait for a planned change of the primary. With more than two nodes, the standbys may first
+ * compare their WAL to elect the next primary, which takes longer.
  */
 export function describeRoleChangeWait({ nodes }: View): string {
   return `${nodes.length > 2 ? 'up to about ten seconds' : 'about two seconds'}, and must reconnect`;

@@ -1,6 +1,6 @@
-// cfha rejoin: make a node a standby again. The command writes the administrator's permission (consent) for a rewind or a clone (a new base
-// backup) into a node attribute. The agent reads that attribute in its `start` action. The agent rewinds or clones the data, and publishes
-// its progress in another attribute.
+// cfha rejoin: make a node a standby again. The command writes the administrator's permission (consent) for a rewind or
+// a clone (a new base backup) into a node attribute. The agent reads that attribute in its `start` action. The agent
+// rewinds or clones the data, and publishes its progress in another attribute.
 import { isSameNode } from '../lib/pacemaker/node-name.ts';
 import { findMaintenanceObjection } from '../status/judge/cluster/pause-text.ts';
 import type { Argv } from '../lib/host/processes/exec.ts';
@@ -45,7 +45,10 @@ import {
 
 /** The ID of the temporary location constraint that stops PostgreSQL on the node. */
 const constraintId = 'cfha-rejoin';
-/** A rejoin fails after this many seconds without progress. A node that is being cloned reports progress every few seconds, and a replay advances. */
+/**
+ * A rejoin fails after this many seconds without progress. A node that is being cloned reports progress every few
+ * seconds, and a replay advances.
+ */
 const stallSeconds = 180;
 
 export type RejoinRequest = {
@@ -125,7 +128,8 @@ function isRejoining(view: View, node: NodeView | undefined): boolean {
 }
 
 /**
- * A rejoin that the administrator has confirmed. `consent`: the permitted methods, such as `rewind,clone`. `until`: see `RejoinRequest`.
+ * A rejoin that the administrator has confirmed. `consent`: the permitted methods, such as `rewind,clone`. `until`: see
+ * `RejoinRequest`.
  */
 type ConsentedRejoin = { readonly name: string; readonly consent: string; readonly until: Date };
 
@@ -142,9 +146,9 @@ function nextRejoinStep(view: View, progress: CommandProgress, work: ConsentedRe
 }
 
 /**
- * Returns the step that writes a node attribute with which the administrator permits the agent to rewind or clone the node. `consent` lists
- * the permitted methods, such as `rewind,clone`. The step's `mark` is the text "word", as in "the administrator's word".
- * `--json` prints the mark, so it must not change.
+ * Returns the step that writes a node attribute with which the administrator permits the agent to rewind or clone the
+ * node. `consent` lists the permitted methods, such as `rewind,clone`. The step's `mark` is the text "word", as in "the
+ * administrator's word". `--json` prints the mark, so it must not change.
  */
 export function buildConsentStep(
   view: View,
@@ -154,7 +158,10 @@ export function buildConsentStep(
   return { do: 'run', mark: 'word', says, argv: consentArgv(view, name, consent) };
 }
 
-/** Returns the command that writes the permitted rejoin methods into the node's attribute; without `value`, it deletes the attribute. */
+/**
+ * Returns the command that writes the permitted rejoin methods into the node's attribute; without `value`, it deletes
+ * the attribute.
+ */
 function consentArgv(view: View, name: string, value: string | undefined): Argv {
   const { name: attribute, lifetime } = attributes.rejoinConsent;
   return writeAttributeArgv({
@@ -166,8 +173,9 @@ function consentArgv(view: View, name: string, value: string | undefined): Argv 
 }
 
 /**
- * Returns the next step of a restart of PostgreSQL. A running server needs that restart, because the agent rewinds or clones only in its
- * `start` action. A temporary constraint stops PostgreSQL, and is then removed. Returns undefined after the removal.
+ * Returns the next step of a restart of PostgreSQL. A running server needs that restart, because the agent rewinds or
+ * clones only in its `start` action. A temporary constraint stops PostgreSQL, and is then removed. Returns undefined
+ * after the removal.
  */
 function nextServerRestartStep(
   view: View,
@@ -190,8 +198,8 @@ function nextServerRestartStep(
 }
 
 /**
- * Returns the step that removes the constraint that keeps PostgreSQL stopped. Any failure on the node is cleared first. Otherwise Pacemaker
- * would wait for failure-timeout before it starts PostgreSQL.
+ * Returns the step that removes the constraint that keeps PostgreSQL stopped. Any failure on the node is cleared first.
+ * Otherwise Pacemaker would wait for failure-timeout before it starts PostgreSQL.
  */
 function nextStepToAllowStart(view: View, progress: CommandProgress, name: string): CommandStep {
   const hasFailed = (findNode(view, name)?.failures ?? 0) > 0;
@@ -206,7 +214,10 @@ function nextStepToAllowStart(view: View, progress: CommandProgress, name: strin
   );
 }
 
-/** Returns the step that clears the node's failures, so that Pacemaker starts PostgreSQL again; undefined once that step has run. */
+/**
+ * Returns the step that clears the node's failures, so that Pacemaker starts PostgreSQL again; undefined once that step
+ * has run.
+ */
 export function nextClearFailuresStep(
   view: View,
   { done }: CommandProgress,
@@ -217,8 +228,8 @@ export function nextClearFailuresStep(
 }
 
 /**
- * Returns the next of the final steps. These steps wait until the node streams from the primary, and then delete the node attribute that
- * permits the rewind or clone.
+ * Returns the next of the final steps. These steps wait until the node streams from the primary, and then delete the
+ * node attribute that permits the rewind or clone.
  */
 export function waitForStreaming(view: View, progress: CommandProgress, name: string): CommandStep {
   const node = findNode(view, name);
@@ -248,7 +259,10 @@ function waitWhileAdvancing(view: View, progress: CommandProgress, name: string)
 /** The agent refuses a start with these codes if it has no consent. */
 const codesWithoutConsent: readonly ExitReason['code'][] = ['DIVERGED', 'DATA_MISSING', 'REWIND_UNFINISHED'];
 
-/** Pacemaker repeats a refused start by itself. Such a start may have read the attributes before the consent, so one more is tried. */
+/**
+ * Pacemaker repeats a refused start by itself. Such a start may have read the attributes before the consent, so one
+ * more is tried.
+ */
 function retryOrFail(view: View, progress: CommandProgress, name: string): CommandStep {
   const { done, stopping } = progress;
   const reason = findNode(view, name)?.reason ?? 'for the cause, see crm_mon -1f';
@@ -265,8 +279,8 @@ function isStalled({ quietMs }: CommandProgress): boolean {
 }
 
 /**
- * Returns true while the agent's background job does work that has no figures, such as a crash recovery or the verification of a copy.
- * The instance is then active without a server. The next monitor fails if the job has failed.
+ * Returns true while the agent's background job does work that has no figures, such as a crash recovery or the
+ * verification of a copy. The instance is then active without a server. The next monitor fails if the job has failed.
  */
 function isJobSilentlyAtWork(view: View, node: NodeView | undefined, { nowMs }: CommandProgress): boolean {
   const isCopying = listRejoins(view, new Date(nowMs)).some(
@@ -276,8 +290,8 @@ function isJobSilentlyAtWork(view: View, node: NodeView | undefined, { nowMs }: 
 }
 
 function describeWaitForStreaming(view: View, name: string, { nowMs, replayed }: CommandProgress): string {
-  // Each change of the returned text is printed, and counts as progress. The transfer rate in the text depends on the current time. That
-  // time is rounded down to 5 s, so that the text does not change at every poll.
+  // Each change of the returned text is printed, and counts as progress. The transfer rate in the text depends on the
+  // current time. That time is rounded down to 5 s, so that the text does not change at every poll.
   const now = new Date(nowMs - (nowMs % 5000));
   const found = listRejoins(view, now).find(({ node }) => isSameNode(node, name));
   const goal = `${name} ${describeExpectedFollowing(view, name)}`;
@@ -286,8 +300,8 @@ function describeWaitForStreaming(view: View, name: string, { nowMs, replayed }:
 }
 
 /**
- * Returns the step that deletes the node attribute that permits the rewind or clone, or `last` if there is none to delete. The
- * administrator has permitted only this one rejoin.
+ * Returns the step that deletes the node attribute that permits the rewind or clone, or `last` if there is none to
+ * delete. The administrator has permitted only this one rejoin.
  */
 function nextConsentDeletionStep(
   view: View,

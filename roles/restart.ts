@@ -1,5 +1,5 @@
-// cfha restart: restarts PostgreSQL in place, for settings that need a restart. The command writes a request into a node attribute, and the
-// agent's monitor restarts the server. Pure.
+// cfha restart: restarts PostgreSQL in place, for settings that need a restart. The command writes a request into a
+// node attribute, and the agent's monitor restarts the server. Pure.
 import {
   findNode,
   isPrimary,
@@ -36,7 +36,8 @@ import { describeExpectedFollowing, describeFollowing, isFollowing } from '../li
 const statusAdvice = 'see cfha status for the remedy';
 
 /**
- * Returns the command `cfha restart` for the node `name`. `id`: a number that identifies this restart request, such as the current time.
+ * Returns the command `cfha restart` for the node `name`. `id`: a number that identifies this restart request, such as
+ * the current time.
  */
 export function restartPostgres(name: string, id: number): RegionCommand {
   const stopsPrimary = (view: View): boolean => findNode(view, name) === findPrimaryNode(view);
@@ -154,8 +155,8 @@ function findNewPrimary(view: View, before: View, name: string): NodeView | unde
 }
 
 /**
- * The time limit for the agent to accept a restart request. Normally the next monitor accepts the request. The limit expires if no monitor
- * runs, or if the agent's version does not support restarts.
+ * The time limit for the agent to accept a restart request. Normally the next monitor accepts the request. The limit
+ * expires if no monitor runs, or if the agent's version does not support restarts.
  */
 const requestPickupTimeoutMs = 60_000;
 

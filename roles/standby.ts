@@ -35,8 +35,8 @@ import {
 } from '../lib/pacemaker/standbys.ts';
 
 /**
- * Returns a refusal in maintenance mode. Pacemaker would stop or start PostgreSQL only when that mode ends, perhaps while no administrator
- * is present.
+ * Returns a refusal in maintenance mode. Pacemaker would stop or start PostgreSQL only when that mode ends, perhaps
+ * while no administrator is present.
  */
 function refuseInMaintenance(view: View): CommandPlan | undefined {
   const objection = findMaintenanceObjection(view);
@@ -49,8 +49,8 @@ function findSuccessor(view: View, without: string): NodeView | undefined {
 }
 
 /**
- * Returns the command that puts a node into Pacemaker's standby mode, which stops PostgreSQL on the node. If the node is the primary, a
- * standby is promoted.
+ * Returns the command that puts a node into Pacemaker's standby mode, which stops PostgreSQL on the node. If the node
+ * is the primary, a standby is promoted.
  */
 export function putIntoStandby(name: string): RegionCommand {
   const hasPrimary = (view: View): boolean => findNode(view, name) === findPrimaryNode(view);
@@ -106,7 +106,9 @@ function nextStandbyStep(view: View, progress: CommandProgress, name: string): C
   );
 }
 
-/** Returns the command that takes a node out of Pacemaker's standby mode, so that PostgreSQL starts on the node again. */
+/**
+ * Returns the command that takes a node out of Pacemaker's standby mode, so that PostgreSQL starts on the node again.
+ */
 export function endStandby(name: string): RegionCommand {
   return {
     plan: (view) => planStandbyEnd(view, findNode(view, name), name),

@@ -1,5 +1,5 @@
-// cfha unlock: start a former primary whose start the agent refuses because of the file PGSQL.lock. That file protects WAL that the new
-// primary might lack. To discard such WAL, an administrator must give its exact number of bytes.
+// cfha unlock: start a former primary whose start the agent refuses because of the file PGSQL.lock. That file protects
+// WAL that the new primary might lack. To discard such WAL, an administrator must give its exact number of bytes.
 import { describeRejoinEnd } from '../lib/pacemaker/standbys.ts';
 import { readAgentParameters } from '../status/facts/agent-parameters.ts';
 import { describeDivergedWal } from '../status/judge/nodes/refused-start.ts';
@@ -22,7 +22,10 @@ import {
   type View,
 } from '../lib/pacemaker/cib/region-view.ts';
 
-/** Returns the command `cfha unlock` for the node `name`. `accept`: the accepted loss in bytes; undefined if none is accepted. */
+/**
+ * Returns the command `cfha unlock` for the node `name`. `accept`: the accepted loss in bytes; undefined if none is
+ * accepted.
+ */
 export function unlockNode(name: string, accept: string | undefined): RegionCommand {
   return {
     plan: (view) => planUnlock(view, findNode(view, name), { name, accept }),
@@ -38,7 +41,10 @@ function planUnlock(view: View, node: NodeView | undefined, { name, accept }: Un
   return firstDefined(...listRejoinRefusals(view, node, name)) ?? planUnlockByRecordedDivergence(view, node, accept);
 }
 
-/** Returns the plan according to the agent's last comparison of WAL. If the WAL has diverged, `accept` must equal the lost bytes. */
+/**
+ * Returns the plan according to the agent's last comparison of WAL. If the WAL has diverged, `accept` must equal the
+ * lost bytes.
+ */
 function planUnlockByRecordedDivergence(
   view: View,
   node: NodeView | undefined,
@@ -69,8 +75,8 @@ function planUnlockByRecordedDivergence(
 }
 
 /**
- * Returns the plan for a node without a recorded divergence. The node's agent compares the WAL with the primary's again, and removes
- * PGSQL.lock if nothing is lost.
+ * Returns the plan for a node without a recorded divergence. The node's agent compares the WAL with the primary's
+ * again, and removes PGSQL.lock if nothing is lost.
  */
 function planWalComparison(view: View, node: NodeView | undefined, accept: string | undefined): CommandPlan {
   const [name, primary] = [getNodeName(node), getNodeName(findPrimaryNode(view))];
@@ -100,8 +106,8 @@ function nextUnlockStep(view: View, progress: CommandProgress, { name, accept }:
 }
 
 /**
- * Returns true if the parameter `rejoin` lets the agent rewind or clone a diverged node without asking an administrator. In that case a
- * successful unlock does not prove that the node has lost no rows.
+ * Returns true if the parameter `rejoin` lets the agent rewind or clone a diverged node without asking an
+ * administrator. In that case a successful unlock does not prove that the node has lost no rows.
  */
 function rejoinsAutomatically(view: View): boolean {
   return readAgentParameters(view).rejoin.length > 0;

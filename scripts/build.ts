@@ -1,6 +1,6 @@
-// Builds dist/cfha, a single executable that contains Node.js. Also writes three scripts that Pacemaker can call as the resource agent.
-// dist/cfpgsql starts dist/cfha, dist/launcher starts the installed /usr/sbin/cfha, and dist/alias starts the installed launcher. With the
-// argument `arm64`, an x86-64 machine builds into dist/arm64/.
+// Builds dist/cfha, a single executable that contains Node.js. Also writes three scripts that Pacemaker can call as the
+// resource agent. dist/cfpgsql starts dist/cfha, dist/launcher starts the installed /usr/sbin/cfha, and dist/alias
+// starts the installed launcher. With the argument `arm64`, an x86-64 machine builds into dist/arm64/.
 // https://nodejs.org/docs/latest-v26.x/api/single-executable-applications.html
 import { execFileSync, spawn } from 'node:child_process';
 import { hash } from 'node:crypto';
@@ -30,8 +30,8 @@ function describeCommit(): readonly [commit: string, time: string] {
 }
 
 /**
- * Loads node:crypto only when the PostgreSQL client needs a password. The agent's monitors need no password, and start faster without the
- * module.
+ * Loads node:crypto only when the PostgreSQL client needs a password. The agent's monitors need no password, and start
+ * faster without the module.
  */
 const lazyCryptoPlugin: Plugin = {
   name: 'late-crypto',
@@ -44,7 +44,10 @@ const lazyCryptoPlugin: Plugin = {
   },
 };
 
-/** Loads node:tls only for the first encrypted connection, because a start-up snapshot of Node.js cannot contain that module. */
+/**
+ * Loads node:tls only for the first encrypted connection, because a start-up snapshot of Node.js cannot contain that
+ * module.
+ */
 const lazyTlsPlugin: Plugin = {
   name: 'late-tls',
   setup: (builder) => {
@@ -81,8 +84,8 @@ async function bundlePrograms(outdir: string): Promise<BuildRecord> {
     define: {
       // The bundle is CommonJS, which lacks import.meta.url. yargs needs that value.
       'import.meta.url': 'cfhaUrl',
-      // The package pg calls `new Response` to detect Cloudflare. The build replaces the class by undefined, because the real class would
-      // load Node's fetch implementation, and add 48 ms to each start.
+      // The package pg calls `new Response` to detect Cloudflare. The build replaces the class by undefined, because
+      // the real class would load Node's fetch implementation, and add 48 ms to each start.
       Response: 'undefined',
       CFHA_VERSION: JSON.stringify(readLastVersion()),
       CFHA_COMMIT: JSON.stringify(commit),
@@ -116,8 +119,8 @@ function collectBundleMetadata(outputs: readonly [string, Metafile['outputs'][st
 /** Copies Node.js without its symbols. Without binutils the symbols remain, which only makes the executable larger. */
 function stripExecutable({ path, strip }: TargetNode, to: string): void {
   try {
-    // The ELF section .comment is removed. Node.js would leave arbitrary bytes there when it embeds cfha's code, and rpmlint cannot read
-    // those bytes.
+    // The ELF section .comment is removed. Node.js would leave arbitrary bytes there when it embeds cfha's code, and
+    // rpmlint cannot read those bytes.
     execFileSync(strip, ['--remove-section=.comment', '-o', to, path], { stdio: 'inherit' });
   } catch (problem) {
     if ((problem as NodeJS.ErrnoException).code !== 'ENOENT') throw problem;
@@ -133,8 +136,8 @@ function stripExecutable({ path, strip }: TargetNode, to: string): void {
 async function buildSingleExecutable({ command: [program, ...args] }: TargetNode): Promise<void> {
   const stage = await setUpRehearsal(workFolder);
   try {
-    // Node warns that a snapshot with node:child_process is not fully verified. The warning is suppressed, because the executable's tests
-    // cover child processes.
+    // Node warns that a snapshot with node:child_process is not fully verified. The warning is suppressed, because the
+    // executable's tests cover child processes.
     const stdio = ['ignore', 'ignore', 'inherit', 'pipe'] as const;
     const child = spawn(program, [...args, '--no-warnings', '--build-sea', join(workFolder, 'sea.json')], {
       env: stage.env,

@@ -1,4 +1,5 @@
-// Generates the pages in docs/ that are derived from the code. With --check the script writes nothing, and fails if a page is out of date.
+// Generates the pages in docs/ that are derived from the code. With --check the script writes nothing, and fails if a
+// page is out of date.
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { notificationRules } from '../agent/rules/notify.ts';

@@ -1,4 +1,5 @@
-// Reads the segments and the dynamic section of an ELF executable. https://refspecs.linuxfoundation.org/elf/gabi4+/contents.html
+// Reads the segments and the dynamic section of an ELF executable.
+// https://refspecs.linuxfoundation.org/elf/gabi4+/contents.html
 
 export const [loadSegmentType, dynamicSegmentType, executeFlag] = [1, 2, 1];
 export const dynamicTags = {
@@ -10,7 +11,10 @@ export const dynamicTags = {
   pltRelocations: 23,
 } as const;
 
-/** A program header. `at`: the header's own offset in the file. `offset`, `address`, `size`: its fields p_offset, p_vaddr and p_filesz. */
+/**
+ * A program header. `at`: the header's own offset in the file. `offset`, `address`, `size`: its fields p_offset,
+ * p_vaddr and p_filesz.
+ */
 export type Segment = Readonly<{
   at: number;
   type: number;

@@ -1,6 +1,8 @@
-// Lists the faults that a region can have. Each entry names the drills, checks and tests that cover the fault, or gives the reason why none
-// does. docs/internals/faults.md is generated from this list.
-/** A drill, a static check or a test that covers a fault. `says`: text from the test's file that identifies the test. */
+// Lists the faults that a region can have. Each entry names the drills, checks and tests that cover the fault, or gives
+// the reason why none does. docs/internals/faults.md is generated from this list.
+/**
+ * A drill, a static check or a test that covers a fault. `says`: text from the test's file that identifies the test.
+ */
 export type FaultCoverage =
   { readonly drill: string } | { readonly check: string } | { readonly test: string; readonly says: string };
 

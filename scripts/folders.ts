@@ -1,4 +1,5 @@
-// The top-level folders of the product, and the directions of their imports. docs/internals/architecture.md shows them as a picture.
+// The top-level folders of the product, and the directions of their imports. docs/internals/architecture.md shows them
+// as a picture.
 
 /** Each folder with the features that it may import. */
 const features = {

@@ -1,12 +1,14 @@
-// Removes the dependency on libatomic.so.1 from Node's executable for x86-64. `cfha bootstrap` copies the executable to freshly installed
-// hosts. A minimal Debian lacks the package libatomic1, so the executable would not start there. Node needs only one function of the
-// library, and this script writes a replacement for that function into the executable. docs/decisions/0001-one-sealed-executable.md
+// Removes the dependency on libatomic.so.1 from Node's executable for x86-64. `cfha bootstrap` copies the executable to
+// freshly installed hosts. A minimal Debian lacks the package libatomic1, so the executable would not start there. Node
+// needs only one function of the library, and this script writes a replacement for that function into the executable.
+// docs/decisions/0001-one-sealed-executable.md
 import { executeFlag, loadSegmentType, parseElf, dynamicTags, type ElfFile } from './elf.ts';
 
 const libatomicDependency = { library: 'libatomic.so.1', symbol: '__atomic_compare_exchange' };
 
-// The machine code of `bool __atomic_compare_exchange(size_t size, void *at, void *expected, void *desired, int, int)`, for size 8 only.
-// Every caller in Node 26 (V8's tables of code pointers) uses that size. Another size ends the process with SIGILL.
+// The machine code of `bool __atomic_compare_exchange(size_t size, void *at, void *expected, void *desired, int, int)`,
+// for size 8 only. Every caller in Node 26 (V8's tables of code pointers) uses that size. Another size ends the process
+// with SIGILL.
 const replacementCode = Buffer.from(
   [
     '4883ff08', // cmp  $8, %rdi
@@ -26,7 +28,10 @@ const replacementCode = Buffer.from(
 const versionNeedsTag = 0x6ffffffe;
 const jumpSlotRelocation = 7;
 
-/** Removes the dependency on libatomic from an executable's bytes, in place. Throws if the ELF structure is not as expected. */
+/**
+ * Removes the dependency on libatomic from an executable's bytes, in place. Throws if the ELF structure is not as
+ * expected.
+ */
 export function removeLibatomic(elf: Buffer): void {
   const file = parseElf(elf);
   const needed = file.entries.filter((entry) => entry.tag === dynamicTags.needed);
@@ -38,8 +43,8 @@ export function removeLibatomic(elf: Buffer): void {
   if (other === undefined) throw new Error(`no library is needed after ${libatomicDependency.library}`);
   redirectAtomicCalls(file, writeReplacementCode(file));
   replaceVersionRequirement(file);
-  // libatomic's DT_NEEDED entry is overwritten with the name of another required library. The duplicate entry is harmless: the loader loads
-  // each library only once.
+  // libatomic's DT_NEEDED entry is overwritten with the name of another required library. The duplicate entry is
+  // harmless: the loader loads each library only once.
   elf.writeBigUInt64LE(BigInt(other.value), entry.at + 8);
 }
 
@@ -57,8 +62,8 @@ function writeReplacementCode({ elf, segments }: ElfFile): number {
 }
 
 /**
- * Makes calls of the libatomic function use the replacement: writes the replacement's address into the global offset table, and removes the
- * relocation.
+ * Makes calls of the libatomic function use the replacement: writes the replacement's address into the global offset
+ * table, and removes the relocation.
  */
 function redirectAtomicCalls(file: ElfFile, address: number): void {
   const { elf, word, fileOffset, readTag, text } = file;
@@ -77,8 +82,8 @@ function redirectAtomicCalls(file: ElfFile, address: number): void {
 }
 
 /**
- * Replaces the version requirement for libatomic by a copy of another library's requirement, so that the loader does not look for
- * libatomic.
+ * Replaces the version requirement for libatomic by a copy of another library's requirement, so that the loader does
+ * not look for libatomic.
  */
 function replaceVersionRequirement({ elf, fileOffset, readTag, text }: ElfFile): void {
   let at = fileOffset(readTag(versionNeedsTag));

@@ -16,8 +16,8 @@ function formatReference([name = '']: Row): string {
 }
 
 /**
- * Returns the rows, with a reference to an earlier row in place of each long cell that repeats that row's cell. A cell that starts with
- * "See" stays, because it is a reference itself.
+ * Returns the rows, with a reference to an earlier row in place of each long cell that repeats that row's cell. A cell
+ * that starts with "See" stays, because it is a reference itself.
  */
 export function replaceRepeatedCells(rows: readonly Row[]): readonly Row[] {
   return rows.map((row) =>

@@ -1,4 +1,5 @@
-// Renews the README's status and its picture of the status page, from a region on the testbed after a failover. Needs root.
+// Renews the README's status and its picture of the status page, from a region on the testbed after a failover. Needs
+// root.
 import { execFileSync } from 'node:child_process';
 import { copyFileSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';

@@ -1,5 +1,6 @@
-// The build runs the agent's monitor before it takes the start-up snapshot (cli/entry.ts). That run is called the rehearsal. This file
-// simulates what the agent then needs: a data directory, a postmaster, a PostgreSQL that answers two queries, and a cibadmin.
+// The build runs the agent's monitor before it takes the start-up snapshot (cli/entry.ts). That run is called the
+// rehearsal. This file simulates what the agent then needs: a data directory, a postmaster, a PostgreSQL that answers
+// two queries, and a cibadmin.
 // https://www.postgresql.org/docs/current/protocol-message-formats.html
 import { spawn } from 'node:child_process';
 import { copyFileSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
@@ -134,8 +135,8 @@ function formatQueryAnswer(row: ServerRow): readonly Buffer[] {
 }
 
 /**
- * Serves one client of the simulated PostgreSQL: answers the startup message and the query, then closes the connection. The code assumes
- * that each message arrives in one piece.
+ * Serves one client of the simulated PostgreSQL: answers the startup message and the query, then closes the connection.
+ * The code assumes that each message arrives in one piece.
  */
 function answerClient(socket: Socket, row: ServerRow): void {
   socket.once('data', () => {

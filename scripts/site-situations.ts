@@ -1,5 +1,5 @@
-// Generates docs/reference/site-situations.md: runs the failover rules of a pair (sites/rules/) on simulated sites, and draws the transitions between
-// situations. A situation is the state of both sites, as one site sees it.
+// Generates docs/reference/site-situations.md: runs the failover rules of a pair (sites/rules/) on simulated sites, and
+// draws the transitions between situations. A situation is the state of both sites, as one site sees it.
 import type { Facts, Step } from '../sites/rules/facts.ts';
 import { findSituation, type Situation } from '../sites/rules/classification.ts';
 import { decideSiteSteps, rulesBySituation } from '../sites/rules/situations.ts';
@@ -19,8 +19,8 @@ import { formatTable } from './markdown-table.ts';
 /** An event that changes what a site observes, such as the loss of the other site. */
 type SiteEvent = Readonly<{ label: string; changes: Partial<Facts> }>;
 /**
- * The initial state of a simulated site, and the events that happen to that site. After each event the site runs `roundsPerEvent` rounds. In
- * each round the site reads its state, decides, and performs the resulting steps.
+ * The initial state of a simulated site, and the events that happen to that site. After each event the site runs
+ * `roundsPerEvent` rounds. In each round the site reads its state, decides, and performs the resulting steps.
  */
 type Scenario = readonly [site: Facts, ...events: readonly SiteEvent[]];
 
@@ -140,7 +140,10 @@ const roundsPerEvent = 5;
 const describeSteps = (steps: readonly Step[]): string =>
   [...new Set(steps.map((step) => step.do))].filter((words) => words !== 'save state' && words !== 'wait').join(', ');
 
-/** Simulates a scenario. Returns the transitions between situations, and adds an example of each situation to `examples`. */
+/**
+ * Simulates a scenario. Returns the transitions between situations, and adds an example of each situation to
+ * `examples`.
+ */
 function simulateScenario([site, ...events]: Scenario, examples: Map<Situation, Facts>): readonly Edge[] {
   let facts = site;
   const edges: Edge[] = [];

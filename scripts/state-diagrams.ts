@@ -1,4 +1,5 @@
-// Draws state diagrams for the documentation. The agent's diagram is derived by running the agent's rules on simulated servers.
+// Draws state diagrams for the documentation. The agent's diagram is derived by running the agent's rules on simulated
+// servers.
 import { runAction } from '../agent/loop.ts';
 import { classifyServer, type Snapshot, type ServerState } from '../agent/snapshot.ts';
 import type { TableAction } from '../agent/table.ts';
@@ -9,7 +10,10 @@ export type Edge = Readonly<{ from: string; to: string; label: string }>;
 
 const formatMermaidId = (name: string): string => name.replaceAll(' ', '_');
 
-/** Returns a Mermaid state diagram. Edges between the same two states become one arrow. `notes` adds a second line of text to a state. */
+/**
+ * Returns a Mermaid state diagram. Edges between the same two states become one arrow. `notes` adds a second line of
+ * text to a state.
+ */
 export function formatMermaidDiagram(edges: readonly Edge[], notes: Readonly<Record<string, string>> = {}): string {
   const states = [...new Set(edges.flatMap(({ from, to }) => [from, to]))];
   const arrows = new Map<string, Set<string>>();
@@ -28,7 +32,10 @@ export function formatMermaidDiagram(edges: readonly Edge[], notes: Readonly<Rec
 const listTransitions = <T>(list: readonly T[]): readonly (readonly [T, T])[] =>
   list.slice(1).flatMap((to, n) => (list[n] === undefined || list[n] === to ? [] : [[list[n], to] as const]));
 
-/** Runs one action of the agent on a simulated server. Returns the states that the server passes through, and the exit code. */
+/**
+ * Runs one action of the agent on a simulated server. Returns the states that the server passes through, and the exit
+ * code.
+ */
 async function simulateAction(
   action: TableAction,
   snapshot: Snapshot,
@@ -48,8 +55,8 @@ async function simulateAction(
 }
 
 /**
- * Returns the diagram of PostgreSQL's states and of the agent's actions that change them. The simulated region is healthy and has
- * rep_mode=async.
+ * Returns the diagram of PostgreSQL's states and of the agent's actions that change them. The simulated region is
+ * healthy and has rep_mode=async.
  */
 export async function drawAgentDiagram(): Promise<string> {
   const edges: Edge[] = [];

@@ -9,16 +9,24 @@ import type { HealthReason } from './reasons.ts';
 
 /** The result of one check of the server. */
 export type HealthCheckResult = {
-  /** The state of the PostgreSQL server; undefined if the server did not answer. In that case `failure` has the cause. */
+  /**
+   * The state of the PostgreSQL server; undefined if the server did not answer. In that case `failure` has the cause.
+   */
   readonly state: HealthState | undefined;
   readonly failure: HealthFailure | undefined;
   /** True if a recent test write has succeeded. The endpoint commits an empty logical decoding message as that test. */
   readonly written: boolean;
-  /** Whether the gate, the packet filter of a site, admits clients. Always true on a host that belongs to no pair of sites. */
+  /**
+   * Whether the gate, the packet filter of a site, admits clients. Always true on a host that belongs to no pair of
+   * sites.
+   */
   readonly gateOpen: boolean;
   /** The region's status as written by cfha-status.service; undefined if that unit is not installed on this host. */
   readonly record?: StatusRecord | undefined;
-  /** The status of the pair as written by cfha-site-status.service; undefined if that unit is not installed on this host. */
+  /**
+   * The status of the pair as written by cfha-site-status.service; undefined if that unit is not installed on this
+   * host.
+   */
   readonly siteRecord?: SiteRecord | undefined;
 };
 
@@ -28,8 +36,8 @@ export type HealthFailure = {
 };
 
 /**
- * Returns HTTP status 200 if the server meets the request's conditions, otherwise 503 with the reason. The body has the fields of Patroni's
- * REST API, and additional fields of cfha.
+ * Returns HTTP status 200 if the server meets the request's conditions, otherwise 503 with the reason. The body has the
+ * fields of Patroni's REST API, and additional fields of cfha.
  */
 export function buildHealthAnswer(
   healthRequest: HealthRequest,
@@ -54,7 +62,10 @@ function buildLagField(state: HealthState | undefined) {
   return { lag: { bytes: state.lagBytes ?? null, seconds: state.lagSeconds ?? null } };
 }
 
-/** Returns true if the server accepts writes, even if the site's packet filter blocks clients or Pacemaker has promoted another node. */
+/**
+ * Returns true if the server accepts writes, even if the site's packet filter blocks clients or Pacemaker has promoted
+ * another node.
+ */
 export function isWritable(checkResult: HealthCheckResult): boolean {
   return findRejection(primaryRequest, { ...checkResult, gateOpen: true, record: undefined }) === undefined;
 }
@@ -121,10 +132,10 @@ function findPrimaryRejection(
 }
 
 /**
- * Returns a reason for status 503 if the cluster is in maintenance mode and Pacemaker lists another node as the primary. In that mode
- * Pacemaker promotes no node, and does not stop a server that was promoted by hand. Outside maintenance mode the status file of
- * cfha-status.service is ignored. That file is written only every few seconds. After a failover, it could still name the former
- * primary and cause a 503 for the new one.
+ * Returns a reason for status 503 if the cluster is in maintenance mode and Pacemaker lists another node as the
+ * primary. In that mode Pacemaker promotes no node, and does not stop a server that was promoted by hand. Outside
+ * maintenance mode the status file of cfha-status.service is ignored. That file is written only every few seconds.
+ * After a failover, it could still name the former primary and cause a 503 for the new one.
  */
 function findManualPromotionRejection(record: StatusRecord | undefined): Rejection | undefined {
   const region = selectRegion(record);
@@ -155,7 +166,10 @@ function findStandbyRejection(state: HealthState, condition: StandbyCondition): 
   return findLagRejection(lag, lag.unit === 'bytes' ? bytes : state.lagSeconds);
 }
 
-/** Returns a reason for status 503 unless this standby has the `sync_state` that the request requires, such as `sync` for /sync. */
+/**
+ * Returns a reason for status 503 unless this standby has the `sync_state` that the request requires, such as `sync`
+ * for /sync.
+ */
 function findSyncRejection({ sync }: StandbyCondition, { record }: HealthCheckResult): Rejection | undefined {
   if (sync === undefined) return undefined;
   const own = findOwnNode(selectRegion(record));

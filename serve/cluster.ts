@@ -5,18 +5,24 @@ import { isSameNode } from '../lib/pacemaker/node-name.ts';
 import { selectRegion, type NodeRecord, type RegionRecord, type StatusRecord } from '../lib/pacemaker/status-record.ts';
 import type { HealthState } from '../lib/postgres/server/health-state.ts';
 
-/** The sources of the answers in Patroni's format: the local server's state, and the status that cfha-status.service has saved. */
+/**
+ * The sources of the answers in Patroni's format: the local server's state, and the status that cfha-status.service has
+ * saved.
+ */
 export type ClusterFacts = {
   readonly state: HealthState | undefined;
   readonly record?: StatusRecord | undefined;
 };
 
-/** The name of this host, and the port of its endpoint. The endpoints of the other nodes are assumed to use the same port. */
+/**
+ * The name of this host, and the port of its endpoint. The endpoints of the other nodes are assumed to use the same
+ * port.
+ */
 export type EndpointAddress = { readonly host: string; readonly port: number; readonly encrypted?: boolean };
 
 /**
- * Returns the body of /cluster, which lists the region's members. If cfha-status.service has written no status of the region, the members
- * are the local server and the standbys that stream from it.
+ * Returns the body of /cluster, which lists the region's members. If cfha-status.service has written no status of the
+ * region, the members are the local server and the standbys that stream from it.
  */
 export function buildPatroniCluster({ state, record }: ClusterFacts, own: EndpointAddress) {
   const region = selectRegion(record);
@@ -69,8 +75,8 @@ function toPatroniState({ role, sync, rejoining }: NodeRecord): string {
 }
 
 /**
- * Returns a node's lag in bytes; undefined if it is unknown. If this host is a standby, only its own lag is known. If this host is the
- * primary, the lag of each streaming standby is known.
+ * Returns a node's lag in bytes; undefined if it is unknown. If this host is a standby, only its own lag is known. If
+ * this host is the primary, the lag of each streaming standby is known.
  */
 function findLag(node: NodeRecord, region: RegionRecord, state: HealthState | undefined): number | undefined {
   if (node.sync === null || state === undefined) return undefined;

@@ -24,7 +24,8 @@ export type ServeOptions = TlsFiles & {
   readonly socket: string;
   readonly serverPort: number;
   /**
-   * The database user. If it is empty, the endpoint uses the unprivileged role cfha_health, or postgres if PostgreSQL rejects that role.
+   * The database user. If it is empty, the endpoint uses the unprivileged role cfha_health, or postgres if PostgreSQL
+   * rejects that role.
    */
   readonly user: string;
   readonly database: string;
@@ -33,7 +34,8 @@ export type ServeOptions = TlsFiles & {
 };
 
 /**
- * The time limits for checking PostgreSQL, in ms. With these limits every request is answered within a second, even if PostgreSQL hangs.
+ * The time limits for checking PostgreSQL, in ms. With these limits every request is answered within a second, even if
+ * PostgreSQL hangs.
  */
 const serverCheckTimings = { limitMs: 700, freshMs: 150, testWriteValidMs: 5000 };
 
@@ -49,8 +51,8 @@ export function findInvalidOption({ port, serverPort, allow, socket, ...files }:
 }
 
 /**
- * Answers requests until a signal ends the process. `isGateOpen` returns false while the packet filter of a site blocks clients. Exit code
- * 0: ended by a signal; 1: the port cannot be opened; 2: the user or a certificate is invalid.
+ * Answers requests until a signal ends the process. `isGateOpen` returns false while the packet filter of a site blocks
+ * clients. Exit code 0: ended by a signal; 1: the port cannot be opened; 2: the user or a certificate is invalid.
  */
 export async function serveCommand(options: ServeOptions, isGateOpen: () => boolean, output: Output): Promise<number> {
   const name = await chooseHealthUser(options, output);
@@ -109,8 +111,9 @@ async function serveUntilStopped(
 }
 
 /**
- * Returns a problem for a host on which cfha-status.service is installed, but has written no status file. Returns undefined on a host
- * without that unit. The endpoint treats a host without the unit as a host without Pacemaker, and reports no cluster problem there.
+ * Returns a problem for a host on which cfha-status.service is installed, but has written no status file. Returns
+ * undefined on a host without that unit. The endpoint treats a host without the unit as a host without Pacemaker, and
+ * reports no cluster problem there.
  */
 function buildMissingRecordProblem() {
   return isMissing(statusUnitFile)
@@ -129,7 +132,8 @@ function buildConnectionTarget(
 }
 
 /**
- * Returns the user that runs the endpoint: `--user`, or else cfha_health. If cfha_health cannot connect, prints why and returns postgres.
+ * Returns the user that runs the endpoint: `--user`, or else cfha_health. If cfha_health cannot connect, prints why and
+ * returns postgres.
  */
 export async function chooseHealthUser(options: ServeOptions, { err }: Output): Promise<string> {
   if (options.user !== '') return options.user;

@@ -1,5 +1,5 @@
-// Limits the number of HTTP connections in total and per address, so that one client cannot use up all connections. If a client opens too
-// many connections, or sends its requests too slowly, its own oldest connections are closed.
+// Limits the number of HTTP connections in total and per address, so that one client cannot use up all connections. If
+// a client opens too many connections, or sends its requests too slowly, its own oldest connections are closed.
 // https://nodejs.org/api/net.html#class-netblocklist
 import { BlockList, type Socket } from 'node:net';
 import { isLoopback, findAddressFamily, parseAddressRange } from '../lib/host/network/address.ts';
@@ -18,7 +18,9 @@ export type ConnectionBudget = {
 export type ConnectionLimits = {
   readonly ofAll: number;
   readonly ofAddress: number;
-  /** The networks whose requests are answered; undefined to answer every address. Loopback addresses are always allowed. */
+  /**
+   * The networks whose requests are answered; undefined to answer every address. Loopback addresses are always allowed.
+   */
   readonly allow?: BlockList | undefined;
 };
 
@@ -60,8 +62,8 @@ export function createConnectionBudget({ ofAll, ofAddress, allow }: ConnectionLi
 }
 
 /**
- * Returns true if two sockets have the same client address and port. Comparing the objects is not enough: with TLS, `admit` gets the TCP
- * socket, but requests arrive on the TLS socket that wraps it.
+ * Returns true if two sockets have the same client address and port. Comparing the objects is not enough: with TLS,
+ * `admit` gets the TCP socket, but requests arrive on the TLS socket that wraps it.
  */
 const isSameConnection = (a: Socket, b: Socket): boolean =>
   a.remotePort === b.remotePort && a.remoteAddress === b.remoteAddress;
@@ -73,7 +75,10 @@ function listConnectionsOfBusiestAddress(all: readonly OpenConnection[]): readon
   return addresses.map(listConnections).reduce((most, own) => (own.length > most.length ? own : most), []);
 }
 
-/** Returns true if requests from this address are allowed. Returns false for an empty address, which means that the socket is closed. */
+/**
+ * Returns true if requests from this address are allowed. Returns false for an empty address, which means that the
+ * socket is closed.
+ */
 function isAllowedAddress(address: string, allow: BlockList | undefined): boolean {
   if (address === '') return false;
   if (allow === undefined || isLoopback(address)) return true;

@@ -19,7 +19,10 @@ import { buildSiteStatusUnit, siteStatusUnitFile } from './site-recorder.ts';
 import { buildServeUnit, buildStatusUnit, serveUnitFile, statusUnitFile } from './systemd-unit.ts';
 import { listTlsOptions, readTlsIdentity, type TlsFiles } from './tls-files.ts';
 
-/** `isSite`: true if this host is one side of a pair of sites (`cfha sites`), which gets the unit cfha-site-status.service. */
+/**
+ * `isSite`: true if this host is one side of a pair of sites (`cfha sites`), which gets the unit
+ * cfha-site-status.service.
+ */
 type InstallOptions = ServeOptions & { readonly isSite: boolean; readonly isSingleServer?: boolean };
 
 /** A host counts as a cluster node if Pacemaker's cibadmin is installed, unless it is a site of one server. */
@@ -62,7 +65,10 @@ export async function proposeInstallation(options: InstallOptions, output: Outpu
   };
 }
 
-/** Returns why the unit could not use the TLS files when it runs as the user `name`. Root stands in for a user that does not exist yet. */
+/**
+ * Returns why the unit could not use the TLS files when it runs as the user `name`. Root stands in for a user that does
+ * not exist yet.
+ */
 async function findTlsProblem(files: TlsFiles, name: string): Promise<string | undefined> {
   const hidden = listTlsOptions(files).find(([, path]) => /^\/(home|root)\//.test(path));
   if (hidden !== undefined) return `${hidden.join(' ')} is in a home directory, which the systemd unit cannot access`;

@@ -8,7 +8,10 @@ import { isSameNode } from '../lib/pacemaker/node-name.ts';
 import { wordFinding, type Worded } from '../status/report/wording.ts';
 import { isWritable, type HealthCheckResult } from './answer.ts';
 
-/** Returns the body of /status. `host` is used as the node's name if cfha-status.service has saved no status of the region. */
+/**
+ * Returns the body of /status. `host` is used as the node's name if cfha-status.service has saved no status of the
+ * region.
+ */
 export function buildNodeStatusBody(checkResult: HealthCheckResult, host: string) {
   const { record } = checkResult;
   const { node = host, status = null } = selectRegion(record) ?? {};

@@ -1,4 +1,5 @@
-// Parses the URL of a request to the health endpoint. The endpoint has Patroni's paths, with the same meaning, and a few of its own.
+// Parses the URL of a request to the health endpoint. The endpoint has Patroni's paths, with the same meaning, and a
+// few of its own.
 // https://patroni.readthedocs.io/en/latest/rest_api.html Pure.
 import { getOwn } from '../lib/own-property.ts';
 import { parseDuration } from '../lib/units/duration.ts';
@@ -16,8 +17,8 @@ export type StandbyCondition = {
   /** True if the standby must stream. */
   readonly streams?: true;
   /**
-   * The name of the Patroni tag in the request's parameter `tag_NAME`. cfha does not support tags, so a standby answers such a request with
-   * 503.
+   * The name of the Patroni tag in the request's parameter `tag_NAME`. cfha does not support tags, so a standby answers
+   * such a request with 503.
    */
   readonly tag?: string;
   /** The `sync_state` that the standby must have. */
@@ -83,16 +84,16 @@ const requestsByPath: Readonly<Record<string, HealthRequest>> = {
 };
 
 /**
- * Returns the parsed request, or the error response if the request is invalid. `url` is a path, `*`, or an absolute URL such as
- * `http://db1:8008/primary`. RFC 9112, section 3.2, requires a server to accept an absolute URL in any request.
+ * Returns the parsed request, or the error response if the request is invalid. `url` is a path, `*`, or an absolute URL
+ * such as `http://db1:8008/primary`. RFC 9112, section 3.2, requires a server to accept an absolute URL in any request.
  */
 export function parseHealthRequest(url: string): HealthRequest | HealthAnswer {
   const { path, query } = splitUrl(url);
   const healthRequest = getOwn(requestsByPath, path);
   if (healthRequest === undefined)
     return buildBadRequestAnswer(404, `unknown path: use one of ${Object.keys(requestsByPath).join(', ')}`);
-  // The query string is read only for paths on which a standby can get status 200. The other paths ignore it, because a load balancer might
-  // add the same query string to every request.
+  // The query string is read only for paths on which a standby can get status 200. The other paths ignore it, because a
+  // load balancer might add the same query string to every request.
   if (healthRequest.asks !== 'role' || healthRequest.standby === undefined) return healthRequest;
   const condition = parseStandbyCondition([...new URLSearchParams(query)], healthRequest.standby);
   return typeof condition === 'string'

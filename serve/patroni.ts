@@ -8,15 +8,18 @@ import type { ClusterFacts } from './cluster.ts';
 import type { ConnectedStandby, HealthState, WalPositions } from '../lib/postgres/server/health-state.ts';
 
 /**
- * The Patroni version that the endpoint reports. With a version before 3.0.4, the Nagios plugin check_patroni treats the state `streaming`
- * as a failure.
+ * The Patroni version that the endpoint reports. With a version before 3.0.4, the Nagios plugin check_patroni treats
+ * the state `streaming` as a failure.
  */
 const reportedPatroniVersion = '4.0.0';
 
 /** Patroni's names for the states of a server that does not answer. */
 const failureStates: Readonly<Record<string, string>> = { ABSENT: 'stopped', STARTING: 'starting' };
 
-/** Returns the fields that Patroni includes in every health check response. `failure` is the failure code if PostgreSQL did not answer. */
+/**
+ * Returns the fields that Patroni includes in every health check response. `failure` is the failure code if PostgreSQL
+ * did not answer.
+ */
 export function buildPatroniServerFields({ state, record }: ClusterFacts, failure: string | undefined) {
   return {
     ...(state === undefined
@@ -42,7 +45,10 @@ function buildRunningServerFields({ server, wal, inRecovery, standbys, lagBytes 
   };
 }
 
-/** Returns this node's entry in the region's saved status. `region.node` names this node, because each node saves its own copy. */
+/**
+ * Returns this node's entry in the region's saved status. `region.node` names this node, because each node saves its
+ * own copy.
+ */
 export function findOwnNode(region: RegionRecord | undefined): NodeRecord | undefined {
   return region?.nodes.find(({ name }) => isSameNode(name, region.node));
 }

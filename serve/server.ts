@@ -77,8 +77,8 @@ function createEncryptedServer(identity: TlsIdentity): Server {
 }
 
 /**
- * Calls `done` when the answer has been passed to the kernel. Closes the connection if that takes longer than `sendTimeoutMs`. `done` is
- * also called after such a close.
+ * Calls `done` when the answer has been passed to the kernel. Closes the connection if that takes longer than
+ * `sendTimeoutMs`. `done` is also called after such a close.
  */
 function enforceSendTimeout(socket: Socket, response: ServerResponse, done: (socket: Socket) => void): void {
   if (response.writableLength === 0) return done(socket);
@@ -132,8 +132,8 @@ async function answerRequest(
 }
 
 /**
- * Caches the formatted answers for each check result, by URL. The cache saves CPU time, because formatting /metrics takes longer than
- * sending it.
+ * Caches the formatted answers for each check result, by URL. The cache saves CPU time, because formatting /metrics
+ * takes longer than sending it.
  */
 const answerCache = new WeakMap<HealthCheckResult, Map<string, TextAnswer>>();
 const maxCachedAnswers = 32;

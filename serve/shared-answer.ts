@@ -1,12 +1,15 @@
-// Shares one run of a function between simultaneous callers, with a time limit for each caller. While one run of the function hangs, no
-// second run starts.
+// Shares one run of a function between simultaneous callers, with a time limit for each caller. While one run of the
+// function hangs, no second run starts.
 
-/** `value`: the result of the shared function. `sinceMs`: the caller's time limit has expired, and the function has run for this long. */
+/**
+ * `value`: the result of the shared function. `sinceMs`: the caller's time limit has expired, and the function has run
+ * for this long.
+ */
 export type TimedResult<T> = { readonly value: T } | { readonly sinceMs: number };
 
 /**
- * Returns a function that starts `work`, or joins the run that is in progress. That function resolves to the result of `work`. If the
- * caller's time limit expires first, it resolves to the milliseconds since the run started.
+ * Returns a function that starts `work`, or joins the run that is in progress. That function resolves to the result of
+ * `work`. If the caller's time limit expires first, it resolves to the milliseconds since the run started.
  */
 export function shareConcurrentCalls<T>(
   work: () => Promise<T>,
@@ -39,7 +42,8 @@ export function cacheResult<T>(compute: () => Promise<T>, freshMs: number, nowMs
       const value = compute();
       const mine = { at: Infinity, value };
       last = mine;
-      // The result's age counts from the start of the call, because the result might already be out of date when the call ends.
+      // The result's age counts from the start of the call, because the result might already be out of date when the
+      // call ends.
       const began = nowMs();
       value.then(
         () => void (mine.at = began),

@@ -1,4 +1,5 @@
-// Builds cfha-site-status.service, which writes the status of a pair of sites into a file. Also reads that file for `cfha serve`.
+// Builds cfha-site-status.service, which writes the status of a pair of sites into a file. Also reads that file for
+// `cfha serve`.
 import { basename } from 'node:path';
 import { monotonicMs } from '../lib/host/clock.ts';
 import { isMissing } from '../lib/host/files/disk.ts';
@@ -9,8 +10,8 @@ import { formatUnit, startAtBoot } from '../lib/host/system-files/unit-text.ts';
 export const siteStatusUnitFile = `/etc/systemd/system/${siteStatusUnitName}`;
 
 /**
- * Returns the text of the unit. The unit runs as root, because only root can read the site's packet filter. Root also has the secret key
- * for asking which site holds the lease: the right to accept clients. The unit listens on no port.
+ * Returns the text of the unit. The unit runs as root, because only root can read the site's packet filter. Root also
+ * has the secret key for asking which site holds the lease: the right to accept clients. The unit listens on no port.
  */
 export function buildSiteStatusUnit(executable: string): string {
   return formatUnit({

@@ -10,10 +10,11 @@ export const statusUnitName = 'cfha-status.service';
 export const statusUnitFile = `/etc/systemd/system/${statusUnitName}`;
 
 /**
- * Returns the text of cfha-serve.service. `user` is cfha_health, or PostgreSQL's service user (postgres) if PostgreSQL rejects the role
- * cfha_health. The service user is the fallback because every distribution's pg_hba.conf admits it over the Unix socket. That user may also
- * use the reserved connection slots. The unit's systemd sandbox restricts what the endpoint can do as that user: the endpoint cannot write
- * files or gain privileges. The endpoint also cannot read /home, /root or PostgreSQL's log.
+ * Returns the text of cfha-serve.service. `user` is cfha_health, or PostgreSQL's service user (postgres) if PostgreSQL
+ * rejects the role cfha_health. The service user is the fallback because every distribution's pg_hba.conf admits it
+ * over the Unix socket. That user may also use the reserved connection slots. The unit's systemd sandbox restricts what
+ * the endpoint can do as that user: the endpoint cannot write files or gain privileges. The endpoint also cannot read
+ * /home, /root or PostgreSQL's log.
  */
 export function buildServeUnit({ user, argv }: { user: string; argv: readonly string[] }): string {
   return formatUnit({
@@ -33,8 +34,8 @@ export function buildServeUnit({ user, argv }: { user: string; argv: readonly st
 }
 
 /**
- * Returns the text of the unit that writes the status of the region for the endpoint. The unit runs as root, because querying the cluster
- * needs root. The unit listens on no port.
+ * Returns the text of the unit that writes the status of the region for the endpoint. The unit runs as root, because
+ * querying the cluster needs root. The unit listens on no port.
  */
 export function buildStatusUnit(executable: string): string {
   return formatUnit({

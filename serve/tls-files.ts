@@ -31,7 +31,10 @@ export function findInvalidTlsOption(files: TlsFiles): string | undefined {
   return undefined;
 }
 
-/** Returns the certificate, key and CA, or the reason why OpenSSL cannot use the files. Without `tlsCert` the result is empty. */
+/**
+ * Returns the certificate, key and CA, or the reason why OpenSSL cannot use the files. Without `tlsCert` the result is
+ * empty.
+ */
 export function readTlsIdentity(files: TlsFiles): TlsReadResult {
   const texts = new Map<string, string>();
   for (const [option, path] of listTlsOptions(files)) {

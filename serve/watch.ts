@@ -1,5 +1,6 @@
-// Checks the PostgreSQL server: queries it in a persistent session, and tests whether the postmaster answers. In a pair of sites, the check
-// also reads whether the site's packet filter (the gate) admits clients. Simultaneous requests share one check.
+// Checks the PostgreSQL server: queries it in a persistent session, and tests whether the postmaster answers. In a pair
+// of sites, the check also reads whether the site's packet filter (the gate) admits clients. Simultaneous requests
+// share one check.
 import { limits } from '../lib/limits.ts';
 import { createPersistentSession, type PersistentSession } from '../lib/postgres/client/persistent-session.ts';
 import { probePostmaster } from '../lib/postgres/client/ssl-probe.ts';
@@ -24,11 +25,16 @@ export type ServerChecker = { readonly find: () => Promise<HealthCheckResult>; r
 
 export type ServerCheckerOptions = {
   readonly target: Omit<ConnectionTarget, 'timeoutMs'>;
-  /** Returns true if this site's packet filter admits clients to PostgreSQL. Always true on a host that belongs to no pair of sites. */
+  /**
+   * Returns true if this site's packet filter admits clients to PostgreSQL. Always true on a host that belongs to no
+   * pair of sites.
+   */
   readonly gate: () => Promise<boolean>;
   /** Returns the region's status as cfha-status.service has saved it; undefined if this host has none. */
   readonly record?: () => StatusRecord | undefined;
-  /** Returns the status of a pair of sites as cfha-site-status.service has saved it; undefined if this host has none. */
+  /**
+   * Returns the status of a pair of sites as cfha-site-status.service has saved it; undefined if this host has none.
+   */
   readonly siteRecord?: () => SiteRecord | undefined;
   /** The time limit of one request, in ms. */
   readonly limitMs: number;
@@ -39,14 +45,15 @@ export type ServerCheckerOptions = {
 };
 
 /**
- * The time after which a check that hangs is abandoned and repeated. Without this limit, a query could wait forever on a connection to a
- * server that no longer exists.
+ * The time after which a check that hangs is abandoned and repeated. Without this limit, a query could wait forever on
+ * a connection to a server that no longer exists.
  */
 const maxCheckMs = 10_000;
 
 /**
- * The settings of the session that checks PostgreSQL. With synchronous_commit=local, the test write waits for no standby. The session must
- * not set default_transaction_read_only, because the check needs the server's own value of that setting.
+ * The settings of the session that checks PostgreSQL. With synchronous_commit=local, the test write waits for no
+ * standby. The session must not set default_transaction_read_only, because the check needs the server's own value of
+ * that setting.
  */
 const healthSessionSettings = { synchronous_commit: 'local', default_transaction_read_only: undefined };
 
@@ -117,8 +124,8 @@ type ServerCheckResult = Omit<HealthCheckResult, 'gateOpen' | 'record' | 'siteRe
 type TestWriteOptions = { readonly testWriteValidMs: number; readonly testWriteSql: string };
 
 /**
- * Returns a function that reads the state of the server. On a primary that function also makes a test write, if the last successful test
- * write is older than `testWriteValidMs`.
+ * Returns a function that reads the state of the server. On a primary that function also makes a test write, if the
+ * last successful test write is older than `testWriteValidMs`.
  */
 function createStateAndWriteCheck(
   session: PersistentSession,
@@ -154,17 +161,26 @@ function createStateAndWriteCheck(
   };
 }
 
-/** A commit that waits for a disk keeps its server process after the client has left. Further ones would use up the connections. */
+/**
+ * A commit that waits for a disk keeps its server process after the client has left. Further ones would use up the
+ * connections.
+ */
 async function isStillRunning(session: PersistentSession, sql: string): Promise<boolean> {
   const answer = await session.ask(`select from pg_stat_activity where usename = current_user and state = 'active'
     and wait_event is distinct from 'SyncRep' and query = ${quoteLiteral(sql)}`);
   return 'failure' in answer || answer.rows.length > 0;
 }
 
-/** How long the result of `archiveStallQuery` is reused, in ms. The query reads a directory that grows while the archiver is stalled. */
+/**
+ * How long the result of `archiveStallQuery` is reused, in ms. The query reads a directory that grows while the
+ * archiver is stalled.
+ */
 const stallValidMs = 10_000;
 
-/** Returns a function that adds the archiver's stall to a state. A failed query must not take a working primary from its clients. */
+/**
+ * Returns a function that adds the archiver's stall to a state. A failed query must not take a working primary from its
+ * clients.
+ */
 function createStallCheck(session: PersistentSession): (state: HealthState) => Promise<HealthState> {
   const ask = cacheResult(() => session.ask(archiveStallQuery), stallValidMs, getMonotonicMs);
   return async (state) => {

@@ -1,5 +1,5 @@
-// The commands `cfha sites install`, `remove` and `witness-secret`, and the jobs such as `cfha sites check-start`. A job is a command that
-// replaces one of Red Hat's `pgsql-*` scripts.
+// The commands `cfha sites install`, `remove` and `witness-secret`, and the jobs such as `cfha sites check-start`. A
+// job is a command that replaces one of Red Hat's `pgsql-*` scripts.
 import { resolve } from 'node:path';
 import { findOwnRegion, proposeInstallation } from './commands/installation.ts';
 import { removeTicketRequirement } from './region/membership.ts';
@@ -53,8 +53,8 @@ export async function jobCommand(
 }
 
 /**
- * Returns why a job must not run on this host; undefined if the job is allowed. The two jobs that return the primary's role to the first
- * site would bypass Pacemaker. So both are refused if either site is a region (a Pacemaker cluster).
+ * Returns why a job must not run on this host; undefined if the job is allowed. The two jobs that return the primary's
+ * role to the first site would bypass Pacemaker. So both are refused if either site is a region (a Pacemaker cluster).
  */
 function findJobRefusal(job: Job, { spec, site }: PairHost, isRoot: boolean): string | undefined {
   const isFailback = job === 'standby-release' || job === 'primary-initialize';
@@ -122,8 +122,8 @@ export async function removeCommand(options: SiteChangeOptions, terminal: SiteTe
 }
 
 /**
- * Prints the secret or the whole file of one witness to standard output. The command must run on a site, because it derives the witness's
- * secret from the secret that both sites share.
+ * Prints the secret or the whole file of one witness to standard output. The command must run on a site, because it
+ * derives the witness's secret from the secret that both sites share.
  */
 export function printWitnessCommand(
   host: string,

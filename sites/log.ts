@@ -1,5 +1,5 @@
-// Writes the log of a command or a job. The jobs, such as `cfha sites check-start`, replace Red Hat's `pgsql-*` failover scripts. The jobs
-// use the same log paths and line format, so that existing monitoring still works.
+// Writes the log of a command or a job. The jobs, such as `cfha sites check-start`, replace Red Hat's `pgsql-*`
+// failover scripts. The jobs use the same log paths and line format, so that existing monitoring still works.
 import { monotonicMs } from '../lib/host/clock.ts';
 import { appendToLog } from '../lib/host/files/open-file.ts';
 import { createFile } from '../lib/host/files/disk.ts';
@@ -29,25 +29,31 @@ export function createJobLog(job: Job, out: (text: string) => void): LogSink {
   };
 }
 
-/** Creates the missing log files of the three `check-*` jobs. Every user can read them, because monitoring rarely runs as root. */
+/**
+ * Creates the missing log files of the three `check-*` jobs. Every user can read them, because monitoring rarely runs
+ * as root.
+ */
 export function createCheckJobLogs(): void {
   for (const job of ['check-start', 'check-access', 'check-promote'] as const)
     createFile(`${logFolder}/${findScriptName(job)}.log`, '', { uid: 0, gid: 0, mode: 0o644 });
 }
 
 /**
- * A log for the service `cfha sites watch`. That service calls `beginLook` before each check of both sites. `write` takes a group of lines,
- * and writes or suppresses the group as a whole.
+ * A log for the service `cfha sites watch`. That service calls `beginLook` before each check of both sites. `write`
+ * takes a group of lines, and writes or suppresses the group as a whole.
  */
 export type LookLog = { readonly beginLook: () => void; readonly write: (lines: readonly LogLine[]) => void };
 
-/** The time after which unchanged lines are logged again. The value is just under a minute, so that checks every 60 s are all logged. */
+/**
+ * The time after which unchanged lines are logged again. The value is just under a minute, so that checks every 60 s
+ * are all logged.
+ */
 const repeatAfterMs = 55_000;
 
 /**
- * Returns a log that writes new lines at once. Lines that are the same as in the previous check are repeated once a minute. Red Hat's cron
- * job `pgsql-standby-check-promote`, which cfha replaces, wrote to this log every minute. Existing monitoring may therefore treat a silent
- * log as a failure.
+ * Returns a log that writes new lines at once. Lines that are the same as in the previous check are repeated once a
+ * minute. Red Hat's cron job `pgsql-standby-check-promote`, which cfha replaces, wrote to this log every minute.
+ * Existing monitoring may therefore treat a silent log as a failure.
  */
 export function createLookLog(sink: LogSink, now = monotonicMs): LookLog {
   let previous = new Map<string, number>();

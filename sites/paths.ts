@@ -1,25 +1,34 @@
-// Paths of the files on the hosts of a pair of sites. In these paths, `global` means the pair. `keeper` means the voter, the service that
-// votes on which site may accept clients.
+// Paths of the files on the hosts of a pair of sites. In these paths, `global` means the pair. `keeper` means the
+// voter, the service that votes on which site may accept clients.
 import { getOwn } from '../lib/own-property.ts';
 export const stateFolder = '/var/lib/cfha';
-/** The file with this site's `SiteState`: when it was the primary or a standby, and its count of failed checks of the other site. */
+/**
+ * The file with this site's `SiteState`: when it was the primary or a standby, and its count of failed checks of the
+ * other site.
+ */
 export const stateFile = `${stateFolder}/global.json`;
 /** `cfha sites witness install` writes this file. Such a witness needs no other configuration file. */
 export const witnessFile = '/etc/cfha/witness.json';
-/** The file in which this host's voter records which site it has last allowed to be the primary. The content is a `VoterRecord`. */
+/**
+ * The file in which this host's voter records which site it has last allowed to be the primary. The content is a
+ * `VoterRecord`.
+ */
 export const voterFile = `${stateFolder}/global-keeper.json`;
 /**
- * This file exists while pg_rewind runs, and remains after an interruption. After such an interruption the data are inconsistent, and a
- * base backup must replace them.
+ * This file exists while pg_rewind runs, and remains after an interruption. After such an interruption the data are
+ * inconsistent, and a base backup must replace them.
  */
 export const rewindMarkFile = `${stateFolder}/global-rewinding`;
 /** This file exists from the start of a rejoin until the server streams, or is the primary. */
 export const rejoinMarkFile = `${stateFolder}/global-rejoining`;
-/** The lock file of a site. A program takes this lock before changing the site, so that only one program changes the site at a time. */
+/**
+ * The lock file of a site. A program takes this lock before changing the site, so that only one program changes the
+ * site at a time.
+ */
 export const lockFile = '/run/cfha-global/lock';
 /**
- * A job or a command that changes the site writes this file when it finishes. The service `cfha sites watch` then checks both sites at
- * once, without waiting for its interval.
+ * A job or a command that changes the site writes this file when it finishes. The service `cfha sites watch` then
+ * checks both sites at once, without waiting for its interval.
  */
 export const wakeFile = '/run/cfha-global/wake';
 /** How current this standby is: see `Evidence`. */
@@ -32,18 +41,21 @@ export const pauseFile = `${stateFolder}/global-pause.json`;
 export const logFolder = '/var/log';
 
 /**
- * The command with which systemd units and the other site call `cfha sites`. The former name `cfha global` is used because older versions
- * of cfha accept it too.
+ * The command with which systemd units and the other site call `cfha sites`. The former name `cfha global` is used
+ * because older versions of cfha accept it too.
  */
 export const remoteCommand = ['cfha', 'global'] as const;
 
 /**
- * With this environment variable, `cfha sites status` reports only its own site, and asks no other host. A command-line option cannot be
- * used, because older versions of cfha refuse unknown options.
+ * With this environment variable, `cfha sites status` reports only its own site, and asks no other host. A command-line
+ * option cannot be used, because older versions of cfha refuse unknown options.
  */
 export const ownStatusVariable = 'CFHA_OWN_STATUS';
 
-/** The jobs of `cfha sites`, by the name of the Red Hat script that each job replaces. /usr/sbin has a link to cfha under each name. */
+/**
+ * The jobs of `cfha sites`, by the name of the Red Hat script that each job replaces. /usr/sbin has a link to cfha
+ * under each name.
+ */
 export const jobsByScriptName = {
   'pgsql-primary-archive-wal': 'archive-wal',
   'pgsql-primary-check-start': 'check-start',

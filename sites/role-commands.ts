@@ -100,8 +100,8 @@ export function switchoverCommand(
 }
 
 /**
- * Receives the second site's data on the first site, for a failback (the return of the primary's role to the first site). The second site
- * calls this command twice: to test the free space, then to send the backup.
+ * Receives the second site's data on the first site, for a failback (the return of the primary's role to the first
+ * site). The second site calls this command twice: to test the free space, then to send the backup.
  */
 export function receiveBackupCommand(
   { bytes, about, ...options }: ConfigOption & { bytes: number | undefined; about: string | undefined },
@@ -123,8 +123,8 @@ export function receiveBackupCommand(
 }
 
 /**
- * Runs the primary's part of a switchover, which the standby site requests over ssh: `hand-over` stops this primary, and `take-back` starts
- * this primary again.
+ * Runs the primary's part of a switchover, which the standby site requests over ssh: `hand-over` stops this primary,
+ * and `take-back` starts this primary again.
  */
 export function switchoverStepCommand(name: string, options: ConfigOption, terminal: SiteTerminal): Promise<number> {
   const work = wrapWithSiteLock(name, (site) =>

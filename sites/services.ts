@@ -1,5 +1,5 @@
-// The systemd services on the hosts of a pair. `cfha sites watch` monitors both sites and fails over. The voter votes on which site may
-// accept clients. A third service creates the gate, and the guard keeps the barrier.
+// The systemd services on the hosts of a pair. `cfha sites watch` monitors both sites and fails over. The voter votes
+// on which site may accept clients. A third service creates the gate, and the guard keeps the barrier.
 import { runReportingErrors } from '../lib/host/terminal.ts';
 import { rejoinSiteIfDue } from './commands/rejoin.ts';
 import { restoreGate } from './gate/gate.ts';
@@ -34,7 +34,10 @@ async function runSiteService(name: string, site: Site, terminal: CommandTermina
   return 0;
 }
 
-/** Creates the gate if it is missing, and opens the port in the host's own firewall. A failure to open the port is only logged. */
+/**
+ * Creates the gate if it is missing, and opens the port in the host's own firewall. A failure to open the port is only
+ * logged.
+ */
 async function prepareGate(site: Site): Promise<void> {
   await restoreGate(site);
   const logLine = await openFirewallPort(site.spec, site.exec);
@@ -55,7 +58,10 @@ async function serveOwnVoter(options: ConfigOption, terminal: CommandTerminal): 
   return serveVoterUntilStopped({ address, port: witnesses.port, secret: found.secret, ports, nodes }, terminal);
 }
 
-/** Runs this host's voter until the service is stopped. Returns the exit code: 2 if the file with the voter's last vote is missing. */
+/**
+ * Runs this host's voter until the service is stopped. Returns the exit code: 2 if the file with the voter's last vote
+ * is missing.
+ */
 export async function serveVoterUntilStopped(
   voter: Omit<VoterOptions, 'file' | 'log'>,
   terminal: CommandTerminal,

@@ -15,7 +15,10 @@ export type SiteChangeOptions = ConfigOption & ChangeOptions;
 export type SiteTerminal = Terminal & { readonly root: boolean };
 export type CommandTerminal = Pick<SiteTerminal, 'out' | 'err' | 'stopping' | 'root'>;
 
-/** Returns the content of global.yaml, and which site this host is. If the file has problems, prints all of them and returns undefined. */
+/**
+ * Returns the content of global.yaml, and which site this host is. If the file has problems, prints all of them and
+ * returns undefined.
+ */
 export function readPairHost(
   { config = configFile }: ConfigOption,
   { err }: Pick<CommandTerminal, 'err'>,
@@ -35,7 +38,10 @@ export function printRefusal({ err }: Pick<CommandTerminal, 'err'>, text: string
   return 2;
 }
 
-/** Runs a command that must run as root on one of the two sites. Returns the command's exit code. `log`: the name of the log file, if any. */
+/**
+ * Runs a command that must run as root on one of the two sites. Returns the command's exit code. `log`: the name of the
+ * log file, if any.
+ */
 export async function runAtSite(
   options: ConfigOption,
   terminal: CommandTerminal,
@@ -68,7 +74,10 @@ export function hideUnrequestedPlan(proposal: Proposal, { plan, json }: ChangeOp
   return plan || json || !('run' in proposal) ? proposal : { ...proposal, print: () => undefined };
 }
 
-/** Returns the site that this host is. If this host is no site, or the caller is not root, prints the reason and returns undefined. */
+/**
+ * Returns the site that this host is. If this host is no site, or the caller is not root, prints the reason and returns
+ * undefined.
+ */
 async function loadOwnSite(
   options: ConfigOption,
   terminal: CommandTerminal,

@@ -7,7 +7,10 @@ import { runProgram } from './site/programs.ts';
 
 type Host = Pick<Site, 'spec' | 'exec'>;
 
-/** The installed unit decides, and not global.yaml: a second site gets that unit only with the next `cfha sites install`. */
+/**
+ * The installed unit decides, and not global.yaml: a second site gets that unit only with the next
+ * `cfha sites install`.
+ */
 export const hasStartCheck = (): boolean => exists(unitFilePath(startCheckUnitName));
 
 /** Returns the answer of `systemctl is-enabled` for PostgreSQL's service. */
@@ -16,7 +19,10 @@ export async function readBootState({ spec, exec }: Host): Promise<string> {
   return (await exec({ argv, timeoutMs: 20_000 })).stdout.trim();
 }
 
-/** The service stays disabled where the job `check-start` starts PostgreSQL, because systemd would not ask who is the primary. */
+/**
+ * The service stays disabled where the job `check-start` starts PostgreSQL, because systemd would not ask who is the
+ * primary.
+ */
 export async function setStartAtBoot(host: Host, isWanted: boolean): Promise<void> {
   const verb = isWanted && !hasStartCheck() ? 'enable' : 'disable';
   await runProgram(host, ['systemctl', verb, '--quiet', `${host.spec.postgres.service}.service`], 600);

@@ -9,7 +9,10 @@ import { judgeRegion, type RegionStatus } from './report/region-status.ts';
 import type { View } from '../lib/pacemaker/cib/region-view.ts';
 import { buildRegionState, type RegionState } from './report/region-state.ts';
 
-/** `warningsOf`: with `all nodes`, the codes that other nodes have published are warnings. Throws if the cluster does not answer. */
+/**
+ * `warningsOf`: with `all nodes`, the codes that other nodes have published are warnings. Throws if the cluster does
+ * not answer.
+ */
 export async function readRegionState(
   resource: string | undefined,
   exec: Exec,

@@ -34,8 +34,8 @@ import {
 import { describeExpectedFollowing, isFollowing, listPromotableNodes } from '../lib/pacemaker/standbys.ts';
 
 /**
- * Throws if a node is absent, or if Pacemaker would not stop PostgreSQL. An absent node could return as a primary with the data from before the upgrade or
- * restore.
+ * Throws if a node is absent, or if Pacemaker would not stop PostgreSQL. An absent node could return as a primary with
+ * the data from before the upgrade or restore.
  */
 export function expectOnlineAndUnpaused(view: View): void {
   const { nodes, maintenance } = view;
@@ -66,8 +66,8 @@ export function createRegionStopStep(region: ConnectedRegion, on: string): Step 
 }
 
 /**
- * Returns a step that calls `run` only if PostgreSQL is stopped on all nodes, and throws otherwise. An administrator might have started the
- * region since an interrupted run.
+ * Returns a step that calls `run` only if PostgreSQL is stopped on all nodes, and throws otherwise. An administrator
+ * might have started the region since an interrupted run.
  */
 export function createStepWhileStopped(
   region: ConnectedRegion,
@@ -99,8 +99,8 @@ export function createRegionStartStep(region: ConnectedRegion, on: string): Step
 }
 
 /**
- * Returns the steps that mark `first` in the node attributes as the only node with data, and start that node as the primary. The last steps
- * fill the empty data directories of the other nodes with base backups of `first`.
+ * Returns the steps that mark `first` in the node attributes as the only node with data, and start that node as the
+ * primary. The last steps fill the empty data directories of the other nodes with base backups of `first`.
  */
 export function listStartAndCloneSteps(
   region: ConnectedRegion,
@@ -117,8 +117,8 @@ export function listStartAndCloneSteps(
         await Promise.all(
           listNodes(region).map((node) => resetAgentState(region, view, { node, isFirst: node === first })),
         );
-        // The agent may have been interrupted while it rebuilt a node, and left a base backup of the former data in DATA.cfpgsql-new. The
-        // agent would later move that outdated backup into place, so it is removed.
+        // The agent may have been interrupted while it rebuilt a node, and left a base backup of the former data in
+        // DATA.cfpgsql-new. The agent would later move that outdated backup into place, so it is removed.
         for (const node of listNodes(region))
           await runAsPostgres(region, node, ['rm', '-rf', '--', `${installation.data}.cfpgsql-new`]);
         if (dirname(readAgentParameters(view).pgctl) !== installation.bindir) await forgetBackups(region);
@@ -135,7 +135,10 @@ export function listStartAndCloneSteps(
   ];
 }
 
-/** Like `listStartAndCloneSteps`, for data that lack the latest commits: those of a restore, and those to which --back returns. */
+/**
+ * Like `listStartAndCloneSteps`, for data that lack the latest commits: those of a restore, and those to which --back
+ * returns.
+ */
 export function listEarlierDataSteps(
   region: ConnectedRegion,
   first: string,
@@ -145,7 +148,10 @@ export function listEarlierDataSteps(
   return [record, ...addFeedMarking(later, () => markFeedsIncomplete(region, first, installation), region.report)];
 }
 
-/** Returns the command that puts a node into Pacemaker's standby mode, in which it runs no resources. The value undefined ends the mode. */
+/**
+ * Returns the command that puts a node into Pacemaker's standby mode, in which it runs no resources. The value
+ * undefined ends the mode.
+ */
 const setStandbyModeArgv = (node: string, value: string | undefined) =>
   writeAttributeArgv({ node, name: 'standby', lifetime: 'forever', value });
 
@@ -154,8 +160,9 @@ function setAttributeArgv({ resource }: View, node: string, [key, value]: readon
 }
 
 /**
- * Resets the agent's node attributes and removes PGSQL.lock, the file that blocks the start of a former primary. Both describe the former
- * data, and would forbid a promotion with the new data. `isFirst`: true for the node that will be the primary.
+ * Resets the agent's node attributes and removes PGSQL.lock, the file that blocks the start of a former primary. Both
+ * describe the former data, and would forbid a promotion with the new data. `isFirst`: true for the node that will be
+ * the primary.
  */
 async function resetAgentState(
   region: ConnectedRegion,
@@ -173,8 +180,8 @@ async function resetAgentState(
 }
 
 /**
- * The backups of another major version cannot restore these data. Without their results the status asks for a backup, and cfha apply takes
- * it. The time until the first trial restore is due starts again.
+ * The backups of another major version cannot restore these data. Without their results the status asks for a backup,
+ * and cfha apply takes it. The time until the first trial restore is due starts again.
  */
 async function forgetBackups(region: ConnectedRegion): Promise<void> {
   // An external tool needs new settings before its next backup, so cfha apply must not start one.
@@ -188,7 +195,9 @@ async function forgetBackups(region: ConnectedRegion): Promise<void> {
       await runOn(region, node, writeAttributeArgv({ node, name, lifetime: 'forever', value }));
 }
 
-/** Sets the resource's parameters to the paths of this data directory and bindir. `on`: the node that runs the commands. */
+/**
+ * Sets the resource's parameters to the paths of this data directory and bindir. `on`: the node that runs the commands.
+ */
 async function setResourcePaths(
   region: ConnectedRegion,
   { resource, parameters }: View,
@@ -205,7 +214,9 @@ async function setResourcePaths(
       ]);
 }
 
-/** Lets the agent fill the node's data directory with a base backup of the primary, and waits until the node streams. */
+/**
+ * Lets the agent fill the node's data directory with a base backup of the primary, and waits until the node streams.
+ */
 async function cloneNode(region: ConnectedRegion, node: string): Promise<void> {
   const before = await readView(region);
   if (!isFollowing(before, findNode(before, node)))

@@ -22,8 +22,8 @@ export type ProcedureOptions = ProcedureRequest &
   ChangeOptions & { readonly file: string; readonly dryRun?: boolean | undefined };
 
 /**
- * Starts, continues or ends an update, a major upgrade or a restore. Exit code 0: done; 1: a step has failed; 2: refused, and nothing was
- * changed.
+ * Starts, continues or ends an update, a major upgrade or a restore. Exit code 0: done; 1: a step has failed; 2:
+ * refused, and nothing was changed.
  */
 export async function procedureCommand(options: ProcedureOptions, terminal: ChangeTerminal): Promise<number> {
   const spec = readRegionFileWithoutPasswords(options.file, terminal)?.spec;

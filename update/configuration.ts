@@ -1,4 +1,5 @@
-// Decides whether the region's configuration files still fit when the data directory is replaced, and perhaps gets another path.
+// Decides whether the region's configuration files still fit when the data directory is replaced, and perhaps gets
+// another path.
 import { dirname, resolve } from 'node:path';
 import { OperationalError } from '../lib/host/processes/exec.ts';
 import { isWithin } from '../lib/postgres/data/layout.ts';
@@ -6,7 +7,10 @@ import { parseConfigText } from '../lib/postgres/settings/config-text.ts';
 import type { Procedure } from './procedure.ts';
 import { listNodes, readNodeLayout, runAsPostgres, type ConnectedRegion } from './region.ts';
 
-/** Returns the agent's parameter `config` if that file is outside the data directory. Such a file stays in its place and in use. */
+/**
+ * Returns the agent's parameter `config` if that file is outside the data directory. Such a file stays in its place and
+ * in use.
+ */
 export function findOuterConfig(config: string, data: string): string | undefined {
   if (config === `${data}/postgresql.conf`) return undefined;
   if (!isWithin(config, data)) return config;
@@ -18,7 +22,10 @@ export function findOuterConfig(config: string, data: string): string | undefine
 /** The settings and directives whose value is a path that the server needs at its start. */
 const pathNames = /^(include.*|data_directory|hba_file|ident_file|hosts_file|ssl_.*_(file|dir))$/;
 
-/** Returns the first line of a configuration file that leads elsewhere once the data directory is `to` instead of `from`. */
+/**
+ * Returns the first line of a configuration file that leads elsewhere once the data directory is `to` instead of
+ * `from`.
+ */
 export function findStalePath(file: string, text: string, [from, to]: readonly [string, string]): string | undefined {
   const move = (path: string): string => (isWithin(path, from) ? to + path.slice(from.length) : path);
   const stale = parseConfigText(text).find(({ name, value }) => {

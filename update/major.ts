@@ -1,5 +1,5 @@
-// The steps of a major upgrade. pg_upgrade runs with --link on a standby. Linking takes seconds for a database of any size, and makes that
-// standby's old data directory unusable. The primary's data stay intact.
+// The steps of a major upgrade. pg_upgrade runs with --link on a standby. Linking takes seconds for a database of any
+// size, and makes that standby's old data directory unusable. The primary's data stay intact.
 import { OperationalError } from '../lib/host/processes/exec.ts';
 import type { ControlData } from '../lib/postgres/data/controldata.ts';
 import { listStartAndCloneSteps, createStepWhileStopped } from './cluster-steps.ts';
@@ -26,17 +26,17 @@ import { listRepositorySteps } from './repository.ts';
 import { listStoppingSteps } from './stopping/steps.ts';
 import { awaitBackups, awaitReplay, expectUpgradable } from './stopping/upgrade-checks.ts';
 
-// The shell function `move FROM TO` moves the content of a WAL archive. The file cfha-archive.json, which marks a directory as an archive,
-// is moved last. So if TO has that file, the whole archive has been moved.
+// The shell function `move FROM TO` moves the content of a WAL archive. The file cfha-archive.json, which marks a
+// directory as an archive, is moved last. So if TO has that file, the whole archive has been moved.
 const moveArchiveShellFunction = `move() {
   mkdir -p "$2"; find "$1" -mindepth 1 -maxdepth 1 ! -name 'before-*' ! -name 'abandoned-*' ! -name lost+found ! -name .snapshot ! -name cfha-archive.json -exec mv -t "$2" -- {} +
   [ ! -e "$1/cfha-archive.json" ] || mv "$1/cfha-archive.json" "$2"
 }; umask 077`;
 
 /**
- * The shell scripts of a major upgrade, which get the WAL archive's directory and the upgrade's time stamp. `setArchiveAside`
- * moves the old version's archive into a subdirectory. For --back, `abandonArchive` moves the new version's archive away, and
- * `returnArchive` puts the old one back.
+ * The shell scripts of a major upgrade, which get the WAL archive's directory and the upgrade's time stamp.
+ * `setArchiveAside` moves the old version's archive into a subdirectory. For --back, `abandonArchive` moves the new
+ * version's archive away, and `returnArchive` puts the old one back.
  */
 export const upgradeScripts = {
   setArchiveAside: `${moveArchiveShellFunction}; [ -e "$1/before-$2/cfha-archive.json" ] || move "$1" "$1/before-$2"`,
@@ -45,8 +45,8 @@ export const upgradeScripts = {
 } as const;
 
 /**
- * Returns the step that upgrades a copy of the standby's data, and starts the copy with the region's settings. The step throws if the new
- * version rejects the data or a setting.
+ * Returns the step that upgrades a copy of the standby's data, and starts the copy with the region's settings. The step
+ * throws if the new version rejects the data or a setting.
  */
 export function createDryRunStep(region: ConnectedRegion, procedure: Procedure): Step {
   return createStep('dry-run', `dry run: upgrade a copy of the data on ${procedure.successor}`, () =>
@@ -54,13 +54,16 @@ export function createDryRunStep(region: ConnectedRegion, procedure: Procedure):
   );
 }
 
-/** Returns how far the WAL of a cleanly stopped server reaches: its last checkpoint or its minimum recovery point, whichever is later. */
+/**
+ * Returns how far the WAL of a cleanly stopped server reaches: its last checkpoint or its minimum recovery point,
+ * whichever is later.
+ */
 const findWalEnd = ({ checkpoint, minRecoveryEnd }: ControlData) =>
   minRecoveryEnd > checkpoint ? minRecoveryEnd : checkpoint;
 
 /**
- * Returns true if the standby has replayed all WAL of the primary. Returns false unless both servers were shut down cleanly, because only
- * then does pg_control show the end of WAL.
+ * Returns true if the standby has replayed all WAL of the primary. Returns false unless both servers were shut down
+ * cleanly, because only then does pg_control show the end of WAL.
  */
 export function hasAllWal(standby: ControlData, primary: ControlData): boolean {
   const isComparable = [standby, primary].every(
@@ -70,7 +73,10 @@ export function hasAllWal(standby: ControlData, primary: ControlData): boolean {
   return isComparable && findWalEnd(standby) >= findWalEnd(primary);
 }
 
-/** Returns one step that runs a script of `upgradeScripts` on the WAL archive; no step if the region file has no archive directory. */
+/**
+ * Returns one step that runs a script of `upgradeScripts` on the WAL archive; no step if the region file has no archive
+ * directory.
+ */
 function listArchiveSteps(
   region: ConnectedRegion,
   { successor, stamp }: Procedure,
@@ -91,8 +97,8 @@ async function listPreparedFiles(region: ConnectedRegion, { primary, from }: Pro
 }
 
 /**
- * `stale`: the files of pg_twophase that were there while no transaction was prepared. A rewind of PostgreSQL 17 or 18 can leave such. An
- * upgrade that continues after its stop does not know them, and leaves the decision to pg_upgrade.
+ * `stale`: the files of pg_twophase that were there while no transaction was prepared. A rewind of PostgreSQL 17 or 18
+ * can leave such. An upgrade that continues after its stop does not know them, and leaves the decision to pg_upgrade.
  */
 async function expectStoppedDataUpgradable(
   region: ConnectedRegion,
@@ -110,7 +116,10 @@ async function expectStoppedDataUpgradable(
   );
 }
 
-/** pg_upgrade may refuse an object that is newer than the dry run. The primary's data are intact, so clients need not wait for a repair. */
+/**
+ * pg_upgrade may refuse an object that is newer than the dry run. The primary's data are intact, so clients need not
+ * wait for a repair.
+ */
 async function rollBackAfter(error: unknown, region: ConnectedRegion, procedure: Procedure): Promise<never> {
   if (!(error instanceof OperationalError)) throw error;
   region.report(
@@ -165,8 +174,8 @@ export function listMajorUpgradeSteps(region: ConnectedRegion, procedure: Proced
     start,
     createStep('analyze', 'collect the statistics of the planner', () =>
       collectStatistics(region, procedure).catch(
-        // A failure of vacuumdb must not stop the upgrade, because the region has no standby until the next steps have cloned the other
-        // nodes.
+        // A failure of vacuumdb must not stop the upgrade, because the region has no standby until the next steps have
+        // cloned the other nodes.
         (error: unknown) =>
           region.report(`  Statistics are missing (${describeError(error)}). Run vacuumdb --all --analyze-only`),
       ),
@@ -176,7 +185,10 @@ export function listMajorUpgradeSteps(region: ConnectedRegion, procedure: Proced
   ];
 }
 
-/** Returns the steps of --back that only a major upgrade has: it removes an unfinished result, and exchanges the WAL archives. */
+/**
+ * Returns the steps of --back that only a major upgrade has: it removes an unfinished result, and exchanges the WAL
+ * archives.
+ */
 export function describeUpgradeRollback(region: ConnectedRegion, procedure: Procedure): OwnRollback {
   return {
     discard: async () => {

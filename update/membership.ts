@@ -5,7 +5,10 @@ import { parseNodeChangeId } from '../lib/pacemaker/node-change.ts';
 import { isReader } from '../lib/pacemaker/node-roles.ts';
 import type { Procedure } from './procedure.ts';
 
-/** A node that an outdated file lacks would keep its data through an upgrade or restore, and could be promoted with them. */
+/**
+ * A node that an outdated file lacks would keep its data through an upgrade or restore, and could be promoted with
+ * them.
+ */
 export function expectSameNodes(view: View, listed: readonly string[]): void {
   if (view.nodes.length !== listed.length || listed.some((node) => findNode(view, node) === undefined))
     throw new OperationalError(
@@ -13,7 +16,10 @@ export function expectSameNodes(view: View, listed: readonly string[]): void {
     );
 }
 
-/** Only bootstrap can finish such a change, and bootstrap refuses a region that is stopped or has an unfinished procedure. */
+/**
+ * Only bootstrap can finish such a change, and bootstrap refuses a region that is stopped or has an unfinished
+ * procedure.
+ */
 export function expectNoNodeChange({ bans }: View): void {
   const [node] = bans.flatMap(({ id }) => parseNodeChangeId(id) ?? []);
   if (node !== undefined)
@@ -22,7 +28,10 @@ export function expectNoNodeChange({ bans }: View): void {
     );
 }
 
-/** Nodes and roles may change while a procedure waits for --accept. A rollback empties every node but the former primary. */
+/**
+ * Nodes and roles may change while a procedure waits for --accept. A rollback empties every node but the former
+ * primary.
+ */
 export function expectRollbackNodes(view: View, { primary, successor }: Procedure): void {
   const removed = [primary, successor].find((node) => findNode(view, node) === undefined);
   if (removed !== undefined)

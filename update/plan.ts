@@ -1,4 +1,5 @@
-// Plans the update, upgrade or restore that a command begins or continues. Throws `OperationalError` for a refusal, and changes nothing.
+// Plans the update, upgrade or restore that a command begins or continues. Throws `OperationalError` for a refusal, and
+// changes nothing.
 import { dirname } from 'node:path';
 import { findNodeLayout } from '../region/inventory/node-layout.ts';
 import { parseSurvey, formatSurveyScript } from '../bootstrap/survey/survey.ts';
@@ -60,7 +61,10 @@ export type ProcedureRequest = RollingOptions & {
   readonly restore?: Restore | undefined;
   /** The values of --set, which replace those of an earlier run. */
   readonly settings?: ServerSettings | undefined;
-  /** `back`: the option --back, which undoes or abandons the procedure. `accept`: --accept, which removes the former data. */
+  /**
+   * `back`: the option --back, which undoes or abandons the procedure. `accept`: --accept, which removes the former
+   * data.
+   */
   readonly back?: boolean | undefined;
   readonly accept?: boolean | undefined;
 };
@@ -71,7 +75,10 @@ function hasSameTarget({ target, typedTarget, awaitsAccept }: Procedure, { resto
   return !awaitsAccept && typedTarget?.join() === restore.typedTarget.join();
 }
 
-/** Returns the plan for a new update, upgrade or restore. If the region has an unfinished one, the plan continues or ends that one. */
+/**
+ * Returns the plan for a new update, upgrade or restore. If the region has an unfinished one, the plan continues or
+ * ends that one.
+ */
 export async function planProcedure(
   region: ConnectedRegion,
   request: ProcedureRequest,
@@ -115,7 +122,10 @@ async function isWithoutEffect(region: ConnectedRegion, recorded: Procedure): Pr
 /** `recorded`: an earlier attempt of the same command. */
 type Attempt = { readonly startMs: number; readonly recorded?: Procedure };
 
-/** Days may have passed since the recorded attempt, so all its facts are read again. Only the administrator's choices stay. */
+/**
+ * Days may have passed since the recorded attempt, so all its facts are read again. Only the administrator's choices
+ * stay.
+ */
 async function planFreshStart(
   region: ConnectedRegion,
   request: ProcedureRequest,
@@ -192,7 +202,10 @@ async function planNewProcedure(
   return replacement;
 }
 
-/** Chooses a major upgrade if the region file requests a later major version than the primary runs, and otherwise a rolling update. */
+/**
+ * Chooses a major upgrade if the region file requests a later major version than the primary runs, and otherwise a
+ * rolling update.
+ */
 async function chooseUpdateKind(
   region: ConnectedRegion,
   view: View,
@@ -215,9 +228,10 @@ async function chooseUpdateKind(
 
 /** Returns the data directory and the bindir that `cfha bootstrap` uses for a PostgreSQL major version. */
 async function findInstallation(region: ConnectedRegion, version: number): Promise<Installation> {
-  // After pg_upgrade, the server has a new system identifier and starts again at timeline 1. That server would fetch the former version's
-  // timeline history files from the archive. `cfha wal restore` and pgBackRest prevent that, because they compare the system identifier.
-  // cfha sets its own command without the key `restore_command`, so that key is accepted only with pgBackRest.
+  // After pg_upgrade, the server has a new system identifier and starts again at timeline 1. That server would fetch
+  // the former version's timeline history files from the archive. `cfha wal restore` and pgBackRest prevent that,
+  // because they compare the system identifier. cfha sets its own command without the key `restore_command`, so that
+  // key is accepted only with pgBackRest.
   refuseIf(
     region.spec.postgres.archive?.restore_command?.includes('pgbackrest') === false,
     'postgres.archive.restore_command could restore WAL of the former version into the upgraded server. Remove postgres.archive for the upgrade',
@@ -294,7 +308,10 @@ async function planForward(
   };
 }
 
-/** Returns the plan for --back, which returns to the data from before an upgrade or restore, or abandons a rolling update. */
+/**
+ * Returns the plan for --back, which returns to the data from before an upgrade or restore, or abandons a rolling
+ * update.
+ */
 async function planRollback(
   region: ConnectedRegion,
   recorded: Procedure,

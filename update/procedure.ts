@@ -1,5 +1,6 @@
-// A procedure is an update, a major upgrade or a restore, as a list of steps that are safe to repeat. The finished steps are recorded in a
-// file on one node. So if cfha is killed, the same command continues the procedure, even from another host. See docs/decisions/0028.
+// A procedure is an update, a major upgrade or a restore, as a list of steps that are safe to repeat. The finished
+// steps are recorded in a file on one node. So if cfha is killed, the same command continues the procedure, even from
+// another host. See docs/decisions/0028.
 import {
   formatProcedure,
   parseProcedure,
@@ -14,7 +15,9 @@ import { listNodes, runOn, scriptArgv, type ProcedureHosts } from './region.ts';
 
 export type { Procedure };
 
-/** One step of a procedure. A finished step is recorded under its `id`. `says` describes the step to the administrator. */
+/**
+ * One step of a procedure. A finished step is recorded under its `id`. `says` describes the step to the administrator.
+ */
 export type Step = { readonly id: StepId; readonly says: string; readonly run: () => Promise<unknown> };
 
 export const createStep = (id: StepId, says: string, run: Step['run']): Step => ({ id, says, run });
@@ -26,8 +29,8 @@ export function describeStart(startMs: number): Pick<Procedure, 'settings' | 'fi
 }
 
 /**
- * Returns the node that has the record, and the record's text. Without a record, returns the first node of the region file and an empty
- * text. All nodes are read, because the region file may list them in another order than at the start.
+ * Returns the node that has the record, and the record's text. Without a record, returns the first node of the region
+ * file and an empty text. All nodes are read, because the region file may list them in another order than at the start.
  */
 async function findRecord(region: ProcedureHosts): Promise<{ node: string; text: string }> {
   for (const node of listNodes(region)) {
@@ -38,8 +41,8 @@ async function findRecord(region: ProcedureHosts): Promise<{ node: string; text:
 }
 
 /**
- * Returns the recorded procedure; undefined if there is none. An upgrade or a restore stays recorded after its last step, until an
- * administrator ends it with --accept or --back.
+ * Returns the recorded procedure; undefined if there is none. An upgrade or a restore stays recorded after its last
+ * step, until an administrator ends it with --accept or --back.
  */
 export async function readProcedure(region: ProcedureHosts): Promise<Procedure | undefined> {
   const { node, text } = await findRecord(region);
@@ -60,8 +63,8 @@ const addFinishedStep = (procedure: Procedure, { id }: Step): Procedure =>
     : { ...procedure, rolledBack: [...procedure.rolledBack, id] };
 
 /**
- * Runs the remaining steps, and records each finished step. `next`: what the administrator does afterwards. With `next`, the record stays
- * and waits for --accept. Without it, the procedure has ended, and the record is removed.
+ * Runs the remaining steps, and records each finished step. `next`: what the administrator does afterwards. With
+ * `next`, the record stays and waits for --accept. Without it, the procedure has ended, and the record is removed.
  */
 export async function runRemainingSteps(
   region: ProcedureHosts,

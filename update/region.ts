@@ -29,7 +29,10 @@ export type ConnectedRegion = Omit<ProcedureHosts, 'spec'> & { readonly spec: Re
 
 export const listNodes = ({ spec }: ProcedureHosts): readonly string[] => spec.nodes.map(({ name }) => name);
 
-/** Runs a command as root, and returns its output. Throws `OperationalError` with the last lines of the output if the command fails. */
+/**
+ * Runs a command as root, and returns its output. Throws `OperationalError` with the last lines of the output if the
+ * command fails.
+ */
 export async function runOn({ hosts }: ProcedureHosts, node: string, argv: Argv): Promise<string> {
   const result = await hosts.run(node, { argv, timeoutMs: maxProgramHours * 3_600_000 });
   if (result.code !== 0)
@@ -39,7 +42,10 @@ export async function runOn({ hosts }: ProcedureHosts, node: string, argv: Argv)
   return result.stdout.trim();
 }
 
-/** Like `runOn`, but runs the command as the service user. Only that user accesses the data directories and the WAL archive. */
+/**
+ * Like `runOn`, but runs the command as the service user. Only that user accesses the data directories and the WAL
+ * archive.
+ */
 export function runAsPostgres(region: ConnectedRegion, node: string, argv: Argv): Promise<string> {
   return runOn(region, node, asPostgresArgv(argv));
 }
@@ -59,7 +65,10 @@ export const scriptArgv = (script: string, ...words: readonly string[]): Argv =>
 /** A data directory, and the bindir of its PostgreSQL version. */
 export type Installation = { readonly data: string; readonly bindir: string };
 
-/** Runs a command with PGPORT and PGHOST of the server in the data directory $1. The values are lines 4 and 5 of postmaster.pid. */
+/**
+ * Runs a command with PGPORT and PGHOST of the server in the data directory $1. The values are lines 4 and 5 of
+ * postmaster.pid.
+ */
 export const clientScript =
   'PGPORT=$(sed -n 4p "$1/postmaster.pid") PGHOST=$(sed -n 5p "$1/postmaster.pid"); export PGPORT PGHOST; shift; exec "$@"';
 
@@ -92,8 +101,8 @@ const [pollMs, reportMs] = [500, 5000];
 type Waiting = Pick<ConnectedRegion, 'report' | 'stopping'> & { readonly limitSeconds?: number };
 
 /**
- * Waits until `probe` returns true. `probe` can also return a text that describes the progress. Each text that has not occurred before
- * restarts the time limit. So a server that fails and replays the same WAL again makes no progress.
+ * Waits until `probe` returns true. `probe` can also return a text that describes the progress. Each text that has not
+ * occurred before restarts the time limit. So a server that fails and replays the same WAL again makes no progress.
  */
 export async function waitUntil(
   waiting: Waiting,
@@ -127,13 +136,17 @@ export function throwIfFailed(failure: string | undefined): void {
   if (failure !== undefined) throw new OperationalError(`${failure}. See cfha status`);
 }
 
-// Prints the WAL segment that the startup process of the server in $1 has open. That works before the server accepts connections.
+// Prints the WAL segment that the startup process of the server in $1 has open. That works before the server accepts
+// connections.
 export const replayScript = `[ -f "$1/postmaster.pid" ] || exit 0
 pgrep -P "$(head -n 1 "$1/postmaster.pid")" -f '^postgres: (.*: )?startup' | while read -r pid; do
   find "/proc/$pid/fd" -lname '*/????????????????????????' -printf '%l\\n'
 done | sed -nE 's,.*/([0-9A-F]{24})$,\\1,p' | sort | tail -n 1`;
 
-/** Returns a text for `waitUntil` that changes while the server on a node replays WAL. Returns false otherwise, also without an answer. */
+/**
+ * Returns a text for `waitUntil` that changes while the server on a node replays WAL. Returns false otherwise, also
+ * without an answer.
+ */
 export async function describeReplay({ hosts }: ConnectedRegion, node: string, data: string): Promise<string | false> {
   const { stdout } = await hosts.run(node, {
     argv: asPostgresArgv(scriptArgv(replayScript, data)),

@@ -1,5 +1,6 @@
-// Replaces the data of a region, for a restore and for a major upgrade. The new data are built on the future primary, and the former data
-// stay until --accept. On the former primary they are unchanged, and --back returns to them. lib/postgres/data/swap.ts names the directories.
+// Replaces the data of a region, for a restore and for a major upgrade. The new data are built on the future primary,
+// and the former data stay until --accept. On the former primary they are unchanged, and --back returns to them.
+// lib/postgres/data/swap.ts names the directories.
 import { OperationalError } from '../lib/host/processes/exec.ts';
 import { findNode, getAttribute, type View } from '../lib/pacemaker/cib/region-view.ts';
 import { restoreNodeFilesArgv, saveNodeFilesArgv } from '../lib/postgres/data/node-files.ts';
@@ -63,21 +64,24 @@ export const joinTimelineAttributes = (view: View): string =>
   view.nodes.map((node) => getAttribute(view, node, 'timeline')).join();
 
 /**
- * Returns true if the region has had another primary, or has been restarted, since the procedure began. The new data might lack the commits
- * that were made after such a change.
+ * Returns true if the region has had another primary, or has been restarted, since the procedure began. The new data
+ * might lack the commits that were made after such a change.
  */
 export const wasPromotedSince = (view: View, { promotions }: Procedure): boolean =>
   joinTimelineAttributes(view) !== promotions;
 
-/** For the steps after the last check: an administrator may have started and stopped the region since an interrupted run. */
+/**
+ * For the steps after the last check: an administrator may have started and stopped the region since an interrupted
+ * run.
+ */
 export function expectNoPromotion(view: View, procedure: Procedure): void {
   if (wasPromotedSince(view, procedure))
     throw new OperationalError('a node was promoted since the start of the procedure. Use --back, then start again');
 }
 
 /**
- * Returns the step that renames each node's data directory to DATA.cfha-former. The future primary then gets the new data, and every other
- * node an empty directory.
+ * Returns the step that renames each node's data directory to DATA.cfha-former. The future primary then gets the new
+ * data, and every other node an empty directory.
  */
 export function createDirectorySwapStep(region: ConnectedRegion, procedure: Procedure): Step {
   const says = 'give the data of each node the suffix .cfha-former, and put the new data in place';
@@ -88,9 +92,9 @@ export function createDirectorySwapStep(region: ConnectedRegion, procedure: Proc
 }
 
 /**
- * Throws if the rollback (--back) cannot return to the former primary's data, which happens in two cases. If the data directories are not
- * renamed yet, a failover may have left later data on another node. If a restore has renamed them, the WAL archive has the restored
- * timeline, which can prevent a start with the former data.
+ * Throws if the rollback (--back) cannot return to the former primary's data, which happens in two cases. If the data
+ * directories are not renamed yet, a failover may have left later data on another node. If a restore has renamed them,
+ * the WAL archive has the restored timeline, which can prevent a start with the former data.
  */
 export async function expectRollbackPossible(region: ConnectedRegion, procedure: Procedure, view: View): Promise<void> {
   const { kind, finished, primary, from } = procedure;
@@ -98,9 +102,10 @@ export async function expectRollbackPossible(region: ConnectedRegion, procedure:
     if (mightHaveChangedData(procedure) && getAttribute(view, findNode(view, primary), 'dataStatus') !== 'LATEST')
       throw new OperationalError(`${primary} no longer has the latest data. Run cfha switchover --to ${primary} first`);
   } else if (kind === 'restore') {
-    // A server with the former data must not switch to the restored timeline during recovery. Only `cfha wal restore` hides that timeline
-    // from the server, and only if pg_control shows WAL beyond the LSN where that timeline forked. So --back needs an archive that
-    // `cfha wal` manages. The former primary must also have shut down cleanly, because that writes the end of WAL into pg_control.
+    // A server with the former data must not switch to the restored timeline during recovery. Only `cfha wal restore`
+    // hides that timeline from the server, and only if pg_control shows WAL beyond the LSN where that timeline forked.
+    // So --back needs an archive that `cfha wal` manages. The former primary must also have shut down cleanly, because
+    // that writes the end of WAL into pg_control.
     const { state, timeline } = await readNodeControlData(region, primary, {
       ...from,
       data: locateFormerData(procedure),
@@ -119,10 +124,16 @@ async function expectFormerData(region: ConnectedRegion, procedure: Procedure): 
     throw new OperationalError(`${procedure.primary} no longer has ${former}, so there is no way back. Use --accept`);
 }
 
-/** Returns true once the procedure has stopped the region and passed its last check. Any later step may have changed the data. */
+/**
+ * Returns true once the procedure has stopped the region and passed its last check. Any later step may have changed the
+ * data.
+ */
 export const mightHaveChangedData = ({ finished }: Procedure): boolean => finished.includes('last-check');
 
-/** The part of --back that depends on the kind of procedure. `discard` removes unfinished work. `steps` run while the region is stopped. */
+/**
+ * The part of --back that depends on the kind of procedure. `discard` removes unfinished work. `steps` run while the
+ * region is stopped.
+ */
 export type OwnRollback = {
   readonly discard: () => Promise<unknown>;
   readonly steps: readonly Step[];

@@ -20,8 +20,8 @@ export async function expectRepositoryUpgradable(region: ConnectedRegion, versio
 }
 
 /**
- * Returns the step that lets the repository accept the WAL of `primary`; until then the WAL waits there. The step comes last, so that an
- * outage of the repository keeps neither clients nor standbys waiting.
+ * Returns the step that lets the repository accept the WAL of `primary`; until then the WAL waits there. The step comes
+ * last, so that an outage of the repository keeps neither clients nor standbys waiting.
  */
 export function listRepositorySteps(region: ConnectedRegion, primary: string, { data }: Installation): readonly Step[] {
   const repository = findRepository(region.spec);

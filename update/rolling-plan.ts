@@ -9,7 +9,8 @@ export async function planRollingSteps(
   region: ProcedureHosts,
   { procedure, steps, user }: Readonly<{ procedure: Procedure; steps: readonly Step[]; user: string }>,
 ): Promise<ProcedurePlan> {
-  // An option that is added halfway would run its step on a node that is back in the cluster. That node may be the primary by now.
+  // An option that is added halfway would run its step on a node that is back in the cluster. That node may be the
+  // primary by now.
   const passed = steps.slice(0, steps.findLastIndex(({ id }) => procedure.finished.includes(id)) + 1);
   const missed = listRemainingSteps(procedure, passed).find(({ id }) => !/^(standby|stop-cluster):/.test(id));
   refuseIf(

@@ -1,5 +1,5 @@
-// The steps of a minor update of PostgreSQL or of the operating system. The standbys are updated first, then a switchover follows, then the
-// former primary is updated.
+// The steps of a minor update of PostgreSQL or of the operating system. The standbys are updated first, then a
+// switchover follows, then the former primary is updated.
 import { findAbsentNode } from '../bootstrap/procedure/step-ids.ts';
 import { OperationalError } from '../lib/host/processes/exec.ts';
 import { findNode, isPrimary, findPrimaryNode, type View } from '../lib/pacemaker/cib/region-view.ts';
@@ -28,7 +28,8 @@ export type RollingOptions = {
 };
 
 /**
- * Throws unless one node is the primary and all others stream. `except`: a node that is allowed to be stopped, and must not be the primary.
+ * Throws unless one node is the primary and all others stream. `except`: a node that is allowed to be stopped, and must
+ * not be the primary.
  */
 export function expectStreaming(view: View, except = ''): void {
   const others = view.nodes.filter((node) => node !== findNode(view, except));
@@ -65,15 +66,17 @@ export function listRollingSteps(
 const runCfha = (region: ConnectedRegion, node: string, words: readonly string[]) =>
   runOn(region, node, ['cfha', ...words, `--resource=${region.spec.cluster.resources.postgresql}`, '--yes']);
 
-/** Throws if the switchover would be refused now. That refusal would otherwise come after the update of the standbys. */
+/**
+ * Throws if the switchover would be refused now. That refusal would otherwise come after the update of the standbys.
+ */
 export async function expectSwitchoverPossible(region: ConnectedRegion, procedure: Procedure): Promise<void> {
   const words = ['switchover', `--to=${procedure.successor}`, '--plan'];
   await runCfha(region, procedure.primary, words).catch(explainSwitchoverRefusal);
 }
 
 /**
- * An administrator may have put a node back into service since a failed step. Then the returned procedure stops that node again before it
- * continues. Throws if the region cannot do without the node, which may be the primary by now.
+ * An administrator may have put a node back into service since a failed step. Then the returned procedure stops that
+ * node again before it continues. Throws if the region cannot do without the node, which may be the primary by now.
  */
 export async function repeatUndoneStops(
   region: ConnectedRegion,

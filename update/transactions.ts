@@ -1,4 +1,5 @@
-// Names and awaits the long transactions that an update would abort. The wait runs on the administrator's host, where Ctrl-C ends it.
+// Names and awaits the long transactions that an update would abort. The wait runs on the administrator's host, where
+// Ctrl-C ends it.
 import { dirname } from 'node:path';
 import { OperationalError } from '../lib/host/processes/exec.ts';
 import { findNode, isPrimary } from '../lib/pacemaker/cib/region-view.ts';

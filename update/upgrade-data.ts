@@ -1,5 +1,5 @@
-// Runs pg_upgrade on the future primary: on a copy of its data for the dry run, and on its data while the region is stopped. Both take the
-// same way, and every server is confined to the data that it works on (docs/decisions/0036).
+// Runs pg_upgrade on the future primary: on a copy of its data for the dry run, and on its data while the region is
+// stopped. Both take the same way, and every server is confined to the data that it works on (docs/decisions/0036).
 import type { InventoryDepth } from '../bootstrap/files/source/inventory-sql.ts';
 import { upgradeArgv } from '../bootstrap/files/source/upgrade.ts';
 import { innerName } from '../bootstrap/files/source/upgrade/copy.ts';
@@ -21,8 +21,8 @@ import {
 import { copyConfigurationFiles, locateNextData } from './replacement.ts';
 import { expectRoom, measureData } from './room.ts';
 
-// `discard_upgraded OLD BINDIR` removes what an upgrade has made beside the old data: the inner directory, and the new version's directory
-// in each tablespace. `expectVacantTablespaces` has proved that none of these existed before.
+// `discard_upgraded OLD BINDIR` removes what an upgrade has made beside the old data: the inner directory, and the new
+// version's directory in each tablespace. `expectVacantTablespaces` has proved that none of these existed before.
 const functions = `${volumeFunctions}umask 077; cd /
 stop_any() { if [ -f "$1/postmaster.pid" ] && "$2/pg_ctl" -D "$1" status >/dev/null; then "$2/pg_ctl" -D "$1" -m fast -t 3600 stop >/dev/null; fi; }
 major_of() { "$1/pg_ctl" --version | sed -E 's/^[^0-9]*([0-9]+).*/\\1/'; }
@@ -38,8 +38,9 @@ export const upgradeDataScripts = {
   expectVacantTablespaces: `${functions}for files in "$1"/pg_tblspc/*/"PG_$(major_of "$2")"_*; do
   [ ! -e "$files" ] || fail "$(realpath -- "$files") exists, where pg_upgrade will write. Move it away"
 done`,
-  // pg_upgrade needs the data of a primary, so the script removes standby.signal. An interrupted pg_upgrade might have renamed pg_control
-  // to pg_control.old, but no server has changed a linked file. So the script can safely rename the file back for the next attempt.
+  // pg_upgrade needs the data of a primary, so the script removes standby.signal. An interrupted pg_upgrade might have
+  // renamed pg_control to pg_control.old, but no server has changed a linked file. So the script can safely rename the
+  // file back for the next attempt.
   prepare: `${functions}stop_any "$3" "$2"; rm -rf --one-file-system -- "$3" "$1/standby.signal"; discard_upgraded "$1" "$2"
 [ -e "$1/global/pg_control" ] || mv "$1/global/pg_control.old" "$1/global/pg_control"`,
   // The node may have a directory without data, if --back was interrupted.
@@ -65,7 +66,10 @@ function parseSettings(settings: readonly string[]): Readonly<Record<string, str
 
 type UpgradeRun = { readonly old: string; readonly next: string; readonly depth: InventoryDepth };
 
-/** Upgrades the directory `old` and its feeds into the new directory `next`, and starts the result with the node's configuration files. */
+/**
+ * Upgrades the directory `old` and its feeds into the new directory `next`, and starts the result with the node's
+ * configuration files.
+ */
 async function upgrade(region: ConnectedRegion, procedure: Procedure, { old, next, depth }: UpgradeRun): Promise<void> {
   const { successor, from, to, config } = procedure;
   const source = { data: old, programs: from.bindir, config: config ?? from.data };
@@ -85,12 +89,18 @@ async function upgrade(region: ConnectedRegion, procedure: Procedure, { old, nex
   await runOn(region, successor, confineToDataArgv('write', scriptArgv(feedPrograms.restore, ...words)));
 }
 
-/** Upgrades the future primary's data. Clients wait meanwhile, so only the catalogs are compared: the rows stay in the same files. */
+/**
+ * Upgrades the future primary's data. Clients wait meanwhile, so only the catalogs are compared: the rows stay in the
+ * same files.
+ */
 export function upgradeData(region: ConnectedRegion, procedure: Procedure): Promise<void> {
   return upgrade(region, procedure, { old: procedure.from.data, next: locateNextData(procedure), depth: 'catalog' });
 }
 
-/** Upgrades a copy of the running future primary's data, and removes it. Throws if the new version rejects the data or a setting. */
+/**
+ * Upgrades a copy of the running future primary's data, and removes it. Throws if the new version rejects the data or a
+ * setting.
+ */
 export async function upgradeTrialCopy(region: ConnectedRegion, procedure: Procedure): Promise<void> {
   const { successor, from } = procedure;
   const trial = `${from.data}.cfha-trial`;

@@ -9,7 +9,9 @@ import { formatErrorMessage } from '../lib/host/system-error.ts';
 
 export type ReportPaths = { readonly junit: string | undefined; readonly html: string | undefined };
 
-/** Writes the report into the files that the options name. Returns false, and prints why, if a file cannot be written. */
+/**
+ * Writes the report into the files that the options name. Returns false, and prints why, if a file cannot be written.
+ */
 export function writeReports(
   findings: VerificationResult,
   { junit, html, page }: ReportPaths & { readonly page: ReportPage },
@@ -32,7 +34,9 @@ function writeReport(file: string, text: string, err: Terminal['err']): boolean 
   }
 }
 
-/** Writes a file that does not exist yet and that only its owner can read. Returns false, and prints why, if that fails. */
+/**
+ * Writes a file that does not exist yet and that only its owner can read. Returns false, and prints why, if that fails.
+ */
 export function writeNewReport(file: string, content: Buffer, err: Terminal['err']): boolean {
   try {
     writeFileSync(resolve(file), content, { flag: 'wx', mode: 0o600 });

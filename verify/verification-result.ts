@@ -14,7 +14,10 @@ export type VerificationResult = {
   readonly endedMs: number;
 };
 
-/** Returns a message that lists the failed critical checks; undefined if there are none. Any such failure prevents all drills. */
+/**
+ * Returns a message that lists the failed critical checks; undefined if there are none. Any such failure prevents all
+ * drills.
+ */
 export function describeCriticalProblem({
   subject,
   checks,

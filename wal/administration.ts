@@ -34,8 +34,8 @@ type ReportOptions = DirectoryOptions & { readonly json: boolean };
 type PruneOptions = ReportOptions & { readonly keepDays: number | undefined; readonly dryRun: boolean };
 
 /**
- * Runs `cfha wal prune`. Exit code 0: the archive is pruned, or this node is not the primary. Exit code 1: an error, after which files may
- * remain.
+ * Runs `cfha wal prune`. Exit code 0: the archive is pruned, or this node is not the primary. Exit code 1: an error,
+ * after which files may remain.
  */
 export function walPruneCommand(options: PruneOptions, output: Output): Promise<number> {
   return reportErrors('prune', output, async () => {
@@ -63,7 +63,10 @@ export function walPruneCommand(options: PruneOptions, output: Output): Promise<
 
 type SettingsWithDirectory = WalSettings & { readonly directory: string };
 
-/** Returns the report, and the work: the primary removes the WAL that is no longer needed, and a standby notes what it needs. */
+/**
+ * Returns the report, and the work: the primary removes the WAL that is no longer needed, and a standby notes what it
+ * needs.
+ */
 function preparePruning(settings: SettingsWithDirectory, server: ServerWalState, { dryRun, json }: PruneOptions) {
   const { directory } = settings;
   if (server.inRecovery)
@@ -86,7 +89,10 @@ function preparePruning(settings: SettingsWithDirectory, server: ServerWalState,
 const formatNothingPruned = (says: string, json: boolean): string =>
   json ? formatNothingPrunedJson(says) : `${says}\n`;
 
-/** Runs `cfha wal status`. Exit code 0: the archive is healthy; 1: it cannot be read; 3: an administrator has to repair something. */
+/**
+ * Runs `cfha wal status`. Exit code 0: the archive is healthy; 1: it cannot be read; 3: an administrator has to repair
+ * something.
+ */
 export function walStatusCommand(options: ReportOptions, output: Output): Promise<number> {
   return reportErrors('status', output, async () => {
     const settings = await readSettingsAndSwitchUser(options);
@@ -116,12 +122,17 @@ export function walStatusCommand(options: ReportOptions, output: Output): Promis
   });
 }
 
-/** Returns the newest timeline with an archived segment. A restore cannot reach a timeline that has only its history file. */
+/**
+ * Returns the newest timeline with an archived segment. A restore cannot reach a timeline that has only its history
+ * file.
+ */
 function findNewestTimeline({ files }: ArchiveListing): number {
   return files.reduce((newest, { wal }) => (wal.kind === 'segment' ? Math.max(newest, wal.timeline) : newest), 1);
 }
 
-/** Returns the size of a WAL segment, from the first valid header in the archive; PostgreSQL's default if there is none. */
+/**
+ * Returns the size of a WAL segment, from the first valid header in the archive; PostgreSQL's default if there is none.
+ */
 export function findSegmentBytes(directory: string, { files }: ArchiveListing): number {
   for (const { name } of files.filter(isSegmentFile)) {
     const header = readStoredHeader(nodeFileSystem, `${directory}/${name}`);

@@ -25,14 +25,14 @@ import { readLabelledSince, writeLabelledSince } from './archive-contents/backup
 import { readBackupCatalog } from './archive-contents/backups.ts';
 
 /**
- * The name of this node in the names of its own files in the archive, such as cfha-standby.NAME.json. The name only has to be unique among
- * the nodes, so the host name is used even if Pacemaker's node name differs.
+ * The name of this node in the names of its own files in the archive, such as cfha-standby.NAME.json. The name only has
+ * to be unique among the nodes, so the host name is used even if Pacemaker's node name differs.
  */
 const nodeName = hostname();
 
 /**
- * Writes this standby's note file into the archive. The primary reads the note before it prunes. The note has the LSN from which this
- * standby would need WAL after a restart.
+ * Writes this standby's note file into the archive. The primary reads the note before it prunes. The note has the LSN
+ * from which this standby would need WAL after a restart.
  */
 export function writeStandbyNote(directory: string, { restart, systemId }: ServerWalState): void {
   requireSameSystemId(directory, systemId);
@@ -49,8 +49,8 @@ export function requireSameSystemId(directory: string, systemId: string): void {
 }
 
 /**
- * Returns the files that this primary may remove from the archive. Reading the file server's clock writes a file. So `dryRun` uses this
- * host's clock, and may name more files than a real run removes.
+ * Returns the files that this primary may remove from the archive. Reading the file server's clock writes a file. So
+ * `dryRun` uses this host's clock, and may name more files than a real run removes.
  */
 export function planPruning(
   directory: string,
@@ -72,8 +72,8 @@ export function planPruning(
 }
 
 /**
- * Records in the archive of an earlier version of cfha that clones have a label from now on. Every base backup so far has started at the
- * server's last checkpoint or before.
+ * Records in the archive of an earlier version of cfha that clones have a label from now on. Every base backup so far
+ * has started at the server's last checkpoint or before.
  */
 export function recordLabelledSince(directory: string, server: ServerWalState): void {
   if (readLabelledSince(directory) === undefined)
@@ -81,8 +81,8 @@ export function recordLabelledSince(directory: string, server: ServerWalState): 
 }
 
 /**
- * Returns the present time in ms since 1970, by the clock of the archive's file server or of this host, whichever is earlier. So one clock
- * that runs ahead cannot make pruning remove a file too soon.
+ * Returns the present time in ms since 1970, by the clock of the archive's file server or of this host, whichever is
+ * earlier. So one clock that runs ahead cannot make pruning remove a file too soon.
  */
 export function readEarlierClockMs(directory: string): number {
   const probe = join(directory, `.clock.${nodeName}${unfinishedSuffix}`);
@@ -95,8 +95,9 @@ export function readEarlierClockMs(directory: string): number {
 }
 
 /**
- * Removes files from the archive, the oldest first, so that an interruption leaves no gap in the WAL. `parts`: the names of unfinished
- * copies to remove. Also removes this node's cfha-standby.NAME.json, which retained WAL while this node was a standby.
+ * Removes files from the archive, the oldest first, so that an interruption leaves no gap in the WAL. `parts`: the
+ * names of unfinished copies to remove. Also removes this node's cfha-standby.NAME.json, which retained WAL while this
+ * node was a standby.
  */
 export function removeArchivedFiles(directory: string, files: readonly WalFile[], parts: readonly string[]): void {
   for (const name of [...parts, ...files.map((file) => file.name)]) removeIfPresent(join(directory, name));
@@ -122,8 +123,8 @@ function removeIfPresent(path: string): void {
 }
 
 /**
- * Marks a directory as the archive of the database cluster in the data directory `data`. An existing mark (cfha-archive.json) is only
- * checked against that cluster's system identifier.
+ * Marks a directory as the archive of the database cluster in the data directory `data`. An existing mark
+ * (cfha-archive.json) is only checked against that cluster's system identifier.
  */
 export function initArchive(directory: string, data: string): { mark: ArchiveMark; made: boolean } {
   const { systemId, found } = inspectArchive(directory, data);
@@ -136,7 +137,10 @@ export function initArchive(directory: string, data: string): { mark: ArchiveMar
   return { mark, made: true };
 }
 
-/** Returns the system identifier of `data`, and the directory's mark. Throws if that is the mark of another database cluster. */
+/**
+ * Returns the system identifier of `data`, and the directory's mark. Throws if that is the mark of another database
+ * cluster.
+ */
 export function inspectArchive(directory: string, data: string): { systemId: string; found: ArchiveMark | undefined } {
   const systemId = readSystemIdentifier(nodeFileSystem, data);
   const found = statSync(directory, { throwIfNoEntry: false }) && findExistingMark(directory);

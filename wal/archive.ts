@@ -29,7 +29,8 @@ export type ArchiveCommandArguments = {
   readonly name: string;
   readonly directory: string;
   /**
-   * The host name and pid of the caller. The name of the temporary copy contains this value, so that two callers do not use the same file.
+   * The host name and pid of the caller. The name of the temporary copy contains this value, so that two callers do not
+   * use the same file.
    */
   readonly writer: string;
   /** Applies only to segments. */
@@ -37,8 +38,8 @@ export type ArchiveCommandArguments = {
 };
 
 /**
- * Copies a file into the archive. Returns exit code 0 if the file is in the archive and has been flushed with fsync. After exit code 1,
- * PostgreSQL retains the file and tries again.
+ * Copies a file into the archive. Returns exit code 0 if the file is in the archive and has been flushed with fsync.
+ * After exit code 1, PostgreSQL retains the file and tries again.
  */
 export function archiveFile(request: ArchiveCommandArguments, disk: FileSystem): WalOutcome {
   try {
@@ -56,8 +57,8 @@ export function archiveFile(request: ArchiveCommandArguments, disk: FileSystem):
 }
 
 /**
- * Returns the header of a WAL segment; undefined for a timeline history file or a backup history file (NAME.backup). Throws `ExpectedError`
- * if the file and the archive have different system identifiers.
+ * Returns the header of a WAL segment; undefined for a timeline history file or a backup history file (NAME.backup).
+ * Throws `ExpectedError` if the file and the archive have different system identifiers.
  */
 function readAndVerifyHeader(
   { path, directory }: ArchiveCommandArguments,
@@ -89,7 +90,10 @@ function findSystemOfWalFile(path: string, disk: FileSystem): string | undefined
   return disk.existsSync(join(data, 'global/pg_control')) ? readSystemIdentifier(disk, data) : undefined;
 }
 
-/** Copies the file under a temporary name, then links the copy to its final name. If the archive has the file already, only flushes it. */
+/**
+ * Copies the file under a temporary name, then links the copy to its final name. If the archive has the file already,
+ * only flushes it.
+ */
 function placeInArchive(request: ArchiveCommandArguments, header: WalHeader | undefined, disk: FileSystem): void {
   const { name, directory, writer } = request;
   const target = join(directory, name);
@@ -97,8 +101,8 @@ function placeInArchive(request: ArchiveCommandArguments, header: WalHeader | un
   const part = join(directory, `.${name}.${writer}${unfinishedSuffix}`);
   try {
     writeCopy({ ...request, part }, header, disk);
-    // The target file may exist by now. Either another process has archived it meanwhile, or the NFS client has repeated a link request
-    // whose answer was lost.
+    // The target file may exist by now. Either another process has archived it meanwhile, or the NFS client has
+    // repeated a link request whose answer was lost.
     if (!linkUnlessTargetExists(disk, part, target) && !isArchivedAlready(request, header, disk))
       throw new ExpectedError(`another process removed the file from ${directory} during the copy`);
   } finally {
@@ -122,7 +126,10 @@ function writeCopy(
   writeBytes(disk, compressed, target);
 }
 
-/** Creates the hard link `to`. Returns false if that name exists. A link is used because rename(2) would replace an existing file. */
+/**
+ * Creates the hard link `to`. Returns false if that name exists. A link is used because rename(2) would replace an
+ * existing file.
+ */
 function linkUnlessTargetExists(disk: FileSystem, from: string, to: string): boolean {
   try {
     disk.linkSync(from, to);
@@ -138,8 +145,8 @@ function linkUnlessTargetExists(disk: FileSystem, from: string, to: string): boo
 }
 
 /**
- * Returns true if the archive already has this file with the same content. That happens if an earlier call was killed before PostgreSQL
- * received its result. Throws `ExpectedError` if the content differs, except for a partial segment.
+ * Returns true if the archive already has this file with the same content. That happens if an earlier call was killed
+ * before PostgreSQL received its result. Throws `ExpectedError` if the content differs, except for a partial segment.
  */
 function isArchivedAlready(
   { path, name, directory }: ArchiveCommandArguments,
@@ -156,9 +163,10 @@ function isArchivedAlready(
     throw new ExpectedError(
       `${target} exists and has only the first ${theirs} of its ${ours} bytes: an interrupted copy by another program. Remove that file`,
     );
-  // If two standbys are promoted within the same segment, their partial segments have the same name and different content. The second of
-  // these files counts as archived, although it is not copied. Recovery never reads a partial segment, and the first segment of the new
-  // timeline has the same WAL. A refusal would block the archiving of all later files.
+  // If two standbys are promoted within the same segment, their partial segments have the same name and different
+  // content. The second of these files counts as archived, although it is not copied. Recovery never reads a partial
+  // segment, and the first segment of the new timeline has the same WAL. A refusal would block the archiving of all
+  // later files.
   if (name.endsWith('.partial')) return true;
   const where = header === undefined ? `from byte ${at} on` : `from ${formatLsn(header.address + BigInt(at))} on`;
   const bytes = ours === theirs ? '' : ` (${theirs} bytes there, ${ours} here)`;

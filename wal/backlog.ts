@@ -1,5 +1,6 @@
-// Archives the segments that wait behind the one that PostgreSQL has asked for, so that a backlog does not cost a process for each segment.
-// Each segment is marked `.done` once it is on the archive's disk. PostgreSQL then skips it: pgarch.c, pgarch_readyXlog.
+// Archives the segments that wait behind the one that PostgreSQL has asked for, so that a backlog does not cost a
+// process for each segment. Each segment is marked `.done` once it is on the archive's disk. PostgreSQL then skips it:
+// pgarch.c, pgarch_readyXlog.
 import { dirname, join } from 'node:path';
 import { monotonicMs } from '../lib/host/clock.ts';
 import { readTextIfSmall } from '../lib/host/files/bounded-read.ts';
@@ -11,13 +12,16 @@ import { archiveFile, type ArchiveCommandArguments } from './archive.ts';
 import type { FileSystem } from './disk.ts';
 import { ExpectedError, formatError, type WalOutcome } from './outcome.ts';
 
-/** No further segment is started after this time. The archiver notices a reload or a new history file only between calls. */
+/**
+ * No further segment is started after this time. The archiver notices a reload or a new history file only between
+ * calls.
+ */
 const aheadMs = 1000;
 
 /**
- * Returns true if the administrator allows work ahead, and the archiver of the running server is the caller. The permission is needed
- * because the rest of an archive_command, such as a second copy, does not run for those segments. The agent also runs archive_command,
- * for a former primary, whose later segments must stay out of the archive.
+ * Returns true if the administrator allows work ahead, and the archiver of the running server is the caller. The
+ * permission is needed because the rest of an archive_command, such as a second copy, does not run for those segments.
+ * The agent also runs archive_command, for a former primary, whose later segments must stay out of the archive.
  */
 function mayWorkAhead(wal: string): boolean {
   if (readOwnVariable(aheadVariable) !== 'on') return false;
@@ -32,8 +36,8 @@ function limitWorkAhead(wal: string): () => boolean {
 }
 
 /**
- * Archives a file, and then the segments behind it. The exit code is that of the first file. A failure of a later one only ends the call:
- * that segment still waits, and PostgreSQL asks for it next.
+ * Archives a file, and then the segments behind it. The exit code is that of the first file. A failure of a later one
+ * only ends the call: that segment still waits, and PostgreSQL asks for it next.
  */
 export function archiveWithBacklog(
   request: ArchiveCommandArguments,
@@ -62,8 +66,8 @@ function workAhead(request: ArchiveCommandArguments, disk: FileSystem, mayContin
 }
 
 /**
- * Returns the segments that the archiver would take next, up to any other kind of file. The last of them is left to the archiver, so that
- * last_archived_wal in pg_stat_archiver names it in the end. `marks`: the names in archive_status.
+ * Returns the segments that the archiver would take next, up to any other kind of file. The last of them is left to the
+ * archiver, so that last_archived_wal in pg_stat_archiver names it in the end. `marks`: the names in archive_status.
  */
 function selectSegmentsAhead(marks: readonly string[], current: string): readonly string[] {
   const waiting = marks.flatMap((mark) => /^(.+)\.ready$/.exec(mark)?.[1] ?? []).sort();

@@ -15,8 +15,8 @@ export type WalFileCommand = {
 };
 
 /**
- * Returns the command, its arguments and its options. Returns undefined for another command or invalid arguments; the main
- * parser of cfha then handles the command line.
+ * Returns the command, its arguments and its options. Returns undefined for another command or invalid arguments; the
+ * main parser of cfha then handles the command line.
  */
 export function parseWalFileCommand([command, action, ...args]: readonly string[]): WalFileCommand | undefined {
   if (command !== 'wal' || (action !== 'archive' && action !== 'restore')) return undefined;

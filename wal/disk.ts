@@ -1,4 +1,5 @@
-// Reads and writes files for cfha wal archive and restore. The file system is a parameter, so that tests can make any call fail.
+// Reads and writes files for cfha wal archive and restore. The file system is a parameter, so that tests can make any
+// call fail.
 import fs from 'node:fs';
 import { cleanLine } from '../lib/host/foreign-text.ts';
 import { getErrorCode } from '../lib/host/system-error.ts';
@@ -22,12 +23,15 @@ export type FileSystem = Pick<
 
 export const nodeFileSystem: FileSystem = fs;
 
-/** The size of one read: large enough to keep the number of NFS requests low, and small enough for the memory of any host. */
+/**
+ * The size of one read: large enough to keep the number of NFS requests low, and small enough for the memory of any
+ * host.
+ */
 const chunkBytes = 1 << 20;
 
 /**
- * Calls `use` with an open file, and always closes the file. Without `flags`, the file is opened for reading. An error of close(2) is
- * thrown too, because NFS reports failed writes when the file is closed.
+ * Calls `use` with an open file, and always closes the file. Without `flags`, the file is opened for reading. An error
+ * of close(2) is thrown too, because NFS reports failed writes when the file is closed.
  */
 export function withOpenFile<T>(
   disk: FileSystem,
@@ -47,8 +51,8 @@ export function withOpenFile<T>(
 }
 
 /**
- * Closes or removes a temporary file. A failure is only printed: it must not replace the error that has caused the cleanup, or undo the
- * success of a copy.
+ * Closes or removes a temporary file. A failure is only printed: it must not replace the error that has caused the
+ * cleanup, or undo the success of a copy.
  */
 export function cleanUp(action: () => void): void {
   try {
@@ -158,8 +162,8 @@ export function syncFile(disk: FileSystem, path: string, directory: string): voi
 }
 
 /**
- * Flushes a directory with fsync. Some file systems cannot sync a directory, and return EINVAL or EBADF. These errors are ignored, as in
- * PostgreSQL (fsync_fname).
+ * Flushes a directory with fsync. Some file systems cannot sync a directory, and return EINVAL or EBADF. These errors
+ * are ignored, as in PostgreSQL (fsync_fname).
  */
 export function syncDirectory(disk: FileSystem, directory: string): void {
   try {
@@ -176,5 +180,8 @@ export function replaceTextFile(disk: FileSystem, path: string, text: string): v
   disk.renameSync(part, path);
 }
 
-/** The suffix of temporary files that are still being written. If the writing process has exited, such a file can be removed. */
+/**
+ * The suffix of temporary files that are still being written. If the writing process has exited, such a file can be
+ * removed.
+ */
 export const unfinishedSuffix = '.cfha-new';

@@ -1,5 +1,6 @@
-// Runs `cfha wal archive %p %f` and `cfha wal restore %f %p`. PostgreSQL calls these commands for every WAL file, so they must start fast.
-// Like the resource agent, they are part of the executable's V8 startup snapshot, and load no modules.
+// Runs `cfha wal archive %p %f` and `cfha wal restore %f %p`. PostgreSQL calls these commands for every WAL file, so
+// they must start fast. Like the resource agent, they are part of the executable's V8 startup snapshot, and load no
+// modules.
 import { hostname } from 'node:os';
 import type { ArchiveCommandArguments } from './archive.ts';
 import { archiveWithBacklog } from './backlog.ts';
@@ -40,9 +41,9 @@ function transferWalFile(
 }
 
 /**
- * Returns true if the current directory is the data directory of a standby. Any running server without recovery.signal counts as a standby
- * too, because a promotion removes standby.signal, and then requests one more history file. If that server did not count, an unreadable
- * archive would cause exit code 255, which would abort the promotion.
+ * Returns true if the current directory is the data directory of a standby. Any running server without recovery.signal
+ * counts as a standby too, because a promotion removes standby.signal, and then requests one more history file. If that
+ * server did not count, an unreadable archive would cause exit code 255, which would abort the promotion.
  */
 function isCalledByStandby(disk: FileSystem): boolean {
   return (
@@ -59,8 +60,8 @@ function restoreRequestedFile(request: RestoreRequest, mirror: string | undefine
 }
 
 /**
- * Returns the standby that requests a file; undefined for a point-in-time recovery. A point-in-time recovery gets every file, because an
- * administrator has chosen its timeline.
+ * Returns the standby that requests a file; undefined for a point-in-time recovery. A point-in-time recovery gets every
+ * file, because an administrator has chosen its timeline.
  */
 function findRequestingServer(standby: boolean, disk: FileSystem): RequestingServer | undefined {
   return standby ? readRequestingServer(disk, process.env[primaryHistoryVariable]) : undefined;

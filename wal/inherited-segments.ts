@@ -1,6 +1,6 @@
-// Closes the gap that a failover leaves in the archive. A standby marks each streamed segment as archived (`.done`), and so would not
-// archive it after a promotion. But the former primary may have failed before it archived that segment. PostgreSQL: walreceiver.c,
-// XLogArchiveForceDone.
+// Closes the gap that a failover leaves in the archive. A standby marks each streamed segment as archived (`.done`),
+// and so would not archive it after a promotion. But the former primary may have failed before it archived that
+// segment. PostgreSQL: walreceiver.c, XLogArchiveForceDone.
 import { dirname, join } from 'node:path';
 import { buildSegmentName, type EarlierTimeline } from '../lib/postgres/wal/timeline-history.ts';
 import { parseWalName } from '../lib/postgres/wal/wal-names.ts';
@@ -10,10 +10,10 @@ import { getErrorCode } from '../lib/host/system-error.ts';
 import { formatError } from './outcome.ts';
 
 /**
- * Finds segments of earlier timelines in pg_wal that the archive lacks, and marks them `.ready` so that PostgreSQL archives them.
- * PostgreSQL then also retains these segments while the archive is unavailable. `history`: the path of the new timeline's history file in
- * pg_wal. A promoted server archives that file before any segment. Returns a warning instead of throwing: after a failure PostgreSQL would
- * retry the history file for ever, and archive nothing else.
+ * Finds segments of earlier timelines in pg_wal that the archive lacks, and marks them `.ready` so that PostgreSQL
+ * archives them. PostgreSQL then also retains these segments while the archive is unavailable. `history`: the path of
+ * the new timeline's history file in pg_wal. A promoted server archives that file before any segment. Returns a warning
+ * instead of throwing: after a failure PostgreSQL would retry the history file for ever, and archive nothing else.
  */
 export function queueInheritedSegments(history: string, archive: string, disk: FileSystem): string | undefined {
   const wal = dirname(history);
@@ -52,8 +52,8 @@ function queueSegment(
 }
 
 /**
- * Returns true if a segment of an earlier timeline lies completely before the promotion that ended the segment's timeline. The segment in
- * which the promotion happened is archived under the new timeline's name.
+ * Returns true if a segment of an earlier timeline lies completely before the promotion that ended the segment's
+ * timeline. The segment in which the promotion happened is archived under the new timeline's name.
  */
 function isSegmentBeforePromotion(name: string, bytes: number, ancestors: readonly EarlierTimeline[]): boolean {
   const ancestor = ancestors.find(({ timeline }) => timeline === parseWalName(name)?.timeline);

@@ -20,7 +20,10 @@ export type ServerWalState = {
   readonly systemId: string;
   readonly timeline: number;
   readonly segmentBytes: number;
-  /** The LSN where recovery would start after a crash: that of a primary's last checkpoint, or of a standby's last restartpoint. */
+  /**
+   * The LSN where recovery would start after a crash: that of a primary's last checkpoint, or of a standby's last
+   * restartpoint.
+   */
   readonly restart: Lsn;
   readonly standbys: readonly WalRequirement[];
   readonly slots: readonly WalRequirement[];
@@ -42,8 +45,8 @@ export type ArchiverState = {
   readonly isOff?: true | undefined;
 };
 
-// This query works on PostgreSQL 13 and later. The WAL sender of a base backup has no LSNs, so it is counted in `backups` and not listed in
-// `standbys`.
+// This query works on PostgreSQL 13 and later. The WAL sender of a base backup has no LSNs, so it is counted in
+// `backups` and not listed in `standbys`.
 export const serverWalStateSql = `select pg_is_in_recovery() as in_recovery,
  (select system_identifier::text from pg_control_system()) as system_id,
  case when pg_is_in_recovery() then greatest((select timeline_id from pg_control_checkpoint()), (select received_tli from pg_stat_wal_receiver))
@@ -89,7 +92,8 @@ function readWalRequirements(row: Row, column: string): readonly WalRequirement[
   return readList(row, column).map((entry) => {
     const [who, from] = Array.isArray(entry) ? (entry as unknown[]) : [];
     if (typeof who !== 'string') return throwInvalidColumn(column, entry);
-    // An invalid LSN throws instead of being skipped. This standby or slot might need the oldest WAL, and pruning must not remove that WAL.
+    // An invalid LSN throws instead of being skipped. This standby or slot might need the oldest WAL, and pruning must
+    // not remove that WAL.
     return { who, from: typeof from === 'string' ? (parseLsn(from) ?? throwInvalidColumn(column, entry)) : undefined };
   });
 }

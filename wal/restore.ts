@@ -18,23 +18,30 @@ export type RestoreRequest = {
   readonly directory: string;
   /** True if the caller is a standby. A standby calls restore_command again after a failure. */
   readonly standby: boolean;
-  /** The standby that requests the file; undefined for a point-in-time recovery, whose timeline an administrator chooses. */
+  /**
+   * The standby that requests the file; undefined for a point-in-time recovery, whose timeline an administrator
+   * chooses.
+   */
   readonly requester?: RequestingServer | undefined;
   /**
-   * The system identifier that the file must have. The default comes from the archive's cfha-archive.json; the restore then fails if that
-   * file is missing.
+   * The system identifier that the file must have. The default comes from the archive's cfha-archive.json; the restore
+   * then fails if that file is missing.
    */
   readonly systemId?: string | undefined;
 };
 
 /**
- * Returns the exit code after an error. For PostgreSQL, a code up to 125 means that the archive has no more files, and a higher code stops
- * the server. A standby must not stop: it can stream the WAL from its primary, and calls restore_command again within seconds. A
- * point-in-time recovery must stop: otherwise it would end at the unreadable file and become a primary without the remaining WAL.
+ * Returns the exit code after an error. For PostgreSQL, a code up to 125 means that the archive has no more files, and
+ * a higher code stops the server. A standby must not stop: it can stream the WAL from its primary, and calls
+ * restore_command again within seconds. A point-in-time recovery must stop: otherwise it would end at the unreadable
+ * file and become a primary without the remaining WAL.
  */
 export const selectErrorExitCode = (standby: boolean): number => (standby ? 1 : 255);
 
-/** Copies a file from the archive. Returns exit code 0 if the copy is complete, and 1 without a message if the archive lacks the file. */
+/**
+ * Copies a file from the archive. Returns exit code 0 if the copy is complete, and 1 without a message if the archive
+ * lacks the file.
+ */
 export function restoreFile(request: RestoreRequest, disk: FileSystem): WalOutcome {
   try {
     return { code: copyAndVerifyFile(request, disk) ? 0 : 1 };
@@ -43,7 +50,10 @@ export function restoreFile(request: RestoreRequest, disk: FileSystem): WalOutco
   }
 }
 
-/** Returns false if the archive lacks the file. Throws if the file is damaged, belongs to another cluster, or must not be restored. */
+/**
+ * Returns false if the archive lacks the file. Throws if the file is damaged, belongs to another cluster, or must not
+ * be restored.
+ */
 function copyAndVerifyFile(request: RestoreRequest, disk: FileSystem): boolean {
   const { name, path, directory, requester } = request;
   const named = parseWalName(name);

@@ -9,8 +9,8 @@ import { parseServerWalState, serverWalStateSql, type ServerWalState } from './r
 import type { WalSettings } from './settings.ts';
 
 /**
- * The state of the server, or a message on why the state is unknown. `absent`: no server runs on this node, which is no error. `silent`:
- * the server does not answer.
+ * The state of the server, or a message on why the state is unknown. `absent`: no server runs on this node, which is no
+ * error. `silent`: the server does not answer.
  */
 export type ServerWalAnswer =
   { readonly server: ServerWalState } | { readonly absent: string } | { readonly silent: string };

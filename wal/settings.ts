@@ -1,5 +1,5 @@
-// Reads /etc/cfha/wal.conf: the archive's directory, compression and retention times. Each line has the form `key = value`, and # starts a
-// comment. Every archive_command reads the file, so the format must be fast to parse.
+// Reads /etc/cfha/wal.conf: the archive's directory, compression and retention times. Each line has the form
+// `key = value`, and # starts a comment. Every archive_command reads the file, so the format must be fast to parse.
 import { decodeSavedText, hiddenCharacter, revealHiddenCharacters } from '../lib/host/files/saved-text.ts';
 import { getErrorCode } from '../lib/host/system-error.ts';
 import { limits } from '../lib/limits.ts';
@@ -16,8 +16,9 @@ export type WalSettings = {
   /** For how many days the archive retains every WAL segment, even if no standby or slot needs the segment. */
   readonly keepDays: number;
   /**
-   * For how many days the archive retains the WAL of a standby that is down. On a standby, the hourly `cfha wal prune` only writes a file
-   * into the archive, which names the oldest WAL that this standby needs. The primary retains that WAL until the file is `standbyDays` old.
+   * For how many days the archive retains the WAL of a standby that is down. On a standby, the hourly `cfha wal prune`
+   * only writes a file into the archive, which names the oldest WAL that this standby needs. The primary retains that
+   * WAL until the file is `standbyDays` old.
    */
   readonly standbyDays: number;
   /** The data directory, whose postmaster.pid has the server's socket and port. */
@@ -53,7 +54,9 @@ const settingReaders: Readonly<Record<keyof WalSettings, { read: ValueParser; ex
   compression: { read: parseCompression, expects: compressions.join(' or ') },
 };
 
-/** Only a missing file gives the defaults. An unreadable one is an error, because it may ask to retain WAL for longer. */
+/**
+ * Only a missing file gives the defaults. An unreadable one is an error, because it may ask to retain WAL for longer.
+ */
 export function readWalSettings(disk: FileSystem): WalSettings {
   try {
     return parseWalSettings(decodeSavedText(readWithinLimit(disk, settingsFile, limits.configFile)));

@@ -19,7 +19,9 @@ export type WalStatus = {
   readonly bytes: number;
   /** The number of compressed segments. */
   readonly compressed: number;
-  /** The timeline whose history a restore follows. `oldest`, `newest`, `backups` and `gaps` describe only that history. */
+  /**
+   * The timeline whose history a restore follows. `oldest`, `newest`, `backups` and `gaps` describe only that history.
+   */
   readonly timeline: number | undefined;
   readonly oldest: FileNameAndTime | undefined;
   readonly newest: FileNameAndTime | undefined;
@@ -28,16 +30,22 @@ export type WalStatus = {
   /** The other base backups: WAL is missing after them, or their timeline was abandoned. */
   readonly cutOff: readonly FileNameAndTime[];
   readonly gaps: readonly WalGap[];
-  /** How much WAL is archived per day, in bytes. Measured over the last day, or over the age of the archive if that is shorter. */
+  /**
+   * How much WAL is archived per day, in bytes. Measured over the last day, or over the age of the archive if that is
+   * shorter.
+   */
   readonly bytesPerDay: number;
   readonly freeBytes: number;
-  /** After how many days the file system is full if no file is removed; undefined if no segment was archived in the last day. */
+  /**
+   * After how many days the file system is full if no file is removed; undefined if no segment was archived in the last
+   * day.
+   */
   readonly daysUntilFull: number | undefined;
   /** The number of temporary files in the archive, from copies that are running or were interrupted. */
   readonly unfinished: number;
   /**
-   * The archived history files of timelines that are newer than the timeline of the primary on this node. Another server with the same
-   * system identifier has archived these files.
+   * The archived history files of timelines that are newer than the timeline of the primary on this node. Another
+   * server with the same system identifier has archived these files.
    */
   readonly foreign: readonly string[];
   readonly server: Pick<ServerWalState, 'archiver' | 'inRecovery'> | { readonly silent: string };
@@ -113,7 +121,9 @@ function splitBackups(
   };
 }
 
-/** Returns an instruction if the primary's WAL does not arrive in this archive, although the primary reports no failure. */
+/**
+ * Returns an instruction if the primary's WAL does not arrive in this archive, although the primary reports no failure.
+ */
 function listArchiveCommandRemedies({ server, directory }: StatusFacts, segments: readonly WalFile[]): string[] {
   if ('silent' in server || server.inRecovery) return [];
   const { isOff, last = '' } = server.archiver;
@@ -125,7 +135,10 @@ function listArchiveCommandRemedies({ server, directory }: StatusFacts, segments
     : [];
 }
 
-/** Returns true if a segment is missing that pruning cannot have removed. Pruning removes the oldest first, and none after the checkpoint. */
+/**
+ * Returns true if a segment is missing that pruning cannot have removed. Pruning removes the oldest first, and none
+ * after the checkpoint.
+ */
 function isLostSegment(name: string, segments: readonly WalFile[], server: ServerWalState): boolean {
   const wal = parseWalName(name);
   if (wal?.kind !== 'segment' || wal.timeline !== server.timeline) return false;
@@ -134,8 +147,8 @@ function isLostSegment(name: string, segments: readonly WalFile[], server: Serve
 }
 
 /**
- * Returns the timeline histories that are newer than the primary's timeline. A primary is on the newest timeline of its cluster, so these
- * histories come from the promotion of another server.
+ * Returns the timeline histories that are newer than the primary's timeline. A primary is on the newest timeline of its
+ * cluster, so these histories come from the promotion of another server.
  */
 function findForeignHistories({ files }: ArchiveListing, server: StatusFacts['server']): readonly string[] {
   if ('silent' in server || server.inRecovery) return [];

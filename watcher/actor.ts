@@ -1,4 +1,5 @@
-// A task of the watcher that changes something. A `Measurer` only reads, and so also runs in the service that never acts.
+// A task of the watcher that changes something. A `Measurer` only reads, and so also runs in the service that never
+// acts.
 import { formatErrorMessage } from '../lib/host/system-error.ts';
 import type { Topic } from '../status/facts/topic.ts';
 import type { ActionOf } from '../meta/automatic/actions.ts';
@@ -8,9 +9,15 @@ import { startMeasuring, type MeasureContext, type Measurer, type Measuring } fr
 export type Actor<T = unknown> = Pick<Measurer, 'intervalMs' | 'limitMs' | 'isUrgent'> & {
   /** Where the actor tells the other nodes its result or its failure. */
   readonly topic: Pick<Topic<T>, 'name' | 'perRole'>;
-  /** The CIB of the context is some seconds old, and its agent may be another than cfpgsql. So read it again before a change. */
+  /**
+   * The CIB of the context is some seconds old, and its agent may be another than cfpgsql. So read it again before a
+   * change.
+   */
   readonly act: (context: MeasureContext) => Promise<T | undefined>;
-  /** Runs in place of `act` while the key `turn_off` has all of the actor's actions: ends its work, and takes back its marks. */
+  /**
+   * Runs in place of `act` while the key `turn_off` has all of the actor's actions: ends its work, and takes back its
+   * marks.
+   */
   readonly withdraw?: (context: MeasureContext) => unknown;
 };
 

@@ -1,5 +1,5 @@
-// Spares an idle node the programs that query Pacemaker. Pacemaker logs each change of the CIB or of a node attribute, so its answers stay
-// the same until its log grows. A task that is about to change something asks Pacemaker itself.
+// Spares an idle node the programs that query Pacemaker. Pacemaker logs each change of the CIB or of a node attribute,
+// so its answers stay the same until its log grows. A task that is about to change something asks Pacemaker itself.
 import { lstatSync, statfsSync, statSync } from 'node:fs';
 import { monotonicMs } from '../lib/host/clock.ts';
 import { openRegularFile } from '../lib/host/files/open-file.ts';

@@ -1,5 +1,5 @@
-// cfha watcher, the unit cfha-watcher.service: measures this node, and acts on the faults that Pacemaker finds late or never. See
-// docs/concepts/watcher.md.
+// cfha watcher, the unit cfha-watcher.service: measures this node, and acts on the faults that Pacemaker finds late or
+// never. See docs/concepts/watcher.md.
 import { getOwnIdentity } from '../lib/host/identity.ts';
 import { repeatTask } from '../lib/host/task-loop.ts';
 import type { Output } from '../lib/host/terminal.ts';
@@ -21,7 +21,8 @@ export async function runWatcher(options: WatcherOptions, { out, err }: Output):
   const context = { exec, log, signal, readRegion: createRegionReader(options.resource, exec) };
   const session = createStandingSession();
   const { loops, remember, ...periodic } = createWatcherTasks(context, session, options);
-  // Measurements also serve a region that has returned to the pgsql agent. The actors check the agent before they move anything.
+  // Measurements also serve a region that has returned to the pgsql agent. The actors check the agent before they move
+  // anything.
   const readRegion = createRegionReader(options.resource, remember(exec), { anyAgent: true });
   await Promise.all([
     ...loops.map(({ run, pauseMs = retryMs }) => repeatTask(run, () => pauseMs, context)),

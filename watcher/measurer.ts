@@ -14,7 +14,10 @@ export type Measurer<T = unknown> = {
   readonly intervalMs: number;
   /** While a measurement takes longer than this, the topic is unknown. No second measurement starts meanwhile. */
   readonly limitMs: number;
-  /** Returns undefined if there is nothing to measure. Pacemaker logs each change, so the value must be constant while all is well. */
+  /**
+   * Returns undefined if there is nothing to measure. Pacemaker logs each change, so the value must be constant while
+   * all is well.
+   */
   readonly measure: (context: MeasureContext) => Promise<T | undefined>;
   /** True after a fault, whose repair should show sooner than after the usual pause. */
   readonly isUrgent?: () => boolean;

@@ -1,5 +1,6 @@
-// Answers Pacemaker's recurring monitors in place of the agent while PostgreSQL is healthy. For each monitor, Pacemaker calls a shell
-// script, the launcher (meta/launcher.ts). The launcher starts the agent only if the watcher returns no result. See docs/decisions/0030.
+// Answers Pacemaker's recurring monitors in place of the agent while PostgreSQL is healthy. For each monitor, Pacemaker
+// calls a shell script, the launcher (meta/launcher.ts). The launcher starts the agent only if the watcher returns no
+// result. See docs/decisions/0030.
 import { createInterface } from 'node:readline';
 import { buildPacemakerEnvironment } from '../agent/context.ts';
 import { findHealthyMonitorExit, type HealthyMonitorExit } from '../agent/steady-monitor.ts';
@@ -17,19 +18,19 @@ import type { WatcherContext } from './region.ts';
 export type MonitorCheck = (pid: number) => Promise<HealthyMonitorExit | undefined>;
 
 /**
- * Once in this interval, the watcher lets the agent run a monitor even if PostgreSQL is healthy. If the watcher's check ever misses a
- * failure, the agent then still detects that failure within this time.
+ * Once in this interval, the watcher lets the agent run a monitor even if PostgreSQL is healthy. If the watcher's check
+ * ever misses a failure, the agent then still detects that failure within this time.
  */
 const forcedAgentRunIntervalMs = 60_000;
 /**
- * If the watcher's check gives no result in time, the watcher leaves all monitors to the agent for this time. The check gives a result only
- * for a healthy server, so during a failover it would merely delay each monitor.
+ * If the watcher's check gives no result in time, the watcher leaves all monitors to the agent for this time. The check
+ * gives a result only for a healthy server, so during a failover it would merely delay each monitor.
  */
 const agentOnlyPeriodMs = 10_000;
 
 /**
- * Answers the launcher script's requests for a monitor result over two named pipes, until the signal is aborted. Throws if the pipes cannot
- * be created.
+ * Answers the launcher script's requests for a monitor result over two named pipes, until the signal is aborted. Throws
+ * if the pipes cannot be created.
  */
 export async function answerMonitors(
   channel: MonitorChannel,
@@ -55,7 +56,8 @@ export async function answerMonitors(
 }
 
 /**
- * Returns a function that checks PostgreSQL with the resource parameters in the launcher's environment. A repeated error is logged once.
+ * Returns a function that checks PostgreSQL with the resource parameters in the launcher's environment. A repeated
+ * error is logged once.
  */
 export function createMonitorCheck(log: WatcherContext['log'], remember: ClusterMemory): MonitorCheck {
   let lastProblem = '';
@@ -72,8 +74,9 @@ export function createMonitorCheck(log: WatcherContext['log'], remember: Cluster
 }
 
 /**
- * Wraps a check so that the agent still runs some monitors. The agent runs once a minute, and whenever the watcher is still busy with an
- * earlier monitor. The agent also runs for `agentOnlyPeriodMs` after a check without a timely result.
+ * Wraps a check so that the agent still runs some monitors. The agent runs once a minute, and whenever the watcher is
+ * still busy with an earlier monitor. The agent also runs for `agentOnlyPeriodMs` after a check without a timely
+ * result.
  */
 export function leaveSomeMonitorsToAgent(
   checkMonitor: MonitorCheck,

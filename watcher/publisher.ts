@@ -33,7 +33,10 @@ const resendMs = 30_000;
 /** Measurements use the last CIB for this time, if Pacemaker gives no newer one. */
 const maxRegionAgeMs = 15_000;
 
-/** Measures and publishes until the signal is aborted, and then withdraws the results. `directory`: where the stamp is kept. */
+/**
+ * Measures and publishes until the signal is aborted, and then withdraws the results. `directory`: where the stamp is
+ * kept.
+ */
 export async function publishMeasurements(
   context: WatcherContext,
   { measurers, actors = [] }: { readonly measurers: readonly Measurer[]; readonly actors?: readonly DeclaredActor[] },
@@ -92,7 +95,10 @@ export function obeyTurnOff(measurer: Measurer): Measurer {
   return { ...measurer, measure };
 }
 
-/** Returns a function that publishes a value if it or the roles have changed, or after `resendMs`. That function throws on a failure. */
+/**
+ * Returns a function that publishes a value if it or the roles have changed, or after `resendMs`. That function throws
+ * on a failure.
+ */
 function createSender(exec: Exec): (entries: Measurements[string], roles: string) => Promise<void> {
   let sent = { value: '', roles: '', atMs: 0 };
   return async (entries, roles) => {

@@ -27,8 +27,8 @@ export function createProcessContext(out: Output['out']): Omit<WatcherContext, '
 }
 
 /**
- * Returns a function that reads the present CIB. That function throws `OperationalError` if the cluster does not answer, or if the agent of
- * the resource is not cfpgsql. `anyAgent` is for a caller that never acts.
+ * Returns a function that reads the present CIB. That function throws `OperationalError` if the cluster does not
+ * answer, or if the agent of the resource is not cfpgsql. `anyAgent` is for a caller that never acts.
  */
 export function createRegionReader(
   resource: string | undefined,

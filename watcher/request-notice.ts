@@ -1,5 +1,5 @@
-// Notices a command's request for fresh measurements in Pacemaker's log, which costs an idle node nothing. A missed request is found by the
-// next regular reading of the CIB.
+// Notices a command's request for fresh measurements in Pacemaker's log, which costs an idle node nothing. A missed
+// request is found by the next regular reading of the CIB.
 import { watch, type FSWatcher } from 'node:fs';
 import { readByteRange, readFileSize } from '../lib/host/files/bounded-read.ts';
 import { requestAttribute } from '../status/facts/request.ts';

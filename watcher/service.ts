@@ -1,4 +1,5 @@
-// cfha watcher --measure-only and --install: the measurements on a node without the watcher, as in a cluster that was built by hand.
+// cfha watcher --measure-only and --install: the measurements on a node without the watcher, as in a cluster that was
+// built by hand.
 import { readlinkSync } from 'node:fs';
 import { performChange, type ChangeOptions, type Proposal } from '../lib/command/change.ts';
 import { exists, readText } from '../lib/host/files/disk.ts';
@@ -29,7 +30,10 @@ import { publishMeasurements } from './publisher.ts';
 
 const watcherUnitFile = unitFilePath(`${watcherName}.service`);
 
-/** Runs until a signal, an upgrade of cfha or the start of the watcher. Exit code 1: not run by its unit; 3: the watcher runs. */
+/**
+ * Runs until a signal, an upgrade of cfha or the start of the watcher. Exit code 1: not run by its unit; 3: the watcher
+ * runs.
+ */
 export async function runMeasurements(resource: string | undefined, { out, err }: Output): Promise<0 | 1 | 3> {
   if (getOwnIdentity().uid !== 0 || !exists(measurerDirectory)) {
     err(`cfha watcher: --measure-only is for ${measurerName}.service; run as root: cfha watcher --install\n`);
@@ -102,14 +106,19 @@ async function buildMeasurerUnit(resource: string | undefined, exec: Exec): Prom
   return formatMeasurerUnit(executable, view.resource);
 }
 
-/** An upgrade of the package leaves the unit as it is. The unit's options come from the region file, and so are kept. */
+/**
+ * An upgrade of the package leaves the unit as it is. The unit's options come from the region file, and so are kept.
+ */
 function renewWatcherUnit(): string {
   const unit = readText(watcherUnitFile);
   if (unit === undefined) throw new OperationalError(`${watcherUnitFile} cannot be read, or the unit is masked`);
   return renewWatcherSandbox(unit);
 }
 
-/** Restarts the watcher if the node has one. Otherwise installs and starts a service that only measures. Exit code 1: failed. */
+/**
+ * Restarts the watcher if the node has one. Otherwise installs and starts a service that only measures. Exit code 1:
+ * failed.
+ */
 export function installMeasurements(
   resource: string | undefined,
   options: ChangeOptions,

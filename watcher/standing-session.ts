@@ -1,5 +1,6 @@
-// The one session that the watcher keeps open, for the query that it repeats most. A new session spends far more on its caches and on
-// the plan than on that query. PostgreSQL ends the session as soon as the postmaster dies, which spares frequent looks at that process.
+// The one session that the watcher keeps open, for the query that it repeats most. A new session spends far more on its
+// caches and on the plan than on that query. PostgreSQL ends the session as soon as the postmaster dies, which spares
+// frequent looks at that process.
 import { findNode } from '../lib/pacemaker/cib/region-view.ts';
 import { describeSessionFailure } from '../lib/postgres/client/failure.ts';
 import {
@@ -21,7 +22,9 @@ export type StandingSession = {
   readonly end: () => void;
 };
 
-/** `key`: the login and the statement. `mayStay`: false in a database that an administrator may want to copy or drop. */
+/**
+ * `key`: the login and the statement. `mayStay`: false in a database that an administrator may want to copy or drop.
+ */
 type Prepared = { readonly session: Session; readonly key: string; mayStay?: boolean };
 
 const setUpSql = `select current_database() = 'postgres' as may_stay,

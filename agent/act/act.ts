@@ -144,8 +144,9 @@ type AttributeWrite = { readonly argv: Argv; readonly limitMs: number; readonly 
 const minWriteTimeoutMs = 500;
 
 /**
- * Returns the result of the last attempt to write an attribute. A required write that times out is repeated until the action's deadline.
- * After the loss of a node, writes of the CIB block until Corosync has formed the new membership. That must not fail a healthy primary.
+ * Returns the result of the last attempt to write an attribute. A required write that times out is repeated until the
+ * action's deadline. After the loss of a node, writes of the CIB block until Corosync has formed the new membership.
+ * That must not fail a healthy primary.
  */
 async function runAttributeWrite(
   { argv, limitMs, isRequired }: AttributeWrite,

@@ -21,8 +21,8 @@ import { withPrimaryClient } from '../look/primary-connection.ts';
 import { createProgressWriter } from './rejoin-progress.ts';
 
 /**
- * Takes a base backup, verifies it, and adds standby.signal and the files of the data directory that differ from node to node
- * (node-files.ts). Only then is the directory of the backup renamed, to mark the backup as complete.
+ * Takes a base backup, verifies it, and adds standby.signal and the files of the data directory that differ from node
+ * to node (node-files.ts). Only then is the directory of the backup renamed, to mark the backup as complete.
  */
 export async function takeBaseBackup(
   { bytes, from, byConsent }: NamedStep<'take base backup'>,
@@ -57,9 +57,9 @@ export async function takeBaseBackup(
 }
 
 /**
- * Counts a failed base backup in a file. After two identical failures, the agent waits until an administrator has repaired the cause. The
- * failure is not recorded if the program was killed, the deadline has passed, or the primary is unreachable. In these cases another attempt
- * may succeed without a repair.
+ * Counts a failed base backup in a file. After two identical failures, the agent waits until an administrator has
+ * repaired the cause. The failure is not recorded if the program was killed, the deadline has passed, or the primary is
+ * unreachable. In these cases another attempt may succeed without a repair.
  */
 async function recordBackupFailure(
   { result }: FailedProgram,
@@ -83,8 +83,8 @@ async function isPrimaryAnswering(context: ActionContext): Promise<boolean> {
 }
 
 /**
- * Moves the complete base backup to the data directory. Does nothing if an earlier run of this step has moved the backup. Returns a note for
- * the administrator, which may be empty.
+ * Moves the complete base backup to the data directory. Does nothing if an earlier run of this step has moved the
+ * backup. Returns a note for the administrator, which may be empty.
  */
 export async function putBaseBackupInPlace(context: ActionContext): Promise<string> {
   const replacement = buildDataReplacement(context);

@@ -1,5 +1,6 @@
-// Executes the steps that change or load the configuration file, which administrators and their programs write too. The agent changes no
-// file that a program has open for writing, and lets the server load no configuration that lacks an include line.
+// Executes the steps that change or load the configuration file, which administrators and their programs write too. The
+// agent changes no file that a program has open for writing, and lets the server load no configuration that lacks an
+// include line.
 import { setTimeout as sleep } from 'node:timers/promises';
 import { monotonicMs } from '../../lib/host/clock.ts';
 import { asServiceUser, asTargetOwner } from '../../lib/host/files/as-owner.ts';
@@ -97,14 +98,20 @@ async function awaitWriter(context: ActionContext): Promise<FileWriter | undefin
   }
 }
 
-/** Returns a failure if a line is missing and cannot be restored. The server would start without the settings of that file. */
+/**
+ * Returns a failure if a line is missing and cannot be restored. The server would start without the settings of that
+ * file.
+ */
 export async function restoreIncludesForStart(step: Step, context: ActionContext): Promise<StepOutcome | undefined> {
   const lost = readLostIncludes(context);
   const message = lost.length === 0 ? undefined : await include(lost, context);
   return message === undefined ? undefined : { failed: buildFailure(step, message) };
 }
 
-/** A reload that is left out is as safe as an agent that is killed before it. The next monitor finds that it is still due. */
+/**
+ * A reload that is left out is as safe as an agent that is killed before it. The next monitor finds that it is still
+ * due.
+ */
 export function reloadWholeConfiguration(step: Step, context: ActionContext): StepOutcome {
   const lost = readLostIncludes(context);
   if (lost.length > 0)

@@ -49,8 +49,8 @@ function applyFileStep(step: FileStep, context: ActionContext): void {
 }
 
 /**
- * Writes a file of the service user. The exception is the file `rejoin`, which marks an unfinished rewind. That file belongs to root,
- * because the agent acts on its content as root.
+ * Writes a file of the service user. The exception is the file `rejoin`, which marks an unfinished rewind. That file
+ * belongs to root, because the agent acts on its content as root.
  */
 function writeStepFile({ file, content }: NamedStep<'write file'>, context: ActionContext): void {
   if (file === 'rejoin') return writeStartedRewind(context.call, content.trim());
@@ -69,8 +69,8 @@ function removeStepFile({ file }: NamedStep<'remove file'>, context: ActionConte
 }
 
 /**
- * Creates the missing directories of the server and the agent. Fails if the service user cannot write to the log file or the socket
- * directory, as the pgsql agent does.
+ * Creates the missing directories of the server and the agent. Fails if the service user cannot write to the log file
+ * or the socket directory, as the pgsql agent does.
  */
 export async function prepareDirectories(
   step: NamedStep<'make directories'>,

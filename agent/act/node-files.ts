@@ -1,5 +1,5 @@
-// Saves the files of the data directory that differ from node to node, such as the configuration. Restores these files after a rewind or
-// clone. docs/decisions/0014.
+// Saves the files of the data directory that differ from node to node, such as the configuration. Restores these files
+// after a rewind or clone. docs/decisions/0014.
 import { exists, deleteFile } from '../../lib/host/files/disk.ts';
 import type { Argv, Result } from '../../lib/host/processes/exec.ts';
 import { execAs } from '../../lib/host/identity.ts';
@@ -18,8 +18,8 @@ function runAsServiceUser(context: ActionContext, argv: Argv): Promise<Result> {
 }
 
 /**
- * Saves this node's own files as a tar file in `folder`. Call this function before a rewind, because pg_rewind replaces these files by the
- * primary's.
+ * Saves this node's own files as a tar file in `folder`. Call this function before a rewind, because pg_rewind replaces
+ * these files by the primary's.
  */
 export async function saveNodeFiles(folder: string, context: ActionContext): Promise<void> {
   const argv = saveNodeFilesArgv(context.call.parameters.pgdata, `${folder}/${tarFileName}`);
@@ -27,7 +27,8 @@ export async function saveNodeFiles(folder: string, context: ActionContext): Pro
 }
 
 /**
- * Restores this node's own files after a rewind. Does nothing if the tar file is missing, because earlier versions of the agent wrote none.
+ * Restores this node's own files after a rewind. Does nothing if the tar file is missing, because earlier versions of
+ * the agent wrote none.
  */
 export async function restoreNodeFiles(folder: string, context: ActionContext): Promise<void> {
   const file = `${folder}/${tarFileName}`;
@@ -40,9 +41,9 @@ async function extractNodeFiles(file: string, data: string, context: ActionConte
 }
 
 /**
- * Saves this node's own files before a base backup, and returns the path of the tar file. Returns undefined if the data directory is
- * missing, empty or incomplete. After an interrupted rewind the function returns the tar file from before the rewind, because pg_rewind may
- * have overwritten the files.
+ * Saves this node's own files before a base backup, and returns the path of the tar file. Returns undefined if the data
+ * directory is missing, empty or incomplete. After an interrupted rewind the function returns the tar file from before
+ * the rewind, because pg_rewind may have overwritten the files.
  */
 export async function saveNodeFilesForClone(context: ActionContext): Promise<string | undefined> {
   const { pgdata, tmpdir } = context.call.parameters;
@@ -55,8 +56,8 @@ export async function saveNodeFilesForClone(context: ActionContext): Promise<str
 }
 
 /**
- * Restores this node's own files in an unfinished base backup. `from`: the tar file, which is then removed, unless that file was saved for
- * a rewind. `copy`: the directory of the backup.
+ * Restores this node's own files in an unfinished base backup. `from`: the tar file, which is then removed, unless that
+ * file was saved for a rewind. `copy`: the directory of the backup.
  */
 export async function restoreNodeFilesInBackup(from: string, copy: string, context: ActionContext): Promise<void> {
   await extractNodeFiles(from, copy, context);
@@ -66,7 +67,10 @@ export async function restoreNodeFilesInBackup(from: string, copy: string, conte
   });
 }
 
-/** Returns an error message if the service user cannot write a file that a rewind would change; undefined if there is none. */
+/**
+ * Returns an error message if the service user cannot write a file that a rewind would change; undefined if there is
+ * none.
+ */
 export async function findUnwritableFileError(context: ActionContext): Promise<string | undefined> {
   const { stdout, stderr } = await runAsServiceUser(context, findUnwritableArgv(context.call.parameters.pgdata));
   const found = stdout.split('\n')[0] ?? '';

@@ -35,8 +35,8 @@ function hasWaitedInVain({ code }: Result, startedMs: number, seconds: number): 
 }
 
 /**
- * Returns the options of the postmaster as one string, which pg_ctl passes to a shell. If an option occurs twice, PostgreSQL uses the last
- * value.
+ * Returns the options of the postmaster as one string, which pg_ctl passes to a shell. If an option occurs twice,
+ * PostgreSQL uses the last value.
  */
 function buildServerOptions(step: NamedStep<'start server'>, { call }: ActionContext): string {
   const { config, pghost, start_opt: own } = call.parameters;
@@ -60,7 +60,10 @@ function buildRecoverySourceOptions({ withoutArchive, isolated }: NamedStep<'sta
   ];
 }
 
-/** Starts PostgreSQL with pg_ctl. Before that, removes the sockets and renames the timeline history files that would prevent the start. */
+/**
+ * Starts PostgreSQL with pg_ctl. Before that, removes the sockets and renames the timeline history files that would
+ * prevent the start.
+ */
 export async function startServer(
   step: NamedStep<'start server'>,
   context: ActionContext,
@@ -101,12 +104,15 @@ function buildStartOptions(step: NamedStep<'start server'>, context: ActionConte
   };
 }
 
-/** `message`: the caller's description of the failure, such as pg_ctl's error. `options`: set if the server has ended at once. */
+/**
+ * `message`: the caller's description of the failure, such as pg_ctl's error. `options`: set if the server has ended at
+ * once.
+ */
 type FailedStart = { readonly message: string; readonly options?: StartOptions };
 
 /**
- * Returns why the server ended during or after its start. The function also renames timeline history files that do not fit the data, so
- * that the next start can succeed.
+ * Returns why the server ended during or after its start. The function also renames timeline history files that do not
+ * fit the data, so that the next start can succeed.
  */
 export async function findStartFailure(
   context: ActionContext,
@@ -126,8 +132,9 @@ export async function findStartFailure(
 }
 
 /**
- * Repeats a start that has logged nothing, and returns the server's output. An early error, such as a wrong setting, goes only to the
- * parameter logfile, which is /dev/null by default. If the server runs this time, it is stopped, because its output has no reader.
+ * Repeats a start that has logged nothing, and returns the server's output. An early error, such as a wrong setting,
+ * goes only to the parameter logfile, which is /dev/null by default. If the server runs this time, it is stopped,
+ * because its output has no reader.
  */
 async function repeatStartForOutput(options: StartOptions, context: ActionContext): Promise<readonly string[]> {
   const ctlOptions = `${options.ctlOptions} --silent`;
@@ -142,8 +149,8 @@ async function repeatStartForOutput(options: StartOptions, context: ActionContex
 const maxExitWaitMs = 3000;
 
 /**
- * Waits briefly until all processes of the server have ended, and returns true if they have. The log is complete only then, because
- * PostgreSQL's logger writes the postmaster's last error after the postmaster's exit.
+ * Waits briefly until all processes of the server have ended, and returns true if they have. The log is complete only
+ * then, because PostgreSQL's logger writes the postmaster's last error after the postmaster's exit.
  */
 async function waitForServerEnd(context: ActionContext): Promise<boolean> {
   const end = monotonicMs() + Math.min(maxExitWaitMs, timeLeftMs(context) / 2);
@@ -190,7 +197,10 @@ async function watchPromotion(context: ActionContext): Promise<boolean> {
 /** Keeps the agent from repeating its request without a pause. */
 const unansweredPauseMs = 200;
 
-/** If the server has ended, the next snapshot has the cause. A repeated request is also refused if the promotion has just succeeded. */
+/**
+ * If the server has ended, the next snapshot has the cause. A repeated request is also refused if the promotion has
+ * just succeeded.
+ */
 async function judgeRefusedPromotion(
   step: NamedStep<'promote server' | 'continue promotion'>,
   result: Result,
@@ -212,7 +222,10 @@ export async function archiveFirstSegment(context: ActionContext): Promise<StepO
   return message === undefined ? {} : { remark: { code: 'STEP_FAILED', step: 'switch WAL segment', message } };
 }
 
-/** Runs a program as the service user with all groups of that user, because the server's TLS key may be readable only by a group. */
+/**
+ * Runs a program as the service user with all groups of that user, because the server's TLS key may be readable only by
+ * a group.
+ */
 async function runInServerEnvironment(
   context: ActionContext,
   argv: Argv,

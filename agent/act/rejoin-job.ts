@@ -34,8 +34,8 @@ async function startRejoinJob(step: NamedStep<'start rejoin'>, context: ActionCo
 const pollMs = 500;
 
 /**
- * Stops the unit; a missing unit counts as stopped. The record of the job is removed only after the unit has stopped, because an active
- * unit could still start a server.
+ * Stops the unit; a missing unit counts as stopped. The record of the job is removed only after the unit has stopped,
+ * because an active unit could still start a server.
  */
 async function stopRejoinJob(context: ActionContext): Promise<StepOutcome> {
   const { resource } = context.call;

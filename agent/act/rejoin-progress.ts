@@ -6,16 +6,22 @@ import { attributes } from '../../meta/attributes.ts';
 import type { RejoinMethod } from '../../meta/parameter-types.ts';
 import type { ActionContext } from '../context.ts';
 
-/** The shortest time between two writes of the progress attribute. Each write makes Pacemaker calculate a new transition. */
+/**
+ * The shortest time between two writes of the progress attribute. Each write makes Pacemaker calculate a new
+ * transition.
+ */
 const minProgressIntervalMs = 5000;
 
-/** `follow` takes the next piece of the program's output. `settled` resolves when all writes of the attribute have ended. */
+/**
+ * `follow` takes the next piece of the program's output. `settled` resolves when all writes of the attribute have
+ * ended.
+ */
 type ProgressWriter = { readonly follow: (text: string) => void; readonly settled: () => Promise<unknown> };
 
 /**
- * Returns a writer that copies the progress from the output of pg_rewind or pg_basebackup to a node attribute. The writer does so only in
- * the systemd unit that runs a long rewind or backup (the background job). Outside that unit, the work must finish within the time-out of
- * `start`, and is too short to need a progress report.
+ * Returns a writer that copies the progress from the output of pg_rewind or pg_basebackup to a node attribute. The
+ * writer does so only in the systemd unit that runs a long rewind or backup (the background job). Outside that unit,
+ * the work must finish within the time-out of `start`, and is too short to need a progress report.
  */
 export function createProgressWriter(method: RejoinMethod, context: ActionContext, bytes = 0): ProgressWriter {
   const since = Math.floor(timeOfDayMs() / 1000);
@@ -42,7 +48,10 @@ export function createProgressWriter(method: RejoinMethod, context: ActionContex
   return { follow, settled };
 }
 
-/** Writes the node attribute that shows the progress of a rewind or base backup. The value undefined deletes the attribute. */
+/**
+ * Writes the node attribute that shows the progress of a rewind or base backup. The value undefined deletes the
+ * attribute.
+ */
 export async function writeRejoinProgress(
   { call, exec, environment }: ActionContext,
   value: string | undefined,

@@ -98,8 +98,8 @@ async function performRejoinStep(
 }
 
 /**
- * Removes the old data that a base backup has replaced. The removal can fail, for example if root owns some of the files. A failure is only
- * a warning, because the new data are complete.
+ * Removes the old data that a base backup has replaced. The removal can fail, for example if root owns some of the
+ * files. A failure is only a warning, because the new data are complete.
  */
 async function tryRemoveOldData(step: NamedStep<'remove old data'>, context: ActionContext): Promise<StepOutcome> {
   try {
@@ -116,13 +116,15 @@ async function recoverDuringCheckpoint(context: ActionContext): Promise<readonly
   return [await runCrashRecovery(context).finally(() => checkpoint), await checkpoint];
 }
 
-/** Brings the data of a crashed server to a clean shutdown, which pg_rewind needs. Does nothing after a clean shutdown. */
+/**
+ * Brings the data of a crashed server to a clean shutdown, which pg_rewind needs. Does nothing after a clean shutdown.
+ */
 async function runCrashRecovery(context: ActionContext): Promise<string> {
   const { pgdata, config, start_opt: options } = context.call.parameters;
   const control = await readControlData(context);
   if (control.state === 'shut down') return '';
-  // standby.signal is deleted, because the crash recovery runs in single-user mode. In that mode PostgreSQL refuses to start with that
-  // file.
+  // standby.signal is deleted, because the crash recovery runs in single-user mode. In that mode PostgreSQL refuses to
+  // start with that file.
   asServiceUser(context.user, () => {
     deleteFile(`${pgdata}/standby.signal`);
   });
@@ -145,9 +147,9 @@ function copyControlFile(from: string, to: string, { user }: ActionContext): voi
 }
 
 /**
- * Copies into a folder in tmpdir what a rewind or clone would overwrite: the diverged WAL, a list of its transactions, and pg_control.
- * Before a rewind, the copy also has the earlier WAL that pg_rewind reads. The function removes the saved pg_control first and writes it
- * last, so a folder without that file is incomplete.
+ * Copies into a folder in tmpdir what a rewind or clone would overwrite: the diverged WAL, a list of its transactions,
+ * and pg_control. Before a rewind, the copy also has the earlier WAL that pg_rewind reads. The function removes the
+ * saved pg_control first and writes it last, so a folder without that file is incomplete.
  */
 async function preserveDivergedWal(
   step: NamedStep<'preserve diverged WAL'>,
@@ -208,8 +210,9 @@ async function listCommittedTransactions(
 }
 
 /**
- * Returns the description of the WAL that `preserveDivergedWal` has saved in the folder `name`. Throws if the data directory has a
- * different system identifier than the saved WAL. That can happen if another resource shares tmpdir, or if initdb has created new data.
+ * Returns the description of the WAL that `preserveDivergedWal` has saved in the folder `name`. Throws if the data
+ * directory has a different system identifier than the saved WAL. That can happen if another resource shares tmpdir, or
+ * if initdb has created new data.
  */
 async function requirePreservedWalRecord(name: string, context: ActionContext): Promise<PreservedWalRecord> {
   const record = readPreservedWalRecord(context.call, name);
@@ -224,9 +227,10 @@ async function requirePreservedWalRecord(name: string, context: ActionContext): 
 }
 
 /**
- * Copies the saved pg_control and WAL back into the data directory, then runs pg_rewind. Restoring these files makes the step repeatable.
- * An interrupted rewind has overwritten some of the WAL that pg_rewind reads, and a power failure may have lost files that were not
- * flushed. Returns a note if files were in the way of a tablespace, or else an empty text.
+ * Copies the saved pg_control and WAL back into the data directory, then runs pg_rewind. Restoring these files makes
+ * the step repeatable. An interrupted rewind has overwritten some of the WAL that pg_rewind reads, and a power failure
+ * may have lost files that were not flushed. Returns a note if files were in the way of a tablespace, or else an empty
+ * text.
  */
 async function rewindData(name: string, context: ActionContext): Promise<string> {
   const folder = buildPreservedWalPath(name, context);

@@ -1,10 +1,13 @@
-// Builds the environment variables of the PostgreSQL server, which archive_command and restore_command inherit. Like the pgsql agent, this
-// agent passes Pacemaker's variables on to the server. Pure.
+// Builds the environment variables of the PostgreSQL server, which archive_command and restore_command inherit. Like
+// the pgsql agent, this agent passes Pacemaker's variables on to the server. Pure.
 import { programPath, type Argv } from '../../lib/host/processes/exec.ts';
 import { prefetchVariableName } from '../../meta/launcher.ts';
 import type { Environment } from '../invocation.ts';
 
-/** Variables that are meant for the agent's process alone: those of its systemd unit and of its start script (meta/launcher.ts). */
+/**
+ * Variables that are meant for the agent's process alone: those of its systemd unit and of its start script
+ * (meta/launcher.ts).
+ */
 const agentOnlyVariables = new Set([
   'INVOCATION_ID',
   'JOURNAL_STREAM',
@@ -30,16 +33,17 @@ export function withoutAgentOnlyVariables(environment: Environment): Environment
 /** Variables of the shell and user that started the agent. */
 const shellVariables = /^(PWD|OLDPWD|SHLVL|_|HOME|USER|LOGNAME|SHELL|MAIL|LANG|LANGUAGE|LC_.*|PATH|LD_LIBRARY_PATH)$/;
 /**
- * Variables that the server must not inherit: the resource's parameters, which may include a password, and the monitor's connection
- * settings. The pgsql agent withholds only the connection settings.
+ * Variables that the server must not inherit: the resource's parameters, which may include a password, and the
+ * monitor's connection settings. The pgsql agent withholds only the connection settings.
  */
 const resourceVariables = /^(OCF_.*|PGUSER|PGPASSWORD)$/;
 
 type ServerEnvironmentValues = { readonly port: number; readonly home: string; readonly libraries: string };
 
 /**
- * Returns all environment variables of the server except PATH. The caller sets the server's PATH only after the process has switched to the
- * service user. Before that switch the process runs as root, and must find programs only in the agent's fixed PATH.
+ * Returns all environment variables of the server except PATH. The caller sets the server's PATH only after the process
+ * has switched to the service user. Before that switch the process runs as root, and must find programs only in the
+ * agent's fixed PATH.
  */
 export function buildServerEnvironment(
   agentEnvironment: Environment,
@@ -63,8 +67,8 @@ export function buildServerEnvironment(
 }
 
 /**
- * Returns the server's PATH: Pacemaker's PATH and the directories that the pgsql agent adds. Relative paths are removed, because the server
- * would resolve them against its data directory.
+ * Returns the server's PATH: Pacemaker's PATH and the directories that the pgsql agent adds. Relative paths are
+ * removed, because the server would resolve them against its data directory.
  */
 export function buildServerPath(agentEnvironment: Environment): string {
   const folders = `${agentEnvironment['PATH'] ?? ''}:${programPath}`
@@ -73,15 +77,18 @@ export function buildServerPath(agentEnvironment: Environment): string {
   return [...new Set(folders)].join(':');
 }
 
-/** The OOM score of the postmaster, as in Debian's PostgreSQL unit: if memory is exhausted, the kernel ends the postmaster last. */
+/**
+ * The OOM score of the postmaster, as in Debian's PostgreSQL unit: if memory is exhausted, the kernel ends the
+ * postmaster last.
+ */
 const protectedOomScore = -900;
 
 const oomProtectionScript = `{ read -r now && [ "$now" -gt ${protectedOomScore} ] && echo ${protectedOomScore} >/proc/self/oom_score_adj; } 2>/dev/null </proc/self/oom_score_adj
 exec "$@"`;
 
 /**
- * Returns a command line that runs a program with protection from the OOM killer. Where the OOM score cannot be lowered, as in a container,
- * the program runs unprotected.
+ * Returns a command line that runs a program with protection from the OOM killer. Where the OOM score cannot be
+ * lowered, as in a container, the program runs unprotected.
  */
 export function withOomProtection(argv: Argv): Argv {
   return ['sh', '-c', oomProtectionScript, 'sh', ...argv];

@@ -26,8 +26,8 @@ import { describeStep } from '../steps.ts';
 export async function stopServer(step: NamedStep<'stop server'>, context: ActionContext): Promise<StepOutcome> {
   const postmaster = findOwnPostmaster(context, readOwnPidFile(context));
   if (postmaster === undefined) return killOwnOrphans(context);
-  // The shutdown escalates from fast to immediate to SIGKILL. SIGKILL comes 4 s before the deadline, and the immediate shutdown at least 2
-  // s before SIGKILL, if the time allows.
+  // The shutdown escalates from fast to immediate to SIGKILL. SIGKILL comes 4 s before the deadline, and the immediate
+  // shutdown at least 2 s before SIGKILL, if the time allows.
   const killMs = Math.max(500, timeLeftMs(context) - 4000);
   const fastMs = Math.min(step.fastSeconds * 1000, Math.max(0, killMs - 2000));
   const ended = new Set<string>();
@@ -50,7 +50,10 @@ export async function killOwnOrphans(context: ActionContext): Promise<StepOutcom
     : { failed: { code: 'DEADLINE', step: 'kill orphans', seconds: context.call.timeoutMs / 1000 } };
 }
 
-/** Removes postmaster.pid after the server has ended. Errors are ignored: PostgreSQL ignores the file if no process has its pid. */
+/**
+ * Removes postmaster.pid after the server has ended. Errors are ignored: PostgreSQL ignores the file if no process has
+ * its pid.
+ */
 function removePidFile({ call, user }: ActionContext): void {
   try {
     asServiceUser(user, () => {
@@ -62,15 +65,16 @@ function removePidFile({ call, user }: ActionContext): void {
 }
 
 /**
- * How long a shutdown waits for WAL receivers outside the cluster, in ms. The wait is short, because clients cannot write during a
- * demotion, and a healthy standby receives the last WAL within a second.
+ * How long a shutdown waits for WAL receivers outside the cluster, in ms. The wait is short, because clients cannot
+ * write during a demotion, and a healthy standby receives the last WAL within a second.
  */
 const receiverWaitMs = 5000;
 const archiverWaitMs = 10_000;
 
 /**
- * A fast shutdown waits until all WAL is sent and archived. Returns callbacks, each with a delay in ms, that end the archiver and the
- * connections of WAL receivers outside the cluster. Each call adds the names of the ended processes to `ended`.
+ * A fast shutdown waits until all WAL is sent and archived. Returns callbacks, each with a delay in ms, that end the
+ * archiver and the connections of WAL receivers outside the cluster. Each call adds the names of the ended processes to
+ * `ended`.
  */
 async function buildShutdownBlockerTimers(
   postmaster: Process,
@@ -107,7 +111,9 @@ export function endSessions(context: ActionContext): StepOutcome {
   return {};
 }
 
-/** Returns the connection parameters of the database superuser, for statements that monitor_user is not allowed to run. */
+/**
+ * Returns the connection parameters of the database superuser, for statements that monitor_user is not allowed to run.
+ */
 export function buildSuperuserTarget(context: ActionContext): ConnectionTarget {
   const { pgdba } = context.call.parameters;
   return {
@@ -140,8 +146,8 @@ export async function resumeReplay(context: ActionContext): Promise<StepOutcome>
 
 /** The slot names need no escaping: rules/sync/slots.ts permits only lower-case letters, digits and underscores. */
 const slotSql = {
-  // Terminates the session that uses the slot, and waits up to 2 s for its end. The client takes several seconds to reconnect, so the slot
-  // is still free when the next statement drops it.
+  // Terminates the session that uses the slot, and waits up to 2 s for its end. The client takes several seconds to
+  // reconnect, so the slot is still free when the next statement drops it.
   release: (name: string) =>
     `select pg_terminate_backend(active_pid, 2000) from pg_replication_slots where slot_name = '${name}' and active`,
   drop: (name: string) =>

@@ -1,6 +1,6 @@
-// Creates the directory of the statistics collector, which PostgreSQL before 15 needs. The directory is often in /run, which a reboot
-// empties. The path comes from a file that the service user can write, so that user, not root, creates the directory. Root creates only
-// /run/postgresql.
+// Creates the directory of the statistics collector, which PostgreSQL before 15 needs. The directory is often in /run,
+// which a reboot empties. The path comes from a file that the service user can write, so that user, not root, creates
+// the directory. Root creates only /run/postgresql.
 import { dirname } from 'node:path';
 import { readFirstLine } from '../../lib/host/files/bounded-read.ts';
 import { exists, makeDirectory } from '../../lib/host/files/disk.ts';
@@ -28,8 +28,8 @@ export async function makeStatsDirectory(context: ActionContext): Promise<string
     '-C',
     'stats_temp_directory',
   ] as const;
-  // `postgres -C` prints the value of the setting, with all included files applied. If the command prints no absolute path, the function
-  // creates nothing.
+  // `postgres -C` prints the value of the setting, with all included files applied. If the command prints no absolute
+  // path, the function creates nothing.
   const directory = (await runAsServiceUser(context, query)).stdout.trim();
   if (!directory.startsWith('/') || asServiceUser(context.user, () => exists(directory))) return undefined;
   if (/^(\/var)?\/run\/postgresql\//.test(directory) && !exists(runDirectory))

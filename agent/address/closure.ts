@@ -1,4 +1,5 @@
-// Keeps new connections to the primary's addresses from a standby. A file in /run records the closure, and ends with it at a reboot.
+// Keeps new connections to the primary's addresses from a standby. A file in /run records the closure, and ends with it
+// at a reboot.
 import { deleteFile, exists, makeDirectory, readText, replaceFile } from '../../lib/host/files/disk.ts';
 import { findAddressFamily } from '../../lib/host/network/address.ts';
 import { changeRuleArgv } from '../../lib/host/network/routing-rules.ts';
@@ -33,7 +34,10 @@ function listCommands({ by, addresses, port }: Closure, verb: 'add' | 'del'): re
   return [['nft', [`add table ${table}`, ...(verb === 'add' ? rules : [`delete table ${table}`])].join('; ')]];
 }
 
-/** Neither a missing program nor a missing rule leaves anything to remove. Under SELinux, a shell reports a missing program. */
+/**
+ * Neither a missing program nor a missing rule leaves anything to remove. Under SELinux, a shell reports a missing
+ * program.
+ */
 const isAbsent = ({ code, failure, stderr }: Result): boolean =>
   failure === 'not found' || code === 127 || stderr.includes('No such file');
 

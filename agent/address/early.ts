@@ -1,5 +1,5 @@
-// Lets clients reach a new primary before IPaddr2 has started. An early address is a virtual IP with the prefix 32, which the kernel removes
-// after a few seconds. IPaddr2 adds its own beside it. docs/decisions/0065.
+// Lets clients reach a new primary before IPaddr2 has started. An early address is a virtual IP with the prefix 32,
+// which the kernel removes after a few seconds. IPaddr2 adds its own beside it. docs/decisions/0065.
 import { networkInterfaces } from 'node:os';
 import { isExecutableFile } from '../../lib/host/files/disk.ts';
 import { findEnclosingNetwork, isInNetwork } from '../../lib/host/network/address.ts';

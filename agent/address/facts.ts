@@ -41,7 +41,10 @@ export async function addAddressFacts(
   return { ...snapshot, addresses: { isClosed, held, due, early: plain.flatMap(findEarlyAddress) } };
 }
 
-/** Reads the CIB again, because the former primary's addresses stop during the promotion. Without that CIB, no address is due. */
+/**
+ * Reads the CIB again, because the former primary's addresses stop during the promotion. Without that CIB, no address
+ * is due.
+ */
 async function queryDueAddresses(
   plain: readonly PrimaryAddress[],
   context: ActionContext,

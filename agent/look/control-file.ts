@@ -21,8 +21,9 @@ export function readControlData({ call, user, exec, deadline }: ControlDataConte
 const maxControlDataMs = 5000;
 
 /**
- * Returns the time limit of pg_controldata in ms. A read may block forever if the disk has failed, or if a named pipe has replaced
- * pg_control. An action reads pg_control several times, so each read gets at most a third of the remaining time.
+ * Returns the time limit of pg_controldata in ms. A read may block forever if the disk has failed, or if a named pipe
+ * has replaced pg_control. An action reads pg_control several times, so each read gets at most a third of the remaining
+ * time.
  */
 export function calculateControlDataTimeoutMs(access: Pick<ControlDataContext, 'deadline'>): number {
   return Math.min(maxControlDataMs, timeLeftMs(access) / 3);

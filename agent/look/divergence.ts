@@ -1,5 +1,5 @@
-// Finds out whether this node's data have diverged from the primary's. The agent reads this node's timeline history and end of WAL from
-// files, and compares both with the values that the primary reports.
+// Finds out whether this node's data have diverged from the primary's. The agent reads this node's timeline history and
+// end of WAL from files, and compares both with the values that the primary reports.
 import { join } from 'node:path';
 import { readByteRange } from '../../lib/host/files/bounded-read.ts';
 import { monotonicMs } from '../../lib/host/clock.ts';
@@ -58,8 +58,8 @@ export function describeComparedServers(context: PrimaryConnectionContext): Comp
 }
 
 /**
- * Compares this node's timelines and WAL with the primary's, and returns the result. The verdict is `unknown` if the local files or the
- * primary's answers cannot be read.
+ * Compares this node's timelines and WAL with the primary's, and returns the result. The verdict is `unknown` if the
+ * local files or the primary's answers cannot be read.
  */
 export async function gatherDivergenceEvidence(servers: ComparedServers): Promise<DivergenceEvidence> {
   try {
@@ -86,7 +86,10 @@ export async function gatherDivergenceEvidence(servers: ComparedServers): Promis
   }
 }
 
-/** The only evidence for partly rewound data, which cannot be compared; undefined if a server answers at the primary's address. */
+/**
+ * The only evidence for partly rewound data, which cannot be compared; undefined if a server answers at the primary's
+ * address.
+ */
 export async function findSilentPrimary(servers: ComparedServers): Promise<DivergenceEvidence | undefined> {
   try {
     const other = await servers.withPrimary(servers.queryHistory);
@@ -98,8 +101,8 @@ export async function findSilentPrimary(servers: ComparedServers): Promise<Diver
 }
 
 /**
- * Returns true if this node and the primary have the same system identifier. This comparison still works if the local WAL is damaged or
- * missing.
+ * Returns true if this node and the primary have the same system identifier. This comparison still works if the local
+ * WAL is damaged or missing.
  */
 async function hasSameSystemIdentifier(servers: ComparedServers): Promise<boolean> {
   try {
@@ -124,8 +127,8 @@ type WalComparison = { readonly bytes: ByteComparison; readonly gone?: string | 
 const skippedComparison: WalComparison = { bytes: 'not there' };
 
 /**
- * Compares one range of the primary's WAL with that of this node. The result is `not there` if the segment of either server does not cover
- * the whole range.
+ * Compares one range of the primary's WAL with that of this node. The result is `not there` if the segment of either
+ * server does not cover the whole range.
  */
 async function compareWal(
   servers: ComparedServers,
@@ -139,7 +142,8 @@ async function compareWal(
     theirs:
       readByteRange(join(primary.folder, file), range) ?? readByteRange(join(primary.folder, `${file}.partial`), range),
     ours: readByteRange(own, range),
-    // False if the range ends at a segment boundary. Streaming then starts with the next segment, and does not need this one.
+    // False if the range ends at a segment boundary. Streaming then starts with the next segment, and does not need
+    // this one.
     hasMore: readByteRange(own, { from: range.to, to: range.to + 1 }) !== undefined,
   }));
   const gone = hasMore ? describeMissingSegment(received.stderr) : undefined;
@@ -148,8 +152,8 @@ async function compareWal(
 }
 
 /**
- * Compares the bytes of this node with those received from the primary. Throws `OperationalError` if the transfer has failed for another
- * reason than a segment that the primary has removed.
+ * Compares the bytes of this node with those received from the primary. Throws `OperationalError` if the transfer has
+ * failed for another reason than a segment that the primary has removed.
  */
 export function compareReceivedBytes(
   ours: Buffer | undefined,
@@ -164,7 +168,10 @@ export function compareReceivedBytes(
   throw new WalNotReceived(`the primary's WAL was not received and not compared: ${failure ?? extractErrors(stderr)}`);
 }
 
-/** Fetches one segment of the primary's WAL with pg_receivewal, up to the LSN `to`. The primary's WAL must reach that LSN. */
+/**
+ * Fetches one segment of the primary's WAL with pg_receivewal, up to the LSN `to`. The primary's WAL must reach that
+ * LSN.
+ */
 async function receiveSegment(
   servers: ComparedServers,
   primary: ServiceClient,
@@ -180,7 +187,9 @@ async function receiveSegment(
 
 type NextSegmentFacts = { readonly other: PrimaryHistoryAnswer; readonly written: Lsn; readonly control: ControlData };
 
-/** Returns an error message if this node's WAL ends at a segment boundary and the primary has removed the next segment. */
+/**
+ * Returns an error message if this node's WAL ends at a segment boundary and the primary has removed the next segment.
+ */
 async function findMissingNextSegment(
   servers: ComparedServers,
   primary: ServiceClient,
@@ -195,8 +204,8 @@ async function findMissingNextSegment(
 }
 
 /**
- * Returns an error message if the primary has removed the WAL at the LSN `at`, from which a rewound server would replay. Returns undefined
- * if the primary has that WAL or does not answer.
+ * Returns an error message if the primary has removed the WAL at the LSN `at`, from which a rewound server would
+ * replay. Returns undefined if the primary has that WAL or does not answer.
  */
 export async function findMissingSegmentAt(servers: ComparedServers, at: Lsn): Promise<string | undefined> {
   const { segmentBytes } = await servers.readControl();

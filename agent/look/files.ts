@@ -1,5 +1,5 @@
-// Reads the files of the server and the agent for a snapshot. These files belong to the service user, so the agent reads them as that
-// user.
+// Reads the files of the server and the agent for a snapshot. These files belong to the service user, so the agent
+// reads them as that user.
 import { dirname } from 'node:path';
 import { exists, isMissing, readChangeTimeMs, realPath } from '../../lib/host/files/disk.ts';
 import { readTextIfSmall } from '../../lib/host/files/bounded-read.ts';
@@ -67,8 +67,8 @@ function readTmpdirFiles(tmpdir: string): TmpdirFiles {
 }
 
 /**
- * Returns whether PGSQL.lock exists, and whether its content marks a rogue: a server that ran as a primary although the cluster had not
- * promoted it. An unreadable file counts as present.
+ * Returns whether PGSQL.lock exists, and whether its content marks a rogue: a server that ran as a primary although the
+ * cluster had not promoted it. An unreadable file counts as present.
  */
 function readLock(file: string): Pick<Snapshot, 'lock' | 'rogueLock'> {
   const lock = !isMissing(file);
@@ -97,9 +97,9 @@ export function readOwnPidFile({ call, user }: Pick<ActionContext, 'call' | 'use
 /** Returns the data directory, user and bindir by which a process of this server is recognised. */
 export function buildServerIdentity({ call, user }: Pick<ActionContext, 'call' | 'user'>): ServerIdentity {
   const { pgdata, pgctl } = call.parameters;
-  // The caller passes root (uid 0) if the service user does not exist, and no other owner of the data directory is known. A stop then ends
-  // the postmaster of this data directory, whichever user runs it. Without this exception the stop would fail, and the node would be
-  // fenced.
+  // The caller passes root (uid 0) if the service user does not exist, and no other owner of the data directory is
+  // known. A stop then ends the postmaster of this data directory, whichever user runs it. Without this exception the
+  // stop would fail, and the node would be fenced.
   return { data: pgdata, uid: user.uid === 0 ? undefined : user.uid, programs: dirname(realPath(pgctl)) };
 }
 

@@ -1,5 +1,5 @@
-// Keeps a standby from following a foreign timeline: one that is not in the primary's history. The checks run before a start, and again
-// after a failed start.
+// Keeps a standby from following a foreign timeline: one that is not in the primary's history. The checks run before a
+// start, and again after a failed start.
 import { basename, join } from 'node:path';
 import { exists, listDirectory, readText, renameFile } from '../../lib/host/files/disk.ts';
 import { OperationalError } from '../../lib/host/processes/exec.ts';
@@ -15,11 +15,15 @@ import { readControlData } from './control-file.ts';
 import { withPrimaryClient, queryPrimaryHistory } from './primary-connection.ts';
 import { timeLeftMs, type ActionContext } from '../context.ts';
 
-/** How long a start waits for the primary to report its timeline history. Without an answer, the start continues without that history. */
+/**
+ * How long a start waits for the primary to report its timeline history. Without an answer, the start continues without
+ * that history.
+ */
 const maxPrimaryWaitMs = 3000;
 
 /**
- * Returns the environment variable by which `cfha wal restore` gets the primary's timeline history. Empty if the primary does not answer.
+ * Returns the environment variable by which `cfha wal restore` gets the primary's timeline history. Empty if the
+ * primary does not answer.
  */
 export async function buildRestoreCommandEnvironment(context: ActionContext): Promise<Record<string, string>> {
   const where = { ...context, deadline: context.deadline - Math.max(0, timeLeftMs(context) - 2 * maxPrimaryWaitMs) };
@@ -34,9 +38,10 @@ export async function buildRestoreCommandEnvironment(context: ActionContext): Pr
 type CheckedHistoryFile = { readonly path: string; readonly timeline: number; readonly why: string | undefined };
 
 /**
- * Appends `.foreign` to the names of the newest timeline history files in pg_wal, if recovery cannot lead from this node's data to their
- * timelines. PostgreSQL does not start with such a file. Once restore_command has fetched the file, it stays in pg_wal and would block
- * every later start. Returns the names of the renamed files with the reasons, as text; undefined if none was renamed.
+ * Appends `.foreign` to the names of the newest timeline history files in pg_wal, if recovery cannot lead from this
+ * node's data to their timelines. PostgreSQL does not start with such a file. Once restore_command has fetched the
+ * file, it stays in pg_wal and would block every later start. Returns the names of the renamed files with the reasons,
+ * as text; undefined if none was renamed.
  */
 export async function renameForeignHistoryFiles(context: ActionContext): Promise<string | undefined> {
   const folder = join(context.call.parameters.pgdata, 'pg_wal');
@@ -49,8 +54,8 @@ export async function renameForeignHistoryFiles(context: ActionContext): Promise
 }
 
 /**
- * Returns the names of the timeline history files, newest first. Returns none without standby.signal, because only a standby follows a
- * newer timeline.
+ * Returns the names of the timeline history files, newest first. Returns none without standby.signal, because only a
+ * standby follows a newer timeline.
  */
 function listHistoryFiles(folder: string): readonly string[] {
   if (!exists(join(folder, '../standby.signal'))) return [];
@@ -60,7 +65,10 @@ function listHistoryFiles(folder: string): readonly string[] {
     .toReversed();
 }
 
-/** Renames the history files that are newer than the newest one that the server can use. `newest`: the names, newest first. */
+/**
+ * Renames the history files that are newer than the newest one that the server can use. `newest`: the names, newest
+ * first.
+ */
 function renameUnusableFiles(
   newest: readonly string[],
   folder: string,

@@ -11,8 +11,8 @@ import { disableNewerTimeouts } from '../../lib/postgres/client/session-settings
 import { timeLeftMs, type ActionContext } from '../context.ts';
 
 /**
- * Returns the parameters of the agent's connection to the local server. The values are those with which the pgsql agent would call psql.
- * `passfile`: the text of the password file, if the caller has read it already.
+ * Returns the parameters of the agent's connection to the local server. The values are those with which the pgsql agent
+ * would call psql. `passfile`: the text of the password file, if the caller has read it already.
  */
 export function buildAgentConnectionTarget(
   context: ActionContext,
@@ -38,9 +38,10 @@ export function buildAgentConnectionTarget(
 }
 
 /**
- * Selects the database to connect to, and avoids template databases, because CREATE DATABASE locks its template. With synchronous
- * replication, the lock lasts until a standby has confirmed the commit. A session in the template would wait, or make CREATE DATABASE fail.
- * So the agent connects to a template database only if the server refuses a session in `postgres`.
+ * Selects the database to connect to, and avoids template databases, because CREATE DATABASE locks its template. With
+ * synchronous replication, the lock lasts until a standby has confirmed the commit. A session in the template would
+ * wait, or make CREATE DATABASE fail. So the agent connects to a template database only if the server refuses a session
+ * in `postgres`.
  */
 function selectDatabases({
   pgdb,
@@ -51,8 +52,8 @@ function selectDatabases({
 const templateDatabases = ['template0', 'template1'];
 
 /**
- * Returns the password of a database user. For monitor_user, the parameter monitor_password takes precedence. Otherwise the password comes
- * from the file that the parameter passfile names, by default the service user's ~/.pgpass.
+ * Returns the password of a database user. For monitor_user, the parameter monitor_password takes precedence. Otherwise
+ * the password comes from the file that the parameter passfile names, by default the service user's ~/.pgpass.
  */
 export function findServerPassword(user: string, context: ActionContext, passfile?: string): string | undefined {
   const p = context.call.parameters;
@@ -68,8 +69,8 @@ export function findServerPassword(user: string, context: ActionContext, passfil
 }
 
 /**
- * Returns the text of the password file, or an empty string if the file cannot be read. Like libpq, the function ignores a ~/.pgpass that
- * other users may read.
+ * Returns the text of the password file, or an empty string if the file cannot be read. Like libpq, the function
+ * ignores a ~/.pgpass that other users may read.
  */
 export function readPassfile({ call: { parameters: p }, user }: Pick<ActionContext, 'call' | 'user'>): string {
   const file = p.passfile === '' ? join(user.home, '.pgpass') : p.passfile;
@@ -86,8 +87,8 @@ function selectHost({ pghost, socketdir }: HostParameters): string | undefined {
 }
 
 /**
- * Returns the host names by which libpq finds this server in a password file. The default socket matches `localhost`, any other socket
- * matches its directory and `localhost`, and TCP matches the host name.
+ * Returns the host names by which libpq finds this server in a password file. The default socket matches `localhost`,
+ * any other socket matches its directory and `localhost`, and TCP matches the host name.
  */
 function listPassfileHosts(where: HostParameters): readonly string[] {
   const host = selectHost(where);

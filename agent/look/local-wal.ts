@@ -1,5 +1,6 @@
-// Reads pg_wal for two decisions. The newest timeline shows whether the server was promoted. A comparison of WAL shows whether this standby
-// has the WAL of all other nodes. If so, the standby may be promoted even if its attribute `data-status` marks it as out of date.
+// Reads pg_wal for two decisions. The newest timeline shows whether the server was promoted. A comparison of WAL shows
+// whether this standby has the WAL of all other nodes. If so, the standby may be promoted even if its attribute
+// `data-status` marks it as out of date.
 import { join } from 'node:path';
 import { listDirectory, readText } from '../../lib/host/files/disk.ts';
 import { OperationalError } from '../../lib/host/processes/exec.ts';
@@ -20,8 +21,8 @@ import type { ActionContext } from '../context.ts';
 import { getServerStatus, type HistoryComparison, type Snapshot } from '../snapshot.ts';
 
 /**
- * Adds the newest timeline in pg_wal to the snapshot if `needsWalTimeline` is true. Otherwise adds a comparison with the other nodes' WAL
- * if `needsWalComparison` is true.
+ * Adds the newest timeline in pg_wal to the snapshot if `needsWalTimeline` is true. Otherwise adds a comparison with
+ * the other nodes' WAL if `needsWalComparison` is true.
  */
 export function addLocalWalFacts(
   { action, call, user }: Pick<ActionContext, 'action' | 'call' | 'user'>,
@@ -39,8 +40,8 @@ export function addLocalWalFacts(
 }
 
 /**
- * Compares this node's WAL with the timeline histories and WAL checksums that the other nodes have published. Returns undefined if pg_wal
- * lacks the history file of this node's timeline, or if the server has reported no end of WAL.
+ * Compares this node's WAL with the timeline histories and WAL checksums that the other nodes have published. Returns
+ * undefined if pg_wal lacks the history file of this node's timeline, or if the server has reported no end of WAL.
  */
 function compareWithPeers(snapshot: Snapshot, call: AgentCall): HistoryComparison | undefined {
   const { pgdata } = call.parameters;

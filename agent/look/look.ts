@@ -1,5 +1,5 @@
-// Takes a snapshot (a look): reads the facts about the server and the cluster from which the agent decides. This file decides only which
-// queries are needed, and their order.
+// Takes a snapshot (a look): reads the facts about the server and the cluster from which the agent decides. This file
+// decides only which queries are needed, and their order.
 import { setTimeout as sleep } from 'node:timers/promises';
 import { monotonicMs, timeOfDayMs } from '../../lib/host/clock.ts';
 import { listDirectory } from '../../lib/host/files/disk.ts';
@@ -42,8 +42,9 @@ import { getServerStatus, type StatusQueryResult, type Snapshot } from '../snaps
 import { checkForLostSocket } from '../../lib/postgres/client/lost-socket.ts';
 
 /**
- * The copy of the CIB that the agent caches during one action. The action reads the CIB once, and applies its own attribute writes to this
- * cache. An action that waits for other nodes or for quorum resets `isClusterRead`, and then reads the CIB again.
+ * The copy of the CIB that the agent caches during one action. The action reads the CIB once, and applies its own
+ * attribute writes to this cache. An action that waits for other nodes or for quorum resets `isClusterRead`, and then
+ * reads the CIB again.
  */
 export type ActionCache = RecoveryMemory & {
   cluster: Cluster | undefined;
@@ -51,7 +52,10 @@ export type ActionCache = RecoveryMemory & {
   cib?: Cib;
   clusterFailure: string | undefined;
   isClusterRead: boolean;
-  /** The time when the last step ended, in ms of the monotonic clock. Before the first step: the time when the action started. */
+  /**
+   * The time when the last step ended, in ms of the monotonic clock. Before the first step: the time when the action
+   * started.
+   */
   lastStepMs: number;
 };
 
@@ -114,8 +118,8 @@ function inspectWalSenders(
 }
 
 /**
- * Returns the time until which the action may wait for a change. In the background job that rewinds or clones this node, the time limit
- * restarts after each step, because a base backup may take hours.
+ * Returns the time until which the action may wait for a change. In the background job that rewinds or clones this
+ * node, the time limit restarts after each step, because a base backup may take hours.
  */
 export function calculateWaitDeadline(
   { deadline, maxWaitMs }: ActionContext,
@@ -175,7 +179,10 @@ async function queryServer(
   return runMonitorSql(extra.sql, { ...at, settings: 'of the server' }, answer);
 }
 
-/** Parses the server's reply to the status query. An unreadable row counts as a failure of the server, not as a bug of the agent. */
+/**
+ * Parses the server's reply to the status query. An unreadable row counts as a failure of the server, not as a bug of
+ * the agent.
+ */
 function parseServerAnswer(first: QueryResult | undefined): { answer: ServerStatus } | { failure: SessionFailure } {
   if (first === undefined) return { failure: { kind: 'failed', message: 'no answer' } };
   if ('failure' in first) return first;
@@ -188,8 +195,8 @@ function parseServerAnswer(first: QueryResult | undefined): { answer: ServerStat
 }
 
 /**
- * Runs monitor_sql in a session of its own with the server's settings, as the pgsql agent does with psql. Adds its error to `answer`.
- * A refused login is no result of the statement, and is returned as the failure of the session.
+ * Runs monitor_sql in a session of its own with the server's settings, as the pgsql agent does with psql. Adds its
+ * error to `answer`. A refused login is no result of the statement, and is returned as the failure of the session.
  */
 async function runMonitorSql(sql: string, at: ConnectionTarget, answer: ServerStatus): Promise<StatusQueryResult> {
   const statements = [sql];
@@ -200,8 +207,8 @@ async function runMonitorSql(sql: string, at: ConnectionTarget, answer: ServerSt
 }
 
 /**
- * For a standby without a WAL receiver, raises the timeline in the server's status to the newest timeline in pg_wal. PostgreSQL reports the
- * timeline of the last received WAL only while a WAL receiver runs.
+ * For a standby without a WAL receiver, raises the timeline in the server's status to the newest timeline in pg_wal.
+ * PostgreSQL reports the timeline of the last received WAL only while a WAL receiver runs.
  */
 function addNewestTimeline(answer: ServerStatus, context: ActionContext): ServerStatus {
   if (!answer.inRecovery || answer.walReceiver) return answer;
@@ -211,9 +218,10 @@ function addNewestTimeline(answer: ServerStatus, context: ActionContext): Server
 }
 
 /**
- * Returns the statement in monitor_sql if the agent must run that statement. The default statement is never run, because the agent's status
- * query already shows that the server answers. Like the pgsql agent, this agent does not run monitor_sql on a standby of a promotable
- * clone. `always` is true in all other cases: the statement then runs on a standby too.
+ * Returns the statement in monitor_sql if the agent must run that statement. The default statement is never run,
+ * because the agent's status query already shows that the server answers. Like the pgsql agent, this agent does not run
+ * monitor_sql on a standby of a promotable clone. `always` is true in all other cases: the statement then runs on a
+ * standby too.
  */
 function selectMonitorSql({
   action,
@@ -227,7 +235,10 @@ function selectMonitorSql({
 
 type ShutdownFacts = Pick<Snapshot, 'cleanShutdown' | 'shutdownAt'> & { readonly control?: Result };
 
-/** Reads from pg_control whether the server was shut down cleanly. Only a demotion with demote_to=standby needs this fact. */
+/**
+ * Reads from pg_control whether the server was shut down cleanly. Only a demotion with demote_to=standby needs this
+ * fact.
+ */
 async function readShutdownFacts({
   action,
   call: { parameters: p },
@@ -255,8 +266,8 @@ function calculateCibTimeoutMs(context: Pick<ActionContext, 'deadline'>): number
 }
 
 /**
- * Returns the CIB that the agent's start script (meta/launcher.ts) has prefetched. Queries the CIB if the script's query is missing or has
- * failed.
+ * Returns the CIB that the agent's start script (meta/launcher.ts) has prefetched. Queries the CIB if the script's
+ * query is missing or has failed.
  */
 async function readPrefetchedOrCurrentCib(context: ActionContext): Promise<Result> {
   return (await context.prefetched?.read(calculateCibTimeoutMs(context))) ?? queryCib(context);

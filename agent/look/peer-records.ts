@@ -8,8 +8,8 @@ import { isProbeWithoutQuorum, listOnlinePeers } from '../rules/sync/record-proo
 import type { Snapshot } from '../snapshot.ts';
 
 /**
- * Time limit for the query of another node's CIB copy. A node that has just lost its connection does not answer, and the next monitor
- * queries it again.
+ * Time limit for the query of another node's CIB copy. A node that has just lost its connection does not answer, and
+ * the next monitor queries it again.
  */
 const peerCibTimeoutMs = 3000;
 
@@ -28,20 +28,24 @@ export async function queryPeerDataStatus(
   return Object.fromEntries(await Promise.all(answers));
 }
 
-/** Merges a newly read CIB (`now`) with the action's cached CIB (`known`), which includes the attributes that this action has written. */
+/**
+ * Merges a newly read CIB (`now`) with the action's cached CIB (`known`), which includes the attributes that this
+ * action has written.
+ */
 export function mergeWithCachedCib(
   known: Cluster | undefined,
   now: Cluster,
   { action, call }: { readonly action: string; readonly call: AgentCall },
 ): Cluster {
-  // A probe that waits for quorum uses the new CIB unchanged. That probe has written no attributes, and needs those of the other nodes.
+  // A probe that waits for quorum uses the new CIB unchanged. That probe has written no attributes, and needs those of
+  // the other nodes.
   if (known === undefined || isProbeWithoutQuorum(known, call)) return now;
   return action === 'promote' ? updateMembership(known, now) : keepTransientAttributes(call.node, known, now);
 }
 
 /**
- * Returns the current CIB with the cached transient attributes of one node. The current CIB may lack this action's own writes, because
- * transient attributes reach the CIB with a short delay.
+ * Returns the current CIB with the cached transient attributes of one node. The current CIB may lack this action's own
+ * writes, because transient attributes reach the CIB with a short delay.
  */
 function keepTransientAttributes(name: string, known: Cluster, now: Cluster): Cluster {
   const [cached, current] = [getOwn(known.nodes, name), getOwn(now.nodes, name)];
@@ -51,8 +55,8 @@ function keepTransientAttributes(name: string, known: Cluster, now: Cluster): Cl
 }
 
 /**
- * Returns the current CIB (`now`) with the node attributes of the cached CIB (`known`), because this action may have written some of these
- * attributes. An offline node keeps only its permanent attributes from the cache.
+ * Returns the current CIB (`now`) with the node attributes of the cached CIB (`known`), because this action may have
+ * written some of these attributes. An offline node keeps only its permanent attributes from the cache.
  */
 export function updateMembership(known: Cluster, now: Cluster): Cluster {
   const nodes = Object.entries(now.nodes).map(([name, node]): [string, ClusterNode] => {

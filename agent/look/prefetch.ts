@@ -1,5 +1,5 @@
-// Reads the output of the CIB query that the agent's start script (the launcher, meta/launcher.ts) has started. The query runs while the
-// agent's executable is loading.
+// Reads the output of the CIB query that the agent's start script (the launcher, meta/launcher.ts) has started. The
+// query runs while the agent's executable is loading.
 import { fstatSync } from 'node:fs';
 import { Socket } from 'node:net';
 import type { Result } from '../../lib/host/processes/exec.ts';
@@ -9,8 +9,8 @@ import type { Environment } from '../invocation.ts';
 
 export type PrefetchedCib = {
   /**
-   * Returns the output of cibadmin; undefined if the output is incomplete or cibadmin takes longer than `timeoutMs`. The caller must then
-   * query the CIB.
+   * Returns the output of cibadmin; undefined if the output is incomplete or cibadmin takes longer than `timeoutMs`.
+   * The caller must then query the CIB.
    */
   readonly read: (timeoutMs: number) => Promise<Result | undefined>;
   /** Ends the cibadmin process. */

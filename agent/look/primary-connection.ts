@@ -1,5 +1,5 @@
-// Connects to the primary with the same connection parameters as this node's standby. The agent writes the connection parameters of
-// recovery.conf to a libpq service file.
+// Connects to the primary with the same connection parameters as this node's standby. The agent writes the connection
+// parameters of recovery.conf to a libpq service file.
 import { join } from 'node:path';
 import { monotonicMs } from '../../lib/host/clock.ts';
 import type { Exec } from '../../lib/host/processes/exec.ts';
@@ -23,8 +23,8 @@ export type PrimaryConnectionContext = {
 };
 
 /**
- * Calls `ask` with a client for the primary. The client's libpq service file has two entries. `replication` connects as a standby does, and
- * `database` is an ordinary connection, which pg_rewind needs.
+ * Calls `ask` with a client for the primary. The client's libpq service file has two entries. `replication` connects as
+ * a standby does, and `database` is an ordinary connection, which pg_rewind needs.
  */
 export async function withPrimaryClient<T>(
   context: PrimaryConnectionContext,
@@ -47,8 +47,8 @@ function buildServiceFilePrefix({ call }: PrimaryConnectionContext): string {
 }
 
 /**
- * Kills programs that an earlier, killed agent has left running, such as pg_rewind, because these programs would still write into the data
- * directory. Returns when the programs have ended, or at the deadline.
+ * Kills programs that an earlier, killed agent has left running, such as pg_rewind, because these programs would still
+ * write into the data directory. Returns when the programs have ended, or at the deadline.
  */
 export async function killLeftoverPrograms(context: PrimaryConnectionContext): Promise<void> {
   const leftovers = listProcessesInDirectory(buildServiceFilePrefix(context), context.user.uid);
@@ -66,8 +66,8 @@ const transientErrorMessages: Readonly<Record<string, string>> = {
 };
 
 /**
- * Returns the primary's system identifier and timeline history, or why the primary does not answer. Throws `OperationalError` if the answer
- * is not that of a PostgreSQL server.
+ * Returns the primary's system identifier and timeline history, or why the primary does not answer. Throws
+ * `OperationalError` if the answer is not that of a PostgreSQL server.
  */
 export function queryPrimaryHistory(
   { call, deadline }: PrimaryConnectionContext,

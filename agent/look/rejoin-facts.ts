@@ -1,5 +1,5 @@
-// Collects the facts that decide whether this node needs a rewind or a base backup to become a standby again (a rejoin). Most of these
-// facts are needed only before a start.
+// Collects the facts that decide whether this node needs a rewind or a base backup to become a standby again (a
+// rejoin). Most of these facts are needed only before a start.
 import { join } from 'node:path';
 import { exists, listDirectory } from '../../lib/host/files/disk.ts';
 import { asPathOwner, asServiceUser } from '../../lib/host/files/as-owner.ts';
@@ -29,8 +29,8 @@ import type { PreservedWal, Snapshot, BaseBackupFacts } from '../snapshot.ts';
 import { readOwnDelaySeconds } from '../rules/settings/replay-delay.ts';
 
 /**
- * Returns the path of the folder in which the agent saves a copy of diverged WAL (the preserved WAL) before a rewind or clone. The folder
- * belongs to the service user.
+ * Returns the path of the folder in which the agent saves a copy of diverged WAL (the preserved WAL) before a rewind or
+ * clone. The folder belongs to the service user.
  */
 export function buildPreservedWalPath(name: string, { call }: Pick<ActionContext, 'call'>): string {
   if (!isPreservedWalName(name)) throw new Error(`${name} is not a valid folder name for preserved WAL`);
@@ -38,8 +38,8 @@ export function buildPreservedWalPath(name: string, { call }: Pick<ActionContext
 }
 
 /**
- * Returns the state of the background job, and before a start also the state of the data directory. The job is the systemd unit that
- * rewinds or clones this node.
+ * Returns the state of the background job, and before a start also the state of the data directory. The job is the
+ * systemd unit that rewinds or clones this node.
  */
 export async function readRejoinFacts(context: ActionContext, alive: boolean): Promise<Partial<Snapshot>> {
   const { action, call, exec } = context;
@@ -53,7 +53,8 @@ export async function readRejoinFacts(context: ActionContext, alive: boolean): P
     isJob: context.job === true,
     failedCopy: readFailedBackup(call.resource),
     rewinding: readStartedRewind(call),
-    // The files are read as the path's owner, because a data directory on a newly mounted volume may still belong to root.
+    // The files are read as the path's owner, because a data directory on a newly mounted volume may still belong to
+    // root.
     ...asPathOwner(`${pgdata}/PG_VERSION`, context.user, () => readDataFacts(pgdata, alive)),
   };
 }
@@ -68,8 +69,8 @@ function readDataFacts(pgdata: string, alive: boolean): Pick<Snapshot, 'copy' | 
 }
 
 /**
- * Adds the comparison with the primary's data to the snapshot, and before a start also the state of the preserved WAL. The agent needs the
- * comparison before a start, and while the primary records this standby as not streaming.
+ * Adds the comparison with the primary's data to the snapshot, and before a start also the state of the preserved WAL.
+ * The agent needs the comparison before a start, and while the primary records this standby as not streaming.
  */
 export async function addRejoinFacts(context: ActionContext, seen: Snapshot): Promise<Snapshot> {
   return needsStandbyDivergenceCheck(context.action, seen, context.call)
@@ -81,7 +82,8 @@ export async function addRejoinFacts(context: ActionContext, seen: Snapshot): Pr
 }
 
 /**
- * Before the start of a stopped server, adds the comparison with the primary, the preserved WAL and the size of a base backup, as needed.
+ * Before the start of a stopped server, adds the comparison with the primary, the preserved WAL and the size of a base
+ * backup, as needed.
  */
 export async function addStartFacts(context: ActionContext, seen: Snapshot): Promise<Snapshot> {
   if (context.action !== 'start' || seen.postmaster !== undefined || seen.job?.state === 'runs') return seen;
@@ -102,8 +104,8 @@ async function gatherStartEvidence(context: ActionContext, seen: Snapshot): Prom
 }
 
 /**
- * A comparison reads all WAL that is not replayed yet, which may be that of days on a delayed reader. Such a reader keeps half of the
- * action's time for its start. If it has diverged, a monitor finds that at the end of its WAL.
+ * A comparison reads all WAL that is not replayed yet, which may be that of days on a delayed reader. Such a reader
+ * keeps half of the action's time for its start. If it has diverged, a monitor finds that at the end of its WAL.
  */
 function limitComparison(context: ActionContext, snapshot: Snapshot): ActionContext {
   const isLimited = context.job !== true && !snapshot.lock && readOwnDelaySeconds({ snapshot, call: context.call }) > 0;
@@ -119,7 +121,10 @@ export async function findUnarchivedWal(before: Lsn, context: ActionContext): Pr
   return asServiceUser(context.user, () => listUnarchivedWal(join(data, 'pg_wal'), before, control));
 }
 
-/** A standby marks what it receives as archived, so a mark `.ready` is from a time as the primary. A copy has only the primary's WAL. */
+/**
+ * A standby marks what it receives as archived, so a mark `.ready` is from a time as the primary. A copy has only the
+ * primary's WAL.
+ */
 async function hasUnarchivedWal(
   seen: Snapshot,
   evidence: Snapshot['evidence'],
@@ -144,7 +149,10 @@ async function addBaseBackupFacts(snapshot: Snapshot, context: ActionContext): P
     : snapshot;
 }
 
-/** Returns the state of the saved copy of this node's diverged WAL; undefined if no rewind is unfinished and no divergence is known. */
+/**
+ * Returns the state of the saved copy of this node's diverged WAL; undefined if no rewind is unfinished and no
+ * divergence is known.
+ */
 function findPreservedWal(
   { rewinding }: Snapshot,
   evidence: Snapshot['evidence'],
@@ -156,7 +164,10 @@ function findPreservedWal(
     : undefined;
 }
 
-/** Returns the state of preserved WAL. The preserved WAL is incomplete if it does not reach `end`, the end of the diverged WAL. */
+/**
+ * Returns the state of preserved WAL. The preserved WAL is incomplete if it does not reach `end`, the end of the
+ * diverged WAL.
+ */
 function readPreservedWal(name: string, end: string | undefined, context: ActionContext): PreservedWal {
   const record = readPreservedWalRecord(context.call, name);
   const control = `${buildPreservedWalPath(name, context)}/pg_control`;
@@ -168,7 +179,10 @@ function readPreservedWal(name: string, end: string | undefined, context: Action
   };
 }
 
-/** Runs a program as the service user, in the directory in which `killLeftoverPrograms` finds it after the agent was killed. */
+/**
+ * Runs a program as the service user, in the directory in which `killLeftoverPrograms` finds it after the agent was
+ * killed.
+ */
 export function runRejoinProgram(context: ActionContext, argv: Argv, timeoutMs = timeLeftMs(context)): Promise<Result> {
   return withPrimaryClient(context, ({ folder }) =>
     execAs(context.user, context.exec)({ argv, cwd: folder, timeoutMs }),
@@ -196,7 +210,8 @@ export async function querySourceSize(context: ActionContext, timeoutMs: number)
 }
 
 async function queryBaseBackupFacts(context: ActionContext): Promise<BaseBackupFacts> {
-  // Measuring reads the size of every file. The background job has no deadline, and so gives a large database more time.
+  // Measuring reads the size of every file. The background job has no deadline, and so gives a large database more
+  // time.
   const limitMs = (): number => Math.min(context.job === true ? 600_000 : 10_000, timeLeftMs(context) / 2);
   try {
     const source = await querySourceSize(context, limitMs());

@@ -37,8 +37,8 @@ export async function addConfiguredSettings(
 }
 
 /**
- * Returns the settings in the configuration files and start options. `pid`: the pid of the postmaster, if one runs; its command line is
- * read too.
+ * Returns the settings in the configuration files and start options. `pid`: the pid of the postmaster, if one runs; its
+ * command line is read too.
  */
 export async function readEffectiveSettings(
   context: ActionContext,
@@ -57,7 +57,10 @@ export async function readEffectiveSettings(
   }
 }
 
-/** Returns the primary's values of limits such as max_connections, as this node's pg_control records them; undefined if unreadable. */
+/**
+ * Returns the primary's values of limits such as max_connections, as this node's pg_control records them; undefined if
+ * unreadable.
+ */
 async function readPrimaryLimits(
   { call: { parameters: p }, user, exec, deadline }: ActionContext,
   control?: Result,
@@ -74,8 +77,8 @@ async function readPrimaryLimits(
 }
 
 /**
- * Reads the settings in `relevantSettingNames`. With `beforeStart`, the result includes the settings in the files that the start is about
- * to write.
+ * Reads the settings in `relevantSettingNames`. With `beforeStart`, the result includes the settings in the files that
+ * the start is about to write.
  */
 function readRelevantSettings({ call }: ActionContext, beforeStart: boolean): Settings {
   const { config, pgdata, start_opt: startOptions, ctl_opt: ctlOptions } = call.parameters;
@@ -91,12 +94,18 @@ function readRelevantSettings({ call }: ActionContext, beforeStart: boolean): Se
   return Object.fromEntries(needed);
 }
 
-/** Returns the server options that ctl_opt contains. pg_ctl accepts several `-o` options, and passes all of them to the server. */
+/**
+ * Returns the server options that ctl_opt contains. pg_ctl accepts several `-o` options, and passes all of them to the
+ * server.
+ */
 function extractServerOptions(ctlOptions: string): string {
   return [...` ${ctlOptions}`.matchAll(/\s-o\s*(\S+)/g)].map(([, option = '']) => option).join(' ');
 }
 
-/** Returns a reader that shows the configuration files as they will be after the start has written the agent's files and include lines. */
+/**
+ * Returns a reader that shows the configuration files as they will be after the start has written the agent's files and
+ * include lines.
+ */
 function createReaderWithPendingFiles(call: ActionContext['call']): ConfigReader['read'] {
   const { config, tmpdir, rep_mode: mode } = call.parameters;
   const [recovery, names] = [`${tmpdir}/recovery.conf`, `${tmpdir}/rep_mode.conf`];
@@ -110,7 +119,9 @@ function createReaderWithPendingFiles(call: ActionContext['call']): ConfigReader
   };
 }
 
-/** Returns true for the setting data_directory if its path resolves to pgdata, because the setting then changes nothing. */
+/**
+ * Returns true for the setting data_directory if its path resolves to pgdata, because the setting then changes nothing.
+ */
 function isSameDataDirectory(name: string, value: string, pgdata: string): boolean {
   if (name !== 'data_directory') return false;
   try {

@@ -1,20 +1,24 @@
-// Ends the processes that delay a fast shutdown, unless a standby of the cluster needs them. A fast shutdown waits until each WAL receiver
-// has all WAL, and until the archiver has archived that WAL. https://www.postgresql.org/docs/current/server-shutdown.html
+// Ends the processes that delay a fast shutdown, unless a standby of the cluster needs them. A fast shutdown waits
+// until each WAL receiver has all WAL, and until the archiver has archived that WAL.
+// https://www.postgresql.org/docs/current/server-shutdown.html
 import { findProcess, sendSignal, type Process } from '../../lib/host/processes/processes.ts';
 import { findArchiver } from '../../lib/postgres/server/children.ts';
 import { query, type ConnectionTarget } from '../../lib/postgres/client/session.ts';
 import type { AgentCall } from '../invocation.ts';
 import { listKnownStandbys } from '../rules/sync/sync-names.ts';
 
-/** A WAL receiver that is not a standby of this resource. `process`: the WAL sender on this node that serves the receiver. */
+/**
+ * A WAL receiver that is not a standby of this resource. `process`: the WAL sender on this node that serves the
+ * receiver.
+ */
 type ExternalReceiver = { readonly process: Process; readonly name: string };
 
 /** Selects the pid of each WAL sender, and the name of the receiver that it serves. Base backups are left out. */
 const walSendersSql = `select pid, application_name as name from pg_stat_replication where state <> 'backup'`;
 
 /**
- * Returns the WAL receivers that are not standbys of this resource; returns none if the server does not answer. Call this function before
- * the shutdown.
+ * Returns the WAL receivers that are not standbys of this resource; returns none if the server does not answer. Call
+ * this function before the shutdown.
  */
 export async function findExternalReceivers(
   postmaster: Process,
@@ -34,8 +38,8 @@ export async function findExternalReceivers(
 }
 
 /**
- * Ends the connections of WAL receivers outside the cluster, and returns a description of each receiver. These receivers can get the
- * missing WAL from the next primary.
+ * Ends the connections of WAL receivers outside the cluster, and returns a description of each receiver. These
+ * receivers can get the missing WAL from the next primary.
  */
 export function endExternalReceivers(receivers: readonly ExternalReceiver[]): readonly string[] {
   return receivers.flatMap(({ process, name }) => {
@@ -45,7 +49,10 @@ export function endExternalReceivers(receivers: readonly ExternalReceiver[]): re
   });
 }
 
-/** Ends the archiver and its archive_command. WAL that is not archived stays in pg_wal until this server is a primary again. */
+/**
+ * Ends the archiver and its archive_command. WAL that is not archived stays in pg_wal until this server is a primary
+ * again.
+ */
 export function endArchiver(postmaster: Process): readonly string[] {
   const found = findArchiver(postmaster);
   if (found === undefined) return [];
@@ -53,7 +60,10 @@ export function endArchiver(postmaster: Process): readonly string[] {
   return ['the archiver'];
 }
 
-/** Sends SIGKILL to an archive_command that has survived `endArchiver`. A command that waits for an NFS server may not react to SIGTERM. */
+/**
+ * Sends SIGKILL to an archive_command that has survived `endArchiver`. A command that waits for an NFS server may not
+ * react to SIGTERM.
+ */
 export function killArchiveCommands(postmaster: Process): void {
   for (const command of findArchiver(postmaster)?.commands ?? []) sendSignal(command, 'SIGKILL');
 }

@@ -1,5 +1,5 @@
-// Reads the free space of the file system of pg_wal, if a standby has logical slots without a consumer. Such slots retain WAL and can fill
-// the disk.
+// Reads the free space of the file system of pg_wal, if a standby has logical slots without a consumer. Such slots
+// retain WAL and can fill the disk.
 import { statfsSync } from 'node:fs';
 import { asServiceUser } from '../../lib/host/files/as-owner.ts';
 import type { ActionContext } from '../context.ts';

@@ -1,6 +1,7 @@
-// Moves the files that describe an unfinished rewind (its record) from tmpdir to the agent's state directory. Earlier versions of the agent
-// stored these files in tmpdir, so the move lets an updated agent finish their rewind. tmpdir belongs to the service user. Root must not
-// keep trusting a file that this user can change, so the agent reads the old record only once.
+// Moves the files that describe an unfinished rewind (its record) from tmpdir to the agent's state directory. Earlier
+// versions of the agent stored these files in tmpdir, so the move lets an updated agent finish their rewind. tmpdir
+// belongs to the service user. Root must not keep trusting a file that this user can change, so the agent reads the old
+// record only once.
 import { readFirstLine, readTextIfSmall } from '../../lib/host/files/bounded-read.ts';
 import { exists, deleteFile } from '../../lib/host/files/disk.ts';
 import { asPathOwner } from '../../lib/host/files/as-owner.ts';
@@ -21,8 +22,8 @@ import type { ActionContext } from '../context.ts';
 const maxRecordBytes = 16 * 1024 * 1024;
 
 /**
- * Moves the rewind record from tmpdir to the agent's state directory at the first `start` action after an update of the agent. Does nothing
- * while the background job runs.
+ * Moves the rewind record from tmpdir to the agent's state directory at the first `start` action after an update of the
+ * agent. Does nothing while the background job runs.
  */
 export async function migrateLegacyRewindRecord(context: ActionContext): Promise<void> {
   const { call } = context;
@@ -35,8 +36,8 @@ export async function migrateLegacyRewindRecord(context: ActionContext): Promise
 }
 
 /**
- * Returns true while another process runs the background job that rewinds or clones this node. That job may belong to an earlier version of
- * the agent, which still uses the old path.
+ * Returns true while another process runs the background job that rewinds or clones this node. That job may belong to
+ * an earlier version of the agent, which still uses the old path.
  */
 async function isRejoinRunning({ job, call, exec }: ActionContext): Promise<boolean> {
   return job !== true && (await readRejoinJobState(call.resource, exec))?.state === 'runs';

@@ -1,5 +1,5 @@
-// Counts how often a base backup has failed with the same error. The count is in a root-owned file in /run/cfpgsql, and does not survive a
-// reboot.
+// Counts how often a base backup has failed with the same error. The count is in a root-owned file in /run/cfpgsql, and
+// does not survive a reboot.
 import { makeDirectory, readText, deleteFile, replaceFile } from '../../lib/host/files/disk.ts';
 import { parseJson } from '../../lib/json.ts';
 import { jobRecordFolder } from './rejoin-job.ts';
@@ -7,7 +7,10 @@ import type { FailedBackup } from '../snapshot.ts';
 
 const buildFailedBackupRecordPath = (resource: string): string => `${jobRecordFolder}/${resource}.copy.json`;
 
-/** The JSON format of the file. `word` is the stored name of `byConsent`: true if an administrator has requested the backup. */
+/**
+ * The JSON format of the file. `word` is the stored name of `byConsent`: true if an administrator has requested the
+ * backup.
+ */
 type FailedBackupFile = Omit<FailedBackup, 'byConsent'> & { readonly word: boolean };
 
 export function readFailedBackup(resource: string): FailedBackup | undefined {
@@ -17,7 +20,9 @@ export function readFailedBackup(resource: string): FailedBackup | undefined {
   return { primary, error, words, count, byConsent: word === true };
 }
 
-/** Records a failed base backup and increases the count. With a different primary or error, the count starts again at 1. */
+/**
+ * Records a failed base backup and increases the count. With a different primary or error, the count starts again at 1.
+ */
 export function recordFailedBackup(resource: string, failed: Omit<FailedBackup, 'count'>): void {
   const before = readFailedBackup(resource);
   const again = before?.primary === failed.primary && before.error === failed.error;
@@ -25,7 +30,8 @@ export function recordFailedBackup(resource: string, failed: Omit<FailedBackup, 
 }
 
 /**
- * Records that the failed base backup has used up an administrator's request (`cfha rejoin`). A new request then allows one more attempt.
+ * Records that the failed base backup has used up an administrator's request (`cfha rejoin`). A new request then allows
+ * one more attempt.
  */
 export function markRejoinRequestUsed(resource: string): void {
   const failed = readFailedBackup(resource);

@@ -1,6 +1,6 @@
-// Reads and writes the state file (record) of the background job that rewinds or clones this node. The job is the action `start`, run in a
-// systemd unit without Pacemaker's timeout. docs/decisions/0010. Only root can read the record, because it contains the resource's
-// parameters. Like the unit, the record does not survive a reboot.
+// Reads and writes the state file (record) of the background job that rewinds or clones this node. The job is the
+// action `start`, run in a systemd unit without Pacemaker's timeout. docs/decisions/0010. Only root can read the
+// record, because it contains the resource's parameters. Like the unit, the record does not survive a reboot.
 import { statSync } from 'node:fs';
 import { exists, makeDirectory, readText, deleteFile, replaceFile } from '../../lib/host/files/disk.ts';
 import type { Exec } from '../../lib/host/processes/exec.ts';
@@ -19,8 +19,8 @@ export function buildRejoinUnitName(resource: string): string {
 type RejoinJobRecord = { readonly environment: Environment; readonly failed?: Reason };
 
 /**
- * Returns true if the job's state file exists. The file exists while the job runs and after its failure, so without the file systemd need
- * not be queried.
+ * Returns true if the job's state file exists. The file exists while the job runs and after its failure, so without the
+ * file systemd need not be queried.
  */
 export function hasRejoinJob(resource: string): boolean {
   return exists(buildJobRecordPath(resource));

@@ -1,6 +1,7 @@
-// Records that a rewind has started, and which WAL the agent has copied aside (preserved) before it. The agent runs as root, and uses these
-// records to decide whether to start the server, rewind it or replace its data. So these records are in a directory that belongs to root,
-// and survive a reboot. The preserved WAL itself is in tmpdir and belongs to the service user.
+// Records that a rewind has started, and which WAL the agent has copied aside (preserved) before it. The agent runs as
+// root, and uses these records to decide whether to start the server, rewind it or replace its data. So these records
+// are in a directory that belongs to root, and survive a reboot. The preserved WAL itself is in tmpdir and belongs to
+// the service user.
 import { join } from 'node:path';
 import { readBoundedText } from '../../lib/host/files/bounded-read.ts';
 import { exists, makeDirectory, deleteFile, replaceFile } from '../../lib/host/files/disk.ts';
@@ -23,7 +24,9 @@ export type PreservedWalRecord = {
 const rootOwner = { uid: 0, gid: 0 };
 const maxRecordBytes = 64 * 1024;
 
-/** Returns true for a valid folder name of preserved WAL: a timeline and an LSN, in the form of `buildPreservedWalName`. */
+/**
+ * Returns true for a valid folder name of preserved WAL: a timeline and an LSN, in the form of `buildPreservedWalName`.
+ */
 export function isPreservedWalName(text: string): boolean {
   return /^\d{1,10}-[0-9A-F]{1,8}_[0-9A-F]{1,8}$/.test(text);
 }
@@ -36,7 +39,10 @@ const buildStartedRewindPath = (location: RecordLocation): string => join(buildR
 const buildPreservedWalRecordPath = (location: RecordLocation, name: string): string =>
   join(buildRecordFolder(location), `${name}.json`);
 
-/** Returns the text of a record; undefined if it is missing. Throws if the record is unreadable, because a decision depends on it. */
+/**
+ * Returns the text of a record; undefined if it is missing. Throws if the record is unreadable, because a decision
+ * depends on it.
+ */
 function readRecordFile(file: string): string | undefined {
   const found = readBoundedText(file, maxRecordBytes);
   if ('problem' in found) throw new Error(`${file} ${found.problem}`);
@@ -82,8 +88,8 @@ export function removePreservedWalRecord(location: RecordLocation, name: string)
 const buildMigratedMarkerPath = (location: RecordLocation): string => join(buildRecordFolder(location), 'adopted');
 
 /**
- * Returns true if the agent has already moved any rewind record of an earlier agent version out of tmpdir. The agent then ignores such
- * records in tmpdir.
+ * Returns true if the agent has already moved any rewind record of an earlier agent version out of tmpdir. The agent
+ * then ignores such records in tmpdir.
  */
 export function isLegacyRewindMigrated(location: RecordLocation): boolean {
   return exists(buildMigratedMarkerPath(location));

@@ -1,6 +1,6 @@
-// Records which resource uses a tmpdir, because two resources in one directory would overwrite each other's locks, settings and rewinds.
-// The record is in the agent's state directory, which belongs to root. Until that record exists, the agent uses the record that an earlier
-// version of the agent wrote to tmpdir.
+// Records which resource uses a tmpdir, because two resources in one directory would overwrite each other's locks,
+// settings and rewinds. The record is in the agent's state directory, which belongs to root. Until that record exists,
+// the agent uses the record that an earlier version of the agent wrote to tmpdir.
 import { join, resolve } from 'node:path';
 import { readFirstLine } from '../../lib/host/files/bounded-read.ts';
 import { createFile, makeDirectory, realPath, deleteFile } from '../../lib/host/files/disk.ts';

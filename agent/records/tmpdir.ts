@@ -1,4 +1,5 @@
-// Creates tmpdir, the directory for the state files of this agent and of the pgsql agent. The directory belongs to the service user.
+// Creates tmpdir, the directory for the state files of this agent and of the pgsql agent. The directory belongs to the
+// service user.
 import { makeDirectory } from '../../lib/host/files/disk.ts';
 import { OperationalError } from '../../lib/host/processes/exec.ts';
 import { asTargetOwner } from '../../lib/host/files/as-owner.ts';
@@ -6,9 +7,10 @@ import { quoted } from '../../lib/host/processes/shell.ts';
 import type { ActionContext } from '../context.ts';
 
 /**
- * Creates tmpdir. The agent gives an existing directory to the service user only if root alone can change the directories on the path.
- * Otherwise another user could redirect that chown by a symbolic link. The group stays unchanged, as with the pgsql agent. Throws
- * `OperationalError` if tmpdir does not belong to the service user, and an unprivileged user could have created the directory.
+ * Creates tmpdir. The agent gives an existing directory to the service user only if root alone can change the
+ * directories on the path. Otherwise another user could redirect that chown by a symbolic link. The group stays
+ * unchanged, as with the pgsql agent. Throws `OperationalError` if tmpdir does not belong to the service user, and an
+ * unprivileged user could have created the directory.
  */
 export function makeTmpdir({ call, user }: Pick<ActionContext, 'call' | 'user'>): void {
   const { tmpdir } = call.parameters;

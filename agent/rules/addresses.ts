@@ -1,5 +1,5 @@
-// Decides when clients may reach this node's server at the primary's addresses. Pacemaker stops an address only after the demotion, which
-// has then started a standby. docs/decisions/0064.
+// Decides when clients may reach this node's server at the primary's addresses. Pacemaker stops an address only after
+// the demotion, which has then started a standby. docs/decisions/0064.
 import type { Decision, RuleArguments } from '../decision.ts';
 import { classifyServer, getServerStatus, isTurnedOffIn, type AddressFacts, type Snapshot } from '../snapshot.ts';
 import type { Step } from '../steps.ts';
@@ -26,7 +26,10 @@ export function needsDueAddresses(action: string, { snapshot, call }: RuleArgume
   return readAttribute(snapshot, call, { node: call.node, key: 'timeline' }) === formatTimelineId(answer);
 }
 
-/** Returns the steps that admit the clients of a new primary. Every record that safety needs must precede them. docs/decisions/0065. */
+/**
+ * Returns the steps that admit the clients of a new primary. Every record that safety needs must precede them.
+ * docs/decisions/0065.
+ */
 export function addEarlyAddresses({ addresses }: Snapshot): readonly Step[] {
   return (addresses?.due ?? []).map((one) => ({ do: 'add early address', ...one }));
 }
@@ -42,7 +45,10 @@ function closeBeforeStart(steps: readonly Step[], { held = [] }: AddressFacts): 
   );
 }
 
-/** A closure ends with the standby, or when the addresses have left. A primary may refuse the agent, so its files decide too. */
+/**
+ * A closure ends with the standby, or when the addresses have left. A primary may refuse the agent, so its files decide
+ * too.
+ */
 function isClosureOver(action: string, snapshot: Snapshot, { held, isClosed }: AddressFacts): boolean {
   if (!isClosed) return false;
   if (held?.length === 0) return true;

@@ -1,5 +1,5 @@
-// Reads node attributes, and returns the steps that change them. Each write starts a process, so no step is returned for an attribute that
-// already has the wanted value.
+// Reads node attributes, and returns the steps that change them. Each write starts a process, so no step is returned
+// for an attribute that already has the wanted value.
 import { getOwn } from '../../lib/own-property.ts';
 import { attributes, type AttributeKey } from '../../meta/attributes.ts';
 import { changeNodeAttribute, type ClusterNode } from '../../lib/pacemaker/cib/state.ts';
@@ -13,7 +13,9 @@ export function findNode(snapshot: Snapshot, name: string): ClusterNode | undefi
 
 const attributeNamesByResource = new Map<string, Readonly<Record<AttributeKey, string>>>();
 
-/** Returns the names of a resource's node attributes. The names are cached, because every rule needs them many times. */
+/**
+ * Returns the names of a resource's node attributes. The names are cached, because every rule needs them many times.
+ */
 function getAttributeNames(resource: string): Readonly<Record<AttributeKey, string>> {
   const before = attributeNamesByResource.get(resource);
   if (before !== undefined) return before;
@@ -43,8 +45,8 @@ type AttributeChange = {
 };
 
 /**
- * Returns the step that writes a node attribute; none if the attribute already has that value. If the CIB could not be read, the step is
- * always returned.
+ * Returns the step that writes a node attribute; none if the attribute already has that value. If the CIB could not be
+ * read, the step is always returned.
  */
 export function setAttribute(snapshot: Snapshot, call: AgentCall, wanted: AttributeChange): readonly Step[] {
   const known = snapshot.cluster !== undefined;
@@ -59,7 +61,10 @@ export function setOwnAttribute(
   return setAttribute(snapshot, call, { node: call.node, ...wanted });
 }
 
-/** Returns the snapshot as it will be after an attribute is written, so that later decisions from the same snapshot see the new value. */
+/**
+ * Returns the snapshot as it will be after an attribute is written, so that later decisions from the same snapshot see
+ * the new value.
+ */
 export function applyAttributeChange(
   snapshot: Snapshot,
   call: AgentCall,

@@ -1,5 +1,6 @@
-// Which standbys could serve the application as the primary. The watcher writes the attribute `unfit` at any moment, and older agents ignore
-// it. So fitness only chooses among standbys that are equally safe, and no wait for a fit standby is endless.
+// Which standbys could serve the application as the primary. The watcher writes the attribute `unfit` at any moment,
+// and older agents ignore it. So fitness only chooses among standbys that are equally safe, and no wait for a fit
+// standby is endless.
 import { preventsPromotion } from '../../meta/attributes.ts';
 import type { RuleArguments } from '../decision.ts';
 import { findNode, readAttribute } from './attributes.ts';

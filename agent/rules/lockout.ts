@@ -1,6 +1,7 @@
-// Decides what the agent does with a server that works, but gives the agent no session. Either the login is refused, or all connections are
-// in use. The server keeps running, because its clients may not be affected, and the other nodes often have the same fault. The agent then
-// knows only the files, the processes and the CIB. docs/troubleshoot/operations.md, "The agent cannot log in".
+// Decides what the agent does with a server that works, but gives the agent no session. Either the login is refused, or
+// all connections are in use. The server keeps running, because its clients may not be affected, and the other nodes
+// often have the same fault. The agent then knows only the files, the processes and the CIB.
+// docs/troubleshoot/operations.md, "The agent cannot log in".
 import { exit, exitAfter, waitOrFail, type Decision, type RuleArguments } from '../decision.ts';
 import { isReplicated, listPeers, type AgentCall } from '../invocation.ts';
 import type { Reason } from '../reasons.ts';
@@ -48,7 +49,10 @@ export function monitorWithoutSession(snapshot: Snapshot, call: AgentCall): Deci
   return isPrimary(context) ? monitorPrimary(because, context) : monitorStandby(because, context);
 }
 
-/** True if this agent has never run the region. A failed probe then makes `cfha migrate` restore the former agent, which can log in. */
+/**
+ * True if this agent has never run the region. A failed probe then makes `cfha migrate` restore the former agent, which
+ * can log in.
+ */
 function isFirstProbe({ snapshot, call }: RuleArguments): boolean {
   return (
     call.probe && call.members.every((node) => readAttribute(snapshot, call, { node, key: 'timeline' }) === undefined)
@@ -107,7 +111,10 @@ function releaseCommits(context: RuleArguments): StandbyRecordPlan {
   return { ...update, steps: [...update.steps, ...(recordsWait ? recordCommitWait(update.waits, context) : [])] };
 }
 
-/** maximum_lag_on_failover needs the primary's end of WAL. A refused login may last for days, so no standby stays within the limit. */
+/**
+ * maximum_lag_on_failover needs the primary's end of WAL. A refused login may last for days, so no standby stays within
+ * the limit.
+ */
 function recordAbsentStandbys({ code }: Reason, context: RuleArguments): readonly Step[] {
   const isLagUnchecked = code === 'LOGIN_REFUSED' && context.call.parameters.maximum_lag_on_failover > 0;
   const absent = listCertainlyAbsentPeers(context);

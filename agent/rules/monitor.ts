@@ -1,4 +1,5 @@
-// Decides what a monitor reports and records. If the server is healthy and its node attributes are correct, there are no steps.
+// Decides what a monitor reports and records. If the server is healthy and its node attributes are correct, there are
+// no steps.
 import type { ServerStatus } from '../../lib/postgres/server/queries.ts';
 import { parameters } from '../../meta/parameters.ts';
 import type { AgentCall } from '../invocation.ts';
@@ -72,8 +73,8 @@ export function monitorPrimary(snapshot: Snapshot, call: AgentCall): Decision {
 }
 
 /**
- * Returns undefined if this server is the region's primary and its promotion is recorded. Otherwise returns the decision that rejects the
- * server or writes the missing node attributes.
+ * Returns undefined if this server is the region's primary and its promotion is recorded. Otherwise returns the
+ * decision that rejects the server or writes the missing node attributes.
  */
 function rejectOrRecordPrimary(answer: ServerStatus, context: RuleArguments): Decision | undefined {
   const noQuorum = findNoQuorumReason(context);
@@ -84,8 +85,8 @@ function rejectOrRecordPrimary(answer: ServerStatus, context: RuleArguments): De
   if (succeeded !== undefined) return exitAfter('generic', banThisNode(context), succeeded);
   const adoption = adoptRunningPrimary(context);
   if (adoption !== undefined) return adoption;
-  // The attribute `timeline` must be set before a standby is marked as up to date. Otherwise the standby would be on a timeline that no
-  // recorded promotion has started, and could not be elected.
+  // The attribute `timeline` must be set before a standby is marked as up to date. Otherwise the standby would be on a
+  // timeline that no recorded promotion has started, and could not be elected.
   const timeline = setOwnAttribute(context.snapshot, context.call, {
     key: 'timeline',
     value: formatTimelineId(answer),
@@ -95,7 +96,10 @@ function rejectOrRecordPrimary(answer: ServerStatus, context: RuleArguments): De
     : { ...lookAgainAfter(...timeline), otherwise: { exit: 'promoted', because: { code: 'TIMELINE_UNRECORDED' } } };
 }
 
-/** Monitors a primary whose promotion is recorded: updates its node attributes, those of its standbys, and the replication slots. */
+/**
+ * Monitors a primary whose promotion is recorded: updates its node attributes, those of its standbys, and the
+ * replication slots.
+ */
 function monitorRecordedPrimary(answer: ServerStatus, { snapshot, call }: RuleArguments): Decision {
   const recorded = recordStandbys(answer, snapshot, call);
   const steps: readonly Step[] = [
@@ -116,16 +120,17 @@ function monitorRecordedPrimary(answer: ServerStatus, { snapshot, call }: RuleAr
 }
 
 /**
- * Returns the decision that accepts an already running primary, which a probe has found, as the region's primary. Returns undefined except
- * in synchronous mode with go_alone=proven. As after a promotion, the other nodes count as out of date until they stream. Marking these
- * nodes also raises the version of this node's CIB copy, so Pacemaker does not prefer an older copy when partitions merge.
+ * Returns the decision that accepts an already running primary, which a probe has found, as the region's primary.
+ * Returns undefined except in synchronous mode with go_alone=proven. As after a promotion, the other nodes count as out
+ * of date until they stream. Marking these nodes also raises the version of this node's CIB copy, so Pacemaker does not
+ * prefer an older copy when partitions merge.
  */
 function adoptRunningPrimary({ snapshot, call }: RuleArguments): Decision | undefined {
   const isAdopted = isElected({ snapshot, call });
   if (!call.probe || isAdopted || !needsRecordProof(call) || !isDefaultMonitorSql(call)) return undefined;
   const steps = [
-    // The following steps record the standbys as out of date, one by one. An election in between could count too few synchronous standbys.
-    // The attribute `promoting` makes such an election wait for this node.
+    // The following steps record the standbys as out of date, one by one. An election in between could count too few
+    // synchronous standbys. The attribute `promoting` makes such an election wait for this node.
     ...setOwnAttribute(snapshot, call, { key: 'promoting', value: 'yes', must: true }),
     ...disqualifyPeers({ snapshot, call }),
     ...electThisNode({ snapshot, call }),
@@ -133,19 +138,25 @@ function adoptRunningPrimary({ snapshot, call }: RuleArguments): Decision | unde
   return { ...lookAgainAfter(...steps), otherwise: { exit: 'promoted', because: { code: 'TAKEOVER_UNRECORDED' } } };
 }
 
-/** As with the pgsql agent, a probe gives a running primary its promotion score only if monitor_sql has its default value. */
+/**
+ * As with the pgsql agent, a probe gives a running primary its promotion score only if monitor_sql has its default
+ * value.
+ */
 function isDefaultMonitorSql(call: AgentCall): boolean {
   return call.parameters.monitor_sql === parameters.monitor_sql.default;
 }
 
-/** A server that the agent has not started may lack the line for rep_mode.conf. For later monitors, see settings/lost-includes.ts. */
+/**
+ * A server that the agent has not started may lack the line for rep_mode.conf. For later monitors, see
+ * settings/lost-includes.ts.
+ */
 function includeRepModeConf({ probe }: AgentCall): readonly Step[] {
   return probe ? [{ do: 'include in configuration', file: 'rep_mode.conf' }] : [];
 }
 
 /**
- * Takes another snapshot if the standby names in rep_mode.conf have changed, if the server has not loaded them, or if a standby is catching
- * up. Otherwise ends the monitor.
+ * Takes another snapshot if the standby names in rep_mode.conf have changed, if the server has not loaded them, or if a
+ * standby is catching up. Otherwise ends the monitor.
  */
 function lookAgainOrFinish(
   { steps, again, because }: StandbyRecordPlan,
@@ -244,7 +255,10 @@ function finishStandbyMonitor(
   );
 }
 
-/** Returns the step that sets this node's attribute `status` to HS:alone, which means a standby without a primary connection. */
+/**
+ * Returns the step that sets this node's attribute `status` to HS:alone, which means a standby without a primary
+ * connection.
+ */
 function recordStandbyAlone(snapshot: Snapshot, call: AgentCall): readonly Step[] {
   return setOwnAttribute(snapshot, call, { key: 'status', value: 'HS:alone' });
 }

@@ -1,4 +1,5 @@
-// Decides what this node does when Pacemaker reports a change of another node. Pacemaker ignores the exit code of notify.
+// Decides what this node does when Pacemaker reports a change of another node. Pacemaker ignores the exit code of
+// notify.
 import { isReplicated, needsRoleNotifications, type AgentCall, type Notification } from '../invocation.ts';
 import { exit, exitAfter, type Decision, type Rule, type RuleArguments } from '../decision.ts';
 import { getServerStatus, hasPromotedNode, type Snapshot } from '../snapshot.ts';
@@ -34,7 +35,10 @@ export function handleNotification(snapshot: Snapshot, call: AgentCall): Decisio
   return notificationRules[`${call.notification.type}-${call.notification.operation}`](snapshot, call);
 }
 
-/** If this node is the primary, records each standby's data status and promotion score now, without waiting for the next monitor. */
+/**
+ * If this node is the primary, records each standby's data status and promotion score now, without waiting for the next
+ * monitor.
+ */
 function recordStandbysIfPrimary(snapshot: Snapshot, call: AgentCall): Decision {
   const answer = getServerStatus(snapshot);
   const mine = call.notification?.promoted[0] === call.node;
@@ -48,8 +52,9 @@ function recordStandbysIfPrimary(snapshot: Snapshot, call: AgentCall): Decision 
 }
 
 /**
- * Bans this node from the resource if its data are newer than those of the node that is being promoted. The ban is a location constraint,
- * and applies only in synchronous mode with three or more nodes. A reader that is ahead has no acknowledged commit of its own, and rejoins.
+ * Bans this node from the resource if its data are newer than those of the node that is being promoted. The ban is a
+ * location constraint, and applies only in synchronous mode with three or more nodes. A reader that is ahead has no
+ * acknowledged commit of its own, and rejoins.
  */
 function banIfAheadOfPromotedNode(snapshot: Snapshot, call: AgentCall): Decision {
   const node = call.notification?.promoting[0];
@@ -60,7 +65,10 @@ function banIfAheadOfPromotedNode(snapshot: Snapshot, call: AgentCall): Decision
   return exitAfter('generic', [{ do: 'ban this node' }], { code: 'NEWER_THAN_PROMOTED', mine, other, node });
 }
 
-/** Returns true if the nodes compare their attribute `baseline`, the end of WAL after a demotion, before another node is promoted. */
+/**
+ * Returns true if the nodes compare their attribute `baseline`, the end of WAL after a demotion, before another node is
+ * promoted.
+ */
 function needsBaselineComparison({ snapshot, call }: RuleArguments): boolean {
   return (
     call.members.length > 2 && call.parameters.rep_mode === 'sync' && countsInElection(call.node, { snapshot, call })
@@ -77,8 +85,9 @@ function deleteElectionAttributes(snapshot: Snapshot, call: AgentCall): Decision
 }
 
 /**
- * The rule after a demotion: publishes this standby's end of WAL in the attribute `baseline`, and joins the election if one is needed. With
- * election=published, the nodes hold their election as soon as the primary is demoted or fenced, and not in their next monitors.
+ * The rule after a demotion: publishes this standby's end of WAL in the attribute `baseline`, and joins the election if
+ * one is needed. With election=published, the nodes hold their election as soon as the primary is demoted or fenced,
+ * and not in their next monitors.
  */
 function publishBaselineAndElect(snapshot: Snapshot, call: AgentCall): Decision {
   const context = { snapshot, call };
@@ -88,14 +97,19 @@ function publishBaselineAndElect(snapshot: Snapshot, call: AgentCall): Decision 
   return { ...election, steps: [...publishBaseline(snapshot, call), ...election.steps] };
 }
 
-/** Returns true if this notification should hold an election: no node is promoted, and none may be promoted without an election. */
+/**
+ * Returns true if this notification should hold an election: no node is promoted, and none may be promoted without an
+ * election.
+ */
 function needsElection({ snapshot, call }: RuleArguments): boolean {
   const lacksPrimary = snapshot.cluster !== undefined && !hasPromotedNode(snapshot);
   const takesPart = call.parameters.election === 'published' && !isInstanceStopping(call.node, call);
   return takesPart && lacksPrimary && !hasCandidateNode({ snapshot, call });
 }
 
-/** Runs this node's part of the election. A demoted primary takes part too, once its server has started as a standby. */
+/**
+ * Runs this node's part of the election. A demoted primary takes part too, once its server has started as a standby.
+ */
 function joinElection({ snapshot, call }: RuleArguments): Decision {
   const answer = getServerStatus(snapshot);
   if (answer?.inRecovery === true) return holdElection(answer, snapshot, call);
@@ -104,8 +118,8 @@ function joinElection({ snapshot, call }: RuleArguments): Decision {
 }
 
 /**
- * Returns the steps that publish the end of WAL of this standby after the demotion of another node. Before the next promotion, all nodes
- * compare these values.
+ * Returns the steps that publish the end of WAL of this standby after the demotion of another node. Before the next
+ * promotion, all nodes compare these values.
  */
 function publishBaseline(snapshot: Snapshot, call: AgentCall): readonly Step[] {
   const involved = [...(call.notification?.demoting ?? []), ...(call.notification?.promoted ?? [])];

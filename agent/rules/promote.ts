@@ -1,5 +1,5 @@
-// Decides how a standby is promoted: the checks and node attributes before the promotion, the promotion itself, and the node attributes
-// after it.
+// Decides how a standby is promoted: the checks and node attributes before the promotion, the promotion itself, and the
+// node attributes after it.
 import type { ServerStatus } from '../../lib/postgres/server/queries.ts';
 import { listStepsForPromotion } from '../../lib/postgres/summarizer/rule.ts';
 import { listPeers, needsRoleNotifications, type AgentCall } from '../invocation.ts';
@@ -41,8 +41,9 @@ export function promoteStandby(snapshot: Snapshot, call: AgentCall): Decision {
 }
 
 /**
- * Restarts the standby if the promotion would otherwise fail or be slow. A standby with lower limits than the primary's, such as
- * max_connections, would exit at the promotion. A WAL archive that does not answer would delay the promotion.
+ * Restarts the standby if the promotion would otherwise fail or be slow. A standby with lower limits than the
+ * primary's, such as max_connections, would exit at the promotion. A WAL archive that does not answer would delay the
+ * promotion.
  */
 export function restartBeforePromotion(snapshot: Snapshot, call: AgentCall): Decision | undefined {
   if (call.parameters.restart_on_promote) return undefined;
@@ -73,8 +74,8 @@ function refuseOrDelayPromotion(answer: ServerStatus, snapshot: Snapshot, call: 
 type PromotionCandidate = { readonly answer: ServerStatus; readonly position: string };
 
 /**
- * Promotes a standby that has passed the checks. First marks the other nodes as out of date, and waits until none can be promoted, if
- * required.
+ * Promotes a standby that has passed the checks. First marks the other nodes as out of date, and waits until none can
+ * be promoted, if required.
  */
 function promoteCandidate({ answer, position }: PromotionCandidate, snapshot: Snapshot, call: AgentCall): Decision {
   const first = [
@@ -119,9 +120,9 @@ function promoteCandidate({ answer, position }: PromotionCandidate, snapshot: Sn
 }
 
 /**
- * Returns the steps that correct node attributes after a comparison has shown that this node has all WAL of all nodes. A `data-status` that
- * marks this node as out of date is then wrong. Attributes that record promotions to later timelines are then obsolete. The corrections
- * stay valid even if this promotion fails.
+ * Returns the steps that correct node attributes after a comparison has shown that this node has all WAL of all nodes.
+ * A `data-status` that marks this node as out of date is then wrong. Attributes that record promotions to later
+ * timelines are then obsolete. The corrections stay valid even if this promotion fails.
  */
 function correctOutdatedAttributes({ answer }: PromotionCandidate, context: RuleArguments): readonly Step[] {
   const { snapshot, call } = context;
@@ -136,17 +137,18 @@ function correctOutdatedAttributes({ answer }: PromotionCandidate, context: Rule
 }
 
 /**
- * If an administrator has accepted any loss (`--accept-loss all`), returns the steps that delete the attributes `timeline` of later
- * promotions. The administrator has accepted the loss for this promotion only, so these steps run only after all checks have passed. A
- * refused promotion thus deletes none of these attributes.
+ * If an administrator has accepted any loss (`--accept-loss all`), returns the steps that delete the attributes
+ * `timeline` of later promotions. The administrator has accepted the loss for this promotion only, so these steps run
+ * only after all checks have passed. A refused promotion thus deletes none of these attributes.
  */
 function deleteLaterPromotionsIfLossAccepted({ answer }: PromotionCandidate, context: RuleArguments): readonly Step[] {
   return readAcceptedLoss(context.snapshot, context.call) === Infinity ? deleteLaterPromotions(answer, context) : [];
 }
 
 /**
- * Waits until it is certain that no other node is or can be promoted (sync/record-proof.ts); returns undefined once that is certain.
- * Otherwise two primaries could each acknowledge commits that the other lacks. `first`: the steps that must run before the check.
+ * Waits until it is certain that no other node is or can be promoted (sync/record-proof.ts); returns undefined once
+ * that is certain. Otherwise two primaries could each acknowledge commits that the other lacks. `first`: the steps that
+ * must run before the check.
  */
 function waitUntilNoOtherPromotion(first: readonly Step[], { snapshot, call }: RuleArguments): Decision | undefined {
   if (first.length > 0) return lookAgainAfter(...first);
@@ -164,9 +166,9 @@ function waitUntilNoOtherPromotion(first: readonly Step[], { snapshot, call }: R
 }
 
 /**
- * The rule for a promotion while the server is stopped. The promotion continues only if restart_on_promote is set and the agent was killed
- * during an earlier attempt. A promotion writes PGSQL.lock and the attribute `baseline`. Every demote, stop and start deletes that
- * attribute, so a stopped server has both only after such an attempt.
+ * The rule for a promotion while the server is stopped. The promotion continues only if restart_on_promote is set and
+ * the agent was killed during an earlier attempt. A promotion writes PGSQL.lock and the attribute `baseline`. Every
+ * demote, stop and start deletes that attribute, so a stopped server has both only after such an attempt.
  */
 export function resumePromotion(snapshot: Snapshot, call: AgentCall): Decision {
   const { cause = '' } = snapshot;
@@ -179,14 +181,17 @@ export function resumePromotion(snapshot: Snapshot, call: AgentCall): Decision {
     : exit('generic', cause === '' ? { code: 'NOT_RUNNING', action: 'promote' } : { code: 'SERVER_ENDED', cause });
 }
 
-/** The rule for a promotion of a server that runs as a primary: the server has just been promoted, or was a primary before. */
+/**
+ * The rule for a promotion of a server that runs as a primary: the server has just been promoted, or was a primary
+ * before.
+ */
 export function finishPromotion(snapshot: Snapshot, call: AgentCall): Decision {
   if (findMonitorSqlFailure(snapshot) !== undefined) return awaitMonitorSql(snapshot, call);
   const answer = getServerStatus(snapshot);
   const rogue = answer === undefined ? undefined : findRogueReason(answer, { snapshot, call });
   if (rogue !== undefined) return exitAfter('generic', banRoguePrimary({ snapshot, call }), rogue);
-  // The attribute `promoting` is deleted only after the timeline is recorded. In the opposite order, a killed agent would leave a new
-  // timeline that no attribute explains, as after a promotion by hand.
+  // The attribute `promoting` is deleted only after the timeline is recorded. In the opposite order, a killed agent
+  // would leave a new timeline that no attribute explains, as after a promotion by hand.
   const record =
     answer === undefined ? [] : setOwnAttribute(snapshot, call, { key: 'timeline', value: formatTimelineId(answer) });
   const isMarked = readAttribute(snapshot, call, { node: call.node, key: 'promoting' }) !== undefined;
@@ -212,8 +217,9 @@ export function finishPromotion(snapshot: Snapshot, call: AgentCall): Decision {
 }
 
 /**
- * Returns the steps that delete the ends of WAL that this node has published for an election, or at its last demotion (`handover`). Both are
- * obsolete once this node writes new WAL. Where the notification post-promote runs, it deletes the position.
+ * Returns the steps that delete the ends of WAL that this node has published for an election, or at its last demotion
+ * (`handover`). Both are obsolete once this node writes new WAL. Where the notification post-promote runs, it deletes
+ * the position.
  */
 function deleteFormerWalEnds(snapshot: Snapshot, call: AgentCall): readonly Step[] {
   return [

@@ -89,10 +89,16 @@ export function electPeer(peer: string, context: RuleArguments): readonly Step[]
   return setPeerScore(peer, electedScore, context);
 }
 
-/** The state of a standby as its primary records it. `voters`: the number of standbys recorded as synchronous, including this one. */
+/**
+ * The state of a standby as its primary records it. `voters`: the number of standbys recorded as synchronous, including
+ * this one.
+ */
 export type StandbyRecord = { readonly dataStatus: string; readonly voters: number };
 
-/** Returns the step that sets the promotion score of a standby according to its recorded state. A locked-out agent cannot promote. */
+/**
+ * Returns the step that sets the promotion score of a standby according to its recorded state. A locked-out agent
+ * cannot promote.
+ */
 export function setStandbyScore(peer: string, record: StandbyRecord, context: RuleArguments): readonly Step[] {
   // A standby can stream before it accepts connections, but it cannot be promoted until then.
   const isRecovering = isNodeRecovering(peer, context);
@@ -108,7 +114,10 @@ export function setStandbyScore(peer: string, record: StandbyRecord, context: Ru
   );
 }
 
-/** Pacemaker would choose among several candidates blindly. An unfit standby without that score can still win an election. */
+/**
+ * Pacemaker would choose among several candidates blindly. An unfit standby without that score can still win an
+ * election.
+ */
 function yieldsToFitCandidate(peer: string, context: RuleArguments): boolean {
   return (
     isUnfit(peer, context) &&
@@ -116,14 +125,18 @@ function yieldsToFitCandidate(peer: string, context: RuleArguments): boolean {
   );
 }
 
-/** Returns the promotion score of a standby by its `data-status`: `STATE|SYNC_STATE` of pg_stat_replication, or DISCONNECT. */
+/**
+ * Returns the promotion score of a standby by its `data-status`: `STATE|SYNC_STATE` of pg_stat_replication, or
+ * DISCONNECT.
+ */
 export function calculateStandbyScore({ dataStatus, voters }: StandbyRecord, call: AgentCall): PromotionScore {
   switch (dataStatus) {
     case 'STREAMING|SYNC':
       return candidateScore;
     case 'STREAMING|QUORUM':
-      // The standby is a candidate, as with STREAMING|SYNC, if every synchronous standby confirms each commit. If fewer standbys confirm,
-      // only an election finds the standby that has all commits. (The pgsql agent bans such a standby: see D10 in docs/reference/deviations.md.)
+      // The standby is a candidate, as with STREAMING|SYNC, if every synchronous standby confirms each commit. If fewer
+      // standbys confirm, only an election finds the standby that has all commits. (The pgsql agent bans such a
+      // standby: see D10 in docs/reference/deviations.md.)
       return countNeededConfirmations(voters, call) >= voters ? candidateScore : bannedScore;
     case 'STREAMING|ASYNC':
       return call.parameters.rep_mode === 'async' && call.members.length <= 2 ? candidateScore : bannedScore;
@@ -133,8 +146,8 @@ export function calculateStandbyScore({ dataStatus, voters }: StandbyRecord, cal
 }
 
 /**
- * Returns the step that sets the score of another node. A node that has no score yet gets none, because its agent has not started the
- * instance.
+ * Returns the step that sets the score of another node. A node that has no score yet gets none, because its agent has
+ * not started the instance.
  */
 function setPeerScore(peer: string, score: PromotionScore, { snapshot, call }: RuleArguments): readonly Step[] {
   const known = readAttribute(snapshot, call, { node: peer, key: 'score' });

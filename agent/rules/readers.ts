@@ -1,5 +1,6 @@
-// Which nodes are readers, and which count in an election. A node's role may change at any moment, and CIB copies may disagree about it. So
-// no commit depends on the role: the primary records a reader as out, in the same order as a lost standby (sync/standbys.ts).
+// Which nodes are readers, and which count in an election. A node's role may change at any moment, and CIB copies may
+// disagree about it. So no commit depends on the role: the primary records a reader as out, in the same order as a lost
+// standby (sync/standbys.ts).
 import { isReader } from '../../lib/pacemaker/node-roles.ts';
 import { isSynchronousStatus } from '../../meta/attributes.ts';
 import type { RuleArguments } from '../decision.ts';
@@ -11,8 +12,8 @@ export function isReaderNode(node: string, { snapshot }: Pick<RuleArguments, 'sn
 }
 
 /**
- * Returns false for a reader. But a node that has just become one may be alone with an acknowledged commit. Until the primary has recorded
- * it as out, its WAL counts, although the node cannot win.
+ * Returns false for a reader. But a node that has just become one may be alone with an acknowledged commit. Until the
+ * primary has recorded it as out, its WAL counts, although the node cannot win.
  */
 export function countsInElection(node: string, { snapshot, call }: RuleArguments): boolean {
   if (!isReaderNode(node, { snapshot })) return true;

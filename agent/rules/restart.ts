@@ -1,7 +1,8 @@
-// Restarts the server in place on request (cfha restart). The restart happens within one monitor action, so Pacemaker sees no change: a
-// primary stays the primary. The attribute `restart` takes these values, one after the other: `ID`, `ID from PID` and `ID done`. ID is the
-// number of the request, and PID is the postmaster to stop. Because the attribute records the progress, an agent that was killed after any
-// step neither loses the request nor restarts the server twice.
+// Restarts the server in place on request (cfha restart). The restart happens within one monitor action, so Pacemaker
+// sees no change: a primary stays the primary. The attribute `restart` takes these values, one after the other: `ID`,
+// `ID from PID` and `ID done`. ID is the number of the request, and PID is the postmaster to stop. Because the
+// attribute records the progress, an agent that was killed after any step neither loses the request nor restarts the
+// server twice.
 import { lookAgainAfter, type RuleArguments, type Decision } from '../decision.ts';
 import { classifyServer, hasLostIncludes } from '../snapshot.ts';
 import type { Step } from '../steps.ts';
@@ -37,15 +38,18 @@ function canRestartNow({ snapshot, call }: RuleArguments): boolean {
   return !call.probe && snapshot.remainingMs >= minRestartMs && !hasLostIncludes(snapshot);
 }
 
-/** Returns the decision that restarts the server; undefined if no request is pending, or if this monitor cannot restart the server. */
+/**
+ * Returns the decision that restarts the server; undefined if no request is pending, or if this monitor cannot restart
+ * the server.
+ */
 export function restartOnRequest(context: RuleArguments, role: 'primary' | 'standby'): Decision | undefined {
   const { snapshot } = context;
   const request = readRestartRequest(context);
   if (request === undefined || hasServerRestarted(request, context)) return undefined;
   if (!canRestartNow(context)) return undefined;
   if (request.from === undefined) return lookAgainAfter(...recordServerPid(request, context, snapshot.postmaster?.pid));
-  // The last step sets PID in the attribute `restart` to 0. That value prevents a second restart if the new postmaster gets the same pid as
-  // the old one.
+  // The last step sets PID in the attribute `restart` to 0. That value prevents a second restart if the new postmaster
+  // gets the same pid as the old one.
   const steps = role === 'primary' ? buildPrimaryRestartSteps(context) : buildStandbyRestartSteps(context);
   return lookAgainAfter(...restoreSocketDirectory(context), ...steps, ...recordServerPid(request, context));
 }
@@ -67,8 +71,9 @@ function recordServerPid(
 const stoppedServerPid = 0;
 
 /**
- * Returns the steps that restart a primary. A primary restarts with its configured limits, such as max_connections, even if they were
- * lowered. Only a standby is started with higher values, because it needs at least those of its primary.
+ * Returns the steps that restart a primary. A primary restarts with its configured limits, such as max_connections,
+ * even if they were lowered. Only a standby is started with higher values, because it needs at least those of its
+ * primary.
  */
 function buildPrimaryRestartSteps({ call }: RuleArguments): readonly Step[] {
   return [
@@ -79,8 +84,8 @@ function buildPrimaryRestartSteps({ call }: RuleArguments): readonly Step[] {
 }
 
 /**
- * Returns the step that records the end of a restart. `cfha restart` waits for that value, `ID done`, and then continues. So the monitor
- * runs this step last, after it has updated each standby's `data-status`.
+ * Returns the step that records the end of a restart. `cfha restart` waits for that value, `ID done`, and then
+ * continues. So the monitor runs this step last, after it has updated each standby's `data-status`.
  */
 export function recordRestartEnd(context: RuleArguments): readonly Step[] {
   const request = readRestartRequest(context);

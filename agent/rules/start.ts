@@ -1,5 +1,5 @@
-// Decides how the server starts: as a standby in replication modes and with rep_mode=slave; with rep_mode=none, in the role that the data
-// directory determines.
+// Decides how the server starts: as a standby in replication modes and with rep_mode=slave; with rep_mode=none, in the
+// role that the data directory determines.
 import { getOwn } from '../../lib/own-property.ts';
 import type { AgentCall } from '../invocation.ts';
 import { isReplicated } from '../invocation.ts';
@@ -25,10 +25,11 @@ import { readOwnDelaySeconds, recordReplayDelay } from './settings/replay-delay.
 import { delaysPrimaryRecovery, watchPrimaryStep } from './rejoin/lost-primary.ts';
 
 /**
- * Returns the steps that write the files with which the server starts as a standby. `isolated`: the standby follows no primary. The order
- * matters if the agent is killed between the steps. An existing recovery.conf is replaced before standby.signal is written, because the old
- * file may name a primary. If neither file exists, standby.signal is written first. In the opposite order, a killed agent would leave
- * recovery.conf without standby.signal, which looks like a standby that was promoted by hand.
+ * Returns the steps that write the files with which the server starts as a standby. `isolated`: the standby follows no
+ * primary. The order matters if the agent is killed between the steps. An existing recovery.conf is replaced before
+ * standby.signal is written, because the old file may name a primary. If neither file exists, standby.signal is written
+ * first. In the opposite order, a killed agent would leave recovery.conf without standby.signal, which looks like a
+ * standby that was promoted by hand.
  */
 function buildStandbyFileSteps(snapshot: Snapshot, call: AgentCall, isolated = false): readonly Step[] {
   const { standbySignal, ranAsStandby } = snapshot;
@@ -42,15 +43,18 @@ function buildStandbyFileSteps(snapshot: Snapshot, call: AgentCall, isolated = f
 }
 
 /**
- * Returns true if this node ran as a primary without a recorded promotion (a rogue), and the current primary may lack some of its WAL. Such
- * a server needs a recovery.conf without a primary. Otherwise a start outside the agent, such as at boot, could make the server follow a
- * different timeline with the same number.
+ * Returns true if this node ran as a primary without a recorded promotion (a rogue), and the current primary may lack
+ * some of its WAL. Such a server needs a recovery.conf without a primary. Otherwise a start outside the agent, such as
+ * at boot, could make the server follow a different timeline with the same number.
  */
 function needsIsolatedStart(snapshot: Snapshot, call: AgentCall): boolean {
   return hasRogueData({ snapshot, call }) && snapshot.evidence?.verdict !== 'same history';
 }
 
-/** Returns the steps that reset rep_mode.conf, the file with synchronous_standby_names. Outside synchronous mode the file is removed. */
+/**
+ * Returns the steps that reset rep_mode.conf, the file with synchronous_standby_names. Outside synchronous mode the
+ * file is removed.
+ */
 function buildRepModeSteps(call: AgentCall): readonly Step[] {
   if (call.parameters.rep_mode !== 'sync') {
     return [
@@ -100,8 +104,8 @@ function selectAttributeSteps(steps: readonly Step[]): readonly Step[] {
 }
 
 /**
- * Returns the step that starts the server. If restore_command is `cfha wal restore`, that command gets the primary's timeline history, and
- * restores no timeline outside that history.
+ * Returns the step that starts the server. If restore_command is `cfha wal restore`, that command gets the primary's
+ * timeline history, and restores no timeline outside that history.
  */
 function buildStartStep(snapshot: Snapshot, call: AgentCall): Step {
   const usesCfhaRestore = /\bcfha wal restore\b/.test(call.parameters.restore_command);
@@ -109,18 +113,25 @@ function buildStartStep(snapshot: Snapshot, call: AgentCall): Step {
   return { do: 'start server', ...asking, ...buildSettingOverrides({ snapshot, call }) };
 }
 
-/** Returns a warning if the standby will start but cannot stream, because the primary has removed the WAL that the standby needs next. */
+/**
+ * Returns a warning if the standby will start but cannot stream, because the primary has removed the WAL that the
+ * standby needs next.
+ */
 function warnAboutMissingWal({ evidence }: Snapshot): Pick<Decision, 'because'> {
   return evidence?.verdict === 'same history' && evidence.walGone !== undefined
     ? { because: { code: 'WAL_GONE', message: evidence.walGone } }
     : {};
 }
 
-/** Returns the steps before every start as a standby. The steps have the order in which the pgsql agent makes the same changes. */
+/**
+ * Returns the steps before every start as a standby. The steps have the order in which the pgsql agent makes the same
+ * changes.
+ */
 export function prepareStandbyStart(snapshot: Snapshot, call: AgentCall): readonly Step[] {
   return [
     { do: 'make directories' },
-    // This step must come before standby.signal is written, because only the absence of that file shows that the data were a primary's.
+    // This step must come before standby.signal is written, because only the absence of that file shows that the data
+    // were a primary's.
     ...lockRogueData({ snapshot, call }),
     ...setOwnAttribute(snapshot, call, { key: 'status', value: 'STOP' }),
     ...setOwnAttribute(snapshot, call, { key: 'baseline', value: undefined }),
@@ -135,7 +146,10 @@ export function prepareStandbyStart(snapshot: Snapshot, call: AgentCall): readon
   ];
 }
 
-/** The rule for a start while a standby runs, in replication modes: the standby has just started, or was running already. */
+/**
+ * The rule for a start while a standby runs, in replication modes: the standby has just started, or was running
+ * already.
+ */
 export function finishStandbyStart(snapshot: Snapshot, call: AgentCall): Decision {
   const answer = getServerStatus(snapshot);
   const names = answer?.synchronousStandbyNames ?? '';
@@ -159,14 +173,17 @@ function removeReplacedData(snapshot: Snapshot): readonly Step[] {
     : [];
 }
 
-/** Returns true if a base backup has replaced the data, the old data still exist, and this start has no background job to remove them. */
+/**
+ * Returns true if a base backup has replaced the data, the old data still exist, and this start has no background job
+ * to remove them.
+ */
 function hasReplacedData({ copy, background }: Snapshot): boolean {
   return copy?.old === true && background !== true;
 }
 
 /**
- * Returns true while the start must wait for the cloned standby to stream. The old data are removed only when the standby streams. Returns
- * false shortly before the deadline.
+ * Returns true while the start must wait for the cloned standby to stream. The old data are removed only when the
+ * standby streams. Returns false shortly before the deadline.
  */
 function isWaitingForStream(snapshot: Snapshot, call: AgentCall): boolean {
   if (delaysPrimaryRecovery({ snapshot, call })) return false;
@@ -186,12 +203,18 @@ export function startSingleServer(snapshot: Snapshot, call: AgentCall): Decision
   );
 }
 
-/** The rule for a start while the server runs, in the modes none and slave: the start succeeds as soon as monitor_sql succeeds. */
+/**
+ * The rule for a start while the server runs, in the modes none and slave: the start succeeds as soon as monitor_sql
+ * succeeds.
+ */
 export function finishSingleStart(snapshot: Snapshot, call: AgentCall): Decision {
   return findMonitorSqlFailure(snapshot) === undefined ? exit('success') : awaitMonitorSql(snapshot, call);
 }
 
-/** Returns the time limit of a fast shutdown in seconds. The limit is shorter than Pacemaker's time-out. 0 means an immediate shutdown. */
+/**
+ * Returns the time limit of a fast shutdown in seconds. The limit is shorter than Pacemaker's time-out. 0 means an
+ * immediate shutdown.
+ */
 export function calculateFastShutdownSeconds(call: AgentCall, action: 'stop' | 'demote'): number {
   const p = call.parameters;
   const wanted = action === 'stop' && isReplicated(call) ? p.stop_escalate_in_slave : p.stop_escalate;

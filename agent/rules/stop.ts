@@ -1,5 +1,5 @@
-// Decides how the server stops and is demoted. As with the pgsql agent, a demotion leaves the server stopped. With `demote_to=standby` the
-// server then starts as a standby.
+// Decides how the server stops and is demoted. As with the pgsql agent, a demotion leaves the server stopped. With
+// `demote_to=standby` the server then starts as a standby.
 import { isReplicated, type AgentCall } from '../invocation.ts';
 import { exitAfter, lookAgainAfter, type Decision } from '../decision.ts';
 import type { Snapshot } from '../snapshot.ts';
@@ -29,13 +29,15 @@ export function finishSingleStop(snapshot: Snapshot, call: AgentCall): Decision 
 
 /** The rule for a demotion of a running server, in replication modes. */
 export function demoteServer(snapshot: Snapshot, call: AgentCall): Decision {
-  // If no other instance runs, no node can have newer data, and PGSQL.lock need not block the next start. The lock is removed only after
-  // the server has ended. A promotion may still complete before that, and only the lock then tells it from one by hand.
+  // If no other instance runs, no node can have newer data, and PGSQL.lock need not block the next start. The lock is
+  // removed only after the server has ended. A promotion may still complete before that, and only the lock then tells
+  // it from one by hand.
   const conclusion = concludePromotion({ snapshot, call }).steps;
   const isPromoting = readPromotionIntent({ snapshot, call }) !== undefined && conclusion.length === 0;
   const keepsLock = isPromoting || hasRogueData({ snapshot, call });
   const unlock: readonly Step[] = call.alone && !keepsLock ? [{ do: 'remove file', file: 'PGSQL.lock' }] : [];
-  // Clients cannot write during the shutdown. A checkpoint beforehand, while clients can still work, shortens the shutdown.
+  // Clients cannot write during the shutdown. A checkpoint beforehand, while clients can still work, shortens the
+  // shutdown.
   const before: readonly Step[] = isDemotedToStandby(call) ? [{ do: 'checkpoint' }] : [];
   return lookAgainAfter(
     ...before,
@@ -52,24 +54,25 @@ export function demoteServer(snapshot: Snapshot, call: AgentCall): Decision {
 }
 
 /**
- * Returns true if the demoted server starts again as a standby. Returns false with restart_on_promote, because a promotion by a restart
- * keeps the timeline. The agent then could not prove that the new primary has all WAL of this node.
+ * Returns true if the demoted server starts again as a standby. Returns false with restart_on_promote, because a
+ * promotion by a restart keeps the timeline. The agent then could not prove that the new primary has all WAL of this
+ * node.
  */
 function isDemotedToStandby(call: AgentCall): boolean {
   return call.parameters.demote_to === 'standby' && !call.parameters.restart_on_promote;
 }
 
 /**
- * Returns true if a promotion of this node has started and is not finished. A demotion must then stop the server, because only the files of
- * a stopped server show whether that promotion has failed.
+ * Returns true if a promotion of this node has started and is not finished. A demotion must then stop the server,
+ * because only the files of a stopped server show whether that promotion has failed.
  */
 function hasPromotingAttribute(snapshot: Snapshot, call: AgentCall): boolean {
   return readAttribute(snapshot, call, { node: call.node, key: 'promoting' }) !== undefined;
 }
 
 /**
- * The rule for a demotion of a standby, in replication modes. With demote_to=standby the server keeps running, and only node attributes
- * change.
+ * The rule for a demotion of a standby, in replication modes. With demote_to=standby the server keeps running, and only
+ * node attributes change.
  */
 export function demoteStandby(snapshot: Snapshot, call: AgentCall): Decision {
   if (!isDemotedToStandby(call) || hasPromotingAttribute(snapshot, call)) return demoteServer(snapshot, call);
@@ -81,8 +84,8 @@ export function demoteStandby(snapshot: Snapshot, call: AgentCall): Decision {
 
 /** The rule for a demotion whose server has stopped, in replication modes. */
 export function finishDemotion(snapshot: Snapshot, call: AgentCall): Decision {
-  // The server starts as a standby only after a clean shutdown. After a crash Pacemaker recovers the server, and PGSQL.lock remains. If the
-  // settings forbid a start, the next start reports why.
+  // The server starts as a standby only after a clean shutdown. After a crash Pacemaker recovers the server, and
+  // PGSQL.lock remains. If the settings forbid a start, the next start reports why.
   const isRogue = hasRogueData({ snapshot, call });
   const startsAsStandby =
     isDemotedToStandby(call) &&
@@ -90,18 +93,19 @@ export function finishDemotion(snapshot: Snapshot, call: AgentCall): Decision {
     !hasPromotingAttribute(snapshot, call) &&
     findStartRefusal({ snapshot, call }) === undefined;
   if (startsAsStandby && snapshot.cleanShutdown === true) {
-    // PGSQL.lock can be removed: its only purpose is to prevent an unnoticed start of a former primary. If this server has WAL that the new
-    // primary lacks, it cannot stream. The new primary then records this node as disconnected, so this node cannot be promoted.
+    // PGSQL.lock can be removed: its only purpose is to prevent an unnoticed start of a former primary. If this server
+    // has WAL that the new primary lacks, it cannot stream. The new primary then records this node as disconnected, so
+    // this node cannot be promoted.
     const unlock: Step = { do: 'remove file', file: 'PGSQL.lock' };
-    // The attribute `status` is written only once, without the intermediate value STOP, because each write starts a process and so prolongs
-    // the clients' outage.
+    // The attribute `status` is written only once, without the intermediate value STOP, because each write starts a
+    // process and so prolongs the clients' outage.
     const alone = setOwnAttribute(snapshot, call, { key: 'status', value: 'HS:alone' });
     const published = overlapWrites([...publishHandover(snapshot, call), ...alone]);
     const prepared = prepareStandbyStart(snapshot, call).filter(
       (step) => step.do !== 'set attribute' || step.key !== 'status',
     );
-    // Clients cannot write during a demotion, so the action ends before the server is ready. The next monitor waits until the server is
-    // ready.
+    // Clients cannot write during a demotion, so the action ends before the server is ready. The next monitor waits
+    // until the server is ready.
     const start: Step = { do: 'start server', unattended: true, ...buildSettingOverrides({ snapshot, call }) };
     return exitAfter('success', [...published, ...prepared, unlock, start]);
   }

@@ -1,6 +1,6 @@
-// Checks the parameters and this node before an action. The order of the checks and their exit codes are those of ClusterLabs' pgsql agent,
-// which this agent can replace. A check changes nothing. The pgsql agent creates tmpdir and edits the configuration file during its checks;
-// this agent does both in the action `start`.
+// Checks the parameters and this node before an action. The order of the checks and their exit codes are those of
+// ClusterLabs' pgsql agent, which this agent can replace. A check changes nothing. The pgsql agent creates tmpdir and
+// edits the configuration file during its checks; this agent does both in the action `start`.
 import { supportedVersions } from '../../lib/postgres/versions.ts';
 import type { ExitCodeName } from '../../meta/exit-codes.ts';
 import type { User } from '../../lib/host/identity.ts';
@@ -19,8 +19,8 @@ export type NodeFacts = {
   readonly runsWithConfig?: boolean;
   readonly dataWritable: boolean;
   /**
-   * Returns true if a missing or incomplete data directory is not an error. That is the case if a base backup is replacing the data, or may
-   * do so at the next start.
+   * Returns true if a missing or incomplete data directory is not an error. That is the case if a base backup is
+   * replacing the data, or may do so at the next start.
    */
   readonly mayLackData: () => boolean;
   /** Returns true if the file belongs to pgdba and no other user may read it. */
@@ -102,8 +102,8 @@ const checkRepMode: NodeCheck = (call) => {
 const checkExternalStandbys: NodeCheck = ({ parameters: p }) => {
   if (p.external_standby_node_list.trim() === '') return undefined;
   if (p.rep_mode !== 'sync') return buildFailure('configured', { code: 'EXTERNAL_NEEDS_SYNC' });
-  // With synchronous_standbys (quorum commit), an external standby could be the only one to confirm a commit. But such a standby is never
-  // promoted, and no election waits for it.
+  // With synchronous_standbys (quorum commit), an external standby could be the only one to confirm a commit. But such
+  // a standby is never promoted, and no election waits for it.
   return p.synchronous_standbys > 0 ? buildFailure('configured', { code: 'EXTERNAL_NO_QUORUM' }) : undefined;
 };
 
@@ -136,7 +136,10 @@ const checkSlotNames: NodeCheck = (call) => {
   return objection && buildFailure('configured', { code: 'SLOT_NAMES_WRONG', name, ...objection });
 };
 
-/** Fails if another resource uses tmpdir. Only start and validate-all run this check, so it never makes Pacemaker stop a running server. */
+/**
+ * Fails if another resource uses tmpdir. Only start and validate-all run this check, so it never makes Pacemaker stop a
+ * running server.
+ */
 const checkTmpdirOwner = (call: AgentCall, { tmpdirOwner }: NodeFacts): ValidationFailure | undefined => {
   const { tmpdir } = call.parameters;
   const taken = tmpdirOwner();
@@ -157,7 +160,9 @@ const checkLogicalSlots: NodeCheck = (call, { dataVersion }) => {
     : buildFailure('configured', { code: 'LOGICAL_SLOTS_UNSUPPORTED', needs });
 };
 
-/** The checks of the parameters and of this node's files. validate-all runs these checks only with OCF_CHECK_LEVEL 10. */
+/**
+ * The checks of the parameters and of this node's files. validate-all runs these checks only with OCF_CHECK_LEVEL 10.
+ */
 const thoroughChecks: readonly NodeCheck[] = [
   buildProgramCheck('pgctl'),
   buildProgramCheck('psql'),

@@ -1,4 +1,5 @@
-// Removes expired backups. The tool only proposes them: nothing expires unless what remains is intact, and a wrong clock removes few.
+// Removes expired backups. The tool only proposes them: nothing expires unless what remains is intact, and a wrong
+// clock removes few.
 import { timeOfDayMs } from '../../lib/host/clock.ts';
 import { describeError, type Job } from '../../lib/jobs/job.ts';
 import { limitExpiry } from '../rules/retention.ts';
@@ -42,8 +43,9 @@ export async function expireBackups(job: Job, store: BackupStore): Promise<void>
 }
 
 /**
- * Only the later backups replace the expired ones. The damage of an earlier one, which a mirror or an administrator keeps, would stop the
- * expiry for ever. So would that of a backup which only `limitExpiry` spares. An incremental backup can expire while its full one stays.
+ * Only the later backups replace the expired ones. The damage of an earlier one, which a mirror or an administrator
+ * keeps, would stop the expiry for ever. So would that of a backup which only `limitExpiry` spares. An incremental
+ * backup can expire while its full one stays.
  */
 export function listReplacing<B extends Pick<StoreBackup, 'id' | 'parent'>>(
   backups: readonly B[],
@@ -74,8 +76,8 @@ async function findRemainingDamage(
 }
 
 /**
- * A tool that expires backups by itself cannot be stopped. So that tool must keep the last intact backup before a damaged one, until the
- * damaged one has expired. A failure is only printed.
+ * A tool that expires backups by itself cannot be stopped. So that tool must keep the last intact backup before a
+ * damaged one, until the damaged one has expired. A failure is only printed.
  */
 export async function holdIntactBackup(job: Job, store: BackupStore): Promise<void> {
   try {

@@ -1,5 +1,5 @@
-// Reads the history of a timeline from a store alone. PostgreSQL archives a history file only at the promotion, so a store that was added
-// later lacks it. The file also has no checksum.
+// Reads the history of a timeline from a store alone. PostgreSQL archives a history file only at the promotion, so a
+// store that was added later lacks it. The file also has no checksum.
 import { join } from 'node:path';
 import { readText } from '../../lib/host/files/disk.ts';
 import type { Job } from '../../lib/jobs/job.ts';
@@ -46,8 +46,9 @@ export function readArchivedHistory(tool: BackupTool, timeline: number, lineage?
 }
 
 /**
- * Returns as much of a timeline's history as the store shows. Without a valid file, the WAL record of the promotion names the parent. If the
- * store lacks that record too, the history is empty: no earlier backup could reach the timeline anyway.
+ * Returns as much of a timeline's history as the store shows. Without a valid file, the WAL record of the promotion
+ * names the parent. If the store lacks that record too, the history is empty: no earlier backup could reach the
+ * timeline anyway.
  */
 export async function recoverHistory(job: Job, tool: BackupTool, timeline: number): Promise<History> {
   const empty = { text: '', ancestors: [] };
@@ -71,8 +72,8 @@ export type HistoryFault = {
 type Store = { readonly tool: BackupTool; readonly backups: readonly StoreBackup[]; readonly lineage: Lineage };
 
 /**
- * Examines the history files of the store's timeline, and of the others that a restore can enter. pgBackRest expires those of earlier
- * timelines. `data`: the data directory of a server that follows the primary, if this node has one.
+ * Examines the history files of the store's timeline, and of the others that a restore can enter. pgBackRest expires
+ * those of earlier timelines. `data`: the data directory of a server that follows the primary, if this node has one.
  */
 export async function listHistoryFaults(store: Store, data: string | undefined): Promise<readonly HistoryFault[]> {
   const { tool, lineage } = store;

@@ -1,5 +1,5 @@
-// Gives a store the files that PostgreSQL will never archive, although this node has them. These are the history files from before the
-// store was set up, and the segments that a lost primary had streamed but not archived.
+// Gives a store the files that PostgreSQL will never archive, although this node has them. These are the history files
+// from before the store was set up, and the segments that a lost primary had streamed but not archived.
 import { join } from 'node:path';
 import { copyFile, isMissing, replaceWithSymlink } from '../../lib/host/files/disk.ts';
 import { getOwnIdentity } from '../../lib/host/identity.ts';
@@ -24,7 +24,10 @@ const describeRepair = ({ name }: Repair): string => `${name} of this node, whic
 export const planRepair = async (job: Job): Promise<readonly string[]> =>
   (await listRepairs(job)).map((one) => `archive ${describeRepair(one)}`);
 
-/** A failure is only printed, because it must prevent neither a backup nor a restore. The check reports what the store still lacks. */
+/**
+ * A failure is only printed, because it must prevent neither a backup nor a restore. The check reports what the store
+ * still lacks.
+ */
 export async function repairStore(job: Job): Promise<void> {
   for (const repair of await listRepairs(job)) {
     job.progress(`archiving ${describeRepair(repair)}`);
@@ -51,7 +54,10 @@ async function listRepairs(job: Job): Promise<readonly Repair[]> {
   }
 }
 
-/** A restored copy may read the store of its original. The history of the copy's timeline would mislead the original's standbys. */
+/**
+ * A restored copy may read the store of its original. The history of the copy's timeline would mislead the original's
+ * standbys.
+ */
 async function isOwnStore(job: Job, { backups, lineage }: BackupStore, wal: SurveyedWal | undefined): Promise<boolean> {
   const hasBackup = backups.some(({ timeline }) => timeline === lineage.timeline);
   if (wal === undefined) return hasBackup;

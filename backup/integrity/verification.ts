@@ -1,11 +1,14 @@
-// Verifies the files of backups, each at most once in a job. The daily job asks three times: before it builds on a backup, before it removes
-// one, and in its check.
+// Verifies the files of backups, each at most once in a job. The daily job asks three times: before it builds on a
+// backup, before it removes one, and in its check.
 import { addBases } from '../rules/retention.ts';
 import type { StoreBackup } from '../rules/target.ts';
 import type { BackupStore } from '../store.ts';
 import type { Damage } from '../tools/tool.ts';
 
-/** Returns the damage of some backups and of those that they build on, and the damage that the tool has met outside all backups. */
+/**
+ * Returns the damage of some backups and of those that they build on, and the damage that the tool has met outside all
+ * backups.
+ */
 export async function verifyBackups(store: BackupStore, wanted: readonly StoreBackup[]): Promise<readonly Damage[]> {
   const { tool, backups, verified } = store;
   const needed = addBases(wanted, backups);

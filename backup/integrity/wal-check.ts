@@ -1,4 +1,5 @@
-// Checks the WAL that a restore from a store reads. A recovery takes a missing or damaged segment for the end of the WAL, and reports no error.
+// Checks the WAL that a restore from a store reads. A recovery takes a missing or damaged segment for the end of the
+// WAL, and reports no error.
 import { join } from 'node:path';
 import type { Job } from '../../lib/jobs/job.ts';
 import type { Lsn } from '../../lib/postgres/wal/lsn.ts';
@@ -66,7 +67,10 @@ async function listStretches(
   ];
 }
 
-/** Returns the segment after the archive's end if a promoted standby has archived it as NAME.partial, with the LSN of that promotion. */
+/**
+ * Returns the segment after the archive's end if a promoted standby has archived it as NAME.partial, with the LSN of
+ * that promotion.
+ */
 async function findPartialSegment(
   { tool, lineage }: BackupStore,
   wal: ArchivedWal & { readonly names: readonly string[] },

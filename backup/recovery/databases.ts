@@ -1,4 +1,5 @@
-// Examines the databases of a restored server. One database or table that cannot be read does not keep the others from being examined.
+// Examines the databases of a restored server. One database or table that cannot be read does not keep the others from
+// being examined.
 import { describeError, type Job } from '../../lib/jobs/job.ts';
 import { listDatabaseStates, type DatabaseState } from '../../lib/jobs/lost-files/databases.ts';
 import { findLostRelations } from '../../lib/jobs/lost-files/relations.ts';
@@ -58,7 +59,8 @@ async function examineDatabase(
 ): Promise<readonly string[]> {
   if (database.loss !== undefined) return [database.loss];
   if (!database.name.includes('\uFFFD')) return readDatabase(job, { data, database }, reader);
-  // A client can ask only for a name in UTF-8. So the database gets another name for a while, and the session remembers the real one.
+  // A client can ask only for a name in UTF-8. So the database gets another name for a while, and the session remembers
+  // the real one.
   return withSession({ data }, async ({ query }) => {
     const [oid, name] = [database.oid, `cfha_reading_${database.oid}`];
     await query(`select set_config('cfha.name', datname, false) is null from pg_database where oid = $1`, [oid]);
@@ -95,7 +97,10 @@ async function readDatabase(
 const readTableSql = (oid: number): string =>
   `do $$ begin execute format('copy (table only %s) to ''/dev/null''', ${oid}::regclass); end $$`;
 
-/** Reads every row of every table. Changes the data: prepared transactions are rolled back, because their locks would block the reading. */
+/**
+ * Reads every row of every table. Changes the data: prepared transactions are rolled back, because their locks would
+ * block the reading.
+ */
 export const readAllRows: DatabaseReader = async (session, job) => {
   for (const row of await session.query('select gid from pg_prepared_xacts where database = current_database()'))
     await session.query(`rollback prepared ${quoteLiteral(readText(row, 'gid'))}`);

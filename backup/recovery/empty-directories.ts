@@ -1,4 +1,5 @@
-// Creates the empty directories that a server needs. No manifest lists them, and a copy through an object store loses them.
+// Creates the empty directories that a server needs. No manifest lists them, and a copy through an object store loses
+// them.
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { readText } from '../../lib/host/files/disk.ts';
@@ -29,7 +30,10 @@ export function createEmptyDirectories(data: string): void {
   for (const name of requiredDirectories) makePrivateDirectory(join(data, name));
 }
 
-/** Gives each empty one of the directories `tablespaces` the subdirectory of the data's version. `control`: pg_controldata's output. */
+/**
+ * Gives each empty one of the directories `tablespaces` the subdirectory of the data's version. `control`:
+ * pg_controldata's output.
+ */
 export function createVersionDirectories(data: string, control: Result, tablespaces: readonly string[]): void {
   const major = Number(readText(join(data, 'PG_VERSION')));
   const catalog = Number(/^Catalog version number: +(\d+)/m.exec(control.stdout)?.[1]);

@@ -1,6 +1,7 @@
-// Gives the first segment of a timeline the names of the timelines that end in that segment. A recovery asks only for the newest name. But
-// it reads a PREPARE TRANSACTION a second time, from pg_wal, and under the name of the timeline that it is replaying.
-// Source: PostgreSQL src/backend/access/transam/twophase.c (XlogReadTwoPhaseData) and xlogutils.c (read_local_xlog_page).
+// Gives the first segment of a timeline the names of the timelines that end in that segment. A recovery asks only for
+// the newest name. But it reads a PREPARE TRANSACTION a second time, from pg_wal, and under the name of the timeline
+// that it is replaying. Source: PostgreSQL src/backend/access/transam/twophase.c (XlogReadTwoPhaseData) and xlogutils.c
+// (read_local_xlog_page).
 import { join } from 'node:path';
 import { copyFile, deleteFile } from '../../lib/host/files/disk.ts';
 import { getOwnIdentity } from '../../lib/host/identity.ts';
@@ -9,7 +10,10 @@ import { findSegmentStart } from '../rules/coverage.ts';
 import { locateRestoredData, type RecoveryPlan } from './plan.ts';
 
 export type FormerNames = {
-  /** Copies the file of a segment to each of its former names. A link would not do, because the server recycles its files. */
+  /**
+   * Copies the file of a segment to each of its former names. A link would not do, because the server recycles its
+   * files.
+   */
   readonly provide: (segment: string, file: string) => void;
   /** Removes the copies, which no server may archive: they end with the WAL of a later timeline. */
   readonly discard: () => void;

@@ -1,4 +1,5 @@
-// Decides whether a restore may put a tablespace at its original location. bootstrap/restore/places.ts predicts the answer.
+// Decides whether a restore may put a tablespace at its original location. bootstrap/restore/places.ts predicts the
+// answer.
 import { statSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { exists, isDirectory, listDirectory } from '../../lib/host/files/disk.ts';
@@ -8,8 +9,8 @@ const listAncestors = (path: string): readonly string[] =>
   path === '/' ? [path] : [path, ...listAncestors(dirname(path))];
 
 /**
- * Returns true if this user owns the location or its nearest existing parent, and no other data are there. A location within a data
- * directory is never free. `nodeData`: the data directory of this node, which may not exist yet.
+ * Returns true if this user owns the location or its nearest existing parent, and no other data are there. A location
+ * within a data directory is never free. `nodeData`: the data directory of this node, which may not exist yet.
  */
 export function isFreeLocation(location: string, nodeData: string): boolean {
   const ancestors = listAncestors(location);

@@ -21,8 +21,8 @@ export async function makeDataLasting(
 ): Promise<{ readonly timeline: number; readonly tablespaces: readonly KeptTablespace[] }> {
   const data = locateRestoredData(copy.plan);
   await expectCleanShutdown(job, copy);
-  // The recovery has left its generous limits in pg_control, and no hot standby starts with lower ones. One more start puts the backup's
-  // limits back, and shows that the data start with them.
+  // The recovery has left its generous limits in pg_control, and no hot standby starts with lower ones. One more start
+  // puts the backup's limits back, and shows that the data start with them.
   const prepared = Math.max(copy.limits.max_prepared_transactions, readdirSync(join(data, 'pg_twophase')).length);
   const limits = { ...copy.limits, max_prepared_transactions: prepared, max_worker_processes: 0 };
   await withServer(job, copy, { settings: limits, use: () => Promise.resolve() });
@@ -41,7 +41,10 @@ async function expectCleanShutdown(job: Job, { plan }: CopiedBackup): Promise<nu
   return parseControlData(control).timeline;
 }
 
-/** Corrects the history file of the timeline that the recovery has started. No server has archived or streamed that file yet. */
+/**
+ * Corrects the history file of the timeline that the recovery has started. No server has archived or streamed that file
+ * yet.
+ */
 function correctNewHistory(data: string, timeline: number): void {
   const file = join(data, 'pg_wal', buildHistoryFileName(timeline));
   const text = readText(file);

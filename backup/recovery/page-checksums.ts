@@ -1,5 +1,5 @@
-// Compares each page of a stopped trial copy with its checksum. Reading the tables touches no index, and pg_basebackup skips a page whose
-// header has a high LSN.
+// Compares each page of a stopped trial copy with its checksum. Reading the tables touches no index, and pg_basebackup
+// skips a page whose header has a high LSN.
 import { relative } from 'node:path';
 import type { Job } from '../../lib/jobs/job.ts';
 import { formatLastOutputLines, locateProgram, tryProgram } from '../../lib/jobs/programs.ts';
@@ -11,7 +11,10 @@ const maxReportedFiles = 5;
 /** A backup may have torn pages of free space maps and visibility maps, which the server resets when it reads them. */
 const isSelfRepairing = (file: string): boolean => /_(fsm|vm)(\.\d+)?$/.test(file);
 
-/** Returns a sentence for each damaged file. Says so if pg_checksums cannot read all pages, as without checksums or with a stray file. */
+/**
+ * Returns a sentence for each damaged file. Says so if pg_checksums cannot read all pages, as without checksums or with
+ * a stray file.
+ */
 export async function findDamagedPages(job: Job, { plan, tablespaces }: RestoredData): Promise<readonly string[]> {
   const data = locateRestoredData(plan);
   await tablespaces.keep(); // until now, the links in pg_tblspc lead to the live tablespaces

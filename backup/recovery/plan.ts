@@ -13,9 +13,9 @@ export type RecoveryPlan = {
   /** An empty directory for the restored data. */
   readonly work: string;
   /**
-   * `trial` and `temporary`: the data are removed afterwards, and a trial runs at idle priority. `keep`: the data outlive the command.
-   * `stage`: as well, and each tablespace is restored within its own location. `stage-free`: like `stage` for a tablespace whose location is
-   * free, and like `keep` for any other.
+   * `trial` and `temporary`: the data are removed afterwards, and a trial runs at idle priority. `keep`: the data
+   * outlive the command. `stage`: as well, and each tablespace is restored within its own location. `stage-free`: like
+   * `stage` for a tablespace whose location is free, and like `keep` for any other.
    */
   readonly purpose: 'trial' | 'temporary' | 'keep' | 'stage' | 'stage-free';
   /** A row that the restored data must contain, to show that no archived WAL is missing (markers.ts). */
@@ -26,5 +26,7 @@ export type RecoveryPlan = {
 
 export const locateRestoredData = ({ work }: Pick<RecoveryPlan, 'work'>): string => join(work, 'data');
 
-/** The path under which the restored server sees its data directory. No tablespace can have a location around this one. */
+/**
+ * The path under which the restored server sees its data directory. No tablespace can have a location around this one.
+ */
 export const confinedData = '/cfha-restored';

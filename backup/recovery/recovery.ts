@@ -1,5 +1,6 @@
-// Restores a backup into a work directory, replays WAL up to a target, and proves that the recovery has reached that target. The restored
-// server is confined (lib/postgres/second-server/confinement.ts): it has no network, and can write only into the restored data.
+// Restores a backup into a work directory, replays WAL up to a target, and proves that the recovery has reached that
+// target. The restored server is confined (lib/postgres/second-server/confinement.ts): it has no network, and can write
+// only into the restored data.
 import { join } from 'node:path';
 import { deleteFile, readText as readFileText } from '../../lib/host/files/disk.ts';
 import { OperationalError } from '../../lib/host/processes/exec.ts';
@@ -27,7 +28,10 @@ import { readRestoredControl, withServer, type RestoredData } from './server.ts'
 import { readConfiguredSettings, setAutoSettingsAside } from './settings.ts';
 import { createPrivateTablespaces, type PrivateTablespaces } from './tablespaces.ts';
 
-/** Where a recovery has ended. `lastCommit`: the time of the last transaction that it has replayed; empty if there was none. */
+/**
+ * Where a recovery has ended. `lastCommit`: the time of the last transaction that it has replayed; empty if there was
+ * none.
+ */
 export type RecoveryEnd = {
   readonly lsn: Lsn;
   readonly lastCommit: string;
@@ -120,8 +124,8 @@ async function copyBackup(job: Job, plan: RecoveryPlan, tablespaces: PrivateTabl
 }
 
 /**
- * Puts the history files from the backup's timeline on into pg_wal. Each comes from the archive, or else from the backup, or else from the
- * WAL. PostgreSQL needs a file for its target timeline, but accepts an empty one.
+ * Puts the history files from the backup's timeline on into pg_wal. Each comes from the archive, or else from the
+ * backup, or else from the WAL. PostgreSQL needs a file for its target timeline, but accepts an empty one.
  */
 async function provideHistories(job: Job, plan: RecoveryPlan): Promise<void> {
   const [data, { tool, lineage }] = [locateRestoredData(plan), plan.store];
@@ -142,8 +146,8 @@ function throwUnlisted(location: string): never {
 }
 
 /**
- * Throws if the archive lacks the first segment of a timeline that started after the backup. Without that segment, the recovery would
- * replay the previous timeline beyond the fork, which is abandoned WAL, and report no error.
+ * Throws if the archive lacks the first segment of a timeline that started after the backup. Without that segment, the
+ * recovery would replay the previous timeline beyond the fork, which is abandoned WAL, and report no error.
  */
 function expectTimelineStartsArchived({ store: { lineage }, backup }: RecoveryPlan, wal: ArchivedWal): void {
   const end = (lineage.ancestors.at(-1)?.until ?? 0n) + 1n;
@@ -156,7 +160,10 @@ function expectTimelineStartsArchived({ store: { lineage }, backup }: RecoveryPl
 
 const recoveryEndSql = `select pg_last_wal_replay_lsn()::text as lsn, coalesce(pg_last_xact_replay_timestamp()::text, '') as at`;
 
-/** PostgreSQL itself fails if the WAL ends before a target. `first`: the end of an earlier recovery, whose commits this one must have. */
+/**
+ * PostgreSQL itself fails if the WAL ends before a target. `first`: the end of an earlier recovery, whose commits this
+ * one must have.
+ */
 async function proveRecoveryEnd(
   { signal }: Job,
   copy: CopiedBackup,
@@ -178,8 +185,8 @@ async function proveRecoveryEnd(
 }
 
 /**
- * Without a target, PostgreSQL takes a gap or a damaged record for the end of the WAL. Only a server that has read the last archived
- * segment to its end asks for the segment after that one.
+ * Without a target, PostgreSQL takes a gap or a damaged record for the end of the WAL. Only a server that has read the
+ * last archived segment to its end asks for the segment after that one.
  */
 function expectAllWalRead({ plan, wal, requests }: CopiedBackup, replayed: Lsn): void {
   const { lineage } = plan.store;
@@ -191,8 +198,8 @@ function expectAllWalRead({ plan, wal, requests }: CopiedBackup, replayed: Lsn):
 }
 
 /**
- * Returns the recovery target directly after the last commit of a recovery. A recovery to a time replays all WAL before the first later
- * commit. That includes a DROP DATABASE or DROP TABLESPACE whose commit is that later one.
+ * Returns the recovery target directly after the last commit of a recovery. A recovery to a time replays all WAL before
+ * the first later commit. That includes a DROP DATABASE or DROP TABLESPACE whose commit is that later one.
  */
 async function stopAtLastCommit(
   job: Job,

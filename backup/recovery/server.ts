@@ -1,5 +1,6 @@
-// Runs the confined server of a restore. WAL can demand what was unknown at the start, such as a new tablespace. The server then ends. This
-// file supplies what was missing and starts the server again, which continues from its last restartpoint.
+// Runs the confined server of a restore. WAL can demand what was unknown at the start, such as a new tablespace. The
+// server then ends. This file supplies what was missing and starts the server again, which continues from its last
+// restartpoint.
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { readText } from '../../lib/host/files/disk.ts';
@@ -57,7 +58,10 @@ type ServerUse<T> = {
   readonly use: () => Promise<T>;
 };
 
-/** Calls `use` while the server accepts connections, then shuts the server down. Throws the server's error if it cannot start. */
+/**
+ * Calls `use` while the server accepts connections, then shuts the server down. Throws the server's error if it cannot
+ * start.
+ */
 export async function withServer<T>(job: Job, restored: RestoredData, { settings, use }: ServerUse<T>): Promise<T> {
   let derived = await deriveSettings(job, restored);
   for (;;) {
@@ -165,8 +169,9 @@ async function runOnce<T>(
 }
 
 /**
- * The recovery ends with a promotion, which starts a new timeline. archive_mode is on without an archive_command, so the WAL files of that
- * timeline stay queued for archiving. If the restored data later replace the region's data, the region archives these files.
+ * The recovery ends with a promotion, which starts a new timeline. archive_mode is on without an archive_command, so
+ * the WAL files of that timeline stay queued for archiving. If the restored data later replace the region's data, the
+ * region archives these files.
  */
 function listFixedSettings(folder: string): ServerSettings {
   return {

@@ -14,8 +14,9 @@ import { locateRestoredData, type RecoveryPlan } from './plan.ts';
 export const restoredServerPort = 5439;
 
 /**
- * These settings stay in postgresql.auto.conf, where they override postgresql.conf. So the restored server stays cut off from other systems
- * even if an administrator starts it with the region's configuration files. Without worker processes, no extension runs a background job.
+ * These settings stay in postgresql.auto.conf, where they override postgresql.conf. So the restored server stays cut
+ * off from other systems even if an administrator starts it with the region's configuration files. Without worker
+ * processes, no extension runs a background job.
  */
 const isolationSettings = {
   listen_addresses: '',
@@ -44,8 +45,8 @@ function readSettingsOf(job: Job, data: string): Settings {
 }
 
 /**
- * Returns the settings that the database had: those in the backup, and those of this node's server. The libraries of both are preloaded,
- * because the WAL may need a library that was added after the backup.
+ * Returns the settings that the database had: those in the backup, and those of this node's server. The libraries of
+ * both are preloaded, because the WAL may need a library that was added after the backup.
  */
 export function readConfiguredSettings(job: Job, plan: RecoveryPlan): Readonly<Record<string, string>> {
   const [ofBackup, ofNode] = [locateRestoredData(plan), job.settings.data].map((data) =>
@@ -59,18 +60,27 @@ export function readConfiguredSettings(job: Job, plan: RecoveryPlan): Readonly<R
   >;
 }
 
-/** Returns the number of files of the largest database in the default tablespace, and at least enough for tables that the WAL creates. */
+/**
+ * Returns the number of files of the largest database in the default tablespace, and at least enough for tables that
+ * the WAL creates.
+ */
 export function estimateRelations(data: string): number {
   const folders = readdirSync(join(data, 'base')).map((name) => join(data, 'base', name));
   return Math.max(100_000, ...folders.filter(isDirectory).map((folder) => readdirSync(folder).length));
 }
 
-/** Sets the backup's postgresql.auto.conf aside. That file would override the restored server's settings, and may hold recovery settings. */
+/**
+ * Sets the backup's postgresql.auto.conf aside. That file would override the restored server's settings, and may hold
+ * recovery settings.
+ */
 export function setAutoSettingsAside(data: string): void {
   if (exists(join(data, autoName))) renameFile(join(data, autoName), join(data, `${autoName}.cfha-original`));
 }
 
-/** Makes restored data start with `pg_ctl -D DATA start`, apart from the region. `needed`: further settings without which they cannot. */
+/**
+ * Makes restored data start with `pg_ctl -D DATA start`, apart from the region. `needed`: further settings without
+ * which they cannot.
+ */
 export function writeLastingSettings(job: Job, data: string, needed: ServerSettings): void {
   // A server follows this setting to the original data directory.
   for (let at = readSettingsOf(job, data)['data_directory']; at?.file.startsWith(`${data}/`) === true;) {

@@ -1,5 +1,6 @@
-// Gives each tablespace of a restore a private directory. The confined server sees that directory at the tablespace's location. So the
-// server replays CREATE TABLESPACE and DROP TABLESPACE as they were logged, and never reaches the location's real content.
+// Gives each tablespace of a restore a private directory. The confined server sees that directory at the tablespace's
+// location. So the server replays CREATE TABLESPACE and DROP TABLESPACE as they were logged, and never reaches the
+// location's real content.
 import { lstatSync, readdirSync, readlinkSync } from 'node:fs';
 import { dirname, join, relative, resolve } from 'node:path';
 import { isDirectory, isMissing, renameFile, replaceWithSymlink } from '../../lib/host/files/disk.ts';
@@ -78,7 +79,9 @@ export function createPrivateTablespaces(
   };
 }
 
-/** Returns the links in pg_tblspc. A tablespace that is a directory there (allow_in_place_tablespaces) needs no care. */
+/**
+ * Returns the links in pg_tblspc. A tablespace that is a directory there (allow_in_place_tablespaces) needs no care.
+ */
 function listLinks(data: string): readonly { readonly oid: string; readonly path: string; readonly target: string }[] {
   return readdirSync(join(data, 'pg_tblspc')).flatMap((oid) => {
     const path = join(data, 'pg_tblspc', oid);
@@ -107,7 +110,10 @@ async function createStagingDirectory(location: string): Promise<string> {
   }
 }
 
-/** Mounts cannot be nested. So a location within another one is a link in the outer one's private directory, to a mount elsewhere. */
+/**
+ * Mounts cannot be nested. So a location within another one is a link in the outer one's private directory, to a mount
+ * elsewhere.
+ */
 function mountTablespace(directories: ReadonlyMap<string, string>, own: MovedDirectory, n: number): MovedDirectory {
   const outer = [...directories].filter(([location]) => own.target.startsWith(`${location}/`));
   const [location, directory] = outer.toSorted(([a], [b]) => a.length - b.length).at(-1) ?? [];

@@ -1,5 +1,6 @@
-// Hands archived WAL to the restored server. That server is confined, so its restore_command cannot reach the archive. The command prints a
-// request into the server's log, and reads the answer from a named pipe. So the job also knows which WAL the server has asked for.
+// Hands archived WAL to the restored server. That server is confined, so its restore_command cannot reach the archive.
+// The command prints a request into the server's log, and reads the answer from a named pipe. So the job also knows
+// which WAL the server has asked for.
 import { join } from 'node:path';
 import { monotonicMs } from '../../lib/host/clock.ts';
 import type { Job } from '../../lib/jobs/job.ts';
@@ -63,7 +64,8 @@ export async function openWalFeed(job: Job, source: FeedSource, folder: string):
     }
   };
   return {
-    // PostgreSQL takes every exit code up to 125 for the end of the archive. So only a missing file gives 1, and all else aborts.
+    // PostgreSQL takes every exit code up to 125 for the end of the archive. So only a missing file gives 1, and all
+    // else aborts.
     restoreCommand: `echo "${requestMark}%f" >&2; read -r answer <${file}; case $answer in delivered) mv ${confinedData}/${deliveredName} %p || exit 255 ;; missing) exit 1 ;; *) exit 255 ;; esac`,
     answer: (line) => {
       const name = line.startsWith(requestMark) ? line.slice(requestMark.length) : '';
@@ -90,7 +92,8 @@ async function deliver(name: string, source: FeedSource, formerNames: FormerName
     return isDelivered;
   }
   if (wal === undefined || wal.timeline <= lineage.timeline) return false; // pg_wal has these history files
-  // At its promotion, the server takes the first number without a history file. That number must be higher than all used ones.
+  // At its promotion, the server takes the first number without a history file. That number must be higher than all
+  // used ones.
   const isUsed = wal.timeline <= source.highestTimeline;
   if (isUsed) writePrivateFile(path, '');
   return isUsed;
@@ -115,7 +118,8 @@ async function deliverSegment({ name, timeline, place, path }: WantedSegment, so
     requests.delivered.set(place, name);
     return true;
   }
-  // A promoted standby archives the incomplete last segment of the former timeline under this name. The file has the last commits.
+  // A promoted standby archives the incomplete last segment of the former timeline under this name. The file has the
+  // last commits.
   return timeline === lineage.timeline && highestTimeline > timeline && tool.fetchWal(`${name}.partial`, path, lineage);
 }
 

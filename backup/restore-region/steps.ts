@@ -1,5 +1,5 @@
-// The steps that reset a whole region to a restored point in time. The backup is first restored into a separate directory while clients
-// keep working. Only then is the region stopped.
+// The steps that reset a whole region to a restored point in time. The backup is first restored into a separate
+// directory while clients keep working. Only then is the region stopped.
 import * as z from 'zod';
 import { OperationalError, type Argv } from '../../lib/host/processes/exec.ts';
 import { parseJson } from '../../lib/json.ts';
@@ -31,8 +31,9 @@ import { listStoppingSteps } from '../../update/stopping/steps.ts';
 
 /** The shell scripts get the directory of the restored data. */
 export const restoreScripts = {
-  // For a node that has lost its data directory. `cfha backup restore` has replaced postgresql.auto.conf by settings that keep a copy apart
-  // from the region. The backup's own file comes back, without the settings of a standby and of a recovery.
+  // For a node that has lost its data directory. `cfha backup restore` has replaced postgresql.auto.conf by settings
+  // that keep a copy apart from the region. The backup's own file comes back, without the settings of a standby and of
+  // a recovery.
   useBackupSettings: `auto=$1/postgresql.auto.conf; : >"$auto"
 [ ! -f "$auto.cfha-original" ] || sed -E '/^[[:space:]]*(primary_|recovery_(target|end|min)|restore_command)/Id' "$auto.cfha-original" >"$auto"`,
   // Removes a result that has an unreadable database. The result's tablespaces would be in the way of the next restore.
@@ -73,8 +74,9 @@ async function readRestorePlan(
 }
 
 /**
- * Returns the lines that name the backup, and each standby that seems to have no room for its clone. Throws if no backup can reach the
- * target. A full standby is no reason to refuse, because the region serves its clients without one.
+ * Returns the lines that name the backup, and each standby that seems to have no room for its clone. Throws if no
+ * backup can reach the target. A full standby is no reason to refuse, because the region serves its clients without
+ * one.
  */
 async function describeRestore(region: ConnectedRegion, procedure: Procedure): Promise<readonly string[]> {
   const { successor, from } = procedure;

@@ -5,7 +5,10 @@ import type { ServerSettings } from '../../lib/postgres/second-server/settings.t
 const fixedNamePattern =
   /^(archive_\w+|recovery_(target\w*|end_command|min_apply_delay)|restore_command|primary_\w+|synchronous_standby_names|hot_standby|listen_addresses|port|unix_socket_\w+|\w+_file|data_directory|include\w*|logging_collector|log_(destination|line_prefix|min_messages|timezone|error_verbosity)|lc_messages)$/;
 
-/** Returns the settings of words in the form NAME=VALUE. Throws for another form, and for a setting that cfha must choose. */
+/**
+ * Returns the settings of words in the form NAME=VALUE. Throws for another form, and for a setting that cfha must
+ * choose.
+ */
 export function parseAddedSettings(words: readonly string[]): ServerSettings {
   return Object.fromEntries(
     words.map((word) => {

@@ -1,4 +1,5 @@
-// Decides whether an archive ends too early. An archive_command that reports success and stores nothing leaves no gap that could be seen.
+// Decides whether an archive ends too early. An archive_command that reports success and stores nothing leaves no gap
+// that could be seen.
 import type { Lsn } from '../../lib/postgres/wal/lsn.ts';
 import { isSegmentName } from '../../lib/postgres/wal/wal-files.ts';
 import type { Backup } from '../../wal/archive-contents/backups.ts';
@@ -20,7 +21,10 @@ type ArchiveEndFacts = {
 /** The backup of a standby ends within a segment that the primary archives with its next hourly marker. */
 const archiveDelayMs = 2 * 3_600_000;
 
-/** Returns a sentence if the archive lacks WAL after the newest backup that it must have by now. `wal`: undefined without any segment. */
+/**
+ * Returns a sentence if the archive lacks WAL after the newest backup that it must have by now. `wal`: undefined
+ * without any segment.
+ */
 export function describeLostEnd(wal: ArchivedWal | undefined, facts: ArchiveEndFacts): string | undefined {
   const { newest, lineage } = facts;
   const demands = listDemands(wal, facts).filter(({ until }) => until >= newest.end);

@@ -12,7 +12,10 @@ export type ArchivedWal = { readonly segments: readonly string[]; readonly segme
 export const findSegmentStart = (name: string, segmentBytes: number): Lsn =>
   calculateSegmentNumber(name.slice(8, 24), segmentBytes) * BigInt(segmentBytes);
 
-/** Returns the name of the segment that a recovery reads for an LSN. The segment in which a timeline starts belongs to that timeline. */
+/**
+ * Returns the name of the segment that a recovery reads for an LSN. The segment in which a timeline starts belongs to
+ * that timeline.
+ */
 export function nameSegmentAt(lineage: Lineage, at: Lsn, segmentBytes: number): string {
   const size = BigInt(segmentBytes);
   const lastByte = at - (at % size) + size - 1n;
@@ -57,7 +60,10 @@ function listMissingUntil(
 export const listMissingSegments = (wal: ArchivedWal, backup: StoreBackup, lineage: Lineage): readonly string[] =>
   listMissingUntil(wal, backup, { lineage, end: findArchiveEnd(wal, lineage) });
 
-/** Returns the segments after a backup that former primaries have not archived. The present primary starts with that of its promotion. */
+/**
+ * Returns the segments after a backup that former primaries have not archived. The present primary starts with that of
+ * its promotion.
+ */
 export function listFailoverGap(wal: ArchivedWal, backup: StoreBackup, lineage: Lineage): readonly string[] {
   const promotion = lineage.ancestors.at(-1)?.until ?? 0n;
   return listMissingUntil(wal, backup, { lineage, end: promotion - (promotion % BigInt(wal.segmentBytes)) });

@@ -1,5 +1,6 @@
-// Decides which backups expire. A restore must be able to reach every time in the last `keep_days` days on the current timeline, provided
-// that a backup precedes that time. `cfha wal prune` retains all WAL from the oldest remaining backup on.
+// Decides which backups expire. A restore must be able to reach every time in the last `keep_days` days on the current
+// timeline, provided that a backup precedes that time. `cfha wal prune` retains all WAL from the oldest remaining
+// backup on.
 import type { Backup } from '../../wal/archive-contents/backups.ts';
 import { isInTimelineHistory, selectBackup, type Lineage, type StoreBackup } from './target.ts';
 
@@ -17,9 +18,9 @@ export function addBases(some: readonly StoreBackup[], all: readonly StoreBackup
 }
 
 /**
- * Returns the backups that no restore to a time after `sinceMs` needs. `unreadable`: the IDs of backups without a valid backup.json.
- * `cfha wal prune` removes no WAL while such a backup exists, because the WAL that the backup needs is unknown. To let the pruning
- * continue, an unreadable backup also expires if it is older than the oldest needed backup.
+ * Returns the backups that no restore to a time after `sinceMs` needs. `unreadable`: the IDs of backups without a valid
+ * backup.json. `cfha wal prune` removes no WAL while such a backup exists, because the WAL that the backup needs is
+ * unknown. To let the pruning continue, an unreadable backup also expires if it is older than the oldest needed backup.
  */
 export function planExpiry(
   { backups, unreadable }: { readonly backups: readonly Backup[]; readonly unreadable: readonly string[] },
@@ -30,14 +31,16 @@ export function planExpiry(
   if (first === undefined) return { expired: [] };
   const needed = addBases(backups.slice(backups.indexOf(first)), backups);
   const isNeeded = (id: string): boolean => needed.some((one) => one.id === id || one.parent === id);
-  // The expired backups are removed from newest to oldest, so an interrupted removal leaves no incremental backup without its full backup.
+  // The expired backups are removed from newest to oldest, so an interrupted removal leaves no incremental backup
+  // without its full backup.
   const older = [...unreadable.filter((id) => id < first.id), ...backups.map(({ id }) => id)].toReversed();
   return { expired: older.filter((id) => !isNeeded(id)) };
 }
 
 /**
- * Returns the IDs of a pair's backups after which missing WAL is no damage. An expired backup stays while its site is a standby, but the
- * primary prunes the WAL after it. A site that cannot read the other archive never has the WAL of the other site's turn.
+ * Returns the IDs of a pair's backups after which missing WAL is no damage. An expired backup stays while its site is a
+ * standby, but the primary prunes the WAL after it. A site that cannot read the other archive never has the WAL of the
+ * other site's turn.
  */
 export function listLeftBehind(
   { backups, lineage }: { readonly backups: readonly Backup[]; readonly lineage: Lineage },
@@ -64,7 +67,10 @@ export function listExpiredByAge(
   return planExpiry({ ...catalog, backups }, lineage, nowMs - keepDays * dayMs).expired;
 }
 
-/** One run removes the backups of at most this period. So a clock that runs ahead costs a day of backups, and not all of them. */
+/**
+ * One run removes the backups of at most this period. So a clock that runs ahead costs a day of backups, and not all of
+ * them.
+ */
 const maxExpiredSpanMs = 1.5 * dayMs;
 
 /** Returns those of the expired backups that one run may remove. `backups`: all, as from `orderBackups`. */
@@ -83,7 +89,10 @@ export function limitExpiry(
   return expired.filter((id) => !spared.some((one) => one.id === id));
 }
 
-/** Returns the backups with times that rise, and that are not in the future. A doubtful time becomes the latest that is possible. */
+/**
+ * Returns the backups with times that rise, and that are not in the future. A doubtful time becomes the latest that is
+ * possible.
+ */
 function correctEndTimes(backups: readonly Backup[], nowMs: number): readonly Backup[] {
   let latestMs = 0;
   return backups.map((backup, n) => {
@@ -92,7 +101,10 @@ function correctEndTimes(backups: readonly Backup[], nowMs: number): readonly Ba
   });
 }
 
-/** Returns the full backup on which an incremental backup can be based; undefined if no full backup has ended since `sinceMs`. */
+/**
+ * Returns the full backup on which an incremental backup can be based; undefined if no full backup has ended since
+ * `sinceMs`.
+ */
 export function selectParentBackup(backups: readonly Backup[], lineage: Lineage, sinceMs: number): Backup | undefined {
   return backups.findLast(
     (one) => one.parent === undefined && one.endedMs > sinceMs && isInTimelineHistory(one, lineage),

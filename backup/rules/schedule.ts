@@ -1,5 +1,5 @@
-// Decides what the hourly backup timer does on a node. Every node has the timer, so after a failover each node does the work of its new
-// role.
+// Decides what the hourly backup timer does on a node. Every node has the timer, so after a failover each node does the
+// work of its new role.
 import type { BackupSettings } from '../../lib/jobs/settings.ts';
 import type { JobResult } from '../../meta/job-results.ts';
 import type { Backup } from '../../wal/archive-contents/backups.ts';
@@ -18,7 +18,10 @@ export type ScheduleFacts = {
   readonly nowMs: number;
 };
 
-/** What this node must do now: take a backup, write the hourly marker row (../markers.ts), or run a trial restore (`proof`). */
+/**
+ * What this node must do now: take a backup, write the hourly marker row (../markers.ts), or run a trial restore
+ * (`proof`).
+ */
 export type DueWork = Readonly<Record<'backup' | 'marker' | 'proof', boolean>>;
 
 export function findDueWork(
@@ -57,8 +60,9 @@ export const isLargeStore = (backups: readonly Backup[]): boolean =>
   backups.length > 2 && backups.reduce((sum, { bytes }) => sum + bytes, 0) > maxDailyBytes;
 
 /**
- * Returns the backup that the daily check of a large store reads; undefined if the check reads all. Each backup is verified
- * when it is new, and again before an older one expires. So the check reads the backup in the middle of the period.
+ * Returns the backup that the daily check of a large store reads; undefined if the check reads all. Each backup is
+ * verified when it is new, and again before an older one expires. So the check reads the backup in the middle of the
+ * period.
  */
 export function selectDailyPart(backups: readonly Backup[]): Backup | undefined {
   return isLargeStore(backups) ? backups[Math.floor((backups.length - 1) / 2)] : undefined;

@@ -14,7 +14,10 @@ export function findMissingLibrary(log: string, libraries: readonly string[]): s
   return libraries.find((name) => name.replaceAll('"', '') === file);
 }
 
-/** Returns the loss of data of which a line warns. PostgreSQL 13 continues after this warning, while later versions fail. */
+/**
+ * Returns the loss of data of which a line warns. PostgreSQL 13 continues after this warning, while later versions
+ * fail.
+ */
 export const findLoggedLoss = (line: string): string | undefined =>
   line.startsWith('WARNING:  WAL was generated with wal_level=minimal')
     ? 'the server ran with wal_level = minimal after the backup, so tables that were filled then may lack rows'

@@ -34,7 +34,10 @@ const plainName = /^[A-Za-z_][\w.-]*$/;
 /** Words that may mean a time as well as a restore point. */
 const ambiguousName = /^(latest|now|today|yesterday|tomorrow)$/i;
 
-/** Returns the recovery target that a text names, or why it names none. After `name:`, any text is the name of a restore point. */
+/**
+ * Returns the recovery target that a text names, or why it names none. After `name:`, any text is the name of a restore
+ * point.
+ */
 export function parseTarget(text: string, nowMs: number): ParsedTarget {
   const at = parseLsn(text);
   if (at !== undefined) return { kind: 'lsn', at };
@@ -72,7 +75,8 @@ export function buildTargetSetting(target: RestoreTarget): Readonly<Record<strin
     case 'time':
       return { recovery_target_time: formatTime(target.atMs, target.micros) };
     case 'lsn':
-      // The recovery stops before the WAL record at this LSN, because that record may be the commit that the administrator wants to undo.
+      // The recovery stops before the WAL record at this LSN, because that record may be the commit that the
+      // administrator wants to undo.
       return { recovery_target_lsn: formatLsn(target.at), recovery_target_inclusive: 'off' };
     case 'name':
       return { recovery_target_name: target.name };
@@ -86,8 +90,8 @@ export function formatTarget(target: RestoreTarget): string {
 }
 
 /**
- * Returns true if a recovery from the backup can reach this timeline. Returns false if the backup contains WAL that a failover or a
- * restore has abandoned.
+ * Returns true if a recovery from the backup can reach this timeline. Returns false if the backup contains WAL that a
+ * failover or a restore has abandoned.
  */
 export function isInTimelineHistory(backup: Backup, { timeline, ancestors }: Lineage): boolean {
   return (
@@ -102,8 +106,8 @@ export const listUsableBackups = (store: {
 }): readonly StoreBackup[] => store.backups.filter((backup) => isInTimelineHistory(backup, store.lineage));
 
 /**
- * Returns the backups with those of a history in the order of their WAL. The order of their times is wrong for a backup that was taken while
- * a clock was wrong.
+ * Returns the backups with those of a history in the order of their WAL. The order of their times is wrong for a backup
+ * that was taken while a clock was wrong.
  */
 export function orderBackups(backups: readonly StoreBackup[], lineage: Lineage): readonly StoreBackup[] {
   const usable = backups.filter((one) => isInTimelineHistory(one, lineage));
@@ -112,8 +116,8 @@ export function orderBackups(backups: readonly StoreBackup[], lineage: Lineage):
 }
 
 /**
- * Returns the newest backup before the target. For a named restore point, returns the oldest backup, because only the WAL shows where that
- * point is.
+ * Returns the newest backup before the target. For a named restore point, returns the oldest backup, because only the
+ * WAL shows where that point is.
  */
 export function selectBackup(
   backups: readonly StoreBackup[],

@@ -1,4 +1,5 @@
-// Implements `cfha backup restore-table`: restores a temporary server, and copies one table from there into the live database.
+// Implements `cfha backup restore-table`: restores a temporary server, and copies one table from there into the live
+// database.
 import type { PlannedSteps } from '../../lib/command/plan.ts';
 import { OperationalError } from '../../lib/host/processes/exec.ts';
 import { mayBePrimary, type Job } from '../../lib/jobs/job.ts';

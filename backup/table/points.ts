@@ -1,4 +1,5 @@
-// Lists the points in the WAL at which a table is looked for: the one that the administrator has named, or those before its DROP.
+// Lists the points in the WAL at which a table is looked for: the one that the administrator has named, or those before
+// its DROP.
 import { timeOfDayMs } from '../../lib/host/clock.ts';
 import { OperationalError } from '../../lib/host/processes/exec.ts';
 import type { Job } from '../../lib/jobs/job.ts';

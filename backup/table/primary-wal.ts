@@ -1,4 +1,5 @@
-// Plans a recovery that takes from the primary's pg_wal what the archive lacks. So a table comes back while archiving fails or lags.
+// Plans a recovery that takes from the primary's pg_wal what the archive lacks. So a table comes back while archiving
+// fails or lags.
 import { join } from 'node:path';
 import { copyFile, deleteFile, exists, listDirectory } from '../../lib/host/files/disk.ts';
 import { getOwnIdentity } from '../../lib/host/identity.ts';
@@ -12,8 +13,8 @@ import type { BackupTool } from '../tools/tool.ts';
 import { queryRow } from './sessions.ts';
 
 /**
- * Completes the current segment, which also flushes asynchronous commits. Returns an LSN after all earlier commits. An empty transaction
- * commits after that LSN, because a recovery notices its target only at a later commit.
+ * Completes the current segment, which also flushes asynchronous commits. Returns an LSN after all earlier commits. An
+ * empty transaction commits after that LSN, because a recovery notices its target only at a later commit.
  */
 export function completeSegment({ settings: { data } }: Job): Promise<Lsn> {
   return withSession({ data }, async (primary) => {

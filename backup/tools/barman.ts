@@ -1,4 +1,5 @@
-// Takes and restores backups with Barman 2.12 or later, which runs on the nodes. Barman's own configuration sets the directory.
+// Takes and restores backups with Barman 2.12 or later, which runs on the nodes. Barman's own configuration sets the
+// directory.
 // https://docs.pgbarman.org/
 import { OperationalError } from '../../lib/host/processes/exec.ts';
 import type { Job } from '../../lib/jobs/job.ts';

@@ -1,5 +1,6 @@
-// Lets `cfha backup` read two archives as one, in a pair of sites: the site's own archive, and the read-only mirror of the other site's
-// archive. After a failover, a restore needs a backup and WAL from one archive, and the later WAL from the other.
+// Lets `cfha backup` read two archives as one, in a pair of sites: the site's own archive, and the read-only mirror of
+// the other site's archive. After a failover, a restore needs a backup and WAL from one archive, and the later WAL from
+// the other.
 import { timeOfDayMs } from '../../lib/host/clock.ts';
 import { OperationalError } from '../../lib/host/processes/exec.ts';
 import { quoted } from '../../lib/host/processes/shell.ts';
@@ -19,8 +20,8 @@ import type { BackupTool, Damage } from './tool.ts';
 type MirroredArchive = { readonly directory: string; readonly mirror: string; readonly keepDays: number };
 
 /**
- * Returns a backup tool that reads both archives, and writes new backups to `directory`. The tool expires only the backups in
- * `directory`, because the other site maintains the backups in the mirror.
+ * Returns a backup tool that reads both archives, and writes new backups to `directory`. The tool expires only the
+ * backups in `directory`, because the other site maintains the backups in the mirror.
  */
 export function openMirroredArchive(job: Job, archive: MirroredArchive): BackupTool {
   const { directory, keepDays } = archive;
@@ -58,7 +59,10 @@ export function openMirroredArchive(job: Job, archive: MirroredArchive): BackupT
   };
 }
 
-/** Returns false if an archive has another timeline under the number in a file's name. Each site numbers its timelines by itself. */
+/**
+ * Returns false if an archive has another timeline under the number in a file's name. Each site numbers its timelines
+ * by itself.
+ */
 function isOfHistory(archive: string, name: string, lineage: Lineage | undefined): boolean {
   const archived = readArchivedHistory(nodeFileSystem, archive, parseWalName(name)?.timeline ?? 0);
   return lineage === undefined || archived.ancestors.length === 0 || isOwnTimeline(lineage, archived);
@@ -81,8 +85,8 @@ async function fetchFromAny(
 }
 
 /**
- * Returns the site's own archive, then the mirror if it can be read and belongs to the same database cluster. Prints why a mirror is
- * unusable.
+ * Returns the site's own archive, then the mirror if it can be read and belongs to the same database cluster. Prints
+ * why a mirror is unusable.
  */
 function listReadableArchives(job: Job, { directory, mirror }: MirroredArchive): readonly string[] {
   const own = readOwnSystemId(job, directory);
@@ -107,8 +111,8 @@ function readOwnSystemId({ settings: { data } }: Job, directory: string): string
 }
 
 /**
- * Returns each backup once, the oldest first. A backup can be listed twice, because the paths of the archive and the mirror may lead to the
- * same directory.
+ * Returns each backup once, the oldest first. A backup can be listed twice, because the paths of the archive and the
+ * mirror may lead to the same directory.
  */
 function mergeBackups(backups: readonly Backup[]): readonly Backup[] {
   return backups

@@ -1,5 +1,5 @@
-// Takes a backup with pg_basebackup into cfha's own archive (stored-backup.ts). The backup's directory is renamed to the backup's ID only
-// when the backup is complete, verified and flushed with fsync.
+// Takes a backup with pg_basebackup into cfha's own archive (stored-backup.ts). The backup's directory is renamed to
+// the backup's ID only when the backup is complete, verified and flushed with fsync.
 import { lstatSync, readdirSync } from 'node:fs';
 import { hostname } from 'node:os';
 import { join, resolve } from 'node:path';
@@ -29,8 +29,8 @@ import { buildBackupDataPath, serverRecordName, verifyArgv, type ServerRecord } 
 import type { BackupOrder } from './tool.ts';
 
 /**
- * Returns the directory in the archive into which this node writes a backup until the backup is complete. Each node has its own such
- * directory, and empties it before the next backup.
+ * Returns the directory in the archive into which this node writes a backup until the backup is complete. Each node has
+ * its own such directory, and empties it before the next backup.
  */
 export const buildUnfinishedPath = (archive: string): string =>
   join(buildBackupsPath(archive), `unfinished-${hostname()}`);
@@ -94,8 +94,8 @@ export async function storeNewBackup(job: Job, archive: string, { parent: full, 
     try {
       return await runPgBasebackup(job, archive, { ...source, parent: full.id });
     } catch (error) {
-      // An incremental backup needs the WAL summaries since the full backup. A server may lack them after a failover, or after it was
-      // rebuilt from a base backup.
+      // An incremental backup needs the WAL summaries since the full backup. A server may lack them after a failover,
+      // or after it was rebuilt from a base backup.
       job.signal.throwIfAborted();
       job.progress(`taking a full backup, because an incremental one is impossible: ${describeError(error)}`);
     }
@@ -130,8 +130,9 @@ function runPgBasebackup(
 }
 
 /**
- * Replaces the links in the backup's pg_tblspc by the copied directories, and returns the tablespaces that the backup has. The link of a
- * tablespace that was created during the backup leads to the live directory. That link is only removed, because the WAL creates it again.
+ * Replaces the links in the backup's pg_tblspc by the copied directories, and returns the tablespaces that the backup
+ * has. The link of a tablespace that was created during the backup leads to the live directory. That link is only
+ * removed, because the WAL creates it again.
  */
 async function moveTablespacesIn(work: string, { tablespaces }: ServerRecord): Promise<ServerRecord['tablespaces']> {
   const links = join(work, 'data/pg_tblspc');
@@ -146,8 +147,8 @@ async function moveTablespacesIn(work: string, { tablespaces }: ServerRecord): P
 const walRangesSchema = z.array(z.object({ Timeline: z.number(), 'End-LSN': lsnSchema }));
 
 /**
- * Returns the timeline and the LSN at which a backup ends. Only the tail of backup_manifest is read, because the WAL ranges come after the
- * long list of files. https://www.postgresql.org/docs/current/backup-manifest-wal-ranges.html
+ * Returns the timeline and the LSN at which a backup ends. Only the tail of backup_manifest is read, because the WAL
+ * ranges come after the long list of files. https://www.postgresql.org/docs/current/backup-manifest-wal-ranges.html
  */
 export function readBackupEnd(data: string): Pick<Backup, 'timeline' | 'end'> {
   const [, text] = /"WAL-Ranges": (\[[^\]]*\])/.exec(readTail(join(data, 'backup_manifest'), 65_536) ?? '') ?? [];

@@ -1,5 +1,5 @@
-// Reads segments in cfha's own archive. Each backup there has its own copy of the WAL from its start to its end. The archive usually has
-// those segments too.
+// Reads segments in cfha's own archive. Each backup there has its own copy of the WAL from its start to its end. The
+// archive usually has those segments too.
 import { join } from 'node:path';
 import { isMissing, listDirectory, replaceWithSymlink } from '../../lib/host/files/disk.ts';
 import type { Job } from '../../lib/jobs/job.ts';

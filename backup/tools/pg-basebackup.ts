@@ -1,4 +1,5 @@
-// Keeps the backups of pg_basebackup in the directory of cfha's own WAL archive (`cfha wal`): lists, verifies and removes them.
+// Keeps the backups of pg_basebackup in the directory of cfha's own WAL archive (`cfha wal`): lists, verifies and
+// removes them.
 import { lstatSync, readdirSync } from 'node:fs';
 import { hostname } from 'node:os';
 import { basename, join } from 'node:path';
@@ -107,7 +108,10 @@ function proposeExpiry(
   return ids.length === 0 ? undefined : { ids, isByAge: true, remove };
 }
 
-/** Returns the names of work directories that other nodes have left behind in a failed backup: no file in them has changed for two days. */
+/**
+ * Returns the names of work directories that other nodes have left behind in a failed backup: no file in them has
+ * changed for two days.
+ */
 function listStaleWorkDirectories(archive: string): readonly string[] {
   const sinceMs = timeOfDayMs() - maxProgramHours * 3_600_000;
   const isOld = (path: string): boolean => (lstatSync(path, { throwIfNoEntry: false })?.mtimeMs ?? Infinity) < sinceMs;
@@ -123,8 +127,8 @@ function listStaleWorkDirectories(archive: string): readonly string[] {
 }
 
 /**
- * Removes a backup: moves it into this node's work directory, and then deletes that directory. So an interrupted removal leaves no partial
- * backup under the backup's ID.
+ * Removes a backup: moves it into this node's work directory, and then deletes that directory. So an interrupted
+ * removal leaves no partial backup under the backup's ID.
  */
 function removeBackup(archive: string, id: string): Promise<void> {
   return withWorkDirectory(buildUnfinishedPath(archive), (work) =>

@@ -1,4 +1,5 @@
-// Takes and restores backups with pgBackRest 2.33 or later. pgBackRest's own configuration sets the repositories and the retention.
+// Takes and restores backups with pgBackRest 2.33 or later. pgBackRest's own configuration sets the repositories and
+// the retention.
 // https://pgbackrest.org/command.html
 import { OperationalError } from '../../lib/host/processes/exec.ts';
 import type { Job } from '../../lib/jobs/job.ts';
@@ -47,7 +48,8 @@ export function openPgbackrest(job: Job, stanza: string): BackupTool {
     },
     take: async (order) => {
       const key = await getWrittenRepository();
-      // After a promotion, pg_control has the former timeline until a slow checkpoint ends. pgBackRest refuses such a server (error 058).
+      // After a promotion, pg_control has the former timeline until a slow checkpoint ends. pgBackRest refuses such a
+      // server (error 058).
       await runCheckpoint(job.settings.data, job.signal);
       const note = order.loss !== undefined && (await program.isVersionFrom(41)) ? [formatLossOption(order.loss)] : [];
       await program.run(
@@ -79,7 +81,8 @@ export function openPgbackrest(job: Job, stanza: string): BackupTool {
         labels.push(...(await listOutlivingWal(program, repository)));
       return labels;
     },
-    // pgBackRest replaces a history file, but no segment. With a limit for its queue, it may drop a file and still succeed.
+    // pgBackRest replaces a history file, but no segment. With a limit for its queue, it may drop a file and still
+    // succeed.
     storeWal: async ({ path }) => {
       await program.run('archive-push', '--no-archive-async', '--reset-archive-push-queue-max', path);
     },

@@ -1,4 +1,5 @@
-// Reads WAL segments, and finds what would stop a recovery: a wrong size or header, a damaged record, or a period without complete WAL.
+// Reads WAL segments, and finds what would stop a recovery: a wrong size or header, a damaged record, or a period
+// without complete WAL.
 import { readSync, statSync } from 'node:fs';
 import { withRegularFile } from '../../lib/host/files/bounded-read.ts';
 import { isExecutableFile } from '../../lib/host/files/disk.ts';
@@ -28,7 +29,9 @@ export function findFileObstacle(segment: SegmentFile, { segmentBytes, systemId 
 
 const pageBytes = 8192;
 
-/** No checksum covers the timeline in the header of a page. pg_waldump notices a higher one only at the following page. */
+/**
+ * No checksum covers the timeline in the header of a page. pg_waldump notices a higher one only at the following page.
+ */
 function hasPageOfLaterTimeline({ name, path }: SegmentFile, segmentBytes: number): boolean {
   const [header, start] = [Buffer.alloc(16), findSegmentStart(name, segmentBytes)];
   return withRegularFile(path, (file) => {

@@ -1,5 +1,6 @@
-// Reads consecutive WAL as a recovery does. The segments pass through a temporary directory, a few at a time. pg_waldump follows one timeline
-// only, so there all segments have the names of the last timeline. Thus it also reads a record that crosses into a timeline's first segment.
+// Reads consecutive WAL as a recovery does. The segments pass through a temporary directory, a few at a time.
+// pg_waldump follows one timeline only, so there all segments have the names of the last timeline. Thus it also reads a
+// record that crosses into a timeline's first segment.
 import { join } from 'node:path';
 import { readByteRange } from '../../lib/host/files/bounded-read.ts';
 import { deleteFile } from '../../lib/host/files/disk.ts';
@@ -15,11 +16,17 @@ import { findFileObstacle, findRecordObstacle, type WalOrigin } from './replay-o
 const windowBytes = 128 * 1024 ** 2;
 
 type SegmentSource = WalOrigin & {
-  /** Puts a segment, or a link to it, at a path. Returns false if the segment is missing, and throws `ToolError` if it is unreadable. */
+  /**
+   * Puts a segment, or a link to it, at a path. Returns false if the segment is missing, and throws `ToolError` if it
+   * is unreadable.
+   */
   readonly fetch: (name: string, path: string) => Promise<boolean>;
 };
 
-/** Returns a sentence about the first thing that would stop a recovery. `runs`: each starts where the one before it ends. */
+/**
+ * Returns a sentence about the first thing that would stop a recovery. `runs`: each starts where the one before it
+ * ends.
+ */
 export async function findReplayObstacle(
   job: Job,
   runs: readonly SegmentRun[],
@@ -37,8 +44,8 @@ export async function findReplayObstacle(
 type Reading = SegmentSource & { readonly directory: string };
 
 /**
- * pg_waldump skips a record that crosses either end of its range, and fails on a range without a whole record. So a window begins with the
- * last two segments of the previous one in which a record starts.
+ * pg_waldump skips a record that crosses either end of its range, and fails on a range without a whole record. So a
+ * window begins with the last two segments of the previous one in which a record starts.
  */
 async function readWindows(job: Job, whole: SegmentRun, reading: Reading): Promise<string | undefined> {
   const { directory, segmentBytes } = reading;
@@ -73,6 +80,9 @@ async function provideSegment(segment: Parameters<typeof findFileObstacle>[0], s
   if (obstacle !== undefined) throw new ToolError(`${name} in ${source.label} is damaged: ${obstacle}`);
 }
 
-/** The header has the length of the record's rest that continues here (xlp_rem_len). The margin is for the headers of the pages. */
+/**
+ * The header has the length of the record's rest that continues here (xlp_rem_len). The margin is for the headers of
+ * the pages.
+ */
 const hasRecordStart = (path: string, segmentBytes: number): boolean =>
   (readByteRange(path, { from: 16, to: 20 })?.readUInt32LE() ?? 0) < 0.95 * segmentBytes;

@@ -1,5 +1,5 @@
-// pg_basebackup follows only pg_wal and the links in pg_tblspc. For any other link it warns, and succeeds without the data behind it.
-// Source: PostgreSQL src/backend/backup/basebackup.c (sendDir).
+// pg_basebackup follows only pg_wal and the links in pg_tblspc. For any other link it warns, and succeeds without the
+// data behind it. Source: PostgreSQL src/backend/backup/basebackup.c (sendDir).
 import { lstatSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { listPaths } from '../../lib/host/files/directories.ts';

@@ -1,6 +1,7 @@
-// Reads and copies one backup in cfha's own archive, the directory ARCHIVE/backups/ID. There, backup.json is the description
-// (wal/archive-contents/backups.ts), and data/ is the base backup. Each tablespace is the directory data/pg_tblspc/OID, so no link leads out
-// of a backup. server.json has the server's tablespaces and settings. The backups of earlier releases lack that file, and have no tablespace.
+// Reads and copies one backup in cfha's own archive, the directory ARCHIVE/backups/ID. There, backup.json is the
+// description (wal/archive-contents/backups.ts), and data/ is the base backup. Each tablespace is the directory
+// data/pg_tblspc/OID, so no link leads out of a backup. server.json has the server's tablespaces and settings. The
+// backups of earlier releases lack that file, and have no tablespace.
 import { basename, join } from 'node:path';
 import * as z from 'zod';
 import { listPaths } from '../../lib/host/files/directories.ts';
@@ -37,7 +38,10 @@ export const verifyArgv = (job: Job, data: string): Argv => verifyBackupArgv(loc
 const locateServerRecord = (archive: string, id: string): string =>
   join(buildBackupsPath(archive), id, serverRecordName);
 
-/** Without server.json, the locations are unknown. Any location serves a restore that keeps the tablespaces in its own directory. */
+/**
+ * Without server.json, the locations are unknown. Any location serves a restore that keeps the tablespaces in its own
+ * directory.
+ */
 function listUnrecordedTablespaces(archive: string, id: string): ServerRecord['tablespaces'] {
   return listPaths(join(buildBackupDataPath(archive, id), 'pg_tblspc'))
     .map((path) => basename(path))
@@ -52,7 +56,9 @@ function inspectServerRecord(archive: string, id: string): ServerRecord | { read
   return serverRecordSchema.safeParse(parseJson(readText(file))).data ?? { problem: `${file} is unreadable` };
 }
 
-/** Returns what a backup lacks although pg_verifybackup accepts it; undefined if its server.json shows no such thing. */
+/**
+ * Returns what a backup lacks although pg_verifybackup accepts it; undefined if its server.json shows no such thing.
+ */
 export function findRecordProblem(archive: string, id: string): string | undefined {
   const record = inspectServerRecord(archive, id);
   if ('problem' in record) return record.problem;

@@ -1,5 +1,5 @@
-// Defines what a tool that stores backups must do for `cfha backup`. A tool only reads and writes. The rules about what may be built on,
-// removed or called intact are the same for all tools (../integrity/).
+// Defines what a tool that stores backups must do for `cfha backup`. A tool only reads and writes. The rules about what
+// may be built on, removed or called intact are the same for all tools (../integrity/).
 import type { Backup } from '../../wal/archive-contents/backups.ts';
 import type { Lineage, StoreBackup } from '../rules/target.ts';
 
@@ -39,7 +39,9 @@ export type Retention = {
     store: { readonly backups: readonly StoreBackup[]; readonly lineage: Lineage },
     options: { readonly isPlan: boolean },
   ) => Promise<Expiry | undefined>;
-  /** If the tool also expires backups by itself, returns the function that exempts one backup, and no longer any other. */
+  /**
+   * If the tool also expires backups by itself, returns the function that exempts one backup, and no longer any other.
+   */
   readonly findHold?: () => Promise<((backup: Backup | undefined) => Promise<void>) | undefined>;
 };
 
@@ -80,18 +82,21 @@ export type BackupTool = {
     readonly lineage: Lineage;
   }) => Promise<readonly string[]>;
   readonly listTablespaces: (backup: Backup) => Promise<readonly BackupTablespace[]>;
-  /** Returns the server's settings at the time of a backup, if the tool has recorded them apart from the configuration files. */
+  /**
+   * Returns the server's settings at the time of a backup, if the tool has recorded them apart from the configuration
+   * files.
+   */
   readonly readSettings?: (backup: Backup) => Readonly<Record<string, string>>;
   /**
-   * Creates a data directory from a backup. Afterwards each link in pg_tblspc leads to the directory that `place` has returned. The data
-   * directory has no tablespace_map, and its pg_wal is no link.
+   * Creates a data directory from a backup. Afterwards each link in pg_tblspc leads to the directory that `place` has
+   * returned. The data directory has no tablespace_map, and its pg_wal is no link.
    */
   readonly fetch: (backup: Backup, directory: string, place: TablespacePlacer) => Promise<unknown>;
   /** Returns true if `fetch` puts this segment into pg_wal, verified up to the backup's end. */
   readonly hasOwnSegment?: (backup: Backup, name: string) => boolean;
   /**
-   * Copies a file from the archive. Returns false only if the archive lacks the file. `lineage` decides between two archives that have
-   * different timelines under one number.
+   * Copies a file from the archive. Returns false only if the archive lacks the file. `lineage` decides between two
+   * archives that have different timelines under one number.
    */
   readonly fetchWal: (name: string, path: string, lineage?: Lineage) => Promise<boolean>;
   /** Like `fetchWal`, but may put a link at the path. */

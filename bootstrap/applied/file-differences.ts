@@ -1,4 +1,5 @@
-// Compares the contents of two region files. Layout, comments, and the keys that only concern the administrator's host do not count.
+// Compares the contents of two region files. Layout, comments, and the keys that only concern the administrator's host
+// do not count.
 import { isDeepStrictEqual } from 'node:util';
 import { findValueAt, parseYaml } from '../../lib/config-file/yaml-file.ts';
 import { addApplicationKeys } from '../../region/file/application-keys.ts';
@@ -6,7 +7,10 @@ import { regionFileSchema } from '../../region/file/schema.ts';
 import type { KeyPath } from '../../region/file/secret-paths.ts';
 import { isListKey, type Difference } from '../../lib/changes/difference.ts';
 
-/** The keys that describe no state of the region. Secrets and certificates are compared by their content, not by their place. */
+/**
+ * The keys that describe no state of the region. Secrets and certificates are compared by their content, not by their
+ * place.
+ */
 const localKeys =
   /^(ssh|accept|packages|verify|postgres\.source|feed\.file|nodes\[.*\]\.tls\.\w+|backup\.repository\.(key|s3\.(secret_key|ca)))$/;
 

@@ -1,4 +1,5 @@
-// Reads the last versions of a region file from git. They show that a checkout had a change before it took the change back.
+// Reads the last versions of a region file from git. They show that a checkout had a change before it took the change
+// back.
 import { basename } from 'node:path';
 import { localExec } from '../../lib/host/processes/local.ts';
 

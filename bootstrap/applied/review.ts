@@ -91,7 +91,10 @@ async function remember(run: ReviewedRun, comparison: Comparison, { differences,
   });
 }
 
-/** Whether the last folder has changed a key that is no difference, such as the source of a password. A colleague needs that too. */
+/**
+ * Whether the last folder has changed a key that is no difference, such as the source of a password. A colleague needs
+ * that too.
+ */
 function hasOwnEdit({ entries, folder, applied, wanted }: Comparison): boolean {
   return entries.at(-1)?.source?.folder === folder && !isDeepStrictEqual(applied, wanted);
 }

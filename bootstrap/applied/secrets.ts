@@ -93,7 +93,10 @@ function matchVerifiers(value: string, role: string, { hosts }: Facts): readonly
     .map((stored) => matchesVerifier(stored, value));
 }
 
-/** Each file quotes a secret in its own way. The neighbouring characters tell a secret from a longer one that contains it. */
+/**
+ * Each file quotes a secret in its own way. The neighbouring characters tell a secret from a longer one that contains
+ * it.
+ */
 function matchPlaces(value: string, places: readonly Place[]): readonly boolean[] {
   const listUses = (text: string): readonly string[] => {
     const masked = maskSecrets(text, [value]);

@@ -74,7 +74,10 @@ function judgeSetting(
   return { now, restart: definition.needsRestart && now !== spell(next) };
 }
 
-/** Adds what the server knows to the differences of the file, and the settings that follow from other keys or were edited on a node. */
+/**
+ * Adds what the server knows to the differences of the file, and the settings that follow from other keys or were
+ * edited on a node.
+ */
 export function addSettings(
   differences: readonly Difference[],
   settings: readonly SettingDifference[],

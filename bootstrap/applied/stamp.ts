@@ -1,4 +1,5 @@
-// The stamp in the folder of a region file: the changes that the folder has seen. A copy of the folder has the stamp, and git ignores it.
+// The stamp in the folder of a region file: the changes that the folder has seen. A copy of the folder has the stamp,
+// and git ignores it.
 import { createHmac } from 'node:crypto';
 import { lstatSync, statSync } from 'node:fs';
 import { dirname, join } from 'node:path';

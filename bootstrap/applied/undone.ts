@@ -18,8 +18,8 @@ export function selectApplications(entries: readonly ChangeEntry[]): readonly Ch
 }
 
 /**
- * Returns the entries after the last one that a folder has seen. `stamped`: the ids in its stamp. A folder has also seen what was applied
- * from its own place, unless its stamp shows that an older copy has taken that place.
+ * Returns the entries after the last one that a folder has seen. `stamped`: the ids in its stamp. A folder has also
+ * seen what was applied from its own place, unless its stamp shows that an older copy has taken that place.
  */
 export function listMissed(
   entries: readonly ChangeEntry[],
@@ -51,7 +51,10 @@ export function findUndoneValue(missed: readonly ChangeEntry[], wanted: Differen
   );
 }
 
-/** The record lacks the values from before its first entry. So only a file that was saved later may differ from that entry. */
+/**
+ * The record lacks the values from before its first entry. So only a file that was saved later may differ from that
+ * entry.
+ */
 export function findUndoneStart(
   first: ChangeEntry | undefined,
   wanted: Difference,

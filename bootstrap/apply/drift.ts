@@ -1,5 +1,5 @@
-// Finds how a running region differs from its region file (drift), for `cfha verify`. The comparison is the same as that of
-// `cfha bootstrap --check`: it checks each goal that bootstrap establishes.
+// Finds how a running region differs from its region file (drift), for `cfha verify`. The comparison is the same as
+// that of `cfha bootstrap --check`: it checks each goal that bootstrap establishes.
 import { fingerprintFile } from '../../lib/host/files/transfer.ts';
 import type { Hosts } from '../../lib/host/hosts.ts';
 import { OperationalError } from '../../lib/host/processes/exec.ts';

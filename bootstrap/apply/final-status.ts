@@ -1,4 +1,5 @@
-// Asks `cfha status` for its verdict at the end of a run. The goals cover what bootstrap builds; the status also measures whether it works.
+// Asks `cfha status` for its verdict at the end of a run. The goals cover what bootstrap builds; the status also
+// measures whether it works.
 import { setTimeout as sleep } from 'node:timers/promises';
 import * as z from 'zod';
 import { monotonicMs } from '../../lib/host/clock.ts';

@@ -1,5 +1,5 @@
-// The main loop of bootstrap. A goal is a desired state of the nodes, such as "the archive is mounted". For each goal that is not reached
-// yet, the loop runs the goal's commands and then checks the goal again.
+// The main loop of bootstrap. A goal is a desired state of the nodes, such as "the archive is mounted". For each goal
+// that is not reached yet, the loop runs the goal's commands and then checks the goal again.
 import type { Facts } from '../look/facts.ts';
 import { describeLacks, type Command, type Goal } from '../plan/goal.ts';
 import { formatMessage, type Message } from '../../region/messages.ts';
@@ -17,8 +17,9 @@ export type GoalProgress = {
 };
 
 /**
- * The state of a goal in a run. `holds`: the nodes were in the desired state already. `started`: the goal's commands are running.
- * `reached`: the commands have established the state. `waits`: the commands would restart a server or resource, and --restart is not given.
+ * The state of a goal in a run. `holds`: the nodes were in the desired state already. `started`: the goal's commands
+ * are running. `reached`: the commands have established the state. `waits`: the commands would restart a server or
+ * resource, and --restart is not given.
  */
 export type GoalState = 'holds' | 'started' | 'reached' | 'waits';
 
@@ -41,7 +42,10 @@ export interface SideEffects<F = Facts> {
   act(command: Command): Promise<{ readonly failed: string } | undefined>;
   /** Runs a goal's test on the nodes. */
   test?(goal: Goal<F>, facts: F): Promise<Message | undefined>;
-  /** Pauses before the loop collects the facts again. `condition`: the reason for the wait, which is printed whenever it changes. */
+  /**
+   * Pauses before the loop collects the facts again. `condition`: the reason for the wait, which is printed whenever it
+   * changes.
+   */
   wait(seconds: number, condition: string): Promise<void>;
   /** Returns the time of a monotonic clock, in seconds. */
   seconds(): number;
@@ -49,15 +53,18 @@ export interface SideEffects<F = Facts> {
   shouldStop(): boolean;
   /** Prints and logs the state of a goal. `lacks`: how the nodes differ from the desired state. */
   report(progress: GoalProgress, state: GoalState, lacks: readonly string[]): void;
-  /** Whether commands that restart a server or a resource are allowed. If false, the loop skips the goals that need such a command. */
+  /**
+   * Whether commands that restart a server or a resource are allowed. If false, the loop skips the goals that need such
+   * a command.
+   */
   readonly mayRestart: boolean;
   /** Returns the output of `pcs status --full`, which is printed if a goal was not reached. */
   clusterStatus(): Promise<string>;
 }
 
 /**
- * How the loop has ended. `executed`: the number of commands that ran. `waiting`: the goals that were skipped because they need --restart.
- * `before`: the step that was next when the run was interrupted.
+ * How the loop has ended. `executed`: the number of commands that ran. `waiting`: the goals that were skipped because
+ * they need --restart. `before`: the step that was next when the run was interrupted.
  */
 export type GoalLoopOutcome<F = Facts> =
   | { readonly ended: 'done'; readonly facts: F; readonly executed: number; readonly waiting: readonly Goal<F>[] }
@@ -68,8 +75,8 @@ type UnfinishedOutcome = Exclude<GoalLoopOutcome, { ended: 'done' }>;
 type SingleGoalOutcome<F> = { readonly facts: F; readonly executed: number } | UnfinishedOutcome;
 
 /**
- * Runs the commands of each unreached goal, in order. Stops at the first goal that cannot be reached. `first`: the facts of the nodes
- * before any command.
+ * Runs the commands of each unreached goal, in order. Stops at the first goal that cannot be reached. `first`: the
+ * facts of the nodes before any command.
  */
 export async function reachGoals<F>(
   goals: readonly Goal<F>[],
@@ -114,8 +121,8 @@ async function reachGoal<F>(goal: Goal<F>, facts: F, sideEffects: SideEffects<F>
 }
 
 /**
- * Polls the nodes until they are in the goal's desired state, for at most `goal.withinSeconds`. A node that does not answer is polled
- * again, because it may be restarting.
+ * Polls the nodes until they are in the goal's desired state, for at most `goal.withinSeconds`. A node that does not
+ * answer is polled again, because it may be restarting.
  */
 async function pollUntilReached<F>(
   goal: Goal<F>,

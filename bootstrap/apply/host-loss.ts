@@ -1,4 +1,5 @@
-// Tells whether a region survives the loss of a host together with its fence devices, as when a hypervisor or a server's power fails.
+// Tells whether a region survives the loss of a host together with its fence devices, as when a hypervisor or a
+// server's power fails.
 import { isWatchdogFencingEnabled } from '../../lib/pacemaker/cib/values.ts';
 import { listFenceDevices } from '../../region/inventory/fence-devices.ts';
 import { findClusterFacts, type Facts } from '../look/facts.ts';

@@ -1,5 +1,5 @@
-// Reads each node's distribution and installed programs (its survey), and installs missing packages. Both steps precede the preflight
-// (bootstrap's checks before any other change), which needs programs from these packages.
+// Reads each node's distribution and installed programs (its survey), and installs missing packages. Both steps precede
+// the preflight (bootstrap's checks before any other change), which needs programs from these packages.
 import type { Connections } from '../../lib/host/connections.ts';
 import { findLockedNode } from '../nodes-lock.ts';
 import { selectUsableHosts } from '../preflight/usable-hosts.ts';
@@ -35,8 +35,9 @@ export type SurveyOutcome =
 const codesFixedByPackages: readonly Message['code'][] = ['HOST_PROGRAM_MISSING', 'NO_SERVER', 'NO_POSTGRES_USER'];
 
 /**
- * Surveys the nodes. Installs missing packages if the region file has `packages: install` and no other finding blocks the run. `forbids`
- * gets the findings that an installation would not fix, and returns true to prevent the installation.
+ * Surveys the nodes. Installs missing packages if the region file has `packages: install` and no other finding blocks
+ * the run. `forbids` gets the findings that an installation would not fix, and returns true to prevent the
+ * installation.
  */
 export async function surveyAndInstall(
   given: PackageInstallationInput,

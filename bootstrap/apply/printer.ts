@@ -1,5 +1,5 @@
-// Prints the output of cfha bootstrap: progress and findings on standard error, the result on standard output. With --json all output is
-// JSON lines on standard output.
+// Prints the output of cfha bootstrap: progress and findings on standard error, the result on standard output. With
+// --json all output is JSON lines on standard output.
 import type { ChangeStep } from '../../lib/changes/entry.ts';
 import { hideSecretArguments } from '../../lib/host/log.ts';
 import type { Command } from '../plan/goal.ts';

@@ -1,7 +1,10 @@
 // Splits the progress that a long command reports into lines.
 import { cleanLine } from '../../lib/host/foreign-text.ts';
 
-/** Returns a function that takes a program's output in parts, and calls `show` with each complete line that is not empty. */
+/**
+ * Returns a function that takes a program's output in parts, and calls `show` with each complete line that is not
+ * empty.
+ */
 export function splitIntoLines(show: (line: string) => void): (text: string) => void {
   let unfinished = '';
   return (text) => {

@@ -1,5 +1,5 @@
-// Prints the result of cfha bootstrap: the planned commands, the differences from the region file (drift), or how the run ended. Returns
-// the exit code.
+// Prints the result of cfha bootstrap: the planned commands, the differences from the region file (drift), or how the
+// run ended. Returns the exit code.
 import type { Hosts } from '../../lib/host/hosts.ts';
 import { redactSecrets } from '../../lib/host/log.ts';
 import { formatUrlHost } from '../../lib/host/network/address.ts';
@@ -30,8 +30,8 @@ export type UnreachedGoal<F = Facts> = {
 };
 
 /**
- * Returns each goal that the nodes have not reached. `lacks`: how the nodes differ from that state. `restarts`: the resources or servers
- * that its commands restart.
+ * Returns each goal that the nodes have not reached. `lacks`: how the nodes differ from that state. `restarts`: the
+ * resources or servers that its commands restart.
  */
 export function findUnreachedGoals<F>(goals: readonly Goal<F>[], facts: F): UnreachedGoal<F>[] {
   return goals
@@ -53,8 +53,8 @@ export async function printPlan<F extends Facts>(
   goals: readonly Goal<F>[],
 ): Promise<void> {
   const unreached = findUnreachedGoals(goals, facts);
-  // `cfha adopt` prints no CIB difference, because pcs can compute the difference only with cfha's resource agent, which is not installed
-  // yet. The plan lists the agent's parameters under the goal `adopt/agent`.
+  // `cfha adopt` prints no CIB difference, because pcs can compute the difference only with cfha's resource agent,
+  // which is not installed yet. The plan lists the agent's parameters under the goal `adopt/agent`.
   const isComparable = findClusterFacts(facts) !== undefined && context.adoption === undefined;
   const pending = isComparable && unreached.some(({ goal }) => isCibGoal(goal));
   request.printer.plan(
@@ -79,8 +79,8 @@ export async function printPlan<F extends Facts>(
 const isCibGoal = ({ id }: Pick<Goal, 'id'>): boolean => id === 'cluster/configured' || id === 'cluster/parameters';
 
 /**
- * Prints the result of --check: the desired states (goals) that are not reached, and the problems that the preflight has found. Returns
- * exit code 3 if there is either, otherwise 0.
+ * Prints the result of --check: the desired states (goals) that are not reached, and the problems that the preflight
+ * has found. Returns exit code 3 if there is either, otherwise 0.
  */
 export function printDrift(
   { request, context }: BootstrapRunContext,
@@ -110,7 +110,10 @@ async function readCibDifference(context: RegionContext, hosts: Hosts, facts: Fa
   return redactSecrets(shown, listSecrets(context));
 }
 
-/** Prints whether the run succeeded, failed or was interrupted, and returns the exit code. `isBuild`: the region did not run before. */
+/**
+ * Prints whether the run succeeded, failed or was interrupted, and returns the exit code. `isBuild`: the region did not
+ * run before.
+ */
 export async function reportOutcome(
   run: BootstrapRunContext,
   outcome: GoalLoopOutcome,
@@ -198,7 +201,10 @@ function printHostLoss({ printer }: BootstrapRequest, { spec, adoption }: Region
   if (adoption === undefined && outcome.hasChanged && isNews) printer.hint(describeHostLoss(spec, outcome.facts));
 }
 
-/** Prints the advice to run `cfha verify`. Prints nothing after `cfha adopt --release`, because cfha no longer manages that cluster. */
+/**
+ * Prints the advice to run `cfha verify`. Prints nothing after `cfha adopt --release`, because cfha no longer manages
+ * that cluster.
+ */
 function suggestVerification({ printer, file }: BootstrapRequest, { adoption }: RegionContext): void {
   if (adoption !== 'release')
     printer.hint(`Next, check that a failover would work: cfha verify ${quoted(file.name)} --static`);

@@ -1,11 +1,15 @@
-// Keeps the secret parameters of resources out of command lines, which every user can read and sudo logs. pcs takes parameters only as
-// arguments. So pcs writes placeholders into its copy of the CIB, and sed replaces them by the values on its standard input.
+// Keeps the secret parameters of resources out of command lines, which every user can read and sudo logs. pcs takes
+// parameters only as arguments. So pcs writes placeholders into its copy of the CIB, and sed replaces them by the
+// values on its standard input.
 import { hideSecretArguments } from '../../lib/host/log.ts';
 import type { Argv, Command } from '../../lib/host/processes/exec.ts';
 
 const replacePlaceholdersScript = 'file=$1; shift; "$@" </dev/null; chmod 600 -- "$file"; sed -i -f - -- "$file"';
 
-/** Returns a command with the effect of `pcs -f FILE …`, but without secrets in its arguments. Any other command stays as it is. */
+/**
+ * Returns a command with the effect of `pcs -f FILE …`, but without secrets in its arguments. Any other command stays
+ * as it is.
+ */
 export function moveSecretsToInput(argv: Argv): Pick<Command, 'argv' | 'input'> {
   const [program, option, file = ''] = argv;
   if (program !== 'pcs' || option !== '-f') return { argv };

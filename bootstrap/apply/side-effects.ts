@@ -1,4 +1,5 @@
-// Connects bootstrap's main loop (goal-loop.ts) to the real nodes: collects facts, runs commands, writes the log and prints the progress.
+// Connects bootstrap's main loop (goal-loop.ts) to the real nodes: collects facts, runs commands, writes the log and
+// prints the progress.
 import { findConnectionError, type Hosts } from '../../lib/host/hosts.ts';
 import type { Result } from '../../lib/host/processes/exec.ts';
 import type { Log } from '../../lib/host/log.ts';
@@ -28,7 +29,8 @@ export type SideEffectOptions = {
 /** Returns the input and output functions of the goal loop for the real nodes in `names`. */
 export function createSideEffects(given: SideEffectOptions, names: readonly string[]): SideEffects {
   const { context, hosts } = given;
-  // The hash of each node's cfha executable. The next call passes the hash back, so that the node need not hash an unchanged file again.
+  // The hash of each node's cfha executable. The next call passes the hash back, so that the node need not hash an
+  // unchanged file again.
   const known = new Map<string, string>();
   const collectHostFacts = async (name: string): Promise<{ name: string; host: HostFacts } | { lost: Message }> => {
     const result = await runScript(
@@ -64,7 +66,10 @@ export function createSideEffects(given: SideEffectOptions, names: readonly stri
 
 type CommandSideEffectOptions = Omit<SideEffectOptions, 'context'> & { readonly secrets: readonly string[] };
 
-/** Returns the functions that run, log and print commands. The package installation and the main goal loop both use these functions. */
+/**
+ * Returns the functions that run, log and print commands. The package installation and the main goal loop both use
+ * these functions.
+ */
 export function createCommandSideEffects({
   hosts,
   printer,
@@ -135,7 +140,10 @@ async function runCommand(
   return source.code === 0 ? hosts.run(on, { argv, input: source.stdout, ...follow }) : { ...source, stdout: '' };
 }
 
-/** Returns the last six lines of a program's error output. Fewer lines could miss the cause, because pcs prints advice after the cause. */
+/**
+ * Returns the last six lines of a program's error output. Fewer lines could miss the cause, because pcs prints advice
+ * after the cause.
+ */
 function summarizeError(result: Result): string {
   const words = (result.stderr.trim() || result.stdout.trim()).split('\n').slice(-6).join('\n');
   return words === '' ? (result.failure ?? `exit code ${String(result.code)}`) : words;

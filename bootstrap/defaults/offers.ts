@@ -1,4 +1,5 @@
-// Separates drift from offers. An offer is a default that is newer than the release that built the region. Bootstrap applies both.
+// Separates drift from offers. An offer is a default that is newer than the release that built the region. Bootstrap
+// applies both.
 import { findUnreachedGoals, type UnreachedGoal } from '../apply/run-result.ts';
 import type { RegionContext } from '../context.ts';
 import type { Facts, HostFacts } from '../look/facts.ts';
@@ -10,7 +11,10 @@ import { release120 } from './release-1.2.0.ts';
 /** The oldest release comes first. */
 const earlierReleases = [release010, release100, release120];
 
-/** Returns the unreached goals. Drift is what the hosts would still lack if they had today's defaults; the rest is offered. */
+/**
+ * Returns the unreached goals. Drift is what the hosts would still lack if they had today's defaults; the rest is
+ * offered.
+ */
 export function separateOffers<F extends Facts>(
   context: RegionContext,
   goals: readonly Goal<F>[],

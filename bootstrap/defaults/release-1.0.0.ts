@@ -28,7 +28,10 @@ const raiseConsensus: ChangedDefault = ({ corosync }, { spec }) => {
   return isFormer && consensus !== undefined ? { corosync: { ...corosync, consensus } } : {};
 };
 
-/** Where SELinux is enforcing, the former script cannot rotate the log. The region file asks for the rotation, so that is drift. */
+/**
+ * Where SELinux is enforcing, the former script cannot rotate the log. The region file asks for the rotation, so that
+ * is drift.
+ */
 const signalLogger: ChangedDefault = (host, { logFiles, layout }) => {
   if (host.labels !== undefined) return {};
   const { data, bindir } = layout;
@@ -45,7 +48,10 @@ const labelMoreThanData: ChangedDefault = ({ labels }, { spec, layout }) => {
   return { labels: Object.fromEntries(Object.entries(labels).filter(([name]) => known.includes(name))) };
 };
 
-/** Of `manageiqSizes`, the preset had only max_worker_processes. That was one of `postgres.settings`, and followed wal_level. */
+/**
+ * Of `manageiqSizes`, the preset had only max_worker_processes. That was one of `postgres.settings`, and followed
+ * wal_level.
+ */
 const sizeLikeAppliance: ChangedDefault = (host, { spec, layout, serverFiles }) => {
   const { application, ...postgres } = spec.postgres;
   if (application !== 'manageiq') return {};

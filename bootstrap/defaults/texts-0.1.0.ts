@@ -1,4 +1,5 @@
-// How cfha.conf and the systemd units of release 0.1.0 differ from today's. Bootstrap knows a node's files only by their hashes.
+// How cfha.conf and the systemd units of release 0.1.0 differ from today's. Bootstrap knows a node's files only by
+// their hashes.
 export const formerHeader = '# Written by cfha bootstrap: change the region file, not this one.';
 
 const passages: readonly (readonly [today: RegExp, former: string])[] = [

@@ -1,5 +1,5 @@
-// cfha export --ha-cluster FILE: reads the versions and paths on the nodes, and prints the region's cluster as variables of the Ansible
-// role ha_cluster.
+// cfha export --ha-cluster FILE: reads the versions and paths on the nodes, and prints the region's cluster as
+// variables of the Ansible role ha_cluster.
 import { dirname, resolve } from 'node:path';
 import { connectHosts } from '../../lib/host/connections.ts';
 import type { Output } from '../../lib/host/terminal.ts';
@@ -13,8 +13,8 @@ import { listHaClusterVariables } from './ha-cluster-variables.ts';
 import { formatVariables } from './variables-file.ts';
 
 /**
- * Returns the exit code. 0: printed; 1: a node does not answer or has no PostgreSQL; 2: the region file is invalid, or uses sbd,
- * which cannot be exported.
+ * Returns the exit code. 0: printed; 1: a node does not answer or has no PostgreSQL; 2: the region file is invalid, or
+ * uses sbd, which cannot be exported.
  */
 export async function exportCommand({ file }: { readonly file: string }, output: Output): Promise<0 | 1 | 2> {
   const read = readRegionFileWithoutPasswords(file, output);
@@ -41,8 +41,8 @@ export async function exportCommand({ file }: { readonly file: string }, output:
 }
 
 /**
- * Returns an error message if the node is unreachable, or commands do not run there as root. The export skips bootstrap's other checks of a
- * node, because they do not affect the variables.
+ * Returns an error message if the node is unreachable, or commands do not run there as root. The export skips
+ * bootstrap's other checks of a node, because they do not affect the variables.
  */
 function listConnectionFindings(host: string, survey: SurveyResult): Message[] {
   if ('unreachable' in survey) return [{ code: 'UNREACHABLE', host, because: survey.unreachable }];

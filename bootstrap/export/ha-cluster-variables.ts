@@ -1,6 +1,6 @@
-// The variables of the Ansible role ha_cluster (linux-system-roles) that describe the cluster of a region: Corosync, fencing, resources and
-// constraints. The variables are derived from the configuration that bootstrap pushes to Pacemaker, so the role and bootstrap build the
-// same cluster.
+// The variables of the Ansible role ha_cluster (linux-system-roles) that describe the cluster of a region: Corosync,
+// fencing, resources and constraints. The variables are derived from the configuration that bootstrap pushes to
+// Pacemaker, so the role and bootstrap build the same cluster.
 import { listQuorumHeuristics } from '../../region/inventory/quorum-device.ts';
 import { isSecretName } from '../../lib/host/secrets/names.ts';
 import type { Values } from '../../lib/pacemaker/cib/element.ts';
@@ -15,8 +15,8 @@ import { listReaders } from '../plan/cib/role-differences.ts';
 import type { Node, RegionSpec } from '../../region/file/schema.ts';
 
 /**
- * A reference to an Ansible variable that contains a secret. `vault`: the variable's name. `means`: which secret it must contain. An
- * administrator defines the variable in an ansible-vault file.
+ * A reference to an Ansible variable that contains a secret. `vault`: the variable's name. `means`: which secret it
+ * must contain. An administrator defines the variable in an ansible-vault file.
  */
 export type VaultReference = { readonly vault: string; readonly means: string };
 
@@ -28,7 +28,10 @@ export type Variables = Readonly<Record<string, VariableValue>>;
 
 type HaClusterInput = { readonly spec: RegionSpec; readonly layout: NodeLayout; readonly dialect: Dialect };
 
-/** Returns the variables of the Ansible role ha_cluster. An empty list is left out, because an empty list is the role's default. */
+/**
+ * Returns the variables of the Ansible role ha_cluster. An empty list is left out, because an empty list is the role's
+ * default.
+ */
 export function listHaClusterVariables({ spec, layout, dialect }: HaClusterInput): Variables {
   const { properties, defaults, resources, clone, preference, locations, constraints, levels } =
     buildDesiredConfiguration(spec, layout);
@@ -112,8 +115,8 @@ function buildResourceVariables(
 }
 
 /**
- * Returns the variables for one resource operation. The Ansible role passes operations to pcs unchanged, so the option `role` is spelled as
- * the installed pcs expects (Master or Promoted).
+ * Returns the variables for one resource operation. The Ansible role passes operations to pcs unchanged, so the option
+ * `role` is spelled as the installed pcs expects (Master or Promoted).
  */
 function buildOperationVariables({ name, ...options }: ResourceOperation, dialect: Dialect): Variables {
   const pairs = Object.entries(options).map(([key, value]) => [key, key === 'role' ? dialect.role(value) : value]);

@@ -2,7 +2,9 @@
 import { Document, Scalar, visit } from 'yaml';
 import type { VariableValue, Variables, VaultReference } from './ha-cluster-variables.ts';
 
-/** Returns the text of the Ansible variables file. A comment in the file lists the secrets that the variables refer to. */
+/**
+ * Returns the text of the Ansible variables file. A comment in the file lists the secrets that the variables refer to.
+ */
 export function formatVariables(variables: Variables, region: string): string {
   const secrets = new Map(listVaultReferences(variables).map(({ vault, means }) => [vault, means]));
   const head = [
@@ -29,7 +31,8 @@ function listVaultReferences(value: VariableValue): VaultReference[] {
 }
 
 /**
- * Converts a value for the YAML file. A string that Ansible would evaluate as a template, such as one with `{{`, gets the tag `!unsafe`.
+ * Converts a value for the YAML file. A string that Ansible would evaluate as a template, such as one with `{{`, gets
+ * the tag `!unsafe`.
  */
 function toYamlValue(value: VariableValue): unknown {
   if (typeof value === 'string') return /\{[{%#]/.test(value) ? addUnsafeTag(value) : value;

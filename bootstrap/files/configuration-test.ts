@@ -1,7 +1,8 @@
 // Lets the installed PostgreSQL test a configuration, without changing it and without the node's own server.
 //
-// Only a starting server reads pg_hba.conf and compares settings with each other. So the test starts one in a temporary directory that has
-// nothing but a control file. If that server accepts the files, it looks for its WAL next, and ends by itself.
+// Only a starting server reads pg_hba.conf and compares settings with each other. So the test starts one in a temporary
+// directory that has nothing but a control file. If that server accepts the files, it looks for its WAL next, and ends
+// by itself.
 import { encodeLosslessly } from '../../lib/host/files/lossless-text.ts';
 import { rootScriptArgv } from '../../lib/host/files/owner-script.ts';
 import { cleanLine } from '../../lib/host/foreign-text.ts';
@@ -28,7 +29,10 @@ export type ConfigurationVerdict = {
 
 const refusedExitCode = 3;
 
-/** After these words, PostgreSQL's messages quote a piece of a line, which may be part of a password. For JavaScript and for sed. */
+/**
+ * After these words, PostgreSQL's messages quote a piece of a line, which may be part of a password. For JavaScript and
+ * for sed.
+ */
 const quotedPiecePattern =
   /(name=value format|option name|secret list|token too long|near token|ldapbindpasswd=|radiussecrets=).*/;
 
@@ -37,8 +41,8 @@ export function hideQuotedPiece(message: string): string {
   return message.replace(quotedPiecePattern, '$1 …');
 }
 
-// Below $view, links repeat the directory of postgresql.conf and its parents, so that relative includes lead to the present files.
-// The agent writes its included files only before a start, so they are left out.
+// Below $view, links repeat the directory of postgresql.conf and its parents, so that relative includes lead to the
+// present files. The agent writes its included files only before a start, so they are left out.
 const arrangeFilesProgram = `view=$work/view folder=$(dirname -- "\${config:-/.}")
 mkdir -p "$view$folder" "$work/data"
 parent=$config
@@ -61,8 +65,8 @@ if [ -s "$work/new" ]; then
 fi
 `;
 
-// The first step of initdb writes the control file, and then fails for lack of other directories. Some settings depend on the size of a
-// WAL segment.
+// The first step of initdb writes the control file, and then fails for lack of other directories. Some settings depend
+// on the size of a WAL segment.
 const writeControlFileProgram = `cd "$work/data" || exit 1
 major=$("$postgres" --version | sed -E 's/^[^0-9]*([0-9]+).*/\\1/')
 echo "$major" >PG_VERSION; : >postgresql.conf
@@ -75,8 +79,8 @@ rm -r pg_wal
 [ -z "$data" ] || ln -s -- "$data/postgresql.auto.conf" .
 `;
 
-// The options keep the server within its directory, and off the network. PostgreSQL still checks the values that they override. A node may
-// not have its certificate yet, so ciphers and protocols are tested with a temporary one.
+// The options keep the server within its directory, and off the network. PostgreSQL still checks the values that they
+// override. A node may not have its certificate yet, so ciphers and protocols are tested with a temporary one.
 const startServerProgram = `set -- "$@" -D . --data_directory="$work/data" --config_file="$main" --external_pid_file="$work/pid" --ident_file=/dev/null \\
   --listen_addresses= --unix_socket_directories="$work" --shared_preload_libraries= --fsync=off \\
   --shared_buffers=1MB --wal_buffers=64kB --huge_pages=off --logging_collector=off --log_destination=stderr \\
@@ -100,7 +104,8 @@ const checkSkippedFilesProgram = String.raw`sed -n "s|^LOG:  skipping missing co
     [ ! -r "$file" ] || { echo "$file was left out, because $(id -un) cannot list a directory above it" >&2; exit 1; }
   done`;
 
-// Prints the server's complaints on one line, with the real paths. The remark that a rule cannot match prevents no start.
+// Prints the server's complaints on one line, with the real paths. The remark that a rule cannot match prevents no
+// start.
 const refuseFunction = `refuse() {
   grep -q '^FATAL:' "$work/log" || grep -q '^postgres: ' "$work/log" || { echo 'the server has ended without a verdict' >&2; exit 1; }
   sed -E '/cannot match because/,/^CONTEXT:/d; /^LOG: +(starting|listening|skipping missing|database system)/d
@@ -110,7 +115,8 @@ const refuseFunction = `refuse() {
 }
 `;
 
-// Arguments: the bindir, the data directory, postgresql.conf, and options of the server. The input has the new files in base64.
+// Arguments: the bindir, the data directory, postgresql.conf, and options of the server. The input has the new files in
+// base64.
 const testProgram = `${includeCfhaConfFunction}${refuseFunction}postgres=$1/postgres data=$2 config=\${3:+$(realpath -ms -- "$3")} hba=; shift 3
 export LC_ALL=C; umask 077
 unset TMPDIR # root's own, or too long for a socket
@@ -119,7 +125,10 @@ trap 'cd /; rm -rf -- "$work"' EXIT
 trap 'exit 1' HUP INT PIPE TERM
 ${arrangeFilesProgram}${writeControlFileProgram}${startServerProgram}${checkSkippedFilesProgram}`;
 
-/** Returns the command of root that fails with PostgreSQL's messages unless a server would start with this configuration. */
+/**
+ * Returns the command of root that fails with PostgreSQL's messages unless a server would start with this
+ * configuration.
+ */
 export function buildConfigurationTest(test: ConfigurationTest): { readonly argv: Argv; readonly input: string } {
   const { bindir, user, instance = { data: '', config: '' }, startOptions = '', newFiles } = test;
   const options = Object.entries(parseServerOptions(startOptions, 'start_opt')).map(

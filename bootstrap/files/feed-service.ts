@@ -7,7 +7,10 @@ import { executablePath } from '../../region/inventory/paths.ts';
 import type { FeedCopy } from '../../region/file/feed-copy.ts';
 import type { RegionSpec } from '../../region/file/schema.ts';
 
-/** The unit contains the hash of the executable, so a new executable changes the unit file, and bootstrap restarts the service. */
+/**
+ * The unit contains the hash of the executable, so a new executable changes the unit file, and bootstrap restarts the
+ * service.
+ */
 export function formatFeedService(maxDeletions: number | undefined, executableHash: string): string {
   const limit = maxDeletions === undefined ? [] : [`--max-deletions=${maxDeletions}`];
   const options = ['--watch=5', '--yes', `--state-file=${feedServiceFiles.state}`, ...limit];

@@ -28,7 +28,9 @@ export function hasRegionData({ adoption }: RegionContext, { data }: HostFacts):
   return data.state === 'ours' || (adoption === 'adopt' && data.state === 'foreign');
 }
 
-/** Returns a problem if bootstrap has read only the beginning of the host's pg_hba.conf, and so cannot judge that file. */
+/**
+ * Returns a problem if bootstrap has read only the beginning of the host's pg_hba.conf, and so cannot judge that file.
+ */
 export function listAccessSizeProblems(context: RegionContext, host: HostFacts): string[] {
   const isCut = hasRegionData(context, host) && encodeLosslessly(host.access ?? '').length >= limits.accessFile.max;
   return isCut ? [`${context.accessFile.path} must be smaller than ${formatLimit(limits.accessFile)}`] : [];
@@ -40,8 +42,8 @@ export function formatHostAccess(context: RegionContext, host: HostFacts): strin
 }
 
 /**
- * Returns the command that fails unless PostgreSQL would start on the node with the new cfha.conf and pg_hba.conf. A goal runs it on all
- * nodes before it writes to any, so a refused file replaces none.
+ * Returns the command that fails unless PostgreSQL would start on the node with the new cfha.conf and pg_hba.conf. A
+ * goal runs it on all nodes before it writes to any, so a refused file replaces none.
  */
 export function testNewFilesCommand(context: RegionContext, on: string, host: HostFacts): Command & { input: string } {
   const { spec, layout, serverFiles } = context;

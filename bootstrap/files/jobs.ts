@@ -1,5 +1,6 @@
-// The settings files and systemd units for the region-file keys `backup`, `maintenance`, `scan`, `poolers` and `cluster.watcher`. Every
-// node gets these files. Each job checks at run time whether its node is the primary or a standby.
+// The settings files and systemd units for the region-file keys `backup`, `maintenance`, `scan`, `poolers` and
+// `cluster.watcher`. Every node gets these files. Each job checks at run time whether its node is the primary or a
+// standby.
 import { buildJobSandbox } from '../../lib/host/unit-sandbox.ts';
 import { jobSettingsFile, type JobSettings } from '../../lib/jobs/settings.ts';
 import { poolersFile, type Poolers } from '../../lib/postgres/client/pooler.ts';
@@ -17,9 +18,9 @@ import { formatUnit, startAtBoot, startWithTimers, type Directives } from '../..
 import { findRepository, repositoryFiles } from '../../region/repository/repository.ts';
 
 /**
- * The background jobs, each with its key in the region file and the systemd unit to enable. `scan` searches a standby for corruption.
- * `watcher` starts a failover without waiting for Pacemaker's next monitor. `attributes`: the node attributes to delete when the key is
- * removed.
+ * The background jobs, each with its key in the region file and the systemd unit to enable. `scan` searches a standby
+ * for corruption. `watcher` starts a failover without waiting for Pacemaker's next monitor. `attributes`: the node
+ * attributes to delete when the key is removed.
  */
 export const jobs = [
   {
@@ -41,8 +42,8 @@ const listUnitPaths = (some: readonly (typeof jobs)[number][]): ReadonlySet<stri
   new Set(some.flatMap(({ key, unit }) => [unit, `cfha-${key}.service`].map(unitFilePath)));
 
 /**
- * The paths of all unit files and settings files that bootstrap can write for the jobs. Bootstrap removes such a file if the region file
- * does not need it.
+ * The paths of all unit files and settings files that bootstrap can write for the jobs. Bootstrap removes such a file
+ * if the region file does not need it.
  */
 export const jobFilePaths = [
   ...listUnitPaths(jobs),
@@ -52,7 +53,10 @@ export const jobFilePaths = [
   feedServiceFiles.passwords,
 ];
 
-/** Returns true if the job runs with this file, and so must start again when it changes. Each switchover reads the list of the poolers again. */
+/**
+ * Returns true if the job runs with this file, and so must start again when it changes. Each switchover reads the list
+ * of the poolers again.
+ */
 export function dependsOnFile(job: (typeof jobs)[number], path: string): boolean {
   if (listUnitPaths(jobs).has(path)) return listUnitPaths([job]).has(path);
   if (path === jobSettingsFile) return job.key !== 'watcher' && job.key !== 'feed';
@@ -60,7 +64,9 @@ export function dependsOnFile(job: (typeof jobs)[number], path: string): boolean
   return path !== poolersFile;
 }
 
-/** Returns the jobs and the files that bootstrap installs and removes. On a site of a pair, it leaves all others alone. */
+/**
+ * Returns the jobs and the files that bootstrap installs and removes. On a site of a pair, it leaves all others alone.
+ */
 export function listManagedJobs({ pair }: RegionSpec) {
   if (pair === undefined) return { managed: jobs, paths: jobFilePaths };
   const managed = jobs.filter(({ key }) => key === 'backup' || key === 'maintenance');
@@ -123,8 +129,8 @@ const buildRootOwnedFile = (path: string, content: string, description: string) 
 });
 
 /**
- * Returns the units and the settings file of the jobs. The settings contain the hash of the cfha executable. A new executable therefore
- * changes the file, which makes bootstrap restart the maintenance service.
+ * Returns the units and the settings file of the jobs. The settings contain the hash of the cfha executable. A new
+ * executable therefore changes the file, which makes bootstrap restart the maintenance service.
  */
 export function listJobFiles(spec: RegionSpec, layout: NodeLayout, executableHash: string) {
   const calendars = { backup: 'hourly', scan: `${spec.scan?.hour ?? 0}:00` };
@@ -142,7 +148,9 @@ export function listJobFiles(spec: RegionSpec, layout: NodeLayout, executableHas
     : [...units, buildRootOwnedFile(jobSettingsFile, settings, 'the settings of the jobs')];
 }
 
-/** Returns the systemd unit of `cfha watcher`, the service that shortens failovers; none with `cluster.watcher: false`. */
+/**
+ * Returns the systemd unit of `cfha watcher`, the service that shortens failovers; none with `cluster.watcher: false`.
+ */
 export function listWatcherFiles(
   {
     cluster: {
@@ -167,7 +175,10 @@ export function listWatcherFiles(
     : [];
 }
 
-/** Returns the file that lists the PgBouncer instances which a planned stop pauses, with their password; none without `poolers`. */
+/**
+ * Returns the file that lists the PgBouncer instances which a planned stop pauses, with their password; none without
+ * `poolers`.
+ */
 export function listPoolerFiles({ poolers, postgres }: RegionSpec, password: string) {
   if (poolers === undefined) return [];
   const others = poolers.databases === undefined ? postgres.databases.map(({ name }) => name) : [];

@@ -1,4 +1,5 @@
-// The command that installs the health endpoint, and the file that configures where cfha-status.service sends events, such as a failover.
+// The command that installs the health endpoint, and the file that configures where cfha-status.service sends events,
+// such as a failover.
 import type { Argv } from '../../lib/host/processes/exec.ts';
 import { monitoringFile } from '../../lib/pacemaker/status-record.ts';
 import { siteStatusUnitName } from '../../lib/pair/site-record.ts';
@@ -27,8 +28,9 @@ export function installEndpointArgv(spec: RegionSpec): Argv {
 }
 
 /**
- * Returns the settings file of monitoring; none without the key `monitoring`. The file also contains the endpoint's options and the hash of
- * the cfha executable. A new option or executable therefore changes the file, which makes bootstrap restart both monitoring units.
+ * Returns the settings file of monitoring; none without the key `monitoring`. The file also contains the endpoint's
+ * options and the hash of the cfha executable. A new option or executable therefore changes the file, which makes
+ * bootstrap restart both monitoring units.
  */
 export function listMonitoringFiles(spec: RegionSpec, executableHash: string) {
   if (spec.monitoring === undefined) return [];

@@ -13,7 +13,10 @@ export type WantedDatabase = Omit<RegionSpec['postgres']['databases'][number], '
   readonly encoding?: string;
 };
 
-/** Returns all roles of the region file: the replication role, the owner of the application's database, and `postgres.roles`. */
+/**
+ * Returns all roles of the region file: the replication role, the owner of the application's database, and
+ * `postgres.roles`.
+ */
 export function listRoles({ postgres: { replication, database, roles } }: RegionSpec): WantedRole[] {
   const plain = { login: true, member_of: [] };
   const owner = roles.find(({ name }) => name === database.owner);
@@ -30,8 +33,9 @@ export function findOwnerSuperuserKey({ postgres: { database, roles } }: RegionS
 }
 
 /**
- * Returns the region file with which the first instance gets its roles. ManageIQ's replication code needs a superuser. The preset grants
- * that only where all roles are new. The owner in a running region, a backup or a source gains it by an explicit key alone.
+ * Returns the region file with which the first instance gets its roles. ManageIQ's replication code needs a superuser.
+ * The preset grants that only where all roles are new. The owner in a running region, a backup or a source gains it by
+ * an explicit key alone.
  */
 export function addNewOwnerRights(spec: RegionSpec): RegionSpec {
   const { application, source, database } = spec.postgres;
@@ -52,7 +56,10 @@ export function listRolePasswords({ postgres }: RegionSpec, passwords: Passwords
   return { ...passwords.roles, [replication.user]: passwords.replication, [database.owner]: passwords.owner };
 }
 
-/** The passwords that earlier releases gave to roles of these names, if the region file had none for them. Everybody can know them. */
+/**
+ * The passwords that earlier releases gave to roles of these names, if the region file had none for them. Everybody can
+ * know them.
+ */
 export const publicPasswords: ReadonlyMap<string, string> = new Map([
   ['constructor', 'function Object() { [native code] }'],
   ['__proto__', '[object Object]'],
@@ -71,8 +78,8 @@ END $do$;
 `;
 
 /**
- * Returns how a PostgreSQL role differs from its definition in the region file. `found`: the role's present attributes on the server, such
- * as `createdb` and `member of pg_monitor`; undefined if they are unknown.
+ * Returns how a PostgreSQL role differs from its definition in the region file. `found`: the role's present attributes
+ * on the server, such as `createdb` and `member of pg_monitor`; undefined if they are unknown.
  */
 export function listAttributeCorrections(role: WantedRole, found?: readonly string[]): Correction[] {
   const { name, connections, member_of: groups } = role;
@@ -125,7 +132,10 @@ ALTER DATABASE "${name}" OWNER TO "${owner}";
 `;
 }
 
-/** Returns the SQL that creates the extensions of a database, in the schema `public` unless an extension requires another schema. */
+/**
+ * Returns the SQL that creates the extensions of a database, in the schema `public` unless an extension requires
+ * another schema.
+ */
 export function formatExtensionsSql({ name, extensions }: Pick<WantedDatabase, 'name' | 'extensions'>): string {
   if (extensions.length === 0) return '';
   return `\\connect "${name}"
@@ -133,11 +143,17 @@ SET search_path = public;
 ${extensions.map((extension) => `CREATE EXTENSION IF NOT EXISTS "${extension}";\n`).join('')}`;
 }
 
-/** Returns the statements as one transaction that no log shows. They may contain password verifiers: never log the result. */
+/**
+ * Returns the statements as one transaction that no log shows. They may contain password verifiers: never log the
+ * result.
+ */
 export const formatSecretTransactionSql = (statements: readonly string[]): string =>
   `${disableStatementLoggingSql};\nBEGIN;\n${statements.join('')}COMMIT;\n`;
 
-/** Returns the SQL that gives a new instance all roles and databases of the region file, whatever its source has brought. */
+/**
+ * Returns the SQL that gives a new instance all roles and databases of the region file, whatever its source has
+ * brought.
+ */
 export function formatRolesAndDatabasesSql(
   spec: RegionSpec,
   verifiers: Readonly<Record<string, string | undefined>>,

@@ -1,5 +1,6 @@
-// sbd fences without a power switch. A node writes a reset message for its peer to a shared disk, and then waits `msgwait` seconds. Within
-// that time the peer has read the message and reset itself, or its watchdog has reset it. See sbd(8).
+// sbd fences without a power switch. A node writes a reset message for its peer to a shared disk, and then waits
+// `msgwait` seconds. Within that time the peer has read the message and reset itself, or its watchdog has reset it. See
+// sbd(8).
 import type { Argv } from '../../lib/host/processes/exec.ts';
 import { formatAssignments } from '../../lib/host/processes/shell.ts';
 import type { NodeLayout } from '../../region/inventory/node-layout.ts';
@@ -13,9 +14,10 @@ export const sbdUnit = 'sbd.service';
 export const sbdSettingsPath = ({ serviceSettings }: NodeLayout): string => `${serviceSettings}/sbd`;
 
 /**
- * Returns the content of sbd's settings file for a node. Each node has a slot for reset messages on the shared disk. Pacemaker addresses
- * the slot by the node's name in the cluster, whereas sbd uses the host name by default. The option `-n` therefore sets the slot's name.
- * SBD_DELAY_START keeps a node that boots quickly out of the cluster until its fencing has ended.
+ * Returns the content of sbd's settings file for a node. Each node has a slot for reset messages on the shared disk.
+ * Pacemaker addresses the slot by the node's name in the cluster, whereas sbd uses the host name by default. The option
+ * `-n` therefore sets the slot's name. SBD_DELAY_START keeps a node that boots quickly out of the cluster until its
+ * fencing has ended.
  */
 export function formatSbdSettings({ disks, watchdog, watchdog_timeout: timeout }: SbdSpec, node: string): string {
   return `# Written by cfha bootstrap from fencing.sbd in the region file.
@@ -33,7 +35,9 @@ SBD_SYNC_RESOURCE_STARTUP=yes
 
 const watchdogLevelHeader = '# Written by cfha bootstrap from fencing.watchdog in the region file.';
 
-/** Returns sbd's settings for `fencing.watchdog`. The reset flushes nothing, because a disk that hangs would delay it. */
+/**
+ * Returns sbd's settings for `fencing.watchdog`. The reset flushes nothing, because a disk that hangs would delay it.
+ */
 export function formatDisklessSbdSettings(
   { device, resetSeconds, startDelaySeconds }: WatchdogLevel,
   node: string,
@@ -51,8 +55,8 @@ SBD_SYNC_RESOURCE_STARTUP=yes
 }
 
 /**
- * The minimum size of a disk for sbd, in bytes. The size leaves a margin: sbd's header and message slots take 4 MB on a disk with sectors
- * of 4 kB.
+ * The minimum size of a disk for sbd, in bytes. The size leaves a margin: sbd's header and message slots take 4 MB on a
+ * disk with sectors of 4 kB.
  */
 const smallestDiskBytes = String(8 * 1024 * 1024);
 
@@ -69,7 +73,10 @@ for disk in $disks; do
 done
 `;
 
-/** Returns shell code for look-script.ts that prints whether the watchdog exists, what sbd is set up for, and the header of each disk. */
+/**
+ * Returns shell code for look-script.ts that prints whether the watchdog exists, what sbd is set up for, and the header
+ * of each disk.
+ */
 export function formatSbdFactsScript({ fencing: { sbd, watchdog } }: RegionSpec, layout: NodeLayout): string {
   const devices =
     sbd === undefined
@@ -100,7 +107,10 @@ export function createSbdDiskArgv(sbd: SbdSpec, disk: string): Argv {
 const keepSettingsProgram = `[ ! -f "$1" ] || grep -q '^# Written by cfha bootstrap' "$1" || cp -p --backup=numbered -- "$1" "$1.before-cfha"
 shift; exec "$@"`;
 
-/** Returns a command that saves settings which cfha has not written as FILE.before-cfha, and then runs `argv`, which replaces them. */
+/**
+ * Returns a command that saves settings which cfha has not written as FILE.before-cfha, and then runs `argv`, which
+ * replaces them.
+ */
 export function withSbdSettingsCopy(file: string, argv: Argv): Argv {
   return ['sh', '-euc', keepSettingsProgram, 'keep-sbd', file, ...argv];
 }

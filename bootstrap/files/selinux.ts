@@ -16,8 +16,8 @@ const portPrefix = 'tcp/';
 const standardPort = 5432;
 
 /**
- * Returns the directories of a node that need PostgreSQL's SELinux type. A WAL archive on NFS is left out, because an NFS mount has one
- * label for all its files.
+ * Returns the directories of a node that need PostgreSQL's SELinux type. A WAL archive on NFS is left out, because an
+ * NFS mount has one label for all its files.
  */
 export function listLabelledFolders(spec: RegionSpec, layout: NodeLayout, node: string): readonly string[] {
   const storage = deriveNodeStorage(spec, layout, node);
@@ -69,8 +69,8 @@ export function needsPolicyRules(spec: RegionSpec): boolean {
 }
 
 /**
- * Returns the directory into which the node archives its WAL, unless that directory is on NFS. For a pair of sites, the directory is the
- * mount point in the site's key `mounts.write` of the sites file.
+ * Returns the directory into which the node archives its WAL, unless that directory is on NFS. For a pair of sites, the
+ * directory is the mount point in the site's key `mounts.write` of the sites file.
  */
 function listLocalArchives(spec: RegionSpec, node: string): readonly string[] {
   const mount = findArchiveMount(spec) ?? findSiteMount(spec, node, 'write');
@@ -84,8 +84,9 @@ list_unlabelled_parents() (
   while set -- "\${1%/*}" && [ -n "$1" ]; do [ "$(type_of "$1")" != unlabeled_t ] || printf '%s\\n' "$1"; done
 )`;
 
-// A directory that the server has yet to create in its data would inherit their type. The service user chooses the targets of the links in
-// the data, so `print_denied` takes only that user's own directories. Network file systems cannot be labelled, and are skipped.
+// A directory that the server has yet to create in its data would inherit their type. The service user chooses the
+// targets of the links in the data, so `print_denied` takes only that user's own directories. Network file systems
+// cannot be labelled, and are skipped.
 const labelFunctions = `${typeFunctions}
 print_label() {
   labelled=$1
@@ -126,9 +127,9 @@ function formatS3Question({ backup }: RegionSpec): string {
 }
 
 /**
- * Returns shell code for look-script.ts that prints the SELinux type of each directory, in the policy and on the disk. For a confined
- * server the code adds the port, and further directories that the server is denied, such as tablespaces, and whether it may connect
- * to S3. PGDG's server is not confined.
+ * Returns shell code for look-script.ts that prints the SELinux type of each directory, in the policy and on the disk.
+ * For a confined server the code adds the port, and further directories that the server is denied, such as tablespaces,
+ * and whether it may connect to S3. PGDG's server is not confined.
  */
 export function formatLabelsScript(spec: RegionSpec, layout: NodeLayout, node: string): string {
   const { port, settings } = spec.postgres;
@@ -150,23 +151,26 @@ fi
 }
 
 /**
- * A pattern may contain neither blanks nor bytes outside ASCII, so those are written as numbers. Without the brackets, libselinux would
- * take the first component of the path literally.
+ * A pattern may contain neither blanks nor bytes outside ASCII, so those are written as numbers. Without the brackets,
+ * libselinux would take the first component of the path literally.
  */
 function escapeLabelCharacter(character: string): string {
   if ('.+'.includes(character)) return `\\${character}`;
   return Buffer.from(character).toString('hex').replaceAll(/../g, '[\\x$&]');
 }
 
-/** Returns the SELinux path pattern for a data directory, its content, and the copies that bootstrap and the agent create next to it. */
+/**
+ * Returns the SELinux path pattern for a data directory, its content, and the copies that bootstrap and the agent
+ * create next to it.
+ */
 export function formatLabelPattern(folder: string): string {
   return `${folder.replaceAll(/[^\w/@-]/gu, escapeLabelCharacter)}(\\.cfha-new|\\.cfpgsql-[a-z]+)?(/.*)?`;
 }
 
 const requireSemanage = `command -v semanage >/dev/null || { echo 'semanage is missing: install policycoreutils-python-utils' >&2; exit 1; }`;
 
-// restorecon runs as the directory's owner. If restorecon ran as root, the owner could add a symbolic link during the run and get any file
-// relabelled. The directory is missing on a standby that has yet to be cloned.
+// restorecon runs as the directory's owner. If restorecon ran as root, the owner could add a symbolic link during the
+// run and get any file relabelled. The directory is missing on a standby that has yet to be cloned.
 const labelDirectoryProgram = `${typeFunctions}
 list_unlabelled_parents "$3" | while IFS= read -r parent; do as_owner "$parent" "$4" restorecon "$parent" </dev/null; done
 if [ "$(matchpathcon -n "$3" | cut -d : -f 3)" != "$1" ]; then

@@ -19,8 +19,8 @@ syslog_facility = '${log.syslog ?? ''}'
 }
 
 /**
- * The mode of the log directory. With the setgid bit, new files get the group of the directory. So the service user need not be a member of
- * that group.
+ * The mode of the log directory. With the setgid bit, new files get the group of the directory. So the service user
+ * need not be a member of that group.
  */
 const directoryMode = '2750';
 
@@ -31,15 +31,16 @@ export const formatLogDirectoryRights = (group: string): string => `${serviceUse
 export const logDirectoryScript = `[ -e ${groupLogDirectory} ] && echo "log-directory $(stat -c '%U:%G %a' ${groupLogDirectory})"\n`;
 
 /**
- * Returns the input with which systemd-tmpfiles creates or corrects the log directory. Bootstrap uses systemd-tmpfiles because that program
- * follows no symbolic link, which could redirect the change of ownership to another file.
+ * Returns the input with which systemd-tmpfiles creates or corrects the log directory. Bootstrap uses systemd-tmpfiles
+ * because that program follows no symbolic link, which could redirect the change of ownership to another file.
  */
 export const formatLogDirectoryRule = (group: string): string =>
   `d ${groupLogDirectory} ${directoryMode} ${serviceUser} ${group}\n`;
 
 /**
- * Returns the script with which logrotate makes the server open a new log. The script signals the logger that works in the data directory,
- * as the postmaster does for `pg_ctl logrotate`. With SELinux, logrotate can neither run pg_ctl nor read postmaster.pid.
+ * Returns the script with which logrotate makes the server open a new log. The script signals the logger that works in
+ * the data directory, as the postmaster does for `pg_ctl logrotate`. With SELinux, logrotate can neither run pg_ctl nor
+ * read postmaster.pid.
  */
 export function formatLogReopening({ data }: NodeLayout): string {
   // shellcheck disable=SC3013 -- dash and bash have -ef

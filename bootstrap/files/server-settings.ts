@@ -15,7 +15,10 @@ export const formatRegionMarkerLine = (spec: RegionSpec): string => `# cfha regi
 /** The line of cfha.conf after which `postgres.settings` follow. */
 export const chosenSettingsHeading = '# postgres.settings of the region file.';
 
-/** Returns cfha.conf, which postgresql.conf includes. A setting in `postgres.settings` replaces cfha's default for that setting. */
+/**
+ * Returns cfha.conf, which postgresql.conf includes. A setting in `postgres.settings` replaces cfha's default for that
+ * setting.
+ */
 export function formatServerSettings(spec: RegionSpec, layout: Pick<NodeLayout, 'home'>): string {
   const settings = Object.entries(spec.postgres.settings);
   const isReplaced = (line: string) => settings.some(([name]) => line.startsWith(`${name} = `));
@@ -97,7 +100,10 @@ log_rotation_size = 0
 `,
 } as const;
 
-/** Returns the logrotate configuration; none if PostgreSQL rotates its log. copytruncate is not used, because it can lose lines. */
+/**
+ * Returns the logrotate configuration; none if PostgreSQL rotates its log. copytruncate is not used, because it can
+ * lose lines.
+ */
 export function listLogrotateFiles({ postgres: { log } }: RegionSpec, layout: NodeLayout) {
   if (log.rotate !== 'logrotate') return [];
   const [directory, mode, group] =

@@ -15,7 +15,10 @@ export type NodeStorage = {
   readonly filesystem: 'ext4' | 'xfs';
   readonly group: string;
   readonly volume: string;
-  /** Tag of the LVM volume group. The tag and the UUID of the file system show that cfha created this storage for this node. */
+  /**
+   * Tag of the LVM volume group. The tag and the UUID of the file system show that cfha created this storage for this
+   * node.
+   */
   readonly tag: string;
   readonly uuid: string;
   readonly mount: Mount;
@@ -32,7 +35,9 @@ export function deriveNodeStorage(
   return describeDisk(storage, { uuid, tag: `cfha-${region}`, at: storage.mount ?? home, options: 'defaults' });
 }
 
-/** A node without its WAL disk still boots, votes and fences. `nofail` alone would let Pacemaker start before the mount. */
+/**
+ * A node without its WAL disk still boots, votes and fences. `nofail` alone would let Pacemaker start before the mount.
+ */
 const walMountOptions = 'nofail,x-systemd.before=pacemaker.service';
 
 /** Returns device, file system and mount for a node's WAL; undefined without `postgres.wal.storage`. */
@@ -70,7 +75,10 @@ function describeDisk(
   };
 }
 
-/** Returns a UUID that depends only on `text`, so that a later run recognises the file system that an earlier run has created. */
+/**
+ * Returns a UUID that depends only on `text`, so that a later run recognises the file system that an earlier run has
+ * created.
+ */
 function deriveUuid(text: string): string {
   const hex = createHash('sha256').update(text).digest('hex');
   return [hex.slice(0, 8), hex.slice(8, 12), `4${hex.slice(13, 16)}`, `8${hex.slice(17, 20)}`, hex.slice(20, 32)].join(
@@ -79,8 +87,9 @@ function deriveUuid(text: string): string {
 }
 
 /**
- * The shell function `blank DEVICE [BYTES]`. A device is blank if it has no signature, partition or volume, is not in use, and has only
- * zeros at its start and end. The function also fails for a device smaller than BYTES (32 MB by default).
+ * The shell function `blank DEVICE [BYTES]`. A device is blank if it has no signature, partition or volume, is not in
+ * use, and has only zeros at its start and end. The function also fails for a device smaller than BYTES (32 MB by
+ * default).
  */
 export const blankDeviceFunction = `
 blank() {
@@ -94,8 +103,8 @@ blank() {
 `;
 
 /**
- * Shell functions that test the storage device: `blank`, `grouped` (cfha created its volume group) and `made` (cfha created its file
- * system).
+ * Shell functions that test the storage device: `blank`, `grouped` (cfha created its volume group) and `made` (cfha
+ * created its file system).
  */
 const deviceCheckFunctions = `${blankDeviceFunction}# Whether cfha created the volume group, on this device.
 grouped() { vgs --noheadings -o vg_tags,pv_name "$group" 2>/dev/null | grep -q "^ *$tag *$(readlink -f "$device")\\$"; }
@@ -103,8 +112,8 @@ made() { [ "$(blkid -p -o value -s UUID "$1" 2>/dev/null)" = "$uuid" ]; }
 `;
 
 /**
- * Returns the script that creates the logical volume and the file system if they are missing. The script refuses a device that is not
- * blank.
+ * Returns the script that creates the logical volume and the file system if they are missing. The script refuses a
+ * device that is not blank.
  */
 export function formatStorageScript({ device, filesystem, group, volume, tag, uuid }: NodeStorage): string {
   // shellcheck disable=SC2154 -- the script below assigns uuid
@@ -124,9 +133,9 @@ ${mkfs} "$target"
 `;
 }
 
-// The shell function `mount_fault DIRECTORY` prints `silent` if the file server does not answer, and `stale` for a stale NFS handle.
-// `stat -f` always queries the file server, whereas other calls may be answered from the cache. Without the timeout, stat would wait
-// forever on a hard mount.
+// The shell function `mount_fault DIRECTORY` prints `silent` if the file server does not answer, and `stale` for a
+// stale NFS handle. `stat -f` always queries the file server, whereas other calls may be answered from the cache.
+// Without the timeout, stat would wait forever on a hard mount.
 const mountFaultFunction = `
 mount_fault() {
   said=$(LC_ALL=C timeout -s KILL 20 stat -f -- "$1" 2>&1)
@@ -134,8 +143,9 @@ mount_fault() {
 } 2>/dev/null
 `;
 
-// `fstab_word TEXT` prints a field with the octal escapes of fstab(5). `fstab_source DIRECTORY` prints the source of a mount point in that
-// form. findmnt is not used, because it resolves paths, and so waits for a file server that does not answer.
+// `fstab_word TEXT` prints a field with the octal escapes of fstab(5). `fstab_source DIRECTORY` prints the source of a
+// mount point in that form. findmnt is not used, because it resolves paths, and so waits for a file server that does
+// not answer.
 export const fstabFunctions = String.raw`
 fstab_word() { printf '%s\n' "$1" | sed -e 's/\\/\\134/g' -e 's/ /\\040/g' -e 's/\t/\\011/g'; }
 fstab_source() {
@@ -143,10 +153,10 @@ fstab_source() {
 }
 `;
 
-// The mount is refused if a user other than root can write to a directory above the mount point. With a symbolic link, that user could make
-// root mount the file system elsewhere at each boot. NFS is mounted with `fg`. With the option `bg` from /etc/fstab, a failed mount would
-// retry in the background and exit with 0. A new line gets into /etc/fstab only after mount(8) has used it, because a wrong one can stop
-// the next boot.
+// The mount is refused if a user other than root can write to a directory above the mount point. With a symbolic link,
+// that user could make root mount the file system elsewhere at each boot. NFS is mounted with `fg`. With the option
+// `bg` from /etc/fstab, a failed mount would retry in the background and exit with 0. A new line gets into /etc/fstab
+// only after mount(8) has used it, because a wrong one can stop the next boot.
 const mountProgram = `${mountFaultFunction}${fstabFunctions}${editFileFunctions}roots_alone "$1" || {
   echo "$1 is in a directory that users other than root can write to: choose a mount point that only root can change" >&2
   exit 1
@@ -170,16 +180,17 @@ mountpoint -q -- "$1" || { echo "$2 was not mounted at $1: check that it exists"
 systemctl daemon-reload`;
 
 /**
- * Returns the command that adds a mount to /etc/fstab and mounts it, or replaces a mount with a stale NFS handle. The command changes no
- * line that /etc/fstab has already.
+ * Returns the command that adds a mount to /etc/fstab and mounts it, or replaces a mount with a stale NFS handle. The
+ * command changes no line that /etc/fstab has already.
  */
 export function mountArgv({ at, from, type, options, pass, needsEmptyDirectory }: Mount): Argv {
   const content = needsEmptyDirectory === true ? 'empty' : 'any';
   return rootScriptArgv(mountProgram, ['mount', at, from, type, options, pass, content]);
 }
 
-// The program tests the ownership by running chmod as the service user: chmod succeeds only for the owner, and always reaches the file
-// server. stat is not used, because it prints the cached old owner for a minute after a change on the file server.
+// The program tests the ownership by running chmod as the service user: chmod succeeds only for the owner, and always
+// reaches the file server. stat is not used, because it prints the cached old owner for a minute after a change on the
+// file server.
 const changeOwnerProgram = `roots_alone "$1" || { echo "$1 is in a directory that users other than root can write to, so cfha does not change its owner" >&2; exit 1; }
 as_user "$3" chmod -- "$2" "$1" 2>/dev/null && exit 0
 chown -h -- "$3:" "$1" || {
@@ -189,20 +200,21 @@ chown -h -- "$3:" "$1" || {
 as_user "$3" chmod -- "$2" "$1"`;
 
 /**
- * Returns the command that makes the service user the owner of a mount point, and sets the mode. If the owner is correct already, the
- * command only sets the mode, as the service user.
+ * Returns the command that makes the service user the owner of a mount point, and sets the mode. If the owner is
+ * correct already, the command only sets the mode, as the service user.
  */
 export function changeOwnerArgv(at: string, mode: string, user = serviceUser): Argv {
   return rootScriptArgv(changeOwnerProgram, ['own', at, mode, user]);
 }
 
-// The shell function `place DIRECTORY SOURCE` prints the state of a mount point: its source, /etc/fstab entry, fault, owner and mode.
-// findmnt prints the kernel's device name, and /etc/fstab may have a link, UUID= or LABEL=. Therefore both names are resolved to a device
-// before they are compared.
+// The shell function `place DIRECTORY SOURCE` prints the state of a mount point: its source, /etc/fstab entry, fault,
+// owner and mode. findmnt prints the kernel's device name, and /etc/fstab may have a link, UUID= or LABEL=. Therefore
+// both names are resolved to a device before they are compared.
 //
-// An NFS server that maps user ids can report an owner that is unknown on this node. With mode 0700 only the owner can write, so the
-// service user counts as the owner if it can write. The function then repeats the test as `daemon`, a user who should have no access. If
-// that user can write too, the NFS server maps all users to the owner (all_squash), and the fault is `squashed`.
+// An NFS server that maps user ids can report an owner that is unknown on this node. With mode 0700 only the owner can
+// write, so the service user counts as the owner if it can write. The function then repeats the test as `daemon`, a
+// user who should have no access. If that user can write too, the NFS server maps all users to the owner (all_squash),
+// and the fault is `squashed`.
 const printMountFunction = `${mountFaultFunction}${fstabFunctions}
 can_write() { as_user "$1" test -w "$2" 2>/dev/null; }
 place() {
@@ -237,8 +249,8 @@ fi
 }
 
 /**
- * Returns shell code for look-script.ts that prints the node's mounts, the state of its storage device, and its static routes. The code
- * needs `ownerShellFunctions`.
+ * Returns shell code for look-script.ts that prints the node's mounts, the state of its storage device, and its static
+ * routes. The code needs `ownerShellFunctions`.
  */
 export function formatStorageAndRoutesScript(spec: RegionSpec, layout: NodeLayout, node: string): string {
   const mounts = listMounts(spec, layout, node);
@@ -250,7 +262,10 @@ ${formatDeviceStateScript('wal-storage', deriveWalStorage(spec, node))}
 `;
 }
 
-/** Returns the mounts that the region file defines for a node: the file systems for the data and the WAL, then the WAL archives. */
+/**
+ * Returns the mounts that the region file defines for a node: the file systems for the data and the WAL, then the WAL
+ * archives.
+ */
 export function listMounts(spec: RegionSpec, layout: NodeLayout, node: string): readonly Mount[] {
   const disks = [deriveNodeStorage(spec, layout, node), deriveWalStorage(spec, node)];
   return [...disks.flatMap((disk) => disk?.mount ?? []), ...listArchiveMounts(spec, node)];

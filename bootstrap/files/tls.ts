@@ -1,5 +1,6 @@
-// TLS on the nodes: the files, the server's settings, and the connection options with which standbys verify the primary. The files are
-// outside the data directory, so that pg_rewind or a base backup does not replace them by another node's files.
+// TLS on the nodes: the files, the server's settings, and the connection options with which standbys verify the
+// primary. The files are outside the data directory, so that pg_rewind or a base backup does not replace them by
+// another node's files.
 import { getOwn } from '../../lib/own-property.ts';
 import type { Certificates } from '../../region/certificates/certificate.ts';
 import type { NodeLayout } from '../../region/inventory/node-layout.ts';
@@ -20,12 +21,16 @@ ssl_min_protocol_version = 'TLSv1.2'
 `;
 }
 
-/** Returns the libpq options that encrypt a connection to another node and verify its certificate; empty without TLS. */
+/**
+ * Returns the libpq options that encrypt a connection to another node and verify its certificate; empty without TLS.
+ */
 export function formatTlsConninfo(spec: RegionSpec, layout: NodeLayout): string {
   return usesTls(spec) ? ` sslmode=verify-full sslrootcert=${quoteConninfoValue(authorityFilePath(layout))}` : '';
 }
 
-/** Returns ca.pem and server.pem of a node. The content of both files is empty until cfha has issued the certificate. */
+/**
+ * Returns ca.pem and server.pem of a node. The content of both files is empty until cfha has issued the certificate.
+ */
 export function listTlsFiles({ name }: Node, layout: NodeLayout, certificates: Certificates) {
   const { ca, pem } = getOwn(certificates, name) ?? { ca: '', pem: '' };
   const common = { mode: '0600', owner: 'postgres', folderMode: '0700' };

@@ -1,4 +1,5 @@
-// The WAL archive of a region: PostgreSQL's archive settings, and the files of `cfha wal` on the nodes. See docs/operate/wal.md.
+// The WAL archive of a region: PostgreSQL's archive settings, and the files of `cfha wal` on the nodes. See
+// docs/operate/wal.md.
 import { splitCommandLine } from '../../lib/host/processes/shell.ts';
 import { buildUnprivilegedSandbox } from '../../lib/host/unit-sandbox.ts';
 import { quoteConfigValue } from '../../lib/postgres/settings/config-text.ts';
@@ -10,8 +11,8 @@ import type { RegionSpec } from '../../region/file/schema.ts';
 import { findRepository, listRepositoryCommands, type Repository } from '../../region/repository/repository.ts';
 
 /**
- * How a region archives its WAL. `cfha`: `cfha wal` copies the WAL into a directory. `own`: the administrator's commands archive it.
- * `repository`: pgBackRest, as bootstrap has set it up.
+ * How a region archives its WAL. `cfha`: `cfha wal` copies the WAL into a directory. `own`: the administrator's
+ * commands archive it. `repository`: pgBackRest, as bootstrap has set it up.
  */
 export type WalArchive =
   | {
@@ -73,7 +74,10 @@ restore_command = ${quoteConfigValue(commands.restore)}
 `;
 }
 
-/** Returns the programs that `archive_command` and `restore_command` of the region file call. The service user must be able to run them. */
+/**
+ * Returns the programs that `archive_command` and `restore_command` of the region file call. The service user must be
+ * able to run them.
+ */
 export function listArchivePrograms(spec: RegionSpec): readonly string[] {
   const archive = findWalArchive(spec);
   if (archive?.by !== 'own') return [];
@@ -108,7 +112,9 @@ export const compressionRecord = file(
   'the record of compressed WAL',
 );
 
-/** Returns the settings of `cfha wal`, and the service and timer that prune the archive. Every node gets these files. */
+/**
+ * Returns the settings of `cfha wal`, and the service and timer that prune the archive. Every node gets these files.
+ */
 export function listArchiveConfigFiles(spec: RegionSpec, layout: NodeLayout): readonly ArchiveConfigFile[] {
   const archive = findWalArchive(spec);
   if (archive?.by !== 'cfha') return [];

@@ -1,5 +1,5 @@
-// The systemd unit of the watcher, which the region-file key `cluster.watcher` enables. The watcher is the service that starts a failover
-// without waiting for Pacemaker's next monitor.
+// The systemd unit of the watcher, which the region-file key `cluster.watcher` enables. The watcher is the service that
+// starts a failover without waiting for Pacemaker's next monitor.
 import { buildWatcherSandbox } from '../../lib/host/unit-sandbox.ts';
 import { defaultStorageLimitSeconds, watcherName } from '../../meta/watcher.ts';
 import { executablePath } from '../../region/inventory/paths.ts';
@@ -16,8 +16,8 @@ type WatcherSettings = Pick<RegionSpec['cluster'], 'failover'> & {
 };
 
 /**
- * Returns the watcher's systemd unit. The unit contains the hash of the cfha executable. A new executable therefore changes the unit file,
- * which makes bootstrap restart the watcher.
+ * Returns the watcher's systemd unit. The unit contains the hash of the cfha executable. A new executable therefore
+ * changes the unit file, which makes bootstrap restart the watcher.
  */
 export function formatWatcherService(
   {

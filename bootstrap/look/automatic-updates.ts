@@ -1,15 +1,16 @@
-// Finds programs that restart or update the cluster's services by themselves: needrestart, unattended-upgrades and dnf-automatic.
+// Finds programs that restart or update the cluster's services by themselves: needrestart, unattended-upgrades and
+// dnf-automatic.
 import type { ScriptOutput } from '../../lib/host/processes/script-output.ts';
 
 export type AutomaticUpdates = {
   /**
-   * The units of the cluster that needrestart would restart, and its mode (a: automatic, i: interactive, l: list only); undefined without
-   * needrestart.
+   * The units of the cluster that needrestart would restart, and its mode (a: automatic, i: interactive, l: list only);
+   * undefined without needrestart.
    */
   readonly needrestart?: { readonly mode: string; readonly units: readonly string[] } | undefined;
   /**
-   * The package manager that installs updates automatically (apt or dnf), and the packages that it excludes; undefined without automatic
-   * updates.
+   * The package manager that installs updates automatically (apt or dnf), and the packages that it excludes; undefined
+   * without automatic updates.
    */
   readonly upgrades?: { readonly by: string; readonly except: readonly string[] } | undefined;
 };
@@ -38,8 +39,8 @@ export function parseAutomaticUpdates(answer: ScriptOutput): AutomaticUpdates {
 }
 
 /**
- * Returns a description of the problem if needrestart would restart systemd units of the cluster after an update. In mode `l` needrestart
- * only lists the units.
+ * Returns a description of the problem if needrestart would restart systemd units of the cluster after an update. In
+ * mode `l` needrestart only lists the units.
  */
 export function listAutomaticRestarts({ needrestart }: AutomaticUpdates): string[] {
   if (needrestart === undefined || needrestart.mode === 'l' || needrestart.units.length === 0) return [];
@@ -47,8 +48,8 @@ export function listAutomaticRestarts({ needrestart }: AutomaticUpdates): string
 }
 
 /**
- * Returns a description of the problem if automatic updates include packages whose installation restarts the cluster or PostgreSQL.
- * `server`: the name of the PostgreSQL server's package.
+ * Returns a description of the problem if automatic updates include packages whose installation restarts the cluster or
+ * PostgreSQL. `server`: the name of the PostgreSQL server's package.
  */
 export function listAutomaticInstallations({ upgrades }: AutomaticUpdates, server: string | undefined): string[] {
   if (upgrades === undefined) return [];
@@ -59,8 +60,8 @@ export function listAutomaticInstallations({ upgrades }: AutomaticUpdates, serve
 }
 
 /**
- * True if automatic updates exclude the package. apt's exclusions are regular expressions for the start of a name; dnf's are patterns with
- * `*`.
+ * True if automatic updates exclude the package. apt's exclusions are regular expressions for the start of a name;
+ * dnf's are patterns with `*`.
  */
 function isExcludedFromUpdates(name: string, by: string, except: readonly string[]): boolean {
   return except.some((one) => {

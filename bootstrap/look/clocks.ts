@@ -1,12 +1,15 @@
 // Measures how much the clocks of the nodes differ.
 
 /**
- * How far a node's clock is ahead of this host's clock. The offset is a range between `from` and `to` seconds, because the query itself
- * takes time.
+ * How far a node's clock is ahead of this host's clock. The offset is a range between `from` and `to` seconds, because
+ * the query itself takes time.
  */
 export type ClockOffset = { readonly from: number; readonly to: number };
 
-/** Calculates the offset of a node's clock. `before` and `after`: this host's time before and after the query, in seconds. */
+/**
+ * Calculates the offset of a node's clock. `before` and `after`: this host's time before and after the query, in
+ * seconds.
+ */
 export function calculateClockOffset(remote: number, before: number, after: number): ClockOffset {
   return { from: remote - after, to: remote - before };
 }

@@ -1,4 +1,5 @@
-// Parses the output of look-script.ts, the script that prints a host's current state. The result is called the facts of that host.
+// Parses the output of look-script.ts, the script that prints a host's current state. The result is called the facts of
+// that host.
 import { findEnclosingNetwork } from '../../lib/host/network/address.ts';
 import { OperationalError, type Result } from '../../lib/host/processes/exec.ts';
 import { parseCluster } from '../../lib/pacemaker/cib/state.ts';
@@ -35,8 +36,8 @@ import { parseWalVolumeFacts } from '../wal-volume/scripts.ts';
 import { parseRepositoryState } from '../repository/state.ts';
 
 /**
- * Returns the host's facts, and `known`: the hash of the cfha executable, which the script's next run reuses if the file is unchanged.
- * Throws `OperationalError` if the output is truncated.
+ * Returns the host's facts, and `known`: the hash of the cfha executable, which the script's next run reuses if the
+ * file is unchanged. Throws `OperationalError` if the output is truncated.
  */
 export function parseHostFacts(result: Result, resource: string): { host: HostFacts; known: string } {
   const answer = parseScriptOutput(result);

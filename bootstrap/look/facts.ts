@@ -14,13 +14,19 @@ export type FileFacts = { readonly sha256: string; readonly mode: string; readon
 
 export type UnitFacts = { readonly active: boolean; readonly enabled: boolean };
 
-/** The state of the data directory. `mount`: the directory is a mount point. `ours`: cfha created the directory for a region. */
+/**
+ * The state of the data directory. `mount`: the directory is a mount point. `ours`: cfha created the directory for a
+ * region.
+ */
 export type DataFacts =
   | { readonly state: 'absent' | 'empty' | 'mount' }
   /** The directory contains files that cfha did not create. */
   | {
       readonly state: 'foreign';
-      /** PostgreSQL's major version if the directory is a data directory. `was`: its state in pg_controldata, such as `shut down`. */
+      /**
+       * PostgreSQL's major version if the directory is a data directory. `was`: its state in pg_controldata, such as
+       * `shut down`.
+       */
       readonly version?: number;
       readonly was?: string;
     }
@@ -31,7 +37,10 @@ export type ServerFacts =
   | { readonly state: 'stopped' | 'unanswering' | 'standby' }
   | {
       readonly state: 'primary';
-      /** Password verifiers of the roles that the region file names and that exist on the server, by the name of the role. */
+      /**
+       * Password verifiers of the roles that the region file names and that exist on the server, by the name of the
+       * role.
+       */
       readonly roles: Readonly<Record<string, string>>;
       /** Attributes of the same roles as in `roles`, such as `login`, `connections 10` and `member of pg_monitor`. */
       readonly attributes: Readonly<Record<string, readonly string[]>>;
@@ -42,7 +51,8 @@ export type ServerFacts =
     };
 
 /**
- * A PostgreSQL setting whose new value needs a restart. `now` is the value in effect, and `next` is the value in the configuration files.
+ * A PostgreSQL setting whose new value needs a restart. `now` is the value in effect, and `next` is the value in the
+ * configuration files.
  */
 export type PendingSetting = {
   readonly name: string;
@@ -52,7 +62,10 @@ export type PendingSetting = {
   readonly isKept?: boolean;
 };
 
-/** A line in PostgreSQL's configuration files: either a line outside cfha.conf, or a line of cfha.conf that PostgreSQL refuses. */
+/**
+ * A line in PostgreSQL's configuration files: either a line outside cfha.conf, or a line of cfha.conf that PostgreSQL
+ * refuses.
+ */
 export type SettingLine = {
   readonly file: string;
   readonly line: number;
@@ -61,19 +74,24 @@ export type SettingLine = {
   readonly value: string;
   /** Why PostgreSQL refuses the line; empty if the line is valid. */
   readonly error: string;
-  /** Whether PostgreSQL reads the line after cfha.conf (the file with the region's settings), so that the line overrides that file. */
+  /**
+   * Whether PostgreSQL reads the line after cfha.conf (the file with the region's settings), so that the line overrides
+   * that file.
+   */
   readonly last: boolean;
 };
 
 export type CorosyncFacts = CorosyncConf;
 
-/** The state of a mount point. `from`: the source that is mounted now. `fstab`: the source that /etc/fstab names for it. */
+/**
+ * The state of a mount point. `from`: the source that is mounted now. `fstab`: the source that /etc/fstab names for it.
+ */
 export type MountPointFacts = {
   readonly from?: string;
   readonly fstab?: string;
   /**
-   * `silent`: the file server does not answer. `stale`: the file server rejects the handle of the mounted directory. `squashed`: the file
-   * server maps all users to the owner of the directory.
+   * `silent`: the file server does not answer. `stale`: the file server rejects the handle of the mounted directory.
+   * `squashed`: the file server maps all users to the owner of the directory.
    */
   readonly fault?: 'silent' | 'stale' | 'squashed';
   readonly owner: string;
@@ -81,8 +99,8 @@ export type MountPointFacts = {
 };
 
 /**
- * The state of the storage device. `made`: cfha has created the file system. `foreign`: the device has other content, which the field `is`
- * describes.
+ * The state of the storage device. `made`: cfha has created the file system. `foreign`: the device has other content,
+ * which the field `is` describes.
  */
 export type StorageFacts = {
   readonly state: 'absent' | 'blank' | 'made' | 'foreign';
@@ -91,9 +109,10 @@ export type StorageFacts = {
 };
 
 /**
- * What can be true of the directory for the WAL. `owned`: it exists, and belongs to the service user. `linked`: pg_wal of the data leads
- * there. `used`: it has WAL that is not from an interrupted run. `unmounted`: /etc/fstab has a file system for it, which is not mounted.
- * `volatile`: it is in memory. `covering`: a mount would hide files. `exposed`: another user than root can redirect a mount.
+ * What can be true of the directory for the WAL. `owned`: it exists, and belongs to the service user. `linked`: pg_wal
+ * of the data leads there. `used`: it has WAL that is not from an interrupted run. `unmounted`: /etc/fstab has a file
+ * system for it, which is not mounted. `volatile`: it is in memory. `covering`: a mount would hide files. `exposed`:
+ * another user than root can redirect a mount.
  */
 export const walVolumeFacts = [
   'exists',
@@ -108,11 +127,15 @@ export const walVolumeFacts = [
 export type WalVolumeFact = (typeof walVolumeFacts)[number];
 
 /**
- * SELinux types of a directory. `wanted` is the type in the policy. `is` is the type on the disk, or undefined if the directory is missing.
+ * SELinux types of a directory. `wanted` is the type in the policy. `is` is the type on the disk, or undefined if the
+ * directory is missing.
  */
 export type LabelFacts = { readonly wanted: string; readonly is?: string };
 
-/** A disk of `fencing.sbd`. `made`: the disk has an sbd header. `timeouts`: the header's `watchdog` and `msgwait`, in seconds. */
+/**
+ * A disk of `fencing.sbd`. `made`: the disk has an sbd header. `timeouts`: the header's `watchdog` and `msgwait`, in
+ * seconds.
+ */
 export type SbdDiskFacts =
   | { readonly state: 'absent' | 'blank' | 'foreign' }
   | { readonly state: 'made'; readonly uuid: string; readonly timeouts: readonly number[] };
@@ -125,7 +148,10 @@ export type HostFacts = {
   /** The IP addresses of this host's interfaces. */
   readonly addresses: readonly string[];
   readonly units: Readonly<Record<string, UnitFacts | undefined>>;
-  /** The systemd services that still run the former cfha executable, because they were not restarted after its replacement. */
+  /**
+   * The systemd services that still run the former cfha executable, because they were not restarted after its
+   * replacement.
+   */
   readonly outdatedServices?: readonly string[];
   readonly corosync: CorosyncFacts | undefined;
   /** Undefined without `quorum` in the region file. */
@@ -144,7 +170,10 @@ export type HostFacts = {
   readonly missingExtensions?: readonly string[];
   /** Settings that wait for a restart: the configuration files have a new value that a reload cannot apply. */
   readonly pendingRestart: readonly PendingSetting[];
-  /** Configuration lines that cfha has not written, in the order in which PostgreSQL reads them; undefined if PostgreSQL does not run. */
+  /**
+   * Configuration lines that cfha has not written, in the order in which PostgreSQL reads them; undefined if PostgreSQL
+   * does not run.
+   */
   readonly settingLines?: readonly SettingLine[];
   /** Replication slots, sessions and the like; undefined if PostgreSQL does not run. */
   readonly replicationUse?: ServerUse;
@@ -164,16 +193,25 @@ export type HostFacts = {
   readonly walStorage?: StorageFacts | undefined;
   /** Undefined without `postgres.wal`. */
   readonly walVolume?: ReadonlySet<WalVolumeFact> | undefined;
-  /** What sbd's settings file is for. `level`: bootstrap has written it for `fencing.watchdog`. `disks`: it names shared disks. */
+  /**
+   * What sbd's settings file is for. `level`: bootstrap has written it for `fencing.watchdog`. `disks`: it names shared
+   * disks.
+   */
   readonly sbdUse?: 'level' | 'disks' | undefined;
   /** The devices of `fencing.sbd` or `fencing.watchdog`; undefined without these keys. */
   readonly sbd?: { readonly hasWatchdog: boolean; readonly disks: Readonly<Record<string, SbdDiskFacts | undefined>> };
   readonly routes?: readonly { readonly to: string; readonly via: string }[];
-  /** The owner, group and mode of the directory for `postgres.log.group`, such as `postgres:adm 2750`; undefined if it is missing. */
+  /**
+   * The owner, group and mode of the directory for `postgres.log.group`, such as `postgres:adm 2750`; undefined if it
+   * is missing.
+   */
   readonly logDirectory?: string | undefined;
   /** Whether this host gets an answer from PostgreSQL at the clients' virtual IP. */
   readonly vipAnswers: boolean;
-  /** The content of cfha-archive.json, which identifies the WAL archive; undefined if the service user cannot read that file. */
+  /**
+   * The content of cfha-archive.json, which identifies the WAL archive; undefined if the service user cannot read that
+   * file.
+   */
   readonly archive?: { readonly systemId: string; readonly id: string } | undefined;
   /** Whether that archive may have compressed segments; undefined if the archive cannot be read. */
   readonly compressedWal?: 'present' | 'absent' | undefined;
@@ -219,8 +257,8 @@ export function isDebianDefaultCluster(found: CorosyncFacts | undefined): boolea
 }
 
 /**
- * Returns the state and configuration of the cluster from the first node whose Pacemaker answers; undefined if none answers. Debian's
- * default cluster is ignored.
+ * Returns the state and configuration of the cluster from the first node whose Pacemaker answers; undefined if none
+ * answers. Debian's default cluster is ignored.
  */
 export function findClusterFacts(facts: Facts): HostFacts['cluster'] {
   return findClusterHost(facts)?.cluster;

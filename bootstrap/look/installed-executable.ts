@@ -11,8 +11,8 @@ import { listExecutableFindings, listNodesWithOtherExecutable } from '../preflig
 import type { Facts } from './facts.ts';
 import { runScript } from './preflight-scripts.ts';
 
-// Prints the version of the installed cfha, and the package manager that installed it, if any. The script runs as root, so it executes the
-// file only if root owns it.
+// Prints the version of the installed cfha, and the package manager that installed it, if any. The script runs as root,
+// so it executes the file only if root owns it.
 const installedExecutableScript = `file=${executablePath}
 [ "$(stat -c %u "$file")" != 0 ] || echo "version $(timeout 60 "$file" --version 2>/dev/null </dev/null | head -n 1)"
 if dpkg-query --search "$file" >/dev/null 2>&1; then echo 'installer dpkg -i'
@@ -21,7 +21,9 @@ fi
 echo end
 `;
 
-/** Returns the findings about each node whose installed cfha differs from the executable that this run would install. */
+/**
+ * Returns the findings about each node whose installed cfha differs from the executable that this run would install.
+ */
 export async function checkInstalledExecutables(
   context: RegionContext,
   hosts: Hosts,
@@ -29,8 +31,8 @@ export async function checkInstalledExecutables(
 ): Promise<Message[]> {
   const names = listNodesWithOtherExecutable(context, facts);
   if (names.length === 0) return [];
-  // The version comes from the file to install, not from this process. A cfha that runs from source installs dist/cfha, which may have
-  // another version.
+  // The version comes from the file to install, not from this process. A cfha that runs from source installs dist/cfha,
+  // which may have another version.
   const own = await localExec({ argv: [context.executable.path, '--version'], timeoutMs: 60_000 });
   const check = async (host: string) => {
     const answer = parseScriptOutput(await runScript(hosts, host, installedExecutableScript));
@@ -40,8 +42,8 @@ export async function checkInstalledExecutables(
   return (await Promise.all(names.map(check))).flat();
 }
 
-// Copies the new executable from standard input to the temporary file $1. That copy then runs with the other
-// arguments. The copy is next to the installed executable, because a file system such as /tmp may be mounted with noexec.
+// Copies the new executable from standard input to the temporary file $1. That copy then runs with the other arguments.
+// The copy is next to the installed executable, because a file system such as /tmp may be mounted with noexec.
 const tryExecutableScript = `trap 'rm -f "$1"' EXIT
 rm -f "$1"
 umask 077
@@ -50,9 +52,9 @@ chmod 0700 "$1"
 timeout 120 "$@" </dev/null >/dev/null`;
 
 /**
- * Returns UPGRADE_TRIAL_FAILED for each node on which a temporary copy of this cfha does not start, or fails with `args`, which test
- * the configuration. cfha is also the resource agent. After the installation, such a failure would therefore make Pacemaker stop PostgreSQL, or
- * fence the node.
+ * Returns UPGRADE_TRIAL_FAILED for each node on which a temporary copy of this cfha does not start, or fails with
+ * `args`, which test the configuration. cfha is also the resource agent. After the installation, such a failure would
+ * therefore make Pacemaker stop PostgreSQL, or fence the node.
  */
 export async function tryNewExecutable(
   context: RegionContext,

@@ -1,5 +1,6 @@
-// Creates the shell script that prints a host's current files, units, data directory and cluster state. Bootstrap compares that output with
-// each desired state (goal). The script changes nothing, and runs again after the commands of each goal.
+// Creates the shell script that prints a host's current files, units, data directory and cluster state. Bootstrap
+// compares that output with each desired state (goal). The script changes nothing, and runs again after the commands of
+// each goal.
 import { isNoPauseSql } from '../../lib/postgres/summarizer/pause-line.ts';
 import { ownerShellFunctions } from '../../lib/host/files/owner-script.ts';
 import { formatAssignments } from '../../lib/host/processes/shell.ts';
@@ -45,8 +46,9 @@ const clusterUnits = `pcsd.service corosync.service pacemaker.service corosync-q
 const optionalUnits = [...monitoringUnits, ...jobs.map(({ unit }) => unit)];
 const longRunningServices = optionalUnits.filter((unit) => unit.endsWith('.service'));
 
-// Prints the hash, mode and owner of the installed cfha. The shell variable `known` has the size, modification time, inode and hash of the
-// executable from the previous run of the script. With `known` the script hashes the executable (117 MB) again only after a change.
+// Prints the hash, mode and owner of the installed cfha. The shell variable `known` has the size, modification time,
+// inode and hash of the executable from the previous run of the script. With `known` the script hashes the executable
+// (117 MB) again only after a change.
 export const executableFactsScript = `if [ -f "$executable" ]; then
   stat=$(stat -c '%s:%Y:%i' "$executable")
   case $known in
@@ -88,18 +90,20 @@ systemctl -q is-active pacemaker && echo "cib $(timeout 20 cibadmin --query 2>/d
 `;
 
 /**
- * Returns the SQL that reads a running server's facts: recovery state, pending settings, files changed since the last reload, roles and
- * databases. The query ignores the files that the resource agent writes and reloads itself.
+ * Returns the SQL that reads a running server's facts: recovery state, pending settings, files changed since the last
+ * reload, roles and databases. The query ignores the files that the resource agent writes and reloads itself.
  *
- * pg_file_settings shows the same error for a wrong value and for a change that needs a restart. The query tells the two apart by
- * pg_settings.pending_restart. A session sees that flag only after it has read pg_file_settings, which is the purpose of the DO block.
+ * pg_file_settings shows the same error for a wrong value and for a change that needs a restart. The query tells the
+ * two apart by pg_settings.pending_restart. A session sees that flag only after it has read pg_file_settings, which is
+ * the purpose of the DO block.
  *
- * The resource agent starts a standby with the primary's limits (such as max_connections) on the command line. These values stay in effect
- * after a promotion, so they count as waiting for a restart if the configuration files have other values. Other settings on the command
- * line never count as waiting, because the agent passes the same values at the next start.
+ * The resource agent starts a standby with the primary's limits (such as max_connections) on the command line. These
+ * values stay in effect after a promotion, so they count as waiting for a restart if the configuration files have other
+ * values. Other settings on the command line never count as waiting, because the agent passes the same values at the
+ * next start.
  *
- * A line of pg_hba.conf counts as valid if pg_hba_file_rules shows its type, even with an error. For example, a `hostssl` line has both a
- * type and an error while `ssl` is off.
+ * A line of pg_hba.conf counts as valid if pg_hba_file_rules shows its type, even with an error. For example, a
+ * `hostssl` line has both a type and an error while `ssl` is off.
  */
 export function formatServerFactsSql(spec: RegionSpec): string {
   const roles = [...listRoles(spec).map(({ name }) => name), healthRole, ...publicPasswords.keys()]
@@ -169,8 +173,9 @@ function listConnectionVariables(spec: RegionSpec) {
 }
 
 /**
- * Returns the script that prints the current state of one host. `known`: the executable's hash, as the previous run of the script printed
- * it on this host. `functions`: the shell functions of owner-script.ts; empty if the caller's script has defined them already.
+ * Returns the script that prints the current state of one host. `known`: the executable's hash, as the previous run of
+ * the script printed it on this host. `functions`: the shell functions of owner-script.ts; empty if the caller's script
+ * has defined them already.
  */
 export function formatHostFactsScript(
   spec: RegionSpec,

@@ -1,13 +1,13 @@
-// The part of the host inspection (look-script.ts) that reads files of the service user (postgres) and queries PostgreSQL. This part runs
-// as the service user. Root filters the output, because the service user could otherwise forge lines, such as the hash of a file that
-// belongs to root.
+// The part of the host inspection (look-script.ts) that reads files of the service user (postgres) and queries
+// PostgreSQL. This part runs as the service user. Root filters the output, because the service user could otherwise
+// forge lines, such as the hash of a file that belongs to root.
 import { limits } from '../../lib/limits.ts';
 import { hiddenOptionsFolder } from '../../lib/pacemaker/fencing/agent-call.ts';
 import { regionNameFilter, removedLinePrefix } from '../files/data-directory.ts';
 
 /**
- * The maximum number of bytes that the script reads from a file or from the result of its SQL query. The files that cfha writes have only a
- * few kilobytes.
+ * The maximum number of bytes that the script reads from a file or from the result of its SQL query. The files that
+ * cfha writes have only a few kilobytes.
  */
 const maxFileBytes = 1_048_576;
 /** The maximum number of bytes that the script reads from pg_hba.conf: enough for a few thousand lines. */
@@ -31,7 +31,10 @@ const hashFilesProgram = `for path; do
   printf "file %s %s %s\\n" "\${hash%% *}" "$(stat -c "0%a %U" -- "$path")" "$path"
 done`;
 
-/** Prints a line `file SHA256 MODE OWNER PATH` for each line of the shell variable `files`. Needs the functions of owner-script.ts. */
+/**
+ * Prints a line `file SHA256 MODE OWNER PATH` for each line of the shell variable `files`. Needs the functions of
+ * owner-script.ts.
+ */
 export const fileFactsScript = `
 (
   set -f; IFS='
@@ -60,8 +63,8 @@ export const fileFactsScript = `
 )
 `;
 
-// Prints the state of the data directory. The program runs as the service user. The program reads only regular files, because a read from a
-// pipe would block.
+// Prints the state of the data directory. The program runs as the service user. The program reads only regular files,
+// because a read from a pipe would block.
 const printDataStateProgram = `first() { [ -f "$1/$2" ] && head -c 4096 <"$1/$2" | head -n 1; }
 control() { LC_ALL=C "$2/pg_controldata" -D "$1" 2>/dev/null | sed -n "s/^Database $3: *//p" | head -n 1; }
 version=$(first "$1" PG_VERSION)
@@ -77,12 +80,15 @@ fi
 echo "pid $(first "$1" postmaster.pid)"
 [ ! -f "$1/pg_hba.conf" ] || echo "access $(head -c ${maxAccessFileBytes} <"$1/pg_hba.conf" | base64 -w0)"`;
 
-/** Shell programs that look-script.ts runs as the service user, by the name of the shell variable that contains each program. */
+/**
+ * Shell programs that look-script.ts runs as the service user, by the name of the shell variable that contains each
+ * program.
+ */
 export const serviceUserFactsPrograms = { hashing: hashFilesProgram, indata: printDataStateProgram } as const;
 
 /**
- * Prints the state of the data directory, PostgreSQL's answer to the query from `formatServerFactsSql`, and whether PostgreSQL answers at
- * the virtual IP.
+ * Prints the state of the data directory, PostgreSQL's answer to the query from `formatServerFactsSql`, and whether
+ * PostgreSQL answers at the virtual IP.
  */
 export const dataAndServerFactsScript = `
 pid=

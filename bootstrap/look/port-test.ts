@@ -1,5 +1,5 @@
-// Tests whether the nodes reach each other's ports. Every node listens for a moment and connects to every other node. If a program already
-// listens on a port, the test connects to that program.
+// Tests whether the nodes reach each other's ports. Every node listens for a moment and connects to every other node.
+// If a program already listens on a port, the test connects to that program.
 import type { Result } from '../../lib/host/processes/exec.ts';
 import { parseScriptOutput } from '../../lib/host/processes/script-output.ts';
 import type { RegionSpec } from '../../region/file/schema.ts';
@@ -7,7 +7,10 @@ import type { RegionSpec } from '../../region/file/schema.ts';
 /** A port to test. `of`: the program that uses the port, for messages. */
 export type TestedPort = { readonly kind: 'tcp' | 'udp'; readonly port: number; readonly of: string };
 
-/** Whether a node reaches one port of another node. `taken`: another program uses the UDP port, so the port was not tested. */
+/**
+ * Whether a node reaches one port of another node. `taken`: another program uses the UDP port, so the port was not
+ * tested.
+ */
 export type PortResult = {
   readonly to: string;
   readonly port: TestedPort;
@@ -46,16 +49,19 @@ export function buildSecondRingTest(nodes: PortTestNetwork['nodes']): PortTestNe
   return { nodes, ports: [{ kind: 'udp', port: 5406, of: 'Corosync’s second ring' }] };
 }
 
-/** Runs a Python program from standard input. Every node has Python, because pcs needs it; on EL 8 Python may be in /usr/libexec. */
+/**
+ * Runs a Python program from standard input. Every node has Python, because pcs needs it; on EL 8 Python may be in
+ * /usr/libexec.
+ */
 export const runPythonArgv = [
   'sh',
   '-c',
   'exec "$(command -v python3 || echo /usr/libexec/platform-python)" -',
 ] as const;
 
-// Listens on the tested ports and connects to the same ports on the other nodes. The program retries until all connections have worked or
-// `seconds` have passed. UDP messages carry a random token, so that an answer from another program is ignored. A UDP port that is in use is
-// not tested.
+// Listens on the tested ports and connects to the same ports on the other nodes. The program retries until all
+// connections have worked or `seconds` have passed. UDP messages carry a random token, so that an answer from another
+// program is ignored. A UDP port that is in use is not tested.
 const portTestProgram = `
 import os, select, socket, sys, time
 deadline = time.monotonic() + seconds

@@ -11,8 +11,9 @@ export type PostgresStarter = {
   readonly data: string | undefined;
 };
 
-// Lists the PostgreSQL clusters of Debian's packages, with start mode and data directory. The program runs as the service user, who owns
-// the configuration files of these clusters. `head` limits the input of sed, which holds a whole line in memory.
+// Lists the PostgreSQL clusters of Debian's packages, with start mode and data directory. The program runs as the
+// service user, who owns the configuration files of these clusters. `head` limits the input of sed, which holds a whole
+// line in memory.
 const listDebianClustersProgram = `${configValuesFunction}for conf in /etc/postgresql/*/*/start.conf; do
   [ -f "$conf" ] || continue
   folder=\${conf%/start.conf}
@@ -21,13 +22,13 @@ const listDebianClustersProgram = `${configValuesFunction}for conf in /etc/postg
 done`;
 
 /**
- * The shell variable `listing`, which `findStartersScript` needs. That script also needs the variable `user`, and the functions of
- * owner-script.ts.
+ * The shell variable `listing`, which `findStartersScript` needs. That script also needs the variable `user`, and the
+ * functions of owner-script.ts.
  */
 export const starterVariables = { listing: listDebianClustersProgram } as const;
 
-// Prints everything that may start PostgreSQL: enabled or active systemd units, Debian's PostgreSQL clusters, and lines of cron and
-// rc.local.
+// Prints everything that may start PostgreSQL: enabled or active systemd units, Debian's PostgreSQL clusters, and lines
+// of cron and rc.local.
 export const findStartersScript = `
 wanted=$(ls -d /etc/systemd/system/*.target.wants/*.service /etc/systemd/system/*.target.requires/*.service \\
   /run/systemd/system/*.target.wants/*.service /run/systemd/generator*/*.target.wants/*.service 2>/dev/null | sed 's#.*/##' | sort -u | head -n 500)
@@ -43,7 +44,10 @@ grep -HsE -D skip '^[^#]*(pg_ctl|postgres|postmaster)' /etc/rc.local /etc/rc.d/r
 
 const starterProgramPattern = /^(postgres|postmaster|pg_ctl|pg_ctlcluster|patroni|repmgrd)$/;
 
-/** Matches options such as `-U postgres`, in which `postgres` is the name of a user or of a database, not of the program. */
+/**
+ * Matches options such as `-U postgres`, in which `postgres` is the name of a user or of a database, not of the
+ * program.
+ */
 const nameOptionPattern = /\s(?:--(?:user|username|database|dbname)|-[uUd])\s+postgres(?=\s|$)/g;
 
 /** Parses the output of `findStartersScript`. */
@@ -66,8 +70,8 @@ export function parseStarters(answer: ScriptOutput): readonly PostgresStarter[] 
 type DebianCluster = { readonly name: string; readonly start: string; readonly data: string };
 
 /**
- * Parses a line about one of Debian's PostgreSQL clusters, such as 15/main. The default data directory of that cluster is
- * /var/lib/postgresql/15/main.
+ * Parses a line about one of Debian's PostgreSQL clusters, such as 15/main. The default data directory of that cluster
+ * is /var/lib/postgresql/15/main.
  */
 function parseDebianCluster(line: string): DebianCluster {
   const [name = '', start = '', ...place] = line.split(' ');
@@ -97,7 +101,9 @@ function findPgdataOption(command: string): string | undefined {
 
 const removeTrailingSlash = (path: string): string => path.replace(/\/+$/, '');
 
-/** systemd shows a command without its quotes, so a directory in a command is known only up to its first blank or quote. */
+/**
+ * systemd shows a command without its quotes, so a directory in a command is known only up to its first blank or quote.
+ */
 function mayBeSameDirectory(found: string, data: string): boolean {
   return (
     removeTrailingSlash(found) === removeTrailingSlash(data) || found.replaceAll('\\', '') === data.split(/[\s"']/)[0]
@@ -105,8 +111,8 @@ function mayBeSameDirectory(found: string, data: string): boolean {
 }
 
 /**
- * Returns the units and files that start PostgreSQL on this data directory. A unit or file that names no data directory is included,
- * because it might use this directory.
+ * Returns the units and files that start PostgreSQL on this data directory. A unit or file that names no data directory
+ * is included, because it might use this directory.
  */
 export function selectStartersForData(starters: readonly PostgresStarter[], data: string): readonly PostgresStarter[] {
   return starters.filter((one) => one.data === undefined || mayBeSameDirectory(one.data, data));

@@ -1,5 +1,5 @@
-// Runs the read-only tests of the preflight on all nodes at the same time: installed software, fence devices, clocks, sizes, settings and
-// ports.
+// Runs the read-only tests of the preflight on all nodes at the same time: installed software, fence devices, clocks,
+// sizes, settings and ports.
 import { randomBytes } from 'node:crypto';
 import { timeOfDayMs } from '../../lib/host/clock.ts';
 import { findLastLine, findConnectionError, type Hosts } from '../../lib/host/hosts.ts';
@@ -67,7 +67,9 @@ export async function surveyNodes(spec: RegionSpec, hosts: Hosts): Promise<Recor
   });
 }
 
-/** Tests the virtual IPs, disk space, fence devices and `postgres.source` on each node. This is not a Pacemaker probe. */
+/**
+ * Tests the virtual IPs, disk space, fence devices and `postgres.source` on each node. This is not a Pacemaker probe.
+ */
 export function probeNodes(context: RegionContext, hosts: Hosts, names: HostNames): Promise<Record<string, HostProbe>> {
   const script = formatProbeScript(context);
   return onEachNode(names, async (name) => parseProbeOutput(await runScript(hosts, name, script)));
@@ -84,7 +86,10 @@ export async function testSettings(
   return onEachNode(names, async (name) => parseSettingCheck(await runScript(hosts, name, script)));
 }
 
-/** Reads `postgres.source` from the first node. Then tests on each node the extensions, locales and settings of that source. */
+/**
+ * Reads `postgres.source` from the first node. Then tests on each node the extensions, locales and settings of that
+ * source.
+ */
 export async function inspectSource(context: RegionContext, hosts: Hosts, names: HostNames): Promise<SourceInspection> {
   const { spec, layout } = context;
   const source = parseSourceFacts(await runScript(hosts, layout.first.name, formatSourceScript(context)));
@@ -134,10 +139,16 @@ export function measureSchedulingDelays(hosts: Hosts, names: HostNames): Promise
   );
 }
 
-/** Time limit of the port test, in seconds. The test runs on all nodes at once, so every node must start listening within this time. */
+/**
+ * Time limit of the port test, in seconds. The test runs on all nodes at once, so every node must start listening
+ * within this time.
+ */
 const portTestSeconds = 8;
 
-/** Tests which ports of the other nodes each node reaches, on each Corosync ring. A node that starts late looks closed, so a failure is tested again. */
+/**
+ * Tests which ports of the other nodes each node reaches, on each Corosync ring. A node that starts late looks closed,
+ * so a failure is tested again.
+ */
 export async function testPorts(context: RegionContext, hosts: Hosts, nodes: readonly Node[]): Promise<PortResults> {
   const first = await testPortsOnce(context, hosts, nodes);
   const results = Object.values(first).flatMap((one = []) => ('untried' in one ? [] : one));

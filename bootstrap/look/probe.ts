@@ -1,5 +1,5 @@
-// The probe script runs the slow tests on a host before bootstrap changes anything. The script is not related to Pacemaker's probes. The
-// tests cover virtual IPs, PostgreSQL's port, disk space, fence devices and `postgres.source`.
+// The probe script runs the slow tests on a host before bootstrap changes anything. The script is not related to
+// Pacemaker's probes. The tests cover virtual IPs, PostgreSQL's port, disk space, fence devices and `postgres.source`.
 import { tryPortCommand } from '../../lib/host/network/port-script.ts';
 import type { Result } from '../../lib/host/processes/exec.ts';
 import { ownerShellFunctions } from '../../lib/host/files/owner-script.ts';
@@ -32,7 +32,10 @@ export type HostProbe = AutomaticUpdates & {
   readonly starters: readonly PostgresStarter[];
 };
 
-/** A file system. `free`: its free bytes. `kind`: its type, such as `ext4`. `at`: the directory at which it was measured. */
+/**
+ * A file system. `free`: its free bytes. `kind`: its type, such as `ext4`. `at`: the directory at which it was
+ * measured.
+ */
 export type DiskSpace = {
   readonly free: number;
   readonly kind: string;

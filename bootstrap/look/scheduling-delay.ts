@@ -4,7 +4,9 @@ import type { Result } from '../../lib/host/processes/exec.ts';
 
 const measurementSeconds = 5;
 
-/** Sleeps 10 ms at a time with the priority of Corosync, and prints the largest time by which a sleep exceeded 10 ms. */
+/**
+ * Sleeps 10 ms at a time with the priority of Corosync, and prints the largest time by which a sleep exceeded 10 ms.
+ */
 export const schedulingDelayProgram = `
 import os, time
 try:
@@ -20,7 +22,9 @@ print('delay %d' % (longest * 1000))
 print('end')
 `;
 
-/** Returns the longest delay in milliseconds. Throws OperationalError if the program failed or its output is incomplete. */
+/**
+ * Returns the longest delay in milliseconds. Throws OperationalError if the program failed or its output is incomplete.
+ */
 export function parseSchedulingDelay(result: Result): number {
   return Number(parseScriptOutput(result).one('delay'));
 }

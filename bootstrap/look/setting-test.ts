@@ -1,4 +1,5 @@
-// Tests whether the installed PostgreSQL accepts `postgres.settings`, by running `postgres -C`. That command needs no data directory.
+// Tests whether the installed PostgreSQL accepts `postgres.settings`, by running `postgres -C`. That command needs no
+// data directory.
 // https://www.postgresql.org/docs/current/app-postgres.html
 import type { Result } from '../../lib/host/processes/exec.ts';
 import { ownerShellFunctions } from '../../lib/host/files/owner-script.ts';
@@ -10,7 +11,10 @@ import { decodeBase64, parseScriptOutput } from '../../lib/host/processes/script
 export type SettingCheckResult = {
   /** The settings that PostgreSQL refuses, each with its error message. */
   readonly refused: readonly { readonly name: string; readonly error: string }[];
-  /** Names of all settings that PostgreSQL has, to suggest a correction of a misspelled name; empty if no setting is refused. */
+  /**
+   * Names of all settings that PostgreSQL has, to suggest a correction of a misspelled name; empty if no setting is
+   * refused.
+   */
   readonly known: readonly string[];
   /** Libraries in `postgres.settings` that this host does not have. */
   readonly missingLibraries: readonly string[];
@@ -33,7 +37,8 @@ while [ $# -gt 1 ]; do
 done
 echo "known $("$postgres" --describe-config | cut -f 1 | tr '\\n' ' ' | head -c 65536)"`;
 
-// Prints missing libraries. Every PostgreSQL has plpgsql.so, so the directory that contains plpgsql.so is the library directory.
+// Prints missing libraries. Every PostgreSQL has plpgsql.so, so the directory that contains plpgsql.so is the library
+// directory.
 const findMissingLibrariesProgram = `
 libraries_in=$("$bindir/pg_config" --pkglibdir 2>/dev/null)
 [ -e "$libraries_in/plpgsql.so" ] || libraries_in=\${bindir%/bin}/lib
@@ -43,8 +48,8 @@ for library in $libraries; do
 done
 `;
 
-// Tests log_directory. A reload of PostgreSQL accepts a directory that does not exist, but the next start fails. PostgreSQL itself creates
-// the last component of the path.
+// Tests log_directory. A reload of PostgreSQL accepts a directory that does not exist, but the next start fails.
+// PostgreSQL itself creates the last component of the path.
 const tryLogDirectoryProgram = `
 case $log_directory in /*)
   folder=$log_directory
@@ -54,8 +59,8 @@ case $log_directory in /*)
 esac
 `;
 
-// Tests the TLS files, because a reload of PostgreSQL accepts the path of a missing file. A relative path starts at the data directory, and
-// is skipped if that directory does not exist yet.
+// Tests the TLS files, because a reload of PostgreSQL accepts the path of a missing file. A relative path starts at the
+// data directory, and is skipped if that directory does not exist yet.
 const tryTlsFilesProgram = `
 printf '%s\\n' "$tls_files" | while read -r name file; do
   case $file in '') continue ;; /*) ;; *) [ -d "$data" ] || continue; file=$data/$file ;; esac
@@ -64,7 +69,10 @@ printf '%s\\n' "$tls_files" | while read -r name file; do
 done
 `;
 
-/** Commands and the settings of extensions may have secrets, which belong in no argument. `postgres -C` accepts any text for them. */
+/**
+ * Commands and the settings of extensions may have secrets, which belong in no argument. `postgres -C` accepts any text
+ * for them.
+ */
 const omitFreeText = (name: string, value: string): string => (/\.|_command$|_conninfo$/i.test(name) ? '' : value);
 
 /** Returns the script that tests `postgres.settings` on a host. The script changes nothing. */

@@ -1,4 +1,5 @@
-// Chooses the size for `postgres.memory: auto`. Another size needs a restart, so a region keeps its size as long as that fits. Pure.
+// Chooses the size for `postgres.memory: auto`. Another size needs a restart, so a region keeps its size as long as
+// that fits. Pure.
 import type { RegionSpec } from '../../region/file/schema.ts';
 import type { MemoryFacts } from './measurement.ts';
 
@@ -8,8 +9,8 @@ const tolerance = 0.15;
 const leastFraction = 0.4;
 
 /**
- * Replaces `auto` by the memory of the smallest node. The recorded size stays while one node still has about that memory, and no node is
- * far smaller. `data`: the region's data directory.
+ * Replaces `auto` by the memory of the smallest node. The recorded size stays while one node still has about that
+ * memory, and no node is far smaller. `data`: the region's data directory.
  */
 export function resolveMemory(spec: RegionSpec, nodes: readonly MemoryFacts[], data: string): RegionSpec {
   if (spec.postgres.memory !== 'auto' || nodes.length === 0) return spec;

@@ -14,8 +14,8 @@ export type MemoryFacts = {
   readonly records: readonly { readonly data: string; readonly size: number }[];
 };
 
-// PostgreSQL runs in Pacemaker's control group. In a container, the topmost group has the container's limit. systemd also knows the limits
-// of a unit that does not run yet.
+// PostgreSQL runs in Pacemaker's control group. In a container, the topmost group has the container's limit. systemd
+// also knows the limits of a unit that does not run yet.
 const limitsScript = `{
   awk '$1 == "MemTotal:" { printf "%.0f\\n", $2 * 1024 }' /proc/meminfo
   for slice in . system.slice system.slice/pacemaker.service; do
@@ -25,7 +25,10 @@ const limitsScript = `{
 } 2>/dev/null | sed -n 's/^[1-9][0-9]*$/memory &/p'
 `;
 
-/** Returns shell code that needs `ownerShellFunctions`. The data directory is not known before the survey, so each usual one is read. */
+/**
+ * Returns shell code that needs `ownerShellFunctions`. The data directory is not known before the survey, so each usual
+ * one is read.
+ */
 export function formatMemoryScript({ postgres: { memory, data } }: RegionSpec): string {
   if (memory !== 'auto') return '';
   const places = data === undefined ? listPackagings('[1-9][0-9]').map((one) => one.data) : [quoted(data)];

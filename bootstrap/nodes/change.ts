@@ -46,7 +46,10 @@ export function isChanging(cluster: HostFacts['cluster'], name: string): boolean
   return includesNode(cluster?.configuration.changingNodes ?? [], name);
 }
 
-/** Whether corosync.conf has the node with other addresses. A cluster that was built by hand may have a name in place of an address. */
+/**
+ * Whether corosync.conf has the node with other addresses. A cluster that was built by hand may have a name in place of
+ * an address.
+ */
 export function hasOtherAddress(corosync: CorosyncFacts | undefined, node: Node): boolean {
   const found = findByName(corosync?.nodes ?? [], node.name);
   if (found === undefined) return false;
@@ -62,8 +65,8 @@ export function listSurplusNodes({ nodes }: RegionSpec, { corosync, configuratio
 }
 
 /**
- * Returns the steps in their order; none if the region has the nodes of its file. Corosync cannot change the address of a member, so such a
- * node leaves and joins again.
+ * Returns the steps in their order; none if the region has the nodes of its file. Corosync cannot change the address of
+ * a member, so such a node leaves and joins again.
  *
  * 1. Absent nodes leave. Otherwise one more expected vote could cost the quorum.
  * 2. New nodes join, so that the region never has fewer standbys than it must.

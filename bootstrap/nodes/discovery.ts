@@ -1,4 +1,5 @@
-// Finds the running region, and the hosts of --remove. The region file no longer has their addresses, and may name only new nodes.
+// Finds the running region, and the hosts of --remove. The region file no longer has their addresses, and may name only
+// new nodes.
 import { connectHosts, type Connections } from '../../lib/host/connections.ts';
 import { isSameAddress } from '../../lib/host/network/address.ts';
 import { createSideEffects } from '../apply/side-effects.ts';
@@ -25,7 +26,8 @@ export async function discoverNodeChange(run: BootstrapRunContext, facts: Facts)
   const earlier = findRegion(facts, []) ?? findRegion(facts, await visitAll());
   if (earlier === undefined) return undefined;
   const visits = (await visitAll(earlier)).filter((one) => belongsToRegion(one, earlier));
-  // A visit waits for the last command of a killed run, such as a switchover, so the cluster may have changed meanwhile.
+  // A visit waits for the last command of a killed run, such as a switchover, so the cluster may have changed
+  // meanwhile.
   const seen = visits.length === 0 ? { facts } : await run.sideEffects.collectFacts();
   const region = ('facts' in seen ? findRegion(seen.facts, visits) : undefined) ?? earlier;
   const leavers = visits.map(({ node }) => node);
@@ -34,7 +36,9 @@ export async function discoverNodeChange(run: BootstrapRunContext, facts: Facts)
 
 type Visit = { readonly node: Node; readonly host: HostFacts };
 
-/** Another machine may have got the address of a lost node. A host that is out of service already needs nothing more. */
+/**
+ * Another machine may have got the address of a lost node. A host that is out of service already needs nothing more.
+ */
 function belongsToRegion({ node, host }: Visit, region: RunningRegion): boolean {
   const { corosync, data, files, cluster } = host;
   if (corosync?.name !== region.corosync.name || findByName(corosync.nodes, node.name) === undefined) return false;

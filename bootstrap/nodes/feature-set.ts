@@ -1,5 +1,6 @@
-// Keeps a node out whose Pacemaker is older than that of the cluster. Corosync would count its vote, but Pacemaker there discards a CIB with
-// a later feature set (lib/cib/cib_utils.c), and the others reject the node (daemons/controld/controld_join_dc.c).
+// Keeps a node out whose Pacemaker is older than that of the cluster. Corosync would count its vote, but Pacemaker
+// there discards a CIB with a later feature set (lib/cib/cib_utils.c), and the others reject the node
+// (daemons/controld/controld_join_dc.c).
 import type { Hosts } from '../../lib/host/hosts.ts';
 import { isEarlierVersion } from '../../lib/pacemaker/dialect.ts';
 import type { RegionContext } from '../context.ts';

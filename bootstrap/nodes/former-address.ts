@@ -1,4 +1,5 @@
-// Finds a node that still connects from its former address. Without the access rule for that address, the node could no longer stream.
+// Finds a node that still connects from its former address. Without the access rule for that address, the node could no
+// longer stream.
 import { findEnclosingNetwork, isInNetwork } from '../../lib/host/network/address.ts';
 import { listNodeSourceAddresses } from '../../region/inventory/virtual-ips.ts';
 import type { HostFacts } from '../look/facts.ts';

@@ -1,5 +1,5 @@
-// The region while its nodes change: it has the nodes of the region file and those that have yet to leave. All of them can reach and fence
-// each other.
+// The region while its nodes change: it has the nodes of the region file and those that have yet to leave. All of them
+// can reach and fence each other.
 import { isAddress } from '../../lib/host/network/address.ts';
 import { getOwn } from '../../lib/own-property.ts';
 import { findMachine } from '../../lib/pacemaker/fencing/device.ts';

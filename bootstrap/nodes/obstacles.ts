@@ -139,7 +139,10 @@ function listJoinerObstacles(
 /** The parameters with which a new node is set up, and with which it reaches the primary. */
 const joinParameters = ['pgctl', 'pgdata', 'pgport', 'master_ip', 'repuser'];
 
-/** A new node is set up as the region file says. So the running nodes must agree with the file in all that they share with that node. */
+/**
+ * A new node is set up as the region file says. So the running nodes must agree with the file in all that they share
+ * with that node.
+ */
 export function listMixedChanges(context: RegionContext, change: NodeChange, facts: Facts): Message[] {
   const { spec, layout, secretFiles } = context;
   const { corosync, configuration } = change.region;

@@ -38,7 +38,10 @@ export async function collectNodeChangeFindings(
   ];
 }
 
-/** A defect of a node is no reason to keep that node. But until it has left, a node must be able to fence and to reach the others. */
+/**
+ * A defect of a node is no reason to keep that node. But until it has left, a node must be able to fence and to reach
+ * the others.
+ */
 function isSettledByChange(finding: Message, change: NodeChange): boolean {
   const joining = listJoiningNodes(change);
   if (finding.code === 'NAME_ELSEWHERE' && joining.includes(finding.name)) return true;

@@ -1,5 +1,6 @@
-// The first part of `cfha bootstrap` for a running region whose nodes differ from its file: nodes join and leave, one at a time. Bootstrap's
-// usual goals follow, and withdraw the access of the former nodes. The state of the cluster shows where an interrupted run continues.
+// The first part of `cfha bootstrap` for a running region whose nodes differ from its file: nodes join and leave, one
+// at a time. Bootstrap's usual goals follow, and withdraw the access of the former nodes. The state of the cluster
+// shows where an interrupted run continues.
 import { isDeepStrictEqual } from 'node:util';
 import { connectHosts } from '../../lib/host/connections.ts';
 import { reviewFile } from '../applied/review.ts';
@@ -108,7 +109,10 @@ function findOutdatedPlan({ wanted, steps }: NodeChange, facts: Facts): Message 
   return blockIf(!isCurrent, 'the cluster has changed during the preflight', 'Run the same command again.')[0];
 }
 
-/** Returns the context for the rest of the region file. node_list changes without a restart, so its present value is taken as wanted. */
+/**
+ * Returns the context for the rest of the region file. node_list changes without a restart, so its present value is
+ * taken as wanted.
+ */
 function keepNodeList(context: RegionContext, facts: Facts): RegionContext {
   const { spec } = context;
   const parameters = { ...spec.agent.parameters, node_list: readNodeList(spec, facts).join(' ') };

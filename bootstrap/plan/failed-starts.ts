@@ -16,7 +16,10 @@ const passingCodes: readonly (string | undefined)[] = [
   'UNANSWERED',
 ];
 
-/** Describes each start that has failed since `before`, and needs a repair. The cause of an earlier failure may be repaired already. */
+/**
+ * Describes each start that has failed since `before`, and needs a repair. The cause of an earlier failure may be
+ * repaired already.
+ */
 export function listFailedStarts(resource: string, facts: Facts, before: Facts): readonly string[] {
   const readFailureTime = (at: Facts, node: string): number => {
     const values = findValueForNode(findClusterFacts(at)?.status.nodes, node)?.attributes.reboot ?? {};

@@ -1,5 +1,5 @@
-// Classifies the settings that an administrator has written into PostgreSQL's configuration files, or with ALTER SYSTEM. Such settings are
-// called foreign, because they do not come from the region file.
+// Classifies the settings that an administrator has written into PostgreSQL's configuration files, or with ALTER
+// SYSTEM. Such settings are called foreign, because they do not come from the region file.
 import { getOwn } from '../../lib/own-property.ts';
 import { parseConfigText } from '../../lib/postgres/settings/config-text.ts';
 import type { RegionContext } from '../context.ts';
@@ -40,13 +40,16 @@ type ForeignSettings = {
   readonly others: readonly SettingLine[];
 };
 
-/** Returns the configuration lines outside cfha.conf. The lines of cfha.conf do not matter, because bootstrap replaces that file. */
+/**
+ * Returns the configuration lines outside cfha.conf. The lines of cfha.conf do not matter, because bootstrap replaces
+ * that file.
+ */
 export const listForeignLines = ({ settingLines = [] }: HostFacts): readonly SettingLine[] =>
   settingLines.filter(({ file }) => !file.endsWith('/cfha.conf'));
 
 /**
- * Before `cfha adopt` has run, a data directory has no cfha.conf. The adoption includes cfha.conf at the end of postgresql.conf, so only
- * postgresql.auto.conf will override it.
+ * Before `cfha adopt` has run, a data directory has no cfha.conf. The adoption includes cfha.conf at the end of
+ * postgresql.conf, so only postgresql.auto.conf will override it.
  */
 export const overridesCfhaConf = ({ data }: HostFacts, { file, last }: SettingLine): boolean =>
   data.state === 'ours' ? last : file.endsWith('.auto.conf');
@@ -75,15 +78,15 @@ export function classifyForeignSettings({ spec, layout }: RegionContext, host: H
 }
 
 /**
- * Whether a key of the region file, such as `tls`, determines this PostgreSQL setting. For all other settings cfha.conf has only defaults,
- * which an administrator can override.
+ * Whether a key of the region file, such as `tls`, determines this PostgreSQL setting. For all other settings cfha.conf
+ * has only defaults, which an administrator can override.
  */
 const isDeterminedByRegionFile = (name: string): boolean =>
   Object.hasOwn(reservedSettings, name) || /^ssl(_cert_file|_key_file)?$/.test(name);
 
 /**
- * Returns the lines that --remove-foreign removes; none without that option. A setting that is not allowed in `postgres.settings`, such as
- * `hba_file`, is removed only if it contradicts the region file.
+ * Returns the lines that --remove-foreign removes; none without that option. A setting that is not allowed in
+ * `postgres.settings`, such as `hba_file`, is removed only if it contradicts the region file.
  */
 export function listSettingsToRemove(context: RegionContext, host: HostFacts): readonly SettingLine[] {
   if (context.removeForeign !== true) return [];

@@ -16,9 +16,15 @@ export type Command = {
   readonly input?: string;
   /** Path of a file on the host that runs cfha. The command gets the file as standard input. */
   readonly inputFile?: string;
-  /** A command on another node, whose output becomes the standard input of this command. That output is never printed or logged. */
+  /**
+   * A command on another node, whose output becomes the standard input of this command. That output is never printed or
+   * logged.
+   */
   readonly inputFrom?: Pick<Command, 'on' | 'run'>;
-  /** The texts that other programs will read from the written file, and that these programs test before the goal's first command. */
+  /**
+   * The texts that other programs will read from the written file, and that these programs test before the goal's first
+   * command.
+   */
   readonly readerInputs?: readonly ReaderInput[];
   /** Whether the command reports its progress on standard error. Bootstrap prints each such line when it arrives. */
   readonly showsProgress?: boolean;
@@ -37,11 +43,14 @@ export type Goal<F = Facts> = {
   readonly summarizeLacks?: (facts: F) => readonly string[];
   readonly commands: (facts: F) => readonly Command[];
   /**
-   * Returns the resources or servers that the commands restart. If the list is not empty, the commands run only with --restart or
-   * --switchover.
+   * Returns the resources or servers that the commands restart. If the list is not empty, the commands run only with
+   * --restart or --switchover.
    */
   readonly restarts?: (facts: F) => readonly string[];
-  /** Returns the effects of the commands on database clients. Bootstrap prints the effects before the first command runs. */
+  /**
+   * Returns the effects of the commands on database clients. Bootstrap prints the effects before the first command
+   * runs.
+   */
   readonly effects?: (facts: F) => readonly string[];
   /** How many seconds bootstrap waits for the goal to be reached after the commands have ended; default 0. */
   readonly withinSeconds?: number;

@@ -90,15 +90,18 @@ export function listGoals(context: RegionContext): Goal[] {
 }
 
 /**
- * Groups of goals. `instance`: create the first data directory. `baseBackups`: take base backups. `serverStops`: stop servers that run
- * outside Pacemaker. `membership`: form or join the Corosync cluster. `resources`: create Pacemaker's resources.
+ * Groups of goals. `instance`: create the first data directory. `baseBackups`: take base backups. `serverStops`: stop
+ * servers that run outside Pacemaker. `membership`: form or join the Corosync cluster. `resources`: create Pacemaker's
+ * resources.
  */
 type StartingPointGoals = Record<
   'instance' | 'baseBackups' | 'serverStops' | 'membership' | 'resources',
   readonly ((context: RegionContext) => Goal)[]
 >;
 
-/** Returns the goals that depend on what exists already: nothing, a cluster to adopt, or a region that has lost a node. */
+/**
+ * Returns the goals that depend on what exists already: nothing, a cluster to adopt, or a region that has lost a node.
+ */
 function selectStartingPointGoals({ adoption, replaced }: RegionContext): StartingPointGoals {
   const goals: StartingPointGoals = {
     instance: [buildInstanceInitialisedGoal],
@@ -110,8 +113,9 @@ function selectStartingPointGoals({ adoption, replaced }: RegionContext): Starti
   // Adopted servers have their data already, so the goals that create or copy an instance are left out.
   if (adoption !== undefined) return { ...goals, instance: [], baseBackups: [] };
   if (replaced === undefined) return goals;
-  // During a replacement the region serves clients, so the goals that start or stop a server are left out. Pacemaker's resources are
-  // updated before the new machine joins the cluster, because the fence device must be able to fence that machine.
+  // During a replacement the region serves clients, so the goals that start or stop a server are left out. Pacemaker's
+  // resources are updated before the new machine joins the cluster, because the fence device must be able to fence that
+  // machine.
   return {
     instance: [],
     baseBackups: [(context) => buildReplacementClonedGoal(context, replaced)],

@@ -1,4 +1,5 @@
-// Puts the tests of a goal's new files before its commands. So a file that one node refuses reaches no node, and stops no service.
+// Puts the tests of a goal's new files before its commands. So a file that one node refuses reaches no node, and stops
+// no service.
 import { testFilesArgv } from '../../lib/host/system-files/readers.ts';
 import type { Command } from './goal.ts';
 

@@ -25,7 +25,9 @@ export function buildReadersMeta(maxLagSeconds: number): Values {
   };
 }
 
-/** Returns the ids of the virtual IPs for readers that bootstrap has created, and that the region file no longer has. */
+/**
+ * Returns the ids of the virtual IPs for readers that bootstrap has created, and that the region file no longer has.
+ */
 export function listSurplusReadersVips(spec: RegionSpec, found: Configuration | undefined): readonly string[] {
   const wanted = listReadersIps(spec).map(({ id }) => id);
   return Object.entries(found?.resources ?? {}).flatMap(([id, one]) =>

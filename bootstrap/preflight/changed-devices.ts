@@ -1,4 +1,5 @@
-// Tests a fence device before a running region gets its new options, machines or password. A mistake would end the region's fencing.
+// Tests a fence device before a running region gets its new options, machines or password. A mistake would end the
+// region's fencing.
 import type { Hosts } from '../../lib/host/hosts.ts';
 import { getOwn } from '../../lib/own-property.ts';
 import type { RegionContext } from '../context.ts';

@@ -1,4 +1,5 @@
-// Sorts the results (findings) of bootstrap's preflight checks by their effect on the run, and prints a failed preflight.
+// Sorts the results (findings) of bootstrap's preflight checks by their effect on the run, and prints a failed
+// preflight.
 import type { ExitCode } from '../exit-code.ts';
 import { isNote, isPreflightWarningCode, type Message } from '../../region/messages.ts';
 import type { BootstrapRunContext } from '../request.ts';
@@ -11,8 +12,8 @@ type ClassifiedFindings = {
 };
 
 /**
- * Sorts the findings. `codes`: the codes that the administrator accepts. An accepted warning does not block, and an accepted note is
- * dropped.
+ * Sorts the findings. `codes`: the codes that the administrator accepts. An accepted warning does not block, and an
+ * accepted note is dropped.
  */
 export function classifyFindings(findings: readonly Message[], codes: readonly string[]): ClassifiedFindings {
   const problems = findings.filter((message) => !isNote(message));
@@ -24,7 +25,10 @@ export function classifyFindings(findings: readonly Message[], codes: readonly s
   };
 }
 
-/** Prints the findings, and what the run has changed before the preflight. Returns exit code 2, or 1 if nodes have changed. */
+/**
+ * Prints the findings, and what the run has changed before the preflight. Returns exit code 2, or 1 if nodes have
+ * changed.
+ */
 export function reportFailedPreflight(
   {
     request,

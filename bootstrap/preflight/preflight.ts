@@ -1,4 +1,5 @@
-// The preflight compares the facts of all nodes with the region file, and returns all findings before bootstrap changes anything.
+// The preflight compares the facts of all nodes with the region file, and returns all findings before bootstrap changes
+// anything.
 import { getOwn } from '../../lib/own-property.ts';
 import type { RegionContext } from '../context.ts';
 import { buildFirewallConfiguredGoal } from '../plan/goals/firewall.ts';
@@ -87,9 +88,9 @@ export function listRegionFindings(context: RegionContext, { facts, probes, port
 }
 
 /**
- * Returns REGION_FOLLOWS_SITE if the region is one of two sites (a pair), and currently the standby site. All nodes of such a region stream
- * from the other site, so it lacks the primary that bootstrap needs. Such a region also has agent parameters for streaming from the other
- * site, which bootstrap would report as differences from the region file.
+ * Returns REGION_FOLLOWS_SITE if the region is one of two sites (a pair), and currently the standby site. All nodes of
+ * such a region stream from the other site, so it lacks the primary that bootstrap needs. Such a region also has agent
+ * parameters for streaming from the other site, which bootstrap would report as differences from the region file.
  */
 const listStandbySiteFindings = (facts: Facts): Message[] =>
   findClusterFacts(facts)?.configuration.followsSite === true ? [{ code: 'REGION_FOLLOWS_SITE' }] : [];
@@ -98,8 +99,8 @@ export const isStorageUnmounted = ({ storage }: HostFacts): boolean =>
   storage !== undefined && storage.mounted !== true;
 
 /**
- * Returns a warning for each unit or cron line that starts PostgreSQL outside the cluster. The distribution's own unit and start.conf are
- * left out, because bootstrap disables that unit.
+ * Returns a warning for each unit or cron line that starts PostgreSQL outside the cluster. The distribution's own unit
+ * and start.conf are left out, because bootstrap disables that unit.
  */
 function listStartedElsewhereFindings(
   { layout }: RegionContext,

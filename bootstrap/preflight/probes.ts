@@ -18,8 +18,9 @@ import { parseStateFiles } from '../files/source/state-files.ts';
 import { compareAdoptedSettings, compareSourceSettings } from '../setting-changes/preflight.ts';
 
 /**
- * Runs the slow tests of look/probe.ts on a running cluster, but only in two cases. `cfha adopt` needs them because it changes the fence
- * devices, and --replace because the machine is new. In all other cases these tests ran when the region was built.
+ * Runs the slow tests of look/probe.ts on a running cluster, but only in two cases. `cfha adopt` needs them because it
+ * changes the fence devices, and --replace because the machine is new. In all other cases these tests ran when the
+ * region was built.
  */
 export async function probeRunningCluster(
   context: RegionContext,
@@ -34,7 +35,10 @@ export async function probeRunningCluster(
   return { probes, ports: selectInboundPorts(ports, [replaced]) };
 }
 
-/** Keeps the connections to new machines. On a member Corosync occupies the tested UDP port, so that port would seem closed. */
+/**
+ * Keeps the connections to new machines. On a member Corosync occupies the tested UDP port, so that port would seem
+ * closed.
+ */
 export function selectInboundPorts(
   ports: PreflightInput['ports'],
   machines: readonly string[],
@@ -84,7 +88,10 @@ export async function probeNewVirtualIps(context: RegionContext, hosts: Hosts, f
   return (await Promise.all(Object.keys(facts.hosts).map(probe))).flat();
 }
 
-/** Returns the findings about the content of `postgres.source`; none once the first node has its data or the region is built. */
+/**
+ * Returns the findings about the content of `postgres.source`; none once the first node has its data or the region is
+ * built.
+ */
 export async function collectSourceFindings(context: RegionContext, hosts: Hosts, facts: Facts): Promise<Message[]> {
   const first = getOwn(facts.hosts, context.layout.first.name);
   if (context.spec.postgres.source === undefined || first === undefined) return [];
@@ -100,7 +107,10 @@ export async function collectSourceFindings(context: RegionContext, hosts: Hosts
   );
 }
 
-/** A backup is compared where it is inspected (restore/preflight.ts). A tar file that cannot be read has a finding already. */
+/**
+ * A backup is compared where it is inspected (restore/preflight.ts). A tar file that cannot be read has a finding
+ * already.
+ */
 async function compareSettings(
   context: RegionContext,
   hosts: Hosts,
@@ -112,7 +122,10 @@ async function compareSettings(
   return isComparable ? compareSourceSettings({ context, hosts }, files) : [];
 }
 
-/** Returns the notes about checks that may fail after an adoption; none for another run, or without the cluster and all its nodes. */
+/**
+ * Returns the notes about checks that may fail after an adoption; none for another run, or without the cluster and all
+ * its nodes.
+ */
 export async function listCheckNotes(
   { request, context, hosts }: BootstrapRunContext,
   facts: Facts,

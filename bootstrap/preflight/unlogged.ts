@@ -8,7 +8,9 @@ import type { Message } from '../../region/messages.ts';
 import { postgresRestartText } from '../plan/cib/configuration-differences.ts';
 import { buildResourceParametersSetGoal } from '../plan/goals/configuration.ts';
 
-/** Pacemaker starts every server as a standby, so its restart empties the tables even if the primary stays on its node. */
+/**
+ * Pacemaker starts every server as a standby, so its restart empties the tables even if the primary stays on its node.
+ */
 function mayReplacePrimary(context: RegionContext, facts: Facts): boolean {
   const restarts = context.adoption === undefined ? buildResourceParametersSetGoal(context).restarts?.(facts) : [];
   return context.switchover === true || restarts?.includes(postgresRestartText) === true;

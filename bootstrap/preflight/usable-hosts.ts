@@ -1,4 +1,5 @@
-// Selects the hosts on which commands run as root, and derives paths and versions from their installed software (survey/survey.ts).
+// Selects the hosts on which commands run as root, and derives paths and versions from their installed software
+// (survey/survey.ts).
 import { selectCommonDialect } from '../../lib/pacemaker/dialect.ts';
 import { buildRegionContext, type AdoptionMode, type RegionContext, type CfhaExecutable } from '../context.ts';
 import { buildNoPostgresFinding } from './findings/node-differences.ts';
@@ -50,8 +51,8 @@ export function buildContextFromSurveys(
 }
 
 /**
- * Returns the nodes with the replaced node last. The new machine must not be first: bootstrap runs cluster-wide commands on the first node,
- * and that machine is not yet a cluster member.
+ * Returns the nodes with the replaced node last. The new machine must not be first: bootstrap runs cluster-wide
+ * commands on the first node, and that machine is not yet a cluster member.
  */
 export function listNodesWithReplacedLast({
   spec,
@@ -60,7 +61,10 @@ export function listNodesWithReplacedLast({
   return spec.nodes.toSorted((a, b) => Number(a.name === replaced) - Number(b.name === replaced));
 }
 
-/** Returns PostgreSQL's directories and the syntax of pcs, or the message NO_SERVER if the hosts have no common version of PostgreSQL. */
+/**
+ * Returns PostgreSQL's directories and the syntax of pcs, or the message NO_SERVER if the hosts have no common version
+ * of PostgreSQL.
+ */
 export function findLayoutAndDialect(
   spec: RegionSpec,
   usable: UsableHosts,

@@ -1,5 +1,5 @@
-// Keeps bootstrap, adopt and upgrade from acting against an unfinished update or restore. The lock of the nodes cannot do that, because
-// the lock ends with the process that holds it.
+// Keeps bootstrap, adopt and upgrade from acting against an unfinished update or restore. The lock of the nodes cannot
+// do that, because the lock ends with the process that holds it.
 import type { Connections } from '../../lib/host/connections.ts';
 import { findConnectionError, findLastLine, type Hosts } from '../../lib/host/hosts.ts';
 import { quoted } from '../../lib/host/processes/shell.ts';
@@ -15,8 +15,9 @@ import { removalFile } from './removal-record.ts';
 type GuardedRequest = Pick<BootstrapRequest, 'replaced' | 'removed'>;
 
 /**
- * Returns true if bootstrap may run. A procedure that only waits for --accept allows it; a major upgrade even needs it. Once the region
- * runs again, only the clones remain. A node that is lost by then can only be replaced, so --replace is allowed too.
+ * Returns true if bootstrap may run. A procedure that only waits for --accept allows it; a major upgrade even needs it.
+ * Once the region runs again, only the clones remain. A node that is lost by then can only be replaced, so --replace is
+ * allowed too.
  */
 function allowsBootstrap({ finished, rolledBack, awaitsAccept }: Procedure, { replaced }: GuardedRequest): boolean {
   if (awaitsAccept && rolledBack === undefined) return true;
@@ -63,8 +64,9 @@ async function findStop({ run }: Pick<Hosts, 'run'>, host: string): Promise<Mess
 }
 
 /**
- * Returns the finding for a procedure that forbids the run; undefined if there is none. Reads all nodes, because the region file may list
- * them in another order by now. A node that does not answer is left to the preflight, which reports it.
+ * Returns the finding for a procedure that forbids the run; undefined if there is none. Reads all nodes, because the
+ * region file may list them in another order by now. A node that does not answer is left to the preflight, which
+ * reports it.
  */
 export async function findUnfinishedProcedure(
   hosts: Pick<Hosts, 'run'>,
@@ -86,7 +88,10 @@ export async function findUnfinishedProcedure(
   return findings.find((finding) => finding !== undefined);
 }
 
-/** Locks all nodes for a run that changes them. Returns a message instead if another run or an unfinished procedure forbids that. */
+/**
+ * Locks all nodes for a run that changes them. Returns a message instead if another run or an unfinished procedure
+ * forbids that.
+ */
 export async function lockIdleNodes(
   hosts: Connections,
   request: GuardedRequest,

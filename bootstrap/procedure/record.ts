@@ -1,5 +1,5 @@
-// The record of a procedure: an update, a major upgrade or a restore of a region. `cfha update` and `cfha backup restore-region` write the
-// record on one node, and bootstrap reads it. See docs/decisions/0028.
+// The record of a procedure: an update, a major upgrade or a restore of a region. `cfha update` and
+// `cfha backup restore-region` write the record on one node, and bootstrap reads it. See docs/decisions/0028.
 import * as z from 'zod';
 import { absolutePath } from '../../lib/config-file/values.ts';
 import { parseJson } from '../../lib/json.ts';
@@ -20,22 +20,30 @@ const startSchema = z.object({
   kind: z.enum(['rolling update', 'major upgrade', 'restore']),
   /** The start time of the procedure, in a form that can be part of a directory name. */
   stamp: z.string().regex(/^\w+$/),
-  /** `primary`: the primary at the start. `successor`: the node that the procedure makes the primary; for a restore, the same node. */
+  /**
+   * `primary`: the primary at the start. `successor`: the node that the procedure makes the primary; for a restore, the
+   * same node.
+   */
   primary: z.string(),
   successor: z.string(),
   /**
-   * The agent's `timeline` attributes of all nodes at the start of the procedure, joined by commas. Every promotion changes the attribute
-   * of the promoted node, even the promotion at a start of the region. So a comparison reveals a failover or a restart.
+   * The agent's `timeline` attributes of all nodes at the start of the procedure, joined by commas. Every promotion
+   * changes the attribute of the promoted node, even the promotion at a start of the region. So a comparison reveals a
+   * failover or a restart.
    */
   promotions: z.string(),
-  /** The data directory and the bindir before (`from`) and after (`to`) the procedure. The two differ only for a major upgrade. */
+  /**
+   * The data directory and the bindir before (`from`) and after (`to`) the procedure. The two differ only for a major
+   * upgrade.
+   */
   from: installationSchema,
   to: installationSchema,
   /** The options that select the point to restore, such as `--to`. */
   target: z.array(z.string()),
 });
 
-// Format 2 must not have the key `done`. A cfha that knows only format 1 would take the ids for unknown texts, and so for unchanged data.
+// Format 2 must not have the key `done`. A cfha that knows only format 1 would take the ids for unknown texts, and so
+// for unchanged data.
 const recordSchema = startSchema.extend({
   format: z.literal(2),
   /** `target` as the administrator has typed it, perhaps with a time such as "10 minutes ago". */
@@ -47,7 +55,9 @@ const recordSchema = startSchema.extend({
   finished: z.array(stepIdSchema),
   /** The finished steps of the rollback (option --back); undefined until the rollback has started. */
   rolledBack: z.array(stepIdSchema).optional(),
-  /** True once an upgrade or a restore has finished its last step. The record stays until --accept or --back has ended. */
+  /**
+   * True once an upgrade or a restore has finished its last step. The record stays until --accept or --back has ended.
+   */
   awaitsAccept: z.boolean(),
 });
 

@@ -1,7 +1,9 @@
-// The ids under which the finished steps of a procedure are recorded. The ids are a file format: never rename or remove one.
+// The ids under which the finished steps of a procedure are recorded. The ids are a file format: never rename or remove
+// one.
 import * as z from 'zod';
 
-// Each id has the pattern of the text under which cfha 1.0.0 has recorded that step. The patterns do not follow today's texts.
+// Each id has the pattern of the text under which cfha 1.0.0 has recorded that step. The patterns do not follow today's
+// texts.
 const regionSteps = {
   'dry-run': /^dry run: upgrade a copy of the data on \S+$/,
   restore: /^restore into .+ on \S+$/,

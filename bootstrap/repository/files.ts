@@ -68,9 +68,9 @@ export function formatConfiguration({ spec, layout, passwords }: Region, reposit
   return header + formatAccess(repository, getCredentials(passwords, repository)) + formatOptions(options);
 }
 
-// PostgreSQL asks for several files before it streams or ends a promotion, and pgBackRest would retry each for a minute. So after one slow
-// failure the next calls fail at once. --io-timeout limits a silence, not a transfer. Exit code 1 means that the file is not archived.
-// pgBackRest accepts a relative path only within the data directory.
+// PostgreSQL asks for several files before it streams or ends a promotion, and pgBackRest would retry each for a
+// minute. So after one slow failure the next calls fail at once. --io-timeout limits a silence, not a transfer. Exit
+// code 1 means that the file is not archived. pgBackRest accepts a relative path only within the data directory.
 const formatFetcher = (
   layout: NodeLayout,
   repository: Repository,

@@ -111,7 +111,10 @@ const forgetProof = (on: string): Command => ({
   run: ['rm', '-f', repositoryFiles.proof],
 });
 
-/** An outage of a proved repository must not block the repair of a region. The later goal `repository/archiving` reports it. */
+/**
+ * An outage of a proved repository must not block the repair of a region. The later goal `repository/archiving` reports
+ * it.
+ */
 export function buildStanzaCreatedGoal(context: RegionContext, repository: Repository): Goal {
   const see = (host: HostFacts) => findSeenState(context, repository, host);
   const create = (facts: Facts): Command => ({
@@ -180,7 +183,9 @@ export function buildArchivingProvedGoal(context: RegionContext, repository: Rep
   };
 }
 
-/** The goal that nothing prunes the archive which the repository has replaced. That archive keeps its WAL and backups. */
+/**
+ * The goal that nothing prunes the archive which the repository has replaced. That archive keeps its WAL and backups.
+ */
 export function buildFormerArchiveRetiredGoal(context: RegionContext): Goal {
   const listLeft = ({ files }: HostFacts) => archiveFilePaths.filter((path) => getOwn(files, path) !== undefined);
   const stopTimer = (on: string): Command => ({

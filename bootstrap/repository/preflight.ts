@@ -1,4 +1,5 @@
-// Opens the repositories of the region file from the nodes, before the nodes have any of their settings. Nothing is written.
+// Opens the repositories of the region file from the nodes, before the nodes have any of their settings. Nothing is
+// written.
 import { cleanLine } from '../../lib/host/foreign-text.ts';
 import { maskSecrets } from '../../lib/host/log.ts';
 import type { RegionContext } from '../context.ts';
@@ -54,7 +55,10 @@ async function inspect({ context, hosts }: Inspector, repository: Repository, ho
     : [{ host, release, seen: parseRepositoryState(decodeBase64(output.one('repository'))) }];
 }
 
-/** Returns the findings about `backup.repository`. Until a node has the data, also those about the repository of the source. */
+/**
+ * Returns the findings about `backup.repository`. Until a node has the data, also those about the repository of the
+ * source.
+ */
 export async function collectRepositoryFindings(inspector: Inspector, facts: Facts): Promise<Message[]> {
   const { context } = inspector;
   const check = async (repository: Repository | undefined, names: readonly string[]): Promise<Message[]> => {
@@ -110,7 +114,10 @@ function listEmptyFindings({ context, facts, repository }: Subject, place: strin
   return [isShort ? { code: 'REPOSITORY_KEY_SHORT', least: minKeyLength } : { code: 'REPOSITORY_KEY_NEW', place }];
 }
 
-/** The system identifier of data that are yet to be copied or adopted is compared later, by the goal `repository/stanza`. */
+/**
+ * The system identifier of data that are yet to be copied or adopted is compared later, by the goal
+ * `repository/stanza`.
+ */
 function isOfOther({ context: { spec, adoption }, facts }: Subject, systemId: string): boolean {
   const instance = findInstance(facts);
   if (instance !== undefined) return instance.systemId !== systemId;

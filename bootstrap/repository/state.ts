@@ -6,7 +6,10 @@ import { parseJson } from '../../lib/json.ts';
 import type { RegionSpec } from '../../region/file/schema.ts';
 import { findRepository, pgbackrestArgv, repositoryFiles } from '../../region/repository/repository.ts';
 
-/** `empty`: the repository lacks the stanza. `locked`: the key does not decrypt it. `systemId`: of the database that archives there. */
+/**
+ * `empty`: the repository lacks the stanza. `locked`: the key does not decrypt it. `systemId`: of the database that
+ * archives there.
+ */
 export type RepositoryState =
   | { readonly state: 'empty' | 'locked' }
   | { readonly state: 'unreadable'; readonly because: string }
@@ -15,7 +18,9 @@ export type RepositoryState =
 /** Encodes the output of pgBackRest as one word. Ten years of daily backups fit. */
 export const encodeOutputFilter = 'head -c 4194304 | base64 -w0';
 
-/** Returns shell code for look-script.ts that prints the region's repository, as the installed configuration shows it. */
+/**
+ * Returns shell code for look-script.ts that prints the region's repository, as the installed configuration shows it.
+ */
 export function formatRepositoryFactsScript(spec: RegionSpec): string {
   const repository = findRepository(spec);
   if (repository === undefined) return '';

@@ -73,7 +73,10 @@ export function findOwnArchiveCommand(spec: RegionSpec): string {
   return archive?.by === 'own' ? archive.archiveCommand : '';
 }
 
-/** Whether the region file sends WAL or backups to this place: as its own place, or by an archive_command that has the place's name. */
+/**
+ * Whether the region file sends WAL or backups to this place: as its own place, or by an archive_command that has the
+ * place's name.
+ */
 export function isWrittenByRegion(spec: RegionSpec, place: BackupPlace): boolean {
   const { tool, name, mount } = place;
   const own = findOwnPlace(spec);
@@ -82,7 +85,10 @@ export function isWrittenByRegion(spec: RegionSpec, place: BackupPlace): boolean
   return words.some((word) => `${word}/`.startsWith(`${name}/`));
 }
 
-/** Whether the new instance may have the system identifier of an existing database, and so continue the archive of that database. */
+/**
+ * Whether the new instance may have the system identifier of an existing database, and so continue the archive of that
+ * database.
+ */
 export function keepsSystemId({ postgres: { source = {} } }: RegionSpec): boolean {
   return (source.in_place ?? source.tar ?? source.clone ?? source.backup) !== undefined;
 }

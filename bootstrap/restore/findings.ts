@@ -10,7 +10,10 @@ import type { PlaceFacts } from './inspection.ts';
 export type RestoreEvidence = {
   readonly source: BackupSource;
   readonly found: PlaceFacts;
-  /** The place to which the region will write, with its facts; undefined if the region has none, or if it is the source's place. */
+  /**
+   * The place to which the region will write, with its facts; undefined if the region has none, or if it is the
+   * source's place.
+   */
   readonly own: { readonly place: BackupPlace; readonly found: PlaceFacts } | undefined;
 };
 
@@ -53,7 +56,10 @@ function describeReach({ backups: [oldest], refusal, archivedMs }: PlaceFacts): 
   ].join('; ');
 }
 
-/** Only the region that has taken the backups may continue their archive and subscriptions, and only if its former nodes are gone. */
+/**
+ * Only the region that has taken the backups may continue their archive and subscriptions, and only if its former nodes
+ * are gone.
+ */
 function listOwnershipFindings(spec: RegionSpec, { source: { place }, found }: RestoreEvidence): Message[] {
   const { region: original, answering } = found;
   // If pgBackRest or Barman hide the file with the name, the restored data are tested instead (separation.ts).
@@ -65,7 +71,10 @@ function listOwnershipFindings(spec: RegionSpec, { source: { place }, found }: R
   return answering.length === 0 ? [] : [{ code: 'ORIGINAL_RUNS', addresses: answering.join(', ') }];
 }
 
-/** Returns ARCHIVE_OF_OTHER if a database has used the place, which a database with a new system identifier is to write to. */
+/**
+ * Returns ARCHIVE_OF_OTHER if a database has used the place, which a database with a new system identifier is to write
+ * to.
+ */
 export function listForeignArchiveFindings(place: BackupPlace, { mark, foreignUid, backups }: PlaceFacts): Message[] {
   const isUsed = mark !== undefined || foreignUid !== undefined || backups.length > 0;
   return isUsed ? [{ code: 'ARCHIVE_OF_OTHER', place: describePlace(place) }] : [];

@@ -9,7 +9,8 @@ import { formatRule, parseAccessFile } from '../../region/access/access-file.ts'
 import { listMoveNotes } from '../preflight/findings/source/move-notes.ts';
 import { chosenSettingsHeading } from '../files/server-settings.ts';
 
-// - Of the former cfha.conf, only those `postgres.settings` stay that the new region file does not name. The data may need them.
+// - Of the former cfha.conf, only those `postgres.settings` stay that the new region file does not name. The data may
+//   need them.
 // - server.json also has the settings of files outside the data directory. The program writes them as a clone does.
 // - The WAL may have prepared more transactions than the backup's settings allow.
 const collectProgram = String.raw`import json, os, re, sys

@@ -39,10 +39,14 @@ export type PlaceFacts = {
   /** What `cfha backup restore --plan` has printed, or else why that command has failed. */
   readonly plan: PlannedRestore | undefined;
   readonly refusal: string | undefined;
-  /** The major version and the region of the planned or else the newest backup; undefined if the tool hides that file. */
+  /**
+   * The major version and the region of the planned or else the newest backup; undefined if the tool hides that file.
+   */
   readonly version: string | undefined;
   readonly region: string | undefined;
-  /** The addresses of that region's nodes at which PostgreSQL's port is open. Asked only for a region of the same name. */
+  /**
+   * The addresses of that region's nodes at which PostgreSQL's port is open. Asked only for a region of the same name.
+   */
   readonly answering: readonly string[];
   /** The time of `to`, and a time after which the archive has no commit. */
   readonly targetMs: number | undefined;
@@ -51,8 +55,8 @@ export type PlaceFacts = {
   readonly stateFiles: StateFiles;
 };
 
-// Prints a file ($4) of a backup ($3), if the tool stores it by itself. Runs as the service user. pgBackRest stores an unchanged file only
-// in the full backup, whose label is the start of the label of each later backup.
+// Prints a file ($4) of a backup ($3), if the tool stores it by itself. Runs as the service user. pgBackRest stores an
+// unchanged file only in the full backup, whose label is the start of the label of each later backup.
 const printBackupFileProgram = `case $1 in
 cfha)
   for file in "$2"/backups/\${3:-[0-9]*}/data/PG_VERSION; do newest=\${file%/*}; done
@@ -71,8 +75,8 @@ pgbackrest)
   done ;;
 esac`;
 
-// Prints the paths of a backup's files, except for those of relations. Has the arguments of `printBackupFileProgram`, without the file.
-// pgBackRest's manifest also has the files that only the full backup stores.
+// Prints the paths of a backup's files, except for those of relations. Has the arguments of `printBackupFileProgram`,
+// without the file. pgBackRest's manifest also has the files that only the full backup stores.
 const listBackupFilesProgram = `list() { [ ! -d "$1" ] || find "$1/" -name base -prune -o -type f -printf '%P\\n'; }
 case $1 in
 cfha) list "$2/backups/$3/data" ;;
@@ -82,7 +86,8 @@ pgbackrest)
   pgbackrest --stanza="$2" --log-level-console=off repo-get "backup/$2/$3/backup.manifest" | sed -n '/^pg_data.base.[0-9]/d; s,^pg_data/\\([^=]*\\)=.*,\\1,p' ;;
 esac`;
 
-// Prints whether the place can be opened, and whose archive it is. Defines `report KEY`, which prints its input as one line.
+// Prints whether the place can be opened, and whose archive it is. Defines `report KEY`, which prints its input as one
+// line.
 const printOwnerProgram = `report() { echo "$1 $(head -c 1048576 | base64 -w0)"; }
 give_up() { report problem <"$work/errors"; echo end; exit; }
 open_place 2>"$work/errors" || give_up

@@ -1,5 +1,6 @@
-// The places of a restored region's tablespaces. A tablespace keeps its location if that is free (backup/recovery/free-location.ts).
-// Any other goes beside the data directory. Root creates no directory, because the locations come from the archive.
+// The places of a restored region's tablespaces. A tablespace keeps its location if that is free
+// (backup/recovery/free-location.ts). Any other goes beside the data directory. Root creates no directory, because the
+// locations come from the archive.
 import { cleanLine } from '../../lib/host/foreign-text.ts';
 import type { Hosts } from '../../lib/host/hosts.ts';
 import type { Argv } from '../../lib/host/processes/exec.ts';
@@ -28,12 +29,16 @@ for files in "$1"/cfha_tablespaces/[0-9]*; do
 done
 remove_if_empty "$1/cfha_tablespaces"`;
 
-/** Returns the service user's command that stages the tablespaces whose locations were not free. The output is for `listMoveNotes`. */
+/**
+ * Returns the service user's command that stages the tablespaces whose locations were not free. The output is for
+ * `listMoveNotes`.
+ */
 export function placeTablespacesArgv(destination: Destination, building: string): Argv {
   return ['sh', '-euc', placeProgram, 'place-tablespaces', ...listDestinationWords(destination), building];
 }
 
-// Prints `free yes` or `free no` for each location. The next run removes the tablespaces of an interrupted one, so their places are free.
+// Prints `free yes` or `free no` for each location. The next run removes the tablespaces of an interrupted one, so
+// their places are free.
 // shellcheck disable=SC2034 -- it calls only some of `tablespaceFunctions`
 const predictProgram = `${tablespaceFunctions}building=$1; shift
 is_free() {

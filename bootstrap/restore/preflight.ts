@@ -20,7 +20,10 @@ import { findRepository } from '../../region/repository/repository.ts';
 import { collectRepositoryFindings } from '../repository/preflight.ts';
 import { compareSourceSettings } from '../setting-changes/preflight.ts';
 
-/** Returns the findings about the region's archive. Until the first node has its data, also those about `postgres.source.backup`. */
+/**
+ * Returns the findings about the region's archive. Until the first node has its data, also those about
+ * `postgres.source.backup`.
+ */
 export async function collectArchiveFindings(inspector: Inspector, facts: Facts): Promise<Message[]> {
   const { context } = inspector;
   const first = getOwn(facts.hosts, context.layout.first.name);
@@ -62,7 +65,10 @@ async function checkArchiveOfData(inspector: Inspector, host: HostFacts, systemI
   return mark === undefined || mark.systemId === systemId ? [] : [{ code: 'ARCHIVE_OF_OTHER', place: place.name }];
 }
 
-/** An archive that cannot be read yet is no finding: bootstrap creates it, or mounts it and tests it then (goals/archive.ts). */
+/**
+ * An archive that cannot be read yet is no finding: bootstrap creates it, or mounts it and tests it then
+ * (goals/archive.ts).
+ */
 async function checkArchiveOfNewData(inspector: Inspector): Promise<Message[]> {
   const { spec, adoption } = inspector.context;
   const place = findOwnArchive(spec);

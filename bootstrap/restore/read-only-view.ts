@@ -1,5 +1,6 @@
-// Runs a shell program that reads the backups of a place. The program has private mounts, among which the archive is read-only. So it
-// cannot change the archive, and an archive can be read before bootstrap mounts it. The mounts end with the program.
+// Runs a shell program that reads the backups of a place. The program has private mounts, among which the archive is
+// read-only. So it cannot change the archive, and an archive can be read before bootstrap mounts it. The mounts end
+// with the program.
 import { ownerShellFunctions } from '../../lib/host/files/owner-script.ts';
 import type { Argv } from '../../lib/host/processes/exec.ts';
 import { formatAssignments } from '../../lib/host/processes/shell.ts';
@@ -17,9 +18,9 @@ trap 'rmdir "$work"' EXIT
 trap 'exit 130' HUP INT TERM
 work=$work unshare --mount --propagation=private sh -euc "$@"`;
 
-// The shell function `open_place` sets `archive` to the path of the read-only archive, and writes the settings for `cfha backup` to
-// $work/jobs.json. A device that is mounted already refuses the option ro, so that mount is made read-only afterwards.
-// The configuration of a repository, `config`, exists only in memory.
+// The shell function `open_place` sets `archive` to the path of the read-only archive, and writes the settings for
+// `cfha backup` to $work/jobs.json. A device that is mounted already refuses the option ro, so that mount is made
+// read-only afterwards. The configuration of a repository, `config`, exists only in memory.
 const openPlaceFunction = `mount -n -t tmpfs -o mode=755 cfha "\${work:?}"
 config=''
 if [ "\${is_repository:?}" = yes ]; then
@@ -70,7 +71,10 @@ export type PlaceReader = {
   readonly words?: readonly string[];
 };
 
-/** Returns the command that runs `program` as root. The program calls `open_place`, and can use `ownerShellFunctions`. `title`: its $0. */
+/**
+ * Returns the command that runs `program` as root. The program calls `open_place`, and can use `ownerShellFunctions`.
+ * `title`: its $0.
+ */
 export function readPlaceArgv(
   { layout, place, variables, words = [] }: PlaceReader,
   title: string,
@@ -98,7 +102,10 @@ function listRepositoryVariables({ tool, name, repository }: BackupPlace): Reado
   return { is_repository: 'no', directory: tool === 'cfha' ? name : '' };
 }
 
-/** Returns how the standard input of `readPlaceArgv` must begin: with the secrets of a repository, which no argument may have. */
+/**
+ * Returns how the standard input of `readPlaceArgv` must begin: with the secrets of a repository, which no argument may
+ * have.
+ */
 export function formatPlaceInput(passwords: Passwords, { repository }: BackupPlace): string {
   if (repository === undefined) return '';
   const credentials = getCredentials(passwords, repository);

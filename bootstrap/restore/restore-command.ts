@@ -14,8 +14,9 @@ import { readPlaceArgv } from './read-only-view.ts';
 /** The restore locks this file, and writes its process ID into it. */
 const lockFile = '/run/cfha-jobs/region-restore.lock';
 
-// The restore needs a new directory, which the service user may be unable to create beside the data directory. So it restores into a
-// directory below the prepared one, and the files move up. former-settings.ts reads the copy of server.json.
+// The restore needs a new directory, which the service user may be unable to create beside the data directory. So it
+// restores into a directory below the prepared one, and the files move up. former-settings.ts reads the copy of
+// server.json.
 const moveUpProgram = `cd "$1/cfha-restored" || exit
 [ ! -f "$2" ] || cp -- "$2" cfha-server.json
 find . -mindepth 1 -maxdepth 1 -exec mv -t .. -- {} +
@@ -60,7 +61,9 @@ export function stopRestoreArgv({ layout }: RegionContext): Argv {
 
 const restoreResultSchema = z.object({ backup: z.string(), lsn: z.string(), last_commit: z.string().nullable() });
 
-/** Returns the backup that the restore has started from, the LSN that it has reached, and the time of the last commit. */
+/**
+ * Returns the backup that the restore has started from, the LSN that it has reached, and the time of the last commit.
+ */
 export function parseRestoreResult({ stdout }: Result): { backup: string; lsn: string; commit: string } {
   const { backup, lsn, last_commit: commit } = restoreResultSchema.parse(parseJson(stdout));
   return { backup: cleanLine(backup), lsn: cleanLine(lsn), commit: cleanLine(commit ?? '') };

@@ -1,5 +1,5 @@
-// Separates restored data from their original, if the new region has another name. The program runs as the service user, while the data
-// still have the postgresql.auto.conf of the restore.
+// Separates restored data from their original, if the new region has another name. The program runs as the service
+// user, while the data still have the postgresql.auto.conf of the restore.
 import type { Argv } from '../../lib/host/processes/exec.ts';
 import { formatAssignments } from '../../lib/host/processes/shell.ts';
 import { quoteConfigValue } from '../../lib/postgres/settings/config-text.ts';
@@ -9,9 +9,10 @@ import { regionNameFilter } from '../files/data-directory.ts';
 
 // Data that another region has backed up become a database system of their own:
 // - The subscriptions are disabled and lose their slots, because the publishers keep these slots for the original.
-// - The data get a new system identifier, the first 8 bytes of pg_control. `cfha wal`, pgBackRest and PostgreSQL's replication compare it, and
-//   so refuse the copy from then on, whatever a later region file says. pg_resetwal writes the file's checksum and a first WAL segment; it
-//   loses nothing after a clean shutdown. pg_createsubscriber separates a copy in the same way.
+// - The data get a new system identifier, the first 8 bytes of pg_control. `cfha wal`, pgBackRest and PostgreSQL's
+//   replication compare it, and so refuse the copy from then on, whatever a later region file says. pg_resetwal writes
+//   the file's checksum and a first WAL segment; it loses nothing after a clean shutdown. pg_createsubscriber separates
+//   a copy in the same way.
 const separateCopyProgram = `cd "$building" || exit 1
 fail() { echo "$*" >&2; exit 1; }
 control() { LC_ALL=C "$bindir/pg_controldata" -D . | sed -n "s/^$1: *//p"; }

@@ -33,7 +33,10 @@ function compare(name: string, { former, next, definitions }: Transition): Setti
   };
 }
 
-/** Returns each setting whose value changes. A setting that only one of the two versions has counts only if something sets it. */
+/**
+ * Returns each setting whose value changes. A setting that only one of the two versions has counts only if something
+ * sets it.
+ */
 function listSettingChanges(transition: Transition): readonly SettingChange[] {
   const { inForce, configured } = transition.former;
   return [...new Set([...inForce.keys(), ...transition.next.keys()])]
@@ -53,7 +56,10 @@ function hideSecrets({ name, before, after, restart }: SettingChange): SettingCh
 
 const formatValue = (value: string): string => (/^([\w.-]+|\([\w ]+\))$/.test(value) ? value : quoteConfigValue(value));
 
-/** Returns the note with the changes, if there are any. `keepsRunning`: whether the server is taken over without a restart. */
+/**
+ * Returns the note with the changes, if there are any. `keepsRunning`: whether the server is taken over without a
+ * restart.
+ */
 export function listChangeNotes(host: string, transition: Transition, keepsRunning: boolean): Message[] {
   const changes = listSettingChanges(transition).map((one) =>
     hideSecrets({ ...one, restart: keepsRunning && one.restart }),

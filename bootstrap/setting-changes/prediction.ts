@@ -54,7 +54,10 @@ export function predictNodeSettings(context: RegionContext, host: HostFacts, loc
   );
 }
 
-/** For a source whose configuration settings-program.ts carries. `unusable`: the settings whose values the first node refuses. */
+/**
+ * For a source whose configuration settings-program.ts carries. `unusable`: the settings whose values the first node
+ * refuses.
+ */
 export function predictCarriedSettings(
   context: RegionContext,
   former: FormerServer,

@@ -1,5 +1,5 @@
-// Shows what taking over a database does to its settings, and refuses limits that its data exceed. Each way reads a `FormerServer`, and
-// predicts the next settings; the comparison is the same for all.
+// Shows what taking over a database does to its settings, and refuses limits that its data exceed. Each way reads a
+// `FormerServer`, and predicts the next settings; the comparison is the same for all.
 import type { Hosts } from '../../lib/host/hosts.ts';
 import { OperationalError, type Argv, type Result } from '../../lib/host/processes/exec.ts';
 import { formatConninfo } from '../../lib/postgres/client/conninfo.ts';
@@ -45,7 +45,10 @@ function reportUncompared(host: string, error: unknown): Message[] {
   return [{ code: 'SETTINGS_UNCOMPARED', host, because: error.message }];
 }
 
-/** Returns the changes of `cfha adopt` on each node. The limits of running nodes are checked in every run (setting-use.ts). */
+/**
+ * Returns the changes of `cfha adopt` on each node. The limits of running nodes are checked in every run
+ * (setting-use.ts).
+ */
 export async function compareAdoptedSettings(region: Region, facts: Facts): Promise<Message[]> {
   if (region.context.adoption !== 'adopt') return [];
   const notes = Object.entries(facts.hosts).map(([host, found]) =>

@@ -1,4 +1,5 @@
-// Reads the settings of a running server, and those of a new instance. The programs run as the service user, on a host that may lack cfha.
+// Reads the settings of a running server, and those of a new instance. The programs run as the service user, on a host
+// that may lack cfha.
 import * as z from 'zod';
 import { cleanLine } from '../../lib/host/foreign-text.ts';
 import { OperationalError, type Argv } from '../../lib/host/processes/exec.ts';
@@ -9,7 +10,8 @@ import { decodeBase64, type ScriptOutput } from '../../lib/host/processes/script
 import { countConnectionsSql, formatServerUseSql, noUse, serverUseSchema } from './server-use.ts';
 import { isAgentFile, type Definitions, type FormerServer, type Values } from './former-server.ts';
 
-// reset_val is the value before the session's own SET. Unlike the column setting, it also has an archive_command that is not in use.
+// reset_val is the value before the session's own SET. Unlike the column setting, it also has an archive_command that
+// is not in use.
 const settingsSql = `SELECT row_to_json(r) FROM (SELECT lower(name) AS name, vartype AS type, unit, context, source, sourcefile AS file,
   reset_val AS value, boot_val AS initial FROM pg_settings) r`;
 const linesSql = `SELECT row_to_json(r) FROM (SELECT lower(name) AS name, setting AS value, sourcefile AS file FROM pg_file_settings
@@ -26,7 +28,8 @@ type Row = z.infer<typeof rowSchema>;
 /** The shell function `report KEY` prints its input as one line. */
 export const reportFunction = `report() { echo "$1 $(head -c ${limits.sourceAnswer.max} | base64 -w0)"; }\n`;
 
-// An old server or a role without privileges answers only some of the questions. A role that may only replicate answers the last one.
+// An old server or a role without privileges answers only some of the questions. A role that may only replicate answers
+// the last one.
 const askServerProgram = `${reportFunction}IFS= read -r PGPASSWORD
 export PGPASSWORD PGREQUIREAUTH='!password' PGCLIENTENCODING=UTF8 PGOPTIONS='' PGDATABASE=postgres
 client=$1/psql target=$2
@@ -60,7 +63,10 @@ printf '%s\n' "COPY (${settingsSql.replaceAll('\n', '')}) TO '$work/rows' (FORMA
 report settings <"$work/rows"
 echo end`;
 
-/** Returns the command that prints the settings of a temporary instance, for `parseServer`. `options` are those of initdb. */
+/**
+ * Returns the command that prints the settings of a temporary instance, for `parseServer`. `options` are those of
+ * initdb.
+ */
 export const askNewInstanceArgv = (bindir: string, options: readonly string[]): Argv => [
   'sh',
   '-euc',
@@ -90,7 +96,9 @@ const toValues = (rows: readonly { readonly name: string; readonly value: string
 export const listDefaults = (definitions: Definitions): Values =>
   new Map([...definitions].map(([name, { fallback }]) => [name, fallback]));
 
-/** `ofAgent`: the values from the files of a resource agent. Throws `OperationalError` if the server has not answered. */
+/**
+ * `ofAgent`: the values from the files of a resource agent. Throws `OperationalError` if the server has not answered.
+ */
 export function parseServer(output: ScriptOutput): FormerServer & { readonly ofAgent: Values } {
   const answer = readAnswer(output, 'settings');
   const rows = parseRows(rowSchema, answer).filter(
@@ -106,7 +114,8 @@ export function parseServer(output: ScriptOutput): FormerServer & { readonly ofA
       { type: row.type, unit: row.unit, fallback: findFallback(row), needsRestart: row.context === 'postmaster' },
     ]),
   );
-  // The files have the server's value where a role, a database or the session has its own, and where no library defines the setting.
+  // The files have the server's value where a role, a database or the session has its own, and where no library defines
+  // the setting.
   const ofServer = rows.filter(({ source }) => ['configuration file', 'command line'].includes(source));
   const unset = toValues(rows.filter(({ source }) => source === 'default'));
   const configured = new Map([

@@ -1,4 +1,5 @@
-// What a server uses of the things that its settings limit. The preflight compares that with the settings which the server will get.
+// What a server uses of the things that its settings limit. The preflight compares that with the settings which the
+// server will get.
 import * as z from 'zod';
 import { cleanLine } from '../../lib/host/foreign-text.ts';
 import { recordOf } from '../../lib/record-schema.ts';
@@ -9,7 +10,10 @@ const count = z.number().nullish();
 const slotSchema = z.object({
   name,
   logical: z.boolean(),
-  /** Whether a receiver is connected to the slot, or the slot is synchronised from the primary (pg_replication_slots.synced). */
+  /**
+   * Whether a receiver is connected to the slot, or the slot is synchronised from the primary
+   * (pg_replication_slots.synced).
+   */
   inUse: z.boolean(),
   /** The WAL that the slot retains. */
   retainedBytes: count,
@@ -39,7 +43,10 @@ export type ServerUse = z.infer<typeof serverUseSchema>;
 
 export const noUse: ServerUse = { slots: [], receivers: [], origins: [] };
 
-/** Counts the other sessions of clients. Works from PostgreSQL 9.2 on, and for a role that may not see the kinds of the processes. */
+/**
+ * Counts the other sessions of clients. Works from PostgreSQL 9.2 on, and for a role that may not see the kinds of the
+ * processes.
+ */
 export const countConnectionsSql = `(SELECT count(*) FROM pg_stat_activity a WHERE pid <> pg_backend_pid() AND datid IS NOT NULL
   AND usesysid IS NOT NULL AND row_to_json(a)::text !~ '"backend_type":"(?!client backend)')`;
 
@@ -47,7 +54,10 @@ export const countConnectionsSql = `(SELECT count(*) FROM pg_stat_activity a WHE
 const serverProcesses =
   '^(client backend|autovacuum .*|parallel worker|background writer|checkpointer|archiver|startup|wal(sender|receiver|writer|summarizer)|slotsync worker|io worker|logical replication (tablesync|parallel) worker)$';
 
-/** Returns the SQL expression for a `ServerUse`. Only a superuser may read which origins have a position; others count all origins. */
+/**
+ * Returns the SQL expression for a `ServerUse`. Only a superuser may read which origins have a position; others count
+ * all origins.
+ */
 export const formatServerUseSql = (isSuperuser: boolean): string => `json_build_object(
     'slots', ARRAY(SELECT json_build_object('name', slot_name, 'logical', slot_type = 'logical', 'inUse', active OR coalesce(to_jsonb(s)->>'synced', '') = 'true',
                      'retainedBytes', CASE WHEN pg_is_in_recovery() THEN greatest(pg_last_wal_receive_lsn(), pg_last_wal_replay_lsn()) ELSE pg_current_wal_lsn() END - restart_lsn,

@@ -24,7 +24,10 @@ case $(realpath -- "$config") in "$old"/*) ;; *) echo 'config outside' ;; esac
 echo "programs $at"
 echo end`;
 
-/** Returns the service user's command that prints the state files of a data directory, with the includes resolved, and its bindir. */
+/**
+ * Returns the service user's command that prints the state files of a data directory, with the includes resolved, and
+ * its bindir.
+ */
 export const readDirectoryArgv = (source: UpgradeSource): Argv => [
   'sh',
   '-euc',

@@ -4,7 +4,9 @@ import type { Lsn } from '../../lib/postgres/wal/lsn.ts';
 import type { StateFiles } from '../files/source/state-files.ts';
 import type { ReplicationSlot, ServerUse } from './server-use.ts';
 
-/** Offsets in ReplicationSlotOnDisk of PostgreSQL's slot.c. A persistency of 0 means that the slot survives a restart. */
+/**
+ * Offsets in ReplicationSlotOnDisk of PostgreSQL's slot.c. A persistency of 0 means that the slot survives a restart.
+ */
 const slotOffsets = { database: 80, persistency: 84, restart: 96, end: 104 } as const;
 
 function parseSlot(path: string, state: Buffer, checkpoint: Lsn | undefined): ReplicationSlot[] {
@@ -18,7 +20,10 @@ function parseSlot(path: string, state: Buffer, checkpoint: Lsn | undefined): Re
   ];
 }
 
-/** replorigin_checkpoint has a magic number, 16 bytes for each origin, and a checksum. The names are only in the catalog. */
+/**
+ * replorigin_checkpoint has a magic number, 16 bytes for each origin, and a checksum. The names are only in the
+ * catalog.
+ */
 function parseOrigins(file: Buffer = Buffer.alloc(0)): readonly string[] {
   return Array.from({ length: Math.floor(file.length / 16) }, (_, n) => `number ${file.readUInt16LE(4 + 16 * n)}`);
 }

@@ -1,4 +1,5 @@
-// Measures the size of a host: processors, memory, and the disk space for the operating system, the data and the WAL archive.
+// Measures the size of a host: processors, memory, and the disk space for the operating system, the data and the WAL
+// archive.
 import { ownerShellFunctions } from '../../lib/host/files/owner-script.ts';
 import type { Result } from '../../lib/host/processes/exec.ts';
 import { formatAssignments } from '../../lib/host/processes/shell.ts';
@@ -17,13 +18,16 @@ export type Capacity = {
   readonly systemSpace: Readonly<Record<string, number>>;
   /** The size of `storage.device`. */
   readonly device: number | undefined;
-  /** The size to which the WAL archive can grow: its files and the free space. Measured only with `postgres.archive.space`. */
+  /**
+   * The size to which the WAL archive can grow: its files and the free space. Measured only with
+   * `postgres.archive.space`.
+   */
   readonly archiveRoom: number | undefined;
 };
 
 /**
- * Prints the free and the used bytes of the WAL archive ($1). Runs as the service user, because root may have no access to an NFS export.
- * $2: whether the directory must be a mount point.
+ * Prints the free and the used bytes of the WAL archive ($1). Runs as the service user, because root may have no access
+ * to an NFS export. $2: whether the directory must be a mount point.
  */
 const measureArchiveSpaceProgram = `[ "$2" = no ] || mountpoint -q -- "$1" || exit 0
 echo "archive-free $(df -B1 --output=avail -- "$1" | tail -n 1)"

@@ -6,7 +6,10 @@ import type { ScriptOutput } from '../../lib/host/processes/script-output.ts';
 export const formatUnitQuery = (units: string): string => `systemctl show -p Id,ActiveState,UnitFileState ${units} |
   sed -n 's/^Id=/unit /p; s/^ActiveState=/active /p; s/^UnitFileState=/enabled /p' | paste -d ' ' - - -`;
 
-/** Parses lines such as `unit pcsd.service active active enabled enabled`. Labels precede the values, because systemctl chooses the order. */
+/**
+ * Parses lines such as `unit pcsd.service active active enabled enabled`. Labels precede the values, because systemctl
+ * chooses the order.
+ */
 export function parseUnits(answer: ScriptOutput): Readonly<Record<string, UnitFacts>> {
   return Object.fromEntries(
     answer.rows('unit').map(([unit = '', ...words]) => {

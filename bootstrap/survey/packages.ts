@@ -43,8 +43,8 @@ const packagesByProgram: Readonly<Record<string, Readonly<Record<DistributionFam
 };
 
 /**
- * Returns the package that contains a program. For a fence agent on Red Hat the result is the agent's path, because dnf can install a
- * package by path.
+ * Returns the package that contains a program. For a fence agent on Red Hat the result is the agent's path, because dnf
+ * can install a package by path.
  */
 function findPackage(program: string, family: Survey['family']): string {
   if (family === 'other') return program;
@@ -76,7 +76,10 @@ export type MissingSoftware =
 export const isMissingProgram = (lack: MissingSoftware): lack is Extract<MissingSoftware, { kind: 'program' }> =>
   lack.kind === 'program';
 
-/** Returns the required programs that this host lacks. The result includes PostgreSQL itself if the required version is not installed. */
+/**
+ * Returns the required programs that this host lacks. The result includes PostgreSQL itself if the required version is
+ * not installed.
+ */
 export function findMissingSoftware(spec: RegionSpec, survey: Survey): MissingSoftware[] {
   const { version } = spec.postgres;
   const forLabels = survey.selinux === 'enforcing' && needsPolicyRules(spec) ? ['semanage'] : [];
@@ -118,10 +121,10 @@ const formatDefaultVersion = (query: string): string => `if [ "$version" = ${def
   fi
 fi`;
 
-// By default Debian's packages start their services and create a PostgreSQL instance. A temporary /usr/sbin/policy-rc.d prevents the start,
-// and a line in createcluster.conf prevents the instance. If the installation is killed and leaves policy-rc.d behind, that file removes
-// itself the next time it runs. The installation waits up to ten minutes for the locks of apt and dpkg. A host that has just booted often
-// holds these locks for its daily updates.
+// By default Debian's packages start their services and create a PostgreSQL instance. A temporary /usr/sbin/policy-rc.d
+// prevents the start, and a line in createcluster.conf prevents the instance. If the installation is killed and leaves
+// policy-rc.d behind, that file removes itself the next time it runs. The installation waits up to ten minutes for the
+// locks of apt and dpkg. A host that has just booted often holds these locks for its daily updates.
 const aptScript = `export DEBIAN_FRONTEND=noninteractive
 version=$1; shift
 config=/etc/postgresql-common/createcluster.conf
@@ -151,8 +154,9 @@ ${formatDefaultVersion("apt-cache depends postgresql | sed -n 's/^ *Depends: pos
 [ -z "$version" ] || set -- "postgresql-$version" "$@"
 apt-get -q -y --no-install-recommends -o DPkg::Lock::Timeout=600 -o Dpkg::Options::=--force-confold install "$@"`;
 
-// Red Hat's packages start no services. The script prefers the PGDG packages, which have the PostgreSQL version in their name. Otherwise
-// it takes the distribution's default version, or selects another by its dnf module. Nothing is installed if the version is not offered.
+// Red Hat's packages start no services. The script prefers the PGDG packages, which have the PostgreSQL version in
+// their name. Otherwise it takes the distribution's default version, or selects another by its dnf module. Nothing is
+// installed if the version is not offered.
 const dnfScript = `version=$1; shift
 offered() { dnf -y -q repoquery --latest-limit=1 --queryformat '%{version}.' postgresql-server; }
 ${formatDefaultVersion("offered | grep -o '^[0-9]*'")}
@@ -174,7 +178,10 @@ dnf -y -q --setopt=install_weak_deps=False install "$@" || {
   exit 1
 }`;
 
-/** The scripts that install packages. Arguments: PostgreSQL's major version (empty to install no server), then the other packages. */
+/**
+ * The scripts that install packages. Arguments: PostgreSQL's major version (empty to install no server), then the other
+ * packages.
+ */
 export const installScripts = { debian: aptScript, redhat: dnfScript } as const satisfies Record<
   DistributionFamily,
   string

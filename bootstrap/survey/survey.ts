@@ -1,5 +1,5 @@
-// The survey script lists a host's distribution, programs, versions and locales. This script runs before all others, and works even on a
-// host without PostgreSQL and Pacemaker.
+// The survey script lists a host's distribution, programs, versions and locales. This script runs before all others,
+// and works even on a host without PostgreSQL and Pacemaker.
 import type { Result } from '../../lib/host/processes/exec.ts';
 import { ownerShellFunctions } from '../../lib/host/files/owner-script.ts';
 import { getOwn } from '../../lib/own-property.ts';
@@ -32,7 +32,9 @@ export type Survey = {
   readonly servers: Readonly<Record<number, string>>;
   /** The full version of each installed PostgreSQL, such as `15.14`, by major version. */
   readonly serverVersions: Readonly<Record<number, string>>;
-  /** The paths of required programs, such as pg_waldump, that are missing from the bindir of an installed PostgreSQL. */
+  /**
+   * The paths of required programs, such as pg_waldump, that are missing from the bindir of an installed PostgreSQL.
+   */
   readonly absentServerPrograms: readonly string[];
   /** Versions of the installed pacemaker, corosync and pcs, by program. */
   readonly versions: Readonly<Record<string, string>>;
@@ -54,7 +56,10 @@ export type Survey = {
   readonly apparmor: readonly string[];
   /** Whether the host has a watchdog device. */
   readonly watchdog: boolean;
-  /** Whether IPaddr2 can add an IPv6 address without duplicate address detection (parameter nodad, resource-agents 4.11 and later). */
+  /**
+   * Whether IPaddr2 can add an IPv6 address without duplicate address detection (parameter nodad, resource-agents 4.11
+   * and later).
+   */
   readonly vipSupportsNodad: boolean;
   /** User id and group id of the user postgres, such as `101:104`; undefined if the user does not exist. */
   readonly postgresIds: string | undefined;
@@ -175,7 +180,9 @@ ${more}echo end
 `;
 }
 
-/** Parses the output of the survey script. Throws `OperationalError` if the script failed or its output is truncated. */
+/**
+ * Parses the output of the survey script. Throws `OperationalError` if the script failed or its output is truncated.
+ */
 export function parseSurvey(result: Result): Survey {
   const answer = parseScriptOutput(result);
   const family = answer.one('family');

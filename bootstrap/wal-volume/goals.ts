@@ -38,7 +38,10 @@ function listVolumeProblems(volume: string, { data, walVolume = new Set() }: Hos
     : [`postgres has no directory ${volume}`];
 }
 
-/** Returns the commands that run before the first instance is created, and before it gets its name; none without `postgres.wal`. */
+/**
+ * Returns the commands that run before the first instance is created, and before it gets its name; none without
+ * `postgres.wal`.
+ */
 export function buildFirstWalCommands({
   spec,
   layout,

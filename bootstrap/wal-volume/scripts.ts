@@ -1,4 +1,5 @@
-// Shell programs for `postgres.wal`. Bootstrap links only the first instance: each clone and each swap of the data keeps that link.
+// Shell programs for `postgres.wal`. Bootstrap links only the first instance: each clone and each swap of the data
+// keeps that link.
 import { rootScriptArgv } from '../../lib/host/files/owner-script.ts';
 import type { Argv } from '../../lib/host/processes/exec.ts';
 import { formatAssignments } from '../../lib/host/processes/shell.ts';
@@ -10,12 +11,16 @@ import type { ScriptOutput } from '../../lib/host/processes/script-output.ts';
 import { walVolumeFacts, type HostFacts } from '../look/facts.ts';
 import type { RegionSpec } from '../../region/file/schema.ts';
 
-/** Returns the target of the link pg_wal. The target is below the mount point, so that no server starts while the disk is not mounted. */
+/**
+ * Returns the target of the link pg_wal. The target is below the mount point, so that no server starts while the disk
+ * is not mounted.
+ */
 export function findWalVolume({ postgres: { wal } }: RegionSpec): string | undefined {
   return wal && `${wal.directory}/pg_wal`;
 }
 
-// Arguments: the volume, and the unfinished data directory. An interrupted `attach_wal` or `detach_wal` leaves the link under another name.
+// Arguments: the volume, and the unfinished data directory. An interrupted `attach_wal` or `detach_wal` leaves the link
+// under another name.
 const functions = `${volumeFunctions}umask 077; volume=$1 building=$2
 leads_to_volume() { [ -L "$1" ] && [ "$(realpath -m -- "$1")" = "$(realpath -m -- "$volume")" ]; }
 is_unfinished() {
@@ -71,7 +76,10 @@ require_wal_room "$(wal_kb "$building/pg_wal")" "$volume"
 ln -sfn -- "$volume" "$building/pg_wal.cfha-volume"
 attach_wal "$building"`;
 
-/** Returns commands of the service user. `discard` removes the WAL of an interrupted run. `attach` moves that of the stopped instance. */
+/**
+ * Returns commands of the service user. `discard` removes the WAL of an interrupted run. `attach` moves that of the
+ * stopped instance.
+ */
 export function buildWalVolumeArgvs(volume: string, building: string): Readonly<Record<'discard' | 'attach', Argv>> {
   return {
     discard: ['sh', '-euc', discardProgram, 'discard-wal', volume, building],

@@ -1,4 +1,5 @@
-// How a call takes part in the region's record and lock. A new command that changes something is exclusive, unless it is listed here.
+// How a call takes part in the region's record and lock. A new command that changes something is exclusive, unless it
+// is listed here.
 import { getOwn } from '../../lib/own-property.ts';
 import type { ParsedCall } from '../command-tree.ts';
 

@@ -67,7 +67,10 @@ function isForThisHost({ command: { target }, values: { file = configFile }, isE
 
 const findExclusive = (all: readonly Work[]): Work | undefined => all.find(({ isExclusive }) => isExclusive);
 
-/** A job gives up root's rights before its work, so a concurrent change starts its holder now. A lock waits for the consent. */
+/**
+ * A job gives up root's rights before its work, so a concurrent change starts its holder now. A lock waits for the
+ * consent.
+ */
 async function addThisHost(change: OpenChange, call: ChangeCall, warn: (text: string) => void): Promise<CurrentChange> {
   if (call.isExclusive) return { ...change, findConflict, claim: () => claimThisHost(change, call, warn) };
   const other = findExclusive(listOwnWork());
@@ -87,7 +90,10 @@ async function findConflict(): Promise<string | undefined> {
   return other && describeRunning(other);
 }
 
-/** An older cfha shows no work, and does not mark the commands that are its steps. So its lock stops only the watcher's switchover. */
+/**
+ * An older cfha shows no work, and does not mark the commands that are its steps. So its lock stops only the watcher's
+ * switchover.
+ */
 async function claimThisHost(
   change: OpenChange,
   { values }: ChangeCall,

@@ -1,4 +1,5 @@
-// The catalogues of codes, by owner. A code is unique within its catalogue, but may have another meaning in another one.
+// The catalogues of codes, by owner. A code is unique within its catalogue, but may have another meaning in another
+// one.
 import { reasons } from '../../agent/reasons.ts';
 import { remedies } from '../../agent/remedies.ts';
 import { messageTexts, type MessageText } from '../../region/messages.ts';

@@ -1,4 +1,5 @@
-// The codes under which different commands report one fault. Codes are never renamed, so they refer to each other with "see also".
+// The codes under which different commands report one fault. Codes are never renamed, so they refer to each other with
+// "see also".
 import type { Owner } from './catalogues.ts';
 
 /** One meaning of a code: its owner, and the code. */

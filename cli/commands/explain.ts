@@ -38,7 +38,8 @@ export const explainDeclaration = declareCommand({
 });
 
 /**
- * Prints the documentation of the message whose code is `word`, and returns the exit code. Returns undefined if `word` resembles no code.
+ * Prints the documentation of the message whose code is `word`, and returns the exit code. Returns undefined if `word`
+ * resembles no code.
  */
 async function explainMessage(word: string, json: boolean, output: Output): Promise<number | undefined> {
   const { explainCode } = await import('../../explain/documented-message.ts');

@@ -45,7 +45,9 @@ const postgresConnectionOptions = {
   },
 } as const;
 
-/** The command does not call `terminal()`, whose signal handlers would end the service with exit code 130 instead of 0. */
+/**
+ * The command does not call `terminal()`, whose signal handlers would end the service with exit code 130 instead of 0.
+ */
 export const serveDeclaration = declareCommand({
   word: 'serve',
   summary: 'Serve the health endpoint: HTTP answers for load balancers and monitoring',

@@ -11,7 +11,10 @@ export const yesOption = declareSwitch('Do not ask for confirmation');
 export const jsonOption = declareSwitch('Print one JSON object');
 export const jsonLinesOption = declareSwitch('Print JSON lines');
 
-/** The options that `cfha bootstrap`, `cfha adopt` and `cfha upgrade` share, because these commands perform the steps of a plan. */
+/**
+ * The options that `cfha bootstrap`, `cfha adopt` and `cfha upgrade` share, because these commands perform the steps of
+ * a plan.
+ */
 export const planOptions = {
   plan: declareSwitch('Print the steps and change nothing'),
   verbose: declareSwitch('Also print the goals that hold, every note in full, and every command'),

@@ -1,4 +1,5 @@
-// cfha switchover, failover, confirm-off and rejoin for a pair. Each runs its command of `cfha sites` on the site whose role changes.
+// cfha switchover, failover, confirm-off and rejoin for a pair. Each runs its command of `cfha sites` on the site whose
+// role changes.
 import type { ChangeOptions } from '../../lib/command/change.ts';
 import { createReporter, printPlan } from '../../lib/command/plan.ts';
 import type { Output } from '../../lib/host/terminal.ts';

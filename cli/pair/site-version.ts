@@ -1,4 +1,5 @@
-// Refuses an administrator's command on a site whose PostgreSQL is newer than cfha. lib/postgres/versions.ts has the rule.
+// Refuses an administrator's command on a site whose PostgreSQL is newer than cfha. lib/postgres/versions.ts has the
+// rule.
 import { printPlan } from '../../lib/command/plan.ts';
 import { createSpawnExec } from '../../lib/host/processes/spawn.ts';
 import type { Output } from '../../lib/host/terminal.ts';

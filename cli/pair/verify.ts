@@ -1,4 +1,5 @@
-// cfha sites verify with a sites file: the paths come from the global.yaml of a site, and the password from the sites file.
+// cfha sites verify with a sites file: the paths come from the global.yaml of a site, and the password from the sites
+// file.
 import { dirname, resolve } from 'node:path';
 import { readOrPrintProblems } from '../../region/file/file-without-passwords.ts';
 import { parseSitesFile, type SitesFile } from '../../sites/bootstrap/sites-file.ts';

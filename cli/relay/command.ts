@@ -25,7 +25,10 @@ type RelayedCall = Readonly<{
 type NodeRelay = Relay & Readonly<{ name: string }>;
 type Failure = Readonly<{ problem: string; code: 1 | 2 }>;
 
-/** Returns the command's exit code on the node. 1: no node answers, or the connection is lost. 2: invalid call or region file. */
+/**
+ * Returns the command's exit code on the node. 1: no node answers, or the connection is lost. 2: invalid call or region
+ * file.
+ */
 export async function relayCommand(call: RelayedCall, output: Output): Promise<number> {
   surviveWriteErrors();
   const { reportFailure } = call.command;

@@ -1,9 +1,13 @@
-// Each service has a small bundle of its own, because all of cfha would more than double its memory. Such a bundle knows only the command
-// lines that cfha writes itself. Any other goes to cli/main.ts, which has the help and the usage errors.
+// Each service has a small bundle of its own, because all of cfha would more than double its memory. Such a bundle
+// knows only the command lines that cfha writes itself. Any other goes to cli/main.ts, which has the help and the usage
+// errors.
 import { parseArgs } from 'node:util';
 import { getErrorCode } from '../../lib/host/system-error.ts';
 
-/** What a service's bundle exports. `args` follow the command's name. Returns undefined, and does nothing, for an unknown call. */
+/**
+ * What a service's bundle exports. `args` follow the command's name. Returns undefined, and does nothing, for an
+ * unknown call.
+ */
 export type StartService = (args: readonly string[]) => Promise<number> | undefined;
 
 type Declared = Readonly<Record<string, { readonly type: 'string' | 'boolean' }>>;

@@ -15,8 +15,8 @@ import { changeFeed, proposeSteps, type FeedChangeOptions } from './feed-command
 import { formatLostTablesRefusal, hasLostTables } from '../rules/states/lost-tables.ts';
 
 /**
- * Disables the subscriptions, and shows how long the pause can last until the WAL that each region's slot retains exceeds
- * max_slot_wal_keep_size.
+ * Disables the subscriptions, and shows how long the pause can last until the WAL that each region's slot retains
+ * exceeds max_slot_wal_keep_size.
  */
 export function feedPauseCommand(options: FeedChangeOptions, terminal: Terminal): Promise<number> {
   return changeFeed(options, terminal, async (file, io) => {
@@ -62,8 +62,8 @@ export type RemoveOptions = FeedChangeOptions & {
 };
 
 /**
- * Drops each region's subscription and slot. Also drops the publication and role that cfha has created, unless the region has another
- * logical slot. The replicated rows stay.
+ * Drops each region's subscription and slot. Also drops the publication and role that cfha has created, unless the
+ * region has another logical slot. The replicated rows stay.
  */
 export function feedRemoveCommand(options: RemoveOptions, terminal: Terminal): Promise<number> {
   return changeFeed(options, terminal, async (file, io) => {

@@ -1,4 +1,5 @@
-// cfha feed check-schema: compares the tables of the regions with those of the global database, and the feeds with their file.
+// cfha feed check-schema: compares the tables of the regions with those of the global database, and the feeds with
+// their file.
 import { runReportingErrors, type Output } from '../../lib/host/terminal.ts';
 import { readFeedFacts } from '../look/feed-facts.ts';
 import { findSchemaDifferences } from '../rules/schema-differences.ts';
@@ -6,8 +7,8 @@ import { openFeedFile, printUnreadableRegions, reportSetupDifferences, type Feed
 import { createReporter } from '../../lib/command/plan.ts';
 
 /**
- * Returns the exit code. 0: no difference stops a feed; 1: a server cannot be read; 2: the feed file is invalid. 3: a difference stops a
- * feed, or a feed sends other rows than its file selects.
+ * Returns the exit code. 0: no difference stops a feed; 1: a server cannot be read; 2: the feed file is invalid. 3: a
+ * difference stops a feed, or a feed sends other rows than its file selects.
  */
 export async function feedCheckSchemaCommand(options: FeedOptions, terminal: Output): Promise<number> {
   const file = openFeedFile(options, terminal);

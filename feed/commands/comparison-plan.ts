@@ -81,9 +81,10 @@ function requireOwnSlot({ name, number, setup, facts }: InspectedRegion, { globa
 }
 
 /**
- * Throws `OperationalError` unless the region's server in the feed file is the server from which the subscription replicates. For a running
- * feed, the comparison tests that: it writes a WAL message on that server, and waits until the subscription confirms the message. That test
- * needs a slot. So if the slot is being replaced, this function compares the subscription's address with the one in the feed file instead.
+ * Throws `OperationalError` unless the region's server in the feed file is the server from which the subscription
+ * replicates. For a running feed, the comparison tests that: it writes a WAL message on that server, and waits until
+ * the subscription confirms the message. That test needs a slot. So if the slot is being replaced, this function
+ * compares the subscription's address with the one in the feed file instead.
  */
 function requireServerIsFeedSource(candidate: InspectedRegion, renewsSlot: boolean): void {
   const { number, name, links } = candidate;
@@ -96,8 +97,8 @@ function requireServerIsFeedSource(candidate: InspectedRegion, renewsSlot: boole
 }
 
 /**
- * Throws `OperationalError` if the publication is missing, or a published table is not subscribed. A region that is being restored has no
- * publication yet and empty tables, so a repair would delete its rows in the global database.
+ * Throws `OperationalError` if the publication is missing, or a published table is not subscribed. A region that is
+ * being restored has no publication yet and empty tables, so a repair would delete its rows in the global database.
  */
 function requirePublishedTables({ number, publication, setup, tables }: InspectedRegion, isLost: boolean): void {
   if (findPublication(setup) === undefined)
@@ -135,8 +136,8 @@ export function checkForMissingRows(
 }
 
 /**
- * Returns whether the repair must replace the slot. Throws `OperationalError` if the feed is paused, or if the slot is lost and the command
- * does not repair all tables.
+ * Returns whether the repair must replace the slot. Throws `OperationalError` if the feed is paused, or if the slot is
+ * lost and the command does not repair all tables.
  */
 function needsNewSlot(candidate: InspectedRegion, facts: FeedFacts, repairsAllTables: boolean): boolean {
   const { name, number, facts: region } = candidate;
@@ -148,8 +149,9 @@ function needsNewSlot(candidate: InspectedRegion, facts: FeedFacts, repairsAllTa
       `region ${number}: ${gap.reason}. Compare all tables: cfha feed repair --region ${number}`,
     );
   }
-  // A repair of all tables also replaces a slot that has survived a promotion. There are two reasons. The promoted standby's copy of the
-  // slot may be behind the subscription. And a table whose initial copy is unfinished has its own slot, which the promotion may have lost.
+  // A repair of all tables also replaces a slot that has survived a promotion. There are two reasons. The promoted
+  // standby's copy of the slot may be behind the subscription. And a table whose initial copy is unfinished has its own
+  // slot, which the promotion may have lost.
   if (subscription?.isEnabled === true) return repairsAllTables && isPromotedSince(subscription.record, region);
   throw new OperationalError(`the feed of region ${number} is paused. Run cfha feed resume --region ${number} first`);
 }

@@ -1,4 +1,5 @@
-// Reports the progress of logical replication's initial table copies, for all regions, until every table is ready and receives changes.
+// Reports the progress of logical replication's initial table copies, for all regions, until every table is ready and
+// receives changes.
 import { monotonicMs } from '../../lib/host/clock.ts';
 import type { Session } from '../../lib/postgres/client/session.ts';
 import { formatSize } from '../../lib/units/size.ts';
@@ -22,7 +23,10 @@ const reportIntervalMs = 10_000;
 /** The command ends with an error if nothing is copied for this time. */
 const maxStallMs = 600_000;
 
-/** Follows the copies of all tables that are published now, including those that an earlier run has started. Returns the exit code. */
+/**
+ * Follows the copies of all tables that are published now, including those that an earlier run has started. Returns the
+ * exit code.
+ */
 export async function followCopies(options: FeedOptions, terminal: Terminal): Promise<number> {
   const file = openFeedFile(options, terminal);
   if (file === undefined) return 1;
@@ -34,8 +38,8 @@ export async function followCopies(options: FeedOptions, terminal: Terminal): Pr
 }
 
 /**
- * Waits for the initial copies. Returns 0 when every table streams, 1 if the copies make no progress, 130 after an interruption. PostgreSQL
- * continues the copies after cfha exits.
+ * Waits for the initial copies. Returns 0 when every table streams, 1 if the copies make no progress, 130 after an
+ * interruption. PostgreSQL continues the copies after cfha exits.
  */
 async function waitForInitialCopies(file: FeedFile, facts: FeedFacts, io: CommandIo): Promise<0 | 1 | 130> {
   return withSession(buildGlobalLogin(file), async (session) => {

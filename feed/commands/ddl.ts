@@ -1,6 +1,7 @@
-// cfha feed apply-ddl: runs DDL in each region, then in the global database. A region commits the DDL only after the global database has
-// received all rows with the old table definition. Once the DDL has run in the global database, rows with the old definition could not be
-// applied there. Rows with the new definition wait in the region's WAL until the global database has that definition too.
+// cfha feed apply-ddl: runs DDL in each region, then in the global database. A region commits the DDL only after the
+// global database has received all rows with the old table definition. Once the DDL has run in the global database,
+// rows with the old definition could not be applied there. Rows with the new definition wait in the region's WAL until
+// the global database has that definition too.
 import { readExactFile } from '../../lib/host/files/transfer.ts';
 import { OperationalError } from '../../lib/host/processes/exec.ts';
 import type { Terminal } from '../../lib/host/terminal.ts';
@@ -27,7 +28,9 @@ type DdlOptions = Omit<FeedChangeOptions, 'regions'> & {
   readonly done: readonly number[];
 };
 
-/** Returns the exit code. 0: all databases are changed; 1: failed; 2: refused, nothing was changed; 130: interrupted. */
+/**
+ * Returns the exit code. 0: all databases are changed; 1: failed; 2: refused, nothing was changed; 130: interrupted.
+ */
 export async function feedApplyDdlCommand(options: DdlOptions, terminal: Terminal): Promise<number> {
   if (openFeedFile({ ...options, regions: options.done }, terminal) === undefined) return 2;
   const read = readStatements(options.sql);
@@ -96,12 +99,16 @@ async function applyDdlToAllDatabases(
 }
 
 /**
- * Whether the DDL may compute column values (USING, DEFAULT). Each database computes such values itself, so the results may differ. Also, a
- * region may replicate rows that already have the new values, and the DDL in the global database then converts these rows again.
+ * Whether the DDL may compute column values (USING, DEFAULT). Each database computes such values itself, so the results
+ * may differ. Also, a region may replicate rows that already have the new values, and the DDL in the global database
+ * then converts these rows again.
  */
 const mayComputeColumnValues = (sql: string): boolean => /\b(using|default)\b/i.test(sql);
 
-/** Records in each subscription's SQL comment that rows may differ. `cfha feed status` then reports `incomplete` until a full repair. */
+/**
+ * Records in each subscription's SQL comment that rows may differ. `cfha feed status` then reports `incomplete` until a
+ * full repair.
+ */
 async function markFeedsIncomplete(global: Session, { spec }: FeedFile): Promise<void> {
   const cause = `apply-ddl at ${new Date(timeOfDayMs()).toISOString()}`;
   for (const { name, record } of (await readGlobalFacts(global)).subscriptions)
@@ -109,12 +116,14 @@ async function markFeedsIncomplete(global: Session, { spec }: FeedFile): Promise
       await global.query(formatFeedCommentSql(name, { ...record, isCompared: false, cause }));
 }
 
-/** How long a region waits for the global database to catch up, in ms, while holding the locks on the altered tables. */
+/**
+ * How long a region waits for the global database to catch up, in ms, while holding the locks on the altered tables.
+ */
 const maxWaitWithLocksMs = 15_000;
 
 /**
- * Runs the DDL in a region, and commits only after the global database has received all earlier changes. The first wait for the feed holds
- * no locks, and shortens the second wait.
+ * Runs the DDL in a region, and commits only after the global database has received all earlier changes. The first wait
+ * for the feed holds no locks, and shortens the second wait.
  */
 async function applyDdlToRegion({ file, sql, streams }: DdlChange, region: RegionSpec, io: WaitIo): Promise<void> {
   const login = buildRegionLogin(file, region);
@@ -130,7 +139,10 @@ async function applyDdlToRegion({ file, sql, streams }: DdlChange, region: Regio
   });
 }
 
-/** Tries the statements in the global database, and rolls them back. Returns the error; undefined if the statements succeed. */
+/**
+ * Tries the statements in the global database, and rolls them back. Returns the error; undefined if the statements
+ * succeed.
+ */
 async function tryInGlobalDatabase(file: FeedFile, sql: string, { err }: WaitIo): Promise<string | undefined> {
   try {
     await executeStatements(buildGlobalLogin(file), { sql, err }, async (session) => {
@@ -148,8 +160,8 @@ async function tryInGlobalDatabase(file: FeedFile, sql: string, { err }: WaitIo)
   }
 }
 
-// Selects whether this transaction has changed rows of a subscribed table. A table rewrite by ALTER TABLE does not count: PostgreSQL counts
-// those rows for a temporary table with another OID.
+// Selects whether this transaction has changed rows of a subscribed table. A table rewrite by ALTER TABLE does not
+// count: PostgreSQL counts those rows for a temporary table with another OID.
 const hasChangedRowsSql = `select exists (select from pg_stat_xact_user_tables
  where n_tup_ins + n_tup_upd + n_tup_del > 0 and relid in (select srrelid from pg_subscription_rel)) as changed`;
 
@@ -165,8 +177,8 @@ const executeDdlSql = `do $do$ declare statements text := current_setting('cfha.
 end $do$`;
 
 /**
- * Executes the statements in one transaction. The callback `end` must commit or roll back. A request to stop does not close the session,
- * because --done needs the outcome of the commit.
+ * Executes the statements in one transaction. The callback `end` must commit or roll back. A request to stop does not
+ * close the session, because --done needs the outcome of the commit.
  */
 function executeStatements(
   login: Login,

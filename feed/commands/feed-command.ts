@@ -19,8 +19,8 @@ export type FeedOptions = {
 };
 
 /**
- * Reads the feed file, and returns it with only the selected regions. If the file or the selection has problems, prints them and returns
- * undefined.
+ * Reads the feed file, and returns it with only the selected regions. If the file or the selection has problems, prints
+ * them and returns undefined.
  */
 export function openFeedFile(
   { file, regions }: Pick<FeedOptions, 'file' | 'regions'>,
@@ -42,8 +42,8 @@ export function openFeedFile(
 }
 
 /**
- * The time limit of a step's statement, in ms. The limit is high, because creating a slot waits for the region’s running transactions, and
- * a DELETE may be slow.
+ * The time limit of a step's statement, in ms. The limit is high, because creating a slot waits for the region’s
+ * running transactions, and a DELETE may be slow.
  */
 const stepTimeoutMs = 3_600_000;
 
@@ -81,14 +81,15 @@ export function proposeSteps(
     if (steps.length === 0) report('plan', { steps: 0 }, nothing);
   };
   if (steps.length === 0) return { nothing, print };
-  // Only the statements name the skipped transaction. Those for a region are left out, because a password has a new salt each time.
+  // Only the statements name the skipped transaction. Those for a region are left out, because a password has a new
+  // salt each time.
   const identity = steps.map((step) => (step.on === 'global' ? step : step.summary));
   return { plan: steps.map(({ summary }) => summary), identity, print, run: () => performSteps(file, steps, io) };
 }
 
 /**
- * Performs all steps and returns 0, or 130 if an administrator stops the command between two steps. Throws `OperationalError` if a
- * statement fails.
+ * Performs all steps and returns 0, or 130 if an administrator stops the command between two steps. Throws
+ * `OperationalError` if a statement fails.
  */
 export async function performSteps(
   file: FeedFile,
@@ -115,7 +116,8 @@ async function performStep(file: FeedFile, step: Step, io: WaitIo): Promise<void
   try {
     await send(step.statements);
   } finally {
-    // The statements in `step.lastly` use a new session, because an error may have closed the session of `step.statements`.
+    // The statements in `step.lastly` use a new session, because an error may have closed the session of
+    // `step.statements`.
     if (step.lastly !== undefined) await send(step.lastly);
   }
 }
@@ -132,7 +134,10 @@ export function printUnreadableRegions(readErrors: FeedFacts['readErrors'], { er
   return problems.length > 0;
 }
 
-/** Reports how the feeds differ from the feed file, in the tables `names` or else in all. Returns true if a difference is fatal. */
+/**
+ * Reports how the feeds differ from the feed file, in the tables `names` or else in all. Returns true if a difference
+ * is fatal.
+ */
 export function reportSetupDifferences(
   regions: FeedFacts['candidates'],
   names: readonly string[],

@@ -1,4 +1,5 @@
-// cfha feed init: checks all databases, prints the plan, brings the feeds to the state of the feed file, and waits for the initial copy.
+// cfha feed init: checks all databases, prints the plan, brings the feeds to the state of the feed file, and waits for
+// the initial copy.
 import { setTimeout as sleep } from 'node:timers/promises';
 import { runReportingErrors, type Terminal } from '../../lib/host/terminal.ts';
 import type { FeedFile } from '../file/feed-file.ts';
@@ -28,7 +29,10 @@ export type InitOptions = FeedChangeOptions & {
   readonly updateTables: boolean;
 };
 
-/** Returns the exit code. 0: the feed streams, or --plan found no error; 1: failed; 2: refused, nothing was changed; 130: interrupted. */
+/**
+ * Returns the exit code. 0: the feed streams, or --plan found no error; 1: failed; 2: refused, nothing was changed;
+ * 130: interrupted.
+ */
 export async function feedInitCommand(options: InitOptions, terminal: Terminal): Promise<number> {
   const code = await changeFeed(options, terminal, async (file, io) => {
     const read = await readFeedFacts(file, options.replaceRegions);
@@ -49,10 +53,16 @@ export async function feedInitCommand(options: InitOptions, terminal: Terminal):
   return (await followCopies(options, terminal)) || runReportingErrors(terminal, () => confirmFeeds(options, terminal));
 }
 
-/** PostgreSQL restarts the worker of a changed subscription after a pause. For this many seconds, a stopped feed is no failure. */
+/**
+ * PostgreSQL restarts the worker of a changed subscription after a pause. For this many seconds, a stopped feed is no
+ * failure.
+ */
 const restartSeconds = 30;
 
-/** Returns 0 if the status finds all feeds running as the file selects. Prints the reason and the remedy for each that does not stream. */
+/**
+ * Returns 0 if the status finds all feeds running as the file selects. Prints the reason and the remedy for each that
+ * does not stream.
+ */
 async function confirmFeeds(options: InitOptions, terminal: Terminal): Promise<number> {
   const file = openFeedFile(options, terminal);
   if (file === undefined) return 1;

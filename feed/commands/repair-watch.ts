@@ -1,5 +1,6 @@
-// cfha feed repair --watch: repairs each feed that may lack rows, for example after a region's failover has lost the slot. Before
-// PostgreSQL 17, standbys have no copy of a logical slot by default. The command may run on several hosts, of which one repairs at a time.
+// cfha feed repair --watch: repairs each feed that may lack rows, for example after a region's failover has lost the
+// slot. Before PostgreSQL 17, standbys have no copy of a logical slot by default. The command may run on several hosts,
+// of which one repairs at a time.
 import { resolve } from 'node:path';
 import { performChange } from '../../lib/command/change.ts';
 import { createReporter } from '../../lib/command/plan.ts';
@@ -16,8 +17,8 @@ import { repeatWork } from './watch.ts';
 export type RepairWatchOptions = VerifyOptions & { readonly stateFile?: string | undefined };
 
 /**
- * Runs until a signal ends the process. If the signal interrupts a repair, the next start of the command continues that repair. Returns 2
- * if the command is refused.
+ * Runs until a signal ends the process. If the signal interrupts a repair, the next start of the command continues that
+ * repair. Returns 2 if the command is refused.
  */
 export async function feedRepairWatchCommand(
   options: RepairWatchOptions,

@@ -1,4 +1,5 @@
-// cfha feed repair and resync: the plan. Finding the rows takes as long as the repair, so only --plan lists them beforehand.
+// cfha feed repair and resync: the plan. Finding the rows takes as long as the repair, so only --plan lists them
+// beforehand.
 import { OperationalError } from '../../lib/host/processes/exec.ts';
 import type { Terminal } from '../../lib/host/terminal.ts';
 import type { InspectedRegion } from '../rules/findings/finding.ts';

@@ -39,13 +39,16 @@ async function planSkips(file: FeedFile, io: CommandIo): Promise<Proposal> {
 }
 
 /**
- * A feed counts as stopped if it has not applied its next transaction within this time, in ms. PostgreSQL retries a failed transaction
- * every 5 seconds.
+ * A feed counts as stopped if it has not applied its next transaction within this time, in ms. PostgreSQL retries a
+ * failed transaction every 5 seconds.
  */
 const maxApplyWaitMs = 15_000;
 const pollIntervalMs = 500;
 
-/** Returns the transaction at which the feed is stopped; undefined if the feed is not stopped. `login`: the login at the region. */
+/**
+ * Returns the transaction at which the feed is stopped; undefined if the feed is not stopped. `login`: the login at the
+ * region.
+ */
 async function findStoppingTransaction(
   { file, io }: PlanContext,
   login: Login,

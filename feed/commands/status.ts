@@ -1,4 +1,5 @@
-// cfha feed status: shows for each region whether rows arrive, the lag, and whether a failover would interrupt the feed.
+// cfha feed status: shows for each region whether rows arrive, the lag, and whether a failover would interrupt the
+// feed.
 import { resolve } from 'node:path';
 import { timeOfDayMs } from '../../lib/host/clock.ts';
 import { readBoundedText } from '../../lib/host/files/bounded-read.ts';
@@ -24,8 +25,8 @@ type StatusOptions = FeedOptions & {
 };
 
 /**
- * Returns the exit code. 0: healthy; 1: the global database cannot be read; 2: the file is invalid. 3: a failover of a region would stop
- * its feed; 4: a feed neither streams nor copies.
+ * Returns the exit code. 0: healthy; 1: the global database cannot be read; 2: the file is invalid. 3: a failover of a
+ * region would stop its feed; 4: a feed neither streams nor copies.
  */
 export async function feedStatusCommand(options: StatusOptions, output: Output): Promise<number> {
   const file = openFeedFile(options, output);
@@ -61,7 +62,10 @@ function formatRepairLine({
     : '  repair:    no repair service works for this feed; the key feed of a region file installs one\n';
 }
 
-/** Adds the current backlog to the HTML page. Throws `OperationalError` if the file is not such a page, or cannot be written. */
+/**
+ * Adds the current backlog to the HTML page. Throws `OperationalError` if the file is not such a page, or cannot be
+ * written.
+ */
 function updateBacklogPage(path: string, streams: readonly StreamFacts[]): void {
   const read = readBoundedText(path, limits.feedPage.max);
   if ('problem' in read) throw new OperationalError(`${path} ${read.problem}`);

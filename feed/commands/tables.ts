@@ -1,5 +1,5 @@
-// cfha feed add-table and drop-table: add one table to running feeds, or remove one. Other differences between the publications and the
-// feed file are not corrected.
+// cfha feed add-table and drop-table: add one table to running feeds, or remove one. Other differences between the
+// publications and the feed file are not corrected.
 import type { Terminal } from '../../lib/host/terminal.ts';
 import type { FeedFile } from '../file/feed-file.ts';
 import { readTableChange, readFeedFacts, type FeedFacts } from '../look/feed-facts.ts';
@@ -73,7 +73,8 @@ async function proposeTableChange(
       setup: narrowToTable(one.setup, table, change),
     });
     const names = listWithPartitions(one.setup, table);
-    // The refresh also copies other tables that are published but not subscribed. --replace-region does not cover their rows.
+    // The refresh also copies other tables that are published but not subscribed. --replace-region does not cover their
+    // rows.
     const others = region.merge.occupied.filter((name) => !names.includes(name));
     if (others.length > 0)
       return {

@@ -43,7 +43,10 @@ export type VerifyOptions = FeedChangeOptions & {
   readonly repair: boolean;
   /** The tables to compare. An empty list selects all tables. */
   readonly tables: readonly string[];
-  /** The share of the time that the comparison spends reading, in percent. The comparison pauses for the rest of the time. */
+  /**
+   * The share of the time that the comparison spends reading, in percent. The comparison pauses for the rest of the
+   * time.
+   */
   readonly load: number;
   /** The maximum number of rows that one run deletes in the global database. */
   readonly maxDeletions: number;
@@ -61,7 +64,8 @@ type ComparisonRun = Omit<TableRun, 'feed' | 'options'> & {
 };
 
 /**
- * Returns the exit code. 0: the rows are the same now, or --plan has listed them; 1: failed; 2: refused; 3: rows differ; 130: interrupted.
+ * Returns the exit code. 0: the rows are the same now, or --plan has listed them; 1: failed; 2: refused; 3: rows
+ * differ; 130: interrupted.
  */
 export async function feedVerifyCommand(options: VerifyOptions, terminal: Terminal): Promise<number> {
   const file = openFeedFile(options, terminal);
@@ -71,7 +75,9 @@ export async function feedVerifyCommand(options: VerifyOptions, terminal: Termin
   return io.stopping() ? 130 : code;
 }
 
-/** Compares or repairs the regions of the file, and returns the exit code. Throws `OperationalError` if a server fails. */
+/**
+ * Compares or repairs the regions of the file, and returns the exit code. Throws `OperationalError` if a server fails.
+ */
 export async function compareFeeds(file: FeedFile, options: VerifyOptions, io: CommandIo): Promise<number> {
   return withSession(buildGlobalLogin(file), async (holder) => {
     for (const { number } of options.repair ? file.spec.regions : []) await takeRepairLock(holder, number);
@@ -158,8 +164,8 @@ async function compareRegion(comparison: ComparisonRun, region: RegionSpec): Pro
 async function repairTables(feed: ComparedFeed, candidate: InspectedRegion, comparison: ComparisonRun): Promise<void> {
   const record = await beginRepair(feed, candidate);
   const unrepaired = await compareTables(feed, candidate, comparison).catch(async (error: unknown) => {
-    // --max-deletions stops a repair before the deletion, so the stop itself causes no difference. `endRepair` therefore restores the
-    // subscription's SQL comment, in which `beginRepair` has recorded that rows may differ.
+    // --max-deletions stops a repair before the deletion, so the stop itself causes no difference. `endRepair`
+    // therefore restores the subscription's SQL comment, in which `beginRepair` has recorded that rows may differ.
     if (error instanceof DeletionLimitError) await endRepair(feed, candidate, { record, coversAllTables: false });
     throw error;
   });
@@ -171,8 +177,8 @@ export const repairsAllTables = ({ repair, plan, tables }: VerifyOptions): boole
   (repair || plan) && tables.length === 0;
 
 /**
- * Continues a feed with a new slot, without an initial copy. First deletes the rows that only the global database has. The region may reuse
- * the IDs of those rows, and the new rows would then conflict.
+ * Continues a feed with a new slot, without an initial copy. First deletes the rows that only the global database has.
+ * The region may reuse the IDs of those rows, and the new rows would then conflict.
  */
 async function renewSlot(feed: ComparedFeed, candidate: InspectedRegion, comparison: ComparisonRun): Promise<void> {
   const { file, facts, io } = comparison;
@@ -180,7 +186,8 @@ async function renewSlot(feed: ComparedFeed, candidate: InspectedRegion, compari
   if (region === undefined) return;
   const wanted = buildSubscriptionConninfo(file, region, facts.global);
   const conninfo = replaceAddress((await readSubscriptionConninfo(feed.global, candidate.name)) ?? wanted, wanted);
-  // Check --max-deletions before the slot is dropped: a repair that would exceed the limit must not stop a feed that still runs.
+  // Check --max-deletions before the slot is dropped: a repair that would exceed the limit must not stop a feed that
+  // still runs.
   if (checkForMissingRows(candidate, facts)?.state !== 'lost')
     createDeletionLimitCheck(comparison.options)(
       countDeletions(await surveyExtraRows({ ...comparison, feed }, candidate, { isQuiet: true })),
@@ -209,7 +216,10 @@ async function surveyExtraRows(
 const countDeletions = (surveys: readonly Survey[]): number =>
   surveys.reduce((sum, { deletions }) => sum + deletions, 0);
 
-/** Prints the rows that `renewSlot` would delete. Missing and changed rows are not printed, because finding them needs a running feed. */
+/**
+ * Prints the rows that `renewSlot` would delete. Missing and changed rows are not printed, because finding them needs a
+ * running feed.
+ */
 async function printSlotRenewalPlan(
   feed: ComparedFeed,
   candidate: InspectedRegion,

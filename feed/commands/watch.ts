@@ -1,5 +1,6 @@
-// The option --watch of `cfha feed status` and `cfha feed repair`: repeats the command at intervals. The status lines have the format of
-// the replication lines in evm.log, the application log of CloudForms. So administrators of CloudForms can read the lines as before.
+// The option --watch of `cfha feed status` and `cfha feed repair`: repeats the command at intervals. The status lines
+// have the format of the replication lines in evm.log, the application log of CloudForms. So administrators of
+// CloudForms can read the lines as before.
 import { setTimeout as sleep } from 'node:timers/promises';
 import { monotonicMs, timeOfDayMs } from '../../lib/host/clock.ts';
 import { runReportingErrors, type Output } from '../../lib/host/terminal.ts';
@@ -7,8 +8,8 @@ import { computeFeedStatus, type StreamFacts } from '../rules/stream.ts';
 import { formatReplicationStatus, formatTimeUntilSlotLoss, type WalPositions } from '../rules/stream-text.ts';
 
 /**
- * Repeats `work` until a signal ends the process. An error, such as an unreachable server, does not stop the loop, and is printed only if
- * it differs from the previous error.
+ * Repeats `work` until a signal ends the process. An error, such as an unreachable server, does not stop the loop, and
+ * is printed only if it differs from the previous error.
  */
 export async function repeatWork(work: () => Promise<number>, seconds: number, { err }: Output): Promise<never> {
   for (let last = ''; ; await sleep(seconds * 1000)) {
@@ -19,7 +20,10 @@ export async function repeatWork(work: () => Promise<number>, seconds: number, {
   }
 }
 
-/** Returns a function that formats a region's status line. The line shows the changes since the previous line of that region. */
+/**
+ * Returns a function that formats a region's status line. The line shows the changes since the previous line of that
+ * region.
+ */
 export function createLogFormatter(): (stream: StreamFacts) => string {
   const samples = new Map<number, WalPositions & { readonly atMs: number }>();
   const describe = (stream: StreamFacts): string => {

@@ -14,7 +14,8 @@ const dialogsAndServices = [
 const twoDigitHours = Array.from({ length: 24 }, (_, hour) => String(hour).padStart(2, '0'));
 
 /**
- * The tables that ManageIQ excludes from its publication `miq`: state of appliances, queues, metrics, policies, reports and automation.
+ * The tables that ManageIQ excludes from its publication `miq`: state of appliances, queues, metrics, policies, reports
+ * and automation.
  * https://github.com/ManageIQ/manageiq/blob/master/config/replication_exclude_tables.yml
  */
 const manageiq = [
@@ -89,7 +90,10 @@ const manageiq = [
 
 export const excludePresets = {
   manageiq,
-  /** The tables that Red Hat's CloudForms guide (docs/internals/reference-architecture.md) excludes in both regions of its section 5.2. */
+  /**
+   * The tables that Red Hat's CloudForms guide (docs/internals/reference-architecture.md) excludes in both regions of
+   * its section 5.2.
+   */
   cloudforms: [...dialogsAndServices, 'miq_shortcuts'],
   /** The tables that section 5.3 of Red Hat's CloudForms guide excludes for a region behind a slow network link. */
   'cloudforms-far': [...dialogsAndServices, 'advanced_settings'],

@@ -1,5 +1,5 @@
-// Reads a feed file and the password file that the feed file names. Returns the content of both files, or the problems that make a file
-// unusable.
+// Reads a feed file and the password file that the feed file names. Returns the content of both files, or the problems
+// that make a file unusable.
 import { dirname } from 'node:path';
 import { parseConfigText, type Problem } from '../../lib/config-file/yaml-file.ts';
 import { readPrivateFile, readSmallFile, resolveConfiguredPath } from '../../lib/host/files/transfer.ts';
@@ -64,7 +64,10 @@ export function listExcludedTables(spec: FeedSpec, region: RegionSpec): Readonly
   );
 }
 
-/** Returns the SQL row filter of each table. A region's own filter overrides the filter that the file sets for all regions. */
+/**
+ * Returns the SQL row filter of each table. A region's own filter overrides the filter that the file sets for all
+ * regions.
+ */
 export function getRowFilters(spec: FeedSpec, region: RegionSpec): Readonly<Record<string, string>> {
   return { ...spec.row_filters, ...region.row_filters };
 }

@@ -1,4 +1,5 @@
-// Declares the keys of a feed file: the global database, the regions, and which tables are replicated. docs/sites/feed.md describes the keys.
+// Declares the keys of a feed file: the global database, the regions, and which tables are replicated.
+// docs/sites/feed.md describes the keys.
 import type * as z from 'zod';
 import {
   absolutePath,

@@ -4,8 +4,8 @@ import { OperationalError } from '../../lib/host/processes/exec.ts';
 import type { Session } from '../../lib/postgres/client/session.ts';
 
 /**
- * Session settings for a comparison. Each value has the same text on all servers, and that text is read back as it was. No query uses
- * parallel workers. A row security policy causes an error instead of hiding rows.
+ * Session settings for a comparison. Each value has the same text on all servers, and that text is read back as it was.
+ * No query uses parallel workers. A row security policy causes an error instead of hiding rows.
  */
 export const comparisonSettingsSql = `set timezone = 'UTC'; set lc_monetary = 'C'; set array_nulls = on; set xmloption = content;
  set max_parallel_workers_per_gather = 0; set cursor_tuple_fraction = 1; set row_security = off`;
@@ -14,8 +14,8 @@ export const comparisonSettingsSql = `set timezone = 'UTC'; set lc_monetary = 'C
 export const repairLockKey = 0x63_66_68_61;
 
 /**
- * Takes the advisory lock that allows only one repair of a region, and holds it until the session ends. Throws `OperationalError` if
- * another session holds the lock.
+ * Takes the advisory lock that allows only one repair of a region, and holds it until the session ends. Throws
+ * `OperationalError` if another session holds the lock.
  */
 export async function takeRepairLock(global: Session, region: number): Promise<void> {
   const [row] = await global.query('select pg_try_advisory_lock($1, $2) as locked', [repairLockKey, region]);
@@ -37,8 +37,8 @@ const confirmationTimeoutMs = 600_000;
 const pollIntervalMs = 100;
 
 /**
- * Waits until the global database has confirmed everything that the region has written so far. To test that, the function writes a message
- * into the region's WAL, and waits until the slot has passed it.
+ * Waits until the global database has confirmed everything that the region has written so far. To test that, the
+ * function writes a message into the region's WAL, and waits until the slot has passed it.
  */
 export async function waitForFeedCatchUp(
   { region, slot, number, whileWaiting }: Omit<ComparedFeed, 'global'>,

@@ -1,4 +1,5 @@
-// Opens sessions to the global database and to the regions, with passwords from the password file that the feed file names.
+// Opens sessions to the global database and to the regions, with passwords from the password file that the feed file
+// names.
 import { readSmallFile } from '../../lib/host/files/transfer.ts';
 import { findUser, getOwnIdentity } from '../../lib/host/identity.ts';
 import { requireCa } from '../../lib/host/network/named-ca.ts';
@@ -13,7 +14,10 @@ import { selectSslMode } from '../rules/desired/tls.ts';
 const defaultTimeoutMs = 30_000;
 const connectTimeoutMs = 5000;
 
-/** If the host that runs cfha loses power, the server ends the session within a minute, and so frees its locks for the next repair. */
+/**
+ * If the host that runs cfha loses power, the server ends the session within a minute, and so frees its locks for the
+ * next repair.
+ */
 const lostClientSettings = {
   tcp_keepalives_idle: '20',
   tcp_keepalives_interval: '5',
@@ -93,8 +97,8 @@ async function buildConnectionTarget({
 }
 
 /**
- * Opens a session, runs `work`, and closes the session. Throws `OperationalError` with the server's name if the connection or a statement
- * fails.
+ * Opens a session, runs `work`, and closes the session. Throws `OperationalError` with the server's name if the
+ * connection or a statement fails.
  */
 export async function withSession<T>(login: Login, work: (session: Session) => Promise<T>): Promise<T> {
   let session: Session | undefined;

@@ -8,8 +8,8 @@ import { parseFactsRow, tableNameSql } from './table-facts.ts';
 export const nameCopyErrorColumn = (version: number): string =>
   version < 190000 ? 'sync_error_count' : 'sync_table_error_count';
 
-// pg_stat_progress_copy exists since PostgreSQL 14. pg_stat_subscription_stats, which counts the errors of a copy, exists since PostgreSQL
-// 15.
+// pg_stat_progress_copy exists since PostgreSQL 14. pg_stat_subscription_stats, which counts the errors of a copy,
+// exists since PostgreSQL 15.
 const copyFactsSql = (version: number): string => `select json_build_object(
  'states', (select coalesce(json_object_agg(${tableNameSql}, r.srsubstate), '{}') from pg_subscription_rel r
   join pg_class c on c.oid = r.srrelid join pg_subscription s on s.oid = r.srsubid where s.subname = $1),

@@ -1,4 +1,5 @@
-// Reads the facts that cfha needs to check whether a feed can be created, from the global database and from all regions.
+// Reads the facts that cfha needs to check whether a feed can be created, from the global database and from all
+// regions.
 import { randomInt } from 'node:crypto';
 import { OperationalError } from '../../lib/host/processes/exec.ts';
 import type { Session } from '../../lib/postgres/client/session.ts';
@@ -36,7 +37,10 @@ export function buildRegionLogin({ passwords }: FeedFile, region: RegionSpec): L
   return { server: region, passwords, label: `region ${region.number}` };
 }
 
-/** Returns the subscription's connection string, and the SCRAM verifier of the password with which the subscription logs in. */
+/**
+ * Returns the subscription's connection string, and the SCRAM verifier of the password with which the subscription logs
+ * in.
+ */
 export function buildLoginSecrets(file: FeedFile, region: RegionSpec, global: GlobalFacts): LoginSecrets {
   const password = findServerPassword(file.passwords, region, file.spec.login.user) ?? '';
   return { conninfo: buildSubscriptionConninfo(file, region, global), verifier: createVerifier(password) };
@@ -77,8 +81,8 @@ export async function readConninfos(
 }
 
 /**
- * Reads the facts of the global database and of all regions. `replaced`: the regions whose rows cfha is allowed to delete in the global
- * database.
+ * Reads the facts of the global database and of all regions. `replaced`: the regions whose rows cfha is allowed to
+ * delete in the global database.
  */
 export async function readFeedFacts(file: FeedFile, replaced: readonly number[]): Promise<FeedFacts> {
   return withSession(buildGlobalLogin(file), async (session) => {
@@ -104,9 +108,9 @@ export async function readFeedFacts(file: FeedFile, replaced: readonly number[])
 type RegionReading = Pick<InspectedRegion, 'facts' | 'setup'>;
 
 /**
- * Reads the facts of one region. `lockKey`: the key of an advisory lock that cfha holds in the global database. If that lock is also held
- * in the region, the region and the global database are the same database. The system identifier cannot show this, because a physical copy
- * of a server has the same identifier.
+ * Reads the facts of one region. `lockKey`: the key of an advisory lock that cfha holds in the global database. If that
+ * lock is also held in the region, the region and the global database are the same database. The system identifier
+ * cannot show this, because a physical copy of a server has the same identifier.
  */
 async function readRegion(sources: SetupSources, lockKey: number): Promise<RegionReading | { failure: string }> {
   const { file, region } = sources;
@@ -152,7 +156,10 @@ function describeRegion(
   };
 }
 
-/** Returns `region` with the wanted tables in place of the published ones, and with the obstacles to their initial copy in `merge`. */
+/**
+ * Returns `region` with the wanted tables in place of the published ones, and with the obstacles to their initial copy
+ * in `merge`.
+ */
 export function readTableChange(
   file: FeedFile,
   global: GlobalFacts,
@@ -183,7 +190,10 @@ async function readOccupiedTables(
   };
 }
 
-/** Tests the connection that the subscription is about to get. Returns the error; undefined if the login succeeds or needs no test. */
+/**
+ * Tests the connection that the subscription is about to get. Returns the error; undefined if the login succeeds or
+ * needs no test.
+ */
 async function tryWantedLogin(
   session: Session,
   { number, facts: { login }, setup }: InspectedRegion,

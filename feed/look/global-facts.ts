@@ -15,8 +15,8 @@ import { feedRecordSchema, feedRecordSql, timelineSql } from './continuity-facts
 import { collidingIndexesSql } from './rows/unique-indexes.ts';
 
 /**
- * Selects the subscriptions of this database, without their connection strings. `subfailover` exists from PostgreSQL 17 on, so the query
- * reads that column through `to_jsonb`.
+ * Selects the subscriptions of this database, without their connection strings. `subfailover` exists from PostgreSQL 17
+ * on, so the query reads that column through `to_jsonb`.
  */
 const subscriptionsSql = `(select coalesce(json_agg(json_build_object('name', subname, 'isEnabled', subenabled, 'slot', subslotname,
   'publications', to_json(subpublications), 'failover', to_jsonb(s)->'subfailover', 'synchronousCommit', subsynccommit,
@@ -26,8 +26,8 @@ const subscriptionsSql = `(select coalesce(json_agg(json_build_object('name', su
  from pg_subscription s where subdbid = (select oid from pg_database where datname = current_database()))`;
 
 /**
- * Selects `GlobalFacts.standbys`. The result is `asynchronous` if even one standby of the global database is asynchronous, for example a
- * standby at a remote site. A failover to that standby can lose rows.
+ * Selects `GlobalFacts.standbys`. The result is `asynchronous` if even one standby of the global database is
+ * asynchronous, for example a standby at a remote site. A failover to that standby can lose rows.
  */
 const standbyModeSql = `case when exists (select from pg_stat_replication where state = 'streaming' and sync_state = 'async'
   and application_name <> all ('{pg_receivewal, pg_basebackup, barman_receive_wal}')
@@ -86,13 +86,17 @@ export async function findOccupiedTables(
   return (await session.query(rows.join(' union all '))).map(({ name }) => String(name));
 }
 
-/** Returns the connection string of a subscription; undefined if there is no such subscription. The string may contain a password. */
+/**
+ * Returns the connection string of a subscription; undefined if there is no such subscription. The string may contain a
+ * password.
+ */
 export async function readSubscriptionConninfo(session: Session, name: string): Promise<string | undefined> {
   const [row] = await session.query(
     'select subconninfo from pg_subscription where subname = $1 and subdbid = (select oid from pg_database where datname = current_database())',
     [name],
   );
-  // From PostgreSQL 19 on, a foreign server can replace the string. A repair would then create the subscription without that server.
+  // From PostgreSQL 19 on, a foreign server can replace the string. A repair would then create the subscription without
+  // that server.
   if (row?.['subconninfo'] === null)
     throw new OperationalError(
       `the subscription ${name} connects through a foreign server, which cfha cannot manage. Use ALTER SUBSCRIPTION … CONNECTION`,
@@ -101,8 +105,8 @@ export async function readSubscriptionConninfo(session: Session, name: string): 
 }
 
 /**
- * Tests whether the global server can log in at a region: creates a subscription and rolls it back. Returns the error; undefined if the
- * login succeeds. The statement may contain a password, so logging is turned off first.
+ * Tests whether the global server can log in at a region: creates a subscription and rolls it back. Returns the error;
+ * undefined if the login succeeds. The statement may contain a password, so logging is turned off first.
  */
 export async function tryLogin(
   session: Session,

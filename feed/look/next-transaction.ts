@@ -21,14 +21,21 @@ export async function readAppliedPosition(global: Session, subscription: string)
   return String((await global.query(sql, [subscription]))[0]?.['position']);
 }
 
-/** Creates a temporary copy of the slot. Reading a transaction advances only the copy. PostgreSQL drops the copy when the session ends. */
+/**
+ * Creates a temporary copy of the slot. Reading a transaction advances only the copy. PostgreSQL drops the copy when
+ * the session ends.
+ */
 const copySlotSql = "select from pg_copy_logical_replication_slot($1, 'cfha_feed_skip', true)";
 
 const maxReadMessages = 100;
-/** Only this many bytes of each row are read: the ID is among the first columns, and a row may be several megabytes long. */
+/**
+ * Only this many bytes of each row are read: the ID is among the first columns, and a row may be several megabytes
+ * long.
+ */
 const maxRowBytes = 1000;
 
-// pgoutput message types: I, U, D and T change rows, and R describes a relation. C is the commit; its LSN is the end of the commit record.
+// pgoutput message types: I, U, D and T change rows, and R describes a relation. C is the commit; its LSN is the end of
+// the commit record.
 const transactionSql = `with messages as materialized (
   select row_number() over () as n, chr(get_byte(data, 0)) as kind, lsn, data
   from pg_logical_slot_get_binary_changes('cfha_feed_skip', null, 1, 'proto_version', '1', 'publication_names', $1))
@@ -39,8 +46,8 @@ const transactionSql = `with messages as materialized (
 type SlotReadOptions = { readonly slot: string; readonly publication: string; readonly applied: string };
 
 /**
- * Returns the first transaction after the LSN `applied` that changes published rows; undefined if there is none. The session's role must be
- * a superuser, or have the REPLICATION attribute.
+ * Returns the first transaction after the LSN `applied` that changes published rows; undefined if there is none. The
+ * session's role must be a superuser, or have the REPLICATION attribute.
  */
 export async function readNextTransaction(
   region: Session,
@@ -59,7 +66,10 @@ export async function readNextTransaction(
   }
 }
 
-/** Returns the value as an LSN, which is safe to embed in SQL for the global database. Throws `OperationalError` if the value is no LSN. */
+/**
+ * Returns the value as an LSN, which is safe to embed in SQL for the global database. Throws `OperationalError` if the
+ * value is no LSN.
+ */
 function parseEndLsn(value: unknown): string {
   const lsn = parseLsn(String(value));
   if (lsn === undefined) throw new OperationalError('the region has sent a transaction with an invalid end LSN');

@@ -18,8 +18,9 @@ import { creationComment } from '../../meta/feed/marks.ts';
 import { idSequencesSql } from '../rules/rows/sequences.ts';
 
 // $1: the role with which the global server logs in, $2: the SQL comment on objects that cfha has created.
-// `createLogin` (cfha can create the role $1) is true only for a superuser, for two reasons. Before PostgreSQL 16, only a superuser can
-// create a role with REPLICATION. And only a superuser can turn off the statement logging that would log the role's password verifier.
+// `createLogin` (cfha can create the role $1) is true only for a superuser, for two reasons. Before PostgreSQL 16, only
+// a superuser can create a role with REPLICATION. And only a superuser can turn off the statement logging that would
+// log the role's password verifier.
 const regionFactsSql = `select json_build_object(${systemAndTimelineSql},
  'version', current_setting('server_version_num')::int, 'inRecovery', pg_is_in_recovery(), 'walLevel', current_setting('wal_level'),
  'walLimitBytes', (select nullif(setting::bigint, -1) * 1048576 from pg_settings where name = 'max_slot_wal_keep_size'),
@@ -106,9 +107,10 @@ async function readSequences(session: Session): Promise<RegionFacts['sequences']
 }
 
 /**
- * Tests the row filters: creates the publication and rolls it back. Returns PostgreSQL's error; undefined if the filters are valid. A
- * filter on a column outside the replica identity would make the application’s UPDATE and DELETE statements fail. EXPLAIN of an UPDATE
- * detects such a filter. A real UPDATE, even of no rows, would run the table owner’s triggers with the privileges of cfha’s role.
+ * Tests the row filters: creates the publication and rolls it back. Returns PostgreSQL's error; undefined if the
+ * filters are valid. A filter on a column outside the replica identity would make the application’s UPDATE and DELETE
+ * statements fail. EXPLAIN of an UPDATE detects such a filter. A real UPDATE, even of no rows, would run the table
+ * owner’s triggers with the privileges of cfha’s role.
  */
 async function tryRowFilters(
   session: Session,

@@ -1,4 +1,5 @@
-// Finds why the global server applies no changes of a region: the login fails, a table definition differs, or a change causes an error.
+// Finds why the global server applies no changes of a region: the login fails, a table definition differs, or a change
+// causes an error.
 import * as z from 'zod';
 import { OperationalError } from '../../lib/host/processes/exec.ts';
 import { describeSessionFailure } from '../../lib/postgres/client/failure.ts';
@@ -13,7 +14,10 @@ import { parseFactsRow, tableFactsSchema, tablesSql } from './table-facts.ts';
 
 export type StoppedFeed = { readonly subscription: string; readonly publication: string; readonly region: Login };
 
-/** Returns a cause that stops both changes and copies, if there is one. `global`: a superuser's session in the global database. */
+/**
+ * Returns a cause that stops both changes and copies, if there is one. `global`: a superuser's session in the global
+ * database.
+ */
 export async function findCommonCause(global: Session, feed: StoppedFeed): Promise<StopCause | undefined> {
   const login = await findLoginFailure(global, feed.subscription);
   if (login !== undefined) return { state: 'stopped', reason: login };
@@ -33,17 +37,19 @@ export async function readFreeWorkers(global: Session): Promise<{ canApply: bool
 }
 
 /**
- * Tests whether the global server can log in at the region: creates a subscription and rolls it back. Returns the error; undefined if the
- * login succeeds. PostgreSQL itself reads the connection string, so the password reaches neither cfha nor the log.
+ * Tests whether the global server can log in at the region: creates a subscription and rolls it back. Returns the
+ * error; undefined if the login succeeds. PostgreSQL itself reads the connection string, so the password reaches
+ * neither cfha nor the log.
  */
 async function findLoginFailure(session: Session, name: string): Promise<string | undefined> {
   try {
     await session.query('begin');
-    // The DO block below does not catch a statement timeout. PostgreSQL would log that error's context, which contains the password.
+    // The DO block below does not catch a statement timeout. PostgreSQL would log that error's context, which contains
+    // the password.
     await session.query(disableStatementLoggingSql);
     await session.query("select set_config('cfha.subscription', $1, true)", [name]);
-    // The context of an error inside EXECUTE contains the statement with the password, and would be logged. So the DO block catches the
-    // error, and raises a new error with only the message.
+    // The context of an error inside EXECUTE contains the statement with the password, and would be logged. So the DO
+    // block catches the error, and raises a new error with only the message.
     await session.query(`do $do$ begin execute (select format('create subscription cfha_feed_trial connection %L publication %I '
  'with (slot_name = none, create_slot = false, enabled = false, copy_data = false)', subconninfo, subpublications[1])
  from pg_subscription where subname = current_setting('cfha.subscription') and subdbid = (select oid from pg_database where datname = current_database()));
@@ -82,14 +88,17 @@ async function findFatalSchemaDifference(
 
 const logTailBytes = 262_144;
 
-// The tail of the log may start inside a multibyte character, so the query returns the tail as base64. Without logging_collector the query
-// returns no row.
+// The tail of the log may start inside a multibyte character, so the query returns the tail as base64. Without
+// logging_collector the query returns no row.
 const logTailSql = `select 'pg_' || s.oid as origin,
  encode(pg_read_binary_file(file, greatest((pg_stat_file(file, true)).size - ${logTailBytes}, 0), ${logTailBytes}, true), 'base64') as log
  from pg_subscription s, pg_current_logfile('stderr') file
  where file is not null and subname = $1 and subdbid = (select oid from pg_database where datname = current_database())`;
 
-/** Returns the end of the global server's log, and the name of the subscription's origin. Both are empty if the log cannot be read. */
+/**
+ * Returns the end of the global server's log, and the name of the subscription's origin. Both are empty if the log
+ * cannot be read.
+ */
 export async function readLogTail(global: Session, subscription: string): Promise<{ log: string; origin: string }> {
   const [{ log, origin } = {}] = await global.query(logTailSql, [subscription]);
   if (typeof log !== 'string') return { log: '', origin: '' };

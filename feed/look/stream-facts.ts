@@ -27,7 +27,8 @@ import { parseConnectionTarget } from '../rules/region-identity.ts';
 import type { StandbyFacts } from '../rules/states/failover-readiness.ts';
 import { hasLostTables } from '../rules/states/lost-tables.ts';
 
-// $1: the subscription. pg_stat_subscription_stats exists since PostgreSQL 15, and has the columns confl_* since PostgreSQL 18.
+// $1: the subscription. pg_stat_subscription_stats exists since PostgreSQL 15, and has the columns confl_* since
+// PostgreSQL 18.
 const subscriberFactsSql = (version: number): string => `select json_build_object(
  'isEnabled', subenabled, 'slot', subslotname, 'publications', subpublications, 'record', ${feedRecordSql}, 'timeline', ${timelineSql},
  'hasWorker', exists (select from pg_stat_get_subscription(s.oid) w where w.relid is null and w.pid is not null),
@@ -160,7 +161,9 @@ async function readPublisher(sources: SetupSources, slot: string): Promise<Strea
 
 type RegionSlot = { readonly file: FeedFile; readonly region: RegionSpec; readonly slot: string };
 
-/** Reads the copy of a slot on a standby. The session uses the same database, role and port as on the region's primary. */
+/**
+ * Reads the copy of a slot on a standby. The session uses the same database, role and port as on the region's primary.
+ */
 async function readStandby(
   { file, region, slot }: RegionSlot,
   standby: { name: string; address: string },

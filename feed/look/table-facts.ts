@@ -8,10 +8,15 @@ import { recordOf } from '../../lib/record-schema.ts';
 /** Returns a zod schema that converts SQL null to undefined. */
 export const optional = <T extends z.ZodType>(type: T) => type.nullable().transform((value) => value ?? undefined);
 
-/** The condition that the relation `c` is a table that a feed can cover. PostgreSQL never replicates an unlogged table. */
+/**
+ * The condition that the relation `c` is a table that a feed can cover. PostgreSQL never replicates an unlogged table.
+ */
 export const isFeedTableSql = `c.relnamespace = 'public'::regnamespace and c.relkind in ('r', 'p') and c.relpersistence = 'p'`;
 
-/** Selects the name of the relation `c`. Outside `public`, the name is in SQL's spelling and has its schema, so that namesakes differ. */
+/**
+ * Selects the name of the relation `c`. Outside `public`, the name is in SQL's spelling and has its schema, so that
+ * namesakes differ.
+ */
 export const tableNameSql = `case when c.relnamespace = 'public'::regnamespace then c.relname::text
  else format('%s.%I', c.relnamespace::regnamespace, c.relname) end`;
 

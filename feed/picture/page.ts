@@ -1,5 +1,5 @@
-// Formats the page of `cfha feed status --html`: each region's status, and a chart of the WAL that the global database has not confirmed
-// (the backlog). The chart also marks promotions.
+// Formats the page of `cfha feed status --html`: each region's status, and a chart of the WAL that the global database
+// has not confirmed (the backlog). The chart also marks promotions.
 import { escapeMarkup, formatElement } from '../../lib/markup.ts';
 import { formatSize, kilobyte, megabyte } from '../../lib/units/size.ts';
 import { formatFeedStatus } from '../rules/stream-text.ts';

@@ -1,4 +1,5 @@
-// The backlog samples that a page of `cfha feed status --html` shows. The page itself stores the samples, and each run appends new ones.
+// The backlog samples that a page of `cfha feed status --html` shows. The page itself stores the samples, and each run
+// appends new ones.
 import * as z from 'zod';
 import { parseJson } from '../../lib/json.ts';
 import { limits } from '../../lib/limits.ts';

@@ -1,16 +1,20 @@
-// Searches the global server's log for the error that stops a subscription. PostgreSQL reports the text of this error only in the log.
+// Searches the global server's log for the error that stops a subscription. PostgreSQL reports the text of this error
+// only in the log.
 // https://www.postgresql.org/docs/15/logical-replication-conflicts.html
 import { cleanLine } from '../../lib/host/foreign-text.ts';
 import { parseLsn } from '../../lib/postgres/wal/lsn.ts';
 
-/** How many log lines before a CONTEXT line are searched. The message, the detail and the hint of an error come before that line. */
+/**
+ * How many log lines before a CONTEXT line are searched. The message, the detail and the hint of an error come before
+ * that line.
+ */
 const maxErrorLines = 6;
 
 type OriginProgress = { readonly origin: string; readonly applied: string };
 
 /**
- * Returns the last error of a subscription, with its detail. Returns undefined if there is no error, or if the failed transaction was
- * applied later.
+ * Returns the last error of a subscription, with its detail. Returns undefined if there is no error, or if the failed
+ * transaction was applied later.
  */
 export function findPendingError(log: string, { origin, applied }: OriginProgress): string | undefined {
   const lines = log.split('\n');
@@ -25,8 +29,8 @@ export function findPendingError(log: string, { origin, applied }: OriginProgres
 }
 
 /**
- * Whether the failed transaction is still not applied. The CONTEXT line has the LSN at which that transaction's commit record starts.
- * `applied` is the LSN at the end of the last applied commit record.
+ * Whether the failed transaction is still not applied. The CONTEXT line has the LSN at which that transaction's commit
+ * record starts. `applied` is the LSN at the end of the last applied commit record.
  */
 function isPending(context: string, applied: string): boolean {
   const commit = parseLsn(/finished at (\S+)$/.exec(context)?.[1] ?? '');

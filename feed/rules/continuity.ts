@@ -1,6 +1,6 @@
-// Decides whether the global database has received every change of a region. PostgreSQL continues a subscription with any slot of the right
-// name, and reports nothing if changes are missing. So cfha records in the subscription's SQL comment the region's system identifier and
-// timeline from the time when the slot was created. See docs/decisions/0026.
+// Decides whether the global database has received every change of a region. PostgreSQL continues a subscription with
+// any slot of the right name, and reports nothing if changes are missing. So cfha records in the subscription's SQL
+// comment the region's system identifier and timeline from the time when the slot was created. See docs/decisions/0026.
 import { parseJson } from '../../lib/json.ts';
 import { quoteIdentifier, quoteLiteral } from '../../lib/postgres/sql/quoting.ts';
 import { feedRecordPrefix } from '../../meta/feed/marks.ts';
@@ -9,23 +9,23 @@ import { feedRecordPrefix } from '../../meta/feed/marks.ts';
 export type SystemAndTimeline = { readonly system: string; readonly timeline: number };
 
 /**
- * What cfha stores in a subscription's SQL comment to detect missed changes. `system` and `timeline` are the region's values from the time
- * when the slot was created. While `cfha feed repair` replaces the slot, `timeline` is 0.
+ * What cfha stores in a subscription's SQL comment to detect missed changes. `system` and `timeline` are the region's
+ * values from the time when the slot was created. While `cfha feed repair` replaces the slot, `timeline` is 0.
  */
 export type FeedRecord = SystemAndTimeline & {
   /**
-   * The timeline of the global database when the record was created. Missing if that database has synchronous standbys, because its
-   * failover then loses no rows.
+   * The timeline of the global database when the record was created. Missing if that database has synchronous standbys,
+   * because its failover then loses no rows.
    */
   readonly globalTimeline?: number | undefined;
   /**
-   * False while rows may differ: after a skipped transaction, a new slot or DDL that computes values, and during a repair. Becomes true
-   * again when a repair of all tables has finished.
+   * False while rows may differ: after a skipped transaction, a new slot or DDL that computes values, and during a
+   * repair. Becomes true again when a repair of all tables has finished.
    */
   readonly isCompared: boolean;
   /**
-   * Identifies the last run of `cfha feed skip` or `cfha feed apply-ddl` that has set `isCompared` to false. A repair that started before
-   * that run may have missed the new differences, and so must not set `isCompared` to true.
+   * Identifies the last run of `cfha feed skip` or `cfha feed apply-ddl` that has set `isCompared` to false. A repair
+   * that started before that run may have missed the new differences, and so must not set `isCompared` to true.
    */
   readonly cause?: string | undefined;
   /** The tables that the last repair of all tables could not complete, as a text for the status. */
@@ -52,20 +52,25 @@ export function createFeedRecord(
   return { system: region.system, timeline: region.timeline, globalTimeline, isCompared: true };
 }
 
-/** The facts that show whether the global database has missed changes: the values that cfha recorded earlier, and the current values. */
+/**
+ * The facts that show whether the global database has missed changes: the values that cfha recorded earlier, and the
+ * current values.
+ */
 export type ContinuityFacts = {
   readonly record: FeedRecord | undefined;
   /** `upgrade`: the value of `upgradeSetting`. */
   readonly region: SystemAndTimeline & { readonly upgrade?: string | undefined };
-  /** `isCopiedToStandbys`: the standbys have synchronised copies of the slot, so the slot stays valid after a promotion. */
+  /**
+   * `isCopiedToStandbys`: the standbys have synchronised copies of the slot, so the slot stays valid after a promotion.
+   */
   readonly slot:
     Readonly<{ walStatus: string; isCopiedToStandbys: boolean; otherDatabase?: string | undefined }> | undefined;
   readonly globalTimeline: number;
 };
 
 /**
- * Why the global database may lack rows. `lost`: the feed needs a new slot and a comparison. `incomplete`: the slot is valid, and the rows
- * need a comparison.
+ * Why the global database may lack rows. `lost`: the feed needs a new slot and a comparison. `incomplete`: the slot is
+ * valid, and the rows need a comparison.
  */
 export type MissingRowsCause = { readonly state: 'lost' | 'incomplete'; readonly reason: string };
 
@@ -103,13 +108,17 @@ function findSlotLoss({ record, region, slot }: ContinuityFacts): string | undef
   return `the slot is from timeline ${record.timeline}, and the region was promoted since then`;
 }
 
-/** Returns true if the region was promoted after the `FeedRecord` was created, by `cfha feed init` or by a repair of all tables. */
+/**
+ * Returns true if the region was promoted after the `FeedRecord` was created, by `cfha feed init` or by a repair of all
+ * tables.
+ */
 export const isPromotedSince = (record: FeedRecord | undefined, region: SystemAndTimeline): boolean =>
   record !== undefined && record.timeline !== region.timeline;
 
 /**
- * Returns why only an administrator is allowed to start the repair; undefined if `cfha feed repair --watch` can start it. A repair deletes
- * the rows that the region lacks, so it starts automatically only if the region is evidently the same database as before.
+ * Returns why only an administrator is allowed to start the repair; undefined if `cfha feed repair --watch` can start
+ * it. A repair deletes the rows that the region lacks, so it starts automatically only if the region is evidently the
+ * same database as before.
  */
 export function findAutomaticRepairObstacle(facts: ContinuityFacts, isEnabled: boolean): string | undefined {
   const { record, region } = facts;
@@ -121,7 +130,10 @@ export function findAutomaticRepairObstacle(facts: ContinuityFacts, isEnabled: b
   return describeForeignSlot(facts.slot) ?? findFutileRepair(facts);
 }
 
-/** Returns the server from which `cfha update` has made the region's data; otherwise the region itself. A dump carries a foreign note. */
+/**
+ * Returns the server from which `cfha update` has made the region's data; otherwise the region itself. A dump carries a
+ * foreign note.
+ */
 function findPredecessor(region: ContinuityFacts['region']): SystemAndTimeline {
   const [, successor, system = '', timeline] = /^(\S+) (\S+) (\d+)$/.exec(region.upgrade ?? '') ?? [];
   return successor === region.system ? { system, timeline: Number(timeline) } : region;
@@ -130,7 +142,10 @@ function findPredecessor(region: ContinuityFacts['region']): SystemAndTimeline {
 const describeUnrepaired = (tables: string): string =>
   `the last repair could not complete ${tables}; cfha feed repair prints what to change`;
 
-/** Returns why another repair would read all rows in vain: the last one left some tables, and nothing has happened since. */
+/**
+ * Returns why another repair would read all rows in vain: the last one left some tables, and nothing has happened
+ * since.
+ */
 function findFutileRepair(facts: ContinuityFacts): string | undefined {
   const { record } = facts;
   if (record?.unrepaired === undefined || record.cause !== undefined) return undefined;

@@ -21,8 +21,8 @@ export type CopyProgress = {
 };
 
 /**
- * The states of pg_subscription_rel in which the copy of a table's rows has finished. In `f` and `s`, the table still catches up with the
- * changes made during the copy.
+ * The states of pg_subscription_rel in which the copy of a table's rows has finished. In `f` and `s`, the table still
+ * catches up with the changes made during the copy.
  */
 const copiedStates: readonly (TableState | undefined)[] = ['f', 's', 'r'];
 
@@ -58,7 +58,10 @@ export function sumCopyProgress(all: readonly CopyProgress[]): CopyProgress {
   };
 }
 
-/** Returns the remaining time of the copy in seconds; undefined if nothing was copied since `start`. `ms`: the time since `start`. */
+/**
+ * Returns the remaining time of the copy in seconds; undefined if nothing was copied since `start`. `ms`: the time
+ * since `start`.
+ */
 export function estimateSecondsLeft(
   { bytes, copiedBytes }: CopyProgress,
   start: CopyProgress,
@@ -68,7 +71,10 @@ export function estimateSecondsLeft(
   return rate > 0 ? Math.ceil((bytes - copiedBytes) / rate / 1000) : undefined;
 }
 
-/** Returns how often a copy has started again since a table was last finished. `restarts`: that number at the time of `before`. */
+/**
+ * Returns how often a copy has started again since a table was last finished. `restarts`: that number at the time of
+ * `before`.
+ */
 export function countRestarts(restarts: number, before: CopyProgress, now: CopyProgress): number {
   if (now.copiedTables > before.copiedTables) return 0;
   return now.errors > before.errors || now.copiedBytes < before.copiedBytes ? restarts + 1 : restarts;

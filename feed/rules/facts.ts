@@ -13,7 +13,9 @@ export type Table = {
   readonly required: readonly string[];
   /** The replica identity: the columns by which an UPDATE or a DELETE names its row. Empty if the table has none. */
   readonly identity: readonly string[] | 'full';
-  /** The columns of the replica identity's index, or else of the primary key, or else a numeric `id` that is never null. */
+  /**
+   * The columns of the replica identity's index, or else of the primary key, or else a numeric `id` that is never null.
+   */
   readonly key: readonly string[];
   /** True if the role with which cfha logs in has the rights of the table's owner. */
   readonly isOwned: boolean;
@@ -46,7 +48,10 @@ export type RegionFacts = SystemAndTimeline & {
   readonly walLimitBytes: number | undefined;
   readonly freeSlots: number;
   readonly freeSenders: number;
-  /** Whether the role with which cfha logs in is allowed to create a publication, and to create the role for the global server's login. */
+  /**
+   * Whether the role with which cfha logs in is allowed to create a publication, and to create the role for the global
+   * server's login.
+   */
   readonly may: { readonly publish: boolean; readonly createLogin: boolean };
   /** The role with which the global server logs in at the region; undefined if the role does not exist. */
   readonly login:
@@ -71,7 +76,10 @@ export type Subscription = {
   readonly publications: readonly string[];
   /** True if the region’s slot is synchronised to standbys; undefined before PostgreSQL 17. */
   readonly failover: boolean | undefined;
-  /** With `off` or `local`, the global server confirms a change to the region before the global standbys have that change. */
+  /**
+   * With `off` or `local`, the global server confirms a change to the region before the global standbys have that
+   * change.
+   */
   readonly synchronousCommit: string;
   /** The `FeedRecord` in the subscription's SQL comment; undefined until `cfha feed init` has written it. */
   readonly record: FeedRecord | undefined;
@@ -93,7 +101,10 @@ export type GlobalFacts = {
   readonly subscriptions: readonly Subscription[];
   /** Undefined if the database is not ManageIQ's. */
   readonly manageIq: ManageIqOwner | undefined;
-  /** Unique indexes without an ID or a random column, by table. Rows of two regions conflict if they have the same key in such an index. */
+  /**
+   * Unique indexes without an ID or a random column, by table. Rows of two regions conflict if they have the same key
+   * in such an index.
+   */
   readonly uniqueWithoutId: Readonly<Record<string, readonly string[]>>;
 };
 
@@ -102,11 +113,16 @@ export function findSubscription({ subscriptions }: GlobalFacts, name: string): 
   return subscriptions.find((one) => one.name === name);
 }
 
-/** Returns true if a subscription with this `synchronous_commit` confirms a change before the global standbys have it. */
+/**
+ * Returns true if a subscription with this `synchronous_commit` confirms a change before the global standbys have it.
+ */
 export const confirmsBeforeStandbys = (synchronousCommit: string): boolean =>
   ['off', 'local'].includes(synchronousCommit);
 
-/** The global server's connection to a region. `address`: host, port and database as text. `isVerified`: the certificate is checked. */
+/**
+ * The global server's connection to a region. `address`: host, port and database as text. `isVerified`: the certificate
+ * is checked.
+ */
 export type RegionConnection = { readonly address: string; readonly isVerified: boolean };
 
 /** The possible obstacles to a region's initial copy into the global database: existing rows, or a failing login. */

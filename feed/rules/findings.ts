@@ -192,8 +192,8 @@ function findLoginProblems({ facts, login, hasPassword }: InspectedRegion): read
 }
 
 /**
- * Returns the problems of an existing subscription's slot. A missing or invalidated slot needs `cfha feed repair`. A new slot alone would
- * start at a later LSN, and rows would be missing without any error.
+ * Returns the problems of an existing subscription's slot. A missing or invalidated slot needs `cfha feed repair`. A
+ * new slot alone would start at a later LSN, and rows would be missing without any error.
  */
 function findSlotProblems(
   { facts, name, setup, number }: InspectedRegion,

@@ -17,13 +17,19 @@ export const formatTableWithoutChildren = ({ name, isParent }: Table): string =>
 /** Returns a row filter in parentheses. The filter may end in an SQL comment. */
 export const formatFilter = (filter: string): string => `(${filter}${filter.includes('--') ? '\n' : ''})`;
 
-/** Returns a table in the syntax of CREATE PUBLICATION and ALTER PUBLICATION. ONLY leaves out the tables that inherit from it. */
+/**
+ * Returns a table in the syntax of CREATE PUBLICATION and ALTER PUBLICATION. ONLY leaves out the tables that inherit
+ * from it.
+ */
 export function formatPublishedTable(name: string, { filter, columns }: TablePart = {}): string {
   const list = columns === undefined ? '' : ` (${columns.map((column) => quoteIdentifier(column)).join(', ')})`;
   return `only ${formatTableName(name)}${list}${filter === undefined ? '' : ` where ${formatFilter(filter)}`}`;
 }
 
-/** The publication option that leaves out TRUNCATE. A published TRUNCATE would remove the rows of all regions from the global table. */
+/**
+ * The publication option that leaves out TRUNCATE. A published TRUNCATE would remove the rows of all regions from the
+ * global table.
+ */
 export const publishWithoutTruncateOption = "publish = 'insert, update, delete'";
 
 export function formatPublicationSql({ name, tables }: Selection): string {

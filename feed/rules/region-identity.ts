@@ -1,5 +1,5 @@
-// Checks that the server in the feed file really is the region's primary. `cfha feed repair` deletes from the global database the region's
-// rows that this server lacks. So with a wrong address, a repair would delete valid rows.
+// Checks that the server in the feed file really is the region's primary. `cfha feed repair` deletes from the global
+// database the region's rows that this server lacks. So with a wrong address, a repair would delete valid rows.
 import { formatConninfo, parseConninfoOrEmpty, type Conninfo } from '../../lib/postgres/client/conninfo.ts';
 import type { RegionConnection } from './facts.ts';
 import type { InspectedRegion } from './findings/finding.ts';
@@ -7,8 +7,8 @@ import { findRegionOfId } from './region-ids.ts';
 import { findStatedRows } from './rows/ownership.ts';
 
 /**
- * Returns the host, port and database of a connection string or a URI, and whether it verifies certificates. If the text cannot be parsed,
- * the host is reported as unknown.
+ * Returns the host, port and database of a connection string or a URI, and whether it verifies certificates. If the
+ * text cannot be parsed, the host is reported as unknown.
  */
 export function parseConnectionTarget(conninfo: string): RegionConnection {
   const pairs: Conninfo = {
@@ -21,7 +21,10 @@ export function parseConnectionTarget(conninfo: string): RegionConnection {
   return { address: `${hostaddr} port ${port}, database ${dbname}`, isVerified: sslmode.startsWith('verify-') };
 }
 
-/** Returns a subscription's connection string with the host, port and database of `wanted`. The login and the other options stay. */
+/**
+ * Returns a subscription's connection string with the host, port and database of `wanted`. The login and the other
+ * options stay.
+ */
 export function replaceAddress(present: string, wanted: string): string {
   if (parseConnectionTarget(present).address === parseConnectionTarget(wanted).address) return present;
   const isAddress = ([key]: readonly [string, string]): boolean => ['host', 'hostaddr', 'port', 'dbname'].includes(key);

@@ -1,6 +1,9 @@
-// Maps row IDs to regions. ManageIQ gives each region its own range of IDs, so that rows of several regions fit into one table.
+// Maps row IDs to regions. ManageIQ gives each region its own range of IDs, so that rows of several regions fit into
+// one table.
 
-/** The first ID of a region is the region's number times this factor. ManageIQ calls it `DEFAULT_RAILS_SEQUENCE_FACTOR`. */
+/**
+ * The first ID of a region is the region's number times this factor. ManageIQ calls it `DEFAULT_RAILS_SEQUENCE_FACTOR`.
+ */
 export const idsPerRegion = 1_000_000_000_000;
 
 /** The last region whose IDs all fit into a bigint. */

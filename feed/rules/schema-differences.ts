@@ -1,4 +1,5 @@
-// Compares the table definitions of a region with those of the global database. Logical replication sends rows, but no DDL.
+// Compares the table definitions of a region with those of the global database. Logical replication sends rows, but no
+// DDL.
 import { getOwn } from '../../lib/own-property.ts';
 import type { Table } from './facts.ts';
 
@@ -10,8 +11,8 @@ export type SchemaDifference = {
 };
 
 /**
- * Returns the differences between the table definitions. Columns are compared by name, as PostgreSQL does when it applies a row, so the
- * column order does not matter.
+ * Returns the differences between the table definitions. Columns are compared by name, as PostgreSQL does when it
+ * applies a row, so the column order does not matter.
  */
 export function findSchemaDifferences(region: readonly Table[], global: readonly Table[]): readonly SchemaDifference[] {
   const others = new Map(global.map((table) => [table.name, table]));

@@ -37,7 +37,9 @@ export function formatBacklog({ backlogBytes, backlogSeconds, backlogTransaction
   return `${formatSize(backlogBytes)}${age}${backlogTransactions === 0 ? '' : `, at most ${backlogTransactions} transactions`}`;
 }
 
-/** Returns how much WAL the region retains for the global database, and the time until the slot would reach its limit. */
+/**
+ * Returns how much WAL the region retains for the global database, and the time until the slot would reach its limit.
+ */
 export function formatRetention({ retainedBytes, walLimitBytes, secondsToLimit }: FeedStatus): string {
   if (retainedBytes === undefined) return 'not known';
   const limit =
@@ -57,9 +59,9 @@ function formatDuration(seconds: number): string {
 export type WalPositions = { readonly written: number; readonly confirmed: number };
 
 /**
- * Returns a status line in the format that CloudForms writes to its application log, evm.log. The three numbers are bytes of WAL: the
- * backlog, and the WAL written and confirmed since the previous line. In CloudForms' own lines, the same three fields count rows, not
- * bytes.
+ * Returns a status line in the format that CloudForms writes to its application log, evm.log. The three numbers are
+ * bytes of WAL: the backlog, and the WAL written and confirmed since the previous line. In CloudForms' own lines, the
+ * same three fields count rows, not bytes.
  */
 export function formatReplicationStatus(last: WalPositions, now: WalPositions): string {
   const count = (bytes: number) => Math.max(0, bytes);
@@ -67,8 +69,8 @@ export function formatReplicationStatus(last: WalPositions, now: WalPositions): 
 }
 
 /**
- * Returns the time until the slot is lost if the backlog keeps growing by `grownBytes` every `seconds`. Returns '' if the backlog has not
- * grown, or the slot has no limit.
+ * Returns the time until the slot is lost if the backlog keeps growing by `grownBytes` every `seconds`. Returns '' if
+ * the backlog has not grown, or the slot has no limit.
  */
 export function formatTimeUntilSlotLoss(grownBytes: number, seconds: number, safeBytes: number | undefined): string {
   if (safeBytes === undefined || grownBytes <= 0) return '';

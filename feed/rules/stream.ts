@@ -47,7 +47,9 @@ export type PublisherFacts = SystemAndTimeline & {
   /** True if the region has a slot for the initial copy of a table. */
   readonly hasCopySlot: boolean;
   readonly walLimitBytes: number | undefined;
-  /** The average rate at which the region has written WAL since the statistics were reset; undefined before PostgreSQL 14. */
+  /**
+   * The average rate at which the region has written WAL since the statistics were reset; undefined before PostgreSQL 14.
+   */
   readonly walBytesPerSecond: number | undefined;
   readonly standbys: readonly StandbyFacts[];
 };
@@ -60,15 +62,18 @@ export type PublisherSlot = {
   /** The slot's database, if the feed file names another one. */
   readonly otherDatabase?: string | undefined;
   /**
-   * The number of transactions in the backlog. The number is the age of the slot's catalog_xmin. PostgreSQL advances that value only every
-   * 15 seconds, so the number is an upper bound.
+   * The number of transactions in the backlog. The number is the age of the slot's catalog_xmin. PostgreSQL advances
+   * that value only every 15 seconds, so the number is an upper bound.
    */
   readonly backlogTransactions: number | undefined;
   /** The region's current WAL write position, as a number of bytes. */
   readonly writtenBytes: number;
   /** WAL that the global server has not confirmed. */
   readonly backlogBytes: number;
-  /** The age of the backlog: the WAL sender's replay_lag, or the time since the slot became inactive; undefined if neither is known. */
+  /**
+   * The age of the backlog: the WAL sender's replay_lag, or the time since the slot became inactive; undefined if
+   * neither is known.
+   */
   readonly backlogSeconds: number | undefined;
   readonly retainedBytes: number;
   /** The bytes of WAL that the region can still write before the slot is lost; undefined without a limit. */
@@ -76,8 +81,8 @@ export type PublisherSlot = {
 };
 
 /**
- * `lost`: the feed needs a new slot. `incomplete`: the slot works, but rows may differ. `absent`: there is no subscription. `unknown`: the
- * region cannot be read.
+ * `lost`: the feed needs a new slot. `incomplete`: the slot works, but rows may differ. `absent`: there is no
+ * subscription. `unknown`: the region cannot be read.
  */
 export type FeedState =
   'streaming' | 'copying' | 'paused' | StopCause['state'] | 'lost' | 'incomplete' | 'absent' | 'unknown';
@@ -95,7 +100,10 @@ export type FeedStatus = {
   readonly backlogTransactions: number | undefined;
   readonly retainedBytes: number | undefined;
   readonly walLimitBytes: number | undefined;
-  /** Seconds until the slot would be lost if the global database stopped receiving, at the region's average WAL write rate. */
+  /**
+   * Seconds until the slot would be lost if the global database stopped receiving, at the region's average WAL write
+   * rate.
+   */
   readonly secondsToLimit: number | undefined;
   readonly failover: FailoverReadiness;
   readonly differences: readonly SetupDifference[];
@@ -218,8 +226,9 @@ function judgeMissingRows(region: number, subscriber: SubscriberFacts, publisher
 }
 
 /**
- * Returns the feed state `lost` if the slot of a table's initial copy was lost in a promotion. A table in the state `f` of
- * pg_subscription_rel (copy finished) catches up through a separate slot. Without that slot, the table's worker fails at every retry.
+ * Returns the feed state `lost` if the slot of a table's initial copy was lost in a promotion. A table in the state `f`
+ * of pg_subscription_rel (copy finished) catches up through a separate slot. Without that slot, the table's worker
+ * fails at every retry.
  */
 function findLostCopySlot(
   { tables, errors = 1, record }: SubscriberFacts,
@@ -277,8 +286,8 @@ function estimateSecondsToLimit({ slot, walBytesPerSecond: rate = 0 }: Publisher
 }
 
 /**
- * Returns the exit code of `cfha feed status`. 0: healthy; 3: all feeds stream or copy, but a failover would stop a feed; 4: a feed neither
- * streams nor copies.
+ * Returns the exit code of `cfha feed status`. 0: healthy; 3: all feeds stream or copy, but a failover would stop a
+ * feed; 4: a feed neither streams nor copies.
  */
 export function selectExitCode(feeds: readonly FeedStatus[]): 0 | 3 | 4 {
   if (feeds.some(({ state }) => state !== 'streaming' && state !== 'copying')) return 4;

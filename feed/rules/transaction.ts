@@ -1,8 +1,10 @@
-// Parses the messages in which a region sends a transaction. The format is that of the plugin pgoutput, protocol version 1.
+// Parses the messages in which a region sends a transaction. The format is that of the plugin pgoutput, protocol
+// version 1.
 // https://www.postgresql.org/docs/current/protocol-logicalrep-message-formats.html
 
 /**
- * A pgoutput message. `content`: the bytes in hexadecimal; the first byte is the type, also given as `kind`. A long row may be truncated.
+ * A pgoutput message. `content`: the bytes in hexadecimal; the first byte is the type, also given as `kind`. A long row
+ * may be truncated.
  */
 export type Message = { readonly kind: string; readonly content: string };
 

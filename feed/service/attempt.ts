@@ -23,7 +23,10 @@ type Setback = { readonly reason: string; readonly holds: (gap: Gap) => boolean 
 
 const unfinishedRetryMs = 3_600_000;
 
-/** A failover can interrupt a repair or two. An error that stays must not make the servers read all rows again and again. */
+/**
+ * A failover can interrupt a repair or two. An error that stays must not make the servers read all rows again and
+ * again.
+ */
 const calculateRetryMs = (errors: number): number =>
   errors < 3 ? 0 : Math.min(10_000 * 2 ** (errors - 3), unfinishedRetryMs);
 
@@ -33,8 +36,8 @@ function postponeRepair(reason: string, ms: number): Setback {
 }
 
 /**
- * Returns a function that plays one round, and throws `OperationalError` if the feed cannot be checked or repaired. `file` must contain
- * exactly one region.
+ * Returns a function that plays one round, and throws `OperationalError` if the feed cannot be checked or repaired.
+ * `file` must contain exactly one region.
  */
 export function createRepairAttempt(
   file: FeedFile,
@@ -69,7 +72,10 @@ async function isOwnStandby({ spec }: FeedFile, global: Session): Promise<boolea
   return row?.['standby'] === true;
 }
 
-/** Returns why rows may be missing. Throws `OperationalError` if the region cannot be read, or the repair needs an administrator. */
+/**
+ * Returns why rows may be missing. Throws `OperationalError` if the region cannot be read, or the repair needs an
+ * administrator.
+ */
 async function findGap(file: FeedFile): Promise<Gap | undefined> {
   const [stream] = await readStreamFacts(file);
   if (stream?.subscriber === undefined) return undefined;

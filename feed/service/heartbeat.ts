@@ -13,7 +13,9 @@ import { announceRegions } from './locks.ts';
 /** By region: why the last check or repair has failed. */
 export type RegionProblems = ReadonlyMap<number, string>;
 
-/** Returns a function that writes the state file. That function throws `OperationalError` if the file cannot be written. */
+/**
+ * Returns a function that writes the state file. That function throws `OperationalError` if the file cannot be written.
+ */
 export function createStateWriter(path: string, problems: RegionProblems): () => Promise<number> {
   const startedMs = monotonicMs();
   return () => {

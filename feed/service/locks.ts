@@ -1,5 +1,5 @@
-// The advisory locks in the global database by which repair services find each other. The second key of each lock is a region's number.
-// A lock ends with its session, so a lost host leaves nothing behind.
+// The advisory locks in the global database by which repair services find each other. The second key of each lock is a
+// region's number. A lock ends with its session, so a lost host leaves nothing behind.
 import type { Session } from '../../lib/postgres/client/session.ts';
 import { maxFeedHeartbeatAgeMs } from '../../meta/feed/service.ts';
 import { repairLockKey } from '../look/comparison.ts';
@@ -13,7 +13,10 @@ const formatHoldersSql = (key: number): string => `select pid, objid from pg_loc
  where locktype = 'advisory' and granted and classid = ${key} and objsubid = 2
  and database = (select oid from pg_database where datname = current_database())`;
 
-/** Returns false if another service has the turn, or an administrator repairs the region. The turn ends with the session. */
+/**
+ * Returns false if another service has the turn, or an administrator repairs the region. The turn ends with the
+ * session.
+ */
 export async function takeTurn(global: Session, region: number): Promise<boolean> {
   const [row] = await global.query(
     `select pg_try_advisory_lock(${turnKey}, $1::int) and not exists (${formatHoldersSql(repairLockKey)} and objid = $1::int) as taken`,

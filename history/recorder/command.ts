@@ -1,6 +1,6 @@
-// The recorder: `cfha status --record`, which runs as cfha-status.service. The recorder writes the region's status into a file for the HTTP
-// endpoint, saves the history and notifies a monitoring system. Each task has a loop of its own, so a slow task
-// delays no other task. Pacemaker waits for none of these tasks. See docs/decisions/0025.
+// The recorder: `cfha status --record`, which runs as cfha-status.service. The recorder writes the region's status into
+// a file for the HTTP endpoint, saves the history and notifies a monitoring system. Each task has a loop of its own, so
+// a slow task delays no other task. Pacemaker waits for none of these tasks. See docs/decisions/0025.
 import { hostname } from 'node:os';
 import { monotonicMs, timeOfDayMs } from '../../lib/host/clock.ts';
 import { isDirectory, replaceFile } from '../../lib/host/files/disk.ts';
@@ -31,18 +31,18 @@ import { readTimelineEnds, readOwnHistory, retentionMs, type HistorySource } fro
 import { buildRegionState, type RegionState } from '../../status/report/region-state.ts';
 
 /**
- * The interval between two runs of each of the recorder's tasks. A shorter interval would gain little: most values in the status come from
- * the agent's monitor, which runs every three seconds.
+ * The interval between two runs of each of the recorder's tasks. A shorter interval would gain little: most values in
+ * the status come from the agent's monitor, which runs every three seconds.
  */
 const intervalMs = 5000;
 /**
- * The interval between two status updates while clients cannot write. The interval is shorter than `intervalMs`, because the status changes
- * faster during a failover.
+ * The interval between two status updates while clients cannot write. The interval is shorter than `intervalMs`,
+ * because the status changes faster during a failover.
  */
 const outageIntervalMs = 1000;
 /**
- * The time limit for publishing this node's problem codes in its node attribute. Other nodes read that attribute to report problems that
- * only this node can detect. A failed write is repeated at the next status update.
+ * The time limit for publishing this node's problem codes in its node attribute. Other nodes read that attribute to
+ * report problems that only this node can detect. A failed write is repeated at the next status update.
  */
 const publishTimeoutMs = 2000;
 const hourMs = 3_600_000;
@@ -53,11 +53,17 @@ const maxRecordedEvents = 50;
 type Observation = HistorySource & {
   readonly region: RegionRecord;
   readonly status: RegionState['status'];
-  /** The command that publishes this node's problem codes to the other nodes; undefined if the published codes are current. */
+  /**
+   * The command that publishes this node's problem codes to the other nodes; undefined if the published codes are
+   * current.
+   */
   readonly report: Argv | undefined;
 };
 
-/** The state that the tasks of the recorder share. `present`: the last poll of the region, or why it failed. `entries`: the history. */
+/**
+ * The state that the tasks of the recorder share. `present`: the last poll of the region, or why it failed. `entries`:
+ * the history.
+ */
 type RecorderState = {
   present: Observation | { readonly problem: string };
   entries: readonly HistoryEntry[];
@@ -65,8 +71,8 @@ type RecorderState = {
 };
 
 /**
- * Runs until a signal ends the process. Exit code 0: ended by a signal; 1: not run as root, or the directory of the status record is
- * missing.
+ * Runs until a signal ends the process. Exit code 0: ended by a signal; 1: not run as root, or the directory of the
+ * status record is missing.
  */
 export async function recordStatusCommand(resource: string | undefined, { out, err }: Output): Promise<0 | 1> {
   if (getOwnIdentity().uid !== 0 || !isDirectory(statusRecordDirectory)) {
@@ -127,7 +133,8 @@ function writeStatusRecord({ present, entries, timelines }: RecorderState, at: n
 }
 
 /**
- * Returns the input for the notifications. The primary's node reports region-wide problems; without a primary, the first online node does.
+ * Returns the input for the notifications. The primary's node reports region-wide problems; without a primary, the
+ * first online node does.
  */
 function buildEventFacts({ present, entries }: RecorderState): EventFacts {
   const common = { entries, nowMs: timeOfDayMs() };
@@ -153,8 +160,8 @@ function buildEventFacts({ present, entries }: RecorderState): EventFacts {
 }
 
 /**
- * Returns the task that updates the saved history from this node's logs. The task runs each hour, and after each change of the nodes'
- * state. Shortly after such a change the task runs again, to read lines that were logged late.
+ * Returns the task that updates the saved history from this node's logs. The task runs each hour, and after each change
+ * of the nodes' state. Shortly after such a change the task runs again, to read lines that were logged late.
  */
 function createHistoryTask(recorderState: RecorderState, exec: Exec): () => Promise<void> {
   let last = { state: '', readMs: timeOfDayMs() - retentionMs, dueMs: 0 };

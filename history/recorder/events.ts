@@ -1,5 +1,5 @@
-// Decides which events (notifications for a monitoring system) a node sends. Each entry of the history causes one event. A lasting problem
-// causes one event, and another when the problem is solved. Pure.
+// Decides which events (notifications for a monitoring system) a node sends. Each entry of the history causes one
+// event. A lasting problem causes one event, and another when the problem is solved. Pure.
 import { getOwn } from '../../lib/own-property.ts';
 import { isSameNode } from '../../lib/pacemaker/node-name.ts';
 import { listStatusCodes } from '../../meta/status/codes.ts';
@@ -50,8 +50,8 @@ export type EventFacts = {
 };
 
 /**
- * The event `problem` is sent when a problem has lasted this long, and `solved` when the problem has been absent this long. So a flapping
- * problem causes only one `problem` event.
+ * The event `problem` is sent when a problem has lasted this long, and `solved` when the problem has been absent this
+ * long. So a flapping problem causes only one `problem` event.
  */
 const debounceMs = 30_000;
 /** Older entries of the history cause no event. */
@@ -96,8 +96,9 @@ export function findEvents(
 }
 
 /**
- * True if this node is responsible for sending the history entry, and no later log line will change the entry. A fencing is sent only after
- * a minute. If a promotion follows, the fencing becomes a part of the failover entry and gets no event of its own.
+ * True if this node is responsible for sending the history entry, and no later log line will change the entry. A
+ * fencing is sent only after a minute. If a promotion follows, the fencing becomes a part of the failover entry and
+ * gets no event of its own.
  */
 function isReadyToSendHere({ kind, node, cause, phases, atMs }: HistoryEntry, facts: EventFacts): boolean {
   const last = phases.at(-1);
@@ -129,7 +130,8 @@ function adviseOnEntry({ kind, code = '' }: HistoryEntry): string | null {
 type TrackingResult = { readonly problem?: TrackedProblem; readonly event?: RegionEvent };
 
 /**
- * Returns the `problem` event if the problem has lasted `debounceMs` and this node must send the event. Also returns the state to track.
+ * Returns the `problem` event if the problem has lasted `debounceMs` and this node must send the event. Also returns
+ * the state to track.
  */
 function trackPresentProblem(found: TrackedProblem, { node, nowMs, reporter = '' }: EventFacts): TrackingResult {
   const problem = { ...found, goneMs: undefined };
@@ -138,10 +140,14 @@ function trackPresentProblem(found: TrackedProblem, { node, nowMs, reporter = ''
   return { problem: { ...problem, isSent: true }, event: createProblemEvent('problem', problem, problem.sinceMs) };
 }
 
-/** Returns the `solved` event if a reported problem has been absent for `debounceMs`. Until then, returns the state to track. */
+/**
+ * Returns the `solved` event if a reported problem has been absent for `debounceMs`. Until then, returns the state to
+ * track.
+ */
 function trackAbsentProblem(problem: TrackedProblem, { nowMs, reporter, isServerSilent }: EventFacts): TrackingResult {
   if (!problem.isSent) return {};
-  // While the cluster or PostgreSQL does not answer, a problem might exist without being detected. So the problem does not count as solved.
+  // While the cluster or PostgreSQL does not answer, a problem might exist without being detected. So the problem does
+  // not count as solved.
   if (reporter === undefined || (isServerSilent === true && nodeLocalProblemCodes.includes(problem.code)))
     return { problem };
   const { goneMs = nowMs } = problem;

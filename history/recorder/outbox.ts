@@ -1,6 +1,6 @@
-// Delivers events (notifications about failovers and problems) to the command or the URL in `monitoring.events` of the region file. Events
-// arrive at least once, and in their order. An event stays in a file until its receiver has accepted it, so it survives a fencing of this
-// node.
+// Delivers events (notifications about failovers and problems) to the command or the URL in `monitoring.events` of the
+// region file. Events arrive at least once, and in their order. An event stays in a file until its receiver has
+// accepted it, so it survives a fencing of this node.
 import * as z from 'zod';
 import { describeProgramExit } from '../../agent/act/outcome.ts';
 import { monotonicMs, timeOfDayMs } from '../../lib/host/clock.ts';

@@ -30,8 +30,8 @@ import { writeJsonIfChanged } from '../../lib/host/files/json-files.ts';
 /** How long the saved log lines are retained: one year. */
 export const retentionMs = 366 * 86_400_000;
 /**
- * A repeated message of the agent is saved once in this interval. The agent logs a refusal, such as a refused promotion, again at each
- * monitor.
+ * A repeated message of the agent is saved once in this interval. The agent logs a refusal, such as a refused
+ * promotion, again at each monitor.
  */
 const repetitionWindowMs = 300_000;
 
@@ -52,7 +52,9 @@ async function readOwnRecords(sinceMs: number, exec: Exec): Promise<NodeRecords>
 
 const maxExcerptLines = 300;
 
-/** Returns the last lines since `sinceMs` that the history needs. Throws `OperationalError` if the logs cannot be read. */
+/**
+ * Returns the last lines since `sinceMs` that the history needs. Throws `OperationalError` if the logs cannot be read.
+ */
 export async function readOwnExcerpt(
   { resource, vip }: View,
   sinceMs: number,
@@ -62,7 +64,10 @@ export async function readOwnExcerpt(
   return selectHistoryLines(lines, { resource, vip: vip?.id }, timeOfDayMs()).slice(-maxExcerptLines);
 }
 
-/** Reads the saved lines, and the lines that were logged since `sinceMs`. Throws `OperationalError` if the logs cannot be read. */
+/**
+ * Reads the saved lines, and the lines that were logged since `sinceMs`. Throws `OperationalError` if the logs cannot
+ * be read.
+ */
 export async function readOwnHistory(source: HistorySource, sinceMs: number, exec: Exec): Promise<OwnHistory> {
   const { view, node } = source;
   const records = await readOwnRecords(sinceMs, exec);
@@ -72,8 +77,8 @@ export async function readOwnHistory(source: HistorySource, sinceMs: number, exe
     lines.map((line) => ({ ...line, node })),
     resources,
   );
-  // The promotion of the present primary might be older than the logs. In that case a line with the primary's name is saved, because the
-  // history entry of the next failover needs that name.
+  // The promotion of the present primary might be older than the logs. In that case a line with the primary's name is
+  // saved, because the history entry of the next failover needs that name.
   const primary = events.some(({ kind }) => kind === 'promoted' || kind === 'found primary')
     ? undefined
     : findPrimaryNode(view);
@@ -83,8 +88,9 @@ export async function readOwnHistory(source: HistorySource, sinceMs: number, exe
 }
 
 /**
- * Returns a log line with the time of the last replayed commit. A promoted server reports the time of the last commit that it replayed as a
- * standby, until it is restarted. That commit is the last one that it received from the former primary.
+ * Returns a log line with the time of the last replayed commit. A promoted server reports the time of the last commit
+ * that it replayed as a standby, until it is restarted. That commit is the last one that it received from the former
+ * primary.
  */
 function listLastCommitLines({ state }: HistorySource): readonly ClusterLogLine[] {
   const time = state?.inRecovery === false ? state.wal.replayedAt : undefined;
@@ -119,8 +125,8 @@ export function selectHistoryLines(
 }
 
 /**
- * Returns the LSN and the time at which each of the last hundred timelines ended; undefined if the server does not answer. The time of each
- * end is the modification time of the next timeline's history file on this node.
+ * Returns the LSN and the time at which each of the last hundred timelines ended; undefined if the server does not
+ * answer. The time of each end is the modification time of the next timeline's history file on this node.
  */
 export async function readTimelineEnds(
   { view, state }: HistorySource,

@@ -29,7 +29,9 @@ function buildSiteEventFacts(record: SiteRecord, node: string): EventFacts {
 
 const namesSchema = z.object({ pair: z.string().optional() });
 
-/** Returns the task that finds and delivers the events. It does nothing unless a sites file has the key `monitoring`. */
+/**
+ * Returns the task that finds and delivers the events. It does nothing unless a sites file has the key `monitoring`.
+ */
 export function createSiteEventTask(log: (line: string) => void): (node: string) => Promise<void> {
   let outbox: Outbox | undefined;
   return async (node) => {

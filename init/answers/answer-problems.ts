@@ -30,7 +30,9 @@ function findTypingProblems({ options, machines }: Answers): readonly string[] {
   return [...findPairProblems(options), ...findQuoteProblems(machines), ...(hasLoneWord ? [hint] : [])];
 }
 
-/** Returns a line for each answer that the region file's schema refuses: the key, the given value and the expected one. */
+/**
+ * Returns a line for each answer that the region file's schema refuses: the key, the given value and the expected one.
+ */
 function findInvalidAnswers(file: unknown): readonly string[] {
   const read = regionFileSchema.safeParse(file);
   return listSchemaProblems(read, file).map(formatProblem);
@@ -69,7 +71,10 @@ export function findAnswerProblems(name: keyof Answers, answer: string, earlier:
   ];
 }
 
-/** Returns why `cfha bootstrap` would refuse the file of these answers. Only the first kind of problem counts, as it causes the others. */
+/**
+ * Returns why `cfha bootstrap` would refuse the file of these answers. Only the first kind of problem counts, as it
+ * causes the others.
+ */
 export function findFileProblems(answers: Answers, file: unknown): readonly string[] {
   const kinds = [
     findTypingProblems(answers),

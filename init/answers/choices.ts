@@ -1,4 +1,5 @@
-// The optional questions of `cfha init`, which make a region fit for production, and the keys that follow from their answers.
+// The optional questions of `cfha init`, which make a region fit for production, and the keys that follow from their
+// answers.
 import { parsePairs, splitWords, type buildRegionFile, type Question } from './questions.ts';
 
 export type Choice = Question & {

@@ -1,7 +1,9 @@
 // Builds the key `fencing` of a new region file, in the form that the shape of its fence agent needs.
 import { findShape } from '../../lib/pacemaker/fencing/power/shape.ts';
 
-/** `machines`: each node with its machine, its outlet or the address of its board. `NAME@ADDRESS` names the device too. */
+/**
+ * `machines`: each node with its machine, its outlet or the address of its board. `NAME@ADDRESS` names the device too.
+ */
 export type FenceAnswers = Readonly<{
   agent: string;
   options: Readonly<Record<string, string>>;

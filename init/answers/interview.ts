@@ -61,8 +61,8 @@ type CheckedQuestion = Question & { readonly findProblems: (answer: string) => r
 const maxAttempts = 3;
 
 /**
- * Asks up to `maxAttempts` times until the answer is valid, so that a typing error does not discard the other answers. Returns the last
- * answer; undefined without a terminal, and at the end of the input.
+ * Asks up to `maxAttempts` times until the answer is valid, so that a typing error does not discard the other answers.
+ * Returns the last answer; undefined without a terminal, and at the end of the input.
  */
 async function askQuestion(
   question: CheckedQuestion,

@@ -2,7 +2,10 @@
 import { findShape, type Shape } from '../../lib/pacemaker/fencing/power/shape.ts';
 import { buildFencing, watchdogAnswer, type FenceAnswers } from './fencing.ts';
 
-/** A question of `cfha init`. A flag on the command line can replace the typed answer. Blanks or commas separate several values. */
+/**
+ * A question of `cfha init`. A flag on the command line can replace the typed answer. Blanks or commas separate several
+ * values.
+ */
 export type Question = {
   readonly flag: string;
   readonly asks: string;

@@ -1,5 +1,5 @@
-// The change that this process makes. A process runs one command: the command line opens the change, and ends it with the exit code.
-// `lockNodes` adds nodes to the change, and `performChange` begins it after the consent.
+// The change that this process makes. A process runs one command: the command line opens the change, and ends it with
+// the exit code. `lockNodes` adds nodes to the change, and `performChange` begins it after the consent.
 import type { Argv } from '../host/processes/exec.ts';
 import type { LockHolderStartResult, LockRefusal } from '../host/processes/long-running.ts';
 import type { ChangeDetails, ChangeStep } from './entry.ts';
@@ -22,7 +22,9 @@ export type CurrentChange = Readonly<{
   getLockOwner: () => string | undefined;
   /** Keeps a connection open for the outcome. */
   closeAtEnd: (close: () => Promise<void>) => void;
-  /** For an exclusive command on a node. Both describe the change that is in its way, if any; `claim` takes the lock. */
+  /**
+   * For an exclusive command on a node. Both describe the change that is in its way, if any; `claim` takes the lock.
+   */
   findConflict?: () => Promise<string | undefined>;
   claim?: () => Promise<string | undefined>;
   /** Enters the change into the record of each locked node. The first summary stays. */

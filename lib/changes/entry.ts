@@ -1,4 +1,5 @@
-// One change of a region, as its record has it. Nodes of different versions exchange these objects, so only add optional keys. Pure.
+// One change of a region, as its record has it. Nodes of different versions exchange these objects, so only add
+// optional keys. Pure.
 import * as z from 'zod';
 
 /** A key without `before` is new, and one without `after` was removed. A secret has neither. */

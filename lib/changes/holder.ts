@@ -1,21 +1,26 @@
-// The program that stands for a change on one node. It holds the lock, shows the present step, and writes the record. Its input is a pipe
-// from the command, so it lives exactly as long as the command does, however slow that is.
+// The program that stands for a change on one node. It holds the lock, shows the present step, and writes the record.
+// Its input is a pipe from the command, so it lives exactly as long as the command does, however slow that is.
 import { regionLockFile, regionLockHolderFile, recordFolder } from './marks.ts';
 import type { Argv } from '../host/processes/exec.ts';
 import type { RecordItem } from './entry.ts';
 import { parseItems } from './record.ts';
 import { printItemsScript, storeFunction } from './store.ts';
 
-/** Has a file for each holder, named by the change's id: the holder's pid in the first line, and the work in the second. */
+/**
+ * Has a file for each holder, named by the change's id: the holder's pid in the first line, and the work in the second.
+ */
 export const workFolder = '/run/cfha-work';
 
-/** The private node attribute with the ids in that folder. It shows the end of a change before the watcher's next measurement. */
+/**
+ * The private node attribute with the ids in that folder. It shows the end of a change before the watcher's next
+ * measurement.
+ */
 export const workAttribute = 'cfha-work';
 
 export const lockedCode = 75;
 
-// Any user who can open the lock file could take the lock, so chmod corrects the mode that an earlier version of cfha has left.
-// After a cut connection, the former holder of the same change may still wait for input.
+// Any user who can open the lock file could take the lock, so chmod corrects the mode that an earlier version of cfha
+// has left. After a cut connection, the former holder of the same change may still wait for input.
 // sshd notices that its client is gone only when it sends something, so a line is printed every few seconds.
 export const holderScript = `umask 077
 holder=$2 record=${recordFolder} work=${workFolder}/$1 pulse=
@@ -67,7 +72,10 @@ export function holderArgv(id: string, holder: string, isRemote: boolean): Argv 
   return ['sh', '-c', holderScript, 'cfha-change', id, holder, isRemote ? '5' : ''];
 }
 
-/** Ends as a holder does if the lock is taken. The test takes a free lock for a moment, so it runs only if a holder is recorded. */
+/**
+ * Ends as a holder does if the lock is taken. The test takes a free lock for a moment, so it runs only if a holder is
+ * recorded.
+ */
 export const testLockArgv: Argv = [
   'sh',
   '-c',

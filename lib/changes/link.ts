@@ -11,7 +11,9 @@ export type Link = Readonly<{
   /** The node's copy of the record. */
   listItems: () => readonly RecordItem[];
   readClockMs: () => number;
-  /** Shows the work, and makes `items` the node's copy. Returns false unless the node has confirmed all writes so far. */
+  /**
+   * Shows the work, and makes `items` the node's copy. Returns false unless the node has confirmed all writes so far.
+   */
   send: (work: Work, items: readonly RecordItem[] | undefined) => Promise<boolean>;
   /** Starts a holder, if the last one is gone. */
   revive: () => Promise<void>;

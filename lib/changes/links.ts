@@ -1,4 +1,5 @@
-// The nodes of a change. Only a lock is waited for without a limit, so that no hanging disk or node delays a repair for long.
+// The nodes of a change. Only a lock is waited for without a limit, so that no hanging disk or node delays a repair for
+// long.
 import { waitAtMost } from '../host/clock.ts';
 import type { Argv } from '../host/processes/exec.ts';
 import type { HoldingHosts, NodeRefusal } from './current.ts';

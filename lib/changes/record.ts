@@ -1,4 +1,5 @@
-// The record of a region: a set of items, of which each node has a copy. Copies merge to the same result in any order. Pure.
+// The record of a region: a set of items, of which each node has a copy. Copies merge to the same result in any order.
+// Pure.
 import { parseJson } from '../json.ts';
 import { isLossItem } from '../loss/item.ts';
 import { entrySchema, itemSchema, type ChangeEntry, type RecordItem } from './entry.ts';
@@ -22,7 +23,9 @@ const quotas: readonly (readonly [
 /** The name of an item's file. A file never changes, so two writers cannot undo each other's work. */
 export const nameItem = ({ id, revision }: RecordItem): string => `${id}.${revision}.json`;
 
-/** Returns one line. JSON leaves Unicode's line and paragraph separators as they are, but readline ends a line there. */
+/**
+ * Returns one line. JSON leaves Unicode's line and paragraph separators as they are, but readline ends a line there.
+ */
 export const formatItem = (item: RecordItem): string =>
   JSON.stringify(item).replaceAll('\u2028', '\\u2028').replaceAll('\u2029', '\\u2029');
 

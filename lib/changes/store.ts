@@ -5,13 +5,18 @@ import type { Argv } from '../host/processes/exec.ts';
 import type { ChangeEntry, RecordItem } from './entry.ts';
 import { formatItem, listChanges, maxItemBytes, nameItem, parseItems } from './record.ts';
 
-/** Prints the items in the folder `$record`. A file may be replaced meanwhile, so a failure leads to a second reading. */
+/**
+ * Prints the items in the folder `$record`. A file may be replaced meanwhile, so a failure leads to a second reading.
+ */
 export const printItemsScript = `print_items() {
   [ ! -d "$record" ] || find "$record" -maxdepth 1 -type f -name '*.json' -exec head -v -c ${maxItemBytes} {} +
 }
 print_items || print_items`;
 
-/** The shell function for a line of `listStoreLines`. A folder that is removed meanwhile, as by `cfha remove`, stays removed. */
+/**
+ * The shell function for a line of `listStoreLines`. A folder that is removed meanwhile, as by `cfha remove`, stays
+ * removed.
+ */
 export const storeFunction = `made='' failed=''
 store() {
   [ -n "$made" ] || { (umask 022; mkdir -p "\${record%/*}") && mkdir -p "$record" && made=1; } || return
@@ -23,7 +28,10 @@ store() {
   return 1
 }`;
 
-/** Returns the lines that turn a copy with the items `present` into one with `wanted`. After a failed write, nothing is dropped. */
+/**
+ * Returns the lines that turn a copy with the items `present` into one with `wanted`. After a failed write, nothing is
+ * dropped.
+ */
 export function listStoreLines(present: readonly RecordItem[], wanted: readonly RecordItem[]): readonly string[] {
   const [had, kept] = [new Set(present.map(nameItem)), new Set(wanted.map(nameItem))];
   return [

@@ -10,7 +10,9 @@ export type ChangeIdentity = Pick<ChangeEntry, 'id' | 'command' | 'args' | 'by' 
 type Writer = Readonly<{
   links: Links;
   listItems: () => readonly RecordItem[];
-  /** The entry enters the record once it has a summary. Returns the connected nodes that have not confirmed it in time. */
+  /**
+   * The entry enters the record once it has a summary. Returns the connected nodes that have not confirmed it in time.
+   */
   write: (news: Partial<ChangeEntry>, waitMs: number) => Promise<readonly string[]>;
 }>;
 

@@ -1,5 +1,5 @@
-// The front end of every command that changes something: plan, print, ask, plan again, enter the record and the journal, run.
-// Only this file decides whether the administrator has consented.
+// The front end of every command that changes something: plan, print, ask, plan again, enter the record and the
+// journal, run. Only this file decides whether the administrator has consented.
 import { isDeepStrictEqual } from 'node:util';
 import { getCurrentChange } from '../changes/current.ts';
 import { cleanLine } from '../host/foreign-text.ts';
@@ -21,11 +21,16 @@ export type ChangeTerminal = Output &
 type Work = PlannedSteps & {
   /** Takes the steps, and returns the exit code. */
   readonly run: (report: Report) => Promise<number>;
-  /** What must be the same after the question. By default the whole plan; a plan with figures that keep moving gives less. */
+  /**
+   * What must be the same after the question. By default the whole plan; a plan with figures that keep moving gives
+   * less.
+   */
   readonly identity?: unknown;
   /** The text of the journal line. By default the first step. */
   readonly summary?: string | undefined;
-  /** True if `run` will probably find nothing to do. The region's record then gets an entry only with the first step. */
+  /**
+   * True if `run` will probably find nothing to do. The region's record then gets an entry only with the first step.
+   */
   readonly isEmpty?: boolean;
 };
 
@@ -39,18 +44,23 @@ export type Change = {
   /** Looks, and writes nothing. Called again after a question, and then the second proposal runs. */
   readonly plan: () => Proposal | Promise<Proposal>;
   /**
-   * By default, the administrator answers a yes-no question. `implied`: the call is the consent, because timers and Ansible make it.
-   * `{ prompt, answer }`: the administrator must type `answer`.
+   * By default, the administrator answers a yes-no question. `implied`: the call is the consent, because timers and
+   * Ansible make it. `{ prompt, answer }`: the administrator must type `answer`.
    */
   readonly consent?: 'implied' | { readonly prompt: string; readonly answer: string };
-  /** The terminal's `stopping`, if `run` stops between its steps. After Ctrl-C, `run` does not start, and its failure exits with 130. */
+  /**
+   * The terminal's `stopping`, if `run` stops between its steps. After Ctrl-C, `run` does not start, and its failure
+   * exits with 130.
+   */
   readonly stopping?: () => boolean;
 };
 
 export const changedPlanMessage =
   'cfha: the state has changed since the plan was shown; nothing was changed. Run the same command again\n';
 
-/** Returns the exit code. 0: done, nothing to do, or `--plan`; 1: failed; 2: refused or not confirmed; 130: interrupted. */
+/**
+ * Returns the exit code. 0: done, nothing to do, or `--plan`; 1: failed; 2: refused or not confirmed; 130: interrupted.
+ */
 export function performChange(change: Change, options: ChangeOptions, terminal: ChangeTerminal): Promise<number> {
   return runReportingErrors(terminal, async () => {
     const shown = await (options.plan ? planWithWarning(change, terminal) : planUnlessBusy(change));
@@ -90,7 +100,9 @@ function getExitCode(proposal: Exclude<Proposal, Work>): number {
   return proposal.code ?? ('nothing' in proposal ? 0 : 2);
 }
 
-/** A question may stay open for hours, so the answer counts only if a new plan is the same as the one that was shown. */
+/**
+ * A question may stay open for hours, so the answer counts only if a new plan is the same as the one that was shown.
+ */
 async function askAndRunWork(shown: Work, context: Context): Promise<number> {
   const { change, options, terminal } = context;
   const isConfirmed = await askForConsent(change, terminal);

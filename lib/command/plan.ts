@@ -33,7 +33,10 @@ export function createFailureReporter(json: boolean, { out, err }: Output): Repo
   };
 }
 
-/** Returns what must stay the same in warnings about losses: all but the sizes, and the order by size, which change while clients write. */
+/**
+ * Returns what must stay the same in warnings about losses: all but the sizes, and the order by size, which change
+ * while clients write.
+ */
 export function identifyLosses(losses: readonly string[]): readonly (readonly string[])[] {
   return losses.map((text) =>
     text

@@ -1,5 +1,5 @@
-// The short way through the front end, for a change that timers and scripts make: no question, and no plan before the result.
-// Such a change gets no journal line, because no administrator has confirmed the run of a timer.
+// The short way through the front end, for a change that timers and scripts make: no question, and no plan before the
+// result. Such a change gets no journal line, because no administrator has confirmed the run of a timer.
 import { getCurrentChange } from '../changes/current.ts';
 import type { Output } from '../host/terminal.ts';
 import type { ChangeOptions } from './change.ts';

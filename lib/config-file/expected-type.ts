@@ -3,7 +3,10 @@ import * as z from 'zod';
 import { getOwn } from '../own-property.ts';
 import { readingRules } from './values.ts';
 
-/** The Zod types of which a value must have one, without wrappers such as `optional`. Empty for a key that the schema lacks. */
+/**
+ * The Zod types of which a value must have one, without wrappers such as `optional`. Empty for a key that the schema
+ * lacks.
+ */
 export type ExpectedTypes = readonly z.core.$ZodType[];
 
 export function listExpectedTypes(type: z.core.$ZodType): ExpectedTypes {

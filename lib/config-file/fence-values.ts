@@ -1,10 +1,11 @@
-// Defines the values that describe a fence device, in the region file and in global.yaml, the configuration of a pair of sites.
+// Defines the values that describe a fence device, in the region file and in global.yaml, the configuration of a pair
+// of sites.
 import * as z from 'zod';
 import { passwordSourceSchema, scalarWith, text, valueMap } from './values.ts';
 
-// The name of a fence agent's option. Password options are refused, because the CIB would show their values in clear text. The options that
-// select the action or the machine are refused too, because Pacemaker sets the action, and the file's key `hosts` names the machines. A
-// machine is a node as its fence device names it, such as a VM.
+// The name of a fence agent's option. Password options are refused, because the CIB would show their values in clear
+// text. The options that select the action or the machine are refused too, because Pacemaker sets the action, and the
+// file's key `hosts` names the machines. A machine is a node as its fence device names it, such as a VM.
 const optionName = z
   .string()
   .regex(

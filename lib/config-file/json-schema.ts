@@ -4,8 +4,8 @@ import { acceptsValue } from './expected-type.ts';
 import { keyDescriptions } from './values.ts';
 
 /**
- * Returns the JSON Schema of a file, with the description of each key. The JSON Schema lacks the validation rules that involve several
- * keys.
+ * Returns the JSON Schema of a file, with the description of each key. The JSON Schema lacks the validation rules that
+ * involve several keys.
  */
 export function convertToJsonSchema(schema: z.ZodType, title: string): Readonly<Record<string, unknown>> {
   const made = z.toJSONSchema(schema, {

@@ -3,7 +3,9 @@ import * as z from 'zod';
 import { keyDescriptions, type KeyDescription } from './values.ts';
 import { findMaxEntries, listExpectedTypes } from './expected-type.ts';
 
-/** A key of a configuration file. `path`: the full name, such as `postgres.version`. `maxEntries`: the limit of a list. */
+/**
+ * A key of a configuration file. `path`: the full name, such as `postgres.version`. `maxEntries`: the limit of a list.
+ */
 export type FileKey = KeyDescription & { readonly path: string; readonly maxEntries?: number | undefined };
 
 /** Returns all keys of a file with this schema. A mapping comes before its inner keys. */

@@ -31,7 +31,9 @@ export const address = checkedText(expectedAddressText, new RegExp(`^(${ipv4}|${
   print: normalizeAddress,
 });
 
-/** Returns undefined for the address of one host. For any other text, returns the expected form, for an error message. */
+/**
+ * Returns undefined for the address of one host. For any other text, returns the expected form, for an error message.
+ */
 export function findAddressFault(value: string): string | undefined {
   const [bare = '', zone] = value.replace(/^\[(.*)\]$/, '$1').split('%');
   if (findAddressFamily(bare) === undefined)
@@ -66,7 +68,10 @@ export function findNetworkFault(value: string): string | undefined {
 const hostNameLabel = '[A-Za-z0-9]([A-Za-z0-9-]{0,61}[A-Za-z0-9])?';
 const hostNamePattern = `${hostNameLabel}(\\.${hostNameLabel})*`;
 
-/** Returns undefined for a host name of at most `most` characters. For any other text, returns the expected form, for an error message. */
+/**
+ * Returns undefined for a host name of at most `most` characters. For any other text, returns the expected form, for an
+ * error message.
+ */
 function findHostNameFault(value: string, { must, most }: { must: string; most: number }): string | undefined {
   const long = value.split('.').find((part) => part.length > 63);
   if (long !== undefined) return `at most 63 characters between two dots; ${long.slice(0, 12)}… has ${long.length}`;
@@ -89,7 +94,10 @@ export const hostNameOrAddress = checkedText(expectedHostText, new RegExp(`^(${h
   print: (value) => (findAddressFamily(value) === undefined ? value : normalizeAddress(value)),
 });
 
-/** The agent recognises a standby by its application_name, which is the node name. PostgreSQL truncates an application_name to 63 bytes. */
+/**
+ * The agent recognises a standby by its application_name, which is the node name. PostgreSQL truncates an
+ * application_name to 63 bytes.
+ */
 const maxNodeNameLength = 63;
 const expectedNodeNameText = `a host name of at most ${maxNodeNameLength} characters: letters, digits, - and dots`;
 export const nodeName = checkedText(

@@ -1,4 +1,5 @@
-// Decides which paths on a node cfha accepts. Each permitted character passes through shells, systemd, fstab, logrotate and SELinux.
+// Decides which paths on a node cfha accepts. Each permitted character passes through shells, systemd, fstab, logrotate
+// and SELinux.
 import { hiddenCharacter, revealHiddenCharacters } from '../host/files/saved-text.ts';
 
 export const pathPunctuation = `_ . + @ - , ' " ( ) %`;

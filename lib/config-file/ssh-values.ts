@@ -8,7 +8,10 @@ export const userNameSchema = text('the name of a user', /^[a-z_][a-z0-9_.-]{0,3
 /** Also an account of a directory, such as `A123456`, `a.user@corp.example` or `CORP\user`. */
 const loginNameSchema = text('the name of a user', /^(?=.{1,255}$)\w[\w.-]*([@\\][\w.-]+)?$/);
 
-/** `path`: the type of the keys that name a file. `user`: the description of that key, with the rights that the user needs. */
+/**
+ * `path`: the type of the keys that name a file. `user`: the description of that key, with the rights that the user
+ * needs.
+ */
 export function declareSshKeys(path: z.ZodType<string, string>, user: string) {
   return mapping({
     user: key(loginNameSchema.default('root'), user, 'root, or the user of ssh_config'),

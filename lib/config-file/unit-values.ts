@@ -6,12 +6,17 @@ import { readingRules, registerExpectedValue } from './values.ts';
 
 type Range = readonly [min: number, max: number];
 
-/** Returns the Zod type of a whole number of `unit`, which may also be written as a duration, such as `2min` for 120 seconds. */
+/**
+ * Returns the Zod type of a whole number of `unit`, which may also be written as a duration, such as `2min` for 120
+ * seconds.
+ */
 export function duration(unit: DurationUnit, range: Range): z.ZodType<number> {
   return quantity(unit, range, (text) => parseDurationIn(unit, text));
 }
 
-/** Like `duration`, for a lag. Other tools measure a lag in bytes, so `16M` is refused instead of being read as minutes. */
+/**
+ * Like `duration`, for a lag. Other tools measure a lag in bytes, so `16M` is refused instead of being read as minutes.
+ */
 export function lagSeconds(range: Range): z.ZodType<number> {
   return quantity('seconds', range, (text) => (/^[\d. ]+M$/.test(text) ? undefined : parseDurationIn('seconds', text)));
 }

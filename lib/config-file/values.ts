@@ -1,5 +1,5 @@
-// Defines the types of values in configuration files: the region file, and global.yaml for a pair of sites. The error messages, the JSON
-// Schema and docs/reference/region-file.md are generated from these declarations.
+// Defines the types of values in configuration files: the region file, and global.yaml for a pair of sites. The error
+// messages, the JSON Schema and docs/reference/region-file.md are generated from these declarations.
 import * as z from 'zod';
 import { findPathFault, findServerPathFault, findSlashFault } from './path-rules.ts';
 import { findClosestWord } from '../host/did-you-mean.ts';
@@ -18,9 +18,13 @@ type ReadingRule = Readonly<{
 
 export const readingRules = z.registry<ReadingRule>();
 
-/** Returns the Zod type of a key, with the key's description. `is`: the key's meaning. `without`: what applies if the key is missing. */
+/**
+ * Returns the Zod type of a key, with the key's description. `is`: the key's meaning. `without`: what applies if the
+ * key is missing.
+ */
 export function key<T extends z.ZodType>(type: T, is: string, without = 'required'): T {
-  // Several keys may share one Zod type but need different descriptions, so the description is added to a copy of the type.
+  // Several keys may share one Zod type but need different descriptions, so the description is added to a copy of the
+  // type.
   const copy = type.clone();
   keyDescriptions.add(copy, { ...keyDescriptions.get(type), is, without });
   return copy;
@@ -32,15 +36,17 @@ export function registerExpectedValue<T extends z.ZodType>(type: T, must: string
 }
 
 /**
- * Returns the Zod type of a text that must match `pattern`. `must` describes the permitted values. The JSON Schema includes the pattern.
+ * Returns the Zod type of a text that must match `pattern`. `must` describes the permitted values. The JSON Schema
+ * includes the pattern.
  */
 export function text(must: string, pattern: RegExp) {
   return registerExpectedValue(z.string({ error: must }).regex(pattern, { error: must }), must);
 }
 
 /**
- * Returns the Zod type of a text whose error message depends on what is wrong with the value. `findFault` returns the expected form for an
- * invalid text, and undefined for a valid text. `print` normalises a valid text for the rest of the program.
+ * Returns the Zod type of a text whose error message depends on what is wrong with the value. `findFault` returns the
+ * expected form for an invalid text, and undefined for a valid text. `print` normalises a valid text for the rest of
+ * the program.
  */
 export function checkedText(
   must: string,
@@ -138,7 +144,9 @@ export const serverPath = checkedText(absolutePathText, absolutePathPattern, {
   findFault: (path) => findServerPathFault(path) ?? findSlashFault(path),
 });
 export const filePath = text('the path of a file', /^[^\0]+$/);
-/** The Zod type of a key that names the source of a password: a file, an environment variable, a command or a prompt. */
+/**
+ * The Zod type of a key that names the source of a password: a file, an environment variable, a command or a prompt.
+ */
 export const passwordSourceSchema = mapping({
   file: key(
     filePath.optional(),

@@ -32,8 +32,8 @@ export const formatFileProblems = (file: string, problems: readonly Problem[]): 
 export type ParsedYaml = Readonly<{ value: unknown; placed: (problems: readonly Problem[]) => Problem[] }>;
 
 /**
- * Returns the value of a YAML text, or the first reason why the text cannot be read. `schema` decides which scalars are texts, and how long
- * lists may be. The value is not validated yet.
+ * Returns the value of a YAML text, or the first reason why the text cannot be read. `schema` decides which scalars are
+ * texts, and how long lists may be. The value is not validated yet.
  */
 export function parseYaml(saved: string, schema: z.ZodType): ParsedYaml | { problems: Problem[] } {
   const text = removeMarkdownFence(saved.replaceAll(/\r\n?/g, '\n'));

@@ -61,28 +61,31 @@ export function useThisHost(name: string): Hosts {
   return { names: [name], run: (_, command) => localExec(command) };
 }
 
-// Runs a command while holding the lock file /run/cfha.lock. If cfha was killed, its last command may still run on the node: the next run
-// waits until that command has ended. flock gets --close, so that a server started by the command does not inherit the lock. Only root can
-// open the lock file, so no other user can hold the lock.
+// Runs a command while holding the lock file /run/cfha.lock. If cfha was killed, its last command may still run on the
+// node: the next run waits until that command has ended. flock gets --close, so that a server started by the command
+// does not inherit the lock. Only root can open the lock file, so no other user can hold the lock.
 export const runLockedScript = `(umask 077; : >>/run/cfha.lock; chmod 0600 /run/cfha.lock)
 exec flock --close --wait 600 /run/cfha.lock "$@"`;
 const runLockedArgv = ['sh', '-euc', runLockedScript, 'locked'] as const;
 
-// A hardened host gives root the umask 077 or 027, also through sudo. The user postgres could not pass a directory that is created with it.
-// A script that writes a secret sets a stricter umask itself.
+// A hardened host gives root the umask 077 or 027, also through sudo. The user postgres could not pass a directory that
+// is created with it. A script that writes a secret sets a stricter umask itself.
 // With a region file from the login's environment, cfha on a node would pass its command on to the nodes, without end.
 const usualSettingsArgv = ['sh', '-c', `unset ${regionVariable}; umask 022; exec "$@"`, 'cfha'] as const;
 
 /**
- * How long cfha waits for a node. `patient` is for runs that change the nodes. `impatient` is for commands that only read, and for
- * `cfha verify`, which breaks nodes on purpose. With `impatient`, commands do not wait for the lock /run/cfha.lock, and ssh disconnects
- * early from a node that does not answer. Limits of ssh mean `impatient` with these limits.
+ * How long cfha waits for a node. `patient` is for runs that change the nodes. `impatient` is for commands that only
+ * read, and for `cfha verify`, which breaks nodes on purpose. With `impatient`, commands do not wait for the lock
+ * /run/cfha.lock, and ssh disconnects early from a node that does not answer. Limits of ssh mean `impatient` with these
+ * limits.
  */
 type ConnectionMode = 'patient' | 'impatient' | KeepAlive;
 
 type NodeLogins = Readonly<{ nodes: readonly Readonly<{ name: string; address: string }>[]; ssh: SshSettings }>;
 
-/** Returns the connections to the nodes of a region file or a sites file. Relative paths of ssh files start at `folder`. */
+/**
+ * Returns the connections to the nodes of a region file or a sites file. Relative paths of ssh files start at `folder`.
+ */
 export function connectHosts(
   { nodes, ssh }: NodeLogins,
   folder: string,

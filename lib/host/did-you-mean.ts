@@ -19,7 +19,9 @@ function countMissingLetters(given: string, word: string): number {
 
 type DistanceRow = readonly number[];
 
-/** Returns the number of inserted, deleted, changed and swapped letters between two words (optimal string alignment). */
+/**
+ * Returns the number of inserted, deleted, changed and swapped letters between two words (optimal string alignment).
+ */
 function calculateEditDistance(a: string, b: string): number {
   const rows: DistanceRow[] = [Array.from({ length: b.length + 1 }, (_, j) => j)];
   for (let i = 1; i <= a.length; i++) rows.push(calculateNextRow(rows, i, { a, b }));

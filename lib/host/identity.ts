@@ -16,8 +16,8 @@ export function findPasswdEntry(text: string, name: string): User | undefined {
 }
 
 /**
- * Returns a user of the operating system. The function first reads /etc/passwd, which needs no child process. For a user that is not in
- * that file, the function runs getent(1).
+ * Returns a user of the operating system. The function first reads /etc/passwd, which needs no child process. For a
+ * user that is not in that file, the function runs getent(1).
  */
 export async function findUser(name: string, exec: Exec): Promise<User | undefined> {
   if (name === '' || /[:\n]/.test(name)) return undefined;
@@ -35,8 +35,8 @@ export function listGroups(user: User): readonly number[] {
 }
 
 /**
- * Calls `start` while this process has the effective uid of another user. If `start` connects to PostgreSQL's Unix socket, peer
- * authentication sees that user. No child process such as `su` is needed.
+ * Calls `start` while this process has the effective uid of another user. If `start` connects to PostgreSQL's Unix
+ * socket, peer authentication sees that user. No child process such as `su` is needed.
  */
 export function withEffectiveUser<T>(user: { uid: number; gid: number }, start: () => T): T {
   if (process.geteuid?.() !== 0 || user.uid === 0) return start();
@@ -70,16 +70,16 @@ export function getOwnIdentity(): { uid: number; gid: number } {
 }
 
 /**
- * Returns an Exec that runs programs as another user. Use this Exec for every program that reads or writes that user's files, above all for
- * PostgreSQL's programs.
+ * Returns an Exec that runs programs as another user. Use this Exec for every program that reads or writes that user's
+ * files, above all for PostgreSQL's programs.
  */
 export function execAs(user: User, exec: Exec): Exec {
   return (command) => exec({ ...command, argv: asUserArgv(user, command.argv) });
 }
 
 /**
- * Returns the command line that runs a program as another user, with that user's supplementary groups. The option `uid` of spawn would drop
- * these groups. The command line is unchanged if this process is not root.
+ * Returns the command line that runs a program as another user, with that user's supplementary groups. The option `uid`
+ * of spawn would drop these groups. The command line is unchanged if this process is not root.
  */
 export function asUserArgv(user: User, argv: Argv): Argv {
   return process.geteuid?.() === 0 ? ['runuser', '-u', user.name, '--', ...argv] : argv;

@@ -1,4 +1,5 @@
-// Writes the log file of cfha, and hides secrets in texts. The package winston is loaded only when a log file is opened.
+// Writes the log file of cfha, and hides secrets in texts. The package winston is loaded only when a log file is
+// opened.
 import { appendFileSync, mkdirSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { cleanLine, cleanLines } from './foreign-text.ts';
@@ -44,8 +45,8 @@ export function redactSecrets(text: string, known: readonly string[]): string {
 }
 
 /**
- * Returns every form in which a secret may be printed: unchanged, without control characters, and split into lines. Each form is also
- * returned as escaped for shells, SQL, JSON, XML and URLs. The longest form comes first.
+ * Returns every form in which a secret may be printed: unchanged, without control characters, and split into lines.
+ * Each form is also returned as escaped for shells, SQL, JSON, XML and URLs. The longest form comes first.
  */
 function listEncodedSecrets(secrets: readonly string[]): readonly string[] {
   const plain = secrets.flatMap((secret) => [
@@ -73,8 +74,8 @@ const secretEncodings: readonly SecretEncoding[] = [
 ];
 
 /**
- * Returns a function that copies a value with all secrets masked. Secrets are masked before the value is converted to JSON, because the
- * conversion would change their form.
+ * Returns a function that copies a value with all secrets masked. Secrets are masked before the value is converted to
+ * JSON, because the conversion would change their form.
  */
 function createMasker(secrets: readonly string[]): (value: unknown) => unknown {
   const copy = (value: unknown): unknown => {
@@ -87,8 +88,8 @@ function createMasker(secrets: readonly string[]): (value: unknown) => unknown {
 }
 
 /**
- * Opens a log that appends JSON lines to a file. If the file cannot be written, returns `discardingLog`, because a missing log must
- * not stop cfha.
+ * Opens a log that appends JSON lines to a file. If the file cannot be written, returns `discardingLog`, because a
+ * missing log must not stop cfha.
  */
 export async function openLogFile(path: string, secrets: readonly string[]): Promise<Log> {
   try {

@@ -19,7 +19,10 @@ const enterScreen = `${controlSequencePrefix}?1049h${controlSequencePrefix}?25l`
 const quitKeys = ['q', 'Q', '\u0003', '\u0004'];
 const leaveScreen = `${controlSequencePrefix}?25h${controlSequencePrefix}?1049l`;
 
-/** Switches to the alternate screen; undefined unless input and output are a terminal. The screen closes when the process exits. */
+/**
+ * Switches to the alternate screen; undefined unless input and output are a terminal. The screen closes when the
+ * process exits.
+ */
 export function openScreen(): Screen | undefined {
   const { stdin, stdout } = process;
   if (!stdin.isTTY || !stdout.isTTY) return undefined;
@@ -55,8 +58,8 @@ export function openScreen(): Screen | undefined {
 }
 
 /**
- * Returns a function that replaces the terminal's last line; undefined without a terminal. The cursor stays at the start of that line, so
- * any other output overwrites it.
+ * Returns a function that replaces the terminal's last line; undefined without a terminal. The cursor stays at the
+ * start of that line, so any other output overwrites it.
  */
 export function openLiveLine(): ((text: string) => void) | undefined {
   const { stderr } = process;

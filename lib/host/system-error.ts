@@ -1,4 +1,5 @@
-// Describes errors of the operating system, such as a full or read-only disk. Such errors are faults of the host, never defects of cfha.
+// Describes errors of the operating system, such as a full or read-only disk. Such errors are faults of the host, never
+// defects of cfha.
 import { constants } from 'node:os';
 import { getOwn } from '../own-property.ts';
 
@@ -52,7 +53,10 @@ export function describeSystemError(error: unknown): string | undefined {
   return `${describeSystemCause(found)}. ${remedy}`;
 }
 
-/** Returns the message of any error for an administrator. A network error and an error that wraps another keep their own words. */
+/**
+ * Returns the message of any error for an administrator. A network error and an error that wraps another keep their own
+ * words.
+ */
 export function formatErrorMessage(error: unknown): string {
   const found = findSystemError(error);
   const isOfFile = found !== undefined && found === error && !('address' in found);

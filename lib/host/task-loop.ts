@@ -14,8 +14,9 @@ export function createAlarm(): Alarm {
 type LoopContext = Readonly<{ log: (problem: string) => void; signal: AbortSignal; alarm?: Alarm }>;
 
 /**
- * Runs a task again and again until the signal is aborted. An error is logged only if it differs from the error of the previous run. The
- * loop continues after an error, because a full disk must not prevent the task from reporting the full disk.
+ * Runs a task again and again until the signal is aborted. An error is logged only if it differs from the error of the
+ * previous run. The loop continues after an error, because a full disk must not prevent the task from reporting the
+ * full disk.
  */
 export async function repeatTask(
   task: () => Promise<void>,

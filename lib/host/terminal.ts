@@ -1,5 +1,5 @@
-// The terminal of cfha: prints output, asks questions, and handles Ctrl-C. readline is imported statically, because import() cannot load
-// anything once cfha is built as a Node.js single executable.
+// The terminal of cfha: prints output, asks questions, and handles Ctrl-C. readline is imported statically, because
+// import() cannot load anything once cfha is built as a Node.js single executable.
 import { createInterface } from 'node:readline/promises';
 import { describeCaller } from './login/caller.ts';
 import { cleanLines } from './foreign-text.ts';
@@ -24,7 +24,10 @@ export const standardOutput: Output = {
   err: (text: string) => void process.stderr.write(cleanLines(text)),
 };
 
-/** Where the administrator reads and types. `askForLine` is undefined without a terminal; `signal` withdraws its question. */
+/**
+ * Where the administrator reads and types. `askForLine` is undefined without a terminal; `signal` withdraws its
+ * question.
+ */
 export type Dialogue = Readonly<{
   output: Output;
   /** The administrator, if that is on another host. */
@@ -42,17 +45,20 @@ export function surviveWriteErrors(): void {
   process.stdout.once('error', reportFullOutput);
 }
 
-/** A redirected output is incomplete on a full disk. The command continues, because it may be in the middle of a change. */
+/**
+ * A redirected output is incomplete on a full disk. The command continues, because it may be in the middle of a change.
+ */
 function reportFullOutput(error: unknown): void {
   if (['ENOSPC', 'EDQUOT'].includes(getErrorCode(error) ?? ''))
     standardOutput.err(`cfha: ${formatErrorMessage(error)}. The output is incomplete\n`);
 }
 
 /**
- * Returns the terminal. Reading its property `stopping` marks the running command as one that checks for a stop request between its steps.
- * After the first Ctrl-C, such a command finishes its present step and stops. Any other command would never notice the request, so the
- * first Ctrl-C ends it immediately. A second Ctrl-C, or a Ctrl-C at a prompt, ends every command immediately, except during
- * `runUninterrupted`. After a lost terminal (SIGHUP), `stopping` returns true too.
+ * Returns the terminal. Reading its property `stopping` marks the running command as one that checks for a stop request
+ * between its steps. After the first Ctrl-C, such a command finishes its present step and stops. Any other command
+ * would never notice the request, so the first Ctrl-C ends it immediately. A second Ctrl-C, or a Ctrl-C at a prompt,
+ * ends every command immediately, except during `runUninterrupted`. After a lost terminal (SIGHUP), `stopping` returns
+ * true too.
  */
 export function openTerminal({ output, askForLine, caller = describeCaller() }: Dialogue = getLocalDialogue()) {
   let mustStop = false;
@@ -100,7 +106,8 @@ export function openTerminal({ output, askForLine, caller = describeCaller() }: 
 }
 
 /**
- * Runs a command of cfha and returns its exit code. If `work` throws `OperationalError`, prints the error in one line and returns 1.
+ * Runs a command of cfha and returns its exit code. If `work` throws `OperationalError`, prints the error in one line
+ * and returns 1.
  */
 export async function runReportingErrors({ err }: Pick<Output, 'err'>, work: () => Promise<number>): Promise<number> {
   try {

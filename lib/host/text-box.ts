@@ -2,7 +2,9 @@
 
 const boxWidth = 78;
 
-/** Returns a box of ASCII characters with a title. Each paragraph is wrapped; an empty line separates it from the next. */
+/**
+ * Returns a box of ASCII characters with a title. Each paragraph is wrapped; an empty line separates it from the next.
+ */
 export function formatBox(title: string, paragraphs: readonly string[]): string {
   const inner = boxWidth - 4;
   const lines = paragraphs.flatMap((text, i) => [...(i === 0 ? [] : ['']), ...wrapWords(text, inner)]);

@@ -1,5 +1,6 @@
-// Lets a job, which runs as the service user, start confined programs (lib/postgres/second-server/confinement.ts). Only root can confine a
-// program. So the job starts a shell before it gives up root's rights, and sends its requests to that shell.
+// Lets a job, which runs as the service user, start confined programs (lib/postgres/second-server/confinement.ts). Only
+// root can confine a program. So the job starts a shell before it gives up root's rights, and sends its requests to
+// that shell.
 import { OperationalError, type Argv } from '../host/processes/exec.ts';
 import { startLineDialogue } from '../host/processes/long-running.ts';
 import { confinementArgv, listConfinementWords, type ConfinedView } from '../postgres/second-server/confinement.ts';
@@ -7,9 +8,9 @@ import { confinementArgv, listConfinementWords, type ConfinedView } from '../pos
 const endMark = 'cfha-confine ended';
 
 /**
- * `launcher` runs as root, with the start of a confined command as its arguments. A request is the further words of that command, one on
- * each line, and an empty line. `tether` runs as the service user. A line or the end of its input makes it interrupt the program, so the
- * program does not outlive the job.
+ * `launcher` runs as root, with the start of a confined command as its arguments. A request is the further words of
+ * that command, one on each line, and an empty line. `tether` runs as the service user. A line or the end of its input
+ * makes it interrupt the program, so the program does not outlive the job.
  */
 export const confinedProgramScripts = {
   launcher: `serve() {

@@ -1,5 +1,6 @@
-// Starts a periodic job, such as a backup. Root takes the job's lock and reads the CIB; then the process changes permanently to the service
-// user, `postgres`. So a job reads backups, pages and WAL with no more rights than PostgreSQL has (docs/decisions/0027).
+// Starts a periodic job, such as a backup. Root takes the job's lock and reads the CIB; then the process changes
+// permanently to the service user, `postgres`. So a job reads backups, pages and WAL with no more rights than
+// PostgreSQL has (docs/decisions/0027).
 import type { JobName } from '../../meta/job-results.ts';
 import { performUnattended, type UnattendedChange } from '../command/unattended.ts';
 import { timeOfDayMs } from '../host/clock.ts';
@@ -58,11 +59,17 @@ export type JobInvocation = {
   readonly isService?: boolean;
   /** True if the command may start a second server. */
   readonly confines?: boolean;
-  /** Returns the settings if the command has no --settings file. Without this function, the job reads /etc/cfha/jobs.json. */
+  /**
+   * Returns the settings if the command has no --settings file. Without this function, the job reads
+   * /etc/cfha/jobs.json.
+   */
   readonly readDefaults?: () => JobHost;
 };
 
-/** Whether this host may run the primary: the cluster has promoted it, or its site accepts clients. True where neither decides. */
+/**
+ * Whether this host may run the primary: the cluster has promoted it, or its site accepts clients. True where neither
+ * decides.
+ */
 export const mayBePrimary = ({ cluster, site }: Job): boolean =>
   cluster === undefined ? (site?.isServing() ?? true) : findPrimaryNode(cluster.view) === cluster.node;
 

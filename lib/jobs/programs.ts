@@ -15,13 +15,13 @@ const progressIntervalMs = 10_000;
 export const locateProgram = ({ settings }: Job, name: string): string => join(settings.programs, name);
 
 /**
- * Runs a program and returns its result, even for a non-zero exit code. Throws if the program is missing, killed or timed out, so that no
- * caller mistakes such a failure for damaged data.
+ * Runs a program and returns its result, even for a non-zero exit code. Throws if the program is missing, killed or
+ * timed out, so that no caller mistakes such a failure for damaged data.
  */
 export async function tryProgram({ signal, home, progress }: Job, argv: Argv): Promise<Result> {
   let printedMs = monotonicMs();
-  // `messages` collects standard error without the progress lines. `result.stderr` has only the end of the output, so hours of progress
-  // lines would push an early warning out.
+  // `messages` collects standard error without the progress lines. `result.stderr` has only the end of the output, so
+  // hours of progress lines would push an early warning out.
   let messages = '';
   const onErrorOutput = (text: string): void => {
     messages += text.replaceAll(/^ *\d+\/\d+ kB \(.*\s?/gm, '');
@@ -45,7 +45,10 @@ const failuresByExitCode: Readonly<Record<number, string>> = {
   127: 'this program is missing. Install its package',
 };
 
-/** Returns the standard output of a program. If the program fails, throws `OperationalError` with the last lines of its output. */
+/**
+ * Returns the standard output of a program. If the program fails, throws `OperationalError` with the last lines of its
+ * output.
+ */
 export async function runProgram(job: Job, argv: Argv): Promise<string> {
   const result = await tryProgram(job, argv);
   if (result.code !== 0) throw new OperationalError(`${basename(argv[0])} failed: ${formatLastOutputLines(result)}`);

@@ -35,14 +35,17 @@ export function listConnectionOptions(data: string): readonly string[] {
 }
 
 /**
- * Resets the timeouts that only newer servers know, and that therefore cannot be among the settings at the session's start. A database in
- * SQL_ASCII can have names that are no UTF-8. Without a conversion, such a name does not fail the whole query.
+ * Resets the timeouts that only newer servers know, and that therefore cannot be among the settings at the session's
+ * start. A database in SQL_ASCII can have names that are no UTF-8. Without a conversion, such a name does not fail the
+ * whole query.
  */
 const prepareSessionSql = `select set_config(name, '0', false) from unnest(array['transaction_timeout', 'idle_session_timeout']) name
  where current_setting(name, true) is not null
  union all select set_config('client_encoding', 'SQL_ASCII', false) where current_setting('server_encoding') = 'SQL_ASCII'`;
 
-/** Calls `work` with a session as the role postgres, and ends the session afterwards. The default database is postgres. */
+/**
+ * Calls `work` with a session as the role postgres, and ends the session afterwards. The default database is postgres.
+ */
 export async function withSession<T>(
   { data, signal, ...request }: JobSessionOptions,
   work: (session: Session) => Promise<T>,
@@ -86,8 +89,8 @@ export async function queryServerStatus(data: string): Promise<ServerStatus | un
 }
 
 /**
- * Returns the names of the databases that accept connections and are not templates. A datconnlimit of -2 marks a database whose removal was
- * interrupted.
+ * Returns the names of the databases that accept connections and are not templates. A datconnlimit of -2 marks a
+ * database whose removal was interrupted.
  */
 export async function listDatabases(data: string): Promise<readonly string[]> {
   const sql =
@@ -96,8 +99,8 @@ export async function listDatabases(data: string): Promise<readonly string[]> {
 }
 
 /**
- * Returns the SQL that creates a table in the schema cfha_jobs. The SQL fails unless a superuser owns the schema, because another owner's
- * triggers would run as the superuser.
+ * Returns the SQL that creates a table in the schema cfha_jobs. The SQL fails unless a superuser owns the schema,
+ * because another owner's triggers would run as the superuser.
  */
 export function formatCreateTableSql(definition: string): string {
   // Two sessions at once would both find the schema missing.
@@ -108,7 +111,9 @@ export function formatCreateTableSql(definition: string): string {
  create table if not exists cfha_jobs.${definition}`;
 }
 
-/** Returns the rows of a table in the schema cfha_jobs; none if the table is missing or its owner is not a superuser. */
+/**
+ * Returns the rows of a table in the schema cfha_jobs; none if the table is missing or its owner is not a superuser.
+ */
 export async function queryJobTable({ query }: Session, table: string): Promise<readonly Row[]> {
   const sql = 'select from pg_class c, pg_roles r where c.oid = to_regclass($1) and r.oid = relowner and rolsuper';
   const found = await query(sql, [`cfha_jobs.${table}`]);

@@ -1,4 +1,5 @@
-// Declares the region-file keys `backup`, `maintenance` and `scan`, and the file in which bootstrap stores these settings on each node.
+// Declares the region-file keys `backup`, `maintenance` and `scan`, and the file in which bootstrap stores these
+// settings on each node.
 import * as z from 'zod';
 import { duration, megabytes } from '../config-file/unit-values.ts';
 import { hoursPattern } from '../units/time-window.ts';
@@ -97,7 +98,10 @@ const jobSettingsSchema = z.object({
   standbys: integer(0, 10),
   /** The ID of the PostgreSQL resource; undefined on a host without Pacemaker. */
   resource: z.string().optional(),
-  /** The WAL archive that `cfha wal` manages. `mirror`: on a site of a pair, the read-only copy of the other site's archive. */
+  /**
+   * The WAL archive that `cfha wal` manages. `mirror`: on a site of a pair, the read-only copy of the other site's
+   * archive.
+   */
   archive: z.object({ directory: serverPath, mirror: serverPath.optional(), keepDays: integer(1, 3650) }).optional(),
   backup: backupSchema.optional(),
   /** The configuration file that bootstrap has written for `backup.repository`. */

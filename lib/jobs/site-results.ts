@@ -1,5 +1,5 @@
-// The results of the jobs of a pair of sites. A pair has no node attributes, so its primary keeps them in a table, which the standby
-// receives. So the results outlive a site.
+// The results of the jobs of a pair of sites. A pair has no node attributes, so its primary keeps them in a table,
+// which the standby receives. So the results outlive a site.
 import {
   buildJobAttributeName,
   findNewestJobResult,

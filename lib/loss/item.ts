@@ -1,5 +1,5 @@
-// The WAL that a rejoin has discarded, as an item of the region's record. Nodes of different versions exchange these items, so only add
-// optional keys. Pure.
+// The WAL that a rejoin has discarded, as an item of the region's record. Nodes of different versions exchange these
+// items, so only add optional keys. Pure.
 import * as z from 'zod';
 import { itemSchema, timeSchema, type RecordItem } from '../changes/entry.ts';
 
@@ -29,7 +29,10 @@ export type LossItem = Readonly<z.infer<typeof lossItemSchema>>;
 
 export const isLossItem = (item: RecordItem): boolean => Object.hasOwn(item, 'discarded');
 
-/** Returns the items among `items`, the oldest first. A repeated rejoin writes a new item for its folder, which replaces the former one. */
+/**
+ * Returns the items among `items`, the oldest first. A repeated rejoin writes a new item for its folder, which replaces
+ * the former one.
+ */
 export function listLossItems(items: readonly RecordItem[]): readonly LossItem[] {
   const all = items.filter(isLossItem).flatMap((item) => lossItemSchema.safeParse(item).data ?? []);
   const byFolder = new Map(

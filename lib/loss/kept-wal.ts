@@ -1,5 +1,5 @@
-// Enters discarded WAL into this node's copy of the record, and bounds the folders that keep such WAL. The agent calls this, so the record
-// is read here without a schema: only root writes it.
+// Enters discarded WAL into this node's copy of the record, and bounds the folders that keep such WAL. The agent calls
+// this, so the record is read here without a schema: only root writes it.
 import { dirname, join } from 'node:path';
 import { recordFolder } from '../changes/marks.ts';
 import { timeOfDayMs } from '../host/clock.ts';
@@ -23,7 +23,9 @@ export function summarizeKeptWal({ list: { transactions, incomplete }, ...place 
   return { ...place, commits, isComplete, first, last, savedMs: timeOfDayMs() };
 }
 
-/** Returns a warning if the record cannot be written, or else an empty text. A full system disk must not stop a rejoin. */
+/**
+ * Returns a warning if the record cannot be written, or else an empty text. A full system disk must not stop a rejoin.
+ */
 export function recordKeptWal(discarded: DiscardedWal, user: User, record = recordFolder): string {
   // The id orders these items by their time.
   const id = Math.round(discarded.savedMs).toString(16).padStart(12, '0');

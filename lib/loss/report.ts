@@ -7,7 +7,9 @@ import { isSettled, mayBeAcknowledged } from './rules.ts';
 /** `isAcknowledged`: false if the commits have waited for a standby, unless a setting has let them skip it. */
 const lossSchema = discardedWalSchema.extend({ id: z.string(), isAcknowledged: z.boolean() });
 
-/** `confirmed`: the ids of the last confirmed losses, which another node's copy of the record may still have as open. */
+/**
+ * `confirmed`: the ids of the last confirmed losses, which another node's copy of the record may still have as open.
+ */
 export const lossReportSchema = z.object({ open: z.array(lossSchema), confirmed: z.array(z.string()) });
 
 export type Loss = Readonly<z.infer<typeof lossSchema>>;

@@ -15,7 +15,10 @@ export const disableCloneArgv = (view: View): Argv =>
 export const enableCloneArgv = (view: View): Argv =>
   cloneResourceArgv(view, '--meta', '--delete-parameter=target-role');
 
-/** Returns the command that erases the instance's fail counts and history on a node. Pacemaker then probes the instance again. */
+/**
+ * Returns the command that erases the instance's fail counts and history on a node. Pacemaker then probes the instance
+ * again.
+ */
 export const refreshArgv = (view: Pick<View, 'clone'>, node: string): Argv =>
   cloneResourceArgv(view, '--refresh', `--node=${node}`);
 
@@ -23,8 +26,8 @@ export const hasFailureRecord = ({ failures, leftFailure }: NodeView): boolean =
   failures > 0 || leftFailure !== undefined;
 
 /**
- * Returns the command that clears a node's failures. `--cleanup` deletes the count of an expired failure, and leaves its record for ever. So
- * it serves only a node without a known failure, which it spares the probe.
+ * Returns the command that clears a node's failures. `--cleanup` deletes the count of an expired failure, and leaves
+ * its record for ever. So it serves only a node without a known failure, which it spares the probe.
  */
 export function cleanupArgv(view: View, name: string): Argv {
   const node = findNode(view, name);

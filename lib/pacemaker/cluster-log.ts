@@ -1,6 +1,8 @@
 // Reads the lines of pacemaker.log, whose times have no year and no time zone.
 
-/** The shell function `print_cluster_logs SECONDS` prints the logs that have changed since that time, the oldest first. */
+/**
+ * The shell function `print_cluster_logs SECONDS` prints the logs that have changed since that time, the oldest first.
+ */
 export const clusterLogsFunction = `print_cluster_logs() {
   find /var/log/pacemaker -maxdepth 1 -type f -name 'pacemaker.log*' -newermt "@$1" -printf '%T@ %p\\n' | sort -n | cut -d ' ' -f 2- | while IFS= read -r file; do
     case $file in *.gz) gzip -dc "$file" ;; *.xz) xz -dc "$file" ;; *) cat "$file" ;; esac
@@ -16,7 +18,10 @@ export type ClusterLogLine = {
   readonly text: string;
 };
 
-/** The present time of a node, and its time zone: a name such as `Europe/Berlin`, and the present offset from UTC in minutes. */
+/**
+ * The present time of a node, and its time zone: a name such as `Europe/Berlin`, and the present offset from UTC in
+ * minutes.
+ */
 export type NodeClock = { readonly nowMs: number; readonly zone: string; readonly offsetMinutes: number };
 
 /**
@@ -31,8 +36,8 @@ const months = ['Jan', 'Feb', 'Mar', 'Apr', 'May', 'Jun', 'Jul', 'Aug', 'Sep', '
 const dayMs = 86_400_000;
 
 /**
- * Parses the lines of pacemaker.log, and skips lines in another format. A timestamp has no year, so the function assumes the latest year in
- * which the time is at most one day after `clock.nowMs`.
+ * Parses the lines of pacemaker.log, and skips lines in another format. A timestamp has no year, so the function
+ * assumes the latest year in which the time is at most one day after `clock.nowMs`.
  */
 export function parseClusterLog(text: string, clock: NodeClock): readonly ClusterLogLine[] {
   const offsetAt = createUtcOffsetFinder(clock);
@@ -52,7 +57,10 @@ export function parseClusterLog(text: string, clock: NodeClock): readonly Cluste
   });
 }
 
-/** Returns a function that finds the offset from UTC at a local time, in minutes. The offset changes with daylight saving time. */
+/**
+ * Returns a function that finds the offset from UTC at a local time, in minutes. The offset changes with daylight
+ * saving time.
+ */
 function createUtcOffsetFinder({ zone, offsetMinutes }: NodeClock): (localMs: number) => number {
   const format = createZoneFormat(zone);
   const known = new Map<number, number>();
@@ -73,7 +81,10 @@ function createZoneFormat(timeZone: string): Intl.DateTimeFormat | undefined {
   }
 }
 
-/** Returns the zone's offset from UTC at a time, in minutes. `format` prints the offset as `GMT+01:00`, or as `GMT` alone. */
+/**
+ * Returns the zone's offset from UTC at a time, in minutes. `format` prints the offset as `GMT+01:00`, or as `GMT`
+ * alone.
+ */
 function readOffset(format: Intl.DateTimeFormat, ms: number): number {
   const name = format.formatToParts(ms).find(({ type }) => type === 'timeZoneName')?.value ?? '';
   const [, sign = '+', hours = '0', minutes = '0'] = /([+-])(\d\d):(\d\d)/.exec(name) ?? [];

@@ -1,4 +1,5 @@
-// Finds the complete message of this node's last failure in Pacemaker's log. The CIB has only the beginning of an exit reason.
+// Finds the complete message of this node's last failure in Pacemaker's log. The CIB has only the beginning of an exit
+// reason.
 import { closeSync, constants, fstatSync, openSync, readSync } from 'node:fs';
 
 /** The default of Pacemaker's variable PCMK_logfile. */
@@ -6,8 +7,9 @@ export const defaultLogPath = '/var/log/pacemaker/pacemaker.log';
 const maxReadBytes = 4 * 1024 * 1024;
 
 /**
- * Returns the time and message of a resource's last failure in the text of a log; undefined if there is none. pacemaker-execd writes
- * `RESOURCE_ACTION_INTERVAL[PID] error output [ LINE ]` since 2.1, `RESOURCE_ACTION_INTERVAL:PID:stderr [ LINE ]` before.
+ * Returns the time and message of a resource's last failure in the text of a log; undefined if there is none.
+ * pacemaker-execd writes `RESOURCE_ACTION_INTERVAL[PID] error output [ LINE
+ * ]` since 2.1, `RESOURCE_ACTION_INTERVAL:PID:stderr [ LINE ]` before.
  */
 export function parseLastFailure(log: string, resource: string): string | undefined {
   const own = log.split('\n').filter((line) => line.includes(` ${resource}_`));
@@ -21,13 +23,16 @@ export function parseLastFailure(log: string, resource: string): string | undefi
 }
 
 /**
- * Matches an error message of the agent, which starts with `[CODE]`. The pattern skips a truncated exit reason, which ends with
- * `… cfha explain`. The agent logs the complete text in the line before.
+ * Matches an error message of the agent, which starts with `[CODE]`. The pattern skips a truncated exit reason, which
+ * ends with `… cfha explain`. The agent logs the complete text in the line before.
  */
 const failurePattern =
   / (\S+_[a-z-]+)_\d+(?:\[\d+\] error output|:\d+:stderr) \[ (?:ERROR: |ocf-exit-reason:)(\[[A-Z_]+\] (?!.*… cfha explain \]).*) \]$/;
 
-/** Returns a resource's last failure from the end of a log file; undefined if there is none, or if the file cannot be read. */
+/**
+ * Returns a resource's last failure from the end of a log file; undefined if there is none, or if the file cannot be
+ * read.
+ */
 export function readLastLoggedFailure(resource: string, file: string): string | undefined {
   const text = readLogTail(file);
   return text === undefined ? undefined : parseLastFailure(text, resource);

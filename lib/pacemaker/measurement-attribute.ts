@@ -1,5 +1,6 @@
-// The private node attribute in which a node publishes what it has measured about itself. Pacemaker logs each change, so the value has no
-// heartbeat. Instead the publisher renews a stamp on its own node, and the agent's monitor withdraws the value if the stamp is old.
+// The private node attribute in which a node publishes what it has measured about itself. Pacemaker logs each change,
+// so the value has no heartbeat. Instead the publisher renews a stamp on its own node, and the agent's monitor
+// withdraws the value if the stamp is old.
 import { existsSync, statSync } from 'node:fs';
 import { measurerDirectory, watcherDirectory } from '../../meta/watcher.ts';
 import { monotonicMs } from '../host/clock.ts';
@@ -22,14 +23,20 @@ export const withdrawalDirective = `ExecStopPost=-/usr/sbin/${withdrawMeasuremen
 
 const locateStamp = (directory: string): string => `${directory}/measured`;
 
-/** Records that the publisher works. The file's time holds the monotonic clock, so a renewal needs no room in a full /run. */
+/**
+ * Records that the publisher works. The file's time holds the monotonic clock, so a renewal needs no room in a full
+ * /run.
+ */
 export function renewMeasurementStamp(directory: string, nowMs = monotonicMs()): void {
   const file = locateStamp(directory);
   if (!existsSync(file)) replaceFile(file, '', { ...getOwnIdentity(), mode: 0o600 });
   setFileTime(file, nowMs);
 }
 
-/** Withdraws this node's measurements if their publisher hangs. After a failure the stamp stays, so the next call tries again. */
+/**
+ * Withdraws this node's measurements if their publisher hangs. After a failure the stamp stays, so the next call tries
+ * again.
+ */
 export async function withdrawStaleMeasurements(
   exec: Exec,
   directories: readonly string[] = [watcherDirectory, measurerDirectory],

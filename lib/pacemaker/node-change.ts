@@ -1,5 +1,6 @@
-// The constraint that keeps PostgreSQL off a node while `cfha bootstrap` adds or removes that node. The constraint also forbids probes,
-// because the agent reports a fatal error on a node that node_list lacks. After an interruption, it shows which change is unfinished.
+// The constraint that keeps PostgreSQL off a node while `cfha bootstrap` adds or removes that node. The constraint also
+// forbids probes, because the agent reports a fatal error on a node that node_list lacks. After an interruption, it
+// shows which change is unfinished.
 import type { Argv } from '../host/processes/exec.ts';
 
 const idPrefix = 'cfha-node-change-';

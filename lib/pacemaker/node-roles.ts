@@ -1,6 +1,7 @@
-// How the CIB stores which nodes are readers: standbys that are never promoted and never synchronous. Pure.
-// A meta attribute of the PostgreSQL resource lists them. Unlike a parameter, it changes without a restart. Unlike a node attribute, it can
-// name a node before that node joins. A location constraint for each reader forbids the promotion, whatever an agent decides.
+// How the CIB stores which nodes are readers: standbys that are never promoted and never synchronous. Pure. A meta
+// attribute of the PostgreSQL resource lists them. Unlike a parameter, it changes without a restart. Unlike a node
+// attribute, it can name a node before that node joins. A location constraint for each reader forbids the promotion,
+// whatever an agent decides.
 import { getOwn } from '../own-property.ts';
 import type { Values } from './cib/element.ts';
 
@@ -13,7 +14,10 @@ export type Readers = ReadonlyMap<string, Reader>;
 /** The meta attribute that lists the readers, each with its delay in seconds if it has one: `db3 db4:3600`. */
 export const readersAttribute = 'cfha-readers';
 
-/** Returns the readers that the meta attributes of the PostgreSQL resource list. A node with an unreadable delay is a reader without one. */
+/**
+ * Returns the readers that the meta attributes of the PostgreSQL resource list. A node with an unreadable delay is a
+ * reader without one.
+ */
 export function parseReaders(meta: Values | undefined): Readers {
   const entries = (getOwn(meta, readersAttribute) ?? '').toLowerCase().split(/\s+/).filter(Boolean);
   return new Map(

@@ -23,7 +23,10 @@ const formatRingAddresses = (nodes: readonly NodeAddress[]): string[] =>
     ...(second === undefined ? [] : [`addr=${second}`]),
   ]);
 
-/** Returns the command that authenticates the nodes for pcs. The command reads the password of hacluster from standard input. */
+/**
+ * Returns the command that authenticates the nodes for pcs. The command reads the password of hacluster from standard
+ * input.
+ */
 export const hostAuthArgv = (nodes: readonly NodeAddress[]): Argv => [
   'pcs',
   'host',
@@ -32,7 +35,10 @@ export const hostAuthArgv = (nodes: readonly NodeAddress[]): Argv => [
   'hacluster',
   ...formatAddresses(nodes),
 ];
-/** Options of Corosync's section `totem`, such as token. An empty value removes an option, so that Corosync's default is used. */
+/**
+ * Options of Corosync's section `totem`, such as token. An empty value removes an option, so that Corosync's default is
+ * used.
+ */
 export type TotemOptions = Readonly<Record<string, string>>;
 
 const formatTotem = (options: TotemOptions): readonly string[] =>
@@ -181,7 +187,10 @@ export const createCibEditor = (file: string, dialect: Dialect) => {
         ? pcs('stonith', 'update', resource.id, ...operations([one]))
         : pcs('resource', 'op', 'add', resource.id, ...operation(one)),
     removeOperation: (id: string) => pcs('resource', 'op', 'remove', id),
-    /** `pcs resource meta` is deprecated for fence devices, and `pcs stonith enable` does not override the resource defaults. */
+    /**
+     * `pcs resource meta` is deprecated for fence devices, and `pcs stonith enable` does not override the resource
+     * defaults.
+     */
     enableDevice: (id: string): Argv => [
       'env',
       `CIB_file=${file}`,

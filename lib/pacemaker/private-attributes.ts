@@ -1,7 +1,11 @@
-// Private node attributes. Pacemaker copies such an attribute to all nodes, never writes it to the CIB, and forgets it when the node leaves.
+// Private node attributes. Pacemaker copies such an attribute to all nodes, never writes it to the CIB, and forgets it
+// when the node leaves.
 import type { Argv, Exec } from '../host/processes/exec.ts';
 
-/** `parse` returns undefined for a value that it does not understand. A value has no character that attrd_updater would escape. */
+/**
+ * `parse` returns undefined for a value that it does not understand. A value has no character that attrd_updater would
+ * escape.
+ */
 type Query<T> = { readonly name: string; readonly timeoutMs: number; readonly parse: (value: string) => T | undefined };
 
 export function publishPrivatelyArgv(name: string, value: string): Argv {

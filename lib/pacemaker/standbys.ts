@@ -17,7 +17,10 @@ export function listPromotableNodes({ nodes }: View): readonly NodeView[] {
   return nodes.filter((node) => !isReader(node));
 }
 
-/** Returns the standbys that stream, without readers. A node that was a reader counts once the primary has recorded it again. */
+/**
+ * Returns the standbys that stream, without readers. A node that was a reader counts once the primary has recorded it
+ * again.
+ */
 export function listStreamingSuccessors(view: View): readonly NodeView[] {
   return listPromotableNodes(view).filter(
     (node) => isStreaming(view, node) && getAttribute(view, node, 'dataStatus') !== 'STREAMING|READER',
@@ -35,7 +38,10 @@ export function isReplayOnTime(view: View, node: NodeView | undefined): boolean 
   return runs && getAttribute(view, node, 'replayDelay') === `${getReplayDelaySeconds(node)} waiting`;
 }
 
-/** Returns true if a standby streams, or is a delayed reader on time. That one connects only when it has no other WAL left. */
+/**
+ * Returns true if a standby streams, or is a delayed reader on time. That one connects only when it has no other WAL
+ * left.
+ */
 export function isFollowing(view: View, node: NodeView | undefined): boolean {
   return isStreaming(view, node) || isReplayOnTime(view, node);
 }
@@ -60,7 +66,10 @@ export function readNodeRole(view: View, node: NodeView | undefined): ServerRole
   });
 }
 
-/** Describes what a plan or a wait may expect of a node that starts as a standby. `primary` is named if the node streams. */
+/**
+ * Describes what a plan or a wait may expect of a node that starts as a standby. `primary` is named if the node
+ * streams.
+ */
 export function describeExpectedFollowing(view: View, name: string, primary?: string): string {
   if (readNodeRole(view, findNode(view, name)) === 'delayed reader') return 'replays with its delay';
   return primary === undefined ? 'streams' : `streams from ${primary}`;
@@ -74,7 +83,9 @@ export function describeRejoinEnd(view: View, name: string): string {
     : `${name} streams from ${primary}`;
 }
 
-/** Returns true if commits wait when this standby stops: it is the synchronous one, or a quorum has no standby to spare. */
+/**
+ * Returns true if commits wait when this standby stops: it is the synchronous one, or a quorum has no standby to spare.
+ */
 export function holdsUpCommits(view: View, name: string): boolean {
   const streaming = listStreamingSuccessors(view);
   const node = streaming.find((one) => one === findNode(view, name));

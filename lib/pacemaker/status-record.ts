@@ -1,16 +1,21 @@
-// Defines the file from which the health endpoint (`cfha serve`) reads the status of the region. The endpoint is unprivileged, and only
-// root can query the cluster. The unit cfha-status.service replaces the file every few seconds (docs/decisions/0025).
+// Defines the file from which the health endpoint (`cfha serve`) reads the status of the region. The endpoint is
+// unprivileged, and only root can query the cluster. The unit cfha-status.service replaces the file every few seconds
+// (docs/decisions/0025).
 import { readTimedRecord } from '../host/files/timed-record.ts';
 import type { FenceProof } from './fencing/device.ts';
 
 /** Only root can write to this directory. The directory is gone after a reboot. */
 export const statusRecordDirectory = '/run/cfha-status';
 export const statusRecordFile = `${statusRecordDirectory}/region.json`;
-/** This file exists while notifications of events, such as a failover, cannot be delivered to the receiver that `monitoringFile` names. */
+/**
+ * This file exists while notifications of events, such as a failover, cannot be delivered to the receiver that
+ * `monitoringFile` names.
+ */
 export const deliveryFailureFile = `${statusRecordDirectory}/events-wait`;
 
 /**
- * The directory in which cfha-status.service keeps data across reboots: the history of the region, and events that are not delivered yet.
+ * The directory in which cfha-status.service keeps data across reboots: the history of the region, and events that are
+ * not delivered yet.
  */
 export const statusStateDirectory = '/var/lib/cfha-status';
 
@@ -22,10 +27,16 @@ export const regionOutbox: OutboxPlace = {
   journal: 'cfha-status',
 };
 
-/** The file that configures where events are sent. `cfha bootstrap` writes the file from the key `monitoring`; only root may read it. */
+/**
+ * The file that configures where events are sent. `cfha bootstrap` writes the file from the key `monitoring`; only root
+ * may read it.
+ */
 export const monitoringFile = '/etc/cfha/monitoring.json';
 
-/** The version of the file format. A record with another format number comes from another version of cfha, and is rejected. */
+/**
+ * The version of the file format. A record with another format number comes from another version of cfha, and is
+ * rejected.
+ */
 export const statusRecordFormat = 2;
 
 export type RecordedProblem = Readonly<{ code: string; node?: string | null | undefined; says: string; todo: string }>;
@@ -53,7 +64,10 @@ export type RegionRecord = {
   readonly node: string;
   readonly port: number;
   readonly writable: boolean;
-  /** The WAL that a failure of the primary would lose now, in bytes; null if the amount is unknown or has no upper bound. */
+  /**
+   * The WAL that a failure of the primary would lose now, in bytes; null if the amount is unknown or has no upper
+   * bound.
+   */
   readonly lossBytes: number | null;
   /** The problems that prevent clients from writing, or that would make a failover fail or lose data. */
   readonly problems: readonly RecordedProblem[];
@@ -80,7 +94,10 @@ export type RegionRecord = {
   readonly disksNearlyFull?: number | undefined;
   /** The state of this node's repair service; missing if it has none, or the state is not measured. */
   readonly feedService?: 'working' | 'stopped' | 'failing' | undefined;
-  /** How many PostgreSQL settings from the region file are overridden by another file on this node; null if the number is unknown. */
+  /**
+   * How many PostgreSQL settings from the region file are overridden by another file on this node; null if the number
+   * is unknown.
+   */
   readonly drift: number | null;
   /** The result of the last periodic test of the fence devices; null if there is none. */
   readonly fenceProof: FenceProof | null;
@@ -101,10 +118,16 @@ export type EventRecord = {
 /** The end of a timeline, in the format of the endpoint /history in Patroni's REST API. */
 export type TimelineEnd = readonly [timeline: number, lsn: number, reason: string, time?: string];
 
-/** The latest events that this node has recorded, and the latest timeline switches. Both lists start with the oldest entry. */
+/**
+ * The latest events that this node has recorded, and the latest timeline switches. Both lists start with the oldest
+ * entry.
+ */
 export type HistoryRecord = { readonly events?: readonly EventRecord[]; readonly timelines?: readonly TimelineEnd[] };
 
-/** The content of the file. `at`: when it was written (monotonic clock, ms). `problem`: why the cluster could not be read. */
+/**
+ * The content of the file. `at`: when it was written (monotonic clock, ms). `problem`: why the cluster could not be
+ * read.
+ */
 export type StatusRecord = HistoryRecord & { readonly at: number } & (
     { readonly region: RegionRecord } | { readonly problem: string }
   );
@@ -120,8 +143,8 @@ export function formatStatusRecord(record: StatusRecord): string {
 }
 
 /**
- * Returns the status record of this host; undefined if the file is missing. For an unreadable or outdated record, the result has a
- * `problem`.
+ * Returns the status record of this host; undefined if the file is missing. For an unreadable or outdated record, the
+ * result has a `problem`.
  */
 export function readStatusRecord(nowMs: number, file = statusRecordFile): StatusRecord | undefined {
   const source = { file, format: statusRecordFormat, writer: 'cfha-status.service' };

@@ -34,7 +34,10 @@ export const isDisabled = ({ meta }: View): boolean => parseRole(meta['target-ro
 
 export const isStoppedByCommand = (view: View): boolean => isDisabled(view) && readStopRecord(view) !== undefined;
 
-/** Prints the CIB on this node's disk, which has no status; nothing if there is none. The directory belongs to hacluster. */
+/**
+ * Prints the CIB on this node's disk, which has no status; nothing if there is none. The directory belongs to
+ * hacluster.
+ */
 export const readSavedCibArgv: Argv = [
   'sh',
   '-euc',

@@ -1,6 +1,7 @@
-// Defines the file from which the health endpoint of a site reads the status of the pair of sites. The status includes the lease. The lease
-// is granted by voters: services that run on both sites and on further hosts, the witnesses. Only root has the secret key to query the
-// voters, and the endpoint is unprivileged, so a root service writes this file (docs/decisions/0025).
+// Defines the file from which the health endpoint of a site reads the status of the pair of sites. The status includes
+// the lease. The lease is granted by voters: services that run on both sites and on further hosts, the witnesses. Only
+// root has the secret key to query the voters, and the endpoint is unprivileged, so a root service writes this file
+// (docs/decisions/0025).
 import type { SiteProblem } from '../../meta/status/site-problems.ts';
 import { readTimedRecord, type RecordProblem } from '../host/files/timed-record.ts';
 import type { OutboxPlace, RegionRecord } from '../pacemaker/status-record.ts';
@@ -18,7 +19,10 @@ export const siteOutbox: OutboxPlace = {
   journal: 'cfha-site-status',
 };
 
-/** The version of the file format. A record with another format number comes from another version of cfha, and is rejected. */
+/**
+ * The version of the file format. A record with another format number comes from another version of cfha, and is
+ * rejected.
+ */
 const siteRecordFormat = 1;
 
 /** The pair, as one site sees it. */
@@ -36,13 +40,13 @@ export type SiteSummary = {
   /** The status with the keys of a region's; missing if the recorder is of cfha 1.1.0 or before. */
   readonly status?: { readonly conditions: readonly { readonly name: string; readonly state: string }[] };
   /**
-   * The last epoch in which this site was the primary. The epoch is a number that rises each time the right to accept clients (the lease)
-   * goes to the other site.
+   * The last epoch in which this site was the primary. The epoch is a number that rises each time the right to accept
+   * clients (the lease) goes to the other site.
    */
   readonly epoch: number;
   /**
-   * The state of the lease and of the witnesses, the hosts that only vote on the lease; null in a pair without witnesses. `epoch`: the
-   * highest epoch that a witness reports.
+   * The state of the lease and of the witnesses, the hosts that only vote on the lease; null in a pair without
+   * witnesses. `epoch`: the highest epoch that a witness reports.
    */
   readonly voters: {
     readonly holdsLease: boolean;
@@ -61,8 +65,8 @@ export function selectSite(record: SiteRecord | undefined): SiteSummary | undefi
 }
 
 /**
- * Returns the problems in a record. If the record has no status, the result is the one problem SITE_STATUS_MISSING. `node`: the name of
- * this host.
+ * Returns the problems in a record. If the record has no status, the result is the one problem SITE_STATUS_MISSING.
+ * `node`: the name of this host.
  */
 export function listRecordedProblems(record: SiteRecord | undefined, node: string): readonly SiteProblem[] {
   if (record === undefined) return [];
@@ -76,7 +80,10 @@ export function formatSiteRecord(record: SiteRecord): string {
   return `${JSON.stringify({ format: siteRecordFormat, ...record })}\n`;
 }
 
-/** Returns the record of this host; undefined if the file is missing. For an unreadable or outdated record, the result has a `problem`. */
+/**
+ * Returns the record of this host; undefined if the file is missing. For an unreadable or outdated record, the result
+ * has a `problem`.
+ */
 export function readSiteRecord(nowMs: number, file = siteRecordFile): SiteRecord | undefined {
   const source = { file, format: siteRecordFormat, writer: siteStatusUnitName };
   return readTimedRecord(source, nowMs) as SiteRecord | undefined;

@@ -3,11 +3,17 @@ import { megabyte } from '../units/size.ts';
 
 /** In bytes of WAL. A WAL segment usually has 16 MB. */
 export const lagLimits = {
-  /** `STANDBY_LAGGING` and its alert. A promotion must replay this WAL first. A short burst of writes should cause no alert. */
+  /**
+   * `STANDBY_LAGGING` and its alert. A promotion must replay this WAL first. A short burst of writes should cause no
+   * alert.
+   */
   statusWarning: 256 * megabyte,
   /** The default of `cfha check lag --warning`: a failover would lose more than one segment. */
   checkWarning: 16 * megabyte,
-  /** The default of `cfha check lag --critical`, and the check `REPLAY` of `cfha verify`: a failover would lose many segments. */
+  /**
+   * The default of `cfha check lag --critical`, and the check `REPLAY` of `cfha verify`: a failover would lose many
+   * segments.
+   */
   checkCritical: 256 * megabyte,
   /** The default of `maintenance.max_lag_mb`: below `statusWarning`, so that maintenance causes no alert. */
   maintenance: 128 * megabyte,
@@ -15,7 +21,10 @@ export const lagLimits = {
   readers: 16 * megabyte,
   /** Commits start to wait for a standby that lacks this much: a slow link needs a second or two for it. */
   becomingSynchronous: megabyte,
-  /** The loss that a failover from hung storage may cause, without maximum_lag_on_failover: small, because a hang may end. */
+  /**
+   * The loss that a failover from hung storage may cause, without maximum_lag_on_failover: small, because a hang may
+   * end.
+   */
   stalledStorage: 16 * megabyte,
   /** `cfha sites switchover` refuses a greater lag, because clients wait until the standby has received this WAL. */
   siteSwitchover: 16 * megabyte,

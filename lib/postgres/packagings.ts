@@ -1,5 +1,5 @@
-// Lists where the PostgreSQL packages of Debian, PGDG and AppStream put the binaries, the data directory and the systemd unit. Every
-// default path comes from this table.
+// Lists where the PostgreSQL packages of Debian, PGDG and AppStream put the binaries, the data directory and the
+// systemd unit. Every default path comes from this table.
 import { supportedVersions } from './versions.ts';
 
 /** The paths and names that one distribution's PostgreSQL packages use. */
@@ -9,7 +9,10 @@ export type Packaging = {
   /** The home directory of the user postgres. */
   readonly home: string;
   readonly data: string;
-  /** `unit`: the systemd unit that starts PostgreSQL at boot. `service`: the systemd service that starts only this instance. */
+  /**
+   * `unit`: the systemd unit that starts PostgreSQL at boot. `service`: the systemd service that starts only this
+   * instance.
+   */
   readonly unit: string;
   readonly service: string;
   /** The package of the server. */
@@ -44,7 +47,10 @@ export function listPackagings(version: number | string): readonly Packaging[] {
   return Object.values(packagings).map((describe) => describe(String(version)));
 }
 
-/** Returns the packagings of all supported versions, the newest first, and then the AppStream packaging, whose paths have no version. */
+/**
+ * Returns the packagings of all supported versions, the newest first, and then the AppStream packaging, whose paths
+ * have no version.
+ */
 export function listSupportedPackagings(): readonly Packaging[] {
   const { from, to } = supportedVersions;
   const versions = Array.from({ length: to - from + 1 }, (_, n) => String(to - n));

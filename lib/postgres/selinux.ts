@@ -6,8 +6,8 @@ import type { Exec } from '../host/processes/exec.ts';
 export const selinuxTypes = { data: 'postgresql_db_t', log: 'postgresql_log_t', port: 'postgresql_port_t' } as const;
 
 /**
- * Gives a type to a file, or to a directory and its content. Does nothing without SELinux. The exit code is ignored, because a file system
- * that is mounted with one label refuses chcon.
+ * Gives a type to a file, or to a directory and its content. Does nothing without SELinux. The exit code is ignored,
+ * because a file system that is mounted with one label refuses chcon.
  */
 export async function setSelinuxType(path: string, kind: 'data' | 'log', exec: Exec): Promise<void> {
   if (!exists('/sys/fs/selinux/enforce')) return;

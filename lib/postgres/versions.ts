@@ -9,8 +9,8 @@ export type NewestVersion = typeof supportedVersions.to;
 export const supportedVersionsText = `${supportedVersions.from} to ${supportedVersions.to}`;
 
 /**
- * A later version may have changed any file, view or message that cfha reads. So an administrator's command refuses it before its first
- * change. The agent and the services keep it running, and warn.
+ * A later version may have changed any file, view or message that cfha reads. So an administrator's command refuses it
+ * before its first change. The agent and the services keep it running, and warn.
  */
 export const isUnknownVersion = (major: number | undefined): major is number => (major ?? 0) > supportedVersions.to;
 
@@ -19,7 +19,10 @@ export const unknownVersionRemedy = 'install a release of cfha that supports thi
 export const describeUnknownVersion = (major: number): string =>
   `PostgreSQL ${major} is newer than this cfha, which knows ${supportedVersionsText}`;
 
-/** Only this guard of `cfha wal restore` reads the bytes of pg_control. The others ask PostgreSQL, and fail if they cannot read its answer. */
+/**
+ * Only this guard of `cfha wal restore` reads the bytes of pg_control. The others ask PostgreSQL, and fail if they
+ * cannot read its answer.
+ */
 export const unknownVersionEffect = 'the guard against foreign timelines is off';
 
 /** Returns why a command must change nothing; undefined for a known version, and for data that have none. */

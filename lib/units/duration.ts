@@ -23,7 +23,10 @@ const unitSpellings: readonly (readonly [DurationUnit, RegExp])[] = [
   ['weeks', /^(w|weeks?)$/i],
 ];
 
-/** Returns the milliseconds of a text such as `90s`, `1.5 hours`, `1h30min` or `PT2M`; undefined for any other text, such as `90`. */
+/**
+ * Returns the milliseconds of a text such as `90s`, `1.5 hours`, `1h30min` or `PT2M`; undefined for any other text,
+ * such as `90`.
+ */
 export function parseDuration(text: string): number | undefined {
   const bare = text.trim();
   const ms = /^P/i.test(bare) ? sumIsoParts(bare) : sumParts(bare.replace(/^\+/, ''));

@@ -5,8 +5,8 @@ export const megabyte: number = 1024 * kilobyte;
 const sizePattern = /^(\d+(?:\.\d+)?)\s*(?:([kmgt])(?:i?b)?|(b|bytes?))?$/i;
 
 /**
- * Returns the bytes of a text such as `16MB`, `1.5 GB` or `2GiB`; undefined for any other text. A number without a unit counts in
- * `plainUnit`, and is no size without that argument.
+ * Returns the bytes of a text such as `16MB`, `1.5 GB` or `2GiB`; undefined for any other text. A number without a unit
+ * counts in `plainUnit`, and is no size without that argument.
  */
 export function parseSize(text: string, plainUnit?: number): number | undefined {
   const [, count, prefix, bytesWord] = sizePattern.exec(text.trim()) ?? [];

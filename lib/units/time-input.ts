@@ -1,4 +1,5 @@
-// Checks the duration and the reason of `cfha pause`, and the times of `cfha switchover --at` and `cfha history --since`.
+// Checks the duration and the reason of `cfha pause`, and the times of `cfha switchover --at` and
+// `cfha history --since`.
 import { describeCharacter } from '../host/files/saved-text.ts';
 import { formatLimit, limits } from '../limits.ts';
 import { parseDuration, unitMs } from './duration.ts';
@@ -25,7 +26,10 @@ export function findReasonProblem(text: string): string | undefined {
   return hidden === undefined ? undefined : `has ${describeCharacter(hidden)} at position ${index + 1}: remove it`;
 }
 
-/** Returns the time of a scheduled switchover, rounded up to a whole second, because the CIB and the timer store no less. */
+/**
+ * Returns the time of a scheduled switchover, rounded up to a whole second, because the CIB and the timer store no
+ * less.
+ */
 export function parseStartTime(text: string, nowMs: number): ParsedTime {
   const time = parseTime(text, { nowMs, toward: 'future' });
   if ('problem' in time) return time;

@@ -8,8 +8,8 @@ export const utc: TimeZone = () => 0;
 export const hostZone: TimeZone = (atMs) => -new Date(atMs).getTimezoneOffset() * unitMs.minutes;
 
 /**
- * Returns the zone of a text such as `UTC`, `+01`, `-0330` or `Europe/Berlin`; undefined for any other text. That includes `CST`, which
- * names several zones, and `UTC+1`, which PostgreSQL reads as one hour behind UTC.
+ * Returns the zone of a text such as `UTC`, `+01`, `-0330` or `Europe/Berlin`; undefined for any other text. That
+ * includes `CST`, which names several zones, and `UTC+1`, which PostgreSQL reads as one hour behind UTC.
  */
 export function parseTimeZone(text: string): TimeZone | undefined {
   if (/^(Z|UTC|GMT)$/i.test(text)) return utc;
@@ -43,8 +43,8 @@ function findNamedZone(timeZone: string): TimeZone | undefined {
 }
 
 /**
- * Returns the moments at which the clocks of a zone show a time, the earlier one first. There are none if the clocks skip that time, and
- * two if they are set back over it. `clockMs`: the moment at which clocks in UTC show the time.
+ * Returns the moments at which the clocks of a zone show a time, the earlier one first. There are none if the clocks
+ * skip that time, and two if they are set back over it. `clockMs`: the moment at which clocks in UTC show the time.
  */
 export function listMoments(clockMs: number, zone: TimeZone): readonly number[] {
   const offsets = new Set([zone(clockMs - unitMs.days), zone(clockMs + unitMs.days)]);

@@ -1,5 +1,5 @@
-// Reads points in time. Date.parse() alone would not do: it drops microseconds, reads 30 February as a day in March, and guesses when the
-// clocks change.
+// Reads points in time. Date.parse() alone would not do: it drops microseconds, reads 30 February as a day in March,
+// and guesses when the clocks change.
 import { parseDuration, unitMs } from './duration.ts';
 import { formatOffset, hostZone, listMoments, parseTimeZone, type TimeZone } from './time-zone.ts';
 
@@ -35,7 +35,9 @@ function addMicros(ms: number, micros: number): Moment {
   return { atMs: ms + Math.floor(micros / 1000), micros: micros % 1000 };
 }
 
-/** Returns the milliseconds from the present to `now`, `10 minutes ago`, `in 2h` or `2h`; undefined for any other text. */
+/**
+ * Returns the milliseconds from the present to `now`, `10 minutes ago`, `in 2h` or `2h`; undefined for any other text.
+ */
 function parseDistance(text: string, { toward }: TimeContext): number | undefined {
   if (/^now$/i.test(text)) return 0;
   const ahead = /^(?:in |\+)(.+)$/i.exec(text)?.[1];
@@ -64,7 +66,10 @@ function parseClockTime(text: string, context: TimeContext): ParsedTime {
   return placeTimeOfDay(addMicros(0, micros), day, { ...context, zone });
 }
 
-/** Returns the microseconds since midnight. As in PostgreSQL, 24:00 is the end of a day, and further decimals are rounded. */
+/**
+ * Returns the microseconds since midnight. As in PostgreSQL, 24:00 is the end of a day, and further decimals are
+ * rounded.
+ */
 function parseTimeOfDay(text: string): number | undefined {
   const [hours = 0, minutes = 0, seconds = 0] = text.replace(',', '.').split(':').map(Number);
   const micros = (hours * 60 + minutes) * 60e6 + Math.round(seconds * 1e6);

@@ -1,4 +1,5 @@
-// Reads a long answer in parts. The session's limits on time and size then apply to each part, so the number of relations does not matter.
+// Reads a long answer in parts. The session's limits on time and size then apply to each part, so the number of
+// relations does not matter.
 import type { Row, Session } from '../../lib/postgres/client/session.ts';
 
 const batchRows = 2000;

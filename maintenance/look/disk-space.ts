@@ -1,4 +1,5 @@
-// Finds where a task writes, and measures the free space there. An index, its sort files and the WAL can each have their own file system.
+// Finds where a task writes, and measures the free space there. An index, its sort files and the WAL can each have
+// their own file system.
 import { realpathSync, statfsSync, statSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { readCount, readList, readText, requireRow } from '../../lib/postgres/client/row.ts';
@@ -6,15 +7,17 @@ import type { Session } from '../../lib/postgres/client/session.ts';
 import type { Demand, FileSystemSpace } from '../rules/room.ts';
 import type { Task } from '../rules/tasks.ts';
 
-// A sort writes to the tablespaces in temp_tablespaces, or else to the database's default tablespace, in which pg_class is.
+// A sort writes to the tablespaces in temp_tablespaces, or else to the database's default tablespace, in which pg_class
+// is.
 const placesSql = `select coalesce(pg_relation_filepath($1::oid), '') as file, pg_relation_filepath('pg_class') as catalog,
  (select coalesce(json_agg(case spcname when 'pg_default' then 'base' else 'pg_tblspc/' || oid end), '[]') from pg_tablespace
   where array[spcname::text, quote_ident(spcname)] && regexp_split_to_array(current_setting('temp_tablespaces'), '\\s*,\\s*'))::text as temporary,
  pg_size_bytes(current_setting('max_wal_size'))::float8 as wal, pg_size_bytes(current_setting('maintenance_work_mem'))::float8 as memory`;
 
 /**
- * Returns what a task will write. A rebuild writes the new index beside the old one, and as much again as WAL, of which checkpoints keep
- * about max_wal_size. The sort needs the same size on disk, unless it fits into memory. `session`: in the task's database.
+ * Returns what a task will write. A rebuild writes the new index beside the old one, and as much again as WAL, of which
+ * checkpoints keep about max_wal_size. The sort needs the same size on disk, unless it fits into memory. `session`: in
+ * the task's database.
  */
 export async function listDemands(data: string, task: Task, { query }: Session): Promise<readonly Demand[]> {
   const demand = (path: string, bytes: number): Demand => ({ path: realpathSync(join(data, path)), bytes });

@@ -1,5 +1,5 @@
-// Measures the region's load by querying the primary. From these values, ../rules/governor.ts decides whether a VACUUM or REINDEX is
-// allowed to run.
+// Measures the region's load by querying the primary. From these values, ../rules/governor.ts decides whether a VACUUM
+// or REINDEX is allowed to run.
 import { monotonicMs, timeOfDayMs } from '../../lib/host/clock.ts';
 import type { JobHost } from '../../lib/jobs/job.ts';
 import { queryServer } from '../../lib/jobs/server.ts';
@@ -11,8 +11,8 @@ import type { RegionLoad } from '../rules/governor.ts';
 
 const isBlockingClientSql = `exists (select from pg_stat_activity where case when wait_event = 'relation' and backend_type = 'client backend' then $1 = any (pg_blocking_pids(pid)) end)`;
 
-// The query counts only standbys. The WHERE clause excludes pg_receivewal, which reports no replay LSN, and logical subscribers, which are
-// connected to a database. $2 has the names of delayed readers, whose lag is intended.
+// The query counts only standbys. The WHERE clause excludes pg_receivewal, which reports no replay LSN, and logical
+// subscribers, which are connected to a database. $2 has the names of delayed readers, whose lag is intended.
 const regionLoadSql = `select count(*) filter (where r.state = 'streaming')::int as standbys,
  greatest(max(pg_current_wal_lsn() - replay_lsn), 0)::float8 as lag,
  (select count(*) from pg_ls_archive_statusdir() where name like '%.ready')::int as archive,
@@ -22,8 +22,8 @@ const regionLoadSql = `select count(*) filter (where r.state = 'streaming')::int
  and r.application_name <> all (string_to_array($2, ' '))`;
 
 /**
- * The test commit whose duration is measured. The statement writes WAL, so its commit waits for the disk and for synchronous standbys, like
- * a client's commit.
+ * The test commit whose duration is measured. The statement writes WAL, so its commit waits for the disk and for
+ * synchronous standbys, like a client's commit.
  */
 const testCommitSql = "select pg_logical_emit_message(true, 'cfha maintenance', '')";
 
@@ -66,8 +66,8 @@ export async function isBlockingClient(data: string, pid: number): Promise<boole
 }
 
 /**
- * Returns the code of the first problem in the status that cfha-status.service has saved. Returns undefined if the region has no problem,
- * or if no status is saved. A saved status exists only if the region file sets `monitoring`.
+ * Returns the code of the first problem in the status that cfha-status.service has saved. Returns undefined if the
+ * region has no problem, or if no status is saved. A saved status exists only if the region file sets `monitoring`.
  */
 function findRegionProblemCode(isSite: boolean): string | undefined {
   const record = readStatusRecord(monotonicMs());

@@ -1,5 +1,5 @@
-// Estimates the bloat of tables and indexes from the system catalogs and PostgreSQL's statistics. No query scans a user's table or index,
-// and none needs an extension.
+// Estimates the bloat of tables and indexes from the system catalogs and PostgreSQL's statistics. No query scans a
+// user's table or index, and none needs an extension.
 import * as z from 'zod';
 import { describeError } from '../../lib/jobs/job.ts';
 import { listDatabases, queryServer, withSession } from '../../lib/jobs/server.ts';
@@ -8,22 +8,23 @@ import type { AgedObject, UnreadDatabase } from '../rules/advice.ts';
 import { formatTablePatterns, minRelationBytes, type RelationFacts } from '../rules/tasks.ts';
 import { queryInBatches } from './batches.ts';
 
-// Relations with an ACCESS EXCLUSIVE lock, as during a schema migration, are omitted: pg_relation_size() would wait for that lock.
+// Relations with an ACCESS EXCLUSIVE lock, as during a schema migration, are omitted: pg_relation_size() would wait for
+// that lock.
 const lockedSql = `array(select relation from pg_locks where locktype = 'relation' and mode = 'AccessExclusiveLock'
  and database = (select oid from pg_database where datname = current_database()))`;
 
 const userTablesSql = `pg_class t join pg_namespace n on n.oid = t.relnamespace and t.relkind in ('r', 'm') and t.relpersistence <> 't'
  and t.oid >= 16384 and nspname <> 'cfha_jobs' and t.oid <> all (${lockedSql})`;
 
-// The size of a relation's first file, which has up to 1 GB. Unlike pg_relation_size(), this neither locks nor opens the relation, so it
-// stays fast with hundreds of thousands. relpages would be outdated without autovacuum.
+// The size of a relation's first file, which has up to 1 GB. Unlike pg_relation_size(), this neither locks nor opens
+// the relation, so it stays fast with hundreds of thousands. relpages would be outdated without autovacuum.
 const buildFileSizeSql = (oid: string): string => `(pg_stat_file(pg_relation_filepath(${oid}), true)).size`;
 
 const buildTableOptionSql = (name: string): string =>
   `(select option_value from pg_options_to_table(t.reloptions) where option_name = '${name}')`;
 
-// Both row counts can be too low. The count of live tuples restarts at zero after a failover, and reltuples dates from the last VACUUM or
-// ANALYZE. Using the larger of the two row counts avoids overstating the bloat.
+// Both row counts can be too low. The count of live tuples restarts at zero after a failover, and reltuples dates from
+// the last VACUUM or ANALYZE. Using the larger of the two row counts avoids overstating the bloat.
 const rowCountSql = 'greatest(t.reltuples, pg_stat_get_live_tuples(t.oid))';
 
 // Large values are in the table's TOAST table, which has its own statistics and its own lock.
@@ -39,9 +40,9 @@ const tablesSql = `select nspname as schema, relname as name, t.oid, coalesce(pg
  from ${userTablesSql}
  where relname ~ $1 or greatest(${buildFileSizeSql('t.oid')}, ${buildFileSizeSql('t.reltoastrelid')}) >= ${minRelationBytes.other}`;
 
-// The column `estimate` is the expected bytes per row of a new index. A B-tree entry has an 8-byte header, its columns padded to a multiple
-// of 8 bytes, and a 4-byte line pointer. A new index fills 90 % of each page. Indexes of exclusion constraints are omitted, because they
-// cannot be rebuilt concurrently.
+// The column `estimate` is the expected bytes per row of a new index. A B-tree entry has an 8-byte header, its columns
+// padded to a multiple of 8 bytes, and a 4-byte line pointer. A new index fills 90 % of each page. Indexes of exclusion
+// constraints are omitted, because they cannot be rebuilt concurrently.
 const indexesSql = `select nspname as schema, c.relname as name, c.oid, t.relname as table, coalesce(pg_relation_size(c.oid), 0)::float8 as bytes,
  (${rowCountSql} * case when indpred is null then 1 else greatest(c.reltuples, 0) / greatest(t.reltuples, 1) end)::float8 as rows,
  (select (12 + 8 * ceil(sum(coalesce(stawidth, nullif(attlen, -1), 32)) / 8.0)) / 0.89 from pg_attribute
@@ -60,8 +61,9 @@ const tableFactsSchema = z.array(
 const indexFactsSchema = z.array(z.object({ ...relation, table: z.string(), estimate: z.number() }));
 
 /**
- * Returns the sizes and row counts of the user tables and B-tree indexes that may need a task or advice, in all databases. `patterns`:
- * `maintenance.tables`. A database that cannot be read is listed in `unread`, and does not stop the others.
+ * Returns the sizes and row counts of the user tables and B-tree indexes that may need a task or advice, in all
+ * databases. `patterns`: `maintenance.tables`. A database that cannot be read is listed in `unread`, and does not stop
+ * the others.
  */
 export async function measureRelations(
   data: string,
@@ -107,7 +109,10 @@ const agedObjectsSchema = z.array(
   }),
 );
 
-/** Returns all databases, open transactions and replication slots with their ages. Old ones hold back VACUUM or risk wraparound. */
+/**
+ * Returns all databases, open transactions and replication slots with their ages. Old ones hold back VACUUM or risk
+ * wraparound.
+ */
 export async function listAgedObjects(data: string): Promise<readonly AgedObject[]> {
   return agedObjectsSchema.parse(await queryServer(data, agedObjectsSql));
 }

@@ -1,4 +1,5 @@
-// The codes of `cfha maintenance`, each with its meaning and its remedy. advice.ts adds the names and the exact command.
+// The codes of `cfha maintenance`, each with its meaning and its remedy. advice.ts adds the names and the exact
+// command.
 export const maintenanceAdvice = {
   DATABASE_UNREAD: {
     text: 'a database gets no maintenance, because it cannot be read',

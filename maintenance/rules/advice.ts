@@ -6,8 +6,9 @@ import type { AdviceCode } from './advice-codes.ts';
 import { matchesTablePatterns, quoteRelation, type TableFacts } from './tasks.ts';
 
 /**
- * A database, transaction or replication slot, with its age. Old transactions and slots hold back VACUUM, and an old database risks
- * wraparound. `name`: the database's name, the backend's PID, the prepared transaction's GID, or the slot's name.
+ * A database, transaction or replication slot, with its age. Old transactions and slots hold back VACUUM, and an old
+ * database risks wraparound. `name`: the database's name, the backend's PID, the prepared transaction's GID, or the
+ * slot's name.
  */
 export type AgedObject = {
   readonly kind: 'database' | 'transaction' | 'prepared' | 'slot';
@@ -30,13 +31,17 @@ export const createUnreadAdvice = ({ database, why }: UnreadDatabase): Advice =>
 });
 
 /**
- * The ages above which an object is reported: in transactions for `database` and `slot`, otherwise in seconds. PostgreSQL refuses writes at
- * an age of two billion transactions, and autovacuum usually freezes rows at an age of 200 million.
+ * The ages above which an object is reported: in transactions for `database` and `slot`, otherwise in seconds.
+ * PostgreSQL refuses writes at an age of two billion transactions, and autovacuum usually freezes rows at an age of 200
+ * million.
  */
 const maxAges = { database: 500_000_000, slot: 10_000_000, transaction: 3600, prepared: 600 } as const;
 const blockedVacuumText = 'so VACUUM cannot remove newer dead rows';
 
-/** Returns advice about objects that are too old, and about busy tables (`patterns`) on which autovacuum starts too late. */
+/**
+ * Returns advice about objects that are too old, and about busy tables (`patterns`) on which autovacuum starts too
+ * late.
+ */
 export function listAdvice(
   aged: readonly AgedObject[],
   tables: readonly TableFacts[],
@@ -86,8 +91,8 @@ function createAgeAdvice({ kind, name, database, age }: AgedObject): Advice {
 }
 
 /**
- * Returns the key by which the log recognises a repeated message. Messages that differ only in their numbers share one key, because sizes
- * and ages change between rounds. Digits inside a name, as in metrics_01, stay in the key.
+ * Returns the key by which the log recognises a repeated message. Messages that differ only in their numbers share one
+ * key, because sizes and ages change between rounds. Digits inside a name, as in metrics_01, stay in the key.
  */
 export function buildMessageKey(text: string): string {
   return text.replaceAll(/\b\d[\d.]*/g, '');

@@ -1,5 +1,5 @@
-// The governor is the rule that allows maintenance only while the region has spare capacity. The same rule applies before a task (one
-// VACUUM or REINDEX) starts and while it runs.
+// The governor is the rule that allows maintenance only while the region has spare capacity. The same rule applies
+// before a task (one VACUUM or REINDEX) starts and while it runs.
 import type { MaintenanceSettings } from '../../lib/jobs/settings.ts';
 import { isInHours } from '../../lib/units/time-window.ts';
 import { formatSize } from '../../lib/units/size.ts';
@@ -17,13 +17,16 @@ export type RegionLoad = {
   readonly safeBytes: number | undefined;
   /** The durations of the last commits that cfha has made to measure the commit latency, the newest last. */
   readonly commitsMs: readonly number[];
-  /** True if another session waits for a lock that the task holds or has requested. Clients would queue behind that session. */
+  /**
+   * True if another session waits for a lock that the task holds or has requested. Clients would queue behind that
+   * session.
+   */
   readonly blocksSession: boolean;
 };
 
 /**
- * A task stops when a standby's lag exceeds this fraction of `max_lag_mb`. The rest of `max_lag_mb` is a margin for the WAL that the task
- * writes between two checks of the lag.
+ * A task stops when a standby's lag exceeds this fraction of `max_lag_mb`. The rest of `max_lag_mb` is a margin for the
+ * WAL that the task writes between two checks of the lag.
  */
 const lagLimitFraction = 0.5;
 

@@ -1,4 +1,5 @@
-// Decides whether the file systems have room for a task. A full disk fails the clients' writes, and a full disk of the WAL stops the server.
+// Decides whether the file systems have room for a task. A full disk fails the clients' writes, and a full disk of the
+// WAL stops the server.
 import { formatSize } from '../../lib/units/size.ts';
 
 /** A directory in which a task will write `bytes`. */

@@ -1,5 +1,5 @@
-// Explains the failure of an index function that relies on a search_path. Tasks run with an empty path, so that they call no object that
-// another role has put in the way.
+// Explains the failure of an index function that relies on a search_path. Tasks run with an empty path, so that they
+// call no object that another role has put in the way.
 import { readSqlState } from '../../lib/postgres/client/failure.ts';
 
 /** undefined_function, undefined_table and undefined_object. */

@@ -16,15 +16,18 @@ export type TableFacts = Relation & {
   /** All are 0 without a TOAST table. */
   readonly toast: Readonly<Record<'bytes' | 'rows' | 'deadRows', number>>;
   /**
-   * The table's effective autovacuum_vacuum_scale_factor: the fraction of dead rows at which autovacuum begins; Infinity if autovacuum is
-   * off.
+   * The table's effective autovacuum_vacuum_scale_factor: the fraction of dead rows at which autovacuum begins;
+   * Infinity if autovacuum is off.
    */
   readonly autovacuumShare: number;
 };
 
 export type IndexFacts = Relation & {
   readonly table: string;
-  /** The bytes per row that a newly built index would have: measured after the last rebuild, or else estimated from the column widths. */
+  /**
+   * The bytes per row that a newly built index would have: measured after the last rebuild, or else estimated from the
+   * column widths.
+   */
   readonly freshBytesPerRow: number;
 };
 
@@ -36,9 +39,9 @@ export type Task = Relation & {
 };
 
 /**
- * A table is vacuumed, or an index is rebuilt, if both its bloat ratio and its wasted bytes reach these limits. `listed` applies to the
- * tables in `maintenance.tables` and their indexes. `indexRatio`: an index's size divided by its size after a rebuild. `deadShare`: the
- * fraction of a table's rows that are dead.
+ * A table is vacuumed, or an index is rebuilt, if both its bloat ratio and its wasted bytes reach these limits.
+ * `listed` applies to the tables in `maintenance.tables` and their indexes. `indexRatio`: an index's size divided by
+ * its size after a rebuild. `deadShare`: the fraction of a table's rows that are dead.
  */
 const bloatLimits = {
   listed: { indexRatio: 1.25, deadShare: 0.1, wastedBytes: 128 * 1024 },
@@ -63,7 +66,10 @@ export const matchesTablePatterns = (table: string, patterns: readonly string[])
 
 export type RelationFacts = { readonly tables: readonly TableFacts[]; readonly indexes: readonly IndexFacts[] };
 
-/** A table and its TOAST table are judged apart, because a few dead rows can hold most of the bytes. One VACUUM cleans both. */
+/**
+ * A table and its TOAST table are judged apart, because a few dead rows can hold most of the bytes. One VACUUM cleans
+ * both.
+ */
 function planVacuum(facts: TableFacts, limit: Readonly<Record<'deadShare' | 'wastedBytes', number>>): Task[] {
   const { deadRows, toast, autovacuumShare: _, ...table } = facts;
   const parts = [
@@ -82,7 +88,10 @@ function planVacuum(facts: TableFacts, limit: Readonly<Record<'deadShare' | 'was
   return [{ ...table, bytes: table.bytes + toast.bytes, action: 'vacuum', wastedBytes, why }];
 }
 
-/** Returns the tasks, smallest relation first. So a small, busy table such as a job queue does not wait for hours behind a large table. */
+/**
+ * Returns the tasks, smallest relation first. So a small, busy table such as a job queue does not wait for hours behind
+ * a large table.
+ */
 export function planTasks({ tables, indexes }: RelationFacts, patterns: readonly string[]): readonly Task[] {
   const selectLimits = (table: string) => bloatLimits[matchesTablePatterns(table, patterns) ? 'listed' : 'other'];
   const vacuums = tables.flatMap((table) => planVacuum(table, selectLimits(table.name)));
@@ -100,8 +109,8 @@ export const quoteRelation = ({ schema, name }: Pick<Relation, 'schema' | 'name'
   `${quoteIdentifier(schema)}.${quoteIdentifier(name)}`;
 
 /**
- * Returns the task's statement, which blocks no reader or writer. `truncate false` is needed because VACUUM's truncation of the table would
- * block clients, even on the standbys.
+ * Returns the task's statement, which blocks no reader or writer. `truncate false` is needed because VACUUM's
+ * truncation of the table would block clients, even on the standbys.
  */
 export function formatTaskSql(task: Task): string {
   return `${task.action === 'reindex' ? 'reindex index concurrently' : 'vacuum (analyze, truncate false)'} ${quoteRelation(task)}`;

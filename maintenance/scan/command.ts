@@ -15,8 +15,8 @@ import { scanPages, type ScanResult } from './pages.ts';
 import { scanWal } from './wal.ts';
 
 /**
- * Scans the WAL, pages and indexes of the local server for damage. Returns exit code 3 if data are damaged, otherwise 0. `isScheduled`:
- * true if a systemd timer started the scan, which then runs only on a standby.
+ * Scans the WAL, pages and indexes of the local server for damage. Returns exit code 3 if data are damaged, otherwise 0.
+ * `isScheduled`: true if a systemd timer started the scan, which then runs only on a standby.
  */
 export async function scanServer(job: Job, isScheduled: boolean): Promise<0 | 3> {
   const status = isScheduled ? await queryServerStatus(job.settings.data) : { inRecovery: true };
@@ -31,7 +31,10 @@ function clearFailure({ cluster, publish }: Job): void {
   if (readJobResult(cluster?.node.attributes ?? {}, 'scanrun')?.problem !== undefined) publish('scanrun', undefined);
 }
 
-/** Runs the scans, and prints and publishes the result. A scheduled scan has no terminal, so its failure is published too. */
+/**
+ * Runs the scans, and prints and publishes the result. A scheduled scan has no terminal, so its failure is published
+ * too.
+ */
 export async function scanAndReport(job: Job, isScheduled: boolean): Promise<0 | 3> {
   const { damage, skipped, isIncomplete } = await runScans(job, isScheduled).catch((error: unknown) => {
     if (isScheduled && !job.signal.aborted) job.publish('scanrun', describeError(error));
@@ -53,8 +56,9 @@ export async function scanAndReport(job: Job, isScheduled: boolean): Promise<0 |
 }
 
 /**
- * Runs all scans, and publishes damage as soon as it is found, because the remaining scans can take hours. A scan that fails does not stop
- * the others. Throws if one has failed and none has found damage: "no damage" would overwrite an earlier report in `cfha status`.
+ * Runs all scans, and publishes damage as soon as it is found, because the remaining scans can take hours. A scan that
+ * fails does not stop the others. Throws if one has failed and none has found damage: "no damage" would overwrite an
+ * earlier report in `cfha status`.
  */
 async function runScans(job: Job, isScheduled: boolean): Promise<ScanResult> {
   const { data, scan = scanSchema.parse({}) } = job.settings;
@@ -71,8 +75,8 @@ async function runScans(job: Job, isScheduled: boolean): Promise<ScanResult> {
     results.push({ ...result, failures: (result.failures ?? []).map((failure) => `${object}: ${failure}`) });
     if (result.damage.length > 0) job.publish('scan', listDamage().join('; '));
   };
-  // The WAL scan covers the WAL since the last checkpoint or restartpoint. That scan runs first, because the scan of the pages causes a new
-  // checkpoint, which would leave almost no WAL to read.
+  // The WAL scan covers the WAL since the last checkpoint or restartpoint. That scan runs first, because the scan of
+  // the pages causes a new checkpoint, which would leave almost no WAL to read.
   await run('the WAL', () => scanWal(job));
   await run('the sizes of all files', () => scanFiles(job));
   await run('all pages', () => scanPages(job, scan.rate_mb));

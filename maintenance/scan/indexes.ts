@@ -1,5 +1,5 @@
-// Tests the key order of each B-tree index with amcheck. Checksums do not detect an index that was sorted with another version of a
-// collation.
+// Tests the key order of each B-tree index with amcheck. Checksums do not detect an index that was sorted with another
+// version of a collation.
 import { describeError, type Job } from '../../lib/jobs/job.ts';
 import { wasDropped, type DatabaseState } from '../../lib/jobs/lost-files/databases.ts';
 import { lowerPriority } from '../../lib/jobs/programs.ts';
@@ -44,7 +44,8 @@ async function scanDatabase(job: Job, database: string): Promise<ScanResult> {
     },
   );
   if (Array.isArray(scan)) return { damage: [], skipped: scan };
-  // The test of an index has no time limit, but must not wait for ever behind a lock, such as that of a prepared transaction.
+  // The test of an index has no time limit, but must not wait for ever behind a lock, such as that of a prepared
+  // transaction.
   const request = { data, database, timeoutMs: 0, settings: { lock_timeout: lockTimeout } };
   try {
     while (scan.waiting.length > 0 && scan.found.crashedAt === undefined)
@@ -62,8 +63,8 @@ async function prepareScan(session: Session, database: string): Promise<IndexSca
     return database === 'postgres'
       ? []
       : [`the order of the indexes of ${database}: add amcheck to this database’s extensions in the region file`];
-  // The cast to regclass, the exact argument type of bt_index_check, ensures that amcheck's function is called, and not an overload that
-  // another role has created. For an index that was dropped meanwhile, the query returns no row.
+  // The cast to regclass, the exact argument type of bt_index_check, ensures that amcheck's function is called, and not
+  // an overload that another role has created. For an index that was dropped meanwhile, the query returns no row.
   const sql = `select ${quoteIdentifier(readText(extension, 'nspname'))}.bt_index_check(oid::regclass) from pg_class where oid = $1`;
   const waiting = [...(await queryInBatches(session, indexesSql))];
   return { database, sql, waiting, found: { damage: [], skipped: [] } };
@@ -72,7 +73,9 @@ async function prepareScan(session: Session, database: string): Promise<IndexSca
 /** A backend keeps every relation that it has opened in its memory, so a session tests only this many indexes. */
 const indexesPerSession = 5000;
 
-/** Tests waiting indexes. Returns after the first error, because a conflict with recovery may have ended the session. */
+/**
+ * Tests waiting indexes. Returns after the first error, because a conflict with recovery may have ended the session.
+ */
 async function checkIndexes(job: Job, { query }: Session, { database, sql, waiting, found }: IndexScan): Promise<void> {
   const pid = readCount(requireRow((await query('select pg_backend_pid() as pid'))[0]), 'pid');
   await lowerPriority(job, pid);

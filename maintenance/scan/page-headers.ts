@@ -1,5 +1,5 @@
-// Finds overwritten page headers. The checksum scan in pages.ts can miss them, because pg_basebackup skips a page that looks new or has an
-// LSN after the backup's start. https://www.postgresql.org/docs/current/storage-page-layout.html
+// Finds overwritten page headers. The checksum scan in pages.ts can miss them, because pg_basebackup skips a page that
+// looks new or has an LSN after the backup's start. https://www.postgresql.org/docs/current/storage-page-layout.html
 import { readdirSync, readSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -16,7 +16,9 @@ import { describeDamagedFiles, type ScanResult } from './pages.ts';
 
 const pageBytes = 8192;
 const chunkBytes = 512 * pageBytes;
-/** Matches the files to scan. Free space maps are omitted: PostgreSQL writes them without WAL, and repairs them itself. */
+/**
+ * Matches the files to scan. Free space maps are omitted: PostgreSQL writes them without WAL, and repairs them itself.
+ */
 const relationFilePattern = /^(\d+)(_vm)?(\.\d+)?$/;
 
 const walEndSql = `select (case when pg_is_in_recovery() then greatest(pg_last_wal_receive_lsn(), pg_last_wal_replay_lsn())
@@ -32,7 +34,9 @@ function hasPlausibleHeader(page: Buffer, walEnd: Lsn): boolean {
   return isNew ? page.every((byte) => byte === 0) : lsn <= walEnd;
 }
 
-/** This server's directory in a tablespace. After an upgrade, the tablespace can also have that of the former version. */
+/**
+ * This server's directory in a tablespace. After an upgrade, the tablespace can also have that of the former version.
+ */
 const versionDirectorySql = `select format('PG_%s_%s', current_setting('server_version_num')::int / 10000, catalog_version_no) as name
  from pg_control_system()`;
 
@@ -99,7 +103,10 @@ async function hasDamagedHeader(scan: HeaderScan, file: string): Promise<boolean
   return false;
 }
 
-/** PostgreSQL may have written a page while it was read, or after `walEnd` was queried. So read the page and the end of WAL again. */
+/**
+ * PostgreSQL may have written a page while it was read, or after `walEnd` was queried. So read the page and the end of
+ * WAL again.
+ */
 async function isStillImplausible(scan: HeaderScan, path: string, from: number): Promise<boolean> {
   const page = readByteRange(path, { from, to: from + pageBytes });
   scan.walEnd = await queryWalEnd(scan.data);

@@ -1,5 +1,5 @@
-// Compares every page of a running server with its checksum. pg_checksums needs a stopped server, so pg_basebackup verifies the checksums,
-// and its backup is discarded.
+// Compares every page of a running server with its checksum. pg_checksums needs a stopped server, so pg_basebackup
+// verifies the checksums, and its backup is discarded.
 import { join, resolve } from 'node:path';
 import { OperationalError } from '../../lib/host/processes/exec.ts';
 import { describeError, type Job } from '../../lib/jobs/job.ts';
@@ -10,7 +10,8 @@ import { baseBackupOptions, formatScanCommand } from '../../lib/postgres/data/ba
 import { readStorage, type Tablespace } from '../../lib/postgres/data/layout.ts';
 
 /**
- * `damage`: one message for each damaged object. `skipped`: one message for each test that could not run, with the reason or the remedy.
+ * `damage`: one message for each damaged object. `skipped`: one message for each test that could not run, with the
+ * reason or the remedy.
  */
 export type ScanResult = {
   readonly damage: readonly string[];
@@ -68,7 +69,8 @@ async function runBaseBackupProgram(job: Job, rateMb: number, hasBlackhole: bool
 }
 
 /**
- * Before PostgreSQL 15, pg_basebackup can discard a backup only if there is no tablespace. So this function sends the command itself.
+ * Before PostgreSQL 15, pg_basebackup can discard a backup only if there is no tablespace. So this function sends the
+ * command itself.
  * https://www.postgresql.org/docs/14/protocol-replication.html
  */
 async function runBaseBackupCommand({ settings: { data }, signal }: Job, rateMb: number): Promise<DiscardedBackup> {
@@ -88,7 +90,10 @@ function toDataPath(file: string, tablespaces: readonly Tablespace[]): string {
   return tablespace === undefined ? file : join('pg_tblspc', tablespace.oid, inside);
 }
 
-/** Returns a message for each damaged file, up to `maxReportedFiles`. The paths in `files` are relative to the data directory. */
+/**
+ * Returns a message for each damaged file, up to `maxReportedFiles`. The paths in `files` are relative to the data
+ * directory.
+ */
 export async function describeDamagedFiles(data: string, files: readonly string[]): Promise<readonly string[]> {
   const damage: string[] = [];
   for (const file of files.slice(0, maxReportedFiles))

@@ -13,8 +13,8 @@ const recoveryWalRangeSql = `select redo_lsn::text as start, bytes_per_wal_segme
  case when pg_is_in_recovery() then pg_last_wal_replay_lsn() else pg_current_wal_flush_lsn() end::text as end from pg_control_checkpoint(), pg_control_init()`;
 
 /**
- * Returns the damage in the WAL since the last checkpoint. A new checkpoint may remove a segment while it is read, so damage counts only if
- * a second scan also finds damage.
+ * Returns the damage in the WAL since the last checkpoint. A new checkpoint may remove a segment while it is read, so
+ * damage counts only if a second scan also finds damage.
  */
 export async function scanWal(job: Job): Promise<ScanResult> {
   return { damage: (await findWalDamage(job)).length === 0 ? [] : await findWalDamage(job), skipped: [] };
@@ -27,7 +27,8 @@ async function findWalDamage(job: Job): Promise<readonly string[]> {
   const [directory, segmentBytes, end] = [`${data}/pg_wal`, readCount(range, 'segment'), readLsn(range, 'end')];
   const ancestors = parseFollowedHistory(readText(`${directory}/${buildHistoryFileName(timeline)}`) ?? '');
   const runs = listSegmentRuns({ systemId, timeline, ancestors, end }, readLsn(range, 'start'), segmentBytes);
-  // A standby may already receive WAL of a new timeline while it still replays the old timeline. The scan skips the new timeline.
+  // A standby may already receive WAL of a new timeline while it still replays the old timeline. The scan skips the new
+  // timeline.
   for (const run of runs.filter(({ to }) => to <= end)) {
     const result = await tryProgram(job, verifySegmentRunArgv(locateProgram(job, 'pg_waldump'), directory, run));
     if (result.code !== 0)

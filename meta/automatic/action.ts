@@ -1,4 +1,5 @@
-// What must be said about anything that cfha does unasked. docs/reference/automatic-actions.md is generated from these declarations.
+// What must be said about anything that cfha does unasked. docs/reference/automatic-actions.md is generated from these
+// declarations.
 
 /** `watch`: the services of a pair's site. `job`: a unit of its own. */
 export type Runner = 'watcher' | 'agent' | 'watch' | 'job';
@@ -12,13 +13,19 @@ type Bounds = {
   readonly io?: string;
 };
 
-/** `turn_off`: the key of that name takes the action's name. `except`: the cases in which safety still needs it. `key`: another key that turns it off. `safety`: why nothing does. */
+/**
+ * `turn_off`: the key of that name takes the action's name. `except`: the cases in which safety still needs it. `key`:
+ * another key that turns it off. `safety`: why nothing does.
+ */
 type Switch =
   | { readonly turn_off: true; readonly key?: string; readonly except?: string }
   | { readonly key: string }
   | { readonly safety: string };
 
-/** `history`: also `cfha history` and the events. `status`: the action changes nothing, and `cfha status` has its result. */
+/**
+ * `history`: also `cfha history` and the events. `status`: the action changes nothing, and `cfha status` has its
+ * result.
+ */
 type Trace = 'journal' | 'history' | 'status';
 
 export type AutomaticAction = {

@@ -1,4 +1,5 @@
-// How the CIB stores a region's key `turn_off`: in a meta attribute of PostgreSQL's clone, so that a change restarts nothing.
+// How the CIB stores a region's key `turn_off`: in a meta attribute of PostgreSQL's clone, so that a change restarts
+// nothing.
 import type { OptionalAction } from './actions.ts';
 
 const attribute = 'cfha-turn-off';

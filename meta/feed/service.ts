@@ -1,6 +1,9 @@
 // The names and files of the repair service, which bootstrap installs on every node for the region-file key `feed`.
 
-/** Not cfha-feed-repair: administrators have written units of that name by hand, and bootstrap must neither replace nor remove them. */
+/**
+ * Not cfha-feed-repair: administrators have written units of that name by hand, and bootstrap must neither replace nor
+ * remove them.
+ */
 export const feedServiceName = 'cfha-feed';
 
 export const feedServiceFiles = {

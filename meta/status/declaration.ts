@@ -1,4 +1,5 @@
-// What is declared with a code of the status. Its explanation, its alert, its events and its step in `cfha diagnose` follow from that.
+// What is declared with a code of the status. Its explanation, its alert, its events and its step in `cfha diagnose`
+// follow from that.
 
 /** The steps of `cfha diagnose`. */
 export type DiagnosisTopic =
@@ -24,14 +25,20 @@ export type CodeText = Readonly<{ text: string; remedy: string }>;
 
 export type RegionCode = CodeText & {
   readonly diagnosis?: DiagnosisTopic;
-  /** Only the affected node can detect the fault, so that node sends its events. One node sends those of all other codes. */
+  /**
+   * Only the affected node can detect the fault, so that node sends its events. One node sends those of all other
+   * codes.
+   */
   readonly isNodeLocal?: true;
 };
 
 export type ProblemAlert = {
   /** Clients cannot write, or data may be lost now. */
   readonly isCritical?: true;
-  /** How long the problem must last: longest if planned work causes it too, and longer than a failover if a failover resolves it. */
+  /**
+   * How long the problem must last: longest if planned work causes it too, and longer than a failover if a failover
+   * resolves it.
+   */
   readonly seconds: number;
   /** How to cause the problem in a test region. */
   readonly drill: string;
@@ -40,5 +47,8 @@ export type ProblemAlert = {
 export type ProblemDeclaration = RegionCode & Readonly<{ alert: ProblemAlert; diagnosis: DiagnosisTopic }>;
 export type SiteProblemDeclaration = CodeText & Readonly<{ alert: ProblemAlert }>;
 
-/** `alert`: fires when that condition has failed for a minute. A warning with a metric of its own has its alert in serve/metrics/alerts.ts. */
+/**
+ * `alert`: fires when that condition has failed for a minute. A warning with a metric of its own has its alert in
+ * serve/metrics/alerts.ts.
+ */
 export type WarningDeclaration = RegionCode & { readonly alert?: Readonly<{ condition: string; drill: string }> };

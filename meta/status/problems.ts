@@ -1,5 +1,5 @@
-// Every problem that `cfha status` can report, by its code, with its meaning and remedy. The output of `cfha status` adds the affected node
-// or resource, and the exact command.
+// Every problem that `cfha status` can report, by its code, with its meaning and remedy. The output of `cfha status`
+// adds the affected node or resource, and the exact command.
 import type { ProblemDeclaration } from './declaration.ts';
 
 export const statusProblems = {

@@ -1,6 +1,6 @@
-// The problem codes of a pair: two sites that fail over to each other without Pacemaker. Each code has a meaning and a remedy.
-// `cfha sites status` and the HTTP health endpoint of a site report these problems. A site may accept clients only while it holds a lease,
-// which third hosts (witnesses) grant for a limited time.
+// The problem codes of a pair: two sites that fail over to each other without Pacemaker. Each code has a meaning and a
+// remedy. `cfha sites status` and the HTTP health endpoint of a site report these problems. A site may accept clients
+// only while it holds a lease, which third hosts (witnesses) grant for a limited time.
 import type { SiteProblemDeclaration } from './declaration.ts';
 
 export const siteProblems = {

@@ -1,7 +1,10 @@
 // Every warning that `cfha status` can report, by its code, with its meaning and remedy.
 import type { WarningDeclaration } from './declaration.ts';
 
-/** Conditions that need an administrator, although clients can write and a failover works. With any of them, `cfha status` exits with 3. */
+/**
+ * Conditions that need an administrator, although clients can write and a failover works. With any of them,
+ * `cfha status` exits with 3.
+ */
 export const statusWarnings = {
   ARCHIVE_FAILING: {
     text: 'the primary cannot archive WAL, which fills its disk',

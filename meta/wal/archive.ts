@@ -13,7 +13,7 @@ export const compressionNoteName = 'cfha-compressed';
 export const compressionRecordFile = '/etc/cfha/wal-compressed';
 
 /**
- * With this variable set to `on`, archive_command also archives the segments that wait. An earlier cfha ignores a variable, but
- * would refuse an option after a downgrade.
+ * With this variable set to `on`, archive_command also archives the segments that wait. An earlier cfha ignores a
+ * variable, but would refuse an option after a downgrade.
  */
 export const aheadVariable = 'CFHA_WAL_AHEAD';

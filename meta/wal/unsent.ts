@@ -1,4 +1,5 @@
-// What the agent, the watcher and bootstrap agree on for the handover of a crashed primary's unsent WAL. docs/decisions/0072
+// What the agent, the watcher and bootstrap agree on for the handover of a crashed primary's unsent WAL.
+// docs/decisions/0072
 
 export const unsentWalPort = 5404;
 export const defaultFetchSeconds = 2;
@@ -7,7 +8,10 @@ const limitAttribute = 'cfha-wal-fetch-timeout';
 
 type Meta = Readonly<Record<string, string>>;
 
-/** Returns the meta attribute of PostgreSQL's clone, whose change restarts nothing. An empty value stands for one that must not be set. */
+/**
+ * Returns the meta attribute of PostgreSQL's clone, whose change restarts nothing. An empty value stands for one that
+ * must not be set.
+ */
 export const formatFetchLimit = (seconds: number | undefined): Meta => ({ [limitAttribute]: String(seconds ?? '') });
 
 export function parseFetchLimit(meta: Meta): number | undefined {

@@ -1,4 +1,5 @@
-// Builds the parts of the npm package that are not in git: the forwarding pages, and dist/npm with the executable, its SBOM and its notices.
+// Builds the parts of the npm package that are not in git: the forwarding pages, and dist/npm with the executable, its
+// SBOM and its notices.
 import { copyFileSync, mkdirSync, rmSync } from 'node:fs';
 import { machine } from 'node:os';
 import { join } from 'node:path';

@@ -1,5 +1,5 @@
-// Reads the numeric addresses of pg_hba.conf. PostgreSQL passes them to the C library, which knows short, octal and hexadecimal forms of
-// IPv4: 10.1 is 10.0.0.1, so 10.1/16 is the network 10.0.0.0/16. inet_aton(3)
+// Reads the numeric addresses of pg_hba.conf. PostgreSQL passes them to the C library, which knows short, octal and
+// hexadecimal forms of IPv4: 10.1 is 10.0.0.1, so 10.1/16 is the network 10.0.0.0/16. inet_aton(3)
 import { findAddressFamily } from '../../lib/host/network/address.ts';
 
 const ipv4Pattern = /^(0x[\da-f]+|\d+)(\.(0x[\da-f]+|\d+)){0,3}$/i;

@@ -3,7 +3,10 @@ import { cleanLine } from '../../lib/host/foreign-text.ts';
 import { parseNumericAddress } from './access-address.ts';
 import { quoteToken, splitEntries, splitFields, type Token } from './access-tokens.ts';
 
-/** One rule of pg_hba.conf. A name has quotes only where they change its meaning: `"all"` is a role or a database, `all` is a keyword. */
+/**
+ * One rule of pg_hba.conf. A name has quotes only where they change its meaning: `"all"` is a role or a database, `all`
+ * is a keyword.
+ */
 export type AccessRule = {
   readonly type: string;
   readonly databases: readonly string[];
@@ -36,7 +39,10 @@ export function removeMarker(text: string): string {
     .trimEnd();
 }
 
-/** Returns the entries of pg_hba.conf, as this major version of PostgreSQL reads them. The default is the newest version. */
+/**
+ * Returns the entries of pg_hba.conf, as this major version of PostgreSQL reads them. The default is the newest
+ * version.
+ */
 export function parseAccessFile(content: string, version = Infinity): AccessRecord[] {
   return splitEntries(content, version).map(({ line, text, joined }) => ({
     line,
@@ -63,7 +69,8 @@ function readNames(tokens: readonly Token[], keywords: RegExp): string[] {
 }
 
 /**
- * Parses one line of pg_hba.conf. Returns undefined for a comment or an empty line, and `unreadable` for any other line that is not a rule.
+ * Parses one line of pg_hba.conf. Returns undefined for a comment or an empty line, and `unreadable` for any other line
+ * that is not a rule.
  */
 export function parseAccessRule(line: string): AccessRecord['rule'] {
   const [first, databases = [], roles = [], ...rest] = splitFields(line);
@@ -88,7 +95,10 @@ function readMethod(type: string, field: readonly Token[] | undefined): string {
   return type === 'local' && method === 'ident' ? 'peer' : method;
 }
 
-/** Parses the address of a rule. An IP address without a prefix has its netmask in the next field; the result is then ADDRESS/NETMASK. */
+/**
+ * Parses the address of a rule. An IP address without a prefix has its netmask in the next field; the result is then
+ * ADDRESS/NETMASK.
+ */
 function parseRuleAddress([field = [], ...rest]: Fields): { address: string; after: Fields } {
   const [host = '', prefix] = readSingle(field).split('/');
   const address = parseNumericAddress(host);
@@ -100,7 +110,10 @@ function parseRuleAddress([field = [], ...rest]: Fields): { address: string; aft
 const formatNames = (names: readonly string[]): string =>
   names.map((name) => (/^[^"]*[\s,#]/.test(name) ? quoteToken(name) : name)).join(',');
 
-/** Returns a pg_hba.conf rule as it is printed in messages. The authentication options are left out, because they may contain passwords. */
+/**
+ * Returns a pg_hba.conf rule as it is printed in messages. The authentication options are left out, because they may
+ * contain passwords.
+ */
 export function formatRule({ rule, text }: Pick<AccessRecord, 'rule' | 'text'>): string {
   if (typeof rule !== 'object')
     return cleanLine(text.replace(/=.*/s, '=…').trim().split(/\s+/).slice(0, 2).join(' '), 80);

@@ -4,8 +4,8 @@ import { findEnclosingNetwork } from '../../lib/host/network/address.ts';
 import { quoteToken } from './access-tokens.ts';
 
 /**
- * Returns the first field of the pg_hba.conf line. In a region with TLS, a rule without `type` gets `hostssl`, unless its method is
- * `reject`.
+ * Returns the first field of the pg_hba.conf line. In a region with TLS, a rule without `type` gets `hostssl`, unless
+ * its method is `reject`.
  */
 export function selectConnectionType(
   { type, method }: AccessKeys,

@@ -1,4 +1,5 @@
-// Merges the region file's access rules into a node's pg_hba.conf. An administrator's lines keep their places and their order.
+// Merges the region file's access rules into a node's pg_hba.conf. An administrator's lines keep their places and their
+// order.
 import { findConflict, type RegionRule } from './conflicts.ts';
 import { regionLineMarker, parseAccessFile, removeMarker, type AccessRecord } from './access-file.ts';
 
@@ -24,16 +25,24 @@ export type AccessMergeOptions = {
   readonly rules: readonly RegionRule[];
   /** Lines that PostgreSQL cannot read. One such line prevents a reload of pg_hba.conf and the next start. */
   readonly invalid: readonly InvalidLine[];
-  /** Whether all rules that an administrator has added are removed (--remove-foreign), and not only those that conflict. */
+  /**
+   * Whether all rules that an administrator has added are removed (--remove-foreign), and not only those that conflict.
+   */
   readonly removeForeign: boolean;
   /** The major version of PostgreSQL. */
   readonly version?: number;
 };
 
-/** A line of the merged pg_hba.conf. `entry` is set for a rule of the region file, and `record` for a line that the file has already. */
+/**
+ * A line of the merged pg_hba.conf. `entry` is set for a rule of the region file, and `record` for a line that the file
+ * has already.
+ */
 type MergedLine = { readonly record?: AccessRecord; readonly entry?: RegionRule | undefined };
 
-/** Returns the text of pg_hba.conf (`present`) with the region's rules merged in, and which lines were added, kept or removed. */
+/**
+ * Returns the text of pg_hba.conf (`present`) with the region's rules merged in, and which lines were added, kept or
+ * removed.
+ */
 export function mergeAccess(present: string, options: AccessMergeOptions): AccessMergeResult {
   const { head, rules, invalid, version } = options;
   // PostgreSQL refuses the first line because of a byte order mark. The mark goes, and the line stays.
@@ -85,8 +94,9 @@ const hasRuleText = ({ text, rule }: AccessRecord, line: string): boolean =>
   typeof rule === 'object' && text.includes(line) && removeMarker(text) === line;
 
 /**
- * Returns the existing lines of pg_hba.conf with the region file's rules inserted. A missing rule goes before the next of these rules that
- * pg_hba.conf has already. Without such a rule, it goes after the last one that is present, or at the top.
+ * Returns the existing lines of pg_hba.conf with the region file's rules inserted. A missing rule goes before the next
+ * of these rules that pg_hba.conf has already. Without such a rule, it goes after the last one that is present, or at
+ * the top.
  */
 function insertRegionRules(records: readonly AccessRecord[], rules: readonly RegionRule[]): MergedLine[] {
   const places: MergedLine[] = [];
@@ -103,7 +113,10 @@ function insertRegionRules(records: readonly AccessRecord[], rules: readonly Reg
   return [...places.slice(0, end), ...rules.slice(next).map((entry) => ({ entry })), ...places.slice(end)];
 }
 
-/** Returns why bootstrap removes an administrator's line; undefined if the line stays. `rest`: this line and all lines below it. */
+/**
+ * Returns why bootstrap removes an administrator's line; undefined if the line stays. `rest`: this line and all lines
+ * below it.
+ */
 function findRemovalReason(
   record: AccessRecord,
   rest: readonly MergedLine[],

@@ -31,7 +31,8 @@ export function splitEntries(text: string, version: number): Entry[] {
   return entries;
 }
 
-// A quote that is never closed reaches to the end of the line. A list continues only if a comma directly follows a token.
+// A quote that is never closed reaches to the end of the line. A list continues only if a comma directly follows a
+// token.
 const tokenPattern = /(?:"[^"]*"?|[^ \t\r,"#])+/g;
 const fieldOrCommentPattern = new RegExp(`${tokenPattern.source}(?:,[ \\t\\r,]*${tokenPattern.source})*|#.*`, 'gs');
 

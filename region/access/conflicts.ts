@@ -1,4 +1,5 @@
-// Finds the lines that an administrator has added to pg_hba.conf and that contradict the access rules of the region file.
+// Finds the lines that an administrator has added to pg_hba.conf and that contradict the access rules of the region
+// file.
 import { type AccessRecord, type AccessRule, formatRule } from './access-file.ts';
 import { findAddressOverlap, findNameListOverlap, findRuleOverlap, findTypeOverlap } from './rule-overlap.ts';
 import { isLoopback } from '../../lib/host/network/address.ts';
@@ -8,12 +9,16 @@ import { getOwn } from '../../lib/own-property.ts';
 export type RegionRule = {
   readonly text: string;
   readonly rule: AccessRule;
-  /** True for a rule that the resource agent, replication or the health endpoint needs. False for a rule that is only for clients. */
+  /**
+   * True for a rule that the resource agent, replication or the health endpoint needs. False for a rule that is only
+   * for clients.
+   */
   readonly isForCluster: boolean;
 };
 
 /**
- * Returns why an administrator's line contradicts the region file; undefined if it does not. `after`: the region's rules below this line.
+ * Returns why an administrator's line contradicts the region file; undefined if it does not. `after`: the region's
+ * rules below this line.
  */
 export function findConflict(
   { rule }: AccessRecord,
@@ -28,13 +33,13 @@ export function findConflict(
 }
 
 /**
- * Returns a message if the line overrides a region rule below it: both match the same connections, but with different methods. PostgreSQL
- * uses the first line that matches.
+ * Returns a message if the line overrides a region rule below it: both match the same connections, but with different
+ * methods. PostgreSQL uses the first line that matches.
  */
 function describeShadowedRule(rule: AccessRule, after: readonly RegionRule[]): string | undefined {
-  // The rule that rejects replication from an IPv6 virtual IP (see region-rules.ts) is ignored here. That rule only keeps a demoted primary
-  // from connecting to itself. If an administrator's line overrides the rule, the region still works: the demoted primary just needs longer
-  // to stream after a switchover.
+  // The rule that rejects replication from an IPv6 virtual IP (see region-rules.ts) is ignored here. That rule only
+  // keeps a demoted primary from connecting to itself. If an administrator's line overrides the rule, the region still
+  // works: the demoted primary just needs longer to stream after a switchover.
   const shadowed = after
     .filter((one) => !one.isForCluster || one.rule.method !== 'reject')
     .find((one) => {
@@ -47,14 +52,17 @@ function describeShadowedRule(rule: AccessRule, after: readonly RegionRule[]): s
 }
 
 /**
- * Returns the authentication method and its options as text. The method md5 counts as SCRAM, because PostgreSQL then uses SCRAM for a role
- * with a SCRAM verifier.
+ * Returns the authentication method and its options as text. The method md5 counts as SCRAM, because PostgreSQL then
+ * uses SCRAM for a role with a SCRAM verifier.
  */
 const normalizeMethod = ({ method, options }: AccessRule): string =>
   [method === 'md5' ? 'scram-sha-256' : method, ...options.toSorted()].join(' ');
 const hasSameMethod = (a: AccessRule, b: AccessRule): boolean => normalizeMethod(a) === normalizeMethod(b);
 
-/** Returns a message if the line admits a role of the region with a weak method, from an unlisted address, or without required TLS. */
+/**
+ * Returns a message if the line admits a role of the region with a weak method, from an unlisted address, or without
+ * required TLS.
+ */
 function describeUnwantedAccess(rule: AccessRule, all: readonly RegionRule[]): string | undefined {
   if (rule.type === 'local' || rule.method === 'reject') return undefined;
   const roles = [...new Set(all.flatMap((one) => one.rule.roles))].filter((role) => role !== 'all');
@@ -70,8 +78,8 @@ function describeUnwantedAccess(rule: AccessRule, all: readonly RegionRule[]): s
 }
 
 /**
- * Returns the roles that this line admits from other hosts without the TLS that the region file requires. Only a line with the role `all`
- * is checked here: `describeUnwantedAccess` checks the lines that name a role.
+ * Returns the roles that this line admits from other hosts without the TLS that the region file requires. Only a line
+ * with the role `all` is checked here: `describeUnwantedAccess` checks the lines that name a role.
  */
 export function listRolesAdmittedWithoutTls({ rule }: AccessRecord, all: readonly RegionRule[]): readonly string[] {
   if (typeof rule !== 'object' || rule.type === 'local' || rule.method === 'reject') return [];
@@ -89,8 +97,8 @@ export function listRolesAdmittedWithoutTls({ rule }: AccessRecord, all: readonl
 const isForLoopback = ({ address = '' }: AccessRule): boolean => isLoopback(address.replace(/\/.*/, ''));
 
 /**
- * Returns an administrator's lines that lose effect because bootstrap will insert a less strict region rule above them. `present`: the
- * entries of a pg_hba.conf that has no region rules yet.
+ * Returns an administrator's lines that lose effect because bootstrap will insert a less strict region rule above them.
+ * `present`: the entries of a pg_hba.conf that has no region rules yet.
  */
 export function findWeakenedLines(
   present: readonly AccessRecord[],
@@ -114,8 +122,8 @@ export function findWeakenedLines(
 }
 
 /**
- * Whether `rule` is stricter than `other` for network connections: only `rule` requires TLS, or `rule` has a different method that is
- * neither `trust` nor `password`.
+ * Whether `rule` is stricter than `other` for network connections: only `rule` requires TLS, or `rule` has a different
+ * method that is neither `trust` nor `password`.
  */
 function isStricter(rule: AccessRule, other: AccessRule): boolean {
   if (other.type === 'local' || other.method === 'reject') return false;
@@ -130,15 +138,18 @@ const weaknessByMethod: Readonly<Record<string, string | undefined>> = {
 };
 
 /**
- * Whether the region file admits the role from this address. For a role that the cluster itself uses, such as the replication role, every
- * address counts as admitted.
+ * Whether the region file admits the role from this address. For a role that the cluster itself uses, such as the
+ * replication role, every address counts as admitted.
  */
 function isAddressAdmittedByRegion({ address }: AccessRule, role: string, all: readonly RegionRule[]): boolean {
   const own = all.filter((one) => one.rule.roles.includes(role) && one.rule.method !== 'reject');
   return own.some((one) => one.isForCluster || findAddressOverlap(one.rule.address, address) === 'all');
 }
 
-/** Whether the region file admits the role with this line's connection type. A `hostssl` rule does not cover a `host` line. */
+/**
+ * Whether the region file admits the role with this line's connection type. A `hostssl` rule does not cover a `host`
+ * line.
+ */
 function isTypeAdmittedByRegion({ type }: AccessRule, role: string, all: readonly RegionRule[]): boolean {
   const own = all.filter((one) => one.rule.roles.includes(role) && one.rule.method !== 'reject');
   return own.some((one) => findTypeOverlap(one.rule.type, type) === 'all');

@@ -16,8 +16,8 @@ function buildRegionRule(text: string, isForCluster: boolean): RegionRule {
 }
 
 /**
- * Returns the access rules of a region in the order of pg_hba.conf. The rules for the resource agent, replication and the health endpoint
- * come before the rules for clients.
+ * Returns the access rules of a region in the order of pg_hba.conf. The rules for the resource agent, replication and
+ * the health endpoint come before the rules for clients.
  */
 export function listRegionRules(spec: RegionSpec, passwords: Passwords['access'] = []): RegionRule[] {
   const { replication, database, clients, access } = spec.postgres;
@@ -46,10 +46,11 @@ export function listRegionRules(spec: RegionSpec, passwords: Passwords['access']
 }
 
 /**
- * Returns the rule that rejects replication connections from an IPv6 virtual IP. In a switchover the former primary starts as a standby
- * while it still has the virtual IP, and would stream from itself. With IPv6 the source address of that replication connection is the
- * virtual IP. Both ends of the connection then lose their address when the virtual IP moves, so no host sends a TCP reset. Without this
- * rule the standby would stay on the dead connection until wal_receiver_timeout.
+ * Returns the rule that rejects replication connections from an IPv6 virtual IP. In a switchover the former primary
+ * starts as a standby while it still has the virtual IP, and would stream from itself. With IPv6 the source address of
+ * that replication connection is the virtual IP. Both ends of the connection then lose their address when the virtual
+ * IP moves, so no host sends a TCP reset. Without this rule the standby would stay on the dead connection until
+ * wal_receiver_timeout.
  */
 function listSelfReplicationRejects(spec: RegionSpec): string[] {
   const address = findReplicationAddress(spec);

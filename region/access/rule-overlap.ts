@@ -6,8 +6,8 @@ import type { AccessRule } from './access-file.ts';
 export type Overlap = 'all' | 'some' | 'none';
 
 /**
- * Returns whether `first` matches all, some or none of the connections that `second` matches. A group of roles or a regular expression
- * counts as `some`, because only PostgreSQL can tell which names it matches.
+ * Returns whether `first` matches all, some or none of the connections that `second` matches. A group of roles or a
+ * regular expression counts as `some`, because only PostgreSQL can tell which names it matches.
  */
 export function findRuleOverlap(first: AccessRule, second: AccessRule): Overlap {
   const parts = [
@@ -20,7 +20,10 @@ export function findRuleOverlap(first: AccessRule, second: AccessRule): Overlap 
   return parts.every((part) => part === 'all') ? 'all' : 'some';
 }
 
-/** Returns whether the connection type `first`, such as `host`, covers all, some or none of the connections of the type `second`. */
+/**
+ * Returns whether the connection type `first`, such as `host`, covers all, some or none of the connections of the type
+ * `second`.
+ */
 export function findTypeOverlap(first: string, second: string): Overlap {
   if (first === second) return 'all';
   if (first === 'local' || second === 'local') return 'none';
@@ -29,12 +32,15 @@ export function findTypeOverlap(first: string, second: string): Overlap {
 }
 
 /**
- * Whether an item of a database or role list is a keyword, group, file or regular expression. Only PostgreSQL can resolve such an item to
- * names.
+ * Whether an item of a database or role list is a keyword, group, file or regular expression. Only PostgreSQL can
+ * resolve such an item to names.
  */
 const isKeywordOrPattern = (item: string): boolean => /^(all|sameuser|samerole|samegroup|[+@/].*)$/.test(item);
 
-/** The regular expressions that mean the same to JavaScript and are quick: anchors, letters, and at most one choice and one repetition. */
+/**
+ * The regular expressions that mean the same to JavaScript and are quick: anchors, letters, and at most one choice and
+ * one repetition.
+ */
 const plainRegexPattern = /^\/\^?[\w-]*(\([\w|-]+\)[\w-]*)?((\.|\\[dw])[*+][\w-]*)?\$?$/;
 
 /** Whether a keyword, group, file or regular expression may match a name. */
@@ -43,8 +49,8 @@ function mayMatch(item: string, name: string): boolean {
 }
 
 /**
- * Returns whether the list `first` covers all, some or none of the databases or roles in `second`. `except`: the names that the keyword
- * `all` does not match. In the database field of pg_hba.conf, that is `replication`.
+ * Returns whether the list `first` covers all, some or none of the databases or roles in `second`. `except`: the names
+ * that the keyword `all` does not match. In the database field of pg_hba.conf, that is `replication`.
  */
 export function findNameListOverlap(
   first: readonly string[],
@@ -61,12 +67,15 @@ export function findNameListOverlap(
   return matches.every((one) => one === 'none') ? 'none' : 'some';
 }
 
-/** Whether an address field is a keyword (`all`, `samenet`, `samehost`), which cannot be converted to one range of addresses. */
+/**
+ * Whether an address field is a keyword (`all`, `samenet`, `samehost`), which cannot be converted to one range of
+ * addresses.
+ */
 const isAddressKeyword = (address = ''): boolean => ['all', 'samenet', 'samehost'].includes(address);
 
 /**
- * Returns whether the address field `first` covers all, some or none of the addresses in `second`. A host name matches only itself;
- * `samenet` and `samehost` count as `some`.
+ * Returns whether the address field `first` covers all, some or none of the addresses in `second`. A host name matches
+ * only itself; `samenet` and `samehost` count as `some`.
  */
 export function findAddressOverlap(first: string | undefined, second: string | undefined): Overlap {
   if (first === second || first === 'all') return 'all';

@@ -1,6 +1,6 @@
-// The region's own certificate authority (CA), for `tls: { issue: internal }`. The CA is a folder next to the region file, on the
-// administrator's host. The folder contains ca.crt (for clients), ca.key, and NODE.pem with the certificate and the private key of each
-// node.
+// The region's own certificate authority (CA), for `tls: { issue: internal }`. The CA is a folder next to the region
+// file, on the administrator's host. The folder contains ca.crt (for clients), ca.key, and NODE.pem with the
+// certificate and the private key of each node.
 import { join } from 'node:path';
 import { timeOfDayMs } from '../../lib/host/clock.ts';
 import { readSmallFile } from '../../lib/host/files/transfer.ts';
@@ -14,8 +14,8 @@ import { hasOtherHostName, listCertificateNames, findCertificateProblems, type C
 export const authorityFolderPath = (spec: RegionSpec, folder: string): string => join(folder, `${spec.region}-tls`);
 
 /**
- * Returns the nodes' certificates from the CA's folder; none if there is no CA. `pem` is empty for a node whose certificate is not issued
- * yet.
+ * Returns the nodes' certificates from the CA's folder; none if there is no CA. `pem` is empty for a node whose
+ * certificate is not issued yet.
  */
 export function readIssuedCertificates(spec: RegionSpec, folder: string): Certificates {
   const text = (name: string): string | undefined => {
@@ -31,13 +31,16 @@ const dayMs = 86_400_000;
 /** A run of cfha bootstrap that applies changes also renews a certificate that expires within this number of days. */
 const renewBeforeExpiryDays = 30;
 /**
- * Days from issue to expiry. Certificates are backdated by one day, so they are valid for 825 days in total. Apple's TLS clients refuse a
- * longer validity: https://support.apple.com/en-us/103769
+ * Days from issue to expiry. Certificates are backdated by one day, so they are valid for 825 days in total. Apple's
+ * TLS clients refuse a longer validity: https://support.apple.com/en-us/103769
  */
 const certificateValidDays = 824;
 const authorityValidDays = 20 * 365;
 
-/** Returns the nodes whose certificate is missing, expires soon, lacks a name or address, has a removed name, or is invalid for another reason. */
+/**
+ * Returns the nodes whose certificate is missing, expires soon, lacks a name or address, has a removed name, or is
+ * invalid for another reason.
+ */
 export function findNodesNeedingCertificate(spec: RegionSpec, issued: Certificates): string[] {
   const at = new Date(timeOfDayMs() + renewBeforeExpiryDays * dayMs);
   return spec.nodes.flatMap((node) => {
@@ -50,8 +53,8 @@ export function findNodesNeedingCertificate(spec: RegionSpec, issued: Certificat
   });
 }
 
-// The script works with OpenSSL 1.1.1 and later. Certificates are backdated, because the clock of a node may be behind. The script uses
-// `openssl ca`, because `openssl x509` cannot backdate a certificate.
+// The script works with OpenSSL 1.1.1 and later. Certificates are backdated, because the clock of a node may be behind.
+// The script uses `openssl ca`, because `openssl x509` cannot backdate a certificate.
 const issueScript = `umask 077
 folder=$1 region=$2 from=$3 until=$4 until_ca=$5; shift 5
 mkdir -p -- "$folder"
@@ -78,7 +81,10 @@ for node; do
   mv -f -- "$work/pem" "$node.pem"
 done`;
 
-/** Lists an IP address also as a DNS name, because libpq 14 and earlier compare an address only with the DNS names of a certificate. */
+/**
+ * Lists an IP address also as a DNS name, because libpq 14 and earlier compare an address only with the DNS names of a
+ * certificate.
+ */
 const formatAlternativeNames = (name: string): string => (isAddress(name) ? `IP:${name}, DNS:${name}` : `DNS:${name}`);
 
 function formatOpensslConfig(spec: RegionSpec): string {
@@ -116,7 +122,10 @@ const formatOpensslTime = (days: number): string =>
 
 export type IssueResult = { readonly certificates: Certificates } | { readonly failed: string };
 
-/** Issues a certificate for each node that needs one, or for all nodes if `renew` is true. Creates the CA if there is none. */
+/**
+ * Issues a certificate for each node that needs one, or for all nodes if `renew` is true. Creates the CA if there is
+ * none.
+ */
 export async function issueCertificates(spec: RegionSpec, folder: string, renew = false): Promise<IssueResult> {
   const issued = readIssuedCertificates(spec, folder);
   const nodes = renew ? spec.nodes.map(({ name }) => name) : findNodesNeedingCertificate(spec, issued);

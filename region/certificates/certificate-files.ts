@@ -5,8 +5,8 @@ import { findNodesNeedingCertificate, readIssuedCertificates } from './authority
 import type { Certificates } from './certificate.ts';
 
 /**
- * Returns the certificates of all nodes. `pem` is empty for a certificate that cfha will issue or renew. Relative paths start at `folder`,
- * the directory of the region file. region/file/passwords.ts reports a file that cannot be read.
+ * Returns the certificates of all nodes. `pem` is empty for a certificate that cfha will issue or renew. Relative paths
+ * start at `folder`, the directory of the region file. region/file/passwords.ts reports a file that cannot be read.
  */
 export function readCertificates(spec: RegionSpec, folder: string): Certificates {
   if (spec.tls !== undefined) {
@@ -29,7 +29,10 @@ export function readCertificates(spec: RegionSpec, folder: string): Certificates
   );
 }
 
-/** Returns the certificates from `cert`, followed by the first private key from `key`. All other content of the two files is dropped. */
+/**
+ * Returns the certificates from `cert`, followed by the first private key from `key`. All other content of the two
+ * files is dropped.
+ */
 function joinCertificatesAndKey(cert: string, key: string): string {
   const blocks = (text: string, type: string) =>
     text.match(new RegExp(`-----BEGIN ${type}-----[^]*?-----END ${type}-----`, 'g')) ?? [];

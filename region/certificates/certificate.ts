@@ -17,8 +17,8 @@ import type { Node, RegionSpec } from '../file/schema.ts';
 export type NodeCertificate = {
   readonly ca: string;
   /**
-   * The certificate, the intermediate CAs and the private key. All three are in one file, so PostgreSQL never reads a key without the
-   * matching certificate.
+   * The certificate, the intermediate CAs and the private key. All three are in one file, so PostgreSQL never reads a
+   * key without the matching certificate.
    */
   readonly pem: string;
 };
@@ -27,8 +27,8 @@ export type NodeCertificate = {
 export type Certificates = Readonly<Record<string, NodeCertificate | undefined>>;
 
 /**
- * Returns the names and addresses at which clients and standbys reach the node. The virtual IPs are included, because they can move to any
- * node.
+ * Returns the names and addresses at which clients and standbys reach the node. The virtual IPs are included, because
+ * they can move to any node.
  */
 export function listCertificateNames(spec: RegionSpec, { name, address, second_address: second }: Node): string[] {
   const own = second === undefined ? [name, address] : [name, address, second];
@@ -45,12 +45,14 @@ export function hasOtherHostName({ pem }: NodeCertificate, names: readonly strin
 type CertificateRequirements = {
   readonly names: readonly string[];
   /**
-   * The CA files of all nodes. The certificate must be valid under each of them, because each standby verifies the primary's certificate
-   * with its own CA file.
+   * The CA files of all nodes. The certificate must be valid under each of them, because each standby verifies the
+   * primary's certificate with its own CA file.
    */
   readonly authorities: readonly string[];
   readonly at: Date;
-  /** Whether IP addresses must also be listed as DNS names. libpq 14 and earlier compare an address only with DNS names. */
+  /**
+   * Whether IP addresses must also be listed as DNS names. libpq 14 and earlier compare an address only with DNS names.
+   */
   readonly comparesNamesOnly?: boolean;
 };
 
@@ -88,7 +90,9 @@ export const listAuthorities = (certificates: Certificates): string[] => [
   ...new Set(Object.values(certificates).flatMap((one) => one?.ca ?? [])),
 ];
 
-/** Returns when a certificate is first refused under one of the CA files; undefined if the certificate cannot be parsed. */
+/**
+ * Returns when a certificate is first refused under one of the CA files; undefined if the certificate cannot be parsed.
+ */
 export function findEarliestExpiry(pem: string, authorities: readonly string[]): ChainExpiry | undefined {
   return authorities
     .flatMap((ca) => findChainExpiry(pem, ca) ?? [])
@@ -119,7 +123,8 @@ type TrustContext = {
 };
 
 /**
- * Whether a chain of issuers leads to a root certificate in `roots`. libpq accepts only a chain that ends with a self-signed certificate.
+ * Whether a chain of issuers leads to a root certificate in `roots`. libpq accepts only a chain that ends with a
+ * self-signed certificate.
  */
 function isTrusted(certificate: X509Certificate, chain: TrustContext, depth = 0): boolean {
   const { intermediate, roots, at } = chain;

@@ -1,5 +1,5 @@
-// Checks that the keys of a region file are consistent. The checks run even if some keys are invalid, so that all problems are reported at
-// once.
+// Checks that the keys of a region file are consistent. The checks run even if some keys are invalid, so that all
+// problems are reported at once.
 import type { Problem } from '../../lib/config-file/yaml-file.ts';
 import { findPlacementKeyProblems } from './consistency/placement.ts';
 import { isSameAddress } from '../../lib/host/network/address.ts';
@@ -28,7 +28,9 @@ import { hasTls, findTlsProblems } from './consistency/tls.ts';
 import { findRepositoryProblems } from './consistency/repository.ts';
 import { findNodeRoleProblems } from './consistency/node-roles.ts';
 
-/** Returns all contradictions between keys of a region file. `file`: the parsed YAML, whose types are not checked yet. */
+/**
+ * Returns all contradictions between keys of a region file. `file`: the parsed YAML, whose types are not checked yet.
+ */
 export function findConsistencyProblems(file: unknown): Problem[] {
   const top = toMapping(file);
   const nodes: UnvalidatedNode[] = toList(top['nodes']).map((node, index) => ({
@@ -70,8 +72,8 @@ export function findConsistencyProblems(file: unknown): Problem[] {
 }
 
 /**
- * Returns a problem for each repeated name or address. Names are compared case-insensitively, as in Pacemaker. Different spellings of one
- * IPv6 address count as a repetition.
+ * Returns a problem for each repeated name or address. Names are compared case-insensitively, as in Pacemaker.
+ * Different spellings of one IPv6 address count as a repetition.
  */
 function findRepeatedNodeProblems(nodes: readonly UnvalidatedNode[], key: 'name' | 'address'): Problem[] {
   const isSame = { name: isSameNode, address: isSameAddress }[key];
@@ -119,8 +121,8 @@ function findArchiveProblems(postgres: UntypedMapping): Problem[] {
 }
 
 /**
- * Checks that `postgres.archive` fits the backup tool: cfha's own backups need `directory`, while pgBackRest and Barman need
- * `archive_command`. `backup.repository` needs neither.
+ * Checks that `postgres.archive` fits the backup tool: cfha's own backups need `directory`, while pgBackRest and Barman
+ * need `archive_command`. `backup.repository` needs neither.
  */
 function findBackupProblems(top: UntypedMapping): Problem[] {
   if (top['backup'] === undefined) return [];
@@ -153,7 +155,10 @@ function findBackupProblems(top: UntypedMapping): Problem[] {
   return checks.flatMap(([holds, problem]) => (holds ? problem : []));
 }
 
-/** Checks the names of the replication slots that the agent derives from the node names. A slot name can have at most 63 characters. */
+/**
+ * Checks the names of the replication slots that the agent derives from the node names. A slot name can have at most 63
+ * characters.
+ */
 function findSlotNameProblems(top: UntypedMapping, nodes: readonly UnvalidatedNode[]): Problem[] {
   const postgres = toMapping(top['postgres']);
   const isSynchronised = toMapping(postgres['replication'])['logical_slots'] === 'synchronised';
@@ -178,8 +183,8 @@ function findSlotNameProblems(top: UntypedMapping, nodes: readonly UnvalidatedNo
 }
 
 /**
- * Checks that `logical_slots: synchronised` is used only with PostgreSQL 17 or later. Earlier versions would not start with the settings
- * for slot synchronisation.
+ * Checks that `logical_slots: synchronised` is used only with PostgreSQL 17 or later. Earlier versions would not start
+ * with the settings for slot synchronisation.
  */
 function findSlotSyncVersionProblems(postgres: UntypedMapping): Problem[] {
   const wanted = toMapping(postgres['replication'])['logical_slots'] === 'synchronised';

@@ -1,5 +1,5 @@
-// Reads the feed file that the key `feed` names, and derives the copy for the nodes. The copy has only the selected regions, and only
-// their passwords, so that the nodes of one region do not learn the passwords of another.
+// Reads the feed file that the key `feed` names, and derives the copy for the nodes. The copy has only the selected
+// regions, and only their passwords, so that the nodes of one region do not learn the passwords of another.
 import { stringify } from 'yaml';
 import { readFeedFile, type FeedFile } from '../../feed/file/feed-file.ts';
 import { findServerPassword } from '../../feed/look/connections.ts';

@@ -1,4 +1,5 @@
-// Reads a region file for a command that needs no password. No environment variable is needed, and no password prompt appears.
+// Reads a region file for a command that needs no password. No environment variable is needed, and no password prompt
+// appears.
 import { dirname, resolve } from 'node:path';
 import { formatProblemReport, type Problem } from '../../lib/config-file/yaml-file.ts';
 import { readSmallFile } from '../../lib/host/files/transfer.ts';
@@ -18,7 +19,10 @@ export function readRegionFileWithoutPasswords(
   );
 }
 
-/** Like `readRegionFileWithoutPasswords`, for a command that only logs in to the nodes: the password files need not exist. */
+/**
+ * Like `readRegionFileWithoutPasswords`, for a command that only logs in to the nodes: the password files need not
+ * exist.
+ */
 export function readRegionSpec(file: string, output: Output): RegionFile['spec'] | undefined {
   return readOrPrintProblems<Pick<RegionFile, 'spec'>>(file, output, parseRegionSpec)?.spec;
 }

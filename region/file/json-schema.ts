@@ -1,5 +1,5 @@
-// Creates the JSON Schema of the region file. The JSON Schema lacks the consistency checks across keys, so cfha may refuse a file that the
-// JSON Schema accepts.
+// Creates the JSON Schema of the region file. The JSON Schema lacks the consistency checks across keys, so cfha may
+// refuse a file that the JSON Schema accepts.
 import { regionFileSchema } from './schema.ts';
 import { convertToJsonSchema } from '../../lib/config-file/json-schema.ts';
 

@@ -1,4 +1,5 @@
-// What the preset `postgres.application: manageiq` takes from ManageIQ's source. docs/build/manageiq.md lists the settings that it omits.
+// What the preset `postgres.application: manageiq` takes from ManageIQ's source. docs/build/manageiq.md lists the
+// settings that it omits.
 
 /** The preset's `postgres.settings`, from 01_miq_overrides.conf of https://github.com/ManageIQ/manageiq-appliance. */
 export const manageiqSettings = {
@@ -19,7 +20,10 @@ export const manageiqSettings = {
   log_lock_waits: 'on',
 } as const;
 
-/** Lines for cfha.conf, with values of the same file. The values are only defaults, so ALTER SYSTEM does not contradict the region file. */
+/**
+ * Lines for cfha.conf, with values of the same file. The values are only defaults, so ALTER SYSTEM does not contradict
+ * the region file.
+ */
 export const manageiqSizes = `# The sizes of a ManageIQ appliance. The global database needs a worker for each region, and more for first copies.
 max_worker_processes = 15
 max_logical_replication_workers = 10

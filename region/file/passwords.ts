@@ -1,5 +1,5 @@
-// Reads the passwords of a region file from files, environment variables, commands and the terminal. Also checks that the ssh and TLS files
-// named in the region file are readable.
+// Reads the passwords of a region file from files, environment variables, commands and the terminal. Also checks that
+// the ssh and TLS files named in the region file are readable.
 import { resolveConfiguredPath, readPrivateFile, readSmallFile } from '../../lib/host/files/transfer.ts';
 import type { SecretInput } from '../../lib/host/secrets/secret-input.ts';
 import { formatKeyPath, findValueAt, type Problem } from '../../lib/config-file/yaml-file.ts';
@@ -84,8 +84,8 @@ export type SecretsResult = {
 };
 
 /**
- * Reads the region file's passwords from files and environment variables, and checks that its ssh and TLS files are readable. Relative
- * paths start at `folder`. `here`: the environment and the terminal of this process.
+ * Reads the region file's passwords from files and environment variables, and checks that its ssh and TLS files are
+ * readable. Relative paths start at `folder`. `here`: the environment and the terminal of this process.
  */
 export function readSecrets(file: unknown, folder: string, here: SecretInput): SecretsResult {
   const problems: Problem[] = [];
@@ -178,7 +178,10 @@ type DeferredSecret = (key: string) => string | Problem;
 type SingleSecretResult =
   { readonly text: string } | { readonly fetch: DeferredSecret } | { readonly problem: Problem };
 
-/** Reads a password from its file or environment variable. A command or a prompt waits until the region file has proved valid. */
+/**
+ * Reads a password from its file or environment variable. A command or a prompt waits until the region file has proved
+ * valid.
+ */
 function readSecret(
   { file, env, command, prompt }: SecretSource,
   folder: string,

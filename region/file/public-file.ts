@@ -14,7 +14,8 @@ function mapScalars(value: unknown, change: (scalar: unknown, path: KeyPath) => 
 }
 
 /**
- * Only free text is searched for the `known` passwords. A hidden name of a role or a database would tell that this name is a password.
+ * Only free text is searched for the `known` passwords. A hidden name of a role or a database would tell that this name
+ * is a password.
  */
 function isSecretValue(path: KeyPath, value: string, known: readonly string[]): boolean {
   const [parent = '', name = ''] = path.slice(-2).map(String);
@@ -63,7 +64,10 @@ export function hideSetting(name: string, value: string, known: readonly string[
   return isSecretValue(['settings', name], value, known) ? placeholder : cleanLine(value, 1000);
 }
 
-/** Whether the name or the value of a setting suggests a secret: settings of extensions and commands often hold passwords. */
+/**
+ * Whether the name or the value of a setting suggests a secret: settings of extensions and commands often hold
+ * passwords.
+ */
 export const maybeSecret = (name: string, value: string): boolean =>
   /passphrase_command$|conninfo|\..*(pass|secret|token|key|dsn|ur[il])/.test(name) ||
   /password\s*=|:\/\/[^/]*:[^/]*@/i.test(value) ||

@@ -19,7 +19,10 @@ export type RegionFile<S = RegionFileSpec> = {
   readonly locateKey: (path: string) => string;
 };
 
-/** Parses a region file and reads its passwords. Returns all problems if there are any. Relative paths start at `folder`. */
+/**
+ * Parses a region file and reads its passwords. Returns all problems if there are any. Relative paths start at
+ * `folder`.
+ */
 export function parseRegionFile(
   text: string,
   folder: string,
@@ -41,13 +44,14 @@ export function parseRegionSpec(text: string): Pick<RegionFile, 'spec'> | { prob
 }
 
 /**
- * `folder`: the region file's directory. `here`: reads passwords from the environment or the terminal. `problems`: the problems that the
- * caller has found already.
+ * `folder`: the region file's directory. `here`: reads passwords from the environment or the terminal. `problems`: the
+ * problems that the caller has found already.
  */
 type CompletionInput = { readonly folder: string; readonly here: SecretInput; readonly problems: readonly Problem[] };
 
 /**
- * Checks that the keys of a region are consistent, and reads the passwords and certificates. `result`: the result of the schema validation.
+ * Checks that the keys of a region are consistent, and reads the passwords and certificates. `result`: the result of
+ * the schema validation.
  */
 export function completeRegionFile<S extends RegionSpec>(
   parsed: ParsedYaml,

@@ -1,5 +1,5 @@
-// Declares the keys of the region file: description, type and default. docs/reference/region-file.md and the JSON Schema are generated from these
-// declarations.
+// Declares the keys of the region file: description, type and default. docs/reference/region-file.md and the JSON
+// Schema are generated from these declarations.
 import type * as z from 'zod';
 import { declareSshKeys } from '../../lib/config-file/ssh-values.ts';
 import { preferredPrimaryKey, readersVipKey, warmStandbyKey } from './schema/placement.ts';
@@ -259,7 +259,10 @@ export const regionFileSchema = mapping({
   ),
 });
 
-/** Returns the resource agent's parameters that the region file sets, under `agent.parameters` or its former name `postgres.parameters`. */
+/**
+ * Returns the resource agent's parameters that the region file sets, under `agent.parameters` or its former name
+ * `postgres.parameters`.
+ */
 export function listAgentParameters({ agent: { parameters }, postgres }: RegionSpec): Readonly<Record<string, string>> {
   return { ...postgres.parameters, ...parameters };
 }
@@ -276,13 +279,17 @@ export function usesTls({ tls, nodes }: RegionSpec): boolean {
   return tls !== undefined || nodes.some((node) => node.tls !== undefined);
 }
 
-/** Returns the hosts whose names every node must resolve. corosync-qdevice connects to the quorum device's host by its name. */
+/**
+ * Returns the hosts whose names every node must resolve. corosync-qdevice connects to the quorum device's host by its
+ * name.
+ */
 export function listHostsToResolve({ nodes, quorum }: RegionSpec): readonly Pick<Node, 'name' | 'address'>[] {
   return quorum === undefined ? nodes : [...nodes, { name: quorum.host, address: quorum.address }];
 }
 
 /**
- * Returns the host names in `postgres.access`. A domain, which begins with a dot, is left out, because it does not resolve to an address.
+ * Returns the host names in `postgres.access`. A domain, which begins with a dot, is left out, because it does not
+ * resolve to an address.
  */
 export function listClientHostNames({ postgres }: RegionSpec): readonly string[] {
   return postgres.access.flatMap(({ address = 'all' }) =>
@@ -294,31 +301,34 @@ export function listClientHostNames({ postgres }: RegionSpec): readonly string[]
 export type RegionFileSpec = z.infer<typeof regionFileSchema>;
 
 /**
- * The description of the servers that bootstrap builds. `cfha sites bootstrap` describes a pair of sites as a region of two nodes. Such a
- * region has the property `pair`, and neither a virtual IP nor a fence device.
+ * The description of the servers that bootstrap builds. `cfha sites bootstrap` describes a pair of sites as a region of
+ * two nodes. Such a region has the property `pair`, and neither a virtual IP nor a fence device.
  */
 export type RegionSpec = Omit<RegionFileSpec, 'vip'> & {
   readonly vip?: RegionFileSpec['vip'];
-  /** While the nodes change: the present and the future nodes, which the firewall and pg_hba.conf admit in place of `nodes`. */
+  /**
+   * While the nodes change: the present and the future nodes, which the firewall and pg_hba.conf admit in place of
+   * `nodes`.
+   */
   readonly admittedNodes?: RegionFileSpec['nodes'];
   readonly pair?: {
     readonly name: string;
     /**
-     * Witnesses are hosts without PostgreSQL that vote on which site may accept clients. `hosts`: their addresses. `port`: the port of the
-     * voting service, which runs on each witness and each site.
+     * Witnesses are hosts without PostgreSQL that vote on which site may accept clients. `hosts`: their addresses.
+     * `port`: the port of the voting service, which runs on each witness and each site.
      */
     readonly witnesses?: { readonly hosts: readonly string[]; readonly port: number } | undefined;
     /**
-     * The directories of the two WAL archives. `mounts`: the file systems that bootstrap mounts at these directories, by the name of the
-     * site.
+     * The directories of the two WAL archives. `mounts`: the file systems that bootstrap mounts at these directories,
+     * by the name of the site.
      */
     readonly archives?: (ByArchive<string> & { readonly mounts: Readonly<Record<string, SiteMounts>> }) | undefined;
   };
 };
 
 /**
- * One value for each of a site's two WAL archives. `write`: the site's own archive. `read`: the other site's archive, or a read-only copy
- * of it.
+ * One value for each of a site's two WAL archives. `write`: the site's own archive. `read`: the other site's archive,
+ * or a read-only copy of it.
  */
 export type ByArchive<T> = Readonly<Record<'write' | 'read', T>>;
 type SiteMounts = Partial<ByArchive<MountKeys | undefined>> | undefined;

@@ -3,7 +3,10 @@ import { calculateStallTolerance, knetTickMs } from '../../lib/pacemaker/corosyn
 
 type Profile = 'safe' | 'normal' | 'fast';
 
-/** Corosync's timeouts in milliseconds. `consensus` is undefined if Corosync's default applies: 1.2 times the token timeout. */
+/**
+ * Corosync's timeouts in milliseconds. `consensus` is undefined if Corosync's default applies: 1.2 times the token
+ * timeout.
+ */
 export type CorosyncTimeouts = { readonly token: number; readonly consensus?: number };
 
 /** The keys of the region file that determine Corosync's timeouts. */
@@ -16,13 +19,17 @@ type TimeoutKeys = {
 export const defaultTokenMs = 3000;
 
 /**
- * The shortest consensus timeout. The service `cfha watcher` skips Pacemaker's priority-fencing-delay if a lost node is powered off
- * already. For that, the service must get the power state from the fence device before Corosync reports the node as lost. Corosync does so
- * when this timeout ends. With a timeout of 200 ms, the service was too late in two of seven tested power losses.
+ * The shortest consensus timeout. The service `cfha watcher` skips Pacemaker's priority-fencing-delay if a lost node is
+ * powered off already. For that, the service must get the power state from the fence device before Corosync reports the
+ * node as lost. Corosync does so when this timeout ends. With a timeout of 200 ms, the service was too late in two of
+ * seven tested power losses.
  */
 const minConsensusMs = 600;
 
-/** The timeouts of two nodes for each value of `cluster.failover`. The consensus timeout of `normal` covers a stall of 3 s. */
+/**
+ * The timeouts of two nodes for each value of `cluster.failover`. The consensus timeout of `normal` covers a stall of 3
+ * s.
+ */
 const profiles: Readonly<Record<Profile, CorosyncTimeouts>> = {
   safe: { token: defaultTokenMs },
   normal: { token: defaultTokenMs, consensus: 1200 },
@@ -35,13 +42,16 @@ const consensusFraction = 0.2;
 /** Corosync adds this time to the token timeout for each node after the second. */
 const tokenCoefficientMs = 650;
 
-/** With Corosync's defaults, a link needs three quarters of the token timeout to return after a stall. With these values it needs 0.4 s. */
+/**
+ * With Corosync's defaults, a link needs three quarters of the token timeout to return after a stall. With these values
+ * it needs 0.4 s.
+ */
 const pings = { pingInterval: knetTickMs, pongCount: 1 };
 
 /**
- * Returns the timeouts of a region. After the token is lost, Corosync waits for the consensus timeout before it forms a cluster without the
- * lost node. corosync.conf(5): "For two node clusters, a consensus larger than the join timeout but less than token is safe." Clusters of
- * more than two nodes need a consensus timeout above the token timeout.
+ * Returns the timeouts of a region. After the token is lost, Corosync waits for the consensus timeout before it forms a
+ * cluster without the lost node. corosync.conf(5): "For two node clusters, a consensus larger than the join timeout but
+ * less than token is safe." Clusters of more than two nodes need a consensus timeout above the token timeout.
  */
 export function listCorosyncTimeouts({ nodes, cluster }: TimeoutKeys): CorosyncTimeouts {
   const profile = profiles[cluster.failover];
@@ -57,8 +67,9 @@ function calculateRunningTimeouts(keys: TimeoutKeys): Required<CorosyncTimeouts>
 }
 
 /**
- * Returns the options of each link, by their names in pcs. corosync.conf puts `knet_` before each name. As by default, a link is down after
- * half of the token timeout. The watcher then has time to query the fence device, and a second ring can take over.
+ * Returns the options of each link, by their names in pcs. corosync.conf puts `knet_` before each name. As by default,
+ * a link is down after half of the token timeout. The watcher then has time to query the fence device, and a second
+ * ring can take over.
  */
 export function listLinkTimers(keys: TimeoutKeys): Readonly<Record<string, string>> {
   return {
@@ -68,7 +79,10 @@ export function listLinkTimers(keys: TimeoutKeys): Readonly<Record<string, strin
   };
 }
 
-/** Returns the seconds of the longest stall that a node survives, and the seconds after which a silent node is lost at the latest. */
+/**
+ * Returns the seconds of the longest stall that a node survives, and the seconds after which a silent node is lost at
+ * the latest.
+ */
 export function calculateStallTimes(keys: TimeoutKeys): Readonly<Record<'survived' | 'lost', number>> {
   const running = calculateRunningTimeouts(keys);
   return {
@@ -78,7 +92,8 @@ export function calculateStallTimes(keys: TimeoutKeys): Readonly<Record<'survive
 }
 
 /**
- * Returns the values of `cluster.failover` and `cluster.token` that correspond to the timeouts in the corosync.conf of a two-node cluster.
+ * Returns the values of `cluster.failover` and `cluster.token` that correspond to the timeouts in the corosync.conf of
+ * a two-node cluster.
  */
 export function deriveFailoverKeys({ token, consensus }: Partial<CorosyncTimeouts>): {
   readonly failover: Profile;

@@ -1,5 +1,5 @@
-// The fence devices of a region. The region file has either one device or a list of devices; `listFenceDevices` returns a list in both
-// cases.
+// The fence devices of a region. The region file has either one device or a list of devices; `listFenceDevices` returns
+// a list in both cases.
 import { formatUrlHost } from '../../lib/host/network/address.ts';
 import { hiddenValue, locateHiddenOption } from '../../lib/pacemaker/fencing/agent-call.ts';
 import type { Device } from '../../lib/pacemaker/fencing/device.ts';
@@ -54,8 +54,8 @@ export function listFenceDevices({ fencing, nodes }: RegionSpec): readonly Fence
 }
 
 /**
- * Returns the fence device for `fencing.sbd`. sbd needs `msgwait` seconds to fence a node. The timeouts of fence_sbd and of Pacemaker are
- * set longer than that, because otherwise every fencing would time out.
+ * Returns the fence device for `fencing.sbd`. sbd needs `msgwait` seconds to fence a node. The timeouts of fence_sbd
+ * and of Pacemaker are set longer than that, because otherwise every fencing would time out.
  */
 function buildSbdDevice(sbd: SbdSpec, nodes: RegionSpec['nodes']): FenceDevice {
   const [agentSeconds = '', pacemakerSeconds = ''] = [10, 60].map((more) => String(calculateMessageWait(sbd) + more));
@@ -93,7 +93,8 @@ export function listFenceAgents(spec: RegionSpec): readonly string[] {
 }
 
 /**
- * One level of Pacemaker's fencing topology. `target`: the node. `index`: the level's number. `devices`: their names, separated by commas.
+ * One level of Pacemaker's fencing topology. `target`: the node. `index`: the level's number. `devices`: their names,
+ * separated by commas.
  */
 export type FencingLevel = { readonly target: string; readonly index: string; readonly devices: string };
 
@@ -125,8 +126,8 @@ export function listDeviceLevels(spec: RegionSpec): readonly FencingLevel[] {
 export const fencePasswordPath = ({ name }: Pick<FenceDevice, 'name'>): string =>
   name === singleDeviceName ? '/etc/cfha/fencing.password' : `/etc/cfha/fencing-${name}.password`;
 /**
- * Returns the path of the script that prints a fence device's password. Fence agents call this script, so the CIB does not contain the
- * password.
+ * Returns the path of the script that prints a fence device's password. Fence agents call this script, so the CIB does
+ * not contain the password.
  */
 export const fencePasswordScriptPath = ({ name }: Pick<FenceDevice, 'name'>): string =>
   name === singleDeviceName ? '/etc/cfha/fencing-password' : `/etc/cfha/fencing-${name}-password`;

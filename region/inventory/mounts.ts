@@ -12,8 +12,8 @@ export type Mount = {
   /** The last field of /etc/fstab: 2 if fsck checks the file system at boot, else 0. */
   readonly pass: '0' | '2';
   /**
-   * The mode of the mount point, which must belong to the service user. Undefined for a read-only mount, whose owner and mode cannot be
-   * changed.
+   * The mode of the mount point, which must belong to the service user. Undefined for a read-only mount, whose owner
+   * and mode cannot be changed.
    */
   readonly mode: string | undefined;
   /** Whether bootstrap refuses to mount over a directory that contains files. The mount would hide these files. */
@@ -21,14 +21,15 @@ export type Mount = {
 };
 
 /**
- * The mount option that lets PostgreSQL write to NFS under SELinux, where all files of a mount have one label. Without SELinux, mount(8)
- * ignores the option.
+ * The mount option that lets PostgreSQL write to NFS under SELinux, where all files of a mount have one label. Without
+ * SELinux, mount(8) ignores the option.
  */
 const nfsLabelOption = 'context=system_u:object_r:postgresql_db_t:s0';
 
 /**
- * The default mount options for NFS. `bg`: a node that boots while the NFS server is down retries the mount until the server is back.
- * `nosharecache`: this mount can have its own SELinux label, even if the same export is also mounted elsewhere.
+ * The default mount options for NFS. `bg`: a node that boots while the NFS server is down retries the mount until the
+ * server is back. `nosharecache`: this mount can have its own SELinux label, even if the same export is also mounted
+ * elsewhere.
  */
 const defaultNfsOptions = `nofail,_netdev,bg,soft,timeo=100,retrans=3,nosharecache,${nfsLabelOption}`;
 
@@ -52,8 +53,8 @@ export function findArchiveMount(spec: RegionSpec): Mount | undefined {
 }
 
 /**
- * Returns the mount of a WAL archive on one site of a pair: the site's own archive (`write`) or the other site's (`read`). Returns
- * undefined if the site's `mounts` has no such key.
+ * Returns the mount of a WAL archive on one site of a pair: the site's own archive (`write`) or the other site's
+ * (`read`). Returns undefined if the site's `mounts` has no such key.
  */
 export function findSiteMount({ pair }: RegionSpec, site: string, archive: keyof ByArchive<never>): Mount | undefined {
   const mount = getOwn(pair?.archives?.mounts, site)?.[archive];

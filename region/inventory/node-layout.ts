@@ -1,10 +1,12 @@
-// Finds PostgreSQL's directories and systemd unit on the nodes, and whether IPaddr2 can skip IPv6 duplicate address detection. The result
-// depends on the region file, the distribution and PostgreSQL's version.
+// Finds PostgreSQL's directories and systemd unit on the nodes, and whether IPaddr2 can skip IPv6 duplicate address
+// detection. The result depends on the region file, the distribution and PostgreSQL's version.
 import { findPackaging } from '../../lib/postgres/packagings.ts';
 import { supportedVersions } from '../../lib/postgres/versions.ts';
 import type { Node, RegionSpec } from '../file/schema.ts';
 
-/** What a node has installed. `servers`: the bindir of each major version. `versions`: those of the cluster's programs. */
+/**
+ * What a node has installed. `servers`: the bindir of each major version. `versions`: those of the cluster's programs.
+ */
 type InstalledSoftware = Readonly<{
   family: 'debian' | 'redhat' | 'other';
   servers: Readonly<Record<number, string>>;
@@ -13,8 +15,8 @@ type InstalledSoftware = Readonly<{
 }>;
 
 /**
- * PostgreSQL's version, directories and systemd unit on the nodes. Bootstrap creates the instance on the node `first`, and clones it to the
- * `others`.
+ * PostgreSQL's version, directories and systemd unit on the nodes. Bootstrap creates the instance on the node `first`,
+ * and clones it to the `others`.
  */
 export type NodeLayout = {
   readonly first: Node;
@@ -31,18 +33,24 @@ export type NodeLayout = {
   readonly agentFolder: string;
   /** Path of the libpq password file with the replication password. */
   readonly passfile: string;
-  /** The distribution's systemd unit for PostgreSQL. Bootstrap disables the unit, because only the cluster starts PostgreSQL. */
+  /**
+   * The distribution's systemd unit for PostgreSQL. Bootstrap disables the unit, because only the cluster starts
+   * PostgreSQL.
+   */
   readonly unit: string;
   /** The directory of the distribution's settings files for services. */
   readonly serviceSettings: '/etc/default' | '/etc/sysconfig';
-  /** Whether the installed IPaddr2 has the parameter `nodad`, with which an IPv6 virtual IP skips duplicate address detection. */
+  /**
+   * Whether the installed IPaddr2 has the parameter `nodad`, with which an IPv6 virtual IP skips duplicate address
+   * detection.
+   */
   readonly vipSupportsNodad: boolean;
   readonly pacemakerVersion: string | undefined;
 };
 
 /**
- * Returns the major version of PostgreSQL for the region: `postgres.version`, or else the newest version that every node has. Returns
- * undefined if no such version is installed on every node.
+ * Returns the major version of PostgreSQL for the region: `postgres.version`, or else the newest version that every
+ * node has. Returns undefined if no such version is installed on every node.
  */
 export function selectServerVersion(spec: RegionSpec, surveys: readonly InstalledSoftware[]): number | undefined {
   const everywhere = Object.keys(surveys[0]?.servers ?? {})

@@ -31,8 +31,8 @@ export const logrotatePath = '/etc/logrotate.d/cfha-postgresql';
 /** The directory of PostgreSQL's log with `postgres.log.group`. */
 export const groupLogDirectory = '/var/log/cfha-postgresql';
 /**
- * The directory in which the first node keeps Pacemaker's configuration from before and after `cfha adopt`. `cfha adopt --release` restores
- * the former configuration from there. The files can contain passwords.
+ * The directory in which the first node keeps Pacemaker's configuration from before and after `cfha adopt`.
+ * `cfha adopt --release` restores the former configuration from there. The files can contain passwords.
  */
 export const adoptionFolder = '/etc/cfha/adoption';
 export const adoptionFiles = buildAdoptionCibPaths(adoptionFolder);
@@ -40,7 +40,9 @@ export const accessFilePath = (layout: NodePaths): string => `${layout.data}/pg_
 export const settingsFilePath = (layout: NodePaths): string => `${layout.data}/cfha.conf`;
 /** Returns the path of the CA's certificate on a node. The file exists only in a region with TLS. */
 export const authorityFilePath = ({ home }: Pick<NodePaths, 'home'>): string => `${home}/.cfha/ca.pem`;
-/** Returns the path of the file with the node's certificate and private key. The file exists only in a region with TLS. */
+/**
+ * Returns the path of the file with the node's certificate and private key. The file exists only in a region with TLS.
+ */
 export const certificateFilePath = ({ home }: Pick<NodePaths, 'home'>): string => `${home}/.cfha/server.pem`;
 
 /** Returns the files on a node whose content bootstrap compares with the expected content. */

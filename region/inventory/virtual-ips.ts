@@ -4,7 +4,10 @@ import type { RegionSpec } from '../file/schema.ts';
 
 export type VirtualIp = { readonly id: string; readonly address: string; readonly prefix: number };
 
-/** Returns the virtual IP for clients, the one for standbys if it is separate, and those of `vip.more`. `id`: the Pacemaker resource. */
+/**
+ * Returns the virtual IP for clients, the one for standbys if it is separate, and those of `vip.more`. `id`: the
+ * Pacemaker resource.
+ */
 export function listVirtualIps({ vip, postgres, cluster: { resources } }: RegionSpec): readonly VirtualIp[] {
   if (vip === undefined) return [];
   const own = postgres.replication.vip;
@@ -42,9 +45,10 @@ export function findReplicationAddress(spec: RegionSpec): string {
 }
 
 /**
- * Returns the addresses and networks from which nodes connect to each other. The primary may connect to itself through a virtual IP: its
- * source address is then the virtual IP. A host can have further, autoconfigured IPv6 addresses in a network, and connect from any of them
- * (RFC 6724). Therefore the result contains the whole network of each IPv6 virtual IP, instead of the single addresses in that network.
+ * Returns the addresses and networks from which nodes connect to each other. The primary may connect to itself through
+ * a virtual IP: its source address is then the virtual IP. A host can have further, autoconfigured IPv6 addresses in a
+ * network, and connect from any of them (RFC 6724). Therefore the result contains the whole network of each IPv6
+ * virtual IP, instead of the single addresses in that network.
  */
 export function listNodeSourceAddresses(spec: RegionSpec): readonly string[] {
   const virtuals = listVirtualIps(spec);

@@ -1,5 +1,5 @@
-// The times of `fencing.watchdog`. A node without quorum resets itself, and its watchdog resets it if it hangs. So if all fence devices
-// fail, the nodes with quorum only have to wait. See docs/decisions/0044.
+// The times of `fencing.watchdog`. A node without quorum resets itself, and its watchdog resets it if it hangs. So if
+// all fence devices fail, the nodes with quorum only have to wait. See docs/decisions/0044.
 import type { RegionSpec } from '../file/schema.ts';
 import { calculateMessageWait } from '../file/schema/fencing.ts';
 import { calculateStallTimes } from './corosync-timeouts.ts';
@@ -9,9 +9,10 @@ import { newDeviceTimeouts } from './quorum-device.ts';
 export const firstWatchdogLevel = 8;
 
 /**
- * The options of a quorum device, in milliseconds. A node keeps an outdated quorum for up to `sync_timeout`, so sbd resets all nodes if
- * that time exceeds the watchdog's timeout. The device needs 1.2 times `timeout` to give up a dead node, and must vote within
- * `sync_timeout`. The values suit the shortest watchdog timeout, so they stay valid while that timeout changes from node to node.
+ * The options of a quorum device, in milliseconds. A node keeps an outdated quorum for up to `sync_timeout`, so sbd
+ * resets all nodes if that time exceeds the watchdog's timeout. The device needs 1.2 times `timeout` to give up a dead
+ * node, and must vote within `sync_timeout`. The values suit the shortest watchdog timeout, so they stay valid while
+ * that timeout changes from node to node.
  */
 export const quorumDeviceTimeouts = { ...newDeviceTimeouts, sync_timeout: '9000' } as const;
 
@@ -21,9 +22,15 @@ const maxStartDelaySeconds = 40;
 export type WatchdogLevel = {
   readonly device: string;
   readonly resetSeconds: number;
-  /** How long the other nodes wait for the reset: the time in which the node notices its loss of quorum, and the watchdog's timeout. */
+  /**
+   * How long the other nodes wait for the reset: the time in which the node notices its loss of quorum, and the
+   * watchdog's timeout.
+   */
   readonly waitSeconds: number;
-  /** Keeps a node that boots quickly out of Pacemaker until its fencing has ended. Otherwise the node would be reset once more. */
+  /**
+   * Keeps a node that boots quickly out of Pacemaker until its fencing has ended. Otherwise the node would be reset
+   * once more.
+   */
   readonly startDelaySeconds: number;
 };
 

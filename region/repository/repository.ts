@@ -28,7 +28,10 @@ export function describeRepository({ s3, directory = '', stanza }: Repository): 
   return `${s3 === undefined ? directory : `https://${s3.endpoint}/${s3.bucket}${s3.path}`} (stanza ${stanza})`;
 }
 
-/** With --config, pgBackRest reads no other file. So an administrator's own configuration has no effect on the repository. */
+/**
+ * With --config, pgBackRest reads no other file. So an administrator's own configuration has no effect on the
+ * repository.
+ */
 export function pgbackrestArgv({ stanza }: Repository, ...words: readonly string[]): Argv {
   return ['pgbackrest', `--config=${repositoryFiles.config}`, `--stanza=${stanza}`, ...words];
 }

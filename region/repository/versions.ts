@@ -1,4 +1,5 @@
-// Which release of pgBackRest a version of PostgreSQL or a kind of repository needs. Source: https://pgbackrest.org/release.html
+// Which release of pgBackRest a version of PostgreSQL or a kind of repository needs. Source:
+// https://pgbackrest.org/release.html
 import type { NewestVersion } from '../../lib/postgres/versions.ts';
 import type { RepositoryKeys } from '../file/schema/repository.ts';
 
@@ -17,7 +18,10 @@ function toNumber(text: string): number {
   return Number(first) * 1e6 + Number(second) * 1e3 + Number(third);
 }
 
-/** Returns the release that is needed; undefined if the installed one suffices. `printed`: the output of `pgbackrest version`. */
+/**
+ * Returns the release that is needed; undefined if the installed one suffices. `printed`: the output of
+ * `pgbackrest version`.
+ */
 export function findNeededRelease(printed: string, major: number): string | undefined {
   const needed = firstReleases[major] ?? oldestRelease;
   return toNumber(printed) < toNumber(needed) ? needed : undefined;

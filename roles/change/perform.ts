@@ -1,4 +1,5 @@
-// Performs a command that changes a running region: makes its plan, prepares the shutdown of the primary, and pauses the poolers.
+// Performs a command that changes a running region: makes its plan, prepares the shutdown of the primary, and pauses
+// the poolers.
 import { changedPlanMessage, performChange, type ChangeOptions, type Proposal } from '../../lib/command/change.ts';
 import { printPlan } from '../../lib/command/plan.ts';
 import { askVersionRefusal } from '../../lib/postgres/known-version.ts';
@@ -35,7 +36,10 @@ export type RegionCommandOptions = ChangeOptions &
     readonly pause?: boolean | undefined;
   };
 
-/** Creates a command that depends on more than the CIB. Called for each plan, so that the facts are not older than the consent. */
+/**
+ * Creates a command that depends on more than the CIB. Called for each plan, so that the facts are not older than the
+ * consent.
+ */
 type CommandFactory = (view: View, exec: Exec) => RegionCommand | Promise<RegionCommand>;
 
 type RunContext = StepContext &
@@ -46,8 +50,8 @@ type RunContext = StepContext &
   };
 
 /**
- * The lifetime of the location constraint that a switchover or a rejoin creates. The command removes its constraint long before this time,
- * so the constraint expires only if cfha was killed.
+ * The lifetime of the location constraint that a switchover or a rejoin creates. The command removes its constraint
+ * long before this time, so the constraint expires only if cfha was killed.
  */
 const constraintLifetimeMs = 600_000;
 
@@ -56,7 +60,10 @@ export function calculateConstraintExpiry(): Date {
   return new Date(timeOfDayMs() + constraintLifetimeMs);
 }
 
-/** Paused poolers hold back their clients until a poll finds the new primary, so this interval is shorter than the usual one. */
+/**
+ * Paused poolers hold back their clients until a poll finds the new primary, so this interval is shorter than the usual
+ * one.
+ */
 const pausedPollIntervalMs = 100;
 
 /** Prints the plan, asks the administrator, and takes the steps until the region has the intended state. */
@@ -72,7 +79,8 @@ export function performRegionCommand(
   let unlogged: readonly string[] | undefined;
   const propose = async (): Promise<Proposal> => {
     const created = typeof wanted === 'function' ? await wanted(await read(), exec) : wanted;
-    // The search is slow and its sizes keep changing, so it is made once, and before the reading on which the plan rests.
+    // The search is slow and its sizes keep changing, so it is made once, and before the reading on which the plan
+    // rests.
     unlogged ??= await findUnloggedLoss(created, read, exec);
     const command = warnAboutUnloggedTables(created, unlogged);
     const view = await read();
@@ -112,7 +120,10 @@ async function planByLastMeasurement(command: RegionCommand, view: View, exec: E
   return (preparation && refuseUnfitNodes(await readMeasuredRegion(view, exec), preparation)) ?? plan;
 }
 
-/** Reads the region again after a preparation. Returns undefined if the command's plan differs from the one for `before`. */
+/**
+ * Reads the region again after a preparation. Returns undefined if the command's plan differs from the one for
+ * `before`.
+ */
 async function readIfPlanUnchanged(
   command: RegionCommand,
   before: View,
@@ -124,7 +135,10 @@ async function readIfPlanUnchanged(
   return undefined;
 }
 
-/** A long wait would outdate the preparation, and a transaction may become long during the preparation. So there are two waits. */
+/**
+ * A long wait would outdate the preparation, and a transaction may become long during the preparation. So there are two
+ * waits.
+ */
 async function preparePrimaryStop(
   command: RegionCommand,
   view: View,
@@ -169,7 +183,10 @@ async function performStepsAfter(
     : performStepsWithPoolerPause(command, present, { ...context, preparedMs: monotonicMs() - startedMs });
 }
 
-/** The poolers stay paused until a primary has the virtual IP, and that primary is another one or will not be stopped any more. */
+/**
+ * The poolers stay paused until a primary has the virtual IP, and that primary is another one or will not be stopped
+ * any more.
+ */
 export function mustStayPaused(command: RegionCommand, view: View, progress: CommandProgress): boolean {
   const primary = findPrimaryNode(view);
   if (primary === undefined || getAttribute(view, primary, 'recovery') !== undefined) return true;
@@ -177,7 +194,10 @@ export function mustStayPaused(command: RegionCommand, view: View, progress: Com
   return primary.name === findPrimaryNode(progress.before)?.name && command.isStopOver?.(view, progress) !== true;
 }
 
-/** Runs the steps of a command. The connection poolers are paused at most once, and are resumed at the end, even after an error. */
+/**
+ * Runs the steps of a command. The connection poolers are paused at most once, and are resumed at the end, even after
+ * an error.
+ */
 async function performStepsWithPoolerPause(command: RegionCommand, before: View, context: RunContext): Promise<number> {
   const { poolers } = context;
   if (poolers === undefined) return performSteps(command, before, context);

@@ -1,4 +1,5 @@
-// Does the long work before a planned shutdown of the primary, while clients can still write and no timeout of Pacemaker runs.
+// Does the long work before a planned shutdown of the primary, while clients can still write and no timeout of
+// Pacemaker runs.
 import { setTimeout as sleep } from 'node:timers/promises';
 import { buildSuperuserTarget } from '../../agent/act/server.ts';
 import { findOwnPostmaster, readOwnPidFile } from '../../agent/look/files.ts';
@@ -61,7 +62,10 @@ async function readLongBacklog(node: NodeView, exec: Exec): Promise<Extract<Back
     : undefined;
 }
 
-/** Leaves little for the shutdown checkpoint, which must fit into a timeout. That is possible only on the node of the primary. */
+/**
+ * Leaves little for the shutdown checkpoint, which must fit into a timeout. That is possible only on the node of the
+ * primary.
+ */
 async function writeCheckpoint(view: View, { exec, stopping, report }: PreparationWorld): Promise<void> {
   const context = await createMonitorContext(view, exec);
   if (context === undefined || findNode(view, context.call.node) !== findPrimaryNode(view)) return;

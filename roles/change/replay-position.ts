@@ -1,5 +1,5 @@
-// Reads how far a standby has come that does not stream yet. After a long clone it first replays the WAL of those hours from the archive,
-// which the CIB does not show.
+// Reads how far a standby has come that does not stream yet. After a long clone it first replays the WAL of those hours
+// from the archive, which the CIB does not show.
 import { monotonicMs } from '../../lib/host/clock.ts';
 import type { Exec } from '../../lib/host/processes/exec.ts';
 import { findNode, getAttribute, isStreaming, type View } from '../../lib/pacemaker/cib/region-view.ts';
@@ -10,8 +10,8 @@ import { queryOtherServer } from '../../status/collect/server/other-server.ts';
 const intervalMs = 5000;
 
 /**
- * Returns a function that gives the last known LSN of a node's standby, and asks the server at most every five seconds. The result stays
- * the same while the server does not answer, so that silence is no progress.
+ * Returns a function that gives the last known LSN of a node's standby, and asks the server at most every five seconds.
+ * The result stays the same while the server does not answer, so that silence is no progress.
  */
 export function watchReplayPosition(name: string | undefined, exec: Exec): (view: View) => Promise<string | undefined> {
   let [position, askedMs]: [string | undefined, number] = [undefined, monotonicMs()];

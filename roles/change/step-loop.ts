@@ -76,8 +76,9 @@ function createRecoveryFollower(report: (line: string) => void): (view: View, no
 type AwaitedState = { readonly for: string; readonly at: number };
 
 /**
- * Returns the text of the current `wait` step, and the time at which that text last changed. The text changes while work advances, for
- * example with the copied bytes. So `CommandProgress.quietMs`, the time without progress, counts from the last change.
+ * Returns the text of the current `wait` step, and the time at which that text last changed. The text changes while
+ * work advances, for example with the copied bytes. So `CommandProgress.quietMs`, the time without progress, counts
+ * from the last change.
  */
 function updateAwaitedState(step: CommandStep, before: AwaitedState, now: number): AwaitedState {
   const waitsFor = step.do === 'wait' ? step.for : '';
@@ -85,8 +86,8 @@ function updateAwaitedState(step: CommandStep, before: AwaitedState, now: number
 }
 
 /**
- * Returns the state of the region; undefined while the cluster does not answer. The caller then keeps polling until the command's time
- * limit expires.
+ * Returns the state of the region; undefined while the cluster does not answer. The caller then keeps polling until the
+ * command's time limit expires.
  */
 async function readRegionIfAnswering(read: StepContext['read']): Promise<View | undefined> {
   try {

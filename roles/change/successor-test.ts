@@ -1,5 +1,5 @@
-// Keeps a planned change of the primary from moving the application to a node that cannot serve it, and a planned restart from
-// leaving a server stopped or unreachable.
+// Keeps a planned change of the primary from moving the application to a node that cannot serve it, and a planned
+// restart from leaving a server stopped or unreachable.
 import { setTimeout as sleep } from 'node:timers/promises';
 import { monotonicMs, timeOfDayMs } from '../../lib/host/clock.ts';
 import type { Exec } from '../../lib/host/processes/exec.ts';
@@ -30,7 +30,10 @@ export type PreparationWorld = {
   readonly report: (line: string) => void;
 };
 
-/** A watcher that misses the request in Pacemaker's log reads the CIB after five seconds, and a measurement may take ten. */
+/**
+ * A watcher that misses the request in Pacemaker's log reads the CIB after five seconds, and a measurement may take
+ * ten.
+ */
 const measuringMs = 25_000;
 const pollMs = 100;
 

@@ -1,4 +1,5 @@
-// The plan and the steps of `cfha confirm-off`. Evidence outranks the administrator, because a false confirmation makes two primaries. Pure.
+// The plan and the steps of `cfha confirm-off`. Evidence outranks the administrator, because a false confirmation makes
+// two primaries. Pure.
 import {
   findNode,
   findPrimaryNode,

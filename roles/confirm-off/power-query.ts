@@ -33,7 +33,10 @@ function readAnswer({ code, stderr, failure }: Result, device: Device, secrets: 
   return { problem: `${getAgentName(device)}: ${cause}` };
 }
 
-/** An agent that opens a disk or a channel to the hypervisor runs in a unit of its own, because the watcher's sandbox has neither. */
+/**
+ * An agent that opens a disk or a channel to the hypervisor runs in a unit of its own, because the watcher's sandbox
+ * has neither.
+ */
 function buildAgentArgv(device: Device, seconds: number): Argv {
   const argv = [locateAgent(device)] as const;
   return usesDisk(device) || /:fence_(virt|xvm|zvm)$/.test(device.agent) ? runInOwnUnitArgv(argv, seconds) : argv;

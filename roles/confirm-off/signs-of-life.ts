@@ -1,4 +1,5 @@
-// Looks for signs that an absent node still runs. Silence proves nothing: a node behind a cut cable shows no sign either.
+// Looks for signs that an absent node still runs. Silence proves nothing: a node behind a cut cable shows no sign
+// either.
 import { readText } from '../../lib/host/files/disk.ts';
 import { probePort } from '../../lib/host/network/port-probe.ts';
 import type { Exec } from '../../lib/host/processes/exec.ts';

@@ -1,7 +1,8 @@
-// Pauses the connection poolers (PgBouncer) during a planned stop of the primary, so that their clients wait and see no error. If a pooler
-// stayed paused, its clients could not reach the database. So the systemd unit cfha-resume-poolers.service (`guardUnit`) starts before the
-// pause. That unit waits for a file lock that this process holds, and then resumes the poolers. The kernel releases the lock when this
-// process ends, so the poolers are resumed even if this process is killed.
+// Pauses the connection poolers (PgBouncer) during a planned stop of the primary, so that their clients wait and see no
+// error. If a pooler stayed paused, its clients could not reach the database. So the systemd unit
+// cfha-resume-poolers.service (`guardUnit`) starts before the pause. That unit waits for a file lock that this process
+// holds, and then resumes the poolers. The kernel releases the lock when this process ends, so the poolers are resumed
+// even if this process is killed.
 import { performChange, type ChangeOptions, type ChangeTerminal } from '../../lib/command/change.ts';
 import type { Report } from '../../lib/command/plan.ts';
 import { runCheckpoint } from '../../agent/act/server.ts';
@@ -29,8 +30,8 @@ const maxPauseSeconds = 100;
 const checkpointDeadlineMs = 180_000;
 
 /**
- * Runs CHECKPOINT if this node is the primary, and waits at most a minute for the result. The checkpoint during the demotion then has
- * little to write, which shortens the pause of the poolers.
+ * Runs CHECKPOINT if this node is the primary, and waits at most a minute for the result. The checkpoint during the
+ * demotion then has little to write, which shortens the pause of the poolers.
  */
 export async function checkpointBeforePause(view: View, exec: Exec, report: (line: string) => void): Promise<void> {
   const isPrimaryHere = findNode(view, await readLocalName(exec)) === findPrimaryNode(view);
@@ -43,7 +44,9 @@ export async function checkpointBeforePause(view: View, exec: Exec, report: (lin
   await runCheckpoint({ ...context, deadline: monotonicMs() + checkpointDeadlineMs });
 }
 
-/** For the plan: returns what the poolers' clients will notice. Throws `OperationalError` if a pooler cannot be paused. */
+/**
+ * For the plan: returns what the poolers' clients will notice. Throws `OperationalError` if a pooler cannot be paused.
+ */
 export async function describePause(poolers: Poolers): Promise<readonly string[]> {
   const held: string[] = [];
   const problems = await callEachPoolerDatabase(poolers, async (session, name, host) => {
@@ -66,8 +69,8 @@ async function countHeldSessions({ query }: Session, name: string): Promise<numb
 }
 
 /**
- * Returns a function that pauses or resumes the poolers. The function throws `OperationalError` if a pause fails; the caller must then
- * resume the poolers.
+ * Returns a function that pauses or resumes the poolers. The function throws `OperationalError` if a pause fails; the
+ * caller must then resume the poolers.
  */
 export function createPoolerPauseToggle(
   poolers: Poolers,
@@ -105,7 +108,10 @@ function throwOnPoolerProblems(problems: readonly string[], says: string): void 
     );
 }
 
-/** Takes the file lock, and starts the systemd unit that resumes the poolers when the lock is released. Returns the lock. */
+/**
+ * Takes the file lock, and starts the systemd unit that resumes the poolers when the lock is released. Returns the
+ * lock.
+ */
 async function startResumeGuard(exec: Exec): Promise<{ readonly release: () => void }> {
   const lock = await takeFileLock(lockFile, 'cfha');
   if ('holder' in lock)
@@ -147,7 +153,9 @@ const findDatabase = async ({ query }: Session, name: string) =>
 const isPaused = async (session: Session, name: string): Promise<boolean> =>
   (await findDatabase(session, name))?.['paused'] === 1;
 
-/** Throws if the database is paused already. cfha would otherwise resume a database that an administrator has paused. */
+/**
+ * Throws if the database is paused already. cfha would otherwise resume a database that an administrator has paused.
+ */
 async function expectNotPaused(session: Session, name: string): Promise<void> {
   if (await isPaused(session, name)) throw new Error('paused already');
 }
@@ -156,7 +164,10 @@ async function resumeDatabase(session: Session, name: string): Promise<void> {
   if (await isPaused(session, name)) await session.query(`RESUME ${quoteIdentifier(name)}`);
 }
 
-/** Runs `cfha switchover --resume-poolers`, which `guardUnit` calls too. Returns exit code 1 if a pooler might still be paused. */
+/**
+ * Runs `cfha switchover --resume-poolers`, which `guardUnit` calls too. Returns exit code 1 if a pooler might still be
+ * paused.
+ */
 export function resumePoolersCommand(options: ChangeOptions, terminal: ChangeTerminal): Promise<number> {
   const work = {
     plan: ['each paused pooler of this node’s list is resumed'],

@@ -41,7 +41,9 @@ export async function scheduleSwitchoverCommand(
   );
 }
 
-/** Returns why a switchover now would be cancelled; undefined if it would take place, or the cluster does not answer. */
+/**
+ * Returns why a switchover now would be cancelled; undefined if it would take place, or the cluster does not answer.
+ */
 async function findCurrentSwitchoverObstacle(resource: string | undefined): Promise<string | undefined> {
   const exec = createSpawnExec();
   try {

@@ -1,5 +1,5 @@
-// cfha switchover --at and --cancel. A systemd timer on this node begins the switchover, and a record in the CIB makes the schedule visible
-// on all nodes.
+// cfha switchover --at and --cancel. A systemd timer on this node begins the switchover, and a record in the CIB makes
+// the schedule visible on all nodes.
 import type { Argv } from '../../lib/host/processes/exec.ts';
 import { deleteScheduleArgv, recordScheduleArgv, type ScheduledSwitchover } from '../../lib/pacemaker/cib/schedule.ts';
 import { formatCibTime } from '../../lib/pacemaker/cib/pause.ts';
@@ -25,14 +25,17 @@ const timerName = `${unitName}.timer`;
 const timerFile = unitFilePath(timerName);
 const serviceFile = unitFilePath(`${unitName}.service`);
 
-/** A switchover must be scheduled at least this far ahead, so that the systemd timer and the CIB record are created in time. */
+/**
+ * A switchover must be scheduled at least this far ahead, so that the systemd timer and the CIB record are created in
+ * time.
+ */
 const minLeadTimeMs = 5000;
 
 type WantedSwitchover = ScheduledSwitchover & TransactionOptions;
 
 /**
- * Schedules a switchover. `program`: the path of cfha on this node. `obstacle`: why a switchover now would be cancelled; undefined in a
- * healthy region.
+ * Schedules a switchover. `program`: the path of cfha on this node. `obstacle`: why a switchover now would be
+ * cancelled; undefined in a healthy region.
  */
 export function scheduleSwitchover(wanted: WantedSwitchover, program: string, obstacle?: string): RegionCommand {
   return {
@@ -111,8 +114,8 @@ const deleteScheduleStep: CommandStep = {
 };
 
 /**
- * Returns the command that deletes the scheduled switchover from the CIB. The systemd timer still fires, but its service starts only a
- * switchover that the CIB lists. `now`: milliseconds since 1970.
+ * Returns the command that deletes the scheduled switchover from the CIB. The systemd timer still fires, but its
+ * service starts only a switchover that the CIB lists. `now`: milliseconds since 1970.
  */
 export function cancelScheduledSwitchover(now: number): RegionCommand {
   return {
@@ -144,8 +147,8 @@ export function findPendingSwitchover({ schedule: found }: Pick<View, 'schedule'
 }
 
 /**
- * Returns the pending switchover if it is scheduled for this time and this node. The node is compared too, because a replaced schedule
- * might have left a timer for the same time on another node.
+ * Returns the pending switchover if it is scheduled for this time and this node. The node is compared too, because a
+ * replaced schedule might have left a timer for the same time on another node.
  */
 export function findDueSchedule(
   view: Pick<View, 'schedule'>,
@@ -157,9 +160,9 @@ export function findDueSchedule(
 }
 
 /**
- * Returns the command that installs the systemd timer and its service. With `Persistent=true`, a node that was off at the scheduled time
- * runs the service at its next boot. The service then cancels the switchover if it is more than five minutes late (`maxStartDelayMs` in
- * scheduled-run.ts). See systemd.timer(5).
+ * Returns the command that installs the systemd timer and its service. With `Persistent=true`, a node that was off at
+ * the scheduled time runs the service at its next boot. The service then cancels the switchover if it is more than five
+ * minutes late (`maxStartDelayMs` in scheduled-run.ts). See systemd.timer(5).
  */
 function createTimerArgv(
   resource: string,
@@ -185,7 +188,8 @@ function createTimerArgv(
 }
 
 /**
- * Removes the systemd timer of the switchover and its service file. The service runs this command itself, and keeps running until it ends.
+ * Removes the systemd timer of the switchover and its service file. The service runs this command itself, and keeps
+ * running until it ends.
  */
 export const removeTimerArgv: Argv = [
   'sh',

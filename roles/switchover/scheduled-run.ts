@@ -1,5 +1,5 @@
-// The switchover that systemd begins at the scheduled time. If the region is not healthy, the switchover is cancelled, and the reason is
-// recorded in the CIB.
+// The switchover that systemd begins at the scheduled time. If the region is not healthy, the switchover is cancelled,
+// and the reason is recorded in the CIB.
 import { setTimeout } from 'node:timers/promises';
 import { monotonicMs, timeOfDayMs } from '../../lib/host/clock.ts';
 import { cleanLine } from '../../lib/host/foreign-text.ts';
@@ -22,8 +22,8 @@ import type { RegionStatus } from '../../status/report/region-status.ts';
 const maxStartDelayMs = 300_000;
 
 /**
- * Runs the scheduled switchover, and returns the exit code. `at`: the time of the systemd timer, in ms since 1970. If the switchover was
- * cancelled or moved to another time, nothing is done, and 0 is returned.
+ * Runs the scheduled switchover, and returns the exit code. `at`: the time of the systemd timer, in ms since 1970. If
+ * the switchover was cancelled or moved to another time, nothing is done, and 0 is returned.
  */
 export function runScheduledSwitchover(
   { resource, waitForTransactions }: Pick<RegionCommandOptions, 'resource' | 'waitForTransactions'>,
@@ -45,7 +45,10 @@ export function runScheduledSwitchover(
   });
 }
 
-/** Reads the region, and retries for up to `maxStartDelayMs`. After a boot, Pacemaker answers only when the node has joined the cluster. */
+/**
+ * Reads the region, and retries for up to `maxStartDelayMs`. After a boot, Pacemaker answers only when the node has
+ * joined the cluster.
+ */
 async function waitForRegion(exec: Exec, resource: string | undefined, { stopping }: Terminal): Promise<View> {
   const end = monotonicMs() + maxStartDelayMs;
   for (;;) {
@@ -60,7 +63,10 @@ async function waitForRegion(exec: Exec, resource: string | undefined, { stoppin
 
 type SwitchoverOutcome = { readonly at: number; readonly node: string; readonly result: string | undefined };
 
-/** Records the result and removes the timer, unless an administrator has scheduled another switchover on this node meanwhile. */
+/**
+ * Records the result and removes the timer, unless an administrator has scheduled another switchover on this node
+ * meanwhile.
+ */
 async function recordResult(present: View, exec: Exec, { at, node, result }: SwitchoverOutcome): Promise<void> {
   const isPresent = findDueSchedule(present, at, node) !== undefined;
   const recorded =
@@ -96,7 +102,10 @@ async function attemptSwitchover(
   return code === 2 ? describeCancellation(last()) : { code, result: `${code === 0 ? 'done' : 'failed'}: ${last()}` };
 }
 
-/** Wraps `out` and `err`, which still print to the terminal. The added function `last` returns the last printed message as one line. */
+/**
+ * Wraps `out` and `err`, which still print to the terminal. The added function `last` returns the last printed message
+ * as one line.
+ */
 export function captureLastMessage({ out, err }: Pick<Terminal, 'out' | 'err'>) {
   let last = '';
   const recording = (print: (text: string) => void) => (text: string) => {

@@ -1,11 +1,11 @@
-// Finds what would delay the primary's shutdown during a switchover. PostgreSQL's shutdown waits for the archiver, and until each WAL
-// receiver has confirmed all WAL. The standbys of the cluster are not examined here.
+// Finds what would delay the primary's shutdown during a switchover. PostgreSQL's shutdown waits for the archiver, and
+// until each WAL receiver has confirmed all WAL. The standbys of the cluster are not examined here.
 import type { Row } from '../../lib/postgres/client/session.ts';
 import type { View } from '../../lib/pacemaker/cib/region-view.ts';
 import { parseJson } from '../../lib/json.ts';
 
-// The query works with PostgreSQL 12 and later. The query lists each WAL receiver that has not replied for 30 s. For a receiver that has
-// not confirmed all sent WAL, the limit is 2 s.
+// The query works with PostgreSQL 12 and later. The query lists each WAL receiver that has not replied for 30 s. For a
+// receiver that has not confirmed all sent WAL, the limit is 2 s.
 export const shutdownBlockersSql = `select pg_is_in_recovery() as in_recovery,
  (select count(*)::int from pg_ls_archive_statusdir() where name like '%.ready') as waiting,
  coalesce((select json_agg(json_build_array(application_name, pid, coalesce(client_addr::text, 'this node'),
@@ -17,8 +17,8 @@ export const shutdownBlockersSql = `select pg_is_in_recovery() as in_recovery,
 const maxFilesArchivedAtShutdown = 10;
 
 /**
- * Returns the names of the cluster's nodes and of the external standbys, in lower case. External standbys are those in the parameter
- * external_standby_node_list.
+ * Returns the names of the cluster's nodes and of the external standbys, in lower case. External standbys are those in
+ * the parameter external_standby_node_list.
  */
 export function listKnownReceivers({ nodes, parameters }: Pick<View, 'nodes' | 'parameters'>): readonly string[] {
   const outside = (parameters['external_standby_node_list'] ?? '').split(/\s+/).filter(Boolean);
@@ -26,8 +26,8 @@ export function listKnownReceivers({ nodes, parameters }: Pick<View, 'nodes' | '
 }
 
 /**
- * Returns a message for each cause that would delay the shutdown. `known`: the result of `listKnownReceivers`. These receivers are left
- * out, because `cfha status` checks them.
+ * Returns a message for each cause that would delay the shutdown. `known`: the result of `listKnownReceivers`. These
+ * receivers are left out, because `cfha status` checks them.
  */
 export function parseShutdownBlockers(row: Row | undefined, known: readonly string[]): readonly string[] {
   if (row?.['in_recovery'] !== false) return [];

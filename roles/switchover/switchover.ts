@@ -1,5 +1,5 @@
-// cfha switchover: Pacemaker demotes the primary and promotes a standby, without data loss. A temporary constraint forbids the promotion of
-// the old primary. The constraint expires by itself if this process is killed.
+// cfha switchover: Pacemaker demotes the primary and promotes a standby, without data loss. A temporary constraint
+// forbids the promotion of the old primary. The constraint expires by itself if this process is killed.
 import { findMaintenanceObjection } from '../../status/judge/cluster/pause-text.ts';
 import { readPromotionObstacle } from '../../status/judge/nodes/standby-obstacle.ts';
 import { formatRemedy } from '../../status/report/wording.ts';
@@ -38,19 +38,20 @@ import { isReader } from '../../lib/pacemaker/node-roles.ts';
 /** The ID of the constraint that forbids the promotion of the old primary. */
 export const constraintId = 'cfha-switchover';
 /**
- * The ID of the constraint that forbids the promotion of all nodes except the target, the standby that must become the primary. A two-node
- * region does not need this constraint.
+ * The ID of the constraint that forbids the promotion of all nodes except the target, the standby that must become the
+ * primary. A two-node region does not need this constraint.
  */
 export const targetConstraintId = 'cfha-switchover-target';
 /**
- * The time limits of a switchover. `target`: how long only the chosen standby may be promoted. `promotion`: the wait for its promotion.
- * `cancelled`: the wait for any primary after a cancellation. `standby`: the wait until the old primary streams.
+ * The time limits of a switchover. `target`: how long only the chosen standby may be promoted. `promotion`: the wait
+ * for its promotion. `cancelled`: the wait for any primary after a cancellation. `standby`: the wait until the old
+ * primary streams.
  */
 const limitSeconds = { target: 30, promotion: 120, cancelled: 90, standby: 60 } as const;
 
 /**
- * Returns the command `cfha switchover`. `until`: when the temporary location constraint expires. `blockers`: what would delay the shutdown
- * of the primary; undefined with --force.
+ * Returns the command `cfha switchover`. `until`: when the temporary location constraint expires. `blockers`: what
+ * would delay the shutdown of the primary; undefined with --force.
  */
 export function createSwitchoverCommand(
   to: string | undefined,
@@ -97,8 +98,8 @@ function refuseIfShutdownBlocked(plan: CommandPlan, blockers: readonly string[])
 }
 
 /**
- * Refuses a plan if the node to promote has not synchronised all logical slots of the primary. The subscribers of the missing slots would
- * stop.
+ * Refuses a plan if the node to promote has not synchronised all logical slots of the primary. The subscribers of the
+ * missing slots would stop.
  */
 function refuseIfLogicalSlotsMissing(plan: CommandPlan, view: View, to: string | undefined): CommandPlan {
   const target = findSwitchoverTarget(view, to);
@@ -112,7 +113,10 @@ function refuseIfLogicalSlotsMissing(plan: CommandPlan, view: View, to: string |
     : plan;
 }
 
-/** Returns the node to promote: the node `to`, or without `to` the only standby. Returns undefined if there is no such node. */
+/**
+ * Returns the node to promote: the node `to`, or without `to` the only standby. Returns undefined if there is no such
+ * node.
+ */
 export function findSwitchoverTarget(view: View, to: string | undefined): NodeView | undefined {
   const others = listPromotableNodes(view).filter((node) => node !== findPrimaryNode(view));
   return to === undefined ? (others.length === 1 ? others[0] : undefined) : findNode(view, to);
@@ -158,8 +162,8 @@ function listSwitchoverRefusals(
 ): (CommandPlan | undefined)[] {
   const maintenance = findMaintenanceObjection(view);
   const name = getNodeName(target);
-  // The switchover is also refused for a constraint that only prefers a node. Such a constraint could make Pacemaker promote the former
-  // primary again when the switchover's own constraints are removed.
+  // The switchover is also refused for a constraint that only prefers a node. Such a constraint could make Pacemaker
+  // promote the former primary again when the switchover's own constraints are removed.
   const others = view.bans.filter(({ id }) => id !== constraintId && id !== targetConstraintId);
   const obstacle = target && readPromotionObstacle(view, target);
   return [
@@ -190,8 +194,9 @@ function listSwitchoverRefusals(
     refuseRestartLoop(target),
     obstacle && buildRefusal(obstacle.says, formatRemedy(obstacle.todo)),
     refuseIf(!isStreaming(view, target), `${name} does not stream from the primary`, 'see cfha status for the remedy'),
-    // In synchronous mode, the agent promotes an asynchronous standby only after it has compared the WAL of all nodes. That comparison
-    // needs PostgreSQL running on every node, but without demote_to=standby the old primary stays stopped.
+    // In synchronous mode, the agent promotes an asynchronous standby only after it has compared the WAL of all nodes.
+    // That comparison needs PostgreSQL running on every node, but without demote_to=standby the old primary stays
+    // stopped.
     refuseIf(
       view.parameters['rep_mode'] === 'sync' && !demotesToStandby(view) && !isRecordedEligible(view, target),
       `${name} is not a synchronous standby, so the agent would not promote it`,
@@ -238,9 +243,9 @@ function nextSwitchoverStep(view: View, progress: CommandProgress, { to, until }
 type SwitchedNodes = { readonly old: string; readonly target: string };
 
 /**
- * Returns the step that adds or removes the constraint that lets only the target be promoted; undefined if no step is due. Without the
- * constraint, the agents could elect another standby that has the same WAL. The constraint expires after 30 s, so that another standby can
- * be promoted if the target fails.
+ * Returns the step that adds or removes the constraint that lets only the target be promoted; undefined if no step is
+ * due. Without the constraint, the agents could elect another standby that has the same WAL. The constraint expires
+ * after 30 s, so that another standby can be promoted if the target fails.
  */
 function selectTargetOnlyStep(view: View, progress: CommandProgress, pair: SwitchedNodes): CommandStep | undefined {
   const { before, done, nowMs } = progress;
@@ -301,7 +306,9 @@ function mustCancel(view: View, { before, stopping, sinceMs }: CommandProgress, 
   return failed || node?.online !== true || stopping || sinceMs >= limitSeconds.promotion * 1000;
 }
 
-/** Returns the next step after the target was not promoted: waits until any node is the primary, then fails the command. */
+/**
+ * Returns the next step after the target was not promoted: waits until any node is the primary, then fails the command.
+ */
 function waitForAnyPrimary(view: View, { sinceMs }: CommandProgress, { old, target }: SwitchedNodes): CommandStep {
   const primary = findPrimaryNode(view)?.name;
   if (primary === old)
@@ -323,9 +330,9 @@ export const losslessMessage = 'no data is lost';
 export const loggedDataMessage = 'any unlogged tables are empty now, and all other tables are complete';
 
 /**
- * Ends a successful switchover, and reports whether data loss is ruled out. The old primary has published its last LSN in the attribute
- * `handover`. The new primary has published its LSN at the promotion in the attribute `baseline`. Both have 16 hexadecimal digits, so they
- * compare as strings.
+ * Ends a successful switchover, and reports whether data loss is ruled out. The old primary has published its last LSN
+ * in the attribute `handover`. The new primary has published its LSN at the promotion in the attribute `baseline`. Both
+ * have 16 hexadecimal digits, so they compare as strings.
  */
 function endWithLossReport(view: View, { old, target }: SwitchedNodes, progress: CommandProgress): CommandStep {
   const ended = getAttribute(view, findNode(view, old), 'handover');

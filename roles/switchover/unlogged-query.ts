@@ -1,5 +1,5 @@
-// Finds, from any node, the unlogged tables that a change of the primary empties. A standby knows their names, and asks the primary for
-// the sizes of their files.
+// Finds, from any node, the unlogged tables that a change of the primary empties. A standby knows their names, and asks
+// the primary for the sizes of their files.
 import type { ActionContext } from '../../agent/context.ts';
 import { readOwnPidFile } from '../../agent/look/files.ts';
 import { buildAgentConnectionTarget } from '../../agent/look/local-connection.ts';
@@ -52,7 +52,10 @@ function createLocalQuery(context: ActionContext): AskDatabase {
   return (database, sql) => askForValue({ ...target, database, otherDatabase: undefined }, sql);
 }
 
-/** The replication role has pg_stat_file for rewinds. Without it, or without an answer, the sizes stay unknown and every table is named. */
+/**
+ * The replication role has pg_stat_file for rewinds. Without it, or without an answer, the sizes stay unknown and every
+ * table is named.
+ */
 async function measureOnPrimary(
   tables: readonly UnloggedTable[],
   context: ActionContext,

@@ -1,4 +1,5 @@
-// An ESLint rule that finds errors which are caught and dropped. After such an error, a command reports a success that it has not checked.
+// An ESLint rule that finds errors which are caught and dropped. After such an error, a command reports a success that
+// it has not checked.
 import type { Rule, SourceCode } from 'eslint';
 
 type Node = Rule.Node;
@@ -32,7 +33,10 @@ function findErrorCallback(call: Call): Node | undefined {
 const isFunction = ({ type }: Node): boolean => type.includes('Function');
 const isVoid = (node: Node | null): boolean => node?.type === 'UnaryExpression' && node.operator === 'void';
 
-/** Returns the function that an expression is, or that it names in this file; undefined for an imported function or a parameter. */
+/**
+ * Returns the function that an expression is, or that it names in this file; undefined for an imported function or a
+ * parameter.
+ */
 function resolveFunction(node: Node, source: SourceCode): Node | undefined {
   if (isFunction(node)) return node;
   const reference = source.getScope(node).references.find(({ identifier }) => identifier === node);

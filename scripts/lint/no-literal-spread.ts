@@ -1,5 +1,5 @@
-// An ESLint rule that finds the spread of an object literal or an array literal. Such a spread only steers the formatter, and its keys
-// escape the compiler's check for excess properties.
+// An ESLint rule that finds the spread of an object literal or an array literal. Such a spread only steers the
+// formatter, and its keys escape the compiler's check for excess properties.
 import type { Rule } from 'eslint';
 
 const literal = ':matches(ArrayExpression, ObjectExpression)';

@@ -1,4 +1,5 @@
-// An ESLint rule that finds a command which decides about consent by itself. Such a command lacks --plan, or the second plan after the answer.
+// An ESLint rule that finds a command which decides about consent by itself. Such a command lacks --plan, or the second
+// plan after the answer.
 import type { Rule } from 'eslint';
 
 const yes =

@@ -1,4 +1,5 @@
-// Generates the pages of faults and of checks, and the table of drills in docs/operate/verify.md, whose other text is written by hand.
+// Generates the pages of faults and of checks, and the table of drills in docs/operate/verify.md, whose other text is
+// written by hand.
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { formatAnchor } from '../../explain/documented-message.ts';
@@ -55,7 +56,10 @@ export function formatVerifyPage(): string {
   return replaceSection(page, 'drills', formatDrillsTable());
 }
 
-/** Returns the text for a drill, check or test. A report's file is about one fault, so the link suffices; other files have many tests. */
+/**
+ * Returns the text for a drill, check or test. A report's file is about one fault, so the link suffices; other files
+ * have many tests.
+ */
 function formatFaultCoverage(answer: FaultCoverage): string {
   if ('drill' in answer) return `drill [\`${answer.drill}\`](../operate/verify.md)`;
   if ('check' in answer) return `check \`${answer.check}\``;

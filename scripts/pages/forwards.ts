@@ -1,5 +1,5 @@
-// Generates the pages at the addresses that released versions print. Each leads to the present page, and has the anchors that they print.
-// Only the packages contain these pages.
+// Generates the pages at the addresses that released versions print. Each leads to the present page, and has the
+// anchors that they print. Only the packages contain these pages.
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { staticChecks } from '../../verify/static/checks.ts';

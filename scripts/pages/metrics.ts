@@ -1,4 +1,5 @@
-// Generates docs/reference/metrics.md, the rule file for Prometheus and the dashboard for Grafana from the tables of metrics and alerts.
+// Generates docs/reference/metrics.md, the rule file for Prometheus and the dashboard for Grafana from the tables of
+// metrics and alerts.
 import {
   alerts,
   formatProblemCondition,
@@ -35,7 +36,9 @@ function formatMetricAlerts(): string {
   return formatTable(['alert', 'severity', 'meaning', 'condition and duration', 'drill'], rows);
 }
 
-/** Returns the condition and the table of the alerts for problem codes. docs/messages.md has the meaning of each code. */
+/**
+ * Returns the condition and the table of the alerts for problem codes. docs/messages.md has the meaning of each code.
+ */
 function formatProblemAlerts(formatCondition: (code: string) => string): string {
   const rows = Object.entries(alerts)
     .filter((alert) => hasCondition(alert, formatCondition))
@@ -92,7 +95,9 @@ ${formatProblemAlerts(formatProblemCondition)}
 ${formatProblemAlerts(formatSiteProblemCondition)}`;
 }
 
-/** Returns the template that names the nodes of an alert. The name of a silent endpoint's node is its last known one. */
+/**
+ * Returns the template that names the nodes of an alert. The name of a silent endpoint's node is its last known one.
+ */
 function formatNodes({ when, code }: { readonly when: string; readonly code: string | undefined }): string {
   const listNodes = (selector: string, label: string): string =>
     `{{ range printf "max by (node) (${selector})" $labels.${label} | query }} {{ .Labels.node }}{{ end }}`;
@@ -133,8 +138,8 @@ export function formatPrometheusRules(): string {
 type Panel = { readonly title: string; readonly metrics: readonly MetricName[]; readonly unit: string };
 
 /**
- * One panel for each of the four summary lines of `cfha status`. Each panel shows one value per region. `of`: how the values of the
- * region's servers are combined. `red`: the value that means a problem.
+ * One panel for each of the four summary lines of `cfha status`. Each panel shows one value per region. `of`: how the
+ * values of the region's servers are combined. `red`: the value that means a problem.
  */
 const statusPanels: readonly (Panel & { readonly of: 'min' | 'max'; readonly red: 0 | 1 })[] = [
   { title: 'Writable', metrics: ['cfha_region_writable'], unit: 'bool_yes_no', of: 'max', red: 0 },
@@ -158,7 +163,10 @@ const metricPanels: readonly Panel[] = [
 
 const prometheusSource = { type: 'prometheus', uid: '${source}' };
 
-/** A stat panel asks only for the present, because over a range it would show the last value of a region that has become silent. */
+/**
+ * A stat panel asks only for the present, because over a range it would show the last value of a region that has become
+ * silent.
+ */
 const unknownInRed = {
   noValue: 'unknown',
   mappings: [{ type: 'special', options: { match: 'null', result: { text: 'unknown', color: 'red' } } }],
@@ -169,7 +177,9 @@ function formatLegend(name: MetricName, withName: boolean): string {
   return ['{{instance}}', ...(label === undefined ? [] : [`{{${label}}}`]), ...(withName ? [name] : [])].join(' ');
 }
 
-/** Returns the dashboard. https://grafana.com/docs/grafana/latest/dashboards/build-dashboards/view-dashboard-json-model/ */
+/**
+ * Returns the dashboard. https://grafana.com/docs/grafana/latest/dashboards/build-dashboards/view-dashboard-json-model/
+ */
 export function formatDashboard(): string {
   const stats = statusPanels.map(({ title, metrics: [name = ''], unit, of, red }, n) => ({
     id: n + 1,
@@ -231,8 +241,8 @@ export function formatDashboard(): string {
 }
 
 /**
- * Returns Grafana's threshold steps: one colour for values below 1, and another for 1 and above. `red` is the metric value, 0 or 1, that
- * means a problem.
+ * Returns Grafana's threshold steps: one colour for values below 1, and another for 1 and above. `red` is the metric
+ * value, 0 or 1, that means a problem.
  */
 function buildThresholdSteps(red: 0 | 1) {
   const [below, from] = red === 0 ? ['red', 'green'] : ['green', 'orange'];

@@ -1,4 +1,5 @@
-// Generates docs/reference/region-file.md. The page defines two frequent types once, the password source and the safe path.
+// Generates docs/reference/region-file.md. The page defines two frequent types once, the password source and the safe
+// path.
 import { listRegionFileKeys } from '../../region/file/key-list.ts';
 import { listFileKeys, type FileKey } from '../../lib/config-file/key-list.ts';
 import { pathPunctuation } from '../../lib/config-file/path-rules.ts';

@@ -17,8 +17,8 @@ type Reference = Pick<ManualPage, 'name' | 'section'>;
 const toPageReference = ({ name }: CommandNode): Reference => ({ name: name.replaceAll(' ', '-'), section: 8 });
 
 /**
- * Returns the pages of a command and of all its subcommands. Under SEE ALSO, the command's page lists `related`, and a subcommand's page
- * lists its parent commands.
+ * Returns the pages of a command and of all its subcommands. Under SEE ALSO, the command's page lists `related`, and a
+ * subcommand's page lists its parent commands.
  */
 export function buildCommandPages(command: CommandNode, related: readonly Reference[]): readonly ManualPage[] {
   const isProgram = !command.name.includes(' ');

@@ -1,10 +1,13 @@
-// Completion of commands and options for bash and zsh. The generated scripts list every command and option, so completion never starts
-// cfha.
+// Completion of commands and options for bash and zsh. The generated scripts list every command and option, so
+// completion never starts cfha.
 import { quoted } from '../../lib/host/processes/shell.ts';
 import { listCommands, type CommandNode } from '../../cli/command-tree.ts';
 import { listFlags, takesValue, type Parameter } from '../../cli/parameter.ts';
 
-/** Returns the completion script for bash. https://www.gnu.org/software/bash/manual/html_node/Programmable-Completion.html */
+/**
+ * Returns the completion script for bash.
+ * https://www.gnu.org/software/bash/manual/html_node/Programmable-Completion.html
+ */
 export function formatBashCompletion(program: CommandNode): string {
   const commands = listCommands(program);
   return `# Completion of cfha for bash. Where no word fits, bash completes a file name.
@@ -35,7 +38,10 @@ function formatBashCase({ name, subcommands, positionals, options }: CommandNode
   return `    ${quoted(name)}) words=${quoted(words.join(' '))} options=${quoted(flags.join(' '))} ;;`;
 }
 
-/** Returns the completion script for zsh. https://zsh.sourceforge.io/Doc/Release/Completion-System.html#Completion-Functions */
+/**
+ * Returns the completion script for zsh.
+ * https://zsh.sourceforge.io/Doc/Release/Completion-System.html#Completion-Functions
+ */
 export function formatZshCompletion(program: CommandNode): string {
   return `#compdef cfha\n\n${listCommands(program).map(formatZshFunction).join('\n')}\n_cfha "$@"\n`;
 }

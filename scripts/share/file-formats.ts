@@ -7,7 +7,9 @@ import { listFileKeys, type FileKey } from '../../lib/config-file/key-list.ts';
 import { pairSchema } from '../../sites/config/schema.ts';
 import { formatBold, formatEntry, formatProse, formatReferences, joinParagraphs, type ManualPage } from './roff.ts';
 
-/** A configuration file of cfha. `command`: the command that reads the file. `page`: the page of the manual about it. */
+/**
+ * A configuration file of cfha. `command`: the command that reads the file. `page`: the page of the manual about it.
+ */
 type FileFormat = Readonly<{ name: string; title: string; command: string; page: string; schema: ZodType }>;
 
 export const fileFormats: readonly FileFormat[] = [

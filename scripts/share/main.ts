@@ -1,4 +1,5 @@
-// Generates the packaged files that are derived from the code: manual pages, shell completion, JSON Schemas and forwarding pages.
+// Generates the packaged files that are derived from the code: manual pages, shell completion, JSON Schemas and
+// forwarding pages.
 //   scripts/with-node scripts/share/main.ts FOLDER [VERSION [DATE]]
 // FOLDER gets the layout of /usr/share, so `man -M FOLDER/man cfha` shows a page.
 import { mkdirSync, writeFileSync } from 'node:fs';

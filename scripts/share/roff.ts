@@ -36,7 +36,10 @@ function escapeText(text: string): string {
 export const formatBold = (text: string): string => `\\fB${escapeText(text)}\\fR`;
 export const formatItalic = (text: string): string => `\\fI${escapeText(text)}\\fR`;
 
-/** Converts a Markdown text to roff. Code spans become bold, and links to pages of docs/ become the paths of the installed files. */
+/**
+ * Converts a Markdown text to roff. Code spans become bold, and links to pages of docs/ become the paths of the
+ * installed files.
+ */
 export function formatProse(text: string): string {
   return text
     .replaceAll(/(?<![\w/])docs\/(?=[\w/-]+\.md)/g, `${installedDocsDirectory}/`)
@@ -51,7 +54,9 @@ export function formatProse(text: string): string {
 export const joinParagraphs = (paragraphs: readonly string[]): string =>
   paragraphs.filter((one) => one !== '').join('\n.PP\n');
 
-/** Returns a list entry: the term, and below it the lines that are not empty. All arguments must already be roff source. */
+/**
+ * Returns a list entry: the term, and below it the lines that are not empty. All arguments must already be roff source.
+ */
 export function formatEntry(term: string, ...lines: readonly string[]): string {
   const text = lines.filter((line) => line !== '').join('\n.br\n');
   return `.TP\n${term}\n${text}`.trimEnd();
@@ -61,7 +66,9 @@ export function formatReferences(pages: readonly Pick<ManualPage, 'name' | 'sect
   return pages.map(({ name, section }) => `${formatBold(name)}(${section})`).join(',\n');
 }
 
-/** Returns the source of a page. Lines are neither justified nor hyphenated, because they are full of paths and options. */
+/**
+ * Returns the source of a page. Lines are neither justified nor hyphenated, because they are full of paths and options.
+ */
 export function formatManualPage(
   { name, section, summary, chapters }: ManualPage,
   { version, date }: PageFooter,

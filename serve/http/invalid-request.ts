@@ -1,4 +1,5 @@
-// Answers an HTTP request that Node's parser rejects. The answer includes the reason, to help an administrator who tests by hand.
+// Answers an HTTP request that Node's parser rejects. The answer includes the reason, to help an administrator who
+// tests by hand.
 import { STATUS_CODES } from 'node:http';
 import type { Duplex } from 'node:stream';
 import { formatLimit, limits } from '../../lib/limits.ts';
@@ -6,7 +7,10 @@ import { getOwn } from '../../lib/own-property.ts';
 
 export const allowedMethods = ['GET', 'HEAD', 'OPTIONS'];
 
-/** An error of Node's HTTP parser, with the bytes that the parser has received. https://nodejs.org/api/http.html#event-clienterror */
+/**
+ * An error of Node's HTTP parser, with the bytes that the parser has received.
+ * https://nodejs.org/api/http.html#event-clienterror
+ */
 type ParserError = NodeJS.ErrnoException & { readonly rawPacket?: Buffer };
 
 const responsesByErrorCode: Readonly<Record<string, readonly [status: number, says: string]>> = {

@@ -1,11 +1,15 @@
-// Limits the requests that a client sends without waiting for their answers. Each costs kilobytes of memory, and one read from a socket can
-// hold thousands. Node's HTTP parser cannot be stopped within a read, so the requests are counted before the parser gets them.
+// Limits the requests that a client sends without waiting for their answers. Each costs kilobytes of memory, and one
+// read from a socket can hold thousands. Node's HTTP parser cannot be stopped within a read, so the requests are
+// counted before the parser gets them.
 import type { Server } from 'node:http';
 import type { Socket } from 'node:net';
 import { formatLimit, limits } from '../../lib/limits.ts';
 import { sendRefusal } from './invalid-request.ts';
 
-/** How long a refused client has to read the reason. Closing a socket with unread input resets it, and the reason could be lost. */
+/**
+ * How long a refused client has to read the reason. Closing a socket with unread input resets it, and the reason could
+ * be lost.
+ */
 const lingerMs = 500;
 
 /** `event`: the one at which the server attaches its parser to a socket. */

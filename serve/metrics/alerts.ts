@@ -1,5 +1,6 @@
-// Declares every Prometheus alert: when it fires, and how to trigger it in a test. The rule file of Prometheus and docs/reference/metrics.md are
-// generated from this table. The Prometheus targets of each region need a label `region`, as docs/reference/metrics.md shows. Pure.
+// Declares every Prometheus alert: when it fires, and how to trigger it in a test. The rule file of Prometheus and
+// docs/reference/metrics.md are generated from this table. The Prometheus targets of each region need a label `region`,
+// as docs/reference/metrics.md shows. Pure.
 import { lagLimits } from '../../lib/postgres/lag-limits.ts';
 import { formatSize } from '../../lib/units/size.ts';
 import type { SiteProblemDeclaration, WarningDeclaration } from '../../meta/status/declaration.ts';
@@ -16,7 +17,10 @@ export type AlertDeclaration = {
   /** How long the condition must hold, in seconds. */
   readonly seconds: number;
   readonly says: string;
-  /** The code under which `cfha status` reports the same problem, and docs/messages.md has its remedy. An event has no code. */
+  /**
+   * The code under which `cfha status` reports the same problem, and docs/messages.md has its remedy. An event has no
+   * code.
+   */
   readonly code?: ProblemCode | WarningCode | SiteProblemCode;
   /** How to trigger the alert in a test region. */
   readonly drill: string;
@@ -133,8 +137,8 @@ const metricAlerts: Readonly<Record<string, AlertDeclaration>> = {
   },
   CfhaFeedStopped: {
     code: 'FEED_STOPPED',
-    // A subscriber that rejects a change reconnects repeatedly and stays connected only briefly. The alert uses the minimum over 20 s, so
-    // that these brief connections do not reset it.
+    // A subscriber that rejects a change reconnects repeatedly and stays connected only briefly. The alert uses the
+    // minimum over 20 s, so that these brief connections do not reset it.
     severity: 'warning',
     seconds: 60,
     when: 'min_over_time(cfha_feed_connected[20s]) == 0',

@@ -1,5 +1,6 @@
-// Declares the name, type, meaning and value of every metric of /metrics. The page docs/reference/metrics.md and the dashboard are generated from
-// this table. Label values stay the same across a failover, so no time series is interrupted. Pure.
+// Declares the name, type, meaning and value of every metric of /metrics. The page docs/reference/metrics.md and the
+// dashboard are generated from this table. Label values stay the same across a failover, so no time series is
+// interrupted. Pure.
 import { selectSite } from '../../lib/pair/site-record.ts';
 import { statusProblems } from '../../meta/status/problems.ts';
 import { programVersion } from '../../meta/program-version.ts';

@@ -23,13 +23,19 @@ export const createSample = (value: number | boolean | null | undefined): readon
 
 type SampleReader = MetricDeclaration['read'];
 
-/** Returns a `read` function for a value of PostgreSQL's state. The metric has no sample while PostgreSQL does not answer. */
+/**
+ * Returns a `read` function for a value of PostgreSQL's state. The metric has no sample while PostgreSQL does not
+ * answer.
+ */
 export const createServerReader =
   (read: (state: HealthState) => number | boolean | null | undefined): SampleReader =>
   ({ state }) =>
     createSample(state && read(state));
 
-/** Returns a `read` function for a value of the region's saved status. The metric has no sample while Pacemaker does not answer. */
+/**
+ * Returns a `read` function for a value of the region's saved status. The metric has no sample while Pacemaker does not
+ * answer.
+ */
 export const createRegionReader =
   (read: (region: RegionRecord) => number | boolean | null | undefined): SampleReader =>
   ({ record }) => {
@@ -46,7 +52,10 @@ function summarizeRegion(region: RegionRecord): Summary {
   return { ...region, writable: isTested ? region.writable : null, isFailoverReady: problems.length === 0 };
 }
 
-/** Returns a `read` function for a field of `Summary`. The metric has no sample if the saved status is missing or outdated. */
+/**
+ * Returns a `read` function for a field of `Summary`. The metric has no sample if the saved status is missing or
+ * outdated.
+ */
 export const createSummaryReader =
   (read: (summary: Summary) => number | boolean | null): SampleReader =>
   ({ record, siteRecord }) => {

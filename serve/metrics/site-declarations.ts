@@ -4,8 +4,8 @@ import { siteProblems } from '../../meta/status/site-problems.ts';
 import { createSample, listSamples, type MetricDeclaration } from './samples.ts';
 
 /**
- * Returns a `read` function for a value of the status that cfha-site-status.service saves. The metric has no sample if that status is
- * missing or outdated.
+ * Returns a `read` function for a value of the status that cfha-site-status.service saves. The metric has no sample if
+ * that status is missing or outdated.
  */
 const createSiteReader =
   (read: (site: SiteSummary) => number | boolean | undefined): MetricDeclaration['read'] =>
@@ -22,8 +22,8 @@ export const siteMetrics = {
     read: ({ siteRecord }) => {
       if (siteRecord === undefined) return [];
       const found: readonly string[] = listRecordedProblems(siteRecord, '').map(({ code }) => code);
-      // If the saved status is missing or outdated, only SITE_STATUS_MISSING gets a sample. A 0 for the other codes would wrongly report
-      // those problems as absent.
+      // If the saved status is missing or outdated, only SITE_STATUS_MISSING gets a sample. A 0 for the other codes
+      // would wrongly report those problems as absent.
       const known = 'site' in siteRecord ? Object.keys(siteProblems) : found;
       return listSamples(known, 'code', (code) => [code, found.includes(code)]);
     },

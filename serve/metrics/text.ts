@@ -1,4 +1,5 @@
-// Formats the metrics for Prometheus. https://prometheus.io/docs/instrumenting/exposition_formats/#text-based-format Pure.
+// Formats the metrics for Prometheus. https://prometheus.io/docs/instrumenting/exposition_formats/#text-based-format
+// Pure.
 import type { HealthCheckResult } from '../answer.ts';
 import { metrics } from './declarations.ts';
 import type { MetricDeclaration, Sample } from './samples.ts';

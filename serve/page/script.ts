@@ -5,8 +5,9 @@ export const maxPageAgeMs = 10_000;
 const pauseMs = 2000;
 
 /**
- * The style has colours only while the script sets the class `live`. No time of the browser is compared with one of the server. An age is
- * measured on two clocks. The monotonic one can stand still while a device sleeps, and the other one can be set back.
+ * The style has colours only while the script sets the class `live`. No time of the browser is compared with one of the
+ * server. An age is measured on two clocks. The monotonic one can stand still while a device sleeps, and the other one
+ * can be set back.
  */
 export const browserCode = `
 const readClocks = () => ({ steady: performance.now(), wall: Date.now() });

@@ -46,7 +46,9 @@ function readOwnStatus(check: HealthCheckResult, host: string): NodeStatus {
   return nodeStatusSchema.safeParse(body).data ?? nodeStatusSchema.parse(unreadable);
 }
 
-/** The record is some seconds old, while the local server has just been asked. The other nodes' endpoints are not asked. */
+/**
+ * The record is some seconds old, while the local server has just been asked. The other nodes' endpoints are not asked.
+ */
 function addOwnServer(recorded: StatusObject, own: NodeStatus): StatusObject {
   // Neither writes nor a failover depend on a reader, so the recorder alone judges its server.
   const isReader = recorded.nodes.some(({ name, reader }) => reader === true && isSameNode(name, own.node));

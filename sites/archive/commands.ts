@@ -1,5 +1,5 @@
-// The commands `cfha sites archive` and `cfha sites prune`, and the functions with which other commands test or prepare a site's WAL
-// archive.
+// The commands `cfha sites archive` and `cfha sites prune`, and the functions with which other commands test or prepare
+// a site's WAL archive.
 import { asUserArgv } from '../../lib/host/identity.ts';
 import { OperationalError } from '../../lib/host/processes/exec.ts';
 import { describeError } from '../../lib/jobs/job.ts';
@@ -48,8 +48,8 @@ async function planPruning(site: Site): Promise<Preview> {
 }
 
 /**
- * Runs `cfha sites prune`, and logs what an administrator has to repair. Prunes nothing while PostgreSQL is stopped, because only a running
- * server can report which WAL it needs.
+ * Runs `cfha sites prune`, and logs what an administrator has to repair. Prunes nothing while PostgreSQL is stopped,
+ * because only a running server can report which WAL it needs.
  */
 async function pruneSiteArchive(site: Site): Promise<0> {
   const archive = await openSiteArchive(site);
@@ -79,7 +79,8 @@ async function openSiteArchive(site: Site): Promise<SiteArchive | undefined> {
   try {
     return { ...site, archive, data: postgres.data, isWritable: await probeOwnArchive(archive.write, site) };
   } catch (error) {
-    // The error prevents the inspection. Unless the error is recorded, `cfha sites status` would keep showing the previous findings.
+    // The error prevents the inspection. Unless the error is recorded, `cfha sites status` would keep showing the
+    // previous findings.
     recordArchiveRemedies([describeError(error)]);
     throw error;
   }
@@ -92,8 +93,8 @@ export function findOwnArchiveProblem(write: string, site: Pick<Site, 'user' | '
 }
 
 /**
- * Returns whether the service user can write the site's own archive. If so, creates the file that `hasHadOwnArchive` tests. Throws if the
- * file system does not answer.
+ * Returns whether the service user can write the site's own archive. If so, creates the file that `hasHadOwnArchive`
+ * tests. Throws if the file system does not answer.
  */
 async function probeOwnArchive(write: string, site: Pick<Site, 'user' | 'exec'>): Promise<boolean> {
   const isWritable = await canWrite(write, site);
@@ -109,9 +110,10 @@ async function canWrite(write: string, { user, exec }: Pick<Site, 'user' | 'exec
 }
 
 /**
- * Runs `cfha sites prune` on a site that has just become a standby, which moves the WAL of abandoned timelines out of its archive. The
- * site's next promotion may reuse such a timeline's number, and archiving would then fail, because the file names are taken. The command
- * runs in its own systemd unit. So the caller, which holds the site's lock, does not hang if the archive's file server does not answer.
+ * Runs `cfha sites prune` on a site that has just become a standby, which moves the WAL of abandoned timelines out of
+ * its archive. The site's next promotion may reuse such a timeline's number, and archiving would then fail, because the
+ * file names are taken. The command runs in its own systemd unit. So the caller, which holds the site's lock, does not
+ * hang if the archive's file server does not answer.
  */
 export async function prepareArchiveOfStandby({ spec, exec, log }: Site): Promise<void> {
   if (spec.archive === undefined) return;

@@ -1,5 +1,5 @@
-// Reads a site's own WAL archive, its mirror (read-only copy) of the other site's archive, and the state of its PostgreSQL. The caller must
-// switch to the service user before it reads an archive.
+// Reads a site's own WAL archive, its mirror (read-only copy) of the other site's archive, and the state of its
+// PostgreSQL. The caller must switch to the service user before it reads an archive.
 import { join } from 'node:path';
 import { exists } from '../../lib/host/files/disk.ts';
 import { readBoolean } from '../../lib/postgres/client/row.ts';
@@ -37,7 +37,9 @@ export function readArchiveContents(directory: string): ArchiveContents | Unread
   }
 }
 
-/** `isStreaming`: the server has received a message from its primary, so its pg_wal has the primary's timeline history. */
+/**
+ * `isStreaming`: the server has received a message from its primary, so its pg_wal has the primary's timeline history.
+ */
 export type SiteServer = ServerWalState & { readonly isStreaming: boolean };
 
 const siteServerSql = `select *, exists (select from pg_stat_wal_receiver where status = 'streaming' and latest_end_lsn is not null) as streaming

@@ -2,8 +2,8 @@
 import type { FileSystem } from '../../wal/disk.ts';
 
 /**
- * Returns a file system that renames a file if it cannot link it. A rename is refused if the target exists. The test and the rename are not
- * atomic. That is safe in a pair, because only one server archives each timeline.
+ * Returns a file system that renames a file if it cannot link it. A rename is refused if the target exists. The test
+ * and the rename are not atomic. That is safe in a pair, because only one server archives each timeline.
  */
 export function addRenameFallback(disk: FileSystem): FileSystem {
   return {

@@ -1,6 +1,6 @@
-// Moves the files of an abandoned timeline, or of another database cluster, into a subdirectory of the site's archive. Nothing is deleted.
-// The site's next promotion may reuse the number of such a timeline. Without the move, archiving would then always fail, because the file
-// names are taken.
+// Moves the files of an abandoned timeline, or of another database cluster, into a subdirectory of the site's archive.
+// Nothing is deleted. The site's next promotion may reuse the number of such a timeline. Without the move, archiving
+// would then always fail, because the file names are taken.
 import { readdirSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { makeDirectory, renameFile, syncDirectory } from '../../lib/host/files/disk.ts';
@@ -19,9 +19,9 @@ export const formerFolderPrefix = 'former-';
 type PresentData = { readonly systemId: string; readonly history: HistoryFile };
 
 /**
- * Returns the paths, relative to the archive, of all files of another database cluster, or of timelines outside the primary's history. The
- * history files and cfha-archive.json (the file with the archive's system identifier) come last. The next run needs them to recognise and
- * complete an interrupted move.
+ * Returns the paths, relative to the archive, of all files of another database cluster, or of timelines outside the
+ * primary's history. The history files and cfha-archive.json (the file with the archive's system identifier) come last.
+ * The next run needs them to recognise and complete an interrupted move.
  */
 export function listFormerFiles(archive: ArchiveContents, { systemId, history }: PresentData): readonly string[] {
   const { directory, catalog, listing } = archive;

@@ -1,5 +1,6 @@
-// Builds the report of `cfha sites archive`: the contents of the site's own archive and of the mirror, and the necessary repairs. The
-// mirror is this site's read-only copy of the other site's archive. The functions have no side effects.
+// Builds the report of `cfha sites archive`: the contents of the site's own archive and of the mirror, and the
+// necessary repairs. The mirror is this site's read-only copy of the other site's archive. The functions have no side
+// effects.
 import { isInTimelineHistory } from '../../backup/rules/target.ts';
 import type { HistoryFile } from '../../lib/postgres/wal/timeline-fit.ts';
 import { buildSegmentName } from '../../lib/postgres/wal/timeline-history.ts';
@@ -18,7 +19,10 @@ export type ArchiveFacts = {
   readonly mirror: ArchiveContents | UnreadableArchive;
   /** The free space in the site's own archive; undefined if the service user cannot write there. */
   readonly freeBytes: number | undefined;
-  /** The subdirectories into which former-wal.ts has moved the WAL of abandoned timelines or of another database cluster. */
+  /**
+   * The subdirectories into which former-wal.ts has moved the WAL of abandoned timelines or of another database
+   * cluster.
+   */
   readonly former: readonly string[];
   readonly systemId: string;
   readonly history: HistoryFile;
@@ -84,7 +88,10 @@ function summarizeArchive(archive: ArchiveContents | UnreadableArchive): Archive
   };
 }
 
-/** Returns the gaps in the WAL of both archives after the oldest backup. `isNewestBackupCut`: a gap also follows the newest backup. */
+/**
+ * Returns the gaps in the WAL of both archives after the oldest backup. `isNewestBackupCut`: a gap also follows the
+ * newest backup.
+ */
 function findHistoryGaps({ own, mirror, systemId, history }: ArchiveFacts) {
   const archives = [own, mirror].flatMap((one) => ('problem' in one || one.systemId !== systemId ? [] : one));
   const segmentBytes = archives.find(({ listing }) => listing.files.some(isSegmentFile))?.segmentBytes ?? 1;
@@ -110,14 +117,15 @@ function listOwnRemedies({ own, freeBytes, systemId, nowMs, ...facts }: ArchiveF
     return [`move all files out of ${directory}: they belong to system ${own.systemId}, so this site cannot archive`];
   const server = facts.server ?? { silent: '' };
   const status = buildWalStatus({ ...own, freeBytes, nowMs, server });
-  // `daysUntilFull` is estimated from the last day's growth. A full archive may not have grown at all, so the free space is tested too.
+  // `daysUntilFull` is estimated from the last day's growth. A full archive may not have grown at all, so the free
+  // space is tested too.
   const daysUntilFull = freeBytes < own.segmentBytes ? 0 : status.daysUntilFull;
   return listRemedies({ gaps: [], foreign: status.foreign, daysUntilFull, server });
 }
 
 /**
- * Returns the repairs that the mirror needs. The first site is allowed to have no mirror of the other site's archive. Pairs that were set
- * up for Red Hat's `pgsql-*` scripts have none there.
+ * Returns the repairs that the mirror needs. The first site is allowed to have no mirror of the other site's archive.
+ * Pairs that were set up for Red Hat's `pgsql-*` scripts have none there.
  */
 function listMirrorRemedies({ site, mirror, systemId }: ArchiveFacts): readonly string[] {
   if ('problem' in mirror)

@@ -1,4 +1,5 @@
-// Maintains and inspects the archive of a site. Root calls these functions, and they access the archives as the service user.
+// Maintains and inspects the archive of a site. Root calls these functions, and they access the archives as the service
+// user.
 import { statfsSync } from 'node:fs';
 import { join } from 'node:path';
 import { timeOfDayMs } from '../../lib/host/clock.ts';
@@ -34,15 +35,16 @@ export type SiteArchive = Pick<Site, 'site' | 'user' | 'log'> & {
 };
 
 /**
- * Moves abandoned WAL into a subdirectory, creates cfha-archive.json (the archive's identity) in a new archive, and removes the files that
- * nothing needs.
+ * Moves abandoned WAL into a subdirectory, creates cfha-archive.json (the archive's identity) in a new archive, and
+ * removes the files that nothing needs.
  */
 export function maintainArchive(site: SiteArchive, server: SiteServer): void {
-  // Only a streaming standby certainly has the current primary's timeline history. A server that runs as a primary may have been replaced
-  // in a failover, and then has an outdated history.
+  // Only a streaming standby certainly has the current primary's timeline history. A server that runs as a primary may
+  // have been replaced in a failover, and then has an outdated history.
   if (server.isStreaming) setFormerWalAside(site, server);
   const { mark } = runAsArchiveUser(site, () => initArchive(site.archive.write, site.data));
-  // If both sites share the directory, only the primary prunes it, because a standby cannot determine which WAL the primary needs.
+  // If both sites share the directory, only the primary prunes it, because a standby cannot determine which WAL the
+  // primary needs.
   if (!server.inRecovery || !isSharedArchive(site, mark)) pruneArchive(site, server);
 }
 
@@ -66,7 +68,8 @@ function findArchiveMark(site: SiteArchive, folder: string): ArchiveMark | undef
 }
 
 /**
- * Whether both sites use the same directory: the other site has archived into `archive.write`, or `archive.read` has the same archive ID.
+ * Whether both sites use the same directory: the other site has archived into `archive.write`, or `archive.read` has
+ * the same archive ID.
  */
 function isSharedArchive(site: SiteArchive, { id }: ArchiveMark): boolean {
   if (runAsArchiveUser(site, () => hasArchivedInto(site.archive.write, findOtherSite(site.site)))) return true;
@@ -74,7 +77,8 @@ function isSharedArchive(site: SiteArchive, { id }: ArchiveMark): boolean {
 }
 
 function findFormerFiles(site: SiteArchive, { systemId }: SiteServer) {
-  // The archive is read before the history. In the opposite order, a timeline that starts between the two reads would look abandoned.
+  // The archive is read before the history. In the opposite order, a timeline that starts between the two reads would
+  // look abandoned.
   const own = readArchiveContents(site.archive.write);
   const history = readServerHistory(nodeFileSystem, site.data);
   return 'problem' in own ? [] : listFormerFiles(own, { systemId, history });
@@ -92,7 +96,10 @@ function setFormerWalAside(site: SiteArchive, server: SiteServer): void {
     ]);
 }
 
-/** Throws if the mirror, which is unreadable now, has ever had a backup. A restore of that backup may need old WAL of this site. */
+/**
+ * Throws if the mirror, which is unreadable now, has ever had a backup. A restore of that backup may need old WAL of
+ * this site.
+ */
 function requireNoMirroredBackups(mirror: string, problem: string): void {
   if (hasHadMirroredBackups())
     throw new OperationalError(

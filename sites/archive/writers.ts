@@ -1,4 +1,5 @@
-// Each site leaves an empty file in the directory into which it archives. The other site's file shows that both sites share the directory.
+// Each site leaves an empty file in the directory into which it archives. The other site's file shows that both sites
+// share the directory.
 import { join } from 'node:path';
 import { exists } from '../../lib/host/files/disk.ts';
 import { nodeFileSystem, replaceTextFile } from '../../wal/disk.ts';

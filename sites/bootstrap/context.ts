@@ -1,6 +1,6 @@
-// Builds the input for all goals (desired states) of `cfha sites bootstrap`. To reuse the goals of `cfha bootstrap`, which builds a
-// Pacemaker cluster (a region), the input treats the two sites as two nodes. The input also lists the files that each site and witness
-// needs.
+// Builds the input for all goals (desired states) of `cfha sites bootstrap`. To reuse the goals of `cfha bootstrap`,
+// which builds a Pacemaker cluster (a region), the input treats the two sites as two nodes. The input also lists the
+// files that each site and witness needs.
 import { withSizeAndHash, type RegionContext, type WantedFile } from '../../bootstrap/context.ts';
 import { listManagedJobs } from '../../bootstrap/files/jobs.ts';
 import type { NodeLayout } from '../../region/inventory/node-layout.ts';
@@ -26,7 +26,10 @@ export type Installation = {
   readonly inputs: readonly WantedFile[];
   /** The files that the installation command writes. */
   readonly units: readonly HostFile[];
-  /** A file with a hash of the cfha executable and `inputs`. Bootstrap writes this file after the installation command has succeeded. */
+  /**
+   * A file with a hash of the cfha executable and `inputs`. Bootstrap writes this file after the installation command
+   * has succeeded.
+   */
   readonly record: WantedFile;
 };
 
@@ -38,7 +41,10 @@ export type PairContext = RegionContext & {
   readonly installations: Readonly<Record<string, Installation | undefined>>;
 };
 
-/** Returns the witnesses as nodes, for the goals and tests that apply to every host. The name of a witness is its address. */
+/**
+ * Returns the witnesses as nodes, for the goals and tests that apply to every host. The name of a witness is its
+ * address.
+ */
 export function listWitnessNodes({ pair }: RegionSpec): Node[] {
   return (pair?.witnesses?.hosts ?? []).map((address) => ({ name: address, address, routes: [] }));
 }
@@ -110,7 +116,10 @@ function buildPassfile({ spec: { postgres }, passwords, layout }: RegionContext)
   });
 }
 
-/** Returns PostgreSQL's systemd unit, which is based on the example in https://www.postgresql.org/docs/current/server-start.html */
+/**
+ * Returns PostgreSQL's systemd unit, which is based on the example in
+ * https://www.postgresql.org/docs/current/server-start.html
+ */
 function buildServiceFile({ bindir, data }: NodeLayout): WantedFile {
   const content = formatUnit({
     comment: 'Written by cfha sites bootstrap.',

@@ -1,5 +1,5 @@
-// The facts that `cfha sites bootstrap` collects: the same facts about each site as about a region's node, and the state of the pair on
-// each host.
+// The facts that `cfha sites bootstrap` collects: the same facts about each site as about a region's node, and the
+// state of the pair on each host.
 import { getOwn } from '../../lib/own-property.ts';
 import { getHostFacts, type Facts, type HostFacts } from '../../bootstrap/look/facts.ts';
 import type { PairStatus } from '../rules/pair-status.ts';
@@ -30,7 +30,10 @@ export type MemberFacts = {
   readonly authorizedKeys: readonly string[];
 };
 
-/** `hosts` describes the two sites. `witnesses` describes the files and units of each witness. `members` covers sites and witnesses. */
+/**
+ * `hosts` describes the two sites. `witnesses` describes the files and units of each witness. `members` covers sites
+ * and witnesses.
+ */
 export type PairFacts = Facts & {
   readonly witnesses: Readonly<Record<string, HostFacts>>;
   readonly members: Readonly<Record<string, MemberFacts>>;
@@ -51,8 +54,8 @@ export function getMember(facts: PairFacts, name: string): HostFacts & MemberFac
 export const lacksData = ({ data }: HostFacts): boolean => data.state === 'absent' || data.state === 'empty';
 
 /**
- * Whether the pair has had a database. An existing global.yaml proves this too, because bootstrap writes that file only after the first
- * site has its database.
+ * Whether the pair has had a database. An existing global.yaml proves this too, because bootstrap writes that file only
+ * after the first site has its database.
  */
 export function isPairBuilt(facts: PairFacts): boolean {
   return Object.keys(facts.hosts)

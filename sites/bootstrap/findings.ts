@@ -1,5 +1,6 @@
-// The checks of `cfha sites bootstrap` before it changes anything. A finding is one problem that a check reports. This file adds the
-// findings that only a pair can have, and filters out those that apply only to a Pacemaker cluster (a region).
+// The checks of `cfha sites bootstrap` before it changes anything. A finding is one problem that a check reports. This
+// file adds the findings that only a pair can have, and filters out those that apply only to a Pacemaker cluster (a
+// region).
 import { isDeepStrictEqual } from 'node:util';
 import { getOwn } from '../../lib/own-property.ts';
 import { agentPath } from '../../region/inventory/paths.ts';
@@ -18,8 +19,8 @@ import { serviceUnit, voterSecretPath } from './paths.ts';
 import { formatConfigHeader } from './sites-file.ts';
 
 /**
- * The findings that a pair ignores. A pair uses no cluster software and no name resolution, and reports an empty data directory as
- * SITE_DATA_MISSING instead.
+ * The findings that a pair ignores. A pair uses no cluster software and no name resolution, and reports an empty data
+ * directory as SITE_DATA_MISSING instead.
  */
 const regionOnlyCodes: readonly Message['code'][] = [
   'SYSTEM_TOO_OLD',
@@ -33,14 +34,17 @@ const regionOnlyCodes: readonly Message['code'][] = [
 ];
 
 /**
- * Whether a finding of a region's preflight is a problem on a site too. In a region only Pacemaker may start PostgreSQL, but on a site the
- * unit cfha-postgresql.service does.
+ * Whether a finding of a region's preflight is a problem on a site too. In a region only Pacemaker may start
+ * PostgreSQL, but on a site the unit cfha-postgresql.service does.
  */
 export function appliesToSite(finding: Message): boolean {
   return finding.code === 'STARTED_ELSEWHERE' ? finding.what !== serviceUnit : !regionOnlyCodes.includes(finding.code);
 }
 
-/** Whether a finding shows that a host is unreachable, gives no root access, or has the wrong CPU type. Only these matter on a witness. */
+/**
+ * Whether a finding shows that a host is unreachable, gives no root access, or has the wrong CPU type. Only these
+ * matter on a witness.
+ */
 export const showsUnusableHost = ({ code }: Message): boolean =>
   ['UNREACHABLE', 'NOT_ROOT', 'MACHINE_DIFFERS'].includes(code);
 
@@ -62,8 +66,8 @@ function parseInstalledConfig(text: string | undefined): PairSpec | undefined {
 }
 
 /**
- * The sections of global.yaml that must always be equal on both sites, and that bootstrap therefore refuses to change in an installed pair.
- * Each entry also names the keys of the sites file that set the section.
+ * The sections of global.yaml that must always be equal on both sites, and that bootstrap therefore refuses to change
+ * in an installed pair. Each entry also names the keys of the sites file that set the section.
  */
 const fixedSections = [
   ['first', 'first'],
@@ -94,8 +98,8 @@ const isFileChanging = ({ path, sha256 }: WantedFile, { files }: HostFacts): boo
   (getOwn(files, path)?.sha256 ?? sha256) !== sha256;
 
 /**
- * Returns a finding if a new password could cause a failover. A run writes the password files before it changes the roles. In between, the
- * standby's checks of the primary fail, and only the primary's lease prevents a promotion.
+ * Returns a finding if a new password could cause a failover. A run writes the password files before it changes the
+ * roles. In between, the standby's checks of the primary fail, and only the primary's lease prevents a promotion.
  */
 function listPasswordFindings(context: PairContext, facts: PairFacts, host: string): Message[] {
   const member = getMember(facts, host);
@@ -104,8 +108,8 @@ function listPasswordFindings(context: PairContext, facts: PairFacts, host: stri
 }
 
 /**
- * Whether failed checks can promote the standby while the primary holds no lease. A primary without global.yaml holds none, even if the
- * sites file has witnesses, because the run installs the standby first.
+ * Whether failed checks can promote the standby while the primary holds no lease. A primary without global.yaml holds
+ * none, even if the sites file has witnesses, because the run installs the standby first.
  */
 function canFailOverWithoutLease(context: PairContext, { config, server }: HostFacts & MemberFacts): boolean {
   const installed = parseInstalledConfig(config);
@@ -114,15 +118,17 @@ function canFailOverWithoutLease(context: PairContext, { config, server }: HostF
 }
 
 /**
- * Returns a finding if a site of an existing pair has no data, and bootstrap must not clone it. Bootstrap clones only a site that has never
- * run, and only if the other site has the data. On a site that has run, the directory could be empty because a mount is missing.
+ * Returns a finding if a site of an existing pair has no data, and bootstrap must not clone it. Bootstrap clones only a
+ * site that has never run, and only if the other site has the data. On a site that has run, the directory could be
+ * empty because a mount is missing.
  */
 function listMissingDataFindings(context: PairContext, facts: PairFacts, host: string): Message[] {
   const member = getMember(facts, host);
   if (!lacksData(member) || !isPairBuilt(facts)) return [];
   const { first } = context.config;
   const hasRun = member.followedEpoch !== undefined || member.units[serviceUnit]?.enabled === true;
-  // The source of the base backup must run. Bootstrap can start a stopped first site, but the second site must be the primary already.
+  // The source of the base backup must run. Bootstrap can start a stopped first site, but the second site must be the
+  // primary already.
   const hasSource = host === first.host ? listPrimaries(facts).length > 0 : !lacksData(getMember(facts, first.host));
   return hasSource && !hasRun ? [] : [{ code: 'SITE_DATA_MISSING', host, data: context.layout.data }];
 }

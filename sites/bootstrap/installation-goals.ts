@@ -1,4 +1,5 @@
-// The goals (desired states) of `cfha sites bootstrap` that install the files and start the services of the sites and the witnesses.
+// The goals (desired states) of `cfha sites bootstrap` that install the files and start the services of the sites and
+// the witnesses.
 import { serviceUser } from '../../bootstrap/files/data-directory.ts';
 import { executablePath } from '../../region/inventory/paths.ts';
 import type { Command, Goal } from '../../bootstrap/plan/goal.ts';
@@ -29,8 +30,8 @@ export function buildExecutablesGoal(context: PairContext): Goal<PairFacts> {
 }
 
 /**
- * Creates the archive's directory `$1`, unless the file `$3` shows that the site has had an archive before. In that case a mount is
- * probably missing, and the next mount would hide any WAL in a new local directory.
+ * Creates the archive's directory `$1`, unless the file `$3` shows that the site has had an archive before. In that
+ * case a mount is probably missing, and the next mount would hide any WAL in a new local directory.
  */
 const archiveFolderScript = `if [ -e "$3" ]; then echo "this site has had an archive in $1: mount it, or remove $3" >&2; exit 1; fi
 make_directory "$1" "$2" 0700`;
@@ -121,8 +122,8 @@ export function buildWitnessesInstalledGoals(context: PairContext): Goal<PairFac
 }
 
 /**
- * The witnesses restart one at a time, and each installation waits until its voter listens. Meanwhile the primary needs the other voters,
- * so the stopped ones start first.
+ * The witnesses restart one at a time, and each installation waits until its voter listens. Meanwhile the primary needs
+ * the other voters, so the stopped ones start first.
  */
 function listVoterStarts({ installations }: PairContext, facts: PairFacts): Command[] {
   return (
@@ -137,8 +138,8 @@ function listVoterStarts({ installations }: PairContext, facts: PairFacts): Comm
 }
 
 /**
- * Returns the goal that cfha's services run on both sites. The primary is installed last, because after its installation it accepts clients
- * only while the other site or the witnesses vote for it.
+ * Returns the goal that cfha's services run on both sites. The primary is installed last, because after its
+ * installation it accepts clients only while the other site or the witnesses vote for it.
  */
 export function buildSitesInstalledGoal(context: PairContext): Goal<PairFacts> {
   const { first, second } = context.config;

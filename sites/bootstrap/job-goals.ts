@@ -1,4 +1,5 @@
-// The goals for the keys `monitoring`, `backup` and `maintenance` of a sites file. They are a region's, with a pair's roles.
+// The goals for the keys `monitoring`, `backup` and `maintenance` of a sites file. They are a region's, with a pair's
+// roles.
 import { listManagedJobs } from '../../bootstrap/files/jobs.ts';
 import type { HostFacts } from '../../bootstrap/look/facts.ts';
 import { buildBackupTakenGoals, listBackupCommands } from '../../bootstrap/plan/goals/data/first-backup.ts';
@@ -59,7 +60,10 @@ export function buildPairBackupGoals(context: PairContext): Goal<PairFacts>[] {
   }));
 }
 
-/** Returns the goals that move a site's endpoint and jobs to a new cfha. `context` has only that site. No goal adds or removes a key's units. */
+/**
+ * Returns the goals that move a site's endpoint and jobs to a new cfha. `context` has only that site. No goal adds or
+ * removes a key's units.
+ */
 export function listJobUpgradeGoals(context: PairContext, { files }: HostFacts): Goal[] {
   const has = (path: string): boolean => getOwn(files, path) !== undefined;
   const isWanted = (path: string): boolean => context.jobFiles.some((file) => file.path === path);

@@ -1,5 +1,5 @@
-// Collects the facts of the sites and the witnesses. Each host runs one shell script that prints its facts. On a site, that script ends
-// with the script that `cfha bootstrap` runs on a region's node.
+// Collects the facts of the sites and the witnesses. Each host runs one shell script that prints its facts. On a site,
+// that script ends with the script that `cfha bootstrap` runs on a region's node.
 import * as z from 'zod';
 import type { SideEffects } from '../../bootstrap/apply/goal-loop.ts';
 import { serviceUser } from '../../bootstrap/files/data-directory.ts';
@@ -53,8 +53,8 @@ echo end
 const isSite = ({ spec }: PairContext, name: string): boolean => spec.nodes.some((node) => node.name === name);
 
 /**
- * Returns the script that prints the facts of one site or witness. `known`: the executable's hash from the previous run of the script, so
- * that an unchanged executable is not hashed again.
+ * Returns the script that prints the facts of one site or witness. `known`: the executable's hash from the previous run
+ * of the script, so that an unchanged executable is not hashed again.
  */
 export function formatMemberScript(context: PairContext, name: string, known = ''): string {
   const { secretFiles, installations } = context;
@@ -99,8 +99,8 @@ export function parseMemberFacts(result: Result): MemberFacts {
 }
 
 /**
- * Leaves out the settings that a site writes when it becomes a standby. The checks that come from `cfha bootstrap` would report these
- * settings as manual changes.
+ * Leaves out the settings that a site writes when it becomes a standby. The checks that come from `cfha bootstrap`
+ * would report these settings as manual changes.
  */
 function omitStandbySettings(host: HostFacts): HostFacts {
   const settingLines = host.settingLines?.filter(

@@ -1,16 +1,22 @@
 // The files that only `cfha sites bootstrap` puts on the hosts of a pair.
 import type { NodeLayout } from '../../region/inventory/node-layout.ts';
 
-/** PostgreSQL's service on both sites. Debian's own service cannot run an instance whose settings are in the data directory. */
+/**
+ * PostgreSQL's service on both sites. Debian's own service cannot run an instance whose settings are in the data
+ * directory.
+ */
 export const serviceName = 'cfha-postgresql';
 export const serviceUnit = `${serviceName}.service`;
-/** The secret that both sites share. The keys that sign the votes of the sites and the witnesses are derived from this secret. */
+/**
+ * The secret that both sites share. The keys that sign the votes of the sites and the witnesses are derived from this
+ * secret.
+ */
 export const voterSecretPath = '/etc/cfha/witness.secret';
 /** The private ssh key with which a site logs in to the other site, with `site_login: create`. */
 export const siteKeyPath = '/etc/cfha/site-login';
 /**
- * A hash of cfha and its configuration, written after an installation has restarted the services. If the hash is missing or outdated, the
- * services might still use older files.
+ * A hash of cfha and its configuration, written after an installation has restarted the services. If the hash is
+ * missing or outdated, the services might still use older files.
  */
 export const installationRecordPath = '/etc/cfha/pair-installed';
 /** Returns the path of the libpq password file with which a site logs in to the other site's PostgreSQL. */

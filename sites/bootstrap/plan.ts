@@ -1,5 +1,5 @@
-// Lists all goals of `cfha sites bootstrap`, in the order in which it reaches them. Most goals up to the SELinux labels are shared with
-// `cfha bootstrap`.
+// Lists all goals of `cfha sites bootstrap`, in the order in which it reaches them. Most goals up to the SELinux labels
+// are shared with `cfha bootstrap`.
 import { executablePath } from '../../region/inventory/paths.ts';
 import type { Goal } from '../../bootstrap/plan/goal.ts';
 import { buildAccessWrittenGoal } from '../../bootstrap/plan/goals/access.ts';
@@ -59,7 +59,10 @@ function buildSiteFirewallGoals(context: PairContext): Goal[] {
   return context.spec.firewall === undefined ? [] : [{ ...buildFirewallConfiguredGoal(context), title }];
 }
 
-/** The status repeats the last inspection of the archives, which has missed the mirror. Exit code 3 only reports findings. */
+/**
+ * The status repeats the last inspection of the archives, which has missed the mirror. Exit code 3 only reports
+ * findings.
+ */
 function buildMirrorMountedGoals(context: PairContext): Goal[] {
   const run = ['sh', '-c', '"$1" sites archive || [ $? = 3 ]', 'inspect', executablePath] as const;
   const inspections = nodes.listNodeNames(context).map((on) => ({ on, summary: 'inspect the archives', run }));
@@ -78,8 +81,8 @@ function buildSiteSettingsGoal(context: PairContext): Goal {
 }
 
 /**
- * Returns the goal that creates the database, but only in a new pair. In an existing pair, a first site without data is cloned from the
- * second site instead.
+ * Returns the goal that creates the database, but only in a new pair. In an existing pair, a first site without data is
+ * cloned from the second site instead.
  */
 function buildFirstInstanceGoal(context: PairContext): Goal<PairFacts> {
   const goal = buildInstanceInitialisedGoal(context);

@@ -1,5 +1,5 @@
-// The goals (desired states) of `cfha sites bootstrap` that start the primary, and make the other site stream from it. No goal promotes,
-// stops or rewinds a server.
+// The goals (desired states) of `cfha sites bootstrap` that start the primary, and make the other site stream from it.
+// No goal promotes, stops or rewinds a server.
 import { serviceUser } from '../../bootstrap/files/data-directory.ts';
 import { executablePath } from '../../region/inventory/paths.ts';
 import type { Command, Goal } from '../../bootstrap/plan/goal.ts';
@@ -15,14 +15,14 @@ import { serviceUnit } from './paths.ts';
 import { warnOfRejoin } from '../rules/loss/rejoin-warning.ts';
 
 /**
- * How long a goal waits for the sites' roles. A new witness grants no vote for up to 30 s, and `cfha sites watch` checks the pair once a
- * minute by default.
+ * How long a goal waits for the sites' roles. A new witness grants no vote for up to 30 s, and `cfha sites watch`
+ * checks the pair once a minute by default.
  */
 const roleWaitSeconds = 180;
 
 /**
- * Returns a systemctl command for PostgreSQL's unit. The command takes the site's lock file, so that it starts no server that another
- * `cfha sites` command, such as `rejoin`, is working on.
+ * Returns a systemctl command for PostgreSQL's unit. The command takes the site's lock file, so that it starts no
+ * server that another `cfha sites` command, such as `rejoin`, is working on.
  */
 const systemctlCommand = (on: string, verb: 'start' | 'enable' | 'disable'): Command => ({
   on,
@@ -31,8 +31,8 @@ const systemctlCommand = (on: string, verb: 'start' | 'enable' | 'disable'): Com
 });
 
 /**
- * Returns the goal that one site is the primary. Bootstrap starts a primary only on the first site, and only while the second site has no
- * data. Otherwise the second site could have the later commits.
+ * Returns the goal that one site is the primary. Bootstrap starts a primary only on the first site, and only while the
+ * second site has no data. Otherwise the second site could have the later commits.
  */
 export function buildPrimaryRunningGoal({ config: { first, second, witnesses } }: PairContext): Goal<PairFacts> {
   const isAlone = (facts: PairFacts) => lacksData(getMember(facts, second.host));
@@ -43,8 +43,9 @@ export function buildPrimaryRunningGoal({ config: { first, second, witnesses } }
     lacks: (facts) => {
       const [primary] = listPrimaries(facts);
       if (primary === undefined) return ['PostgreSQL runs as a primary on neither site'];
-      // The goal waits until the witnesses have granted the primary its first epoch. A standby may be promoted automatically only if it has
-      // streamed during that epoch. A standby that is cloned after this wait meets that condition at once.
+      // The goal waits until the witnesses have granted the primary its first epoch. A standby may be promoted
+      // automatically only if it has streamed during that epoch. A standby that is cloned after this wait meets that
+      // condition at once.
       const awaitsEpoch = witnesses !== undefined && isAlone(facts) && !getMember(facts, primary).status?.here.epoch;
       return awaitsEpoch ? [`${primary}: the witnesses have not voted yet; is port ${witnesses.port} open?`] : [];
     },
@@ -55,8 +56,8 @@ export function buildPrimaryRunningGoal({ config: { first, second, witnesses } }
   };
 }
 
-// `cfha sites rejoin` takes a base backup if the site has no data. The same command would rewind existing data, so this script first checks
-// again that there are none.
+// `cfha sites rejoin` takes a base backup if the site has no data. The same command would rewind existing data, so this
+// script first checks again that there are none.
 const cloneScript = `make_directory "\${1%/*}" "$2" 0755
 if as_user "$2" test -e "$1/PG_VERSION"; then echo "$1 has data now" >&2; exit 1; fi
 exec "$3" sites rejoin --yes`;
@@ -82,8 +83,8 @@ export function buildStandbyClonedGoal(context: PairContext): Goal<PairFacts> {
 }
 
 /**
- * Returns the goal that starts a stopped standby. A former primary stays stopped: its rewind can discard commits, so an administrator
- * decides. With `failover.rejoin`, the goal waits for the rejoin that the site's watch runs.
+ * Returns the goal that starts a stopped standby. A former primary stays stopped: its rewind can discard commits, so an
+ * administrator decides. With `failover.rejoin`, the goal waits for the rejoin that the site's watch runs.
  */
 export function buildStandbyRunningGoal(context: PairContext): Goal<PairFacts> {
   const listStopped = (facts: PairFacts) =>
@@ -109,7 +110,10 @@ export function buildStandbyRunningGoal(context: PairContext): Goal<PairFacts> {
   };
 }
 
-/** Returns the goal that PostgreSQL's unit is disabled wherever `cfha sites check-start` starts it at boot, and enabled elsewhere. */
+/**
+ * Returns the goal that PostgreSQL's unit is disabled wherever `cfha sites check-start` starts it at boot, and enabled
+ * elsewhere.
+ */
 export function buildStartAtBootGoal({ config }: PairContext): Goal<PairFacts> {
   const { first, second, witnesses } = config;
   const listChanges = (facts: PairFacts) =>
@@ -159,8 +163,8 @@ export function buildPairHealthyGoal(context: PairContext): Goal<PairFacts> {
 export const settingsInForceGoalId = 'postgres/in-force';
 
 /**
- * Returns the goal that only reports settings that wait for a restart. Bootstrap restarts no server of a pair, because the second site
- * would mistake a slow restart for a failure.
+ * Returns the goal that only reports settings that wait for a restart. Bootstrap restarts no server of a pair, because
+ * the second site would mistake a slow restart for a failure.
  */
 export function buildSettingsInForceGoal(context: PairContext): Goal<PairFacts> {
   return {

@@ -1,5 +1,5 @@
-// cfha sites bootstrap: reads the sites file, inspects the hosts, and checks the preconditions (the preflight). Then the command prints its
-// plan, or changes the hosts until every goal (desired state) is reached.
+// cfha sites bootstrap: reads the sites file, inspects the hosts, and checks the preconditions (the preflight). Then
+// the command prints its plan, or changes the hosts until every goal (desired state) is reached.
 import type { GoalLoopOutcome, SideEffects } from '../../bootstrap/apply/goal-loop.ts';
 import { surveyAndInstall } from '../../bootstrap/apply/package-installation.ts';
 import { openRunLog } from '../../bootstrap/apply/run-log.ts';
@@ -41,7 +41,10 @@ type PairRequest = BootstrapRequest & {
   readonly upgradePair?: (run: PairRun, surveyed: readonly Message[]) => Promise<ExitCode>;
 };
 
-/** Builds a pair of sites, corrects its differences from the sites file, or continues an interrupted run. Returns the exit code. */
+/**
+ * Builds a pair of sites, corrects its differences from the sites file, or continues an interrupted run. Returns the
+ * exit code.
+ */
 export async function bootstrapPair(request: PairRequest): Promise<ExitCode> {
   const file = parseSitesFile(request.file.text, request.file.folder);
   if ('problems' in file) return reportProblems(request, file.problems);
@@ -130,8 +133,8 @@ function describePairSteps(run: PairRun): RunSteps<PairFacts> {
     hostNames: Object.keys(context.installations),
     collectFindings: (facts) => collectPairFindings(run, facts),
     findObstacle: (facts) => listPairFindings(context, facts)[0],
-    // Bootstrap restarts no server, so a run that changes the hosts omits the goal "no setting waits for a restart". `reportSuccess`
-    // reports the pending settings instead.
+    // Bootstrap restarts no server, so a run that changes the hosts omits the goal "no setting waits for a restart".
+    // `reportSuccess` reports the pending settings instead.
     listGoals: ({ certificateFiles }) =>
       listPairGoals({ ...context, certificateFiles }).filter(
         ({ id }) => request.mode !== 'apply' || id !== settingsInForceGoalId,
@@ -143,7 +146,8 @@ function describePairSteps(run: PairRun): RunSteps<PairFacts> {
 async function collectPairFindings(run: PairRun, facts: PairFacts): Promise<Message[]> {
   const { hosts, context } = run;
   const { spec } = context;
-  // `postgres.source` applies only to a new pair. An existing pair copies no database, and adopts no foreign data directory.
+  // `postgres.source` applies only to a new pair. An existing pair copies no database, and adopts no foreign data
+  // directory.
   const source = isPairBuilt(facts) ? undefined : spec.postgres.source;
   const region = { ...context, spec: { ...spec, postgres: { ...spec.postgres, source } } };
   const newSites = Object.entries(facts.hosts).flatMap(([name, { data }]) => (data.state === 'ours' ? [] : name));

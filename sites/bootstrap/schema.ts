@@ -1,5 +1,5 @@
-// Declares the keys of the sites file, from which `cfha sites bootstrap` builds a pair. Nearly all keys are those of the region file or of
-// global.yaml. docs/sites/sites-bootstrap.md describes them.
+// Declares the keys of the sites file, from which `cfha sites bootstrap` builds a pair. Nearly all keys are those of
+// the region file or of global.yaml. docs/sites/sites-bootstrap.md describes them.
 import type * as z from 'zod';
 import { regionFileSchema } from '../../region/file/schema.ts';
 import { mountSchema } from '../../region/file/schema/storage.ts';
@@ -90,7 +90,10 @@ const reasonsByRefusedKey: Readonly<Record<string, string>> = {
   'firewall.administrators': 'a pair has no pcs',
 };
 
-/** Returns a problem for each key or value that is valid in a region file, but not supported by a pair. `file`: the parsed YAML. */
+/**
+ * Returns a problem for each key or value that is valid in a region file, but not supported by a pair. `file`: the
+ * parsed YAML.
+ */
 export function findUnsupportedKeys(file: unknown): Problem[] {
   const at = (path: string) => findValueAt(file, path.split('.'));
   const omitted = Object.keys(regionFileSchema.shape).filter((name) => !Object.hasOwn(sitesFileSchema.shape, name));

@@ -1,5 +1,5 @@
-// `site_login: create`: each site gets an ssh key, and accepts the other site's key from that site's address. A switchover needs this login.
-// The key has a forced command, so it gives no shell (sites/login/answer.ts).
+// `site_login: create`: each site gets an ssh key, and accepts the other site's key from that site's address. A
+// switchover needs this login. The key has a forced command, so it gives no shell (sites/login/answer.ts).
 import { executablePath } from '../../region/inventory/paths.ts';
 import type { Command, Goal } from '../../bootstrap/plan/goal.ts';
 import { rootScriptArgv } from '../../lib/host/files/owner-script.ts';
@@ -24,8 +24,9 @@ const createKeyProgram = `make_directory "\${1%/*}" root 0755
 [ -e "$1" ] || ssh-keygen -q -t ecdsa -b 384 -N '' -f "$1" </dev/null
 ssh-keygen -y -f "$1" >"$1.pub"`;
 
-// Runs as the user who logs in. The other lines of authorized_keys stay. cfha's line comes first, because sshd takes the first line
-// that fits. The word `restricted` makes the bootstrap of a version without the forced command replace the line.
+// Runs as the user who logs in. The other lines of authorized_keys stay. cfha's line comes first, because sshd takes
+// the first line that fits. The word `restricted` makes the bootstrap of a version without the forced command replace
+// the line.
 const authorizeProgram = `${editFileFunctions}umask 077
 file=$1/.ssh/authorized_keys
 mkdir -p -- "$1/.ssh"
@@ -38,7 +39,10 @@ edit_file "$file" put_key_first "$2"`;
 const asLoginUserProgram = `login=$1
 feed_user "$login" sh -euc "$3" authorize "$(${findHomeCommand})" "$2"`;
 
-/** Returns the options of authorized_keys that leave a key only `cfha sites answer`. sudo would drop the variable, so it is an argument. */
+/**
+ * Returns the options of authorized_keys that leave a key only `cfha sites answer`. sudo would drop the variable, so it
+ * is an argument.
+ */
 function formatRestriction(user: string): string {
   const program = user === 'root' ? executablePath : `sudo -n ${executablePath}`;
   // shellcheck disable=all -- options of authorized_keys

@@ -1,5 +1,5 @@
-// Parses a sites file, and derives from it the two descriptions that a run needs: global.yaml, and a region of two servers. The region is
-// the input for the code that is shared with `cfha bootstrap`.
+// Parses a sites file, and derives from it the two descriptions that a run needs: global.yaml, and a region of two
+// servers. The region is the input for the code that is shared with `cfha bootstrap`.
 import { join } from 'node:path';
 import { formatYaml } from '../../lib/config-file/yaml/writer.ts';
 import { authorityFilePath, executablePath } from '../../region/inventory/paths.ts';
@@ -18,14 +18,21 @@ import { siteNames } from '../config/site-name.ts';
 import { passfilePath, serviceName, siteKeyPath, voterSecretPath } from './paths.ts';
 import { findUnsupportedKeys, sitesFileSchema, type SitesFileKeys } from './schema.ts';
 
-/** A pair, described as a region of two nodes so that the goals of `cfha bootstrap` can be reused. `keys`: the parsed sites file. */
+/**
+ * A pair, described as a region of two nodes so that the goals of `cfha bootstrap` can be reused. `keys`: the parsed
+ * sites file.
+ */
 export type PairRegionSpec = RegionSpec & { readonly keys: SitesFileKeys };
-/** A parsed sites file with its secrets. `secret`: the content of `witnesses.secret.file`; undefined without witnesses. */
+/**
+ * A parsed sites file with its secrets. `secret`: the content of `witnesses.secret.file`; undefined without witnesses.
+ */
 export type SitesFile = RegionFile<PairRegionSpec> & { readonly secret: string | undefined };
 
 type Problems = { readonly problems: readonly Problem[] };
 
-/** Parses a sites file and reads its secrets. Returns all problems if there are any. Relative paths start at `folder`. */
+/**
+ * Parses a sites file and reads its secrets. Returns all problems if there are any. Relative paths start at `folder`.
+ */
 export function parseSitesFile(text: string, folder: string, here: SecretInput = secretInput): SitesFile | Problems {
   const parsed = parseYaml(text, sitesFileSchema);
   if ('problems' in parsed) return parsed;
@@ -41,7 +48,10 @@ export function parseSitesFile(text: string, folder: string, here: SecretInput =
   return 'problems' in read ? read : { ...read, secret };
 }
 
-/** Returns the file with the sites as the key `nodes`, where the checks of a region look for routes and certificates. `findUnsupportedKeys` checks `backup`. */
+/**
+ * Returns the file with the sites as the key `nodes`, where the checks of a region look for routes and certificates.
+ * `findUnsupportedKeys` checks `backup`.
+ */
 function addNodes(file: unknown): unknown {
   const top = toMapping(file);
   const nodes = siteNames.map((site) => toMapping(top[site])).map(({ routes, tls }) => ({ routes, tls }));
@@ -55,7 +65,8 @@ function convertToSiteKey({ path, given, expected }: Problem): Problem {
 }
 
 /**
- * Reads `witnesses.secret.file`. Returns that secret, and the problems: an unusable secret file, or YAML keys that contradict each other.
+ * Reads `witnesses.secret.file`. Returns that secret, and the problems: an unusable secret file, or YAML keys that
+ * contradict each other.
  */
 function readSecretAndFindConflicts(
   spec: PairRegionSpec | undefined,
@@ -67,7 +78,10 @@ function readSecretAndFindConflicts(
   return 'problems' in read ? { problems: [...conflicts, ...read.problems] } : { ...read, problems: conflicts };
 }
 
-/** Returns a problem if one of `archive.write` and `archive.read` contains the other, because a mount would then hide an archive. */
+/**
+ * Returns a problem if one of `archive.write` and `archive.read` contains the other, because a mount would then hide an
+ * archive.
+ */
 function findMountConflicts({ archive, first, second }: SitesFileKeys): readonly Problem[] {
   if (archive?.read === undefined || (first.mounts ?? second.mounts) === undefined) return [];
   const contains = (outer: string, inner: string): boolean => join(inner, '/').startsWith(join(outer, '/'));
@@ -91,8 +105,8 @@ function deriveRegionSpec(keys: SitesFileKeys): PairRegionSpec {
   const mounts = Object.fromEntries(sites.map((site) => [site.host, site.mounts]));
   return {
     ...regionFileSchema.pick({ cluster: true, agent: true, verify: true }).parse({}),
-    // The name of a real region cannot contain a dot. So with this suffix, `cfha bootstrap` never mistakes the data directory of a pair for
-    // that of a region.
+    // The name of a real region cannot contain a dot. So with this suffix, `cfha bootstrap` never mistakes the data
+    // directory of a pair for that of a region.
     region: `${pair}.pair`,
     pair: { name: pair, witnesses, archives: archive && { write: archive.write, read: archive.read, mounts } },
     nodes: sites.map(({ host, ...site }) => ({ name: host, ...site })),
@@ -116,8 +130,8 @@ export const formatConfigHeader = ({ pair }: SitesFileKeys): string =>
   `# Written by cfha sites bootstrap for the pair ${pair}: change the sites file, not this one.\n`;
 
 /**
- * Returns the content of global.yaml for both sites. The key `fencing` is left out, because only the power-cut tests of `cfha sites verify`
- * use it.
+ * Returns the content of global.yaml for both sites. The key `fencing` is left out, because only the power-cut tests of
+ * `cfha sites verify` use it.
  */
 export function formatPairConfig(spec: PairRegionSpec, layout: NodeLayout): string {
   const { first, second, postgres, failover, gate, failback, witnesses, ssh, site_login: login } = spec.keys;

@@ -22,8 +22,8 @@ import { buildTlsConninfo } from '../config/tls.ts';
 const dayMs = 86_400_000;
 
 /**
- * Calls `work` with a client for the other site's PostgreSQL. The client has two entries in its libpq connection service file:
- * `replication` for pg_basebackup, and `database` for pg_rewind.
+ * Calls `work` with a client for the other site's PostgreSQL. The client has two entries in its libpq connection
+ * service file: `replication` for pg_basebackup, and `database` for pg_rewind.
  */
 export function withOtherSiteClient<T>(site: Site, work: (client: ServiceClient) => Promise<T>): Promise<T> {
   const { database, postgres } = site.spec;
@@ -47,7 +47,9 @@ export function withOtherSiteClient<T>(site: Site, work: (client: ServiceClient)
   );
 }
 
-/** Returns the size of the other site's data. Throws `OperationalError` if this site cannot hold a base backup of them. */
+/**
+ * Returns the size of the other site's data. Throws `OperationalError` if this site cannot hold a base backup of them.
+ */
 export async function requireBaseBackupSpace(site: Site): Promise<SourceSize> {
   const argv = sourceSizeArgv(`${site.spec.postgres.programs}/psql`, 'database');
   const source = parseSourceSize(await withOtherSiteClient(site, (other) => other.run(argv, { timeoutMs: 20_000 })));
@@ -73,7 +75,9 @@ export function buildDataReplacement({ spec: { postgres }, user, exec }: SiteDat
   return { pgctl: `${postgres.programs}/pg_ctl`, user, exec, paths: buildDataPaths(postgres.data) };
 }
 
-/** Takes a base backup of the other site into a directory next to this site's data directory, and verifies the backup. */
+/**
+ * Takes a base backup of the other site into a directory next to this site's data directory, and verifies the backup.
+ */
 export async function takeOtherSiteBackup(site: Site): Promise<void> {
   const source = await requireBaseBackupSpace(site);
   const replacement = buildDataReplacement(site);
@@ -92,8 +96,8 @@ export function readControlData(site: SiteData, data: string): Promise<ControlDa
 }
 
 /**
- * Replaces the data directory with the finished base backup. The old directory is renamed, and stays until PostgreSQL runs with the new
- * data.
+ * Replaces the data directory with the finished base backup. The old directory is renamed, and stays until PostgreSQL
+ * runs with the new data.
  */
 export async function replaceSiteData(site: Site): Promise<void> {
   const note = await replaceData(buildDataReplacement(site));

@@ -1,6 +1,6 @@
-// The jobs standby-initialize, standby-release and primary-initialize, which copy data from one site to the other. standby-initialize
-// clones the first site. The other two perform a failback: the second site sends its data, and the first site starts with them as the
-// primary. Each job can run again after an interruption.
+// The jobs standby-initialize, standby-release and primary-initialize, which copy data from one site to the other.
+// standby-initialize clones the first site. The other two perform a failback: the second site sends its data, and the
+// first site starts with them as the primary. Each job can run again after an interruption.
 import { OperationalError } from '../../lib/host/processes/exec.ts';
 import { exists } from '../../lib/host/files/disk.ts';
 import { asServiceUser } from '../../lib/host/files/as-owner.ts';
@@ -31,8 +31,8 @@ export async function isStreaming(site: Site): Promise<boolean> {
 }
 
 /**
- * Runs the job `standby-initialize`: replaces the second site's data with a base backup of the first site, and starts the standby. Returns
- * the exit code.
+ * Runs the job `standby-initialize`: replaces the second site's data with a base backup of the first site, and starts
+ * the standby. Returns the exit code.
  */
 export async function runStandbyInitialize(site: Site): Promise<0 | 1> {
   await takeOtherSiteBackup(site);
@@ -44,8 +44,8 @@ export async function runStandbyInitialize(site: Site): Promise<0 | 1> {
 }
 
 /**
- * Waits until this site streams from the other site, then removes the replaced data. Returns the exit code: 1 if the standby neither
- * streams nor catches up. A standby first replays the WAL that it has, and that of the archive.
+ * Waits until this site streams from the other site, then removes the replaced data. Returns the exit code: 1 if the
+ * standby neither streams nor catches up. A standby first replays the WAL that it has, and that of the archive.
  */
 export async function confirmStreamingAndRemoveOldData(site: Site): Promise<0 | 1> {
   const { old } = buildDataPaths(site.spec.postgres.data);
@@ -67,8 +67,9 @@ export async function confirmStreamingAndRemoveOldData(site: Site): Promise<0 | 
 }
 
 /**
- * Saves the epoch in which this standby streams. With witnesses, a standby is promoted automatically only if it has saved the last epoch.
- * Without this call, no automatic failover would be possible until `cfha sites watch` saves the epoch at its next check.
+ * Saves the epoch in which this standby streams. With witnesses, a standby is promoted automatically only if it has
+ * saved the last epoch. Without this call, no automatic failover would be possible until `cfha sites watch` saves the
+ * epoch at its next check.
  */
 export async function saveStreamedEpoch(site: Site): Promise<void> {
   const facts = await lookAtLockedSite(site);
@@ -76,12 +77,12 @@ export async function saveStreamedEpoch(site: Site): Promise<void> {
 }
 
 /**
- * Runs the job `standby-release`, the first half of a failback. The second site, which has been the primary since a failover and
- * blocks clients now, stops PostgreSQL, and sends its data to the first site. Returns the exit code.
+ * Runs the job `standby-release`, the first half of a failback. The second site, which has been the primary since a
+ * failover and blocks clients now, stops PostgreSQL, and sends its data to the first site. Returns the exit code.
  */
 export async function runStandbyRelease(site: Site, facts: Facts): Promise<0> {
-  // The first site gets all data, so the WAL that cfha's replication slot retains for pg_rewind is not needed. Without the slot, the
-  // shutdown checkpoint removes that WAL, which makes the backup smaller.
+  // The first site gets all data, so the WAL that cfha's replication slot retains for pg_rewind is not needed. Without
+  // the slot, the shutdown checkpoint removes that WAL, which makes the backup smaller.
   await dropRetentionSlot(site);
   site.log(['INFO', 'Shutting down and disabling database']);
   await takeStep({ do: 'start at boot', enabled: false }, site);
@@ -97,13 +98,13 @@ export async function runStandbyRelease(site: Site, facts: Facts): Promise<0> {
 }
 
 /**
- * Runs the job `primary-initialize`, the second half of a failback. The first site replaces its data with those that `standby-release` has
- * sent, and starts as the primary. Returns the exit code.
+ * Runs the job `primary-initialize`, the second half of a failback. The first site replaces its data with those that
+ * `standby-release` has sent, and starts as the primary. Returns the exit code.
  */
 export async function runPrimaryInitialize(site: Site, facts: Facts, backup: FailbackBackup): Promise<0 | 1> {
   await unpackBackup(site, backup);
-  // PostgreSQL stops before the voters make this site the primary. Otherwise `cfha sites watch` could open the port, and clients would
-  // reach the old data.
+  // PostgreSQL stops before the voters make this site the primary. Otherwise `cfha sites watch` could open the port,
+  // and clients would reach the old data.
   if (facts.server !== 'stopped') site.log(['INFO', 'Stopping database']);
   await takeStep({ do: 'stop server' }, site);
   if (!(await acquireNextEpoch(site, facts))) {
@@ -132,7 +133,10 @@ export async function runPrimaryInitialize(site: Site, facts: Facts, backup: Fai
   return 0;
 }
 
-/** Tries for up to 30 s to acquire the next epoch. Returns whether the epoch was granted; always true in a pair without witnesses. */
+/**
+ * Tries for up to 30 s to acquire the next epoch. Returns whether the epoch was granted; always true in a pair without
+ * witnesses.
+ */
 async function acquireNextEpoch(site: Site, facts: Facts): Promise<boolean> {
   if (facts.reports === undefined) return true;
   return waitUntil(() => takeSteps(planEpochAcquisition(calculateNextEpoch(facts)), site), 30);

@@ -1,5 +1,5 @@
-// The backup for a failback, which returns the primary's role to the first site. The second site packs its data into a tar file and sends
-// it to the first site, which unpacks it.
+// The backup for a failback, which returns the primary's role to the first site. The second site packs its data into a
+// tar file and sends it to the first site, which unpacks it.
 import { closeSync, statfsSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { removeDirectoryTree } from '../../lib/host/files/directories.ts';
@@ -24,7 +24,10 @@ import { warnOfRejoin } from '../rules/loss/rejoin-warning.ts';
 
 const daySeconds = 86_400;
 
-/** Runs `cfha sites receive-backup` on the first site, over ssh. `inputHandle`: the file descriptor of the backup to send. */
+/**
+ * Runs `cfha sites receive-backup` on the first site, over ssh. `inputHandle`: the file descriptor of the backup to
+ * send.
+ */
 async function runReceiveBackup(site: Site, call: BackupCall, inputHandle?: number): Promise<void> {
   const target = { ...site.spec.ssh, address: site.spec.first.address };
   const remote = siteCallArgv(target.user, call);
@@ -36,8 +39,8 @@ async function runReceiveBackup(site: Site, call: BackupCall, inputHandle?: numb
 }
 
 /**
- * Tests that both sites have space for a backup, and returns the size of the data in bytes. Throws `OperationalError` if a site lacks
- * space.
+ * Tests that both sites have space for a backup, and returns the size of the data in bytes. Throws `OperationalError`
+ * if a site lacks space.
  */
 export async function requireBackupSpace(site: Site): Promise<number> {
   const { data } = buildDataPaths(site.spec.postgres.data);
@@ -102,14 +105,14 @@ async function runWithBackupAsInput(site: Pick<Site, 'spec' | 'user'>, argv: Arg
   }
 }
 
-// Unpacked files keep their group read permission, because the data directory may have been created with initdb --allow-group-access. Other
-// users get no permissions.
+// Unpacked files keep their group read permission, because the data directory may have been created with initdb
+// --allow-group-access. Other users get no permissions.
 const unpackScript = 'umask 027; exec tar -C "$1" --no-same-owner --no-same-permissions -xzf -';
 
 /**
- * Unpacks the received backup next to the data directory. Throws `OperationalError` if the checksum or the system identifier differs from
- * the value that the second site has sent. Also throws if space is lacking, the tar file is unsafe, or the database was not shut down
- * cleanly.
+ * Unpacks the received backup next to the data directory. Throws `OperationalError` if the checksum or the system
+ * identifier differs from the value that the second site has sent. Also throws if space is lacking, the tar file is
+ * unsafe, or the database was not shut down cleanly.
  */
 export async function unpackBackup(site: Site, backup: FailbackBackup): Promise<void> {
   const file = getBackupPath(site.spec);

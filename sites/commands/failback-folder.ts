@@ -24,14 +24,16 @@ const backupDescriptionSchema = z.object({
   bytes: z.number().int().min(0),
   sha256: z.string().regex(/^[0-9a-f]{64}$/),
 });
-/** A backup of the second site's data. `bytes`: size of the unpacked data directory. `sha256`: checksum of the tar file. */
+/**
+ * A backup of the second site's data. `bytes`: size of the unpacked data directory. `sha256`: checksum of the tar file.
+ */
 export type FailbackBackup = z.infer<typeof backupDescriptionSchema>;
 export const parseBackupDescription = (text: string): FailbackBackup | undefined =>
   backupDescriptionSchema.safeParse(parseJson(text)).data;
 
 /**
- * Returns the path of the backup for a failback. The file name is the one that administrators know from Red Hat's script
- * `pgsql-standby-release`, which cfha replaces.
+ * Returns the path of the backup for a failback. The file name is the one that administrators know from Red Hat's
+ * script `pgsql-standby-release`, which cfha replaces.
  */
 export const getBackupPath = ({ failback }: Pick<PairSpec, 'failback'>): string => `${failback.folder}/pgbackup.tar.gz`;
 
@@ -67,8 +69,8 @@ export function removeBackup(spec: FailbackSpec): void {
 }
 
 /**
- * Creates `failback.folder` if it is missing. Throws `OperationalError` if a backup of `bytes` does not fit there, or if users other than
- * root can write there.
+ * Creates `failback.folder` if it is missing. Throws `OperationalError` if a backup of `bytes` does not fit there, or
+ * if users other than root can write there.
  */
 export function prepareBackupFolder(spec: FailbackSpec, bytes: number): void {
   const { folder } = spec.failback;
@@ -88,8 +90,8 @@ export function prepareBackupFolder(spec: FailbackSpec, bytes: number): void {
 }
 
 /**
- * Creates the file for an incoming backup, and opens it for writing. Removes a partial file of an interrupted transfer. Writes one byte to
- * test the disk; the backup overwrites that byte.
+ * Creates the file for an incoming backup, and opens it for writing. Removes a partial file of an interrupted transfer.
+ * Writes one byte to test the disk; the backup overwrites that byte.
  */
 function createPartFile(spec: FailbackSpec): number {
   const part = `${getBackupPath(spec)}.part`;
@@ -104,7 +106,10 @@ function createPartFile(spec: FailbackSpec): number {
   return handle;
 }
 
-/** Returns the largest accepted size of the tar file, in bytes: the size of the data, plus 20 % and 64 MB for tar headers. */
+/**
+ * Returns the largest accepted size of the tar file, in bytes: the size of the data, plus 20 % and 64 MB for tar
+ * headers.
+ */
 const calculateMaxTarBytes = (bytes: number): number => Math.ceil(bytes * 1.2) + 64 * 1024 * 1024;
 
 /** Writes an incoming backup to the disk. The file gets its final name only if its checksum equals `about.sha256`. */

@@ -1,8 +1,11 @@
-// Checks a received tar file before unpacking: no path or link may lead outside the target directory, and the total size is limited.
+// Checks a received tar file before unpacking: no path or link may lead outside the target directory, and the total
+// size is limited.
 // https://www.gnu.org/software/tar/manual/html_section/verbose.html
 import { posix } from 'node:path';
 
-/** The command that lists the members of a tar file from standard input, one per line. Line feeds in names are escaped. */
+/**
+ * The command that lists the members of a tar file from standard input, one per line. Line feeds in names are escaped.
+ */
 export const listTarMembersArgv = ['tar', '-tvzf', '-', '--numeric-owner', '--quoting-style=escape'] as const;
 
 type TarMember = {
@@ -13,7 +16,10 @@ type TarMember = {
   readonly target: string | undefined;
 };
 
-/** Returns why a tar file must not be unpacked; undefined if it is safe. `maxBytes`: limit for the total size of its files. */
+/**
+ * Returns why a tar file must not be unpacked; undefined if it is safe. `maxBytes`: limit for the total size of its
+ * files.
+ */
 export function findTarProblem(listing: string, maxBytes: number): string | undefined {
   const links = new Set<string>();
   let bytes = 0;
@@ -37,7 +43,10 @@ function parseTarMember(line: string): TarMember | undefined {
     : splitLinkTarget({ kind, mode, bytes: device === undefined ? Number(size) : 0 }, rest);
 }
 
-/** Separates a link's name from its target. Returns undefined if the name or the target contains " -> ", which makes the line ambiguous. */
+/**
+ * Separates a link's name from its target. Returns undefined if the name or the target contains " -> ", which makes the
+ * line ambiguous.
+ */
 function splitLinkTarget(found: Omit<TarMember, 'name' | 'target'>, rest: string): TarMember | undefined {
   const [name = '', target, ...more] = found.kind === 'l' ? rest.split(' -> ') : [rest];
   return more.length > 0 ? undefined : { ...found, name, target };
@@ -60,8 +69,8 @@ function findNameProblem({ kind, name, target }: TarMember, links: Set<string>):
 }
 
 /**
- * Whether a symbolic link could lead outside the unpacked directory. A `..` is accepted only at the start of the link's target. In `a/..`,
- * `a` could itself be a link, and `..` would then lead to an unknown directory.
+ * Whether a symbolic link could lead outside the unpacked directory. A `..` is accepted only at the start of the link's
+ * target. In `a/..`, `a` could itself be a link, and `..` would then lead to an unknown directory.
  */
 function mayLinkEscape(path: string, target: string): boolean {
   return [target.replace(/^(\.\.\/)+/, ''), posix.join(posix.dirname(path), target)].some(mayEscapeTargetDirectory);

@@ -1,5 +1,5 @@
-// `cfha sites failover`: an administrator makes this standby or former primary the primary, because the other site is lost.
-// `cfha sites confirm-off` does the same, but refuses if it finds a sign that the other site still runs.
+// `cfha sites failover`: an administrator makes this standby or former primary the primary, because the other site is
+// lost. `cfha sites confirm-off` does the same, but refuses if it finds a sign that the other site still runs.
 import { setTimeout as sleep } from 'node:timers/promises';
 import { monotonicMs } from '../../lib/host/clock.ts';
 import { canConnect } from '../../lib/host/network/port-probe.ts';
@@ -22,8 +22,8 @@ import type { Plan } from '../../lib/command/plan.ts';
 import { needsAcceptedLoss } from '../rules/loss/bound.ts';
 
 /**
- * How long the command tries to get the votes for a promotion, in seconds. The voters refuse until the other site's lease expires, which
- * takes at most 30 s.
+ * How long the command tries to get the votes for a promotion, in seconds. The voters refuse until the other site's
+ * lease expires, which takes at most 30 s.
  */
 const epochWaitSeconds = 45;
 
@@ -50,7 +50,10 @@ export async function planFailover(site: Site, request: FailoverRequest): Promis
   return describeFailover(await lookAtSite(site), options);
 }
 
-/** Makes this site the primary. Returns the exit code. 0: this site is the primary; 1: too few voters agreed; 2: refused; 130: interrupted. */
+/**
+ * Makes this site the primary. Returns the exit code. 0: this site is the primary; 1: too few voters agreed; 2:
+ * refused; 130: interrupted.
+ */
 export async function failOverToSite(site: Site, request: FailoverRequest, stopping: () => boolean): Promise<number> {
   if (request.offHost !== undefined) {
     const refused = await findContradiction(site, request.offHost);
@@ -65,8 +68,8 @@ async function promoteWhenGranted(site: Site, options: FailoverOptions, stopping
   for (const end = monotonicMs() + epochWaitSeconds * 1000; monotonicMs() < end && !stopping(); await sleep(250)) {
     tries += 1;
     const last: { refused?: string | undefined } = {};
-    // Each attempt checks again whether a failover is allowed. The other site may come back while this site waits for that site's lease to
-    // expire.
+    // Each attempt checks again whether a failover is allowed. The other site may come back while this site waits for
+    // that site's lease to expire.
     const approve = (facts: Facts) => {
       const because = findFailoverObstacle(facts, options);
       last.refused =
@@ -100,7 +103,9 @@ async function findContradiction(site: Site, host: string): Promise<string | und
 
 const probeTimeoutMs = 3000;
 
-/** Tests whether the other site's PostgreSQL and ssh ports are open. If only ssh is open, asks that site for its status. */
+/**
+ * Tests whether the other site's PostgreSQL and ssh ports are open. If only ssh is open, asks that site for its status.
+ */
 async function lookForSignsOfLife(site: Site): Promise<SignsOfLife> {
   const { postgres, ssh } = site.spec;
   const isOpen = (port: number) => canConnect({ host: getOtherSiteSpec(site).address, port }, probeTimeoutMs);

@@ -1,5 +1,6 @@
-// `cfha sites install`: writes and enables the systemd units of a host, and creates links to cfha in /usr/sbin. The links have the names of
-// Red Hat's `pgsql-*` failover scripts. Through such a link, cfha runs the job (subcommand) that replaces that script.
+// `cfha sites install`: writes and enables the systemd units of a host, and creates links to cfha in /usr/sbin. The
+// links have the names of Red Hat's `pgsql-*` failover scripts. Through such a link, cfha runs the job (subcommand)
+// that replaces that script.
 import { existsSync, lstatSync, readlinkSync, rmSync, symlinkSync } from 'node:fs';
 import { exists, makeDirectory, readText, replaceFile } from '../../lib/host/files/disk.ts';
 import type { Exec } from '../../lib/host/processes/exec.ts';
@@ -49,7 +50,10 @@ export type InstallOptions = PairHost & {
 
 const rootOwner = { uid: 0, gid: 0 };
 
-/** Returns whether this host is the first site, the second site or a witness; undefined if it does not belong to the pair. */
+/**
+ * Returns whether this host is the first site, the second site or a witness; undefined if it does not belong to the
+ * pair.
+ */
 export function findHostRole({ spec, site }: PairHost): HostRole | undefined {
   return site ?? (spec.witnesses?.hosts.some(isOwnAddress) === true ? 'witness' : undefined);
 }
@@ -179,7 +183,10 @@ the address of this witness. Put the output into witnesses.secret.file here, the
 const cronOnFirstSiteText =
   '--cron is for the second site. This site still runs cfha sites watch: nothing else opens its port to clients.';
 
-/** Disables PostgreSQL's service, which would start a replaced primary without asking. Debian's start.conf is left to the administrator. */
+/**
+ * Disables PostgreSQL's service, which would start a replaced primary without asking. Debian's start.conf is left to
+ * the administrator.
+ */
 async function leaveStartToCheck(options: InstallOptions): Promise<void> {
   const { service } = options.spec.postgres;
   if ((await readBootState(options)) === 'enabled') {
@@ -196,8 +203,8 @@ async function leaveStartToCheck(options: InstallOptions): Promise<void> {
 }
 
 /**
- * Tests the site's archive, and creates the log file of `cfha sites archive-wal`. That command runs as the service user, who cannot create
- * the file.
+ * Tests the site's archive, and creates the log file of `cfha sites archive-wal`. That command runs as the service
+ * user, who cannot create the file.
  */
 async function prepareArchiving({ spec, exec, out }: InstallOptions): Promise<void> {
   const user = await findServiceUser(spec, exec);
@@ -241,9 +248,9 @@ function listMissingPrograms(spec: InstallOptions['spec']): readonly string[] {
 }
 
 /**
- * At the first installation, creates the file in which this host's voter records its last granted lease. If the file is missing at a later
- * installation, prints a warning and creates no new file. A voter that has forgotten a running lease could grant the other site a lease
- * too.
+ * At the first installation, creates the file in which this host's voter records its last granted lease. If the file is
+ * missing at a later installation, prints a warning and creates no new file. A voter that has forgotten a running lease
+ * could grant the other site a lease too.
  */
 export function prepareVoterRecord(leaseMs: number, out: InstallOptions['out']): void {
   const mark = `${voterFile}.made`;
@@ -267,7 +274,8 @@ function linkJobScripts(cfha: string): void {
 
 export function installHostFiles(files: readonly HostFile[], exec: Exec): Promise<void> {
   const enable = files.flatMap(({ enable: name }) => name ?? []);
-  // The unit of the gate is started, never restarted: PostgreSQL's unit requires that unit, so systemd would restart PostgreSQL too.
+  // The unit of the gate is started, never restarted: PostgreSQL's unit requires that unit, so systemd would restart
+  // PostgreSQL too.
   const start = enable.filter((unit) => unit.includes('gate'));
   const restart = enable.filter((unit) => /keeper|watch|timer/.test(unit));
   return installUnits({ files, enable, start, restart }, exec);

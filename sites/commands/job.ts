@@ -1,5 +1,5 @@
-// Runs a job: takes the site's lock, decides, takes the steps, and returns the exit code. A job is a subcommand that replaces one of Red
-// Hat's `pgsql-*` failover scripts, such as `cfha sites check-start`.
+// Runs a job: takes the site's lock, decides, takes the steps, and returns the exit code. A job is a subcommand that
+// replaces one of Red Hat's `pgsql-*` failover scripts, such as `cfha sites check-start`.
 import { waitForFileLock, type LockResult } from '../../lib/host/files/file-lock.ts';
 import { takeSteps } from '../site/steps.ts';
 import { createJobLog, type LogSink } from '../log.ts';
@@ -32,7 +32,10 @@ export const waitForSiteLock = (command: string): Promise<LockResult> => waitFor
 
 type JobOptions = ChangeOptions & { readonly job: Exclude<Job, 'archive-wal'> };
 
-/** A job asks no question, so the plan is made once, with the lock. A job has a log of its own, and writes no journal line. */
+/**
+ * A job asks no question, so the plan is made once, with the lock. A job has a log of its own, and writes no journal
+ * line.
+ */
 export async function runJob(found: PairHost, options: JobOptions, { out, err }: Output): Promise<number> {
   const { job } = options;
   const print = createProgressOutput(createReporter(options.json, { out }));
@@ -70,7 +73,8 @@ async function proposeJob(site: Site, options: JobOptions): Promise<Proposal> {
     return options.json ? ending : { ...ending, print: () => undefined };
   }
   const work = async (): Promise<number> => {
-    // Free space and the ssh connection to the first site are tested before clients are blocked, so that a failed test causes no outage.
+    // Free space and the ssh connection to the first site are tested before clients are blocked, so that a failed test
+    // causes no outage.
     if (options.job === 'standby-release') await requireBackupSpace(site);
     log.forEach(site.log);
     return (await takeSteps(steps, site)) && transfer !== undefined ? transfer.run() : exit;

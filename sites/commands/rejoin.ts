@@ -111,7 +111,8 @@ function findLoss(sinceMs: number): SiteEvent['loss'] {
 export async function rejoinSiteIfDue(site: Site): Promise<0 | 1 | 2> {
   const facts = await lookAtSiteForCommand(site);
   if (findRepair(facts) !== 'rejoin') return 0;
-  // This first comparison spares a running standby the stop. An interrupted rewind has passed it, and has left data that cannot be compared.
+  // This first comparison spares a running standby the stop. An interrupted rewind has passed it, and has left data
+  // that cannot be compared.
   if (facts.isRewindInterrupted !== true)
     expectRejoinNeedsNoConsent(await gatherDivergenceEvidence(describeSiteServers(site)));
   return rejoinSite(site, { clone: false, isUnattended: true });

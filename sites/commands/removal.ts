@@ -1,5 +1,5 @@
-// `cfha sites remove`: removes the units and links that `cfha sites install` has created, and the gate. The data and the files in
-// /var/lib/cfha stay.
+// `cfha sites remove`: removes the units and links that `cfha sites install` has created, and the gate. The data and
+// the files in /var/lib/cfha stay.
 import { lstatSync, readlinkSync } from 'node:fs';
 import { exists, deleteFile as removeFile } from '../../lib/host/files/disk.ts';
 import { OperationalError, type Exec, type Result } from '../../lib/host/processes/exec.ts';
@@ -19,7 +19,10 @@ import {
 } from '../rules/host-files.ts';
 import { removeGuardAndBarrier } from '../gate/guard-unit.ts';
 
-/** The arguments of `removeInstallation`. `dropSlot` drops cfha's replication slot, and is called after `cfha sites watch` has stopped. */
+/**
+ * The arguments of `removeInstallation`. `dropSlot` drops cfha's replication slot, and is called after
+ * `cfha sites watch` has stopped.
+ */
 export type RemovalOptions = {
   readonly service: string;
   readonly cfha: string;
@@ -33,8 +36,8 @@ export async function removeInstallation(
 ): Promise<{ gone: readonly string[]; left: readonly string[] }> {
   const { service, cfha, exec, dropSlot } = removing;
   const files = listPossibleHostFiles({ cfha, service });
-  // `cfha sites watch` stops first, because it would recreate a removed gate. Then the gate must be removed at once. An open gate closes by
-  // itself unless that service keeps extending its timeout, and would then cut off the clients.
+  // `cfha sites watch` stops first, because it would recreate a removed gate. Then the gate must be removed at once. An
+  // open gate closes by itself unless that service keeps extending its timeout, and would then cut off the clients.
   const byCron = await removeHostFiles(
     files.filter(({ path }) => path.startsWith('/etc/cron.d/')),
     exec,
@@ -72,7 +75,10 @@ async function stopWatch(exec: Exec): Promise<void> {
     );
 }
 
-/** If the packet filter still exists, returns a message with the command that removes it by hand; otherwise an empty list. */
+/**
+ * If the packet filter still exists, returns a message with the command that removes it by hand; otherwise an empty
+ * list.
+ */
 function describeRemainingGate(last: Result | undefined): readonly string[] {
   const isGone = last !== undefined && (last.code === 0 || last.stderr.includes('No such file'));
   return isGone
@@ -104,8 +110,8 @@ export async function removeHostFiles(files: readonly HostFile[], exec: Exec): P
     await runProgram({ exec }, ['systemctl', 'stop', unit], 60);
   for (const { path } of existing) removeFile(path);
   if (units.length === 0) return existing.map(({ path }) => path);
-  // PostgreSQL's unit requires the gate's unit until systemd has reloaded. Before the reload, stopping the gate's unit would also stop
-  // PostgreSQL.
+  // PostgreSQL's unit requires the gate's unit until systemd has reloaded. Before the reload, stopping the gate's unit
+  // would also stop PostgreSQL.
   await runProgram({ exec }, ['systemctl', 'daemon-reload'], 60);
   if (units.includes(gateUnitName)) await exec({ argv: ['systemctl', 'stop', gateUnitName], timeoutMs: 60_000 });
   return existing.map(({ path }) => path);

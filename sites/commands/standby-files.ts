@@ -1,4 +1,5 @@
-// Makes a data directory start as a standby of the other site, or as a primary: writes postgresql.auto.conf and standby.signal.
+// Makes a data directory start as a standby of the other site, or as a primary: writes postgresql.auto.conf and
+// standby.signal.
 import { readFirstLine } from '../../lib/host/files/bounded-read.ts';
 import { deleteFile, isMissing, replaceFile, rewriteFile } from '../../lib/host/files/disk.ts';
 import {
@@ -29,9 +30,10 @@ export function replaceStandbySettings(text: string, settings: Readonly<Record<s
 }
 
 /**
- * Returns the restore_command that reads this site's archive and its read-only copy (mirror) of the other site's archive; undefined if the
- * pair has no archive. During a promotion PostgreSQL requests several files that do not exist, and `test` avoids starting cfha for each of
- * them. Every failure becomes exit code 1, because PostgreSQL stops a standby whose restore_command is not found or is killed.
+ * Returns the restore_command that reads this site's archive and its read-only copy (mirror) of the other site's
+ * archive; undefined if the pair has no archive. During a promotion PostgreSQL requests several files that do not
+ * exist, and `test` avoids starting cfha for each of them. Every failure becomes exit code 1, because PostgreSQL stops
+ * a standby whose restore_command is not found or is killed.
  */
 export function buildRestoreCommand({ archive }: Pick<Site['spec'], 'archive'>, cfha: string): string | undefined {
   if (archive === undefined) return undefined;
@@ -40,8 +42,8 @@ export function buildRestoreCommand({ archive }: Pick<Site['spec'], 'archive'>, 
 }
 
 /**
- * Returns the libpq option require_auth, which refuses password methods weaker than `passwords`. Returns '' for versions before PostgreSQL
- * 16, because their libpq lacks the option.
+ * Returns the libpq option require_auth, which refuses password methods weaker than `passwords`. Returns '' for
+ * versions before PostgreSQL 16, because their libpq lacks the option.
  */
 function buildRequireAuthOption(data: string, passwords: PasswordMethod): string {
   const value = requireAuthByMethod[passwords];
@@ -49,7 +51,10 @@ function buildRequireAuthOption(data: string, passwords: PasswordMethod): string
   return value === undefined || isOlder ? '' : ` require_auth=${value}`;
 }
 
-/** Makes a data directory start as a standby of the other site. `data`: the data directory, or a base backup that will replace it. */
+/**
+ * Makes a data directory start as a standby of the other site. `data`: the data directory, or a base backup that will
+ * replace it.
+ */
 export function writeStandbyFiles(site: Pick<Site, 'spec' | 'site' | 'user'>, data: string): void {
   const { database, postgres } = site.spec;
   const restore = buildRestoreCommand(site.spec, findOwnExecutable() ?? 'cfha');

@@ -34,7 +34,9 @@ import { isGuardWorking } from '../gate/guard-unit.ts';
 import { isStandbyWithinRegion } from '../rules/region.ts';
 import { readLastPromotion } from '../site/promotion-record.ts';
 
-/** The query for a standby's replay lag: seconds since the last replayed commit, or 0 if all received WAL is replayed. */
+/**
+ * The query for a standby's replay lag: seconds since the last replayed commit, or 0 if all received WAL is replayed.
+ */
 const replayLagSql = `select case when pg_last_wal_receive_lsn() = pg_last_wal_replay_lsn() then 0
  else extract(epoch from now() - pg_last_xact_replay_timestamp()) end::float8 as seconds, pg_is_wal_replay_paused() as paused`;
 
@@ -49,7 +51,10 @@ async function queryReplay(site: Site, { server }: Facts): Promise<{ seconds?: n
 const formatOptionalLsn = (lsn: bigint | undefined): string | undefined =>
   lsn === undefined ? undefined : formatLsn(lsn);
 
-/** Whether the server starts or is being promoted. pg_ctl creates the file `promote`, and PostgreSQL removes it near the end of its WAL. */
+/**
+ * Whether the server starts or is being promoted. pg_ctl creates the file `promote`, and PostgreSQL removes it near the
+ * end of its WAL.
+ */
 function isRecoveryAwaited({ server }: Facts, { spec, user }: Site): boolean {
   return (
     server === 'starting' ||
@@ -74,7 +79,10 @@ async function readPositions(site: Site, facts: Facts) {
   };
 }
 
-/** A look reads the data directory, and nothing could end this process if that hangs too. So a child process tries first. */
+/**
+ * A look reads the data directory, and nothing could end this process if that hangs too. So a child process tries
+ * first.
+ */
 async function expectReadableStorage(site: Site): Promise<void> {
   if (readStorageCondition()?.state !== 'stalled') return;
   const { data } = site.spec.postgres;

@@ -1,5 +1,6 @@
-// `cfha sites switchover`, which runs on the standby. The primary closes its gate, stops PostgreSQL, and releases its lease. The standby is
-// promoted after it has received all WAL up to the shutdown checkpoint. The former primary then becomes a standby.
+// `cfha sites switchover`, which runs on the standby. The primary closes its gate, stops PostgreSQL, and releases its
+// lease. The standby is promoted after it has received all WAL up to the shutdown checkpoint. The former primary then
+// becomes a standby.
 import { OperationalError, type Result } from '../../lib/host/processes/exec.ts';
 import { execAs } from '../../lib/host/identity.ts';
 import { canConnect } from '../../lib/host/network/port-probe.ts';
@@ -43,8 +44,8 @@ import { refuseUnfitSite } from '../status/judge/fitness.ts';
 import { readStatusOnSite } from '../status/own-site.ts';
 
 /**
- * Returns the address for ssh to the other site. In a region, prefers the primary's node, then a standby's node, then the first node whose
- * ssh port is open.
+ * Returns the address for ssh to the other site. In a region, prefers the primary's node, then a standby's node, then
+ * the first node whose ssh port is open.
  */
 async function findOtherSshAddress(site: Site): Promise<string> {
   const other = getOtherSiteSpec(site);
@@ -68,7 +69,10 @@ function describeRemoteError(site: Site, command: SiteCall, { code, stderr, fail
   return `${getOtherSiteSpec(site).host}: cfha sites ${command.join(' ')}: ${failure ?? (findLastLine(stderr) || `exit code ${code}`)}`;
 }
 
-/** Runs a `cfha sites` command on the other site, and returns its output. Throws `OperationalError` if the command fails. */
+/**
+ * Runs a `cfha sites` command on the other site, and returns its output. Throws `OperationalError` if the command
+ * fails.
+ */
 export async function runOnOtherSiteOrThrow(site: Site, command: SiteCall, seconds = 600): Promise<string> {
   const result = await runOnOtherSite(site, command, seconds);
   if (result.code !== 0) throw new OperationalError(describeRemoteError(site, command, result));
@@ -76,8 +80,8 @@ export async function runOnOtherSiteOrThrow(site: Site, command: SiteCall, secon
 }
 
 /**
- * `cfha sites hand-over`, the primary's part of a switchover, prints this line before it closes the port to clients. If the output of a
- * failed `hand-over` lacks this line, the primary has changed nothing.
+ * `cfha sites hand-over`, the primary's part of a switchover, prints this line before it closes the port to clients. If
+ * the output of a failed `hand-over` lacks this line, the primary has changed nothing.
  */
 const gateClosingLine = 'closing';
 
@@ -95,7 +99,10 @@ async function createOtherSiteQuery(site: Site): Promise<AskPrimary> {
   return (sql) => askForValue(target, sql);
 }
 
-/** Returns the exit code 2 if a transaction remains. The wait must hold no lock of the site, so that a failover stays possible. */
+/**
+ * Returns the exit code 2 if a transaction remains. The wait must hold no lock of the site, so that a failover stays
+ * possible.
+ */
 export async function awaitOtherSiteTransactions(
   site: Site,
   { waitForTransactions }: TransactionOptions,
@@ -130,7 +137,10 @@ export async function planSwitchover(
   return { ...notes, plan, wait: 'a few seconds', warnings: [...losses, ...(notes.warnings ?? [])], identity: losses };
 }
 
-/** Stops the other site's primary, and promotes this standby. Returns the exit code. 0: done; 1: failed; 2: nothing was changed. */
+/**
+ * Stops the other site's primary, and promotes this standby. Returns the exit code. 0: done; 1: failed; 2: nothing was
+ * changed.
+ */
 export async function switchOverToSite(site: Site): Promise<0 | 1 | 2> {
   const { refused } = await checkSwitchover(site);
   if (refused !== undefined) {
@@ -158,9 +168,9 @@ async function exchangeRoles(site: Site): Promise<0 | 1 | 2> {
 }
 
 /**
- * Runs `cfha sites hand-over` on the other site, which stops the primary. Returns the command's output, with the LSN of the shutdown
- * checkpoint. After a failure, returns an exit code. 2: nothing was changed. 1: the primary may have stopped, and this function has tried
- * to start it again.
+ * Runs `cfha sites hand-over` on the other site, which stops the primary. Returns the command's output, with the LSN of
+ * the shutdown checkpoint. After a failure, returns an exit code. 2: nothing was changed. 1: the primary may have
+ * stopped, and this function has tried to start it again.
  */
 async function requestHandover(site: Site): Promise<string | 1 | 2> {
   const result = await runOnOtherSite(site, ['hand-over'], 1000);
@@ -178,8 +188,8 @@ async function requestHandover(site: Site): Promise<string | 1 | 2> {
 }
 
 /**
- * Whether the primary is certainly unchanged: `hand-over` failed before closing the port to clients, or ssh did not connect. Returns false
- * after a broken connection, because the primary's state is then unknown.
+ * Whether the primary is certainly unchanged: `hand-over` failed before closing the port to clients, or ssh did not
+ * connect. Returns false after a broken connection, because the primary's state is then unknown.
  */
 function isPrimaryUnchanged({ code, stdout, stderr }: Result): boolean {
   if (code === undefined || stdout.includes(gateClosingLine)) return false;
@@ -220,7 +230,10 @@ export async function rejoinOtherSite(site: Site): Promise<0 | 1> {
   }
 }
 
-/** Whether this standby has received the primary's shutdown checkpoint. `checkpoint`: the LSN at which the checkpoint record starts. */
+/**
+ * Whether this standby has received the primary's shutdown checkpoint. `checkpoint`: the LSN at which the checkpoint
+ * record starts.
+ */
 async function hasReceivedCheckpoint(site: Site, checkpoint: Lsn): Promise<boolean> {
   const { says } = await lookAtOwnServer(site);
   return says?.received !== undefined && says.received > checkpoint;
@@ -230,8 +243,9 @@ async function hasReceivedCheckpoint(site: Site, checkpoint: Lsn): Promise<boole
 type Approval = (facts: Facts) => PossibleLoss | undefined;
 
 /**
- * Acquires the next epoch from the voters, and promotes this site. Returns false if the epoch was not granted, or if `approve` refuses
- * the current facts. Throws `OperationalError` if the port must stay closed to clients after the promotion.
+ * Acquires the next epoch from the voters, and promotes this site. Returns false if the epoch was not granted, or if
+ * `approve` refuses the current facts. Throws `OperationalError` if the port must stay closed to clients after the
+ * promotion.
  */
 export async function acquireEpochAndPromote(site: Site, approve: Approval): Promise<boolean> {
   const acquired = await acquireNextEpoch(site, approve);
@@ -252,13 +266,14 @@ async function promoteAndOpenGate(site: Site, { epoch, server, loss }: AcquiredE
   await takeSteps(planPrimaryRole({ server, loss }), site);
   const obstacle = site.spec.failover.automatic === false ? findGateOpeningObstacle(await lookAtSite(site)) : undefined;
   if (obstacle !== undefined) throw new OperationalError(obstacle);
-  // If this command is interrupted after the promotion and before the step below, `cfha sites watch` opens the port to clients instead.
+  // If this command is interrupted after the promotion and before the step below, `cfha sites watch` opens the port to
+  // clients instead.
   await takeStep(site.spec.witnesses === undefined ? { do: 'open gate' } : { do: 'renew lease', epoch }, site);
 }
 
 /**
- * Acquires the next epoch for this site; returns undefined if that fails. This function does not promote PostgreSQL, so the caller can
- * safely try again after a failure.
+ * Acquires the next epoch for this site; returns undefined if that fails. This function does not promote PostgreSQL, so
+ * the caller can safely try again after a failure.
  */
 async function acquireNextEpoch(site: Site, approve: Approval): Promise<AcquiredEpoch | undefined> {
   try {
@@ -279,8 +294,8 @@ async function acquireNextEpoch(site: Site, approve: Approval): Promise<Acquired
 }
 
 /**
- * Runs on the primary during a switchover. Closes the port to clients, stops PostgreSQL, releases the lease, and prints the shutdown
- * checkpoint's LSN. PostgreSQL sends all its WAL to the standby before it exits.
+ * Runs on the primary during a switchover. Closes the port to clients, stops PostgreSQL, releases the lease, and prints
+ * the shutdown checkpoint's LSN. PostgreSQL sends all its WAL to the standby before it exits.
  */
 export async function handOverPrimary(site: Site, out: (text: string) => void): Promise<0 | 1> {
   const facts = await lookAtSite(site);
@@ -309,8 +324,8 @@ export async function handOverPrimary(site: Site, out: (text: string) => void): 
 }
 
 /**
- * Runs on the former primary after a failed switchover: starts PostgreSQL again. The service `cfha sites watch` then opens PostgreSQL's
- * port to clients.
+ * Runs on the former primary after a failed switchover: starts PostgreSQL again. The service `cfha sites watch` then
+ * opens PostgreSQL's port to clients.
  */
 export async function resumeAsPrimary(site: Site): Promise<0> {
   await takeStep({ do: 'start server' }, site);

@@ -1,5 +1,5 @@
-// Copies WAL files into the archive of this site (archive_command: `cfha sites archive-wal %p %f`), with the same checks as
-// `cfha wal archive` in a region.
+// Copies WAL files into the archive of this site (archive_command: `cfha sites archive-wal %p %f`), with the same
+// checks as `cfha wal archive` in a region.
 // https://www.postgresql.org/docs/current/continuous-archiving.html
 import { accessSync, constants } from 'node:fs';
 import { hostname } from 'node:os';
@@ -19,7 +19,10 @@ import type { PairHost } from '../config/site.ts';
 
 type ArchiveOptions = Pick<PairHost, 'spec' | 'site'> & { readonly say: (line: LogLine) => void };
 
-/** Archives one WAL file. Returns the exit code for PostgreSQL: 0 allows PostgreSQL to remove the file, 1 makes PostgreSQL try again. */
+/**
+ * Archives one WAL file. Returns the exit code for PostgreSQL: 0 allows PostgreSQL to remove the file, 1 makes
+ * PostgreSQL try again.
+ */
 export function archiveWalFile(options: ArchiveOptions, [path, name]: readonly string[]): 0 | 1 {
   const { say } = options;
   const excuse = findReasonNotToArchive(options);
@@ -39,8 +42,8 @@ export function archiveWalFile(options: ArchiveOptions, [path, name]: readonly s
 const fail = (says: string): WalOutcome => ({ code: 1, says });
 
 /**
- * Returns a log line if this host skips archiving; otherwise undefined. A second site may have been set up without an archive. Such a site
- * reports success to PostgreSQL, because WAL would otherwise fill its disk after a failover.
+ * Returns a log line if this host skips archiving; otherwise undefined. A second site may have been set up without an
+ * archive. Such a site reports success to PostgreSQL, because WAL would otherwise fill its disk after a failover.
  */
 function findReasonNotToArchive({ spec: { first, archive }, site }: ArchiveOptions): LogLine | undefined {
   if (site === 'first') return undefined;

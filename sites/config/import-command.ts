@@ -1,5 +1,5 @@
-// `cfha sites import`: converts the configuration of Red Hat's `pgsql-*` failover scripts, which cfha replaces, and prints the result as a
-// global.yaml.
+// `cfha sites import`: converts the configuration of Red Hat's `pgsql-*` failover scripts, which cfha replaces, and
+// prints the result as a global.yaml.
 import { lookup } from 'node:dns/promises';
 import { formatImportedConfig, parseSysconfig, scriptLibraryFile } from './import-sysconfig.ts';
 import { exists, readText } from '../../lib/host/files/disk.ts';
@@ -18,8 +18,8 @@ async function lookUpAddress(host: string | undefined): Promise<string | undefin
 }
 
 /**
- * Returns the bindir, data directory and systemd service of an installed PostgreSQL version. Prefers a version that has a data directory,
- * then the newest version. Each value is `?` if no version is installed.
+ * Returns the bindir, data directory and systemd service of an installed PostgreSQL version. Prefers a version that has
+ * a data directory, then the newest version. Each value is `?` if no version is installed.
  */
 function findInstalledServer(): Pick<Packaging, 'programs' | 'data' | 'service'> {
   const installed = listSupportedPackagings().filter(({ programs }) => exists(`${programs}/postgres`));
@@ -30,7 +30,8 @@ function findInstalledServer(): Pick<Packaging, 'programs' | 'data' | 'service'>
 }
 
 /**
- * Prints a global.yaml to standard output, and the problems of the imported file to standard error. Returns 2 if that file cannot be read.
+ * Prints a global.yaml to standard output, and the problems of the imported file to standard error. Returns 2 if that
+ * file cannot be read.
  */
 export async function importCommand(file: string, { out, err }: Pick<Terminal, 'out' | 'err'>): Promise<number> {
   const read = readSmallFile(file);

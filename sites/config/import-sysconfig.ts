@@ -1,4 +1,5 @@
-// Translates /etc/sysconfig/pgsql-replication, the configuration of Red Hat's `pgsql-*` failover scripts, into a global.yaml.
+// Translates /etc/sysconfig/pgsql-replication, the configuration of Red Hat's `pgsql-*` failover scripts, into a
+// global.yaml.
 import { formatYaml } from '../../lib/config-file/yaml/writer.ts';
 import { revealHiddenCharacters } from '../../lib/host/files/saved-text.ts';
 import { redactSecrets } from '../../lib/host/log.ts';
@@ -23,12 +24,16 @@ export type Sysconfig = {
 };
 
 export const sysconfigFile = '/etc/sysconfig/pgsql-replication';
-/** The shell library that each of Red Hat's `pgsql-*` scripts loads. The library sets variables, and reads `sysconfigFile`. */
+/**
+ * The shell library that each of Red Hat's `pgsql-*` scripts loads. The library sets variables, and reads
+ * `sysconfigFile`.
+ */
 export const scriptLibraryFile = '/usr/libexec/pgsql-replication.sh';
 
 /**
- * Returns the values that Red Hat's `pgsql-*` scripts get from the sysconfig file `text` and from their `library`. $NAME is expanded to the
- * value that an earlier line has assigned. No shell runs, so a line of `text` that only a shell can evaluate is returned as a problem.
+ * Returns the values that Red Hat's `pgsql-*` scripts get from the sysconfig file `text` and from their `library`.
+ * $NAME is expanded to the value that an earlier line has assigned. No shell runs, so a line of `text` that only a
+ * shell can evaluate is returned as a problem.
  */
 export function parseSysconfig(text: string, library = ''): Sysconfig {
   const [before = '', after = ''] = library.split(/^.*(?:\.|source)\s+"?\/etc\/sysconfig\/pgsql-replication\b.*$/m);
@@ -45,13 +50,19 @@ export function parseSysconfig(text: string, library = ''): Sysconfig {
   return { values, problems };
 }
 
-/** Adds the variables that a script sets to `variables`, and returns them. Indented lines are skipped: they may belong to a function. */
+/**
+ * Adds the variables that a script sets to `variables`, and returns them. Indented lines are skipped: they may belong
+ * to a function.
+ */
 export function assignTopLevelVariables(script: string, variables = new Map<string, string>()): Map<string, string> {
   for (const line of script.split(/\r?\n/)) if (/^\w/.test(line)) assignVariable(line, variables);
   return variables;
 }
 
-/** Evaluates NAME=value. Returns the line's problem, if any. If the value cannot be evaluated, removes the variable from `variables`. */
+/**
+ * Evaluates NAME=value. Returns the line's problem, if any. If the value cannot be evaluated, removes the variable from
+ * `variables`.
+ */
 function assignVariable(line: string, variables: Map<string, string>): string | undefined {
   const [, name = '', text = ''] = /^\s*(?:export\s+|readonly\s+)?(\w+)=(.*)$/.exec(line) ?? [];
   const value = name === '' ? undefined : expandShellValue(text, variables);
@@ -68,7 +79,10 @@ function isSysconfigName(name: string): name is SysconfigName {
   return (sysconfigNames as readonly string[]).includes(name);
 }
 
-/** The values that global.yaml needs and /etc/sysconfig/pgsql-replication lacks. The import reads these values from this host. */
+/**
+ * The values that global.yaml needs and /etc/sysconfig/pgsql-replication lacks. The import reads these values from this
+ * host.
+ */
 export type HostValues = {
   readonly addresses: { readonly first: string | undefined; readonly second: string | undefined };
   readonly programs: string;
@@ -76,15 +90,18 @@ export type HostValues = {
   readonly service: string;
   readonly home: string;
   /**
-   * Whether the host loads iptables rules at boot. With Red Hat's `pgsql-*` scripts, those rules block PostgreSQL's port on the second
-   * site.
+   * Whether the host loads iptables rules at boot. With Red Hat's `pgsql-*` scripts, those rules block PostgreSQL's
+   * port on the second site.
    */
   readonly hasIptablesRules?: boolean;
 };
 
 const parseFailureCount = (text = '2'): number | '?' => (/^\s*\d+\s*$/.test(text) ? Number(text) : '?');
 
-/** Returns the text of a global.yaml. An unknown value is `?`, so that cfha refuses the file until an administrator corrects it. */
+/**
+ * Returns the text of a global.yaml. An unknown value is `?`, so that cfha refuses the file until an administrator
+ * corrects it.
+ */
 export function formatImportedConfig({ values }: Sysconfig, found: HostValues): string {
   const { WAL_ARCHIVE_WRITE: write, WAL_ARCHIVE_READ: read } = values;
   const site = (host: string | undefined, address: string | undefined) => ({

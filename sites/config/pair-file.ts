@@ -15,13 +15,19 @@ export function parsePairSpec(text: string): { spec: PairSpec } | { problems: re
   ]);
 }
 
-/** The keys that can contradict each other. `postgres.data` is optional, because a sites file may rely on the distribution's default. */
+/**
+ * The keys that can contradict each other. `postgres.data` is optional, because a sites file may rely on the
+ * distribution's default.
+ */
 type RelatedKeys = Omit<PairSpec, 'archive' | 'database' | 'postgres' | 'ssh'> & {
   archive?: { write: string } | undefined;
   postgres: { data?: string | undefined };
 };
 
-/** Returns a problem for each key of the YAML file whose value contradicts another key, such as one address for both sites. */
+/**
+ * Returns a problem for each key of the YAML file whose value contradicts another key, such as one address for both
+ * sites.
+ */
 export function findKeyConflicts({
   first,
   second,
@@ -71,7 +77,8 @@ function findFencingConflicts({ fencing, first, second }: PairSpec): readonly Pr
 }
 
 /**
- * Returns the problems of a pair in which a site is a region (a Pacemaker cluster): such a pair needs witnesses, and supports fewer keys.
+ * Returns the problems of a pair in which a site is a region (a Pacemaker cluster): such a pair needs witnesses, and
+ * supports fewer keys.
  */
 function findRegionConflicts(spec: PairSpec): readonly Problem[] {
   if (!hasRegion(spec)) return [];
@@ -104,7 +111,8 @@ function findRepeatedNodeValues(spec: PairSpec): readonly Problem[] {
 }
 
 /**
- * Reads the secret that signs the messages between sites and witnesses, from `witnesses.secret.file`. A relative path starts at `folder`.
+ * Reads the secret that signs the messages between sites and witnesses, from `witnesses.secret.file`. A relative path
+ * starts at `folder`.
  */
 export function readVoterSecret(
   { witnesses }: Pick<PairSpec, 'witnesses'>,

@@ -1,5 +1,5 @@
-// Finds cron jobs and boot scripts that still run Red Hat's `pgsql-*` failover scripts, which cfha replaces. Those scripts promote a site
-// without a vote of the witnesses.
+// Finds cron jobs and boot scripts that still run Red Hat's `pgsql-*` failover scripts, which cfha replaces. Those
+// scripts promote a site without a vote of the witnesses.
 import { listDirectory, realPath } from '../../lib/host/files/disk.ts';
 import { readSmallFile } from '../../lib/host/files/transfer.ts';
 import { jobsByScriptName } from '../paths.ts';
@@ -29,14 +29,18 @@ export function readCronAndBootFiles(root = ''): readonly Readonly<{ file: strin
   const inFolders = cronFolders.flatMap((folder) => listDirectory(root + folder).map((name) => `${folder}/${name}`));
   // cron ignores a name that ends with ~.
   const active = [...cronAndBootFiles, ...inFolders].filter((file) => !file.endsWith('~'));
-  // On Enterprise Linux, /etc/rc.local is a link to /etc/rc.d/rc.local. Links are resolved so that no file is reported twice.
+  // On Enterprise Linux, /etc/rc.local is a link to /etc/rc.d/rc.local. Links are resolved so that no file is reported
+  // twice.
   return [...new Set(active.map((file) => realPath(root + file)))].flatMap((file) => {
     const read = readSmallFile(file);
     return 'text' in read ? { file, lines: read.text.split('\n') } : [];
   });
 }
 
-/** Returns the lines in cron files and rc.local that call one of Red Hat's `pgsql-*` scripts, unless that script is a link to `cfha`. */
+/**
+ * Returns the lines in cron files and rc.local that call one of Red Hat's `pgsql-*` scripts, unless that script is a
+ * link to `cfha`.
+ */
 export function findReferenceScriptCalls(cfha: string, root = ''): readonly ScriptCall[] {
   return readCronAndBootFiles(root).flatMap(({ file, lines }) =>
     lines.flatMap((text, n) => {

@@ -1,4 +1,5 @@
-// Declares the keys of /etc/cfha/global.yaml, the configuration of a pair of sites. docs/sites/sites-by-hand.md describes them.
+// Declares the keys of /etc/cfha/global.yaml, the configuration of a pair of sites. docs/sites/sites-by-hand.md
+// describes them.
 import * as z from 'zod';
 import { declareSshKeys, userNameSchema } from '../../lib/config-file/ssh-values.ts';
 import { duration, megabytes } from '../../lib/config-file/unit-values.ts';

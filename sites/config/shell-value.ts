@@ -4,7 +4,10 @@
 const partPattern = /'([^']*)'|\\(.)|"((?:[^"`\\]|\\.)*)"|([\p{L}\p{M}\p{N}_./:@%+${},=#!*?^[\]-]+)/guy;
 const lineEndPattern = /^(?:[ \t]*;|[ \t]|$)[ \t]*(?:#.*)?$/;
 
-/** Returns a value without its quotes, with $NAME and ${NAME} replaced; undefined for an unknown variable or any other expansion. */
+/**
+ * Returns a value without its quotes, with $NAME and ${NAME} replaced; undefined for an unknown variable or any other
+ * expansion.
+ */
 export function expandShellValue(text: string, variables: ReadonlyMap<string, string>): string | undefined {
   if (!lineEndPattern.test(text.replaceAll(partPattern, ''))) return undefined;
   const parts = [...text.matchAll(partPattern)].flatMap(

@@ -1,4 +1,5 @@
-// The hosts of a site. A site is one server, or a region: several nodes under Pacemaker, whose address is the virtual IP.
+// The hosts of a site. A site is one server, or a region: several nodes under Pacemaker, whose address is the virtual
+// IP.
 import type { PairSpec } from './schema.ts';
 import { siteNames } from './site-name.ts';
 

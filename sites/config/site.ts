@@ -25,7 +25,9 @@ export type Site = {
   readonly lock?: string;
 };
 
-/** The configuration as read on one host of the pair. `site` is undefined on a host that is no site, such as a witness. */
+/**
+ * The configuration as read on one host of the pair. `site` is undefined on a host that is no site, such as a witness.
+ */
 export type PairHost = {
   readonly spec: PairSpec;
   readonly secret: string | undefined;
@@ -33,8 +35,9 @@ export type PairHost = {
 };
 
 /**
- * Reads global.yaml, and finds which site this host is: first by the host's addresses, then by its name. Reads `witnesses.secret.file` only
- * if `readsSecret` is true, because the service user, who archives WAL, is not allowed to read the secret.
+ * Reads global.yaml, and finds which site this host is: first by the host's addresses, then by its name. Reads
+ * `witnesses.secret.file` only if `readsSecret` is true, because the service user, who archives WAL, is not allowed to
+ * read the secret.
  */
 export function readHostConfig(
   file: string,

@@ -13,16 +13,19 @@ export function buildTlsConninfo({ database: { ca } }: PairSpec): Conninfo {
   return ca === undefined ? {} : { sslmode: 'verify-full', sslrootcert: ca };
 }
 
-/** Reads the certificate file of a CA as the service user. Returns the text; undefined if the file contains no certificate. */
+/**
+ * Reads the certificate file of a CA as the service user. Returns the text; undefined if the file contains no
+ * certificate.
+ */
 export function readCaCertificate(file: string, user: User): string | undefined {
   const text = asServiceUser(user, () => readTextIfSmall(file, limits.credentialFile.max));
   return hasCertificate(text ?? '') ? text : undefined;
 }
 
 /**
- * Returns the TLS options for the health check of the other site. In a pair without witnesses, the check accepts any certificate. Without
- * witnesses, failed checks are enough to promote the second site. Rejecting an expired certificate would thus cause a promotion while the
- * first site is still the primary.
+ * Returns the TLS options for the health check of the other site. In a pair without witnesses, the check accepts any
+ * certificate. Without witnesses, failed checks are enough to promote the second site. Rejecting an expired certificate
+ * would thus cause a promotion while the first site is still the primary.
  */
 export function selectHealthCheckTls(
   { database: { ca }, witnesses }: PairSpec,

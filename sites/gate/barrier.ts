@@ -66,7 +66,9 @@ export async function raiseBarrier(site: Site): Promise<void> {
     site.log(['WARNING', `The gate is closed: the lease has ended, because ${explainEndOfLease()}`]);
 }
 
-/** Only the guard may call this. Any other process could be held up before the call, until after the end of its lease. */
+/**
+ * Only the guard may call this. Any other process could be held up before the call, until after the end of its lease.
+ */
 export const liftBarrier = (site: Site): Promise<void> => setBarrier(site, false);
 
 export async function removeBarrier(exec: Exec): Promise<void> {

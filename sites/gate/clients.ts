@@ -5,7 +5,10 @@ import { listHostAddresses } from '../config/site-hosts.ts';
 import { getOtherSiteSpec, listPeerNodes, type Site } from '../config/site.ts';
 import { runProgram } from '../site/programs.ts';
 
-/** Returns the gate's port, and the addresses that the gate always admits for replication and checks: all other hosts of both sites. */
+/**
+ * Returns the gate's port, and the addresses that the gate always admits for replication and checks: all other hosts of
+ * both sites.
+ */
 export function buildGateRules(site: Pick<Site, 'spec' | 'site'>): GateRules {
   const peers = listPeerNodes(site).map(({ address }) => address);
   return { port: site.spec.postgres.port, always: [...listHostAddresses(getOtherSiteSpec(site)), ...peers] };
@@ -16,7 +19,10 @@ export async function resetClientConnections(site: Site, timeoutMs = 5000): Prom
   await site.exec({ argv: endConnectionsArgv(buildGateRules(site)), timeoutMs });
 }
 
-/** Terminates the backends that still have a client: some kernels cannot reset a connection. Needs no session, which a full server denies. */
+/**
+ * Terminates the backends that still have a client: some kernels cannot reset a connection. Needs no session, which a
+ * full server denies.
+ */
 export async function terminateClientBackends(site: Site): Promise<void> {
   const server = { ...site.spec.postgres, uid: site.user.uid };
   const listing = await runProgram(site, listConnectionsArgv(buildGateRules(site)), 5);

@@ -1,5 +1,5 @@
-// Opens, closes and restores the gate, which is the nftables table that admits clients to PostgreSQL's port. The gate's record has the
-// state that is wanted; the table and the barrier each enforce it.
+// Opens, closes and restores the gate, which is the nftables table that admits clients to PostgreSQL's port. The gate's
+// record has the state that is wanted; the table and the barrier each enforce it.
 import { monotonicMs } from '../../lib/host/clock.ts';
 import { takeFileLock, waitForFileLock } from '../../lib/host/files/file-lock.ts';
 import { OperationalError, type Exec } from '../../lib/host/processes/exec.ts';
@@ -39,8 +39,9 @@ async function replaceTable(site: TableSite, opening = ''): Promise<void> {
 }
 
 /**
- * Lets the table admit clients until a deadline, and creates it if it was flushed. The kernel's timeout starts only when nft runs, so a slow
- * call is repeated with a timeout that allows for the delay. Returns false, with a closed table, if no time is left.
+ * Lets the table admit clients until a deadline, and creates it if it was flushed. The kernel's timeout starts only
+ * when nft runs, so a slow call is repeated with a timeout that allows for the delay. Returns false, with a closed
+ * table, if no time is left.
  */
 export async function openTable(site: TableSite, readUntilMs: () => number, now = monotonicMs): Promise<boolean> {
   for (let delayMs = 0; ;) {
@@ -59,7 +60,10 @@ export async function openTable(site: TableSite, readUntilMs: () => number, now 
   return false;
 }
 
-/** A failure of the barrier stops no step, because the table still works. `cfha sites status` reports a guard that does not work. */
+/**
+ * A failure of the barrier stops no step, because the table still works. `cfha sites status` reports a guard that does
+ * not work.
+ */
 async function logBarrierFailure(site: Site, change: Promise<unknown>): Promise<void> {
   try {
     await change;
@@ -70,8 +74,9 @@ async function logBarrierFailure(site: Site, change: Promise<unknown>): Promise<
 }
 
 /**
- * Creates the gate open and without a time limit, so that no client is cut off. `cfha sites migrate` needs this on a running primary. The
- * time limit is set when this site first renews its lease. The caller must ensure that nothing can promote the other site until then.
+ * Creates the gate open and without a time limit, so that no client is cut off. `cfha sites migrate` needs this on a
+ * running primary. The time limit is set when this site first renews its lease. The caller must ensure that nothing can
+ * promote the other site until then.
  */
 export async function createOpenGate(site: Site): Promise<void> {
   await openTable(site, () => Infinity);
@@ -115,7 +120,10 @@ export async function extendOpenGate(site: Site, readGrantedMs: () => number): P
   }
 }
 
-/** Opens PostgreSQL's port to clients until `untilMs` (monotonic clock, ms). Returns false if that time has come before the port is open. */
+/**
+ * Opens PostgreSQL's port to clients until `untilMs` (monotonic clock, ms). Returns false if that time has come before
+ * the port is open.
+ */
 export async function openGate(site: Site, untilMs = Infinity): Promise<boolean> {
   const wasOpen = isRecordedOpen();
   if (!(await (wasOpen ? prolongTable(site, untilMs) : openTable(site, () => untilMs)))) {
@@ -143,7 +151,10 @@ async function waitForLifting(site: Site, untilMs: number): Promise<void> {
     site.log(['WARNING', 'Clients wait until the service cfha-global-guard has lifted the barrier']);
 }
 
-/** Makes the table and the barrier agree with the gate's record, as after a reboot or a reload of the firewall. Returns the gate's state. */
+/**
+ * Makes the table and the barrier agree with the gate's record, as after a reboot or a reload of the firewall. Returns
+ * the gate's state.
+ */
 export async function restoreGate(site: Site): Promise<GateState> {
   const found = await readGateState(site.exec, site.spec.postgres.port);
   if (isRecordedOpen()) {

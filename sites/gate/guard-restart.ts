@@ -1,4 +1,5 @@
-// Lets systemd restart the guard without an outage, also together with the watch. Any other end of the guard raises the barrier.
+// Lets systemd restart the guard without an outage, also together with the watch. Any other end of the guard raises the
+// barrier.
 import { setTimeout as sleep } from 'node:timers/promises';
 import { monotonicMs } from '../../lib/host/clock.ts';
 import { listJobsArgv, parseUnitJobs } from '../../lib/host/processes/systemd.ts';
@@ -32,8 +33,8 @@ export const buildRestartSigns = (site: Site, isLeased: () => boolean): RestartS
 });
 
 /**
- * For a guard that has received the signal to stop: returns whether systemd starts it again at once. Before a restart, waits for a renewal by a watch that
- * is not restarting itself. So one of the two services always renews the lease.
+ * For a guard that has received the signal to stop: returns whether systemd starts it again at once. Before a restart,
+ * waits for a renewal by a watch that is not restarting itself. So one of the two services always renews the lease.
  */
 export async function awaitSafeRestart(signs: RestartSigns): Promise<boolean> {
   const beganMs = signs.nowMs();

@@ -1,5 +1,5 @@
-// Starts and removes the guard's systemd unit. The unit is in /run, and the watch and the jobs write it. So a pair that an earlier
-// release has installed gets a guard too.
+// Starts and removes the guard's systemd unit. The unit is in /run, and the watch and the jobs write it. So a pair that
+// an earlier release has installed gets a guard too.
 import { monotonicMs } from '../../lib/host/clock.ts';
 import { deleteFile, exists, readText } from '../../lib/host/files/disk.ts';
 import { buildBlockingRule, changeRuleArgv } from '../../lib/host/network/routing-rules.ts';
@@ -20,14 +20,20 @@ const dropInFile = `${unitFile}.d/stop.conf`;
 /** Has the time of the guard's last successful round (monotonic clock, ms). */
 const roundFile = '/run/cfha-global/guard';
 
-/** Exists from before a planned restart until the former guard has ended. The table and the watch enforce the lease meanwhile. */
+/**
+ * Exists from before a planned restart until the former guard has ended. The table and the watch enforce the lease
+ * meanwhile.
+ */
 const restartFile = '/run/cfha-global/guard-restart';
 const unlessRestarting = ['-/bin/sh', '-c', 'test -e "$0" || exec "$@"', restartFile] as const;
 
 export const announceGuardRestart = (): void => writePublicFile(restartFile, '');
 export const forgetGuardRestart = (): void => deleteFile(restartFile);
 
-/** systemd creates this file when it raises the barrier for a guard that has ended. A guard that was killed cannot log that. */
+/**
+ * systemd creates this file when it raises the barrier for a guard that has ended. A guard that was killed cannot log
+ * that.
+ */
 const endFile = '/run/cfha-global/guard-ended';
 
 /** Returns true once after each time that systemd has raised the barrier. */
@@ -81,7 +87,10 @@ function formatGuardUnit(site: Omit<Site, 'log'>): string {
   });
 }
 
-/** Once this process has seen its own unit, any other text comes from a later installation, which is about to restart this process. */
+/**
+ * Once this process has seen its own unit, any other text comes from a later installation, which is about to restart
+ * this process.
+ */
 let hasSeenOwnUnit = false;
 
 /** Starts the guard, unless one works with this build and this file. Does not wait for its first round. */
@@ -100,8 +109,8 @@ export async function restartGuard(site: Omit<Site, 'log'>, options: readonly st
 }
 
 /**
- * Replaces the guard while the former watch still runs. The watch of 1.1.0 would restore its own unit, whose restart raises the barrier. So
- * that unit only gets a drop-in, until the new watch replaces both.
+ * Replaces the guard while the former watch still runs. The watch of 1.1.0 would restore its own unit, whose restart
+ * raises the barrier. So that unit only gets a drop-in, until the new watch replaces both.
  */
 export async function restartGuardBesideWatch(site: Omit<Site, 'log'>): Promise<void> {
   if (readText(unitFile)?.includes(restartFile) !== false) return restartGuard(site);
@@ -116,7 +125,10 @@ async function reloadAndRestart(site: Omit<Site, 'log'>, options: readonly strin
   await runProgram(site, ['systemctl', 'restart', ...options, guardUnitName], 20);
 }
 
-/** systemd must forget the unit's `ExecStopPost` before the stop, or it would raise the barrier against the clients of a healthy primary. */
+/**
+ * systemd must forget the unit's `ExecStopPost` before the stop, or it would raise the barrier against the clients of a
+ * healthy primary.
+ */
 export async function removeGuardAndBarrier(exec: Exec, remove = deleteFile): Promise<void> {
   remove(unitFile);
   remove(dropInFile);

@@ -1,5 +1,5 @@
-// `cfha sites guard`: the service that keeps the barrier raised unless the gate's record shows a running lease. The guard waits for no
-// lock, no server and no other host. So nothing that holds up the watch holds up the guard.
+// `cfha sites guard`: the service that keeps the barrier raised unless the gate's record shows a running lease. The
+// guard waits for no lock, no server and no other host. So nothing that holds up the watch holds up the guard.
 import { setTimeout as sleep } from 'node:timers/promises';
 import { monotonicMs } from '../../lib/host/clock.ts';
 import { OperationalError } from '../../lib/host/processes/exec.ts';
@@ -53,7 +53,10 @@ async function sleepWhile(holds: () => boolean, longestMs: number): Promise<void
   while (holds() && monotonicMs() < endMs) await sleep(pollMs);
 }
 
-/** Returns the cause of a failure. A lifting is not logged, because a disk that hangs would then hold up the next raising. */
+/**
+ * Returns the cause of a failure. A lifting is not logged, because a disk that hangs would then hold up the next
+ * raising.
+ */
 async function enforceRecord(site: Site, open: boolean, mayHaveClients: boolean): Promise<string | undefined> {
   try {
     await (open ? liftBarrier(site) : raiseBarrier(site));

@@ -1,5 +1,5 @@
-// Opens PostgreSQL's port in the host's own firewall (`gate.firewall` in global.yaml). If that firewall blocks the port, clients cannot
-// connect even while cfha's own packet filter, the gate, admits them.
+// Opens PostgreSQL's port in the host's own firewall (`gate.firewall` in global.yaml). If that firewall blocks the
+// port, clients cannot connect even while cfha's own packet filter, the gate, admits them.
 import type { Exec } from '../../lib/host/processes/exec.ts';
 import { buildPortOpening } from '../../lib/host/network/firewall-openers.ts';
 import type { LogLine } from '../rules/facts.ts';
@@ -8,7 +8,10 @@ import type { PairSpec } from '../config/schema.ts';
 /** The time limit for one call of iptables or firewall-cmd. */
 const timeoutMs = 20_000;
 
-/** Opens PostgreSQL's port in the host's firewall. Returns a log line about the change or its failure; undefined if the port was open. */
+/**
+ * Opens PostgreSQL's port in the host's firewall. Returns a log line about the change or its failure; undefined if the
+ * port was open.
+ */
 export async function openFirewallPort(
   { gate: { firewall }, postgres: { port } }: PairSpec,
   exec: Exec,

@@ -4,7 +4,9 @@ import { isMissing, readText } from '../../lib/host/files/disk.ts';
 import { configFile } from '../config/site-name.ts';
 import { gateRecordFile, isGateOpen } from './record.ts';
 
-/** Whether this host’s gate is open. Returns true on a host that belongs to no pair, because such a host has no gate. */
+/**
+ * Whether this host’s gate is open. Returns true on a host that belongs to no pair, because such a host has no gate.
+ */
 export function isOwnGateOpen(): boolean {
   return isMissing(configFile) || isGateOpen(readText(gateRecordFile), monotonicMs());
 }

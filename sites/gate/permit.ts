@@ -1,4 +1,5 @@
-// The permit with which the guard extends a running lease. The watch gives it while the local database answers as the primary.
+// The permit with which the guard extends a running lease. The watch gives it while the local database answers as the
+// primary.
 import { monotonicMs } from '../../lib/host/clock.ts';
 import { readText } from '../../lib/host/files/disk.ts';
 import { parseJson } from '../../lib/json.ts';

@@ -4,7 +4,10 @@ import { limits } from '../../lib/limits.ts';
 
 export type ConnectionLimits = {
   readonly total: number;
-  /** The maximum number of connections from one address: `ofPair` if the address belongs to a site, `ofOther` for any other address. */
+  /**
+   * The maximum number of connections from one address: `ofPair` if the address belongs to a site, `ofOther` for any
+   * other address.
+   */
   readonly ofPair: number;
   readonly ofOther: number;
   /** Time after which a connection is closed, in ms. */
@@ -26,8 +29,8 @@ type OpenConnection = {
 };
 
 /**
- * Calls `handle` for each accepted connection. `handle` must call `busy` after receiving a request, so that the connection is not closed to
- * make room for a new connection. `pair`: the addresses of the sites.
+ * Calls `handle` for each accepted connection. `handle` must call `busy` after receiving a request, so that the
+ * connection is not closed to make room for a new connection. `pair`: the addresses of the sites.
  */
 export function limitConnections(
   server: Server,
@@ -53,8 +56,8 @@ export function limitConnections(
 }
 
 /**
- * Returns the idle connection that must be closed before a new connection is accepted. Returns `none idle` if the new connection must be
- * refused, and undefined if no limit is reached.
+ * Returns the idle connection that must be closed before a new connection is accepted. Returns `none idle` if the new
+ * connection must be refused, and undefined if no limit is reached.
  */
 function selectConnectionToClose(
   open: readonly OpenConnection[],

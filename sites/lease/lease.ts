@@ -1,6 +1,6 @@
-// Acquires, renews and releases this site's lease: the time-limited right to accept clients. Each acquisition starts a new epoch, a
-// numbered turn as the primary. Each site and each witness runs a voter, which grants or refuses the lease. A request goes to all voters in
-// parallel.
+// Acquires, renews and releases this site's lease: the time-limited right to accept clients. Each acquisition starts a
+// new epoch, a numbered turn as the primary. Each site and each witness runs a voter, which grants or refuses the
+// lease. A request goes to all voters in parallel.
 import { randomBytes } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { monotonicMs } from '../../lib/host/clock.ts';
@@ -26,7 +26,10 @@ import {
 
 type LeaseOperation = Pick<LeaseRequest, 'operation' | 'epoch'> & Partial<Pick<LeaseRequest, 'attempt' | 'site'>>;
 
-/** Returns the answers as soon as `enough` returns true for them, or when all have arrived. An answer that has not arrived is undefined. */
+/**
+ * Returns the answers as soon as `enough` returns true for them, or when all have arrived. An answer that has not
+ * arrived is undefined.
+ */
 export function waitForEnoughAnswers<T>(
   requests: readonly Promise<T>[],
   enough: (answers: readonly (T | undefined)[]) => boolean,
@@ -44,8 +47,8 @@ export function waitForEnoughAnswers<T>(
 }
 
 /**
- * Groups the answers, which must have this order: this host's voter, the other site's voters, the witnesses, this region's other nodes.
- * `others` and `witnesses` are the sizes of the two middle groups.
+ * Groups the answers, which must have this order: this host's voter, the other site's voters, the witnesses, this
+ * region's other nodes. `others` and `witnesses` are the sizes of the two middle groups.
  */
 function groupByVoter(
   [own, ...answers]: readonly (VoterAnswer | undefined)[],
@@ -58,7 +61,9 @@ function groupByVoter(
   };
 }
 
-/** The last logged problem of each voter, by host. The same problem is logged again only after the voter has answered. */
+/**
+ * The last logged problem of each voter, by host. The same problem is logged again only after the voter has answered.
+ */
 const loggedProblems = new Map<string, string>();
 
 async function askVoterAndLogProblem(
@@ -82,8 +87,8 @@ async function askVoterAndLogProblem(
 }
 
 /**
- * Sends a request to all voters. Stops waiting when `enough` returns true for the votes so far. Returns undefined if the pair has no
- * witnesses.
+ * Sends a request to all voters. Stops waiting when `enough` returns true for the votes so far. Returns undefined if
+ * the pair has no witnesses.
  */
 async function askVoters(
   site: Site,
@@ -96,8 +101,8 @@ async function askVoters(
   const request: LeaseRequest = { site: site.site, leaseMs, attempt: '', ...operation };
   const ask = (host: string) => askVoterAndLogProblem(site, { host, port: witnesses.port }, request);
   const others = listHostAddresses(getOtherSiteSpec(site));
-  // The votes of this region's other nodes do not count. Those voters only record the epoch. So a node that Pacemaker promotes later within
-  // the region can continue in the same epoch.
+  // The votes of this region's other nodes do not count. Those voters only record the epoch. So a node that Pacemaker
+  // promotes later within the region can continue in the same epoch.
   const peers = operation.operation === 'renew' ? listPeerNodes(site).map(({ address }) => address) : [];
   const hosts = [findOwnHost(site).address, ...others, ...witnesses.hosts, ...peers];
   const group = (answers: readonly (VoterAnswer | undefined)[]) =>
@@ -105,7 +110,10 @@ async function askVoters(
   return group(await waitForEnoughAnswers(hosts.map(ask), (answers) => enough(convertAnswersToVotes(group(answers)))));
 }
 
-/** Asks all voters which site they last granted the lease, and changes nothing. Returns undefined if the pair has no witnesses. */
+/**
+ * Asks all voters which site they last granted the lease, and changes nothing. Returns undefined if the pair has no
+ * witnesses.
+ */
 export async function fetchVoterReports(site: Site): Promise<VoterReports | undefined> {
   const answers = await askVoters(site, { operation: 'read', epoch: 0 });
   return answers && { ...answers, lying: selectLyingWitnessLimit(site) };
@@ -115,7 +123,10 @@ function selectLyingWitnessLimit({ spec: { witnesses } }: Site): LyingWitnessLim
   return witnesses?.lying ?? getDefaultLyingWitnessLimit(witnesses?.hosts.length ?? 0);
 }
 
-/** Renews the lease. Returns the time until which this site may accept clients (monotonic clock, ms); undefined if the voters refuse. */
+/**
+ * Renews the lease. Returns the time until which this site may accept clients (monotonic clock, ms); undefined if the
+ * voters refuse.
+ */
 export async function renewLease(site: Site, epoch: number): Promise<number | undefined> {
   const askedMs = monotonicMs();
   const answers = await askVoters(site, { operation: 'renew', epoch }, isRenewalGranted);
@@ -124,8 +135,8 @@ export async function renewLease(site: Site, epoch: number): Promise<number | un
 }
 
 /**
- * Requests a new epoch (a turn as the primary) for this site. Returns whether enough voters have granted the epoch. If too few voters have
- * granted the epoch, cancels their grants.
+ * Requests a new epoch (a turn as the primary) for this site. Returns whether enough voters have granted the epoch. If
+ * too few voters have granted the epoch, cancels their grants.
  */
 export async function acquireLease(site: Site, epoch: number): Promise<boolean> {
   const attempt = randomBytes(8).toString('hex');
@@ -133,7 +144,8 @@ export async function acquireLease(site: Site, epoch: number): Promise<boolean> 
   const answers = await askVoters(site, { operation: 'acquire', epoch, attempt }, enough);
   if (answers === undefined || enough(convertAnswersToVotes(answers))) return true;
   const cancellations = await askVoters(site, { operation: 'cancel', epoch, attempt });
-  // The next look would continue with an epoch that this site's voter still reports. So no cancellation may reach that voter afterwards.
+  // The next look would continue with an epoch that this site's voter still reports. So no cancellation may reach that
+  // voter afterwards.
   if (cancellations?.own === undefined) await sleep(calculateRequestLifetimeMs(calculateLeaseMs(site.spec.failover)));
   return false;
 }
@@ -150,18 +162,18 @@ export async function probeFromWitnesses(site: Site, probed = site.site): Promis
 }
 
 /**
- * Releases the lease of a site that has closed its port to clients. The other site can then become the primary without waiting for the
- * lease to expire.
+ * Releases the lease of a site that has closed its port to clients. The other site can then become the primary without
+ * waiting for the lease to expire.
  */
 export async function releaseLease(site: Site, epoch: number): Promise<void> {
   const askedMs = monotonicMs();
   const answers = await askVoters(site, { operation: 'release', epoch });
   if (answers === undefined) return;
-  // If the other site is a region, `answers.other` combines the answers of its nodes, and exists as soon as one node has answered. Only
-  // `granted` proves that all its nodes have answered.
+  // If the other site is a region, `answers.other` combines the answers of its nodes, and exists as soon as one node
+  // has answered. Only `granted` proves that all its nodes have answered.
   const hasOtherAnswered = isRegion(getOtherSiteSpec(site)) ? answers.other?.granted : answers.other;
   if ([answers.own, hasOtherAnswered, ...answers.witnesses].every(Boolean)) return;
-  // A voter that has not answered might still process the release, and thus end a lease that this site has renewed in the meantime. So this
-  // site waits until the release request is too old for any voter to accept.
+  // A voter that has not answered might still process the release, and thus end a lease that this site has renewed in
+  // the meantime. So this site waits until the release request is too old for any voter to accept.
   await sleep(askedMs + calculateRequestLifetimeMs(calculateLeaseMs(site.spec.failover)) - monotonicMs());
 }

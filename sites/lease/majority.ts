@@ -1,10 +1,11 @@
-// Decides which voters must agree before a site renews its lease, and before a site acquires a new epoch. The lease is the time-limited
-// right to accept clients. An epoch is one site's numbered turn as the primary. Each site and each witness runs a voter.
-// A renewal needs the vote of the other site's voter, or the votes of a majority of the witnesses.
-// A new epoch needs the votes of the site's own voter and of a majority of the witnesses. With `witnesses.lying: 1` (one witness may give
-// false answers), a new epoch needs one more witness.
-// So one site's renewal and the other site's new epoch have at least one honest voter in common. That voter refuses the new epoch until the
-// renewed lease expires.
+// Decides which voters must agree before a site renews its lease, and before a site acquires a new epoch. The lease is
+// the time-limited right to accept clients. An epoch is one site's numbered turn as the primary. Each site and each
+// witness runs a voter. A renewal needs the vote of the other site's voter, or the votes of a majority of the
+// witnesses.
+// A new epoch needs the votes of the site's own voter and of a majority of the witnesses. With `witnesses.lying: 1`
+// (one witness may give false answers), a new epoch needs one more witness.
+// So one site's renewal and the other site's new epoch have at least one honest voter in common. That voter refuses the
+// new epoch until the renewed lease expires.
 // In a region each node has a voter, and "own voter" means that of the requesting node.
 // A region votes for the other site's renewal only if all its nodes do.
 import type { SiteName } from '../config/site-name.ts';
@@ -36,9 +37,10 @@ export function isRenewalGranted({ other, witnesses }: Votes): boolean {
 }
 
 /**
- * Returns the answer of a site, from the answers of its hosts' voters; undefined if none has answered. The site grants a request only if
- * all its voters do. The reason: a node of a region needs only its own voter and the witnesses to take over. So each node's voter must have
- * recorded the other site's lease. The other fields come from the voter with the latest epoch.
+ * Returns the answer of a site, from the answers of its hosts' voters; undefined if none has answered. The site grants
+ * a request only if all its voters do. The reason: a node of a region needs only its own voter and the witnesses to
+ * take over. So each node's voter must have recorded the other site's lease. The other fields come from the voter with
+ * the latest epoch.
  */
 export function combineSiteAnswers(answers: readonly (VoterAnswer | undefined)[]): VoterAnswer | undefined {
   const [latest] = answers.filter((answer) => answer !== undefined).toSorted((a, b) => b.epoch - a.epoch);
@@ -49,13 +51,17 @@ export function isAcquisitionGranted({ own, witnesses }: Votes, lying: LyingWitn
   return own && countTrue(witnesses) >= countWitnessesNeeded(witnesses.length, lying);
 }
 
-/** Returns how many witnesses must grant a new epoch: a majority, and one more if a witness may give false answers (`lying: 1`). */
+/**
+ * Returns how many witnesses must grant a new epoch: a majority, and one more if a witness may give false answers
+ * (`lying: 1`).
+ */
 export function countWitnessesNeeded(total: number, lying: LyingWitnessLimit): number {
   return Math.min(total, Math.floor(total / 2) + 1 + lying);
 }
 
 /**
- * Returns the default of `witnesses.lying`, the number of tolerated witnesses with false answers: 1 with five or more witnesses, else 0.
+ * Returns the default of `witnesses.lying`, the number of tolerated witnesses with false answers: 1 with five or more
+ * witnesses, else 0.
  */
 export function getDefaultLyingWitnessLimit(total: number): LyingWitnessLimit {
   return total >= 5 ? 1 : 0;
@@ -70,8 +76,9 @@ export function hasEnoughWitnessAnswers({ witnesses, lying }: VoterReports): boo
 const maxEpochGap = 1000;
 
 /**
- * Returns the highest epoch that is known to have existed. A report far above this epoch is ignored as false. An epoch has existed if this
- * site was primary or streaming standby in it. The same is true if a majority of the witnesses reports that epoch or a later one.
+ * Returns the highest epoch that is known to have existed. A report far above this epoch is ignored as false. An epoch
+ * has existed if this site was primary or streaming standby in it. The same is true if a majority of the witnesses
+ * reports that epoch or a later one.
  */
 function findConfirmedEpoch(
   { witnesses }: Pick<VoterReports, 'witnesses'>,
@@ -90,7 +97,10 @@ export function removeImplausibleReports(reports: VoterReports, state: Facts['st
   return { own: plausible(own), other: plausible(other), witnesses: witnesses.map(plausible), lying };
 }
 
-/** Returns the number of the next epoch: one more than the highest plausible epoch that a voter or this site has recorded. */
+/**
+ * Returns the number of the next epoch: one more than the highest plausible epoch that a voter or this site has
+ * recorded.
+ */
 export function calculateNextEpoch({ reports, state }: Pick<Facts, 'reports' | 'state'>): number {
   if (reports === undefined) return 1 + Math.max(state.epoch, state.requested);
   const { own, other, witnesses } = removeImplausibleReports(reports, state);
@@ -120,7 +130,8 @@ export function isEpochGranted({ own, witnesses, lying }: VoterReports, site: Si
 }
 
 /**
- * Whether the other site is the primary now: a majority of the witnesses reports that the other site holds and has renewed a later epoch.
+ * Whether the other site is the primary now: a majority of the witnesses reports that the other site holds and has
+ * renewed a later epoch.
  */
 export function isEpochSuperseded({ witnesses }: VoterReports, site: SiteName, epoch: number): boolean {
   const later = witnesses.filter(
@@ -129,15 +140,18 @@ export function isEpochSuperseded({ witnesses }: VoterReports, site: SiteName, e
   return isMajority(later.length, witnesses.length);
 }
 
-/** Whether a majority of the witnesses has granted `site` an epoch above `after`. The witnesses may report different epochs. */
+/**
+ * Whether a majority of the witnesses has granted `site` an epoch above `after`. The witnesses may report different
+ * epochs.
+ */
 export function isHolderByMajority({ witnesses }: VoterReports, site: SiteName, after = 0): boolean {
   const granted = witnesses.filter((report) => report?.holder === site && report.epoch > after);
   return isMajority(granted.length, witnesses.length);
 }
 
 /**
- * Returns the last epoch whose lease `site` has renewed, according to its own voter or a majority of the witnesses; 0 if there is none. A
- * renewal proves that the epoch was granted and can no longer be cancelled.
+ * Returns the last epoch whose lease `site` has renewed, according to its own voter or a majority of the witnesses; 0
+ * if there is none. A renewal proves that the epoch was granted and can no longer be cancelled.
  */
 export function findRenewedEpoch({ own, witnesses }: VoterReports, site: SiteName): number {
   const renewed = (report: VoterReport | undefined): number =>
@@ -158,8 +172,8 @@ export function isRenewalBlocked({ other, witnesses }: VoterReports, site: SiteN
 }
 
 /**
- * Whether the voters that answer would grant this site a new epoch, but no renewal of `epoch`. Unlike `isRenewalBlocked`, this does not
- * count on a silent voter, whose host may be lost for good.
+ * Whether the voters that answer would grant this site a new epoch, but no renewal of `epoch`. Unlike
+ * `isRenewalBlocked`, this does not count on a silent voter, whose host may be lost for good.
  */
 export function isRenewalRefused(reports: VoterReports, site: SiteName, epoch: number): boolean {
   const allows = (report: VoterReport | undefined): boolean =>
@@ -169,8 +183,8 @@ export function isRenewalRefused(reports: VoterReports, site: SiteName, epoch: n
 }
 
 /**
- * Whether the lease of `holder` is still valid, according to the opposite site's voter or a majority of the witnesses. `reporter`: the site
- * that has collected the reports.
+ * Whether the lease of `holder` is still valid, according to the opposite site's voter or a majority of the witnesses.
+ * `reporter`: the site that has collected the reports.
  */
 export function isLeaseRunning(reports: VoterReports, holder: SiteName, reporter: SiteName): boolean {
   const runs = (report: VoterReport | undefined): boolean => report?.holder === holder && report.waitMs > 0;
@@ -179,8 +193,8 @@ export function isLeaseRunning(reports: VoterReports, holder: SiteName, reporter
 }
 
 /**
- * Returns the last epoch and its primary site (`holder`), as a majority of the witnesses reports them; undefined if there is no such
- * majority.
+ * Returns the last epoch and its primary site (`holder`), as a majority of the witnesses reports them; undefined if
+ * there is no such majority.
  */
 export function findAgreedEpoch({
   witnesses,
@@ -196,41 +210,47 @@ export function findAgreedEpoch({
 }
 
 /**
- * Returns the duration of a lease, in ms. During this time the voters grant no epoch to the other site. The holder uses only three quarters
- * of the duration (`calculateHolderLeaseMs`), because the holder's clock may run slower than the voters' clocks.
+ * Returns the duration of a lease, in ms. During this time the voters grant no epoch to the other site. The holder uses
+ * only three quarters of the duration (`calculateHolderLeaseMs`), because the holder's clock may run slower than the
+ * voters' clocks.
  */
 export function calculateLeaseMs({ interval, failures }: { interval: number; failures: number }): number {
   return Math.min(30_000, Math.max(3000, interval * failures * 1000));
 }
 
 /**
- * Returns how long a site waits for a voter's answer, in ms. A request takes three round trips: the connection, the nonce and the vote.
+ * Returns how long a site waits for a voter's answer, in ms. A request takes three round trips: the connection, the
+ * nonce and the vote.
  */
 export function calculateRequestTimeoutMs(leaseMs: number): number {
   return Math.min(1500, leaseMs / 3);
 }
 
-/** Returns for how long a voter accepts the request that follows its nonce, in ms. Voters of all releases agree on this time. */
+/**
+ * Returns for how long a voter accepts the request that follows its nonce, in ms. Voters of all releases agree on this
+ * time.
+ */
 export const calculateNonceLifetimeMs = (leaseMs: number): number => Math.min(1000, leaseMs / 6);
 
 /**
- * Whether a request arrives so late that the voter must refuse it. `sinceMs`: time since the voter sent its nonce. A delayed `release`
- * request could otherwise end a lease that the site has renewed meanwhile.
+ * Whether a request arrives so late that the voter must refuse it. `sinceMs`: time since the voter sent its nonce. A
+ * delayed `release` request could otherwise end a lease that the site has renewed meanwhile.
  */
 export function isStaleRequest(sinceMs: number, leaseMs: number): boolean {
   return sinceMs > calculateNonceLifetimeMs(leaseMs);
 }
 
 /**
- * Returns the maximum time from when a site starts a request until a voter accepts it, in ms. The time has a margin of 20 %.
+ * Returns the maximum time from when a site starts a request until a voter accepts it, in ms. The time has a margin of
+ * 20 %.
  */
 export function calculateRequestLifetimeMs(leaseMs: number): number {
   return (calculateRequestTimeoutMs(leaseMs) + calculateNonceLifetimeMs(leaseMs)) * 1.2;
 }
 
 /**
- * Returns for how many ms the primary keeps its port open to clients after a renewal. That is three quarters of the lease, as a margin for
- * clock drift.
+ * Returns for how many ms the primary keeps its port open to clients after a renewal. That is three quarters of the
+ * lease, as a margin for clock drift.
  */
 export function calculateHolderLeaseMs(leaseMs: number): number {
   return leaseMs * 0.75;

@@ -1,6 +1,6 @@
-// The protocol between a site and a voter: one JSON line in each direction, over TCP. Each line is signed with an HMAC, in the field
-// `seal`. The HMAC covers the message, the receiver's nonce and the voter's address. So a message cannot be changed, replayed, or sent to
-// another voter.
+// The protocol between a site and a voter: one JSON line in each direction, over TCP. Each line is signed with an HMAC,
+// in the field `seal`. The HMAC covers the message, the receiver's nonce and the voter's address. So a message cannot
+// be changed, replayed, or sent to another voter.
 import { createHmac, timingSafeEqual } from 'node:crypto';
 import * as z from 'zod';
 import { parseJson } from '../../lib/json.ts';
@@ -10,9 +10,9 @@ import { siteNames, type SiteName } from '../config/site-name.ts';
 import type { LeaseRequest, VoterAnswer, VoterRecord } from './voter.ts';
 
 /**
- * Maps the names of the operations in protocol version 2 to their names in the code. The protocol's names must not change, because other
- * releases of cfha use them. Likewise, messages and records on disk use `held` for the field `renewed`. Only this file translates the
- * names.
+ * Maps the names of the operations in protocol version 2 to their names in the code. The protocol's names must not
+ * change, because other releases of cfha use them. Likewise, messages and records on disk use `held` for the field
+ * `renewed`. Only this file translates the names.
  */
 const operationsByWireName = {
   look: 'read',
@@ -83,7 +83,10 @@ const signedLineSchema = z.strictObject({ body: z.string().max(1000), seal: z.st
 
 export const maxLineLength = limits.voterLine.max;
 
-/** The inputs of a message's HMAC, apart from the message text. `voter`: the voter's address in global.yaml. `key`: that voter's key. */
+/**
+ * The inputs of a message's HMAC, apart from the message text. `voter`: the voter's address in global.yaml. `key`: that
+ * voter's key.
+ */
 export type HmacInputs = {
   readonly key: Buffer;
   readonly voter: string;
@@ -115,7 +118,10 @@ export function verifyLine(hmacInputs: HmacInputs, line: string): unknown {
     : undefined;
 }
 
-/** Returns the request in a signed line; undefined unless the line is signed with the key of the site that the request names. */
+/**
+ * Returns the request in a signed line; undefined unless the line is signed with the key of the site that the request
+ * names.
+ */
 export function verifyRequest(
   hmacInputs: Pick<HmacInputs, 'key' | 'voter' | 'nonce'>,
   line: string,
@@ -133,8 +139,8 @@ export function formatGreeting(nonce: string): string {
 }
 
 /**
- * Parses a voter's first line. Returns the voter's nonce, or why this site cannot use the voter. A line with only a nonce comes from a
- * voter with protocol version 1.
+ * Parses a voter's first line. Returns the voter's nonce, or why this site cannot use the voter. A line with only a
+ * nonce comes from a voter with protocol version 1.
  */
 export function parseGreeting(line: string): { readonly nonce: string } | { readonly because: string } {
   const [, version, nonce] = /^(?:cfha-pair (\d{1,3}) )?([0-9a-f]{32})$/.exec(line) ?? [];

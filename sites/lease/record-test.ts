@@ -1,4 +1,5 @@
-// Tests whether a voter could record a vote. Only a takeover changes the record, so a full disk would otherwise show too late.
+// Tests whether a voter could record a vote. Only a takeover changes the record, so a full disk would otherwise show
+// too late.
 import { setTimeout as sleep } from 'node:timers/promises';
 import { monotonicMs } from '../../lib/host/clock.ts';
 import { testWriteBeside } from '../../lib/host/storage/background-file.ts';
@@ -6,11 +7,17 @@ import { formatErrorMessage } from '../../lib/host/system-error.ts';
 import { askVoter, type VoterTarget } from './voter-client.ts';
 import type { LeaseRequest } from './voter.ts';
 
-/** The questions are the `attempt` of a read request, and `granted` is the answer. A voter of an earlier release denies both. */
+/**
+ * The questions are the `attempt` of a read request, and `granted` is the answer. A voter of an earlier release denies
+ * both.
+ */
 const questions = { works: 'can you record', isKnown: 'do you test records' } as const;
 const [validMs, answerMs, patienceMs] = [1000, 200, 2000];
 
-/** Returns the voter's function that answers a question. A disk that hangs holds one thread, and delays no renewal of a lease. */
+/**
+ * Returns the voter's function that answers a question. A disk that hangs holds one thread, and delays no renewal of a
+ * lease.
+ */
 export function createRecordTest(file: string, log: (text: string) => void): (question: string) => Promise<boolean> {
   let [result, dueMs, lastProblem] = [Promise.resolve(false), 0, ''];
   const test = async (): Promise<boolean> => {

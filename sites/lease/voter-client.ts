@@ -24,7 +24,10 @@ export type VoterTarget = {
 
 type ParsedVoterLine = { readonly nonce: string } | { readonly answer: VoterAnswer } | { readonly because: string };
 
-/** Sends a request to a voter. Returns undefined if the voter does not answer in time, or if the answer has no valid HMAC. */
+/**
+ * Sends a request to a voter. Returns undefined if the voter does not answer in time, or if the answer has no valid
+ * HMAC.
+ */
 export function askVoter(
   { host, port, key, onProblem }: VoterTarget,
   request: LeaseRequest,
@@ -77,8 +80,8 @@ function parseVoterAnswer(line: string, hmacInputs: HmacInputs, request: LeaseRe
 }
 
 /**
- * Whether an answer names the requested epoch and site. If a voter grants a different epoch than the requested one, the site treats the
- * answer as a refusal.
+ * Whether an answer names the requested epoch and site. If a voter grants a different epoch than the requested one, the
+ * site treats the answer as a refusal.
  */
 function matchesRequest(
   { operation, epoch, site }: LeaseRequest,

@@ -1,5 +1,5 @@
-// Derives the key of each voter from the secret that both sites share. A witness has only its own key, so it can forge no message of
-// another voter.
+// Derives the key of each voter from the secret that both sites share. A witness has only its own key, so it can forge
+// no message of another voter.
 import { hkdfSync } from 'node:crypto';
 import type { SiteName } from '../config/site-name.ts';
 
@@ -15,7 +15,10 @@ function deriveKey(from: string | Buffer, info: string): Buffer {
   return Buffer.from(hkdfSync('sha256', from, '', `${keyLabel} ${info}`, 32));
 }
 
-/** Returns the secret for one witness, which consists of the witness's address and key. `secret`: the secret that both sites share. */
+/**
+ * Returns the secret for one witness, which consists of the witness's address and key. `secret`: the secret that both
+ * sites share.
+ */
 export function createWitnessSecret(secret: string, address: string): string {
   return `cfha-witness ${address} ${deriveKey(secret, `keeper ${address}`).toString('hex')}`;
 }

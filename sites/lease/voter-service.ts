@@ -1,5 +1,5 @@
-// The voter's network service, which runs on each site and each witness. The voter grants one site at a time the lease. The voter writes a
-// granted lease to its disk before it answers.
+// The voter's network service, which runs on each site and each witness. The voter grants one site at a time the lease.
+// The voter writes a granted lease to its disk before it answers.
 import { randomBytes } from 'node:crypto';
 import { createServer, type Server, type Socket } from 'node:net';
 import { monotonicMs } from '../../lib/host/clock.ts';
@@ -37,7 +37,10 @@ export type VoterOptions = {
   readonly port: number;
   /** On a site: the secret that both sites share. On a witness: its own secret. */
   readonly secret: string;
-  /** Address and PostgreSQL port of each site. For a `probe` request, the voter tests whether it can connect to that port. */
+  /**
+   * Address and PostgreSQL port of each site. For a `probe` request, the voter tests whether it can connect to that
+   * port.
+   */
   readonly ports: Readonly<Record<SiteName, { readonly host: string; readonly port: number }>>;
   /** The addresses of the nodes of sites that are regions. */
   readonly nodes?: readonly string[] | undefined;
@@ -55,8 +58,8 @@ type VoterServiceState = VoterOptions & {
 type Challenge = { readonly nonce: string; readonly sentMs: number };
 
 /**
- * Reads the voter's record, its last granted lease, from its file. Returns undefined if the file is missing; throws `OperationalError` if
- * it is damaged.
+ * Reads the voter's record, its last granted lease, from its file. Returns undefined if the file is missing; throws
+ * `OperationalError` if it is damaged.
  */
 export function readVoterRecord(file: string): VoterRecord | undefined {
   const text = readText(file);
@@ -74,14 +77,17 @@ export function writeVoterRecord(file: string, record: VoterRecord): void {
 }
 
 /**
- * Creates the record of a new voter. The new voter grants no lease during its first `leaseMs` milliseconds. The reason: an earlier voter on
- * this address may have granted a lease that is still valid.
+ * Creates the record of a new voter. The new voter grants no lease during its first `leaseMs` milliseconds. The reason:
+ * an earlier voter on this address may have granted a lease that is still valid.
  */
 export function writeInitialVoterRecord(file: string, leaseMs: number): void {
   writeVoterRecord(file, { ...emptyVoterRecord, leaseMs });
 }
 
-/** Starts the voter. Resolves when the voter listens. Rejects if the secret belongs to another voter, or the port cannot be opened. */
+/**
+ * Starts the voter. Resolves when the voter listens. Rejects if the secret belongs to another voter, or the port cannot
+ * be opened.
+ */
 export function serveVoter(options: VoterOptions, record: VoterRecord): Promise<Server> {
   const { secret, address, port, ports, nodes = [] } = options;
   const key = deriveVoterKey(secret, address);
@@ -183,8 +189,8 @@ function decideAndRecordRequest(request: LeaseRequest, service: VoterServiceStat
 const calculateProbeTimeoutMs = ({ leaseMs }: LeaseRequest): number => 0.3 * calculateRequestTimeoutMs(leaseMs);
 
 /**
- * Starts the voter as soon as the host has the voter's address: at boot, the network may come up after this service. Returns undefined if
- * the service is stopped while waiting.
+ * Starts the voter as soon as the host has the voter's address: at boot, the network may come up after this service.
+ * Returns undefined if the service is stopped while waiting.
  */
 export async function serveVoterWhenAddressExists(
   options: VoterOptions,

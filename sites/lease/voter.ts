@@ -1,13 +1,16 @@
-// Decides which lease requests one voter grants. The lease is the right to accept clients, and only one site holds the lease at a time.
-// Each acquisition of the lease starts a new epoch, a numbered turn as the primary. These functions are pure. majority.ts decides how many
-// voters must agree. docs/concepts/split-brain.md explains why this is safe.
+// Decides which lease requests one voter grants. The lease is the right to accept clients, and only one site holds the
+// lease at a time. Each acquisition of the lease starts a new epoch, a numbered turn as the primary. These functions
+// are pure. majority.ts decides how many voters must agree. docs/concepts/split-brain.md explains why this is safe.
 import type { SiteName } from '../config/site-name.ts';
 
 /** The voter's record on its disk: the last epoch that it has granted, and to which site. */
 export type VoterRecord = {
   readonly epoch: number;
   readonly holder: SiteName | undefined;
-  /** A random ID of the request that acquired the epoch. Only a cancel request with the same `attempt` can undo the acquisition. */
+  /**
+   * A random ID of the request that acquired the epoch. Only a cancel request with the same `attempt` can undo the
+   * acquisition.
+   */
   readonly attempt: string;
   /** Whether the holder has renewed its lease. If false, the holder may have requested the epoch and never used it. */
   readonly renewed: boolean;
@@ -21,8 +24,8 @@ export const emptyVoterRecord: VoterRecord = { epoch: 0, holder: undefined, atte
 export type Voter = {
   readonly record: VoterRecord;
   /**
-   * The record from before the last epoch was granted. A cancel request restores this record. Undefined if the grant can no longer be
-   * cancelled.
+   * The record from before the last epoch was granted. A cancel request restores this record. Undefined if the grant
+   * can no longer be cancelled.
    */
   readonly previous: VoterRecord | undefined;
   /** When the lease of `previous` expires. */
@@ -33,8 +36,8 @@ export type Voter = {
 
 export type LeaseRequest = {
   /**
-   * read: report the record. renew: extend the lease. acquire: start a new epoch. cancel: undo an acquired epoch that is not used.
-   * release: end the lease. probe: test whether the voter reaches the site's PostgreSQL port.
+   * read: report the record. renew: extend the lease. acquire: start a new epoch. cancel: undo an acquired epoch that
+   * is not used. release: end the lease. probe: test whether the voter reaches the site's PostgreSQL port.
    */
   readonly operation: 'read' | 'renew' | 'acquire' | 'cancel' | 'release' | 'probe';
   readonly site: SiteName;
@@ -43,7 +46,10 @@ export type LeaseRequest = {
   readonly leaseMs: number;
 };
 
-/** A voter's state: the last granted epoch, its holder, and after how many ms the voter would grant another site an epoch. */
+/**
+ * A voter's state: the last granted epoch, its holder, and after how many ms the voter would grant another site an
+ * epoch.
+ */
 export type VoterReport = {
   readonly epoch: number;
   readonly holder: SiteName | undefined;
@@ -64,8 +70,8 @@ export type VoterReports = {
 export type LyingWitnessLimit = 0 | 1;
 
 /**
- * A voter refuses an epoch that exceeds its recorded epoch by more than this number. Such a gap is implausible, because a correct site
- * requests only the highest known epoch plus one.
+ * A voter refuses an epoch that exceeds its recorded epoch by more than this number. Such a gap is implausible, because
+ * a correct site requests only the highest known epoch plus one.
  */
 const maxEpochGap = 1_000_000;
 
@@ -75,8 +81,8 @@ function isPlausibleEpoch({ epoch }: VoterRecord, requested: number): boolean {
 }
 
 /**
- * Returns the state of a voter after a restart. The voter assumes that its last granted lease starts again now, because the holder may
- * still use that lease.
+ * Returns the state of a voter after a restart. The voter assumes that its last granted lease starts again now, because
+ * the holder may still use that lease.
  */
 export function buildRestartedVoter(record: VoterRecord, nowMs: number): Voter {
   return { record, previous: undefined, leasedUntilMs: nowMs + record.leaseMs };
@@ -114,16 +120,16 @@ function applyRequest(voter: Voter, request: LeaseRequest, nowMs: number): Voter
 }
 
 /**
- * Restores the record and the lease from before the last grant; undefined if that is no longer possible. The earlier lease may still run,
- * because one node of a region can request an epoch while another node still accepts clients.
+ * Restores the record and the lease from before the last grant; undefined if that is no longer possible. The earlier
+ * lease may still run, because one node of a region can request an epoch while another node still accepts clients.
  */
 function cancelGrant({ previous, previousUntilMs = 0 }: Voter, nowMs: number): Voter | undefined {
   return previous && { record: previous, previous: undefined, leasedUntilMs: Math.max(nowMs, previousUntilMs) };
 }
 
 /**
- * Whether the voter renews the lease. The voter also accepts an epoch above its recorded one: the other voters may have granted that epoch
- * while this voter was unreachable.
+ * Whether the voter renews the lease. The voter also accepts an epoch above its recorded one: the other voters may have
+ * granted that epoch while this voter was unreachable.
  */
 function canRenew({ record, leasedUntilMs }: Voter, { site, epoch }: LeaseRequest, nowMs: number): boolean {
   if (epoch === record.epoch) return record.holder === site;
@@ -145,7 +151,8 @@ function isSameAttempt({ record }: Voter, { site, epoch, attempt }: LeaseRequest
 function grantLease(voter: Voter, { operation, site, epoch, attempt, leaseMs }: LeaseRequest, nowMs: number): Voter {
   const { record, previous } = voter;
   const isRenewal = operation === 'renew';
-  // A new grant never shortens the current lease, because the holder may accept clients for as long as the earlier grant allows.
+  // A new grant never shortens the current lease, because the holder may accept clients for as long as the earlier
+  // grant allows.
   const leasedUntilMs = Math.max(nowMs + leaseMs, record.holder === site ? voter.leasedUntilMs : 0);
   if (record.epoch === epoch && record.holder === site) {
     const longest = Math.max(record.leaseMs, leaseMs);

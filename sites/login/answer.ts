@@ -1,4 +1,5 @@
-// `cfha sites answer`: the forced command of the other site's ssh key. sshd runs it instead of the command that the other site has sent.
+// `cfha sites answer`: the forced command of the other site's ssh key. sshd runs it instead of the command that the
+// other site has sent.
 import { readShortInput } from '../../lib/host/files/open-file.ts';
 import { localExec } from '../../lib/host/processes/local.ts';
 import { continueAsOwnCommand } from '../../lib/host/processes/own-executable.ts';

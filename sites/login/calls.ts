@@ -1,4 +1,5 @@
-// The calls that one site makes on the other over ssh. A key of `site_login: create` permits these calls and nothing else.
+// The calls that one site makes on the other over ssh. A key of `site_login: create` permits these calls and nothing
+// else.
 import { formatCommandLine } from '../../lib/host/processes/shell.ts';
 import { remoteArgv, remoteProgramArgv } from '../../lib/host/ssh/ssh.ts';
 import { parseBackupDescription } from '../commands/failback-folder.ts';
@@ -36,7 +37,10 @@ const callPrefixes: readonly string[] = callers
   ])
   .map((argv) => `${formatCommandLine(argv)} `);
 
-/** Returns the call that a command line of ssh requests; undefined for any other line. The result has none of the line's unchecked text. */
+/**
+ * Returns the call that a command line of ssh requests; undefined for any other line. The result has none of the line's
+ * unchecked text.
+ */
 export function parseSiteCall(line: string): SiteCall | undefined {
   const prefix = callPrefixes.find((one) => line.startsWith(one));
   if (prefix === undefined) return undefined;

@@ -1,5 +1,5 @@
-// `cfha sites migrate`: replaces Red Hat's `pgsql-*` failover scripts with cfha on both sites. `--release` undoes that. The command runs on
-// the second site, because the scripts already have an ssh login from there to the first site.
+// `cfha sites migrate`: replaces Red Hat's `pgsql-*` failover scripts with cfha on both sites. `--release` undoes that.
+// The command runs on the second site, because the scripts already have an ssh login from there to the first site.
 import { resolve } from 'node:path';
 import { takeFileLock } from '../../lib/host/files/file-lock.ts';
 import { OperationalError } from '../../lib/host/processes/exec.ts';
@@ -22,8 +22,8 @@ import { performChange, type Proposal } from '../../lib/command/change.ts';
 type MigrationOptions = SiteChangeOptions & { readonly release: boolean };
 
 /**
- * The lock that allows only one migration at a time. The site's own lock is not used, because `cfha sites watch` needs that lock to keep
- * the primary's port open.
+ * The lock that allows only one migration at a time. The site's own lock is not used, because `cfha sites watch` needs
+ * that lock to keep the primary's port open.
  */
 const migrationLockFile = `${lockFile}-migration`;
 
@@ -38,7 +38,10 @@ export async function migrateCommand(options: MigrationOptions, terminal: SiteTe
   });
 }
 
-/** Runs the first site's part of a migration, which the second site requests over ssh. `name`: `survey`, or the name of a step. */
+/**
+ * Runs the first site's part of a migration, which the second site requests over ssh. `name`: `survey`, or the name of
+ * a step.
+ */
 export function migrationStepCommand(name: string, terminal: SiteTerminal): Promise<number> {
   return runAtMigratingSite(terminal, async (site) => {
     if (site.site !== 'first') return printRefusal(terminal, 'this host is not the first site: correct global.yaml');
@@ -51,8 +54,8 @@ export function migrationStepCommand(name: string, terminal: SiteTerminal): Prom
 }
 
 /**
- * Runs `work` with the migration's lock. The first site needs the lock too, because a step there keeps running if the command on the second
- * site is killed.
+ * Runs `work` with the migration's lock. The first site needs the lock too, because a step there keeps running if the
+ * command on the second site is killed.
  */
 async function runAtMigratingSite(
   terminal: SiteTerminal,
@@ -60,7 +63,8 @@ async function runAtMigratingSite(
 ): Promise<number> {
   const cfha = findOwnExecutable();
   if (cfha === undefined) return printRefusal(terminal, 'migrate needs the built executable');
-  // The steps start programs with `localExec`. Ctrl-C does not reach those programs, and so cannot interrupt a step halfway.
+  // The steps start programs with `localExec`. Ctrl-C does not reach those programs, and so cannot interrupt a step
+  // halfway.
   return runAtSite({ config: undefined }, terminal, {
     log: 'cfha-global',
     work: async (site) => {

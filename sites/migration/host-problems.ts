@@ -1,4 +1,5 @@
-// Checks before a migration that global.yaml matches the settings with which Red Hat's `pgsql-*` scripts run on this site.
+// Checks before a migration that global.yaml matches the settings with which Red Hat's `pgsql-*` scripts run on this
+// site.
 import type { Sysconfig } from '../config/import-sysconfig.ts';
 import { parseScriptCall } from '../config/reference-calls.ts';
 import type { PairSpec } from '../config/schema.ts';
@@ -14,7 +15,10 @@ export type ScriptSettings = Readonly<{
   iptables: string;
 }>;
 
-/** Returns each difference between global.yaml and the settings of Red Hat's scripts that would lose WAL, or make a site unreachable. */
+/**
+ * Returns each difference between global.yaml and the settings of Red Hat's scripts that would lose WAL, or make a site
+ * unreachable.
+ */
 export function findSettingProblems(spec: PairSpec, settings: ScriptSettings): readonly string[] {
   return [
     ...findValueMismatches(spec, settings),

@@ -1,6 +1,6 @@
-// Decides the steps of `cfha sites migrate`, which replaces Red Hat's `pgsql-*` failover scripts with cfha, and of `--release`, which
-// undoes that. The order of the steps ensures that those scripts and cfha never both control the second site. The order also ensures that
-// neither can promote the second site while the first site is being changed.
+// Decides the steps of `cfha sites migrate`, which replaces Red Hat's `pgsql-*` failover scripts with cfha, and of
+// `--release`, which undoes that. The order of the steps ensures that those scripts and cfha never both control the
+// second site. The order also ensures that neither can promote the second site while the first site is being changed.
 import * as z from 'zod';
 import { siteNames, type SiteName } from '../config/site-name.ts';
 import { startsThroughCheck } from '../rules/host-files.ts';
@@ -14,13 +14,14 @@ export const surveySchema = z.object({
   server: z.string(),
   streams: z.boolean(),
   /**
-   * The changes that disable Red Hat's scripts (`toRetire`), and those that enable them again (`toRestore`), as lines of the printed plan.
+   * The changes that disable Red Hat's scripts (`toRetire`), and those that enable them again (`toRestore`), as lines
+   * of the printed plan.
    */
   toRetire: lines,
   toRestore: lines,
   /**
-   * The state of `cfha sites watch` here. `absent`: the service does not run. `started`: the service runs, but the primary has no lease
-   * yet, or the standby cannot take over yet.
+   * The state of `cfha sites watch` here. `absent`: the service does not run. `started`: the service runs, but the
+   * primary has no lease yet, or the standby cannot take over yet.
    */
   cfha: z.enum(['absent', 'started', 'ready']),
   /** Whether PostgreSQL's service is enabled although the job `check-start` starts it here, or the reverse. */
@@ -33,7 +34,10 @@ export const surveySchema = z.object({
 export type Survey = Readonly<z.infer<typeof surveySchema>>;
 export type Surveys = Readonly<Record<SiteName, Survey>>;
 
-/** The steps of a migration. `retire` disables Red Hat's scripts, and `install` installs cfha. `remove` and `restore` undo those two. */
+/**
+ * The steps of a migration. `retire` disables Red Hat's scripts, and `install` installs cfha. `remove` and `restore`
+ * undo those two.
+ */
 export const stepNames = ['retire', 'install', 'remove', 'restore'] as const;
 export type StepName = (typeof stepNames)[number];
 export type MigrationStep = Readonly<{ site: SiteName; step: StepName; changes: readonly string[] }>;
@@ -54,7 +58,10 @@ const installChanges = {
 } as const;
 const removeChanges = ['remove the units, the links, the gate, the firewall rule and the replication slot of cfha'];
 
-/** Returns the steps from the scripts to cfha; none if the pair is migrated. After an interruption, returns the remaining steps. */
+/**
+ * Returns the steps from the scripts to cfha; none if the pair is migrated. After an interruption, returns the
+ * remaining steps.
+ */
 export function planMigration(surveys: Surveys): MigrationPlan {
   const retire = (site: SiteName): MigrationStep => ({ site, step: 'retire', changes: surveys[site].toRetire });
   const steps = [
@@ -78,7 +85,9 @@ function planInstall(site: SiteName, survey: Survey): MigrationStep {
   return { site, step: 'install', changes: cfha === 'ready' && toRetire.length === 0 ? [] : changes };
 }
 
-/** Returns the steps of `--release`, from cfha back to Red Hat's scripts; none if no migration has disabled a script. */
+/**
+ * Returns the steps of `--release`, from cfha back to Red Hat's scripts; none if no migration has disabled a script.
+ */
 export function planRelease(surveys: Surveys): MigrationPlan {
   const restores = siteNames
     .map((site): MigrationStep => ({ site, step: 'restore', changes: surveys[site].toRestore }))
@@ -87,8 +96,8 @@ export function planRelease(surveys: Surveys): MigrationPlan {
   const removals = siteNames
     .toReversed()
     .map((site): MigrationStep => ({ site, step: 'remove', changes: removeChanges }));
-  // Which site is the primary is checked only if cfha runs on a site. If cfha runs on neither site, `--release` removes no protection
-  // against two primaries. So an administrator can undo an unfinished migration even after a failover.
+  // Which site is the primary is checked only if cfha runs on a site. If cfha runs on neither site, `--release` removes
+  // no protection against two primaries. So an administrator can undo an unfinished migration even after a failover.
   const isProtected = siteNames.some((site) => surveys[site].cfha !== 'absent');
   return {
     steps: [...removals, ...restores],
@@ -109,8 +118,8 @@ function findConfigProblems({ first, second }: Surveys): readonly MigrationProbl
 }
 
 /**
- * Returns a problem unless the first site is the primary, and the second site streams from it. Red Hat's scripts assume these roles in
- * normal operation.
+ * Returns a problem unless the first site is the primary, and the second site streams from it. Red Hat's scripts assume
+ * these roles in normal operation.
  */
 function findRoleProblems({ first, second }: Surveys): readonly MigrationProblem[] {
   if (first.server !== 'primary')

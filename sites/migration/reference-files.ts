@@ -1,6 +1,6 @@
-// Finds the files of Red Hat's `pgsql-*` failover scripts on this host, sets them aside, and puts them back. The names in this file call
-// those scripts "reference", after Red Hat's reference architecture. No state file is needed: the names of the saved files and the marks of
-// the disabled lines show what was done. `root` is a prefix for all paths.
+// Finds the files of Red Hat's `pgsql-*` failover scripts on this host, sets them aside, and puts them back. The names
+// in this file call those scripts "reference", after Red Hat's reference architecture. No state file is needed: the
+// names of the saved files and the marks of the disabled lines show what was done. `root` is a prefix for all paths.
 import { basename } from 'node:path';
 import { exists, realPath, renameFile, replaceWithSymlink } from '../../lib/host/files/disk.ts';
 import { editSystemFile } from '../../lib/host/system-files/foreign-file.ts';
@@ -14,8 +14,8 @@ export const pruneScriptFile = '/etc/cron.daily/pgsql-replication';
 export const archiveScriptFile = `/usr/sbin/${findScriptName('archive-wal')}`;
 
 /**
- * The files that a migration renames, in this order. The library is last, because the scripts need it. Renaming the library also disables
- * any copy of a script in another folder.
+ * The files that a migration renames, in this order. The library is last, because the scripts need it. Renaming the
+ * library also disables any copy of a script in another folder.
  */
 const referenceFiles = [
   pruneScriptFile,
@@ -25,8 +25,8 @@ const referenceFiles = [
 ];
 
 /**
- * The suffix of a renamed file. The final ~ makes cron, run-parts and logrotate ignore the file. On Enterprise Linux, they ignore only a
- * few endings.
+ * The suffix of a renamed file. The final ~ makes cron, run-parts and logrotate ignore the file. On Enterprise Linux,
+ * they ignore only a few endings.
  */
 const savedSuffix = '.before-cfha~';
 
@@ -43,7 +43,10 @@ function listFilesWithDisabledLines(root: string): readonly string[] {
   return readCronAndBootFiles(root).flatMap(({ file, lines }) => (lines.some(isDisabledLine) ? file : []));
 }
 
-/** Returns why `cfha sites install` must refuse this host: one line for each remaining script or call of a script, then the remedy. */
+/**
+ * Returns why `cfha sites install` must refuse this host: one line for each remaining script or call of a script, then
+ * the remedy.
+ */
 export function findOldScriptProblems(cfha: string, root = ''): readonly string[] {
   const found = [
     ...findReferenceScriptCalls(cfha, root).map(({ file, line, name }) => `${file}, line ${line}, runs ${name}`),
@@ -55,8 +58,9 @@ export function findOldScriptProblems(cfha: string, root = ''): readonly string[
 }
 
 /**
- * Returns why `cfha sites install` must refuse the second site while a migration is unfinished. The first site may still accept clients
- * without a time limit. So `cfha sites watch` must not run here yet: if it promoted this site, both sites would accept clients.
+ * Returns why `cfha sites install` must refuse the second site while a migration is unfinished. The first site may
+ * still accept clients without a time limit. So `cfha sites watch` must not run here yet: if it promoted this site,
+ * both sites would accept clients.
  */
 export function findUnfinishedMigration(root = ''): readonly string[] {
   return listSavedFiles(root).some((path) => path.startsWith(`${root}/usr/sbin/`) && !exists(path))
@@ -70,7 +74,10 @@ export type ReferenceChanges = Readonly<{
   toRestore: readonly string[];
   /** Why neither function can run: a rename would overwrite a file. */
   conflicts: readonly string[];
-  /** One message for each line that runs a script together with other commands. `disableReferenceScripts` cannot disable such a line safely. */
+  /**
+   * One message for each line that runs a script together with other commands. `disableReferenceScripts` cannot disable
+   * such a line safely.
+   */
   tangledCalls: readonly string[];
 }>;
 
@@ -100,9 +107,9 @@ export function listReferenceChanges(cfha: string, root = ''): ReferenceChanges 
 }
 
 /**
- * Disables the calls of the scripts, and renames their files. Only the script for archive_command becomes a link to cfha at once. The other
- * links are created only by the step `install`. A caller that cfha has not found could otherwise use them to promote this site before cfha
- * can block the first site's clients.
+ * Disables the calls of the scripts, and renames their files. Only the script for archive_command becomes a link to
+ * cfha at once. The other links are created only by the step `install`. A caller that cfha has not found could
+ * otherwise use them to promote this site before cfha can block the first site's clients.
  */
 export function disableReferenceScripts(cfha: string, root = ''): void {
   const calls = findReferenceScriptCalls(cfha, root);

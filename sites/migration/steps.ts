@@ -1,4 +1,5 @@
-// Takes one step of a migration on this site. Every step is safe to repeat. A step that fails throws `OperationalError`.
+// Takes one step of a migration on this site. Every step is safe to repeat. A step that fails throws
+// `OperationalError`.
 import { asServiceUser } from '../../lib/host/files/as-owner.ts';
 import { exists } from '../../lib/host/files/disk.ts';
 import { buildPortOpening } from '../../lib/host/network/firewall-openers.ts';
@@ -28,8 +29,8 @@ export const stepsByName: Readonly<Record<StepName, (site: MigratingSite) => Pro
 };
 
 /**
- * The time limit of each wait, in seconds. A new voter grants no vote for up to 30 s, and on a standby `cfha sites watch` may check only
- * once a minute.
+ * The time limit of each wait, in seconds. A new voter grants no vote for up to 30 s, and on a standby
+ * `cfha sites watch` may check only once a minute.
  */
 const waitSeconds = 100;
 
@@ -38,22 +39,26 @@ function expectNoConflict(cfha: string): void {
   if (conflict !== undefined) throw new OperationalError(conflict);
 }
 
-/** Sets Red Hat's `pgsql-*` scripts aside, and waits for those that run already: such a script can still promote this site. */
+/**
+ * Sets Red Hat's `pgsql-*` scripts aside, and waits for those that run already: such a script can still promote this
+ * site.
+ */
 async function retireScripts(site: MigratingSite): Promise<void> {
   expectNoConflict(site.cfha);
   disableReferenceScripts(site.cfha);
   if (!(await waitUntil(() => Promise.resolve(listRunningScripts().length === 0), waitSeconds)))
     throw new OperationalError(`${listRunningScripts().join(', ')} still runs after ${waitSeconds} s: end that script`);
   if (site.site === 'first') return;
-  // A script's `pg_ctl promote` may return before the promotion begins. Until then the data directory has the file `promote`.
+  // A script's `pg_ctl promote` may return before the promotion begins. Until then the data directory has the file
+  // `promote`.
   const isPromoting = asServiceUser(site.user, () => exists(`${site.spec.postgres.data}/promote`));
   if (isPromoting || !(await isStreaming(site)))
     throw new OperationalError('PostgreSQL no longer streams: a script may have promoted it. Check both sites');
 }
 
 /**
- * Keeps the first site's port open during the installation, by creating the gate open in advance. The gate's unit would create a closed
- * gate, but leaves an existing one as it is.
+ * Keeps the first site's port open during the installation, by creating the gate open in advance. The gate's unit would
+ * create a closed gate, but leaves an existing one as it is.
  */
 async function keepPortOpen(site: Site): Promise<void> {
   const facts = await lookAtSite(site);
@@ -82,8 +87,8 @@ async function installCfha(site: MigratingSite): Promise<void> {
 }
 
 /**
- * Stops `cfha sites watch` on the second site. Throws if that service has promoted this site since the plan was made. cfha must then stay
- * on both sites, because its packet filters keep clients from the former primary.
+ * Stops `cfha sites watch` on the second site. Throws if that service has promoted this site since the plan was made.
+ * cfha must then stay on both sites, because its packet filters keep clients from the former primary.
  */
 async function stopWatchOfStandby(site: Site): Promise<void> {
   if ((await readCfhaState(site, await lookAtSite(site))) === 'absent' || isInstalledWithCron()) return;
@@ -105,8 +110,9 @@ async function removeCfha(site: MigratingSite): Promise<void> {
 }
 
 /**
- * Undoes `openFirewallPort` while cfha's packet filter still protects the port. Red Hat's scripts treat an open port on the second site as
- * a sign that this site is the primary. With firewalld the first site's port stays open, because that rule may have existed before cfha.
+ * Undoes `openFirewallPort` while cfha's packet filter still protects the port. Red Hat's scripts treat an open port on
+ * the second site as a sign that this site is the primary. With firewalld the first site's port stays open, because
+ * that rule may have existed before cfha.
  */
 async function closeFirewallPort(site: Site): Promise<void> {
   const { spec, exec } = site;

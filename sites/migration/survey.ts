@@ -30,7 +30,8 @@ export async function surveySite(site: Site, cfha: string): Promise<Survey> {
   const facts = await lookAtSite(site);
   const { toRetire, toRestore, conflicts, tangledCalls } = listReferenceChanges(cfha);
   const state = await readCfhaState(site, facts);
-  // Once cfha is installed, the scripts' names are links to cfha. A running program with such a name is then no script to wait for.
+  // Once cfha is installed, the scripts' names are links to cfha. A running program with such a name is then no script
+  // to wait for.
   const running = state === 'absent' ? listRunningScripts() : [];
   return {
     config: JSON.stringify([first, second, failover, archive, postgres.port, { ...witnesses, secret: undefined }]),
@@ -60,7 +61,10 @@ export function listRunningScripts(): readonly string[] {
 /** Whether the second site was installed with `--cron`. */
 export const isInstalledWithCron = (): boolean => exists('/etc/cron.d/cfha-global');
 
-/** Returns how far cfha is installed here. `absent`: `cfha sites watch` does not run. `ready`: it controls the site. `started`: not yet. */
+/**
+ * Returns how far cfha is installed here. `absent`: `cfha sites watch` does not run. `ready`: it controls the site.
+ * `started`: not yet.
+ */
 export async function readCfhaState(site: Site, facts: Facts): Promise<Survey['cfha']> {
   const watch = await readOutput(site, ['systemctl', 'is-active', watchUnitName]);
   if (!watch.startsWith('activ') && !isInstalledWithCron()) return 'absent';
@@ -68,12 +72,14 @@ export async function readCfhaState(site: Site, facts: Facts): Promise<Survey['c
 }
 
 /**
- * Whether `cfha sites watch` controls this site. A primary's port must be open to clients, and with witnesses only until the lease expires.
- * With witnesses, a standby must have saved the primary's epoch, without which it cannot take over.
+ * Whether `cfha sites watch` controls this site. A primary's port must be open to clients, and with witnesses only
+ * until the lease expires. With witnesses, a standby must have saved the primary's epoch, without which it cannot take
+ * over.
  */
 function isControlledByWatch({ server, gate, reports, state, needsConfirmation }: Facts): boolean {
-  // With `failover.automatic: false`, the first site opens a closed port only after it has reached the second site's standby. That is
-  // possible only after the second site's installation, which comes later, so the migration must not wait here.
+  // With `failover.automatic: false`, the first site opens a closed port only after it has reached the second site's
+  // standby. That is possible only after the second site's installation, which comes later, so the migration must not
+  // wait here.
   if (needsConfirmation === true) return true;
   if (reports === undefined) return server !== 'primary' || gate === 'open';
   if (server !== 'primary') return state.followed > 0 && state.followed === reports.other?.epoch;
@@ -87,8 +93,8 @@ const hasWrongBootState = async (site: Site): Promise<boolean> =>
   (await readBootState(site)) === (needsStartCheck(site) ? 'enabled' : 'disabled');
 
 /**
- * Returns a problem if Debian would start PostgreSQL at boot, past the job `check-start`. Debian's systemd generator enables an instance at each boot,
- * unless start.conf forbids it. `systemctl disable` does not change that.
+ * Returns a problem if Debian would start PostgreSQL at boot, past the job `check-start`. Debian's systemd generator
+ * enables an instance at each boot, unless start.conf forbids it. `systemctl disable` does not change that.
  */
 function findStartConfProblems(site: Site): readonly string[] {
   const { postgres } = site.spec;
@@ -137,7 +143,10 @@ async function findVoterProblems(site: Site, { reports }: Facts): Promise<readon
   return problems;
 }
 
-/** Whether a connection is neither accepted nor refused. The other site's voter does not run yet, so a refusal is the normal answer. */
+/**
+ * Whether a connection is neither accepted nor refused. The other site's voter does not run yet, so a refusal is the
+ * normal answer.
+ */
 function isPortFiltered(host: string, port: number): Promise<boolean> {
   return new Promise((resolve) => {
     const socket = connect({ host, port });

@@ -1,4 +1,5 @@
-// What `cfha pause` and `cfha resume` exchange with each host. The two ends may have different versions, so only add to these messages.
+// What `cfha pause` and `cfha resume` exchange with each host. The two ends may have different versions, so only add to
+// these messages.
 import { cleanLine } from '../../lib/host/foreign-text.ts';
 import type { Hosts } from '../../lib/host/hosts.ts';
 import { formatLastOutputLines } from '../../lib/jobs/programs.ts';

@@ -10,7 +10,10 @@ import * as z from 'zod';
 
 const pauseSchema = z.object({ since: z.number(), until: z.number(), by: z.string(), why: z.string() });
 
-/** Undefined without a pause, and after its end. A file that is not understood is a pause without an end, and gives no keys. */
+/**
+ * Undefined without a pause, and after its end. A file that is not understood is a pause without an end, and gives no
+ * keys.
+ */
 export function readSitePause(file = pauseFile): Partial<Pause> | undefined {
   const text = readText(file);
   if (text === undefined) return undefined;

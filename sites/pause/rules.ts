@@ -8,7 +8,10 @@ import { mustGiveWay } from '../rules/serving/own-storage.ts';
 import { findRepair } from '../rules/serving/repair.ts';
 import type { PauseAnswer, PauseState } from './messages.ts';
 
-/** A takeover counts from the first failed check, and even if the witnesses or the limit of the loss hold it back for now. */
+/**
+ * A takeover counts from the first failed check, and even if the witnesses or the limit of the loss hold it back for
+ * now.
+ */
 export function predictSiteReaction(present: Facts): PauseState['reaction'] {
   const facts = { ...present, isPaused: false };
   const isCandidate = facts.server === 'standby' && takesOverByItself(facts) && !isStandbyWithinRegion(facts);

@@ -18,7 +18,10 @@ import { pauseRequestSchema, type PauseRequest, type PauseState } from './messag
 import { readSitePause, writeSitePause } from './record.ts';
 import { predictSiteReaction } from './rules.ts';
 
-/** Reads a `PauseRequest`, and prints a `PauseState`. Never exits with 2, as an earlier release does for the unknown command. */
+/**
+ * Reads a `PauseRequest`, and prints a `PauseState`. Never exits with 2, as an earlier release does for the unknown
+ * command.
+ */
 export async function pauseStepCommand(terminal: CommandTerminal): Promise<number> {
   const work = async (site: Site): Promise<number> => {
     const input = await readShortInput({ maxLength: 8192, timeoutMs: 20_000 });
@@ -32,7 +35,10 @@ export async function pauseStepCommand(terminal: CommandTerminal): Promise<numbe
   return Math.min(1, await runAtSite({ config: undefined }, terminal, { log: 'cfha-global', work }));
 }
 
-/** The site's lock shows that the watch has ended the look which began before the pause. Returns a program that keeps the lock. */
+/**
+ * The site's lock shows that the watch has ended the look which began before the pause. Returns a program that keeps
+ * the lock.
+ */
 async function beginPause(
   site: Site,
   { ms, by, why }: Extract<PauseRequest, { do: 'pause' }>,

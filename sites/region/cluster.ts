@@ -1,5 +1,5 @@
-// Reads and changes the Pacemaker cluster of a site that is a region. These functions stop and start PostgreSQL on all nodes, and grant or
-// revoke the ticket. Pacemaker promotes a node only while the region has that ticket.
+// Reads and changes the Pacemaker cluster of a site that is a region. These functions stop and start PostgreSQL on all
+// nodes, and grant or revoke the ticket. Pacemaker promotes a node only while the region has that ticket.
 import { timeOfDayMs } from '../../lib/host/clock.ts';
 import { OperationalError, type Argv } from '../../lib/host/processes/exec.ts';
 import { writeAttributeArgv } from '../../lib/pacemaker/attributes.ts';
@@ -34,7 +34,10 @@ export async function readRegionView(
   return parseRegionView(await exec({ argv: queryCibArgv, timeoutMs }), undefined, timeOfDayMs());
 }
 
-/** Returns the region's role as Pacemaker reports it. The role is undefined if the CIB cannot be read, or if this node has no quorum. */
+/**
+ * Returns the region's role as Pacemaker reports it. The role is undefined if the CIB cannot be read, or if this node
+ * has no quorum.
+ */
 export async function lookAtRegion(site: RegionSite, timeoutMs: number): Promise<RegionFacts> {
   const node = findOwnHost(site).host;
   try {
@@ -45,7 +48,10 @@ export async function lookAtRegion(site: RegionSite, timeoutMs: number): Promise
   }
 }
 
-/** Returns what the failover rules need from the CIB. A region without the ticket constraint has no `siteRole`, and counts as `leading`. */
+/**
+ * Returns what the failover rules need from the CIB. A region without the ticket constraint has no `siteRole`, and
+ * counts as `leading`.
+ */
 export function summarizeRegion(view: View, node: string): RegionFacts {
   const own = findNode(view, node);
   const switching = view.nodes.find((one) => one !== own && one.online && switchoverAttribute.name in one.attributes);
@@ -81,7 +87,9 @@ export function expectUnpaused({ maintenance }: View): void {
   if (maintenance) throw new OperationalError('the region is paused, so Pacemaker does not act: run cfha resume');
 }
 
-/** Stops PostgreSQL on all nodes, and revokes the ticket. Throws `OperationalError` if a node has not stopped in time. */
+/**
+ * Stops PostgreSQL on all nodes, and revokes the ticket. Throws `OperationalError` if a node has not stopped in time.
+ */
 export async function stopRegion(site: RegionSite): Promise<void> {
   const view = await readRegionView(site);
   expectUnpaused(view);
@@ -92,8 +100,8 @@ export async function stopRegion(site: RegionSite): Promise<void> {
     );
   if (!(await waitUntil(isStopped, stopTimeoutSeconds)))
     throw new OperationalError(`the region has not stopped within ${stopTimeoutSeconds} s: run cfha status`);
-  // The ticket, without which Pacemaker promotes no node, is revoked last. While a standby still runs, `cfha sites watch` on its node could
-  // grant a missing ticket again.
+  // The ticket, without which Pacemaker promotes no node, is revoked last. While a standby still runs,
+  // `cfha sites watch` on its node could grant a missing ticket again.
   await runClusterProgram(site, revokeTicketArgv);
 }
 
@@ -103,9 +111,9 @@ export async function startRegion(site: RegionSite): Promise<void> {
 }
 
 /**
- * Lets Pacemaker promote a node, and returns without waiting. If the nodes stream from the other site, this function removes that site's
- * address from the resource's parameters, so Pacemaker restarts the nodes first. `primary`: the node to promote; without it, the nodes
- * elect the one with the most WAL.
+ * Lets Pacemaker promote a node, and returns without waiting. If the nodes stream from the other site, this function
+ * removes that site's address from the resource's parameters, so Pacemaker restarts the nodes first. `primary`: the
+ * node to promote; without it, the nodes elect the one with the most WAL.
  */
 export async function promoteRegion(site: RegionSite, primary?: string): Promise<void> {
   const view = await readRegionView(site);
@@ -122,8 +130,8 @@ export async function promoteRegion(site: RegionSite, primary?: string): Promise
 const probeTimeoutSeconds = 30;
 
 /**
- * With new parameters, a left failure would restart each primary on its node. The probe must begin before the parameters change, or
- * Pacemaker would see no reason for a restart.
+ * With new parameters, a left failure would restart each primary on its node. The probe must begin before the
+ * parameters change, or Pacemaker would see no reason for a restart.
  */
 async function removeLeftFailures(site: RegionSite, view: View): Promise<void> {
   for (const { name } of view.nodes.filter(({ leftFailure }) => leftFailure !== undefined)) {

@@ -1,4 +1,5 @@
-// Makes a region (a Pacemaker cluster) a site of the pair, for `cfha sites install`, and releases it again, for `cfha sites remove`.
+// Makes a region (a Pacemaker cluster) a site of the pair, for `cfha sites install`, and releases it again, for
+// `cfha sites remove`.
 import { OperationalError } from '../../lib/host/processes/exec.ts';
 import { findNode, type View } from '../../lib/pacemaker/cib/region-view.ts';
 import { deleteTicketConstraintArgv, grantTicketArgv, requireTicketArgv } from '../../lib/pacemaker/cib/site-role.ts';
@@ -8,7 +9,10 @@ import type { Site } from '../config/site.ts';
 import { readRegionView, runClusterProgram, type RegionSite } from './cluster.ts';
 import { isReader } from '../../lib/pacemaker/node-roles.ts';
 
-/** Returns how the running region differs from global.yaml, or why that cannot be checked. Returns nothing without a region. */
+/**
+ * Returns how the running region differs from global.yaml, or why that cannot be checked. Returns nothing without a
+ * region.
+ */
 export async function findRegionProblems(site: RegionSite | undefined): Promise<readonly string[]> {
   if (site === undefined) return [];
   try {
@@ -46,8 +50,8 @@ export function listRegionDifferences(view: View, { spec, site }: Pick<Site, 'sp
 }
 
 /**
- * Adds the constraint that lets Pacemaker promote a node only while the region has the ticket, as in a geo cluster. The first site gets the
- * ticket, and keeps its primary. The second site gets none, so Pacemaker demotes its primary.
+ * Adds the constraint that lets Pacemaker promote a node only while the region has the ticket, as in a geo cluster. The
+ * first site gets the ticket, and keeps its primary. The second site gets none, so Pacemaker demotes its primary.
  */
 export async function addTicketConstraint(site: RegionSite): Promise<void> {
   const view = await readRegionView(site);
@@ -57,8 +61,9 @@ export async function addTicketConstraint(site: RegionSite): Promise<void> {
 }
 
 /**
- * Deletes the ticket constraint if this region is the primary site. Any other region keeps the constraint, because it would become a second
- * primary. Returns what remains for an administrator to do. Throws `OperationalError` if the cluster does not answer.
+ * Deletes the ticket constraint if this region is the primary site. Any other region keeps the constraint, because it
+ * would become a second primary. Returns what remains for an administrator to do. Throws `OperationalError` if the
+ * cluster does not answer.
  */
 export async function removeTicketRequirement(site: RegionSite): Promise<readonly string[]> {
   const { siteRole } = await readRegionView(site).catch((error: unknown) => {

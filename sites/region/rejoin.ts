@@ -1,5 +1,5 @@
-// `cfha sites rejoin` on a region: makes every node a standby of the other site. cfha's resource agent compares each node's WAL with the
-// other site's, and rewinds or clones the node, as it does within a region.
+// `cfha sites rejoin` on a region: makes every node a standby of the other site. cfha's resource agent compares each
+// node's WAL with the other site's, and rewinds or clones the node, as it does within a region.
 import { monotonicMs } from '../../lib/host/clock.ts';
 import { OperationalError } from '../../lib/host/processes/exec.ts';
 import { getAttribute, type NodeView, type View } from '../../lib/pacemaker/cib/region-view.ts';
@@ -25,8 +25,9 @@ const maxIdleMs = 300_000;
 const rejoinTimeoutSeconds = 24 * 3600;
 
 /**
- * Returns the nodes of this region that have no WAL receiver, or have not received the WAL up to `position`. Timelines are not compared,
- * because `queryHostServer` can return an outdated timeline for a standby. The agent rejoins a node that has diverged.
+ * Returns the nodes of this region that have no WAL receiver, or have not received the WAL up to `position`. Timelines
+ * are not compared, because `queryHostServer` can return an outdated timeline for a standby. The agent rejoins a node
+ * that has diverged.
  */
 export async function listNonStreamingNodes(site: Site, position = 0n): Promise<readonly string[]> {
   const nodes = listSiteHosts(site.spec[site.site]);
@@ -36,7 +37,9 @@ export async function listNonStreamingNodes(site: Site, position = 0n): Promise<
   return nodes.filter((_, index) => !streams(answers[index])).map(({ host }) => host);
 }
 
-/** Returns when all nodes stream from the other site. Throws `OperationalError` if a node is absent, or cannot follow. */
+/**
+ * Returns when all nodes stream from the other site. Throws `OperationalError` if a node is absent, or cannot follow.
+ */
 export async function rejoinRegion(site: Site, clone: boolean): Promise<void> {
   expectAllNodesPresent(await readRegionView(site));
   // The ticket constraint may be missing, because `cfha sites remove` on one node deletes it for the whole region.
@@ -45,8 +48,8 @@ export async function rejoinRegion(site: Site, clone: boolean): Promise<void> {
   await stopRegion(site);
   const view = await readRegionView(site);
   await runClusterProgram(site, setUpstreamArgv(view.resource, getOtherSiteSpec(site).address));
-  // The attributes about earlier promotions are deleted, because they describe the region's former data. The data status DISCONNECT keeps
-  // the nodes from electing a primary while they stream from the other site.
+  // The attributes about earlier promotions are deleted, because they describe the region's former data. The data
+  // status DISCONNECT keeps the nodes from electing a primary while they stream from the other site.
   const records = { timeline: undefined, promoting: undefined, handover: undefined, dataStatus: 'DISCONNECT' };
   await setNodeAttributes(site, view, () => ({ ...records, rejoinConsent: clone ? 'clone' : 'rewind,clone' }));
   for (const argv of listCleanupCommands(view)) await runClusterProgram(site, argv);
@@ -59,8 +62,8 @@ export async function rejoinRegion(site: Site, clone: boolean): Promise<void> {
 }
 
 /**
- * Throws if the region is paused, or a node is offline or in standby mode. Such a node would return with data that the agent has not
- * compared with the other site's.
+ * Throws if the region is paused, or a node is offline or in standby mode. Such a node would return with data that the
+ * agent has not compared with the other site's.
  */
 export function expectAllNodesPresent(view: View): void {
   expectUnpaused(view);

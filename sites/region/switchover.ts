@@ -11,13 +11,17 @@ import { watchRecoveryRecords } from '../../meta/recovery-record.ts';
 import { findOwnHost } from '../config/site.ts';
 import { promoteRegion, readRegionView, runClusterProgram, type RegionSite } from './cluster.ts';
 
-/** Time limit for the restart of the standbys and the promotion, in seconds, counted from the last advance of a recovery. */
+/**
+ * Time limit for the restart of the standbys and the promotion, in seconds, counted from the last advance of a
+ * recovery.
+ */
 const promotionTimeoutSeconds = 600;
 
 /**
- * Runs `work`, and meanwhile sets a node attribute that forbids this region's other nodes to take over from the other site. Those nodes
- * would otherwise treat the stopped primary as lost, and promote the region before the last WAL has arrived. On this node,
- * `cfha sites watch` cannot start a takeover either, because the command holds the lock that the service needs.
+ * Runs `work`, and meanwhile sets a node attribute that forbids this region's other nodes to take over from the other
+ * site. Those nodes would otherwise treat the stopped primary as lost, and promote the region before the last WAL has
+ * arrived. On this node, `cfha sites watch` cannot start a takeover either, because the command holds the lock that the
+ * service needs.
  */
 export async function withoutTakeover<T>(site: RegionSite, work: () => Promise<T>): Promise<T> {
   const node = findNode(await readRegionView(site), findOwnHost(site).host)?.name ?? '';
@@ -31,9 +35,9 @@ export async function withoutTakeover<T>(site: RegionSite, work: () => Promise<T
 }
 
 /**
- * Lets Pacemaker promote the region, and waits for its primary. If the region streams from the other site, Pacemaker promotes this node,
- * whose WAL the command has checked. Returns whether this node is the primary. Throws `OperationalError` if the region has no primary in
- * time.
+ * Lets Pacemaker promote the region, and waits for its primary. If the region streams from the other site, Pacemaker
+ * promotes this node, whose WAL the command has checked. Returns whether this node is the primary. Throws
+ * `OperationalError` if the region has no primary in time.
  */
 export async function promoteOwnNode(site: RegionSite): Promise<boolean> {
   const { host } = findOwnHost(site);
@@ -57,9 +61,9 @@ async function waitForPrimary(site: RegionSite): Promise<boolean> {
 }
 
 /**
- * Returns the LSN of the shutdown checkpoint of a stopped region; undefined unless this node was its last primary and has shut down
- * cleanly. `control`: the output of pg_controldata on this node. A clean shutdown in recovery counts too, because Pacemaker's demotion may
- * restart the node as a standby before the stop.
+ * Returns the LSN of the shutdown checkpoint of a stopped region; undefined unless this node was its last primary and
+ * has shut down cleanly. `control`: the output of pg_controldata on this node. A clean shutdown in recovery counts too,
+ * because Pacemaker's demotion may restart the node as a standby before the stop.
  */
 export async function readRegionLastCheckpoint(site: RegionSite, control: Result): Promise<Lsn | undefined> {
   const view = await readRegionView(site);

@@ -1,4 +1,5 @@
-// What a sites file and a global.yaml both say about a pair: enough to log in to its hosts. No password or secret is read.
+// What a sites file and a global.yaml both say about a pair: enough to log in to its hosts. No password or secret is
+// read.
 import { dirname, resolve } from 'node:path';
 import { addApplicationKeys } from '../../region/file/application-keys.ts';
 import { readOrPrintProblems } from '../../region/file/file-without-passwords.ts';
@@ -40,7 +41,10 @@ export function parseSitesKeys(text: string): { spec: SitesFileKeys } | { proble
 
 export type PairServer = SiteHost & Readonly<{ site: SiteName }>;
 
-/** Returns the hosts that run PostgreSQL. `name` selects one host, or all nodes of a region; an unknown name throws `OperationalError`. */
+/**
+ * Returns the hosts that run PostgreSQL. `name` selects one host, or all nodes of a region; an unknown name throws
+ * `OperationalError`.
+ */
 export function listPairServers(pair: DescribedPair, name?: string): readonly PairServer[] {
   const all = siteNames.flatMap((site) => listSiteHosts(pair[site]).map((host) => ({ ...host, site })));
   if (name === undefined) return all;

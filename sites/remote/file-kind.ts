@@ -8,7 +8,10 @@ import * as z from 'zod';
 
 export type PairFileKind = 'sites file' | 'global.yaml';
 
-/** Looks only at the top keys, so a file with wrong values has a kind too. The reader of a region file reports an unreadable file. */
+/**
+ * Looks only at the top keys, so a file with wrong values has a kind too. The reader of a region file reports an
+ * unreadable file.
+ */
 export function findPairFileKind(file: string): PairFileKind | undefined {
   const read = readSmallFile(file);
   const parsed = 'text' in read ? parseYaml(read.text, z.unknown()) : read;

@@ -5,7 +5,10 @@ type Own = Pick<PairStatus['here'], 'site' | 'server' | 'gate'>;
 
 export const isServingHost = ({ server, gate }: Own): boolean => server === 'primary' && gate === 'open';
 
-/** `standby` means a host of the site that does not serve, even a stopped one: the standby nodes of a serving region come later. */
+/**
+ * `standby` means a host of the site that does not serve, even a stopped one: the standby nodes of a serving region
+ * come later.
+ */
 export function chooseSiteHost<Host extends Own>(
   hosts: readonly Host[],
   role: 'primary' | 'standby',

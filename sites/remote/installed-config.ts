@@ -1,4 +1,5 @@
-// Reads the global.yaml that the sites work with. The administrator's file may lack its paths, or have changes that are not applied yet.
+// Reads the global.yaml that the sites work with. The administrator's file may lack its paths, or have changes that are
+// not applied yet.
 import type { Hosts } from '../../lib/host/hosts.ts';
 import { OperationalError } from '../../lib/host/processes/exec.ts';
 import { formatLastOutputLines } from '../../lib/jobs/programs.ts';

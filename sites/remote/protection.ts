@@ -1,4 +1,5 @@
-// Decides whether a pair of two servers can do without one host for a while. Reads only values that every release reports. Pure.
+// Decides whether a pair of two servers can do without one host for a while. Reads only values that every release
+// reports. Pure.
 import type { PairStatus } from '../rules/pair-status.ts';
 
 type Reported = Pick<PairStatus, 'lag' | 'lease' | 'watch' | 'guard'> &
@@ -14,7 +15,10 @@ export function findServingSite(sites: readonly ReportedSite[]): string | undefi
   return open.length === 1 ? open[0]?.host : undefined;
 }
 
-/** Returns what is missing of one primary with a streaming standby. `except`: a host that may be down, and must not serve. */
+/**
+ * Returns what is missing of one primary with a streaming standby. `except`: a host that may be down, and must not
+ * serve.
+ */
 export function listRoleGaps(sites: readonly ReportedSite[], except?: string): readonly string[] {
   const serving = findServingSite(sites);
   if (serving === undefined) return ['not exactly one site reports that it accepts clients'];

@@ -41,14 +41,14 @@ const dayMs = 86_400_000;
 const listingMs = 300_000;
 
 /**
- * How long a rewind waits for the new primary's first checkpoint, in ms. Until that checkpoint, pg_rewind may not see the new timeline. The
- * checkpoint may take most of checkpoint_timeout, which is 5 minutes by default.
+ * How long a rewind waits for the new primary's first checkpoint, in ms. Until that checkpoint, pg_rewind may not see
+ * the new timeline. The checkpoint may take most of checkpoint_timeout, which is 5 minutes by default.
  */
 const checkpointWaitMs = 600_000;
 
 /**
- * Rewinds this site's data with pg_rewind, with the other site as the source. Returns false, without running the rewind, if the dry run of
- * pg_rewind fails.
+ * Rewinds this site's data with pg_rewind, with the other site as the source. Returns false, without running the
+ * rewind, if the dry run of pg_rewind fails.
  */
 export async function rewindSite(site: Site): Promise<boolean> {
   const { data, programs } = site.spec.postgres;
@@ -100,7 +100,9 @@ async function runCrashRecoveryIfNeeded(site: Site): Promise<void> {
 
 export type Divergence = { readonly at: Lsn; readonly timeline: number; readonly text: string };
 
-/** Parses the output of `pg_rewind --dry-run`. Returns where the timelines diverge; undefined if no rewind is possible. */
+/**
+ * Parses the output of `pg_rewind --dry-run`. Returns where the timelines diverge; undefined if no rewind is possible.
+ */
 export function parseRewindDryRun({ code, stdout, stderr }: Result): Divergence | 'not needed' | undefined {
   const output = `${stdout}\n${stderr}`;
   if (code !== 0) return undefined;
@@ -110,7 +112,10 @@ export function parseRewindDryRun({ code, stdout, stderr }: Result): Divergence 
   return at === undefined ? undefined : { at, timeline: Number(timeline), text };
 }
 
-/** Returns the WAL segments in a directory, except recycled files. A recycled file has the name of a future segment, but old content. */
+/**
+ * Returns the WAL segments in a directory, except recycled files. A recycled file has the name of a future segment, but
+ * old content.
+ */
 export function listNonRecycledSegments(folder: string): readonly string[] {
   const beginning = (name: string) => readByteRange(join(folder, name), { from: 0, to: walHeaderBytes });
   return listDirectory(folder).filter((name) => isSegmentName(name) && matchesSegmentName(name, beginning(name)));
@@ -119,7 +124,10 @@ export function listNonRecycledSegments(folder: string): readonly string[] {
 export const listOwnSegments = ({ spec, user }: Site): readonly string[] =>
   asServiceUser(user, () => listNonRecycledSegments(`${spec.postgres.data}/pg_wal`));
 
-/** A repeated attempt continues the copy of its divergence. Copies without one may differ in segments of the same name, so each is new. */
+/**
+ * A repeated attempt continues the copy of its divergence. Copies without one may differ in segments of the same name,
+ * so each is new.
+ */
 export function nameKeptFolder(data: string, divergence: Divergence | undefined): string {
   const prefix = `${buildDataPaths(data).data}.cfha-kept`;
   if (divergence !== undefined) return `${prefix}-${divergence.timeline}-${divergence.text.replace('/', '_')}`;
@@ -128,7 +136,10 @@ export function nameKeptFolder(data: string, divergence: Divergence | undefined)
   return `${prefix}-all-${number}`;
 }
 
-/** Copies the WAL after the divergence, or else all WAL, into a directory next to the data directory. Returns the path of the copy. */
+/**
+ * Copies the WAL after the divergence, or else all WAL, into a directory next to the data directory. Returns the path
+ * of the copy.
+ */
 export async function preserveWal(site: Site, divergence?: Divergence): Promise<string> {
   const { data } = site.spec.postgres;
   const { at, timeline, text } = divergence ?? { at: 0n, timeline: 0, text: '0/0' };

@@ -1,4 +1,5 @@
-// Makes a single server a standby by the cheapest way that works: a start, a rewind or a clone. The comparison with the primary is the agent's.
+// Makes a single server a standby by the cheapest way that works: a start, a rewind or a clone. The comparison with the
+// primary is the agent's.
 import { findMissingSegmentAt, gatherDivergenceEvidence, type ComparedServers } from '../../agent/look/divergence.ts';
 import { describeEvidence, type DivergenceEvidence } from '../../agent/rules/rejoin/divergence.ts';
 import { asServiceUser } from '../../lib/host/files/as-owner.ts';
@@ -70,7 +71,10 @@ export async function rejoinServer(site: Site, { clone, isUnattended = false }: 
   return mustClone ? rejoinServer(site, { clone: true }) : 1;
 }
 
-/** Returns whether the present data can start as a standby now. Throws `OperationalError` if they must not be replaced either. */
+/**
+ * Returns whether the present data can start as a standby now. Throws `OperationalError` if they must not be replaced
+ * either.
+ */
 async function reuseData(site: Site, isUnattended: boolean): Promise<boolean> {
   const evidence = await gatherDivergenceEvidence(describeSiteServers(site));
   site.log(['INFO', `Compared with the other site: ${describeEvidence(evidence)}`]);

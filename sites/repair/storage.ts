@@ -1,5 +1,5 @@
-// `cfha sites storage`, a child process of the watch, tests the storage of this site as a region's storage guard does. The watch reads the
-// data disk synchronously, and so may hang with it.
+// `cfha sites storage`, a child process of the watch, tests the storage of this site as a region's storage guard does.
+// The watch reads the data disk synchronously, and so may hang with it.
 import { setTimeout as sleep } from 'node:timers/promises';
 import { monotonicMs } from '../../lib/host/clock.ts';
 import { stayServiceUser } from '../../lib/host/files/as-owner.ts';

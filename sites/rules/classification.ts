@@ -35,7 +35,10 @@ export type Situation =
   | 'waiting for a majority'
   | 'promotion';
 
-/** Returns the name of the state that the pair is in, as this site sees it. docs/reference/site-situations.md has an example of each. */
+/**
+ * Returns the name of the state that the pair is in, as this site sees it. docs/reference/site-situations.md has an
+ * example of each.
+ */
 export function findSituation(facts: Facts): Situation {
   return facts.gate === 'absent' ? 'no gate' : (findRegionSituation(facts) ?? findServerSituation(facts));
 }
@@ -55,9 +58,9 @@ function findServerSituation(facts: Facts): Situation {
 }
 
 /**
- * Whether this site must block clients until an administrator confirms that the other site is off. A primary that blocks clients, as after
- * a reboot, also waits, unless the other site answers as its standby. During the reboot, an administrator may have declared this primary
- * off, and promoted the other site.
+ * Whether this site must block clients until an administrator confirms that the other site is off. A primary that
+ * blocks clients, as after a reboot, also waits, unless the other site answers as its standby. During the reboot, an
+ * administrator may have declared this primary off, and promoted the other site.
  */
 export function isWaitingForConfirmation({ needsConfirmation, server, gate, other, systemId }: Facts): boolean {
   if (needsConfirmation !== true) return false;
@@ -71,7 +74,8 @@ function findPrimarySituation(facts: Facts): Situation {
   if (isOtherPrimaryPromotedLater(facts)) return 'later timeline there';
   if (reports === undefined) return findSituationWithoutWitnesses(facts);
   if (isSupersededByOtherSite(facts)) return 'later epoch there';
-  // The voters have granted the epoch that this primary requested, but cfha was interrupted here before it saved that epoch.
+  // The voters have granted the epoch that this primary requested, but cfha was interrupted here before it saved that
+  // epoch.
   if (state.requested > state.epoch && isRequestedEpochGranted(facts, reports)) return 'epoch granted';
   return state.epoch === 0 && isNewPair(facts, reports) ? 'first epoch' : 'primary';
 }
@@ -81,12 +85,17 @@ function findSituationWithoutWitnesses(facts: Facts): Situation {
   return isWaitingForOtherRole(facts) ? 'unknown role there' : 'primary without witnesses';
 }
 
-/** Whether this primary keeps its gate closed, because the other site runs and may have taken over. No witness can tell. */
+/**
+ * Whether this primary keeps its gate closed, because the other site runs and may have taken over. No witness can tell.
+ */
 export function isWaitingForOtherRole({ server, reports, gate, other, sendsWal }: Facts): boolean {
   return server === 'primary' && reports === undefined && gate !== 'open' && refusesCheck(other) && sendsWal !== true;
 }
 
-/** Whether the pair is new. In a new pair no voter has recorded an epoch. An epoch that this site has requested itself does not count. */
+/**
+ * Whether the pair is new. In a new pair no voter has recorded an epoch. An epoch that this site has requested itself
+ * does not count.
+ */
 function isNewPair({ site, state }: Facts, { own, other, witnesses }: VoterReports): boolean {
   return [own, other, ...witnesses].every(
     (report) =>
@@ -122,12 +131,15 @@ function isRequestedEpochGranted({ site, state }: Facts, reports: VoterReports):
 }
 
 /**
- * If the other site's lease expires within this time (ms), this site waits and is then promoted. If the lease lasts longer, this site
- * decides again at its next check.
+ * If the other site's lease expires within this time (ms), this site waits and is then promoted. If the lease lasts
+ * longer, this site decides again at its next check.
  */
 const maxLeaseWaitMs = 1500;
 
-/** Returns the situation of a standby whose checks of the primary have failed `failover.failures` times, in a pair with witnesses. */
+/**
+ * Returns the situation of a standby whose checks of the primary have failed `failover.failures` times, in a pair with
+ * witnesses.
+ */
 function findSituationAtFailureLimit(facts: Facts, reports: VoterReports): Situation {
   const agreed = findAgreedEpoch(reports);
   const waitMs = calculateEpochWaitMs(reports, facts.site);
@@ -137,8 +149,8 @@ function findSituationAtFailureLimit(facts: Facts, reports: VoterReports): Situa
 }
 
 /**
- * Whether the site is eligible for promotion: the site has streamed from the last primary, and so has that primary's data. `epoch` and
- * `holder` identify that primary, as the witnesses report it.
+ * Whether the site is eligible for promotion: the site has streamed from the last primary, and so has that primary's
+ * data. `epoch` and `holder` identify that primary, as the witnesses report it.
  */
 export function isSiteEligible(
   { site, state }: Facts,

@@ -43,7 +43,9 @@ export function answersAsStandby(other: OtherServer): other is Answer & { readon
 export type ReceiverMessage = { readonly primaryEnd: bigint; readonly ageMs: number };
 
 export type PossibleLoss = {
-  /** The standby lacks at most the commits of this time. Undefined without evidence that the standby was ever current. */
+  /**
+   * The standby lacks at most the commits of this time. Undefined without evidence that the standby was ever current.
+   */
   readonly ms: number | undefined;
   /** The standby lacks at least this much WAL. */
   readonly bytes: number;
@@ -56,8 +58,8 @@ export type LossLimit = { readonly ms: number; readonly bytes: number };
 /** The state that a site saves on its disk. */
 export type SiteState = {
   /**
-   * The last epoch in which this site was the primary. On the primary, this is the current epoch. An epoch is one site's turn as the
-   * primary, and each turn has a higher number.
+   * The last epoch in which this site was the primary. On the primary, this is the current epoch. An epoch is one
+   * site's turn as the primary, and each turn has a higher number.
    */
   readonly epoch: number;
   /** The last epoch that this site has requested, whether it was granted or not. */
@@ -68,16 +70,19 @@ export type SiteState = {
   readonly failures: number;
 };
 
-/** The state of the gate: the packet filter that opens or closes PostgreSQL's port to clients. `absent`: the filter does not exist. */
+/**
+ * The state of the gate: the packet filter that opens or closes PostgreSQL's port to clients. `absent`: the filter does
+ * not exist.
+ */
 export type GateStatus = 'open' | 'closed' | 'absent';
 
 /** What a node reads from Pacemaker, on a site that is a region (a Pacemaker cluster). */
 export type RegionFacts = {
   readonly node: string;
   /**
-   * `leading`: the region may have a primary. `following`: its nodes stream from the other site. `waiting`: neither. Undefined if Pacemaker
-   * does not answer or has no quorum. Also undefined while this node accepts clients: the CIB is then not read, so that a slow Pacemaker
-   * cannot delay the lease renewal.
+   * `leading`: the region may have a primary. `following`: its nodes stream from the other site. `waiting`: neither.
+   * Undefined if Pacemaker does not answer or has no quorum. Also undefined while this node accepts clients: the CIB is
+   * then not read, so that a slow Pacemaker cannot delay the lease renewal.
    */
   readonly role: SiteRole | undefined;
   /** Whether Pacemaker has promoted this node. */
@@ -92,7 +97,10 @@ export type RegionFacts = {
   readonly switchingNode?: string | undefined;
 };
 
-/** Everything that a site reads before it decides: PostgreSQL on both sites, the saved state, the voters' reports and the gate. */
+/**
+ * Everything that a site reads before it decides: PostgreSQL on both sites, the saved state, the voters' reports and
+ * the gate.
+ */
 export type Facts = {
   readonly site: SiteName;
   /** The host names of both sites, for log lines. */
@@ -115,13 +123,13 @@ export type Facts = {
   readonly reports: VoterReports | undefined;
   readonly gate: GateStatus;
   /**
-   * `failover.failures`: the number of consecutive failed checks after which the second site is promoted. A node of a region adds its
-   * position in the list `nodes` of global.yaml. So the nodes do not try to take over at the same time.
+   * `failover.failures`: the number of consecutive failed checks after which the second site is promoted. A node of a
+   * region adds its position in the list `nodes` of global.yaml. So the nodes do not try to take over at the same time.
    */
   readonly limit: number;
   /**
-   * True with `failover.automatic: false`: while the other site does not answer, this site starts to accept clients only after
-   * `cfha sites confirm-off`.
+   * True with `failover.automatic: false`: while the other site does not answer, this site starts to accept clients
+   * only after `cfha sites confirm-off`.
    */
   readonly needsConfirmation?: boolean;
   /** `failover.rejoin`: a site becomes a standby again by itself, and either site takes over. */
@@ -159,13 +167,19 @@ export type Step =
   | { readonly do: 'end sessions' }
   /** Renews the lease, and opens PostgreSQL's port until the lease expires. */
   | { readonly do: 'renew lease'; readonly epoch: number }
-  /** Asks the voters for a new epoch, which makes this site the primary. If the voters refuse, the following steps are not taken. */
+  /**
+   * Asks the voters for a new epoch, which makes this site the primary. If the voters refuse, the following steps are
+   * not taken.
+   */
   | { readonly do: 'acquire lease'; readonly epoch: number }
   | { readonly do: 'release lease'; readonly epoch: number }
   | { readonly do: 'save state'; readonly state: Partial<SiteState> }
   /** On a region, this step and the steps that start or stop the server act on all nodes, through Pacemaker. */
   | { readonly do: 'promote'; readonly loss: PossibleLoss }
-  /** Grants the Pacemaker ticket without which no node is promoted. Only a region that was the primary site last takes this step. */
+  /**
+   * Grants the Pacemaker ticket without which no node is promoted. Only a region that was the primary site last takes
+   * this step.
+   */
   | { readonly do: 'grant ticket' }
   | { readonly do: 'wait'; readonly ms: number }
   | { readonly do: 'start server' }
@@ -192,7 +206,10 @@ export function planClientCutOff(because: string): readonly Step[] {
   return [{ do: 'close gate', because }, { do: 'end sessions' }];
 }
 
-/** Whether this site's standby is promoted without an administrator. As with Red Hat's scripts, only the second site is by default. */
+/**
+ * Whether this site's standby is promoted without an administrator. As with Red Hat's scripts, only the second site is
+ * by default.
+ */
 export function takesOverByItself({
   site,
   rejoins,

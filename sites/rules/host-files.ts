@@ -1,5 +1,5 @@
-// The files that `cfha sites install` writes on a host: systemd units, a cron table and a logrotate configuration. The units call
-// `cfha global`, the former name of `cfha sites`, so that they also work after a downgrade.
+// The files that `cfha sites install` writes on a host: systemd units, a cron table and a logrotate configuration. The
+// units call `cfha global`, the former name of `cfha sites`, so that they also work after a downgrade.
 import {
   buildSiteManagerSandbox,
   buildUnprivilegedSandbox,
@@ -13,8 +13,8 @@ import { stateFolder, witnessFile } from '../paths.ts';
 export type HostRole = SiteName | 'witness';
 
 /**
- * Whether the job `check-start`, and not systemd, starts this site's PostgreSQL at boot. Without witnesses, the second site has no host to
- * ask: the first site may answer as a primary although it was replaced.
+ * Whether the job `check-start`, and not systemd, starts this site's PostgreSQL at boot. Without witnesses, the second
+ * site has no host to ask: the first site may answer as a primary although it was replaced.
  */
 export const startsThroughCheck = (site: SiteName, hasWitnesses: boolean): boolean => site === 'first' || hasWitnesses;
 
@@ -25,13 +25,13 @@ export type HostFileOptions = {
   readonly service: string;
   readonly hasWitnesses: boolean;
   /**
-   * Whether the second site runs `check-promote` from cron instead of the service `cfha sites watch`. The first site always runs that
-   * service, because nothing else opens PostgreSQL's port to clients there.
+   * Whether the second site runs `check-promote` from cron instead of the service `cfha sites watch`. The first site
+   * always runs that service, because nothing else opens PostgreSQL's port to clients there.
    */
   readonly cron: boolean;
   /**
-   * On a node of a region, Pacemaker starts PostgreSQL, and the region prunes its own WAL archive. So such a node gets no units for these
-   * tasks.
+   * On a node of a region, Pacemaker starts PostgreSQL, and the region prunes its own WAL archive. So such a node gets
+   * no units for these tasks.
    */
   readonly isRegionNode?: boolean;
 };
@@ -49,8 +49,8 @@ const buildUnitFile = (name: string, text: string): HostFile => ({
 export const gateUnitName = 'cfha-global-gate.service';
 
 /**
- * Returns the unit that creates the gate, the packet filter that keeps clients from PostgreSQL's port. The unit runs at boot, before the
- * network and PostgreSQL start.
+ * Returns the unit that creates the gate, the packet filter that keeps clients from PostgreSQL's port. The unit runs at
+ * boot, before the network and PostgreSQL start.
  */
 const buildGateUnit = ({ cfha, service }: HostFileOptions): HostFile =>
   buildUnitFile(
@@ -100,7 +100,10 @@ export const voterUnitName = 'cfha-global-keeper.service';
 
 const voterPriority: Directives[] = ['# A busy host must not cost the primary its lease.', { Nice: -15 }];
 
-/** Returns the unit of the voter, the service that votes on which site may accept clients. The voter's command is named `keeper`. */
+/**
+ * Returns the unit of the voter, the service that votes on which site may accept clients. The voter's command is named
+ * `keeper`.
+ */
 const buildVoterUnit = ({ cfha }: HostFileOptions): HostFile =>
   buildUnitFile(
     voterUnitName,
@@ -114,8 +117,8 @@ const buildVoterUnit = ({ cfha }: HostFileOptions): HostFile =>
   );
 
 /**
- * Returns the only unit of a witness that is configured by witness.json. The voter exchanges packets only with `addresses`. The unit has
- * the same name as the one from `buildVoterUnit`, so that no host runs two voters.
+ * Returns the only unit of a witness that is configured by witness.json. The voter exchanges packets only with
+ * `addresses`. The unit has the same name as the one from `buildVoterUnit`, so that no host runs two voters.
  */
 export const buildWitnessUnit = (cfha: string, addresses: readonly string[]): HostFile =>
   buildUnitFile(
@@ -231,7 +234,10 @@ const buildCronFile = ({ cfha }: HostFileOptions): HostFile => ({
 
 const usesCronForPromotionCheck = ({ host, cron: wanted }: HostFileOptions): boolean => wanted && host === 'second';
 
-/** Returns the files that this host does not need with its current role and options. An earlier installation may have left such files. */
+/**
+ * Returns the files that this host does not need with its current role and options. An earlier installation may have
+ * left such files.
+ */
 export function listObsoleteHostFiles(wanted: HostFileOptions): readonly HostFile[] {
   const now = new Set(listHostFiles(wanted).map(({ path }) => path));
   return listPossibleHostFiles(wanted).filter(({ path }) => !now.has(path));

@@ -1,5 +1,6 @@
-// Decides what each job does. A job replaces one of Red Hat's `pgsql-*` scripts, and has that script's exit codes and log lines. Unlike the
-// scripts, the jobs also apply cfha's rules against two sites that accept clients at the same time.
+// Decides what each job does. A job replaces one of Red Hat's `pgsql-*` scripts, and has that script's exit codes and
+// log lines. Unlike the scripts, the jobs also apply cfha's rules against two sites that accept clients at the same
+// time.
 import {
   answersAsPrimary,
   createDecision,
@@ -18,8 +19,8 @@ import { isEpochSuperseded } from '../lease/majority.ts';
 const getOwnHostName = ({ hosts, site }: Facts): string => hosts[site];
 
 /**
- * Refuses a job if the password file is missing or readable by other users. libpq ignores a password file that other users can read, so
- * every check of the other site would fail.
+ * Refuses a job if the password file is missing or readable by other users. libpq ignores a password file that other
+ * users can read, so every check of the other site would fail.
  */
 function guardWithPassfileCheck(facts: Facts, passfile: string, rule: (facts: Facts) => Decision): Decision {
   if (facts.passfile === 'missing') return createRefusal(['ERROR', `Please create ${passfile}`]);
@@ -52,8 +53,9 @@ export function decideCheckStart(facts: Facts, passfile: string): Decision {
 function decidePrimaryStart(facts: Facts): Decision {
   const { other, reports, site, state } = facts;
   const runs = answersAsPrimary(other);
-  // With witnesses, PostgreSQL may start even if the other site claims to be the primary, because that claim could be forged. The start is
-  // safe: the port stays closed to clients until the other site or a majority of the witnesses renews this site's lease.
+  // With witnesses, PostgreSQL may start even if the other site claims to be the primary, because that claim could be
+  // forged. The start is safe: the port stays closed to clients until the other site or a majority of the witnesses
+  // renews this site's lease.
   const isSuperseded = reports !== undefined && isEpochSuperseded(reports, site, state.epoch);
   if (isSuperseded || (reports === undefined && runs)) {
     const reason = runs ? 'is running as primary,' : 'has been promoted, according to the witnesses:';
@@ -63,8 +65,8 @@ function decidePrimaryStart(facts: Facts): Decision {
 }
 
 /**
- * Returns the decision to start this site's primary, with the reason as the log line. `isOtherPrimary`: whether the other site answers as a
- * primary.
+ * Returns the decision to start this site's primary, with the reason as the log line. `isOtherPrimary`: whether the
+ * other site answers as a primary.
  */
 function createPrimaryStartDecision(facts: Facts, isOtherPrimary: boolean): Decision {
   if (isOtherPrimary)
@@ -100,7 +102,10 @@ export function decideCheckAccess(facts: Facts, port: number): Decision {
   };
 }
 
-/** Decides `check-promote`: whether the second site is promoted. After `cfha sites install --cron`, cron runs this job every minute. */
+/**
+ * Decides `check-promote`: whether the second site is promoted. After `cfha sites install --cron`, cron runs this job
+ * every minute.
+ */
 export function decideCheckPromote(facts: Facts, passfile: string): Decision {
   if (facts.site !== 'second') return createDecision(['INFO', `Not on ${facts.hosts.second}, exiting`]);
   return guardWithPassfileCheck(facts, passfile, () =>
@@ -111,9 +116,10 @@ export function decideCheckPromote(facts: Facts, passfile: string): Decision {
 }
 
 /**
- * Returns the lines that `cfha sites watch` adds to the log of the job `check-promote` in one check. The service replaces that job, but
- * monitoring may still read the job's log. `decided`: the lines of the service's own decision. Without a usable password file the job would
- * log an error and exit, but the service continues. The log then gets both that error and `decided`.
+ * Returns the lines that `cfha sites watch` adds to the log of the job `check-promote` in one check. The service
+ * replaces that job, but monitoring may still read the job's log. `decided`: the lines of the service's own decision.
+ * Without a usable password file the job would log an error and exit, but the service continues. The log then gets both
+ * that error and `decided`.
  */
 export function listPromotionCheckLines(
   facts: Facts,
@@ -151,7 +157,10 @@ export function decideStandbyInitialize(facts: Facts, passfile: string): Decisio
 
 const failbackReason = 'a failback sends the data to the first site';
 
-/** Decides `standby-release`, the first part of a failback: whether the second site stops and sends its data to the first site. */
+/**
+ * Decides `standby-release`, the first part of a failback: whether the second site stops and sends its data to the
+ * first site.
+ */
 export function decideStandbyRelease(facts: Facts): Decision {
   if (facts.site !== 'second')
     return createRefusal(['ERROR', `Not on ${facts.hosts.second}: ${getOwnHostName(facts)} has nothing to release`]);
@@ -169,7 +178,10 @@ export function decideStandbyRelease(facts: Facts): Decision {
   return createDecision(['INFO', 'Blocking incoming connections'], ...planClientCutOff(failbackReason));
 }
 
-/** Decides `primary-initialize`, the second part of a failback: whether the first site replaces its data with the received backup. */
+/**
+ * Decides `primary-initialize`, the second part of a failback: whether the first site replaces its data with the
+ * received backup.
+ */
 export function decidePrimaryInitialize(facts: Facts, missingBackupPath: string | undefined): Decision {
   if (facts.site !== 'first') return createRefusal(['ERROR', `Not on ${facts.hosts.first}, exiting`]);
   if (missingBackupPath !== undefined)

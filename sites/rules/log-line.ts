@@ -1,4 +1,5 @@
-// Formats log lines like Red Hat's `pgsql-*` scripts, which cfha replaces, because administrators and their tools search for this format.
+// Formats log lines like Red Hat's `pgsql-*` scripts, which cfha replaces, because administrators and their tools
+// search for this format.
 import { cleanLine } from '../../lib/host/foreign-text.ts';
 import type { LogLine } from './facts.ts';
 

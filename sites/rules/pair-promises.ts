@@ -1,4 +1,5 @@
-// The guarantees and the limits of a pair without witnesses. `cfha sites install` and `cfha sites status` print these texts.
+// The guarantees and the limits of a pair without witnesses. `cfha sites install` and `cfha sites status` print these
+// texts.
 
 export type PairPromises = { readonly promised: readonly string[]; readonly notPromised: readonly string[] };
 

@@ -34,7 +34,10 @@ function calculateUnreceivedBytes(written: bigint | undefined, received: bigint 
   return written > received ? written - received : 0n;
 }
 
-/** What the status needs in addition to `Facts`: the end of WAL on both sites, the lag, the port test and the retained WAL. */
+/**
+ * What the status needs in addition to `Facts`: the end of WAL on both sites, the lag, the port test and the retained
+ * WAL.
+ */
 type Measurements = Symptoms & {
   readonly here: string | undefined;
   readonly there: string | undefined;
@@ -69,7 +72,10 @@ export function summarizePairStatus(facts: Facts, seen: Measurements): JudgedSit
 const selectServingPlace = ({ writable }: SiteView): SiteView['writable'] =>
   writable === 'nowhere' ? 'there, if its gate is open' : writable;
 
-/** A lag needs the positions of both servers, so a stream may flow without one. A receiver outlives a lost primary for a while. */
+/**
+ * A lag needs the positions of both servers, so a stream may flow without one. A receiver outlives a lost primary for a
+ * while.
+ */
 function judgeStream(facts: Facts, lag: bigint | undefined): NonNullable<SiteEvidence['stream']> {
   const { server, timeline, streams, other } = facts;
   if (lag !== undefined) return 'flows';

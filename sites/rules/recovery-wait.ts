@@ -7,8 +7,8 @@ export type RecoveryReport = { readonly advances: boolean; readonly says: string
 
 export type RecoveryWait = {
   /**
-   * After this position, the pauses of the replay add up. A standby that cannot stream would otherwise be awaited for ever, because it
-   * advances with each segment that the primary archives.
+   * After this position, the pauses of the replay add up. A standby that cannot stream would otherwise be awaited for
+   * ever, because it advances with each segment that the primary archives.
    */
   readonly goal: Lsn | undefined;
   readonly track: RecoveryTrack | undefined;
@@ -20,7 +20,10 @@ export type RecoveryWait = {
 };
 
 export const standstillSeconds = 60;
-/** After a crash of one of its processes, PostgreSQL begins the recovery again. Each attempt advances, but none may ever end. */
+/**
+ * After a crash of one of its processes, PostgreSQL begins the recovery again. Each attempt advances, but none may ever
+ * end.
+ */
 const maxAttempts = 3;
 
 export function beginRecoveryWait(atMs: number, goal: Lsn | undefined): RecoveryWait {
@@ -44,7 +47,10 @@ export function continueRecoveryWait(
 const mayHaveReachedGoal = ({ goal }: RecoveryWait, { replayed }: RecoverySample): boolean =>
   goal !== undefined && (replayed ?? goal) >= goal;
 
-/** Returns why the wait ends without success; undefined if it continues. A server that has not been seen yet may be about to start. */
+/**
+ * Returns why the wait ends without success; undefined if it continues. A server that has not been seen yet may be
+ * about to start.
+ */
 export function findWaitFailure({ track, isRunning, startupPids, idleMs }: RecoveryWait): string | undefined {
   if (!isRunning && track !== undefined) return 'PostgreSQL has ended';
   if (startupPids.length > maxAttempts) return `the recovery has crashed ${maxAttempts} times`;

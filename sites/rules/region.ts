@@ -1,6 +1,7 @@
-// Decides what `cfha sites watch` does on a site that is a region (a Pacemaker cluster). Pacemaker chooses the region's primary. These
-// rules decide only whether the region is allowed to have a primary, and in which epoch. An epoch is one site's numbered turn as the
-// primary. Within its epoch, the primary renews a lease: the time-limited right to accept clients. See docs/sites/sites-region.md.
+// Decides what `cfha sites watch` does on a site that is a region (a Pacemaker cluster). Pacemaker chooses the region's
+// primary. These rules decide only whether the region is allowed to have a primary, and in which epoch. An epoch is one
+// site's numbered turn as the primary. Within its epoch, the primary renews a lease: the time-limited right to accept
+// clients. See docs/sites/sites-region.md.
 import { findOtherSite } from '../config/site-name.ts';
 import { findRenewedEpoch, isHolderByMajority, isLeaseRunning, isRenewalBlocked } from '../lease/majority.ts';
 import type { VoterReports } from '../lease/voter.ts';
@@ -41,9 +42,10 @@ export function findRegionSituation(facts: Facts): RegionSituation | 'primary' |
 }
 
 /**
- * Whether the other site is a region that has acquired a later epoch. This primary then stops renewing its lease. If the primary continued,
- * a node of that region whose voter has missed the later epoch would grant every renewal. The lease would never expire at that voter. That
- * node could then never acquire an epoch, because it needs its own voter's vote.
+ * Whether the other site is a region that has acquired a later epoch. This primary then stops renewing its lease. If
+ * the primary continued, a node of that region whose voter has missed the later epoch would grant every renewal. The
+ * lease would never expire at that voter. That node could then never acquire an epoch, because it needs its own voter's
+ * vote.
  */
 function isBlockedByOtherRegion(facts: Facts): boolean {
   const { isOtherRegion, server, reports, site, state } = facts;
@@ -60,13 +62,13 @@ function findPrimarySituation(
   { role, isPromoted }: RegionFacts,
   reports: VoterReports,
 ): RegionSituation | 'primary' | undefined {
-  // If the CIB was not read, Pacemaker's view is unknown. The primary then only renews its lease in the saved epoch, and acquires no new
-  // one.
+  // If the CIB was not read, Pacemaker's view is unknown. The primary then only renews its lease in the saved epoch,
+  // and acquires no new one.
   if (role === undefined) return 'primary';
   if (role !== 'leading' || !isPromoted) return 'not promoted by Pacemaker';
   if (findRenewedEpoch(reports, site) > state.epoch) return 'epoch of the region';
-  // Another node of this region may have acquired a later epoch. Until the first renewal of its lease, that node could still cancel the
-  // epoch. This node therefore does not use that epoch, and acquires a new one.
+  // Another node of this region may have acquired a later epoch. Until the first renewal of its lease, that node could
+  // still cancel the epoch. This node therefore does not use that epoch, and acquires a new one.
   return isHolderByMajority(reports, site, state.epoch) ? 'unused epoch of the region' : undefined;
 }
 
@@ -79,9 +81,9 @@ function findStandbySituation(facts: Facts, region: RegionFacts, reports: VoterR
 }
 
 /**
- * Whether this node must not take over although the other site does not answer. There are two such cases. In maintenance mode, a takeover
- * would end the other site's right to accept clients, but Pacemaker would promote no node here. During a switchover, the other site was
- * stopped on purpose.
+ * Whether this node must not take over although the other site does not answer. There are two such cases. In
+ * maintenance mode, a takeover would end the other site's right to accept clients, but Pacemaker would promote no node
+ * here. During a switchover, the other site was stopped on purpose.
  */
 function isTakeoverSuspended(facts: Facts, { isPaused, switchingNode }: RegionFacts): boolean {
   return !passesCheck(facts) && (isPaused === true || switchingNode !== undefined);
@@ -89,14 +91,14 @@ function isTakeoverSuspended(facts: Facts, { isPaused, switchingNode }: RegionFa
 
 function findTakeoverSituation(facts: Facts, reports: VoterReports): RegionSituation | undefined {
   if (reports.own?.holder !== facts.site || !isHolderByMajority(reports, facts.site)) return undefined;
-  // A node of this region has won the vote for a takeover. That node must start the promotion before its lease expires. After that time,
-  // this node continues the takeover instead.
+  // A node of this region has won the vote for a takeover. That node must start the promotion before its lease expires.
+  // After that time, this node continues the takeover instead.
   return reports.own.waitMs > 0 ? 'takeover of the region' : 'takeover interrupted';
 }
 
 /**
- * Whether this region is allowed to have a primary. A majority of the witnesses, or else the other site's voter, must name the region as
- * the primary site. In a new pair, where no witness has voted yet, only the first site is allowed.
+ * Whether this region is allowed to have a primary. A majority of the witnesses, or else the other site's voter, must
+ * name the region as the primary site. In a new pair, where no witness has voted yet, only the first site is allowed.
  */
 function mayRegionHavePrimary({ site }: Facts, reports: VoterReports): boolean {
   if (isHolderByMajority(reports, findOtherSite(site))) return false;
@@ -105,8 +107,8 @@ function mayRegionHavePrimary({ site }: Facts, reports: VoterReports): boolean {
 }
 
 /**
- * Chooses one answer from those of a site's PostgreSQL servers. The choice is that of its primary, else that of its standby with the most
- * WAL, else a refusal, else the first failure.
+ * Chooses one answer from those of a site's PostgreSQL servers. The choice is that of its primary, else that of its
+ * standby with the most WAL, else a refusal, else the first failure.
  */
 export function selectRepresentativeAnswer(answers: readonly (OtherServer | undefined)[]): OtherServer {
   const running = answers.filter((one) => one?.answers === true);
@@ -133,7 +135,9 @@ export function isBehindRegionFailover(facts: Facts): boolean {
   return facts.isOtherRegion === true && isOnFormerTimeline(facts);
 }
 
-/** Whether this host is a standby that is set to stream from the other site, and has reached the timeline of that site. */
+/**
+ * Whether this host is a standby that is set to stream from the other site, and has reached the timeline of that site.
+ */
 export function canFollowOtherSite(facts: Pick<Facts, 'server' | 'region' | 'other' | 'timeline'>): boolean {
   const { server, region } = facts;
   return server === 'standby' && (region === undefined || region.role === 'following') && !isOnFormerTimeline(facts);
@@ -146,9 +150,9 @@ export function isPeerAcceptingClients(facts: Facts): boolean {
 }
 
 /**
- * Whether an outage ends only if this primary wins a new vote (epoch). Three conditions must hold. The voters refuse to renew this
- * primary's lease. The other site is a region with only standbys. No majority of the witnesses names that region as the primary site, so
- * the region waits for a rejoin and never takes over.
+ * Whether an outage ends only if this primary wins a new vote (epoch). Three conditions must hold. The voters refuse to
+ * renew this primary's lease. The other site is a region with only standbys. No majority of the witnesses names that
+ * region as the primary site, so the region waits for a rejoin and never takes over.
  */
 export function needsNewEpoch({ isOtherRegion, server, other, reports, site, state }: Facts): boolean {
   if (isOtherRegion !== true || server !== 'primary' || reports === undefined) return false;
@@ -157,8 +161,8 @@ export function needsNewEpoch({ isOtherRegion, server, other, reports, site, sta
 }
 
 /**
- * The rule for a node that Pacemaker has just promoted in a failover within the region. The node continues the region's epoch (its turn as
- * the primary site), so no new vote is needed.
+ * The rule for a node that Pacemaker has just promoted in a failover within the region. The node continues the region's
+ * epoch (its turn as the primary site), so no new vote is needed.
  */
 export function continueRegionEpoch({ reports, site }: Facts): Decision {
   const epoch = reports === undefined ? 0 : findRenewedEpoch(reports, site);

@@ -28,7 +28,10 @@ export function planRejoin(facts: Facts, { clone }: { readonly clone: boolean })
   return { way: clone || isRewindInterrupted === true || startsAs === 'nothing' ? 'clone' : 'rewind' };
 }
 
-/** Whether this site is a single server that streams from the other site. False for a region, whose other nodes might not stream. */
+/**
+ * Whether this site is a single server that streams from the other site. False for a region, whose other nodes might
+ * not stream.
+ */
 const isStreamingServer = (facts: Facts): boolean =>
   facts.region === undefined && facts.streams && canFollowOtherSite(facts);
 
@@ -70,8 +73,8 @@ const isOtherSiteHolder = ({ reports, site }: Facts): boolean =>
   reports !== undefined && isHolderByMajority(reports, findOtherSite(site));
 
 /**
- * Returns the obstacles to a promotion that only a region (a Pacemaker cluster) has. If the region is the primary site already, only
- * Pacemaker promotes its standbys.
+ * Returns the obstacles to a promotion that only a region (a Pacemaker cluster) has. If the region is the primary site
+ * already, only Pacemaker promotes its standbys.
  */
 const listRegionObstacles = (facts: Facts): readonly Obstacle[] => [
   [
@@ -85,8 +88,8 @@ const listRegionObstacles = (facts: Facts): readonly Obstacle[] => [
 ];
 
 /**
- * Returns why `cfha sites switchover` must not promote this standby; undefined if nothing forbids it. `lag`: the bytes of the primary's WAL
- * that this standby has not received.
+ * Returns why `cfha sites switchover` must not promote this standby; undefined if nothing forbids it. `lag`: the bytes
+ * of the primary's WAL that this standby has not received.
  */
 export function findSwitchoverObstacle(facts: Facts, lag: bigint | undefined): string | undefined {
   const { other, server, streams, hosts, site, reports } = facts;
@@ -126,20 +129,24 @@ export function findFailoverObstacle(facts: Facts, options: FailoverOptions): st
   return findPermanentObstacle(facts, options) ?? findTemporaryObstacle(facts, options);
 }
 
-/** Returns an obstacle to a failover that waiting does not remove, such as a primary that still answers; undefined if there is none. */
+/**
+ * Returns an obstacle to a failover that waiting does not remove, such as a primary that still answers; undefined if
+ * there is none.
+ */
 export function findPermanentObstacle(facts: Facts, options: FailoverOptions): string | undefined {
   if (facts.needsConfirmation !== true || facts.other.answers) return findRoleOrWalObstacle(facts, options);
   const there = facts.hosts[findOtherSite(facts.site)];
   if (options.isConfirmedOff !== true)
     return `${there} does not answer, and failover.automatic is false: switch ${there} off, then run cfha sites confirm-off ${there}`;
-  // A primary that has started while the other site was down blocks clients. `cfha sites confirm-off` is allowed there too, and opens the
-  // port.
+  // A primary that has started while the other site was down blocks clients. `cfha sites confirm-off` is allowed there
+  // too, and opens the port.
   return facts.server === 'primary' ? undefined : findRoleOrWalObstacle(facts, options);
 }
 
 /**
- * Whether this site is a primary on which `cfha sites failover` has nothing to do. The command is needed on a primary that was promoted
- * outside cfha, or whose lease the witnesses do not renew. There it asks the witnesses for a new epoch.
+ * Whether this site is a primary on which `cfha sites failover` has nothing to do. The command is needed on a primary
+ * that was promoted outside cfha, or whose lease the witnesses do not renew. There it asks the witnesses for a new
+ * epoch.
  */
 const isLegitimatePrimary = (facts: Facts): boolean =>
   facts.server === 'primary' && !isRogue(facts) && !needsNewEpoch(facts) && !isStrandedPrimary(facts);
@@ -184,9 +191,9 @@ function findRoleOrWalObstacle(facts: Facts, { received = 0n, acceptLoss }: Fail
 }
 
 /**
- * Returns the obstacle that applies if the other site is on a later timeline, because that site must be promoted instead. The exception:
- * the other site is a region with only standbys that waits for a rejoin (`needsNewEpoch`). That region cannot take over from this running
- * primary, so `--accept-loss` is allowed to give up the region's timeline.
+ * Returns the obstacle that applies if the other site is on a later timeline, because that site must be promoted
+ * instead. The exception: the other site is a region with only standbys that waits for a rejoin (`needsNewEpoch`). That
+ * region cannot take over from this running primary, so `--accept-loss` is allowed to give up the region's timeline.
  */
 function buildTimelineObstacle(facts: Facts, acceptLoss: boolean): Obstacle {
   const here = facts.hosts[facts.site];
@@ -205,8 +212,8 @@ const describePromotionThere = ({ isOtherRegion }: Facts): string =>
 
 /**
  * Returns why PostgreSQL's port must stay closed to clients after a promotion; undefined if the port may open. With
- * `failover.automatic: false`, the other site may have started during the promotion, found this site as its standby, and opened its own
- * port.
+ * `failover.automatic: false`, the other site may have started during the promotion, found this site as its standby,
+ * and opened its own port.
  */
 export function findGateOpeningObstacle({ needsConfirmation, other, hosts, site }: Facts): string | undefined {
   return needsConfirmation === true && answersAsPrimary(other)
@@ -222,7 +229,10 @@ export type SignsOfLife = {
   readonly reportsStopped: boolean;
 };
 
-/** Returns why an administrator's confirmation that the other site is off is false or useless; undefined if nothing contradicts it. */
+/**
+ * Returns why an administrator's confirmation that the other site is off is false or useless; undefined if nothing
+ * contradicts it.
+ */
 export function findConfirmationObstacle(facts: Facts, signs: SignsOfLife): string | undefined {
   const { other, hosts, site, reports, needsConfirmation } = facts;
   const there = hosts[findOtherSite(site)];
@@ -249,13 +259,17 @@ export function findConfirmationObstacle(facts: Facts, signs: SignsOfLife): stri
 }
 
 /**
- * Returns for how many ms the other site's lease still prevents a promotion here. Returns 0 without witnesses, or if too few voters answer.
+ * Returns for how many ms the other site's lease still prevents a promotion here. Returns 0 without witnesses, or if
+ * too few voters answer.
  */
 function calculateOtherLeaseMs({ reports, site }: Facts): number {
   return (reports && calculateEpochWaitMs(reports, site)) ?? 0;
 }
 
-/** Returns an obstacle to a failover that may disappear by itself, such as witnesses that do not answer; undefined if there is none. */
+/**
+ * Returns an obstacle to a failover that may disappear by itself, such as witnesses that do not answer; undefined if
+ * there is none.
+ */
 function findTemporaryObstacle(facts: Facts, { acceptLoss }: FailoverOptions): string | undefined {
   const { hosts, site, reports } = facts;
   const [here, there] = [hosts[site], hosts[findOtherSite(site)]];
@@ -274,23 +288,26 @@ function findTemporaryObstacle(facts: Facts, { acceptLoss }: FailoverOptions): s
 }
 
 /**
- * Whether the other site's PostgreSQL is on a later timeline. A later timeline means that the other site was promoted last, and has the
- * valid data.
+ * Whether the other site's PostgreSQL is on a later timeline. A later timeline means that the other site was promoted
+ * last, and has the valid data.
  */
 function isOtherTimelineLater({ other, timeline }: Facts): boolean {
   return other.answers && timeline !== undefined && other.timeline > timeline;
 }
 
 /**
- * Returns whether the other standby has WAL that this site lacks. `surely`: the other site has a higher LSN on the same timeline. `perhaps`:
- * the other site has a higher LSN on another timeline. Otherwise undefined.
+ * Returns whether the other standby has WAL that this site lacks. `surely`: the other site has a higher LSN on the same
+ * timeline. `perhaps`: the other site has a higher LSN on another timeline. Otherwise undefined.
  */
 function detectMissingWal({ other, timeline }: Facts, received: bigint): 'surely' | 'perhaps' | undefined {
   if (!answersAsStandby(other) || (other.position ?? 0n) <= received) return undefined;
   return other.timeline === timeline ? 'surely' : 'perhaps';
 }
 
-/** Whether this site has streamed from the last primary that the witnesses report. Always true in a pair without witnesses. */
+/**
+ * Whether this site has streamed from the last primary that the witnesses report. Always true in a pair without
+ * witnesses.
+ */
 export function hasStreamedFromLastPrimary(facts: Facts): boolean {
   const agreed = facts.reports === undefined ? undefined : findAgreedEpoch(facts.reports);
   return facts.reports === undefined || (agreed !== undefined && isSiteEligible(facts, agreed));

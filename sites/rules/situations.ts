@@ -1,5 +1,5 @@
-// Decides which steps a site takes in each `Situation` (classification.ts). An interruption between two steps leaves a safe state, from
-// which `cfha sites watch` continues at its next check.
+// Decides which steps a site takes in each `Situation` (classification.ts). An interruption between two steps leaves a
+// safe state, from which `cfha sites watch` continues at its next check.
 import {
   answersAsPrimary,
   createDecision,
@@ -71,8 +71,8 @@ export const rulesBySituation: Readonly<Record<Situation, SituationRule>> = {
 };
 
 /**
- * The situations in which a standby cannot reach the other site's PostgreSQL. `cfha sites watch` applies the rules for these situations
- * only once per `failover.interval`; see `isFailureCountDue`.
+ * The situations in which a standby cannot reach the other site's PostgreSQL. `cfha sites watch` applies the rules for
+ * these situations only once per `failover.interval`; see `isFailureCountDue`.
  */
 const failedCheckSituations: readonly Situation[] = [
   'failed check',
@@ -83,7 +83,10 @@ const failedCheckSituations: readonly Situation[] = [
   'promotion',
 ];
 
-/** Returns the steps and log lines for the site's situation. `counted`: whether a failed check counts toward `failover.failures` now. */
+/**
+ * Returns the steps and log lines for the site's situation. `counted`: whether a failed check counts toward
+ * `failover.failures` now.
+ */
 export function decideSiteSteps(facts: Facts, counted = true): Decision {
   const situation = findSituation(facts);
   return counted || !failedCheckSituations.includes(situation)
@@ -108,7 +111,8 @@ function closeGateOfStoppedServer(facts: Facts): Decision {
 }
 
 /**
- * The rule for a PostgreSQL that does not answer. The site does not renew its lease, so the port closes to clients when the lease expires.
+ * The rule for a PostgreSQL that does not answer. The site does not renew its lease, so the port closes to clients when
+ * the lease expires.
  */
 function skipLeaseRenewal(facts: Facts): Decision {
   const { reports, other } = facts;

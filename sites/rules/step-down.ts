@@ -1,5 +1,6 @@
-// Decides when a primary stops because the other site was promoted. In a pair with witnesses, the decision depends on which site the
-// witnesses name for the last epoch. The other site's PostgreSQL must also answer as a primary, but that answer alone stops nothing.
+// Decides when a primary stops because the other site was promoted. In a pair with witnesses, the decision depends on
+// which site the witnesses name for the last epoch. The other site's PostgreSQL must also answer as a primary, but that
+// answer alone stops nothing.
 import {
   answersAsPrimary,
   createDecision,
@@ -18,8 +19,8 @@ function isOtherPrimary({ other, systemId }: Facts): boolean {
 }
 
 /**
- * For a pair without witnesses: whether the other site is a primary that was promoted after this site. If both primaries have the same
- * timeline, the second site steps down.
+ * For a pair without witnesses: whether the other site is a primary that was promoted after this site. If both
+ * primaries have the same timeline, the second site steps down.
  */
 export function isOtherPrimaryPromotedLater(facts: Facts): boolean {
   const { other, timeline = 0, site, reports } = facts;
@@ -27,13 +28,19 @@ export function isOtherPrimaryPromotedLater(facts: Facts): boolean {
   return other.timeline > timeline || (other.timeline === timeline && site === 'second');
 }
 
-/** Whether the other site has replaced this primary: the witnesses report a later epoch of that site, and that site runs as a primary. */
+/**
+ * Whether the other site has replaced this primary: the witnesses report a later epoch of that site, and that site runs
+ * as a primary.
+ */
 export function isSupersededByOtherSite(facts: Facts): boolean {
   const { reports, site, state } = facts;
   return reports !== undefined && isEpochSuperseded(reports, site, state.epoch) && isOtherPrimary(facts);
 }
 
-/** Whether this site is a rogue: a primary that was promoted by hand or by another program, without a vote of the witnesses. */
+/**
+ * Whether this site is a rogue: a primary that was promoted by hand or by another program, without a vote of the
+ * witnesses.
+ */
 export function isRogue({ server, reports, site, state }: Facts): boolean {
   if (server !== 'primary' || reports === undefined) return false;
   return state.followed > state.epoch && isEpochSuperseded(reports, site, state.epoch);
@@ -51,8 +58,8 @@ export function isOtherSiteRogue(facts: Facts): boolean {
 }
 
 /**
- * Whether this standby has won the last vote for the primary's role, but was never promoted. The other site's primary then cannot renew its
- * lease.
+ * Whether this standby has won the last vote for the primary's role, but was never promoted. The other site's primary
+ * then cannot renew its lease.
  */
 export function holdsUnusedEpoch(facts: Facts): boolean {
   return facts.server === 'standby' && holdsLastEpoch(facts) && isOtherPrimary(facts);
@@ -61,8 +68,8 @@ export function holdsUnusedEpoch(facts: Facts): boolean {
 const stopPrimarySteps: readonly Step[] = [...planClientCutOff('the other site is the primary'), { do: 'stop server' }];
 
 /**
- * Returns the steps that stop this primary in a pair without witnesses. PostgreSQL's start at boot is not disabled, because the only
- * evidence is the other site's answer, which could be forged.
+ * Returns the steps that stop this primary in a pair without witnesses. PostgreSQL's start at boot is not disabled,
+ * because the only evidence is the other site's answer, which could be forged.
  */
 export const stopForLaterTimeline = (facts: Facts): Decision =>
   createDecision(
@@ -74,8 +81,8 @@ export const stopForLaterTimeline = (facts: Facts): Decision =>
   );
 
 /**
- * Returns advice on how to keep this site's data. After `cfha sites confirm-off` here, this site may have accepted the latest writes
- * although its timeline is older.
+ * Returns advice on how to keep this site's data. After `cfha sites confirm-off` here, this site may have accepted the
+ * latest writes although its timeline is older.
  */
 function describeKeepingOwnData(facts: Facts): string {
   const there = getOtherHostName(facts);
@@ -85,7 +92,8 @@ function describeKeepingOwnData(facts: Facts): string {
 }
 
 /**
- * Returns the steps that stop this primary and disable its start at boot, because the witnesses report the other site as a later primary.
+ * Returns the steps that stop this primary and disable its start at boot, because the witnesses report the other site
+ * as a later primary.
  */
 export const stopForLaterEpoch = (facts: Facts): Decision =>
   createDecision(

@@ -1,5 +1,6 @@
-// Decides whether a standby streams from the other site. A WAL receiver is no proof: that of a diverged standby stays connected, and
-// receives nothing. Another one starts every few seconds if the primary has removed the WAL that the standby needs.
+// Decides whether a standby streams from the other site. A WAL receiver is no proof: that of a diverged standby stays
+// connected, and receives nothing. Another one starts every few seconds if the primary has removed the WAL that the
+// standby needs.
 import type { ServerStatus, StandbySender } from '../../lib/postgres/server/queries.ts';
 import { isSendingWal } from '../../lib/postgres/server/senders.ts';
 import { findOtherSite } from '../config/site-name.ts';
@@ -19,7 +20,10 @@ export type ReceiverState = Pick<ServerStatus, 'walReceiver' | 'timeline'> & {
 /** The default of wal_receiver_timeout. An idle primary sends a message after half of that time. */
 const maxMessageAgeMs = 60_000;
 
-/** Whether an instance streams from the other site: its receiver gets messages on the primary's timeline, or there is no WAL to get. */
+/**
+ * Whether an instance streams from the other site: its receiver gets messages on the primary's timeline, or there is no
+ * WAL to get.
+ */
 export function isStreamingFrom(own: ReceiverState | undefined, other: OtherServer): boolean {
   if (own?.walReceiver !== true || isOnFormerTimeline({ other, timeline: own.timeline })) return false;
   const { end = -1n, message } = own;
@@ -29,7 +33,10 @@ export function isStreamingFrom(own: ReceiverState | undefined, other: OtherServ
 const isMessageWithin = (message: ReceiverMessage | undefined, ms: number): boolean =>
   message !== undefined && message.ageMs < ms;
 
-/** A message of the stream is a sign of life, if it has arrived after the first of the failed checks. `failures`: their number so far. */
+/**
+ * A message of the stream is a sign of life, if it has arrived after the first of the failed checks. `failures`: their
+ * number so far.
+ */
 export function addSignOfStream(
   other: OtherServer,
   message: ReceiverMessage | undefined,
@@ -40,14 +47,17 @@ export function addSignOfStream(
 }
 
 /**
- * Returns the LSN up to which a standby with one of these names has flushed this primary's WAL; undefined if no such standby receives WAL.
- * The sender of a diverged standby has a flush position too, but idles in the state `startup`.
+ * Returns the LSN up to which a standby with one of these names has flushed this primary's WAL; undefined if no such
+ * standby receives WAL. The sender of a diverged standby has a flush position too, but idles in the state `startup`.
  */
 export function findFlushedLsn(senders: readonly StandbySender[], names: readonly string[]): bigint | undefined {
   return senders.find((sender) => names.includes(sender.applicationName) && isSendingWal(sender))?.flushed;
 }
 
-/** Whether the other site is a standby that reports a former timeline. That is no proof, because the report can be outdated. */
+/**
+ * Whether the other site is a standby that reports a former timeline. That is no proof, because the report can be
+ * outdated.
+ */
 function isOtherOnFormerTimeline({ other, timeline }: Facts): boolean {
   return answersAsStandby(other) && other.timeline < (timeline ?? 0);
 }

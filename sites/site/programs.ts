@@ -2,7 +2,10 @@
 import { monotonicMs } from '../../lib/host/clock.ts';
 import { OperationalError, type Argv, type Exec, type Result } from '../../lib/host/processes/exec.ts';
 
-/** Runs a program for at most `seconds`, and returns its standard output. Throws `OperationalError` if the program fails. */
+/**
+ * Runs a program for at most `seconds`, and returns its standard output. Throws `OperationalError` if the program
+ * fails.
+ */
 export async function runProgram({ exec }: { readonly exec: Exec }, argv: Argv, seconds: number): Promise<string> {
   return expectProgramOutput(argv, await exec({ argv, timeoutMs: seconds * 1000 }));
 }

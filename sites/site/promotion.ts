@@ -18,8 +18,8 @@ import { tendSummarizerForPromotion } from './summarizer.ts';
 import { hasMissedPause } from '../../lib/postgres/summarizer/rule.ts';
 
 /**
- * The lease may expire during a long replay. That is safe, because the gate opens only after the voters have renewed the lease.
- * `restart`: stops and starts the server.
+ * The lease may expire during a long replay. That is safe, because the gate opens only after the voters have renewed
+ * the lease. `restart`: stops and starts the server.
  */
 export async function promoteServer(site: Site, restart: () => Promise<void>): Promise<void> {
   site.log(['INFO', 'server promoting']);

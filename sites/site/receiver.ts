@@ -2,7 +2,10 @@
 import { readOptionalLsn, type Row } from '../../lib/postgres/client/row.ts';
 import type { ReceiverMessage } from '../rules/facts.ts';
 
-/** A new receiver sets both times to the same value, and keeps the LSN of its predecessor (`WalReceiverMain` in walreceiver.c). */
+/**
+ * A new receiver sets both times to the same value, and keeps the LSN of its predecessor (`WalReceiverMain` in
+ * walreceiver.c).
+ */
 export const receiverMessageSql = `select latest_end_lsn::text as primary_end,
  abs(extract(epoch from clock_timestamp() - last_msg_receipt_time))::float8 * 1000 as age_ms
  from pg_stat_get_wal_receiver() where status = 'streaming' and last_msg_send_time <> last_msg_receipt_time`;

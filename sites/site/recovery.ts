@@ -1,4 +1,5 @@
-// Follows the recovery of this site's PostgreSQL. A start or a promotion may take any time, as long as its recovery advances.
+// Follows the recovery of this site's PostgreSQL. A start or a promotion may take any time, as long as its recovery
+// advances.
 import { setTimeout as sleep } from 'node:timers/promises';
 import { monotonicMs } from '../../lib/host/clock.ts';
 import { asServiceUser } from '../../lib/host/files/as-owner.ts';
@@ -44,7 +45,10 @@ function describeProgress(sample: SiteSample, site: Site): string {
   return `${recoveryPhases[sample.phase]}${bytes === undefined ? '' : `, ${formatSize(bytes)} left`}`;
 }
 
-/** Returns a function that finds why the server has ended or stands still. That function quotes only lines that are logged from now on. */
+/**
+ * Returns a function that finds why the server has ended or stands still. That function quotes only lines that are
+ * logged from now on.
+ */
 function createCauseFinder({ spec, user }: Site): (sample: SiteSample | undefined) => string {
   const { data, service } = spec.postgres;
   // The unit decides where the standard error goes, so only the files of the logging collector are known.
@@ -63,8 +67,8 @@ const pollMs = 100;
 const progressLineMs = 10_000;
 
 /**
- * Waits until `isDone`, and logs the progress. Returns undefined then, or else the cause of the failure. The server is never stopped.
- * `goal`: see `RecoveryWait`.
+ * Waits until `isDone`, and logs the progress. Returns undefined then, or else the cause of the failure. The server is
+ * never stopped. `goal`: see `RecoveryWait`.
  */
 export async function waitForRecovery(
   site: Site,

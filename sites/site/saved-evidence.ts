@@ -1,4 +1,5 @@
-// The file in which a standby keeps its `Evidence`. A reboot removes the file: the standby cannot know what happened while it was off.
+// The file in which a standby keeps its `Evidence`. A reboot removes the file: the standby cannot know what happened
+// while it was off.
 import * as z from 'zod';
 import { monotonicMs, timeOfDayMs } from '../../lib/host/clock.ts';
 import { readText } from '../../lib/host/files/disk.ts';
@@ -12,7 +13,10 @@ export type SavedEvidence = { readonly at: Moment; readonly evidence: Evidence }
 
 export const readMoment = (): Moment => ({ monotonicMs: monotonicMs(), timeOfDayMs: timeOfDayMs() });
 
-/** The monotonic clock stops while a machine is suspended, and the time of day can be set back. So the longer time counts. */
+/**
+ * The monotonic clock stops while a machine is suspended, and the time of day can be set back. So the longer time
+ * counts.
+ */
 export function calculateElapsedMs(from: Moment, to: Moment): number {
   return Math.max(0, to.monotonicMs - from.monotonicMs, to.timeOfDayMs - from.timeOfDayMs);
 }

@@ -1,4 +1,5 @@
-// The file in which a site saves its state across a reboot: the site's epochs (`SiteState`) and the number of failed checks.
+// The file in which a site saves its state across a reboot: the site's epochs (`SiteState`) and the number of failed
+// checks.
 import { statSync } from 'node:fs';
 import { readText } from '../../lib/host/files/disk.ts';
 import { OperationalError } from '../../lib/host/processes/exec.ts';
@@ -9,7 +10,10 @@ import type { SiteState } from '../rules/facts.ts';
 import { writePublicFile } from './public-file.ts';
 
 const nonNegativeIntegerSchema = z.number().int().min(0);
-/** The key of `requested` in the state file. The key differs from the field's name because older releases of cfha read this key. */
+/**
+ * The key of `requested` in the state file. The key differs from the field's name because older releases of cfha read
+ * this key.
+ */
 const requestedEpochKey = 'begun';
 const stateFileSchema = z.object({
   epoch: nonNegativeIntegerSchema,
@@ -19,8 +23,8 @@ const stateFileSchema = z.object({
 });
 
 /**
- * Reads a site's saved state. Throws `OperationalError` if the file is damaged: without the file, a former primary could wrongly act as the
- * current one.
+ * Reads a site's saved state. Throws `OperationalError` if the file is damaged: without the file, a former primary
+ * could wrongly act as the current one.
  */
 export function readState(file = stateFile): SiteState {
   const text = readText(file);
@@ -39,12 +43,15 @@ const readModifiedMs = (file: string): number => statSync(file, { throwIfNoEntry
 
 /** Returns when the state was last saved: the file's modification time, in ms. */
 export const readStateChangedMs = (): number => readModifiedMs(stateFile);
-/** Returns when a command last asked `cfha sites watch` for an immediate check: the modification time of `wakeFile`, in ms. */
+/**
+ * Returns when a command last asked `cfha sites watch` for an immediate check: the modification time of `wakeFile`, in
+ * ms.
+ */
 export const readWakeRequestedMs = (): number => readModifiedMs(wakeFile);
 
 /**
- * Makes the service `cfha sites watch` check both sites at once. Jobs call this function when they finish, because the site may now be a
- * primary that must open its port to clients.
+ * Makes the service `cfha sites watch` check both sites at once. Jobs call this function when they finish, because the
+ * site may now be a primary that must open its port to clients.
  */
 export function wakeWatch(): void {
   writePublicFile(wakeFile, '');

@@ -80,8 +80,9 @@ function selectMaxStallMs({ spec, user }: Site): number {
 }
 
 /**
- * Kills what has outlived the postmaster, and returns whether all of it has ended. cfha's own unit does that too. A distribution's unit only
- * sends SIGTERM, and neither fails nor starts again for up to an hour while such a process runs.
+ * Kills what has outlived the postmaster, and returns whether all of it has ended. cfha's own unit does that too. A
+ * distribution's unit only sends SIGTERM, and neither fails nor starts again for up to an hour while such a process
+ * runs.
  */
 export async function killSiteOrphans(site: Site, timeoutMs = 1000): Promise<boolean> {
   const server = identifyServer(site);

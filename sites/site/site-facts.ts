@@ -1,5 +1,5 @@
-// Collects the facts for a site's decisions: the state of PostgreSQL on both sites, and whether the gate (a packet filter) admits clients.
-// The facts also include the voters' reports on which site may be the primary.
+// Collects the facts for a site's decisions: the state of PostgreSQL on both sites, and whether the gate (a packet
+// filter) admits clients. The facts also include the voters' reports on which site may be the primary.
 import { probePort } from '../../lib/host/network/port-probe.ts';
 import { OperationalError } from '../../lib/host/processes/exec.ts';
 import { exists, isMissing, readText } from '../../lib/host/files/disk.ts';
@@ -33,7 +33,10 @@ import { calculateElapsedMs, readEvidence, readMoment, saveEvidence, type SavedE
 
 type OwnServerState = { readonly server: ServerState; readonly says?: ServerStatus; readonly receiver?: ReceiverState };
 
-/** Returns the state of this site's PostgreSQL, from postmaster.pid and a query. `says` is the query's result, if there is one. */
+/**
+ * Returns the state of this site's PostgreSQL, from postmaster.pid and a query. `says` is the query's result, if there
+ * is one.
+ */
 export async function lookAtOwnServer(site: Site): Promise<OwnServerState> {
   const file = readLivePidFile(site);
   if (file === undefined) return { server: 'stopped' };
@@ -47,7 +50,10 @@ export async function lookAtOwnServer(site: Site): Promise<OwnServerState> {
   return { server: 'standby', says, receiver: { ...says, end: findStandbyWalEnd(says), message } };
 }
 
-/** A server that refuses this session may still serve its clients, so a primary keeps its role. A standby is of no use without its LSN. */
+/**
+ * A server that refuses this session may still serve its clients, so a primary keeps its role. A standby is of no use
+ * without its LSN.
+ */
 function classifyConnectionFailure(failure: SessionFailure, { spec, user }: Site): ServerState {
   if (!isKeptOut(failure)) return failure.kind === 'starting' ? 'starting' : 'hung';
   if (asServiceUser(user, () => isMissing(`${spec.postgres.data}/standby.signal`))) return 'primary';
@@ -77,8 +83,8 @@ function parseStatusResults([status, receiver = { rows: [] }]: readonly QueryRes
 }
 
 /**
- * Returns the end of a standby's WAL: the received or the replayed LSN, whichever is higher. While the standby does not stream, the
- * received LSN can be lower than the replayed LSN.
+ * Returns the end of a standby's WAL: the received or the replayed LSN, whichever is higher. While the standby does not
+ * stream, the received LSN can be lower than the replayed LSN.
  */
 export function findStandbyWalEnd({
   received,
@@ -89,8 +95,9 @@ export function findStandbyWalEnd({
 }
 
 /**
- * Connects to PostgreSQL on a host of the pair as `database.user`. Returns that instance's status, or why the check failed. That role may
- * not read the WAL receiver's timeline, so a standby's timeline can be outdated until its next restartpoint.
+ * Connects to PostgreSQL on a host of the pair as `database.user`. Returns that instance's status, or why the check
+ * failed. That role may not read the WAL receiver's timeline, so a standby's timeline can be outdated until its next
+ * restartpoint.
  */
 export function queryHostServer(site: Site, host: SiteHost, onAnswer?: () => void): Promise<StatusAnswer> {
   return queryServerStatus({ ...buildHostTarget(site, host), ...(onAnswer && { onAnswer }) });
@@ -124,7 +131,10 @@ async function lookAtHostServer(site: Site, host: SiteHost): Promise<OtherServer
   return { answers: true, inRecovery, timeline, systemId, position: written ?? findStandbyWalEnd(answer.says) };
 }
 
-/** Checks all hosts of the other site. Returns the host that represents the site, with its answer: see `selectRepresentativeAnswer`. */
+/**
+ * Checks all hosts of the other site. Returns the host that represents the site, with its answer: see
+ * `selectRepresentativeAnswer`.
+ */
 export async function lookAtOtherHosts(site: Site): Promise<{ host: SiteHost; server: OtherServer }> {
   const hosts = listSiteHosts(getOtherSiteSpec(site));
   const checks = hosts.map((host) => lookAtHostServer(site, host));
@@ -141,9 +151,9 @@ export async function lookAtOtherServer(site: Site): Promise<OtherServer> {
 }
 
 /**
- * Returns the facts that only a node of a region has. The CIB is not read while this node accepts clients, so that a slow Pacemaker cannot
- * delay the renewal of the lease. Before a takeover, each node waits for one more failed check than the node before it in global.yaml. The
- * nodes therefore do not try to take over at the same time.
+ * Returns the facts that only a node of a region has. The CIB is not read while this node accepts clients, so that a
+ * slow Pacemaker cannot delay the renewal of the lease. Before a takeover, each node waits for one more failed check
+ * than the node before it in global.yaml. The nodes therefore do not try to take over at the same time.
  */
 async function lookAtOwnRegion(site: Site, gate: Promise<GateStatus>): Promise<Partial<Facts>> {
   const { nodes } = site.spec[site.site];
@@ -162,7 +172,10 @@ export async function lookAtSite(site: Site): Promise<Facts> {
   return (await lookWithEvidence(site, () => readGateState(site.exec, site.spec.postgres.port))).facts;
 }
 
-/** Collects the facts for a program that holds the site's lock. Also restores the gate, and saves the evidence for the next look. */
+/**
+ * Collects the facts for a program that holds the site's lock. Also restores the gate, and saves the evidence for the
+ * next look.
+ */
 export async function lookAtLockedSite(site: Site): Promise<Facts> {
   const { facts, ...evidence } = await lookWithEvidence(site, () => maintainGate(site));
   saveEvidence(evidence);
@@ -189,7 +202,9 @@ async function lookWithEvidence(site: Site, readGate: GateReader): Promise<Saved
   };
 }
 
-/** A standby is asked again if it seems to lag: the primary may have answered later, with WAL that has arrived by now. */
+/**
+ * A standby is asked again if it seems to lag: the primary may have answered later, with WAL that has arrived by now.
+ */
 async function lookAtBothServers(site: Site): Promise<readonly [OwnServerState, OtherServer]> {
   const [local, other] = await Promise.all([lookAtOwnServer(site), lookAtOtherServer(site)]);
   const { end = Infinity } = local.receiver ?? {};
@@ -238,7 +253,10 @@ async function observeSite(
   return { facts: { ...facts, isOtherShut }, ownEnd, message };
 }
 
-/** After `cfha sites remove`, or with a file without witnesses, a primary serves without a lease. Its host then runs no voter. */
+/**
+ * After `cfha sites remove`, or with a file without witnesses, a primary serves without a lease. Its host then runs no
+ * voter.
+ */
 async function mayOtherSiteLackGate(site: Site): Promise<boolean> {
   const { witnesses, failover } = site.spec;
   if (witnesses === undefined) return true;
@@ -251,9 +269,9 @@ async function mayOtherSiteLackGate(site: Site): Promise<boolean> {
 }
 
 /**
- * Collects the facts for an administrator's command, and collects them again if a voter or the other site has not answered. The timeouts
- * are as short as those of `cfha sites watch`. On a busy host, a program that has just started can exceed them, and would then report
- * healthy hosts as unreachable.
+ * Collects the facts for an administrator's command, and collects them again if a voter or the other site has not
+ * answered. The timeouts are as short as those of `cfha sites watch`. On a busy host, a program that has just started
+ * can exceed them, and would then report healthy hosts as unreachable.
  */
 export async function lookAtSiteForCommand(site: Site): Promise<Facts> {
   const facts = await lookAtSite(site);

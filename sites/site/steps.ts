@@ -1,5 +1,5 @@
-// Executes the steps that a site's rules have returned. After a failed step the remaining steps are skipped, and `cfha sites watch` decides
-// again at its next check.
+// Executes the steps that a site's rules have returned. After a failed step the remaining steps are skipped, and
+// `cfha sites watch` decides again at its next check.
 import { monotonicMs } from '../../lib/host/clock.ts';
 import { OperationalError, type Argv } from '../../lib/host/processes/exec.ts';
 import { grantTicketArgv } from '../../lib/pacemaker/cib/site-role.ts';
@@ -79,8 +79,8 @@ async function takeServerStep(step: DatabaseStep, site: Site): Promise<void> {
 }
 
 /**
- * Takes a step through Pacemaker. `start at boot` does nothing, because a restarted cluster promotes no node until `cfha sites watch`
- * grants the Pacemaker ticket.
+ * Takes a step through Pacemaker. `start at boot` does nothing, because a restarted cluster promotes no node until
+ * `cfha sites watch` grants the Pacemaker ticket.
  */
 async function takeRegionStep(step: DatabaseStep, site: Site): Promise<void> {
   if (step.do === 'promote') await promoteRegion(site);
@@ -89,7 +89,10 @@ async function takeRegionStep(step: DatabaseStep, site: Site): Promise<void> {
   else if (step.do === 'stop server') await stopRegion(site);
 }
 
-/** Renews this site's time-limited right to accept clients, and opens PostgreSQL's port for that time. Returns whether both succeeded. */
+/**
+ * Renews this site's time-limited right to accept clients, and opens PostgreSQL's port for that time. Returns whether
+ * both succeeded.
+ */
 async function renewLeaseAndOpenGate(epoch: number, site: Site): Promise<boolean> {
   const untilMs = await renewLease(site, epoch);
   permitExtensions(epoch);
@@ -102,7 +105,9 @@ async function renewLeaseAndOpenGate(epoch: number, site: Site): Promise<boolean
   return false;
 }
 
-/** Asks the voters to make this site the primary, with `epoch` as the number of its turn. Returns whether they agree. */
+/**
+ * Asks the voters to make this site the primary, with `epoch` as the number of its turn. Returns whether they agree.
+ */
 async function acquireEpoch(epoch: number, site: Site): Promise<boolean> {
   const isAcquired = await acquireLease(site, epoch);
   if (!isAcquired)
@@ -143,7 +148,9 @@ async function waitForStart(site: Site): Promise<void> {
 const endSessionsSql = `select count(pg_terminate_backend(pid)) from pg_stat_activity
  where backend_type = 'client backend' and pid <> pg_backend_pid() and client_addr is not null`;
 
-/** Resets all client connections and terminates their backends. Otherwise running queries would continue in PostgreSQL. */
+/**
+ * Resets all client connections and terminates their backends. Otherwise running queries would continue in PostgreSQL.
+ */
 async function endSessions(site: Site): Promise<void> {
   await resetClientConnections(site);
   const target = buildLocalConnectionTarget(site, readLivePidFile(site));
@@ -151,7 +158,10 @@ async function endSessions(site: Site): Promise<void> {
   await query(target, (rows) => (rows.length === 0 ? endSessionsSql : undefined));
 }
 
-/** Without a lease, only the last look at the other site justifies an open gate. That site may return during a long promotion. */
+/**
+ * Without a lease, only the last look at the other site justifies an open gate. That site may return during a long
+ * promotion.
+ */
 const maxDecisionAgeMs = 60_000;
 /** The other site may commit while this program is held up, which outdates the possible loss. */
 const maxEvidenceAgeMs = 10_000;

@@ -24,7 +24,10 @@ export async function tendSummarizerForPromotion(site: OwnServer, server?: Promo
   for (const step of listStepsForPromotion(server)) await takeAndLog(step, site);
 }
 
-/** Pauses a summarizer that is or can get stuck, and resumes it when that is safe. Call it with the site's lock, outside a promotion. */
+/**
+ * Pauses a summarizer that is or can get stuck, and resumes it when that is safe. Call it with the site's lock, outside
+ * a promotion.
+ */
 export async function tendSummarizer(
   site: OwnServer,
   { summarizer, region, isPaused }: Pick<Facts, 'summarizer' | 'region' | 'isPaused'>,

@@ -11,7 +11,10 @@ import { buildLocalConnectionTarget, readLivePidFile } from './local-server.ts';
 
 type SiteTask = {
   readonly action: ActionOf<'watch'>;
-  /** Follows each look, and returns at once. `facts`: undefined if the look has failed, or another program has the site's lock. */
+  /**
+   * Follows each look, and returns at once. `facts`: undefined if the look has failed, or another program has the
+   * site's lock.
+   */
   readonly advance: (facts: Facts | undefined) => void;
   readonly stop?: () => void;
 };
@@ -40,7 +43,10 @@ function findOwnPrimary(site: Site, { server, gate, region, isPaused }: Facts): 
 
 const retentionIntervalMs = 10_000;
 
-/** Updates the slot that retains WAL for pg_rewind. A slot that nothing advances would fill the disk, so turning this off drops it. */
+/**
+ * Updates the slot that retains WAL for pg_rewind. A slot that nothing advances would fill the disk, so turning this
+ * off drops it.
+ */
 function createRetentionTask(site: Site): SiteTask {
   const action = 'retain_wal';
   const log = skipRepeatedLines(site.log);

@@ -1,5 +1,5 @@
-// `cfha sites watch`, the service that runs on each site: it collects facts, decides, and takes steps, in a loop. One iteration is called a
-// look.
+// `cfha sites watch`, the service that runs on each site: it collects facts, decides, and takes steps, in a loop. One
+// iteration is called a look.
 import { monotonicMs } from '../../lib/host/clock.ts';
 import { OperationalError } from '../../lib/host/processes/exec.ts';
 import { takeFileLock } from '../../lib/host/files/file-lock.ts';
@@ -26,8 +26,8 @@ import { readState, readStateChangedMs, readWakeRequestedMs } from './saved-stat
 type Watch = { readonly checks: LookLog; readonly repair: (facts: Facts) => Promise<void> };
 
 /**
- * Collects the facts once, decides, and takes the steps. `counted`: whether a failed check of the other site counts toward
- * `failover.failures`. Returns undefined if another program holds the site's lock.
+ * Collects the facts once, decides, and takes the steps. `counted`: whether a failed check of the other site counts
+ * toward `failover.failures`. Returns undefined if another program holds the site's lock.
  */
 async function lookAndActOnce(
   site: Site,
@@ -56,7 +56,10 @@ async function lookAndActOnce(
   }
 }
 
-/** Lets the guard extend the lease while another program holds the site's lock. That program closes the gate when it needs to. */
+/**
+ * Lets the guard extend the lease while another program holds the site's lock. That program closes the gate when it
+ * needs to.
+ */
 async function keepPermit(site: Site): Promise<void> {
   if (!isRecordedOpen()) return;
   const { server } = await lookAtOwnServer(site);
@@ -65,8 +68,8 @@ async function keepPermit(site: Site): Promise<void> {
 }
 
 /**
- * Logs a line of a step, or an error. On the second site, the line also goes to the log of the job `check-promote`, whose work this service
- * does.
+ * Logs a line of a step, or an error. On the second site, the line also goes to the log of the job `check-promote`,
+ * whose work this service does.
  */
 function logToSiteAndJobLogs(line: LogLine, site: Site, checks: LookLog): void {
   site.log(line);
@@ -74,13 +77,17 @@ function logToSiteAndJobLogs(line: LogLine, site: Site, checks: LookLog): void {
 }
 
 /**
- * How long an iteration of the service's loop may be silent, in ms: PostgreSQL may take ten minutes to stop. After that time, the service
- * stops notifying the systemd watchdog, and systemd restarts the service. A recovery or stop that advances is not silent: it logs its progress.
+ * How long an iteration of the service's loop may be silent, in ms: PostgreSQL may take ten minutes to stop. After that
+ * time, the service stops notifying the systemd watchdog, and systemd restarts the service. A recovery or stop that
+ * advances is not silent: it logs its progress.
  */
 const maxSilenceMs = 700_000;
 const watchdogIntervalMs = 15_000;
 
-/** Runs `cfha sites watch` until `stopping` returns true. `checkLog`: the log of the job `check-promote`, whose work this service does. */
+/**
+ * Runs `cfha sites watch` until `stopping` returns true. `checkLog`: the log of the job `check-promote`, whose work
+ * this service does.
+ */
 export async function watchSite(site: Site, stopping: () => boolean, checkLog: LogSink): Promise<number> {
   const last = { activeMs: monotonicMs() };
   const logOnce = skipRepeatedLines(site.log);
@@ -133,8 +140,8 @@ async function runWatchLoop(
 }
 
 /**
- * Reacts to a change of the gate. If the gate has just closed, resets the clients' connections. If the gate has just opened, asks the
- * witnesses to test the port. Returns whether the gate is open now.
+ * Reacts to a change of the gate. If the gate has just closed, resets the clients' connections. If the gate has just
+ * opened, asks the witnesses to test the port. Returns whether the gate is open now.
  */
 async function handleGateChange(
   { gate, region }: Facts,
@@ -147,8 +154,8 @@ async function handleGateChange(
 }
 
 /**
- * Logs a warning if no witness can connect although cfha has opened the port: another firewall may block the port. The probe runs in the
- * background.
+ * Logs a warning if no witness can connect although cfha has opened the port: another firewall may block the port. The
+ * probe runs in the background.
  */
 function reportUnreachablePort(site: Site): void {
   probeFromWitnesses(site).then(
@@ -177,8 +184,8 @@ async function lookAndLogErrors(site: Site, counted: boolean, watch: Watch): Pro
 }
 
 /**
- * Returns a function that returns true when the loop must stop sleeping: the service stops, a job has finished, or the saved state has
- * changed.
+ * Returns a function that returns true when the loop must stop sleeping: the service stops, a job has finished, or the
+ * saved state has changed.
  */
 function createWakeCondition(woken: number, stopping: () => boolean): () => boolean {
   const known = readStateChangedMs();

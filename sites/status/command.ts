@@ -19,7 +19,10 @@ type StatusOptions = ConfigOption &
   StatusQuestion & {
     readonly json: boolean;
     readonly both: boolean;
-    /** True if another host asks for the status of this site. This host must then ask no further host, or the calls could form a loop. */
+    /**
+     * True if another host asks for the status of this site. This host must then ask no further host, or the calls
+     * could form a loop.
+     */
     readonly isOwnStatusOnly: boolean;
   };
 

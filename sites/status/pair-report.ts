@@ -1,5 +1,5 @@
-// Combines the statuses of both sites into one report. A site reports only its own gate, its own services, and the voters that it reaches.
-// So only this report is complete. The functions have no side effects.
+// Combines the statuses of both sites into one report. A site reports only its own gate, its own services, and the
+// voters that it reaches. So only this report is complete. The functions have no side effects.
 import type { SiteProblem } from '../../meta/status/site-problems.ts';
 import { formatStatus } from '../../status/present/status-text.ts';
 import { formatPairPromises } from '../rules/pair-promises.ts';

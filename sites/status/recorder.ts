@@ -1,6 +1,6 @@
-// `cfha sites status --record`, which cfha-site-status.service runs: saves the status of the pair for the health endpoint. This process is
-// separate from `cfha sites watch`, so it cannot delay that service's lease renewals. As a separate process, it can also report that
-// `cfha sites watch` has stopped.
+// `cfha sites status --record`, which cfha-site-status.service runs: saves the status of the pair for the health
+// endpoint. This process is separate from `cfha sites watch`, so it cannot delay that service's lease renewals. As a
+// separate process, it can also report that `cfha sites watch` has stopped.
 import { hostname } from 'node:os';
 import { monotonicMs } from '../../lib/host/clock.ts';
 import { makeDirectory, readText, replaceFile } from '../../lib/host/files/disk.ts';

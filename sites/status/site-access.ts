@@ -14,7 +14,10 @@ import { ownStatusVariable, remoteCommand } from '../paths.ts';
 import type { SiteReport } from './pair-report.ts';
 import { parseStatus } from './status-json.ts';
 
-/** Calls `work` with access to all hosts of both sites. Commands run over ssh, except that root on a site runs that site's commands directly. */
+/**
+ * Calls `work` with access to all hosts of both sites. Commands run over ssh, except that root on a site runs that
+ * site's commands directly.
+ */
 export async function withBothSites<T>(
   { spec, site: own }: Pick<PairHost, 'spec' | 'site'>,
   work: (sites: Connections) => Promise<T>,
@@ -34,8 +37,8 @@ export async function withBothSites<T>(
 }
 
 /**
- * The time limit for `cfha sites status` on a site. If PostgreSQL hangs there, up to four queries each time out after 5 s. The measurements
- * take up to 10 s. The rest is a margin for the witnesses and ssh.
+ * The time limit for `cfha sites status` on a site. If PostgreSQL hangs there, up to four queries each time out after 5
+ * s. The measurements take up to 10 s. The rest is a margin for the witnesses and ssh.
  */
 const statusTimeoutMs = 55_000;
 

@@ -1,5 +1,5 @@
-// Finds the problems in the status that one site has reported, and summarises that status for the health endpoint. The functions have no
-// side effects.
+// Finds the problems in the status that one site has reported, and summarises that status for the health endpoint. The
+// functions have no side effects.
 import type { SiteSummary } from '../../lib/pair/site-record.ts';
 import type { SiteProblem } from '../../meta/status/site-problems.ts';
 import { removeRepeatedFindings } from '../../status/judge/finding.ts';

@@ -1,4 +1,5 @@
-// Validates the output of `cfha sites status --json` that another host has sent. Unknown keys are dropped, and each text becomes one line.
+// Validates the output of `cfha sites status --json` that another host has sent. Unknown keys are dropped, and each
+// text becomes one line.
 import * as z from 'zod';
 import { cleanLine } from '../../lib/host/foreign-text.ts';
 import { parseJson } from '../../lib/json.ts';

@@ -1,6 +1,7 @@
-// Decides how much WAL a site retains, so that pg_rewind can later rewind a former primary. A physical replication slot retains this WAL.
-// No standby streams through the slot, so PostgreSQL never advances it, and `cfha sites watch` does that instead. The standby site has such
-// a slot too. After a promotion of that site, the rewound former primary needs WAL from before the promotion.
+// Decides how much WAL a site retains, so that pg_rewind can later rewind a former primary. A physical replication slot
+// retains this WAL. No standby streams through the slot, so PostgreSQL never advances it, and `cfha sites watch` does
+// that instead. The standby site has such a slot too. After a promotion of that site, the rewound former primary needs
+// WAL from before the promotion.
 import {
   requireRow,
   readBoolean,
@@ -15,7 +16,10 @@ import type { LogLine } from '../rules/facts.ts';
 
 export const retentionSlotName = 'cfha_global';
 
-/** The state of the slot that retains WAL for the other site, with the settings and LSNs that decide how far the slot may advance. */
+/**
+ * The state of the slot that retains WAL for the other site, with the settings and LSNs that decide how far the slot
+ * may advance.
+ */
 export type RetainedWal = {
   /** max_slot_wal_keep_size in bytes; undefined if it has no limit. */
   readonly limit: bigint | undefined;
@@ -56,15 +60,15 @@ function decideSlotAdvance(
   to: Lsn | undefined,
 ): SlotStep | undefined {
   if (to === undefined) return undefined;
-  // An invalidated slot stays until the other site streams again, so that `cfha sites status` reports that the retained WAL is lost. Then
-  // the slot is dropped here, and the next update creates a new slot.
+  // An invalidated slot stays until the other site streams again, so that `cfha sites status` reports that the retained
+  // WAL is lost. Then the slot is dropped here, and the next update creates a new slot.
   if (lost) return { do: 'drop slot' };
   return from !== undefined && from < to ? { do: 'move slot', to } : undefined;
 }
 
 /**
- * Returns a log line if no WAL is retained for the other site, the limit is too small, or the slot was just created. Otherwise returns
- * undefined.
+ * Returns a log line if no WAL is retained for the other site, the limit is too small, or the slot was just created.
+ * Otherwise returns undefined.
  */
 export function createRetentionLogLine(wal: RetainedWal, step: SlotStep | undefined): LogLine | undefined {
   const { limit, slot } = wal;
@@ -86,23 +90,26 @@ function isLimitBelowMaxWalSize({ limit, most }: Pick<RetainedWal, 'limit' | 'mo
 }
 
 /**
- * Returns the first LSN that pg_rewind could need; undefined if that LSN is unknown. pg_rewind starts at the last checkpoint that both
- * sites have. So a primary returns its redo LSN only after the other site has flushed the last checkpoint record.
+ * Returns the first LSN that pg_rewind could need; undefined if that LSN is unknown. pg_rewind starts at the last
+ * checkpoint that both sites have. So a primary returns its redo LSN only after the other site has flushed the last
+ * checkpoint record.
  */
 function findFirstNeededLsn({ inRecovery, redo, checkpoint, flushed }: RetainedWal): Lsn | undefined {
   return inRecovery || (flushed !== undefined && flushed > checkpoint) ? redo : undefined;
 }
 
 /**
- * The retained WAL as `cfha sites status --json` prints it. Sizes are in bytes. `from`: the first retained LSN; null if no WAL is retained.
- * `limit`: null if unlimited.
+ * The retained WAL as `cfha sites status --json` prints it. Sizes are in bytes. `from`: the first retained LSN; null if
+ * no WAL is retained. `limit`: null if unlimited.
  */
 export type RetentionStatus = {
   readonly from: string | null;
   readonly bytes: string;
   readonly limit: string | null;
   readonly lost: boolean;
-  /** Whether max_slot_wal_keep_size is smaller than max_wal_size, so that the slot may be lost between two checkpoints. */
+  /**
+   * Whether max_slot_wal_keep_size is smaller than max_wal_size, so that the slot may be lost between two checkpoints.
+   */
   readonly small: boolean;
   readonly foreign: boolean;
 };
@@ -140,7 +147,10 @@ export function formatRetention(status: RetentionStatus): string {
     : `${formatSize(Number(bytes))} of WAL for the other site, from ${from}; ${most}`;
 }
 
-/** Returns the query for WAL limits, checkpoints and the retention slot. `others`: the application_name of each host of the other site. */
+/**
+ * Returns the query for WAL limits, checkpoints and the retention slot. `others`: the application_name of each host of
+ * the other site.
+ */
 export function buildRetentionSql(others: readonly string[]): string {
   const names = others.map((name) => `'${name.replaceAll("'", "''")}'`).join(', ');
   return `select (select setting from pg_settings where name = 'max_slot_wal_keep_size') as limit_mb,

@@ -23,7 +23,10 @@ export async function queryRetainedWal(site: SlotSite): Promise<RetainedWal | un
   return row && parseRetainedWal(row);
 }
 
-/** Creates, advances or drops the retention slot if that is needed. Returns a log line; undefined if there is nothing to report. */
+/**
+ * Creates, advances or drops the retention slot if that is needed. Returns a log line; undefined if there is nothing to
+ * report.
+ */
 export async function updateRetentionSlot(site: SlotSite): Promise<LogLine | undefined> {
   const kept = await queryRetainedWal(site);
   if (kept === undefined) return undefined;
@@ -32,13 +35,19 @@ export async function updateRetentionSlot(site: SlotSite): Promise<LogLine | und
   return createRetentionLogLine(kept, step);
 }
 
-/** Drops the retention slot. Without the service `cfha sites watch`, nothing would advance the slot, and WAL would accumulate. */
+/**
+ * Drops the retention slot. Without the service `cfha sites watch`, nothing would advance the slot, and WAL would
+ * accumulate.
+ */
 export async function dropRetentionSlot(site: SlotSite): Promise<void> {
   const kept = await queryRetainedWal(site);
   if (kept?.slot?.foreign === false) await queryRow(site, formatSlotSql({ do: 'drop slot' }));
 }
 
-/** Runs a query on this site's PostgreSQL, and returns the first row; undefined if PostgreSQL does not run or is starting. */
+/**
+ * Runs a query on this site's PostgreSQL, and returns the first row; undefined if PostgreSQL does not run or is
+ * starting.
+ */
 export async function queryRow(site: SlotSite, sql: string): Promise<Row | undefined> {
   const target = buildLocalConnectionTarget(site, readLivePidFile(site));
   if (target === undefined) return undefined;
@@ -46,7 +55,10 @@ export async function queryRow(site: SlotSite, sql: string): Promise<Row | undef
   return selectFirstRow(answer);
 }
 
-/** Returns the first row of a result; undefined if PostgreSQL does not run or is starting. Throws `OperationalError` for other failures. */
+/**
+ * Returns the first row of a result; undefined if PostgreSQL does not run or is starting. Throws `OperationalError` for
+ * other failures.
+ */
 export function selectFirstRow(answer: QueryResult | undefined): Row | undefined {
   if (answer !== undefined && 'rows' in answer) return answer.rows[0] ?? {};
   const { kind, message } = answer?.failure ?? { kind: 'failed', message: 'no answer' };

@@ -1,5 +1,6 @@
-// `cfha sites witness`: installs, runs or removes a witness. A witness is a third host without PostgreSQL. The witness's only service, the
-// voter, votes on which site may accept clients. Such a witness needs only witness.json and one systemd unit.
+// `cfha sites witness`: installs, runs or removes a witness. A witness is a third host without PostgreSQL. The
+// witness's only service, the voter, votes on which site may accept clients. Such a witness needs only witness.json and
+// one systemd unit.
 import { dirname } from 'node:path';
 import { deleteFile, exists, makeDirectory, readText, replaceFile } from '../../lib/host/files/disk.ts';
 import { readShortInput } from '../../lib/host/files/open-file.ts';
@@ -116,8 +117,8 @@ export function runWitnessCommand(terminal: CommandTerminal): Promise<number> {
 }
 
 /**
- * Removes the unit and the file of a witness. The file with the witness's last vote stays, so that a later installation does not contradict
- * that vote.
+ * Removes the unit and the file of a witness. The file with the witness's last vote stays, so that a later installation
+ * does not contradict that vote.
  */
 export async function removeWitnessCommand(options: ChangeOptions, terminal: SiteTerminal): Promise<number> {
   if (!terminal.root) return printRefusal(terminal, 'witness remove needs root: run it with sudo');
@@ -126,7 +127,8 @@ export async function removeWitnessCommand(options: ChangeOptions, terminal: Sit
 
 function proposeWitnessRemoval(): Proposal {
   if (!exists(witnessFile)) return { nothing: `${witnessFile} does not exist` };
-  // Only a unit that mentions witness.json is removed. `cfha sites install` writes a unit of the same name, which must stay.
+  // Only a unit that mentions witness.json is removed. `cfha sites install` writes a unit of the same name, which must
+  // stay.
   const own = [buildWitnessUnit('', [])].filter(({ path }) => readText(path)?.includes(witnessFile) === true);
   return {
     plan: [...own.map(({ path }) => `stop the voter, and remove ${path}`), `remove ${witnessFile}`],

@@ -8,7 +8,10 @@ import { runServiceScript, type ScriptAccess } from './server/service-access.ts'
 import { findShortages, type DirectoryRoom, type Shortage } from '../facts/topics/disks.ts';
 import { parseMountTable } from '../../lib/host/storage/mount-table.ts';
 
-/** Reads the data directory and then further directories, and prints real paths, even of those that are closed. current_logfiles names the log. */
+/**
+ * Reads the data directory and then further directories, and prints real paths, even of those that are closed.
+ * current_logfiles names the log.
+ */
 export const directoriesScript = `show() {
   cd -P "$data" 2>&- || true
   if cd -P "$1" 2>&-; then printf '%s\\0' "$PWD"; else realpath -mz "$1" || exit; fi

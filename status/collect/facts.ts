@@ -35,8 +35,8 @@ import { collectWork } from './work.ts';
 const askScheduler = createForecaster();
 
 /**
- * Reads the CIB, and then the other sources at the same time; each has its own time limit. `lastNode`: this node's name at an earlier
- * call. Throws `OperationalError` if the cluster does not answer.
+ * Reads the CIB, and then the other sources at the same time; each has its own time limit. `lastNode`: this node's name
+ * at an earlier call. Throws `OperationalError` if the cluster does not answer.
  */
 export async function collectStatusFacts(
   resource: string | undefined,
@@ -117,8 +117,8 @@ async function queryServers(view: View, context: ActionContext | undefined): Pro
 }
 
 /**
- * Returns why a base backup cannot replace this node's data (a clone). Returns undefined if it can, if the agent's parameter `rejoin`
- * allows no clone, or if cfha cannot read the data directory.
+ * Returns why a base backup cannot replace this node's data (a clone). Returns undefined if it can, if the agent's
+ * parameter `rejoin` allows no clone, or if cfha cannot read the data directory.
  */
 function findCloneObstacle({ rejoin, pgdata }: ParameterValues): string | undefined {
   try {

@@ -1,4 +1,5 @@
-// Asks Pacemaker's scheduler what follows the loss of the primary. The scheduler runs no agent, so their attributes are set for it.
+// Asks Pacemaker's scheduler what follows the loss of the primary. The scheduler runs no agent, so their attributes are
+// set for it.
 import { timeOfDayMs } from '../../lib/host/clock.ts';
 import { formatErrorMessage } from '../../lib/host/system-error.ts';
 import { getOwn } from '../../lib/own-property.ts';

@@ -7,8 +7,9 @@ import { readPrivateAttribute } from '../../lib/pacemaker/private-attributes.ts'
 import { entriesSchema, type Measurements } from '../facts/topic.ts';
 
 /**
- * Returns JSON that stays readable in Pacemaker's log, but has no character that some version of attrd_updater would escape. In the result,
- * `'` stands for `"`, `+` for a space, and `%` with four hexadecimal digits for any other special character.
+ * Returns JSON that stays readable in Pacemaker's log, but has no character that some version of attrd_updater would
+ * escape. In the result, `'` stands for `"`, `+` for a space, and `%` with four hexadecimal digits for any other
+ * special character.
  */
 export function encodeEntries(entries: Measurements[string]): string {
   return JSON.stringify(entries, (_, value: unknown) => (typeof value === 'string' ? cleanLine(value) : value))
@@ -25,7 +26,9 @@ function decodeEntries(value: string): Measurements[string] | undefined {
   return entriesSchema.safeParse(parseJson(json)).data;
 }
 
-/** Returns the measurements of all nodes. Without an answer of Pacemaker the result is empty, so every topic is unknown. */
+/**
+ * Returns the measurements of all nodes. Without an answer of Pacemaker the result is empty, so every topic is unknown.
+ */
 export function readMeasurements(exec: Exec): Promise<Measurements> {
   return readPrivateAttribute(exec, { name: measurementAttribute, timeoutMs: 5000, parse: decodeEntries });
 }

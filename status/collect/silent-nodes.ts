@@ -1,5 +1,5 @@
-// Finds nodes and PostgreSQL servers that do not answer, although Pacemaker still lists them as running. Pacemaker detects such a failure
-// only at the next monitor, or when Corosync's token timeout expires.
+// Finds nodes and PostgreSQL servers that do not answer, although Pacemaker still lists them as running. Pacemaker
+// detects such a failure only at the next monitor, or when Corosync's token timeout expires.
 import type { Exec } from '../../lib/host/processes/exec.ts';
 import { getOwn } from '../../lib/own-property.ts';
 import { probePostmaster } from '../../lib/postgres/client/ssl-probe.ts';
@@ -7,7 +7,10 @@ import { corosyncLinksArgv, parseUnreachableNodes } from '../../lib/pacemaker/co
 import { findPrimaryNode, type View } from '../../lib/pacemaker/cib/region-view.ts';
 import { repeatIfBusy } from './fair-limit.ts';
 
-/** The time after which a node or a server counts as unresponsive, in ms. With this limit, `cfha status` answers within two seconds. */
+/**
+ * The time after which a node or a server counts as unresponsive, in ms. With this limit, `cfha status` answers within
+ * two seconds.
+ */
 export const answerLimitMs = 1500;
 
 /** Returns a map from the name of each unresponsive node to the reason; empty if all answer, or in maintenance mode. */
@@ -22,7 +25,10 @@ export async function findUnresponsiveNodes(view: View, exec: Exec): Promise<Rea
   return { ...primary, ...Object.fromEntries(nodes.map(({ name }) => [name, 'the node is not reachable'])) };
 }
 
-/** Probes the primary at the address to which its standbys connect. The primary's port might be closed or filtered at other addresses. */
+/**
+ * Probes the primary at the address to which its standbys connect. The primary's port might be closed or filtered at
+ * other addresses.
+ */
 async function probePrimary(view: View): Promise<Readonly<Record<string, string>>> {
   const { vip, parameters } = view;
   const primary = findPrimaryNode(view);

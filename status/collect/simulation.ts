@@ -17,7 +17,10 @@ import {
 } from '../../lib/pacemaker/cib/element.ts';
 import { parseCib, type Cib } from '../../lib/pacemaker/cib/sections.ts';
 
-/** `attributes`: the transient attributes that agents would have written, by node. `events`: options such as `--node-fail=db1`. */
+/**
+ * `attributes`: the transient attributes that agents would have written, by node. `events`: options such as
+ * `--node-fail=db1`.
+ */
 export type Assumptions = { readonly attributes: Readonly<Record<string, Values>>; readonly events: readonly string[] };
 
 /** Returns the CIB after one transition. Throws `OperationalError` if the simulation fails. */

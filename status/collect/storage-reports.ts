@@ -1,5 +1,5 @@
-// What a node's storage guard tells all nodes, in a private attribute. The attribute is not that of the watcher's measurements, because the
-// watcher itself reads the data disk, and may hang with it.
+// What a node's storage guard tells all nodes, in a private attribute. The attribute is not that of the watcher's
+// measurements, because the watcher itself reads the data disk, and may hang with it.
 import { cleanLine } from '../../lib/host/foreign-text.ts';
 import type { Argv, Exec } from '../../lib/host/processes/exec.ts';
 import { storageStates } from '../../lib/host/storage/storage-condition.ts';
@@ -8,7 +8,10 @@ import type { StorageReport, StorageReports } from '../judge/cluster/storage-rul
 
 const name = 'cfha-storage';
 
-/** Returns the value of the attribute. The value has no character that attrd_updater would escape. Later versions may append fields. */
+/**
+ * Returns the value of the attribute. The value has no character that attrd_updater would escape. Later versions may
+ * append fields.
+ */
 export function formatReport({
   state,
   seconds,

@@ -11,7 +11,10 @@ import type { StorageReport, StorageReports } from '../judge/cluster/storage-rul
 /** `ownHang`: set if this node's disk hangs, so that the caller must not touch it. */
 export type StorageLook = { readonly reports: StorageReports; readonly ownHang?: StorageReport };
 
-/** Returns the guards' reports. This node's own check replaces its report if the guard has not noticed a hang yet, or does not run. */
+/**
+ * Returns the guards' reports. This node's own check replaces its report if the guard has not noticed a hang yet, or
+ * does not run.
+ */
 export async function lookAtStorage(
   { pgdata, tmpdir, pgdba }: ParameterValues,
   exec: Exec,

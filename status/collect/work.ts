@@ -16,7 +16,10 @@ import { combineWork, listNodeChanges, type NodeChanges, type WorkFacts } from '
 
 const isForeign = ({ id }: Work): boolean => id !== getCurrentChange()?.id;
 
-/** A change that reads the status wants the remedies, and not the advice to wait for itself. An idle region costs no program. */
+/**
+ * A change that reads the status wants the remedies, and not the advice to wait for itself. An idle region costs no
+ * program.
+ */
 export async function collectWork(measurements: Measurements, exec: Exec): Promise<WorkFacts> {
   if (isStepOfChange()) return { running: [], unfinished: undefined };
   const nodes = listNodeChanges(measurements);

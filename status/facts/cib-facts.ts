@@ -27,8 +27,8 @@ export type CibFacts = {
 };
 
 /**
- * Parses a CIB. Throws `OperationalError` if the text is not a CIB, has no nodes, or lacks the PostgreSQL resource. `now` (ms since 1970)
- * is the time at which the CIB's date rules are evaluated.
+ * Parses a CIB. Throws `OperationalError` if the text is not a CIB, has no nodes, or lacks the PostgreSQL resource.
+ * `now` (ms since 1970) is the time at which the CIB's date rules are evaluated.
  */
 export function parseCibFacts(text: string, resource: string | undefined, now = 0): CibFacts {
   const cib = parseCib(text);

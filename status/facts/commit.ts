@@ -1,8 +1,9 @@
 // The result of the test commit.
 
 /**
- * `waits`: this commit or an earlier one has not completed; `event` is PostgreSQL's wait event, if known. `full`: the server admits no
- * further client. `read-only`: `databases` is empty if the setting is the server's. `untested`: no commit was tried.
+ * `waits`: this commit or an earlier one has not completed; `event` is PostgreSQL's wait event, if known. `full`: the
+ * server admits no further client. `read-only`: `databases` is empty if the setting is the server's. `untested`: no
+ * commit was tried.
  */
 export type CommitResult =
   | { readonly outcome: 'committed'; readonly readOnly: readonly string[] }

@@ -1,4 +1,5 @@
-// Parses the code and the text of a failed operation's exit reason. Pacemaker stores only the first 127 bytes of an exit reason.
+// Parses the code and the text of a failed operation's exit reason. Pacemaker stores only the first 127 bytes of an
+// exit reason.
 import { maxExitReasonBytes, reasons, truncationMark } from '../../agent/reasons.ts';
 
 type ReasonCode = keyof typeof reasons;
@@ -10,8 +11,9 @@ function findCode(name: string | undefined): ReasonCode | undefined {
 }
 
 /**
- * Returns the code that begins with these letters, if exactly one code does. Versions of cfpgsql up to 0.1 put the code at the end of the
- * exit reason. Pacemaker truncates a long exit reason, so only the first letters of such a code may remain.
+ * Returns the code that begins with these letters, if exactly one code does. Versions of cfpgsql up to 0.1 put the code
+ * at the end of the exit reason. Pacemaker truncates a long exit reason, so only the first letters of such a code may
+ * remain.
  */
 function findCodeByPrefix(letters: string): ReasonCode | undefined {
   const [only, ...more] = Object.keys(reasons).filter((code): code is ReasonCode => code.startsWith(letters));

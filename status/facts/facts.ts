@@ -14,7 +14,10 @@ import type { StepTimes } from './topics/steps.ts';
 import type { BacklogFacts } from '../judge/nodes/backlog.ts';
 import type { CorosyncConf } from '../../lib/pacemaker/corosync/conf.ts';
 
-/** The WAL that a standby does not have on disk, and the time that a commit needs to get there. Only the primary knows that time. */
+/**
+ * The WAL that a standby does not have on disk, and the time that a commit needs to get there. Only the primary knows
+ * that time.
+ */
 export type StandbyLag = { readonly node: string; readonly bytes: number; readonly seconds?: number | undefined };
 
 /** The facts for `cfha status` that the view of the region lacks. A field is undefined if it could not be read. */
@@ -45,7 +48,10 @@ export type StatusFacts = FencingFacts & {
   readonly commit?: CommitResult | undefined;
   readonly storage?: StorageReports | undefined;
   readonly backlogs?: BacklogFacts['backlogs'];
-  /** The configuration in the CIB, the scheduler's answers and Corosync's votes. Each is undefined if it was not asked for. */
+  /**
+   * The configuration in the CIB, the scheduler's answers and Corosync's votes. Each is undefined if it was not asked
+   * for.
+   */
   readonly cib?: CibFacts | undefined;
   readonly forecast?: Forecast | undefined;
   readonly votes?: Votes | { readonly failure: string } | undefined;

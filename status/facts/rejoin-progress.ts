@@ -20,7 +20,9 @@ export function listRejoins(view: View, now: Date): readonly RejoinProgress[] {
   });
 }
 
-/** Parses `METHOD DONE/TOTAL since SECONDS`. DONE and TOTAL are bytes, and SECONDS is the start time in seconds since 1970. */
+/**
+ * Parses `METHOD DONE/TOTAL since SECONDS`. DONE and TOTAL are bytes, and SECONDS is the start time in seconds since 1970.
+ */
 function parseRejoinProgress(value: string | undefined, now: Date): Omit<RejoinProgress, 'node'> | undefined {
   const [, way = '', done, total, since] = /^(\w+) (\d{1,15})\/(\d{1,15}) since (\d{9,11})$/.exec(value ?? '') ?? [];
   if (done === undefined) return undefined;

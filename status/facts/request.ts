@@ -1,4 +1,5 @@
-// The node attribute with which a command asks all nodes to measure again. The watchers read the CIB anyway, so listening costs nothing. Pure.
+// The node attribute with which a command asks all nodes to measure again. The watchers read the CIB anyway, so
+// listening costs nothing. Pure.
 import { getOwn } from '../../lib/own-property.ts';
 import type { View } from '../../lib/pacemaker/cib/region-view.ts';
 

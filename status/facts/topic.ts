@@ -5,7 +5,10 @@ import { findValueForNode } from '../../lib/pacemaker/node-name.ts';
 import { recordOf } from '../../lib/record-schema.ts';
 
 export type Topic<T> = {
-  /** The key in the published value. Other versions of cfha read it, so a topic with an incompatible schema needs a new name. */
+  /**
+   * The key in the published value. Other versions of cfha read it, so a topic with an incompatible schema needs a new
+   * name.
+   */
   readonly name: string;
   /** Completes "db2 has not measured …". */
   readonly subject: string;
@@ -14,7 +17,10 @@ export type Topic<T> = {
   readonly perRole?: boolean;
 };
 
-/** One published topic. `failure`: why there is no value. `role`: the node's role at the time, for a topic that depends on it. */
+/**
+ * One published topic. `failure`: why there is no value. `role`: the node's role at the time, for a topic that depends
+ * on it.
+ */
 export type Entry = {
   readonly value?: unknown;
   readonly failure?: string | undefined;

@@ -1,5 +1,5 @@
-// Every condition of a healthy region. In each list the worst comes first, and a cause before its effects, because the first remedy
-// becomes the advice. Pure.
+// Every condition of a healthy region. In each list the worst comes first, and a cause before its effects, because the
+// first remedy becomes the advice. Pure.
 import { placementTopic, savedCibTopic } from '../facts/topics/cluster.ts';
 import { deviceTestsTopic } from '../facts/topics/fencing.ts';
 import { lossyLinksTopic, reachTopic } from '../facts/topics/network.ts';

@@ -1,8 +1,12 @@
-// What a condition finds when it does not hold, and the remedy. The texts are only for readers: no decision reads them. Pure.
+// What a condition finds when it does not hold, and the remedy. The texts are only for readers: no decision reads them.
+// Pure.
 import type { ProblemCode } from '../../meta/status/problems.ts';
 import type { WarningCode } from '../../meta/status/warnings.ts';
 
-/** What a problem answers to "Writable" or "Failover works". `unsure`: a fault that may do harm. `unknown`: a missing measurement. */
+/**
+ * What a problem answers to "Writable" or "Failover works". `unsure`: a fault that may do harm. `unknown`: a missing
+ * measurement.
+ */
 export const answers = ['no', 'reads only', 'not yet', 'unsure', 'unknown'] as const;
 
 export type Answer = (typeof answers)[number];
@@ -22,7 +26,10 @@ type Step = { readonly step: string; readonly limit: number };
 export type Remedy =
   | (Action & { readonly kind: 'act' | 'act if lasting' })
   | (Action & Step & { readonly kind: 'act if stalled' })
-  /** Without `seconds`, the step advances. `besides`: what the administrator can do meanwhile. With an `owner`, the step is a command, and has no limit. */
+  /**
+   * Without `seconds`, the step advances. `besides`: what the administrator can do meanwhile. With an `owner`, the step
+   * is a command, and has no limit.
+   */
   | (Step & { readonly kind: 'wait'; readonly seconds?: number; readonly besides?: string; readonly owner?: string });
 
 /** `says`: the evidence. `todo`: undefined if the remedy is that of another finding. */
@@ -44,7 +51,10 @@ export const actIfLasting = (action: string, node?: string): Remedy => ({ kind: 
 
 export const actWithLoss = (action: string): Remedy => ({ kind: 'act', action, lossy: true });
 
-/** True if the finding is only that something could not be measured. No command refuses to work because of such a finding. */
+/**
+ * True if the finding is only that something could not be measured. No command refuses to work because of such a
+ * finding.
+ */
 export const isUnknown = ({ answer }: { readonly answer?: Answer | null | undefined }): boolean => answer === 'unknown';
 
 export function downgradeToWarning({ node, says, todo }: Problem, code: WarningCode): Warning {

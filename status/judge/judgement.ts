@@ -43,7 +43,10 @@ export function judgeConditions(region: Region): Judgement {
   };
 }
 
-/** No failover needs a reader. And Pacemaker does nothing else until a fencing has succeeded, so no step is worth waiting for. */
+/**
+ * No failover needs a reader. And Pacemaker does nothing else until a fencing has succeeded, so no step is worth
+ * waiting for.
+ */
 function weighForFailover(
   { view, blockingFencings: [blocking] }: Region,
   problems: readonly Problem[],

@@ -12,7 +12,10 @@ import { readApplication } from './servers/application.ts';
 import { describeLaxSetting } from './servers/durability.ts';
 import { readValue } from './servers/members.ts';
 
-/** `lossBytes`: the WAL of acknowledged commits that no standby has on disk, at most; missing if that is unknown or has no bound. */
+/**
+ * `lossBytes`: the WAL of acknowledged commits that no standby has on disk, at most; missing if that is unknown or has
+ * no bound.
+ */
 export type PossibleLoss = {
   readonly loss: string;
   readonly lossBytes?: number;
@@ -45,7 +48,9 @@ export function judgePossibleLoss(region: Region): PossibleLoss {
   };
 }
 
-/** Says whether the standby would fetch the unsent WAL, in full and briefly; nothing if its watcher does not try that. */
+/**
+ * Says whether the standby would fetch the unsent WAL, in full and briefly; nothing if its watcher does not try that.
+ */
 function describeCrash(region: Region, standby: string): readonly [string, string?] {
   const { view, members } = region;
   const primary = findPrimaryNode(view)?.name.toLowerCase() ?? '';

@@ -49,7 +49,10 @@ function answer(label: string, ...given: readonly (string | null | undefined)[])
   return texts.length === 0 ? [] : [{ label, texts }];
 }
 
-/** A status that is combined from endpoints, or that comes from cfha 1.0.0, lacks some sentences. The figures stand in for them. */
+/**
+ * A status that is combined from endpoints, or that comes from cfha 1.0.0, lacks some sentences. The figures stand in
+ * for them.
+ */
 export function listAnswers(status: StatusObject): readonly StatusLine[] {
   return [
     ...answer('Under way', ...listWork(status, 'running'), status.change?.says),

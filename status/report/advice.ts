@@ -7,11 +7,15 @@ type Advised = { readonly todo: string; readonly remedy?: ReportedProblem['remed
 const readKind = ({ remedy, todo }: Advised): string => remedy?.kind ?? parseRemedyKind(todo);
 const isLossy = ({ remedy }: Advised): boolean => remedy?.lossy === true;
 
-/** Returns the first remedy; undefined if there is none. If that is to wait, the first action that loses nothing follows it. */
+/**
+ * Returns the first remedy; undefined if there is none. If that is to wait, the first action that loses nothing follows
+ * it.
+ */
 export function selectAdvice(findings: readonly Advised[]): string | undefined {
   const [first, ...more] = findings.filter(({ todo }) => todo !== '');
   if (first === undefined || readKind(first) !== 'wait') return first?.todo;
-  // A finding without a typed remedy comes from an endpoint or an older node, which knows nothing of a colleague's command.
+  // A finding without a typed remedy comes from an endpoint or an older node, which knows nothing of a colleague's
+  // command.
   const informed = first.remedy?.owner == null ? more : more.filter(({ remedy }) => remedy != null);
   return addAction(
     first,

@@ -1,5 +1,6 @@
-// Some problems are visible only on one node, such as a failing archive on the primary. That node's watcher publishes the codes of its
-// server's warnings, and cfha-status.service those of all such problems. So `cfha status` on another node reports no healthy region. Pure.
+// Some problems are visible only on one node, such as a failing archive on the primary. That node's watcher publishes
+// the codes of its server's warnings, and cfha-status.service those of all such problems. So `cfha status` on another
+// node reports no healthy region. Pure.
 import type { Argv } from '../../lib/host/processes/exec.ts';
 import { writeAttributeArgv } from '../../lib/pacemaker/attributes.ts';
 import { findNode, type NodeView, type View } from '../../lib/pacemaker/cib/region-view.ts';
@@ -18,7 +19,10 @@ const listProblemCodes = ({ notWritable, problems, warnings }: Judgement): reado
   ...new Set([notWritable?.code ?? [], [...problems, ...warnings].map(({ code }) => code)].flat()),
 ];
 
-/** Returns the command that publishes a node's problem codes in its node attribute; without codes, the command deletes the attribute. */
+/**
+ * Returns the command that publishes a node's problem codes in its node attribute; without codes, the command deletes
+ * the attribute.
+ */
 export function publishProblemCodesArgv(node: string, codes = ''): Argv {
   return writeAttributeArgv({
     node,
@@ -29,8 +33,9 @@ export function publishProblemCodesArgv(node: string, codes = ''): Argv {
 }
 
 /**
- * Returns the command that publishes the codes of the problems that only this node can detect; undefined if the attribute has them already.
- * Also returns undefined during a failover, because a write to the CIB would delay the failover.
+ * Returns the command that publishes the codes of the problems that only this node can detect; undefined if the
+ * attribute has them already. Also returns undefined during a failover, because a write to the CIB would delay the
+ * failover.
  */
 export function planProblemCodesUpdate(view: View, facts: StatusFacts, node: string): Argv | undefined {
   const region = deriveRegion(view, facts);
@@ -51,8 +56,8 @@ function selectSharedFacts(facts: StatusFacts, node: string): StatusFacts {
 }
 
 /**
- * Adds a warning to `facts` for each other online node that has published problem codes. Codes that this node has detected itself are left
- * out.
+ * Adds a warning to `facts` for each other online node that has published problem codes. Codes that this node has
+ * detected itself are left out.
  */
 export function addPeerProblemWarnings(view: View, facts: StatusFacts, ownNode: string): StatusFacts {
   const known = listProblemCodes(judgeConditions(deriveRegion(view, facts)));

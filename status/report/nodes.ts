@@ -59,7 +59,9 @@ function findTimeline(view: View, node: NodeView, { local, node: name = '' }: St
 
 const isPromoted = (node: NodeView | undefined): boolean => node?.role === 'Promoted';
 
-/** `votes`: whether the device gives its vote to each member; undefined if Corosync was not asked, or has not answered. */
+/**
+ * `votes`: whether the device gives its vote to each member; undefined if Corosync was not asked, or has not answered.
+ */
 export function buildQuorumHost({
   corosync,
   votes,

@@ -1,4 +1,5 @@
-// The state of a region, as one node finds it. Status, check, the recorder and the endpoint only present this model. Pure.
+// The state of a region, as one node finds it. Status, check, the recorder and the endpoint only present this model.
+// Pure.
 import type { View } from '../../lib/pacemaker/cib/region-view.ts';
 import { isConfirmation } from '../../lib/pacemaker/fencing/history.ts';
 import { isSameNode } from '../../lib/pacemaker/node-name.ts';

@@ -1,4 +1,5 @@
-// The answers of a status, in words: whether clients can write, what a failure would lose, whether a failover works, what to do.
+// The answers of a status, in words: whether clients can write, what a failure would lose, whether a failover works,
+// what to do.
 import { adviseContinuation, isProcedure } from '../../lib/changes/unfinished.ts';
 import { unknownWriteCode, type ProblemCode } from '../../meta/status/problems.ts';
 import { listPrerequisites } from '../judge/advice/prerequisites.ts';
@@ -21,7 +22,10 @@ import { judgePossibleLoss, type PossibleLoss } from '../judge/loss.ts';
 import { describeReadyStandbys, wordFinding, type Worded } from './wording.ts';
 import { adviseLongerDelay, adviseProof, adviseShorterTimeout } from '../judge/fencing/drills.ts';
 
-/** Exit code of `cfha status`. 0: healthy; 3: writable, but there is a warning, or a failover would fail or lose data; 4: not writable. */
+/**
+ * Exit code of `cfha status`. 0: healthy; 3: writable, but there is a warning, or a failover would fail or lose data;
+ * 4: not writable.
+ */
 export type StatusExitCode = 0 | 3 | 4;
 
 export type RegionStatus = PossibleLoss & {

@@ -19,7 +19,10 @@ import { listPowerProofs } from '../../lib/pacemaker/fencing/power/proofs.ts';
 import { describeProofs } from '../judge/fencing/drills.ts';
 import { listPromotableNodes } from '../../lib/pacemaker/standbys.ts';
 
-/** The keys are documented in docs/reference/status-json.md. The compiler demands each key that a reader of `StatusObject` uses. */
+/**
+ * The keys are documented in docs/reference/status-json.md. The compiler demands each key that a reader of
+ * `StatusObject` uses.
+ */
 export function buildStatusJson(facts: Region, status: RegionStatus) {
   const { view } = facts;
   const { change, problems, warnings, notWritable } = status;

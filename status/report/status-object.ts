@@ -1,5 +1,5 @@
-// The keys of `cfha status --json` that cfha itself reads, possibly from another host. A key is optional if an older release or a status
-// without a cluster lacks it. Other keys are preserved.
+// The keys of `cfha status --json` that cfha itself reads, possibly from another host. A key is optional if an older
+// release or a status without a cluster lacks it. Other keys are preserved.
 import * as z from 'zod';
 import { parseJson } from '../../lib/json.ts';
 import { answers, type Answer } from '../judge/finding.ts';

@@ -15,7 +15,10 @@ function formatWait({ step, seconds, limit, besides, owner }: Extract<Remedy, { 
   return `wait: ${step} ${progress}${besides === undefined ? '' : `. Besides: ${besides}`}`;
 }
 
-/** A finding as it leaves the node. `says` begins with the answer, as in "no: db2 is in standby". `todo` is the text of `remedy`. */
+/**
+ * A finding as it leaves the node. `says` begins with the answer, as in "no: db2 is in standby". `todo` is the text of
+ * `remedy`.
+ */
 export type Worded<T extends AnyFinding> = {
   readonly code: T['code'];
   readonly node: string | undefined;

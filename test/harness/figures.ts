@@ -79,7 +79,9 @@ export function findExitCode(report: Report): number {
 
 export const describeError = (error: unknown): string => (error instanceof Error ? error.message : String(error));
 
-/** Runs benches in turn, and returns one report. A bench that fails is listed as not measured, and the others still run. */
+/**
+ * Runs benches in turn, and returns one report. A bench that fails is listed as not measured, and the others still run.
+ */
 export async function combineBenches(
   bench: string,
   parts: readonly (readonly [name: string, run: () => Promise<Report>])[],

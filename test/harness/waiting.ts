@@ -42,7 +42,10 @@ export async function untilFits<T>(what: string, question: Question<T>, fits: (a
   return answer;
 }
 
-/** Does the work and asks meanwhile. The answer must never be no, and at least once yes. Undefined means that the probe has failed. */
+/**
+ * Does the work and asks meanwhile. The answer must never be no, and at least once yes. Undefined means that the probe
+ * has failed.
+ */
 export async function staysWhile<T>(
   what: string,
   question: Question<boolean | undefined>,

@@ -1,4 +1,5 @@
-// A user below root for tests of what root does in that user's directories; the present user, where the tests are not root's.
+// A user below root for tests of what root does in that user's directories; the present user, where the tests are not
+// root's.
 import { chmodSync, chownSync, mkdtempSync } from 'node:fs';
 import { userInfo } from 'node:os';
 import type { User } from '../../lib/host/identity.ts';

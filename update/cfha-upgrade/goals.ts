@@ -1,5 +1,5 @@
-// The rules of `cfha upgrade`: the order of the nodes, the desired states (goals) of one node, and the problems that stop the command. The
-// functions here have no side effects.
+// The rules of `cfha upgrade`: the order of the nodes, the desired states (goals) of one node, and the problems that
+// stop the command. The functions here have no side effects.
 import { getOwn } from '../../lib/own-property.ts';
 import { sumFailCounts } from '../../lib/pacemaker/cib/operations.ts';
 import { readLastFailure } from '../../lib/pacemaker/last-failure.ts';
@@ -20,8 +20,8 @@ export function listNodesWithPrimaryLast(context: RegionContext, facts: Facts): 
 }
 
 /**
- * Returns the desired states (goals) of one node after an upgrade: the new executable is installed, and cfha's services run it. None of
- * these goals touches PostgreSQL.
+ * Returns the desired states (goals) of one node after an upgrade: the new executable is installed, and cfha's services
+ * run it. None of these goals touches PostgreSQL.
  */
 export function listUpgradeGoals(context: RegionContext, node: string): Goal[] {
   const alone = {
@@ -41,15 +41,15 @@ export function listUpgradeGoals(context: RegionContext, node: string): Goal[] {
 }
 
 /**
- * The goal that no service still runs the replaced executable. This goal covers services that no other goal restarts, such as a health
- * endpoint installed by hand with `cfha serve --install`.
+ * The goal that no service still runs the replaced executable. This goal covers services that no other goal restarts,
+ * such as a health endpoint installed by hand with `cfha serve --install`.
  */
 function buildNoOutdatedServiceGoal(context: RegionContext, node: string): Goal {
   const listOutdated = (facts: Facts): readonly string[] => {
     const { units, outdatedServices = [] } = getHostFacts(facts, node);
     if (!listNodesWithOtherExecutable(context, facts).includes(node)) return outdatedServices;
-    // The new executable is not installed yet, as with --plan. The result predicts the services that will need a restart after the
-    // installation.
+    // The new executable is not installed yet, as with --plan. The result predicts the services that will need a
+    // restart after the installation.
     return context.spec.monitoring === undefined
       ? monitoringUnits.filter((unit) => getOwn(units, unit)?.active === true)
       : [];
@@ -68,9 +68,10 @@ function buildNoOutdatedServiceGoal(context: RegionContext, node: string): Goal 
 }
 
 /**
- * Returns why the upgrade must not begin or continue. A fail count stops the upgrade, because it shows a failure even after the region has
- * recovered. So does a failure that the watcher has cleared since `first`. A node without a recurring monitor stops it too. Pacemaker would
- * not call the new resource agent there, so a failure of that agent would stay hidden.
+ * Returns why the upgrade must not begin or continue. A fail count stops the upgrade, because it shows a failure even
+ * after the region has recovered. So does a failure that the watcher has cleared since `first`. A node without a
+ * recurring monitor stops it too. Pacemaker would not call the new resource agent there, so a failure of that agent
+ * would stay hidden.
  */
 export function listUpgradeObstacles(context: RegionContext, facts: Facts, first = facts): string[] {
   const cluster = findClusterFacts(facts);

@@ -45,7 +45,8 @@ async function collectUpgradeFindings({ context, hosts }: BootstrapRunContext, f
   const foreign = [...listHandBuiltClusterFindings(context, facts), ...listWrongAgentFindings(context, facts)];
   if (foreign.length > 0) return foreign;
   const versions = await checkInstalledExecutables(context, hosts, facts);
-  // The remaining checks are skipped if the new executable cannot read the attributes and files that the installed cfha has written.
+  // The remaining checks are skipped if the new executable cannot read the attributes and files that the installed cfha
+  // has written.
   if (versions.some(({ code }) => code === 'STATE_FORMAT_NEWER')) return versions;
   const because = listUpgradeObstacles(context, facts).join('; ');
   if (because !== '') return [...versions, { code: 'UPGRADE_UNHEALTHY', because }];
@@ -54,8 +55,8 @@ async function collectUpgradeFindings({ context, hosts }: BootstrapRunContext, f
 }
 
 /**
- * Returns how many seconds the region is observed after a node's upgrade. Within this time Pacemaker runs a monitor with the new agent, and
- * records the result.
+ * Returns how many seconds the region is observed after a node's upgrade. Within this time Pacemaker runs a monitor
+ * with the new agent, and records the result.
  */
 function calculateObservationSeconds({ spec }: RegionContext): number {
   return Math.max(spec.agent.intervals.primary, spec.agent.intervals.standby) + 6;

@@ -1,5 +1,5 @@
-// cfha upgrade: installs this cfha executable on one node after the other. After each node, the command checks for some seconds that the
-// region or the pair stays healthy.
+// cfha upgrade: installs this cfha executable on one node after the other. After each node, the command checks for some
+// seconds that the region or the pair stays healthy.
 import type { Goal } from '../../bootstrap/plan/goal.ts';
 import { describeRegion } from '../../region/file/schema.ts';
 import { quoted } from '../../lib/host/processes/shell.ts';
@@ -32,7 +32,10 @@ type Upgrade<F> = Rollout<F> &
     listAllGoals: () => readonly Goal<F>[];
   }>;
 
-/** Runs the preflight of an upgrade, then prints the plan or upgrades the nodes. `surveyed`: the findings about the hosts. */
+/**
+ * Runs the preflight of an upgrade, then prints the plan or upgrades the nodes. `surveyed`: the findings about the
+ * hosts.
+ */
 export async function performUpgrade<F extends Facts>(
   run: BootstrapRunContext,
   surveyed: readonly Message[],
@@ -79,8 +82,8 @@ const nameObservation = (node: string): string => `${node}/observed`;
 
 /**
  * Upgrades one node after the other, and stops at the first problem. After each node, the function checks for some
- * seconds that the region stays healthy. The check also runs for a node that is up to date, because an interrupted run may have upgraded
- * that node a moment ago.
+ * seconds that the region stays healthy. The check also runs for a node that is up to date, because an interrupted run
+ * may have upgraded that node a moment ago.
  */
 export async function upgradeHosts<F>(rollout: Rollout<F>, first: F): Promise<GoalLoopOutcome<F>> {
   const { sideEffects, subject, seconds } = rollout;

@@ -16,14 +16,18 @@ import { listFeedsSql, markFeedsIncompleteSql } from './sql.ts';
 const subscriberArgv = ({ data, bindir }: Installation, sql: string) =>
   scriptArgv(clientScript, data, ...scriptArgv(feedPrograms.runInSubscriber, bindir, sql));
 
-/** Marks the feeds of a global database that has returned to earlier data. The regions do not send again what the later data have confirmed. */
+/**
+ * Marks the feeds of a global database that has returned to earlier data. The regions do not send again what the later
+ * data have confirmed.
+ */
 export async function markFeedsIncomplete(region: ConnectedRegion, node: string, running: Installation): Promise<void> {
   await runAsPostgres(region, node, subscriberArgv(running, markFeedsIncompleteSql));
 }
 
 /**
- * Returns the steps with a call of `mark` after the first, which starts the region. The other steps make the standbys, so a failure does not
- * delay them. The last step repeats the call unless this run has seen it succeed, and fails with it.
+ * Returns the steps with a call of `mark` after the first, which starts the region. The other steps make the standbys,
+ * so a failure does not delay them. The last step repeats the call unless this run has seen it succeed, and fails with
+ * it.
  */
 export function addFeedMarking(
   steps: readonly Step[],
@@ -49,7 +53,10 @@ export function addFeedMarking(
   }));
 }
 
-/** Returns the names of the logical slots and subscriptions that lose their positions. A major upgrade keeps those of the feeds' subscriptions. */
+/**
+ * Returns the names of the logical slots and subscriptions that lose their positions. A major upgrade keeps those of
+ * the feeds' subscriptions.
+ */
 async function nameLostPositions(region: ConnectedRegion, { kind, primary, from }: Procedure): Promise<string> {
   const kept = kind === 'restore' ? '' : await runAsPostgres(region, primary, subscriberArgv(from, listFeedsSql));
   const oids = kept.match(/\d+/g) ?? [];

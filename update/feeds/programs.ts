@@ -5,7 +5,10 @@ import { serverFunctions } from '../../bootstrap/files/source/upgrade/servers.ts
 import { quoted } from '../../lib/host/processes/shell.ts';
 import { restoreFeedsSql, saveFeedsSql } from './sql.ts';
 
-/** A folder in the data directory, with one script for each database that has a feed. `node-files.ts` leaves such a name alone. */
+/**
+ * A folder in the data directory, with one script for each database that has a feed. `node-files.ts` leaves such a name
+ * alone.
+ */
 export const savedFeedsName = 'pg_cfha_feeds';
 
 const locateFunction = `locate() { printf '%s/%s' "$saved" "$(printf '%s' "$1" | sha256sum | cut -c 1-64)"; }\n`;
@@ -16,7 +19,10 @@ export const feedPrograms = {
 save() { file=$(locate "$1"); run_sql '' "$1" ${quoted(saveFeedsSql)} >"$file"; [ -s "$file" ] || rm -- "$file"; }
 rm -rf -- "$saved"; mkdir -- "$saved"; each_database '' save`,
 
-  /** Runs the saved scripts in upgraded data, with a server that receives no changes. Has the arguments of `oldDataScript`. */
+  /**
+   * Runs the saved scripts in upgraded data, with a server that receives no changes. Has the arguments of
+   * `oldDataScript`.
+   */
   restore: `${oldDataScript}${clientFunctions}${serverFunctions}${locateFunction}saved=$old/${savedFeedsName}
 restore() { SAVED_FILE=$(locate "$1"); export SAVED_FILE; [ ! -e "$SAVED_FILE" ] || run_sql "$here" "$1" ${quoted(restoreFeedsSql)} >/dev/null; }
 if [ -n "$(ls -A -- "$saved")" ]; then

@@ -22,8 +22,9 @@ const refuseRunningCopies = `do $$ declare copied text; begin
  if found then raise 'the copy of % is unfinished. Upgrade when cfha feed status shows streaming', copied; end if;
 end $$`;
 
-// From PostgreSQL 17 on, pg_upgrade takes these three steps itself (dumpSubscription and dumpSubscriptionTable in pg_dump.c). REFRESH
-// PUBLICATION cannot replace the INSERT: it needs an enabled subscription, which discards the changes of tables that it does not know yet.
+// From PostgreSQL 17 on, pg_upgrade takes these three steps itself (dumpSubscription and dumpSubscriptionTable in
+// pg_dump.c). REFRESH PUBLICATION cannot replace the INSERT: it needs an enabled subscription, which discards the
+// changes of tables that it does not know yet.
 const newSubscription = `from pg_subscription where subname = %L and ${inThisDatabase}`;
 const losesState = `current_setting('server_version_num')::int < 170000`;
 const selectSubscriptionState = `select format($$insert into pg_subscription_rel (srsubid, srrelid, srsubstate, srsublsn) select oid, %L::regclass, %L, %L ${newSubscription};$$,
@@ -43,14 +44,20 @@ const selectUpgradeSetting = `select format($$do $do$ begin execute format('alte
  (pg_control_system()).system_identifier || ' %s %s'); end $do$;$$, system_identifier, ${timeline}) from pg_control_system()
  where exists (select from pg_publication p where pubname = 'miq' or obj_description(p.oid, 'pg_publication') = '${creationComment}')`;
 
-/** Runs before the upgrade, and prints the statements that must run after it. Prints nothing for a database without a feed. */
+/**
+ * Runs before the upgrade, and prints the statements that must run after it. Prints nothing for a database without a
+ * feed.
+ */
 export const saveFeedsSql = `${refuseRunningCopies};\n${selectSubscriptionState};\n${selectRecords};\n${selectUpgradeSetting}`;
 
 /** Records that each feed needs a repair. The commit does not wait, because the standbys are not cloned yet. */
 export const markFeedsIncompleteSql = `set synchronous_commit = local;
 ${selectComments(`jsonb_build_object('isCompared', false, 'cause', 'earlier data at ' || now())`)} \\gexec`;
 
-/** Sends the saved statements in the file $SAVED_FILE as one transaction. psql gets them as a value, and executes nothing in them. */
+/**
+ * Sends the saved statements in the file $SAVED_FILE as one transaction. psql gets them as a value, and executes
+ * nothing in them.
+ */
 // shellcheck disable=all -- input of psql
 export const restoreFeedsSql = `\\set statements \`cat "$SAVED_FILE"\`
 select :'statements' \\gexec`;

@@ -47,7 +47,10 @@ async function expectConfirmedOff(region: ReachedRegion, { confirmOff }: Confirm
   }
 }
 
-/** The confirmation precedes the quorum, because with quorum Pacemaker would fence the absent nodes, which powers them on. */
+/**
+ * The confirmation precedes the quorum, because with quorum Pacemaker would fence the absent nodes, which powers them
+ * on.
+ */
 async function continueWithout(region: ReachedRegion, { ignoreDevice }: Confirmation): Promise<void> {
   const { on, cib, view } = await surveyRegion(region);
   const options = ['--without-quorum', '--yes', ...(ignoreDevice ? ['--ignore-device'] : [])];

@@ -76,7 +76,10 @@ function describeStandbyLoss(view: View, { promotable, absent }: Attendance): st
 /** Nodes with equal WAL are all elected, one after the other. The chosen one gets this time to take part. */
 const electionGraceMs = 30_000;
 
-/** Returns a function that tells whether the agents, which compare the present WAL, have decided against the node of the record. */
+/**
+ * Returns a function that tells whether the agents, which compare the present WAL, have decided against the node of the
+ * record.
+ */
 export function watchElection(before: View, chosen: string): (view: View, nowMs: number) => boolean {
   let absentSinceMs = Infinity;
   return (view, nowMs) => {
@@ -101,7 +104,10 @@ function isBehindWinner(view: View, chosen: string): boolean {
   );
 }
 
-/** A server on an earlier timeline runs, but publishes no position. Without that comparison, the winners must have had all WAL at the stop. */
+/**
+ * A server on an earlier timeline runs, but publishes no position. Without that comparison, the winners must have had
+ * all WAL at the stop.
+ */
 function isPassedOver(view: View, chosen: string): boolean {
   const node = findNode(view, chosen);
   const isSilent = (['xlogLoc', 'recovery'] as const).every((key) => getAttribute(view, node, key) === undefined);

@@ -1,4 +1,5 @@
-// Runs `cfha stop`, `cfha start` and `cfha remove`. Each plans from the state of the nodes, and has only steps that are safe to repeat.
+// Runs `cfha stop`, `cfha start` and `cfha remove`. Each plans from the state of the nodes, and has only steps that are
+// safe to repeat.
 import { dirname, resolve } from 'node:path';
 import { describeLockFailure, findLockedNode, lockNodes } from '../../bootstrap/nodes-lock.ts';
 import { readRegionSpec } from '../../region/file/file-without-passwords.ts';

@@ -35,8 +35,8 @@ export async function expectCommit(region: ConnectedRegion, server: Server): Pro
 const printRecordsScript = '"$1/pg_waldump" --path="$2/pg_wal" --timeline="$3" --start="$4" --limit=2 || [ $? = 1 ]';
 
 /**
- * Returns the stopped nodes whose WAL ends with the primary's shutdown checkpoint; none unless the primary has shut down cleanly. A
- * standby's control file would not do, because its replay may lag.
+ * Returns the stopped nodes whose WAL ends with the primary's shutdown checkpoint; none unless the primary has shut
+ * down cleanly. A standby's control file would not do, because its replay may lag.
  */
 export async function listCompleteNodes(region: ReachedRegion, server: Server): Promise<readonly string[]> {
   const { checkpoint, timeline } = await readNodeControlData(region, server.primary, server);

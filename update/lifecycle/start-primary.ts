@@ -101,7 +101,10 @@ export function findServingNode({ present }: ReachedRegion, view: View): string 
   return present.find((name) => findNode(view, name) === serving);
 }
 
-/** Returns a text for `waitUntil` that changes while one of the nodes advances. Throws if Pacemaker has given up on all of them. */
+/**
+ * Returns a text for `waitUntil` that changes while one of the nodes advances. Throws if Pacemaker has given up on all
+ * of them.
+ */
 export async function describeProgress(
   region: ReachedRegion,
   view: View,

@@ -1,4 +1,5 @@
-// cfha stop: Pacemaker stops PostgreSQL while all nodes are members, so it promotes and fences none. Only then the cluster stops.
+// cfha stop: Pacemaker stops PostgreSQL while all nodes are members, so it promotes and fences none. Only then the
+// cluster stops.
 import { findUnfinishedProcedure } from '../../bootstrap/procedure/guard.ts';
 import { OperationalError } from '../../lib/host/processes/exec.ts';
 import { findNode, getAttribute, isPrimary, type NodeView, type View } from '../../lib/pacemaker/cib/region-view.ts';
@@ -123,7 +124,9 @@ async function expectStoppable(region: ReachedRegion, { view, isLive }: Survey):
 const isIdle = ({ online, role, pendingOperation }: NodeView): boolean =>
   !online || (role === undefined && pendingOperation === undefined);
 
-/** Pacemaker demotes the primary before it stops the virtual IP and the standbys, so the last WAL still reaches them. */
+/**
+ * Pacemaker demotes the primary before it stops the virtual IP and the standbys, so the last WAL still reaches them.
+ */
 async function stopServers(region: ReachedRegion): Promise<void> {
   const { view, on } = await surveyRegion(region);
   await runOn(region, on, writeStopRecordArgv(view, []));
@@ -170,7 +173,10 @@ async function hasSavedStop(region: ReachedRegion): Promise<boolean> {
 const stopCorosyncScript = `if systemctl --quiet is-active corosync-qdevice; then systemctl stop corosync-qdevice; fi
 systemctl stop corosync`;
 
-/** As in pcs, Corosync keeps the quorum until Pacemaker has ended on all nodes. Otherwise a watchdog would reset the last node. */
+/**
+ * As in pcs, Corosync keeps the quorum until Pacemaker has ended on all nodes. Otherwise a watchdog would reset the
+ * last node.
+ */
 async function stopCluster(region: ReachedRegion): Promise<void> {
   await runOnAll(region, ['systemctl', 'stop', 'pacemaker']);
   await runOnAll(region, scriptArgv(stopCorosyncScript));

@@ -93,7 +93,10 @@ export async function surveySupportedRegion(region: ReachedRegion): Promise<Surv
   return survey;
 }
 
-/** Returns the node that is or was the primary, as the region file spells it; undefined unless the CIB records exactly one. */
+/**
+ * Returns the node that is or was the primary, as the region file spells it; undefined unless the CIB records exactly
+ * one.
+ */
 export function findLastPrimary(view: View, nodes: readonly string[]): string | undefined {
   const latest = nodes.filter((node) => getAttribute(view, findNode(view, node), 'dataStatus') === 'LATEST');
   return latest.length === 1 ? latest[0] : undefined;

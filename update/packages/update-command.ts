@@ -1,4 +1,5 @@
-// Runs the command of `cfha update --command` on a host: shows and saves its output, and names the packages that it has changed.
+// Runs the command of `cfha update --command` on a host: shows and saves its output, and names the packages that it has
+// changed.
 import { OperationalError } from '../../lib/host/processes/exec.ts';
 import { maskSecretForms } from '../../lib/host/secrets/forms.ts';
 import { formatLastOutputLines } from '../../lib/jobs/programs.ts';

@@ -1,5 +1,5 @@
-// What must hold before a major upgrade or a restore stops the region. The plan checks it, and so does the step that stops, because hours
-// may lie between the two. Each function throws `OperationalError`, and changes nothing.
+// What must hold before a major upgrade or a restore stops the region. The plan checks it, and so does the step that
+// stops, because hours may lie between the two. Each function throws `OperationalError`, and changes nothing.
 import { isSameNode } from '../../lib/pacemaker/node-name.ts';
 import type { View } from '../../lib/pacemaker/cib/region-view.ts';
 import { expectMovableConfiguration } from '../configuration.ts';
@@ -8,7 +8,10 @@ import type { ConnectedRegion } from '../region.ts';
 import { runDirectoryScripts } from '../replacement.ts';
 import { runUpgradeScript } from '../upgrade-data.ts';
 
-/** `first` will be the only node with data, so a constraint against its promotion would leave the region without a primary. */
+/**
+ * `first` will be the only node with data, so a constraint against its promotion would leave the region without a
+ * primary.
+ */
 export function expectPromotable({ bans, clone }: View, first: string): void {
   const ids = bans
     .filter(({ avoids, isAdvisory, node = first }) => avoids && isAdvisory !== true && isSameNode(node, first))
@@ -19,7 +22,10 @@ export function expectPromotable({ bans, clone }: View, first: string): void {
   );
 }
 
-/** Throws unless the data of all nodes can be replaced. `mayHaveCopy`: this restore may have made DATA.cfha-next already. */
+/**
+ * Throws unless the data of all nodes can be replaced. `mayHaveCopy`: this restore may have made DATA.cfha-next
+ * already.
+ */
 export async function expectReplaceable(
   region: ConnectedRegion,
   procedure: Procedure,

@@ -1,5 +1,5 @@
-// The steps that stop a region for a major upgrade or a restore. What can be known while clients work is checked before the stop. If the
-// stop or a later check fails, no data have changed yet, and the region starts again.
+// The steps that stop a region for a major upgrade or a restore. What can be known while clients work is checked before
+// the stop. If the stop or a later check fails, no data have changed yet, and the region starts again.
 import { OperationalError } from '../../lib/host/processes/exec.ts';
 import type { View } from '../../lib/pacemaker/cib/region-view.ts';
 import { isDisabled } from '../../lib/pacemaker/stop-record.ts';
@@ -15,7 +15,10 @@ import { readView, type ConnectedRegion } from '../region.ts';
 import { wasPromotedSince } from '../replacement.ts';
 import { expectPromotable, expectReplaceable } from './checks.ts';
 
-/** The part that depends on the kind of procedure. Each function throws `OperationalError` if the data must not be replaced. */
+/**
+ * The part that depends on the kind of procedure. Each function throws `OperationalError` if the data must not be
+ * replaced.
+ */
 type OwnChecks = {
   /** Runs while clients work, and may wait. */
   readonly beforeStop: (view: View) => Promise<void>;

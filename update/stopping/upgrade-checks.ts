@@ -70,7 +70,9 @@ const backupUnit = 'cfha-backup.service';
 /** Longer than the default of max_standby_streaming_delay, for which a query may hold up the replay. */
 const stalledReplaySeconds = 60;
 
-/** Waits until the successor replays, and is so close to the primary that it catches up during the primary's shutdown. */
+/**
+ * Waits until the successor replays, and is so close to the primary that it catches up during the primary's shutdown.
+ */
 export async function awaitReplay(
   region: ConnectedRegion,
   servers: Servers,

@@ -1,4 +1,5 @@
-// Clients with a driver's default settings: no timeout and no keepalive. Such a client connects again only after an error.
+// Clients with a driver's default settings: no timeout and no keepalive. Such a client connects again only after an
+// error.
 import { setTimeout as sleep } from 'node:timers/promises';
 import { monotonicMs } from '../../lib/host/clock.ts';
 import { getOwnIdentity } from '../../lib/host/identity.ts';
@@ -21,7 +22,9 @@ const [pauseMs, slowQueryMs] = [100, 500];
 /** How long the end of a drill waits for the last client. */
 const graceMs = 5000;
 
-/** Starts the clients. The returned function stops them, and returns the waits of those that have ever had an answer. */
+/**
+ * Starts the clients. The returned function stops them, and returns the waits of those that have ever had an answer.
+ */
 export function startDefaultClients(targets: WriteTargets): () => Promise<readonly ClientWait[]> {
   const clients = kinds.map((kind): Client => ({ kind, stop: new AbortController(), longestMs: 0 }));
   const running = clients.map((client) => runClient(client, [targets].flat()));

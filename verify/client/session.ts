@@ -1,4 +1,5 @@
-// Opens the database connections for the test clients of a drill, which is a failure that `cfha verify` causes on purpose.
+// Opens the database connections for the test clients of a drill, which is a failure that `cfha verify` causes on
+// purpose.
 import { getOwnIdentity } from '../../lib/host/identity.ts';
 import { limits } from '../../lib/limits.ts';
 import type { PasswordMethod } from '../../lib/postgres/client/authentication.ts';
@@ -13,9 +14,15 @@ export type DatabaseTarget = Readonly<{
   password?: string;
   /** The weakest authentication method that the client accepts; undefined: SCRAM. */
   passwords?: PasswordMethod;
-  /** The CA certificate. If it is set, the session uses TLS and verifies that the server's certificate matches its address. */
+  /**
+   * The CA certificate. If it is set, the session uses TLS and verifies that the server's certificate matches its
+   * address.
+   */
   ca?: string;
-  /** Applies only if `ca` is not set. True: the session tries TLS first, and accepts any certificate. False: the session uses no TLS. */
+  /**
+   * Applies only if `ca` is not set. True: the session tries TLS first, and accepts any certificate. False: the session
+   * uses no TLS.
+   */
   prefersTls?: boolean;
 }>;
 

@@ -1,4 +1,5 @@
-// Clients that move amounts between accounts. Each transfer is a transaction of several statements, so a failure can fall between them.
+// Clients that move amounts between accounts. Each transfer is a transaction of several statements, so a failure can
+// fall between them.
 import { randomInt } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
 import * as z from 'zod';

@@ -1,5 +1,5 @@
-// The client of a drill: writes 50 rows a second, records the acknowledgements, and reads the rows back. This file also has the clients
-// that only generate load.
+// The client of a drill: writes 50 rows a second, records the acknowledgements, and reads the rows back. This file also
+// has the clients that only generate load.
 import { randomBytes } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { monotonicMs, timeOfDayMs } from '../../lib/host/clock.ts';
@@ -29,7 +29,9 @@ export type Writer = {
 /** Where a client writes: at the virtual IP, or at the first of several addresses that accepts writes. */
 export type WriteTargets = DatabaseTarget | readonly DatabaseTarget[];
 
-/** Returns a session that reconnects after an error. With several addresses, each reconnection tries the next address. */
+/**
+ * Returns a session that reconnects after an error. With several addresses, each reconnection tries the next address.
+ */
 export function createReconnectingSession(targets: WriteTargets) {
   const all = [targets].flat();
   let at = 0;
@@ -57,7 +59,8 @@ export function createReconnectingSession(targets: WriteTargets) {
 type ReconnectingSession = ReturnType<typeof createReconnectingSession>;
 
 /**
- * Creates the schema `cfha_verify` and the table into which the drills write. Returns the error message if that fails; otherwise undefined.
+ * Creates the schema `cfha_verify` and the table into which the drills write. Returns the error message if that fails;
+ * otherwise undefined.
  */
 export async function createDrillSchema(targets: WriteTargets): Promise<string | undefined> {
   const own = createReconnectingSession(targets);

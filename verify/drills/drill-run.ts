@@ -18,7 +18,10 @@ export type DrillRun<Baseline extends DrillBaseline, State> = {
   readonly baseline: Baseline;
   readonly system: SystemUnderTest<Baseline, State>;
   readonly writer: Writer;
-  /** The hosts' states before the current failure: read at the start of the drill, and again after each step of the kind `healthy`. */
+  /**
+   * The hosts' states before the current failure: read at the start of the drill, and again after each step of the kind
+   * `healthy`.
+   */
   before: HostStates<State>;
   readonly steps: PerformedStep[];
   readonly trials: TimedTrial[];
@@ -26,7 +29,9 @@ export type DrillRun<Baseline extends DrillBaseline, State> = {
   writesBeforeStep: number;
   /** The time of each failure that a step caused. */
   readonly breaksMs: number[];
-  /** True if an administrator has interrupted the drill. cfha then still undoes the failures that the drill has caused. */
+  /**
+   * True if an administrator has interrupted the drill. cfha then still undoes the failures that the drill has caused.
+   */
   interrupted: boolean;
   stopLoad: (() => Promise<void>) | undefined;
   transferClients?: TransferClients | undefined;

@@ -1,8 +1,10 @@
-// A drill is a test that causes a failure on purpose. This file declares a drill as data: the failure to cause, the script that undoes the
-// failure, and the expected outcome. player.ts runs drills on a region or on a pair of sites. In this directory, "the system" means that
-// region or pair.
+// A drill is a test that causes a failure on purpose. This file declares a drill as data: the failure to cause, the
+// script that undoes the failure, and the expected outcome. player.ts runs drills on a region or on a pair of sites. In
+// this directory, "the system" means that region or pair.
 
-/** The roles and the replication mode before a drill. `RegionBaseline` and `PairBaseline` have these fields and more. */
+/**
+ * The roles and the replication mode before a drill. `RegionBaseline` and `PairBaseline` have these fields and more.
+ */
 export type DrillBaseline = {
   readonly primary: string;
   readonly standby: string;
@@ -15,7 +17,10 @@ export type HostStates<State> = Readonly<Record<string, State | undefined>>;
 /** One reading of all hosts and of the client while a drill runs. */
 export type DrillObservation<State> = {
   readonly states: HostStates<State>;
-  /** The hosts' states before the current failure: read at the start of the drill, and again after each step of the kind `healthy`. */
+  /**
+   * The hosts' states before the current failure: read at the start of the drill, and again after each step of the kind
+   * `healthy`.
+   */
   readonly before: HostStates<State>;
   /** Milliseconds since the server last acknowledged a write. */
   readonly sinceAcknowledgedMs: number;
@@ -46,7 +51,9 @@ type StepAction<State> =
       readonly seconds?: number;
       /** This step causes a failure. The phases of the failover are measured from the start of this step. */
       readonly breaks?: true;
-      /** The script's exit code and output are ignored, for example because the node shuts down while the script runs. */
+      /**
+       * The script's exit code and output are ignored, for example because the node shuts down while the script runs.
+       */
       readonly mayFail?: true;
     }
   /** Runs the script until its output matches. */
@@ -58,7 +65,9 @@ type StepAction<State> =
       readonly expects: RegExp;
       readonly seconds: number;
     }
-  /** Reads the hosts until the condition is true. The condition must last: a short state can pass between two readings. */
+  /**
+   * Reads the hosts until the condition is true. The condition must last: a short state can pass between two readings.
+   */
   | {
       readonly do: 'wait';
       readonly says: string;
@@ -77,7 +86,10 @@ type StepAction<State> =
   | { readonly do: 'undo'; readonly says: string }
   /** Waits until the region or pair is healthy again. Drills use this step between two failures. */
   | { readonly do: 'healthy' }
-  /** `transfer` waits for more transfers between accounts, and first starts their clients. `audit` stops them, and reads their tables. */
+  /**
+   * `transfer` waits for more transfers between accounts, and first starts their clients. `audit` stops them, and reads
+   * their tables.
+   */
   | { readonly do: 'transfer' | 'audit'; readonly says: string }
   | { readonly do: 'load'; readonly turn: 'on' | 'off' };
 
@@ -85,8 +97,8 @@ type StepAction<State> =
 export type Repair = {
   readonly script: string;
   /**
-   * A command that succeeds only if it sees that the failure is gone. The exit code of `script` then does not count. Omit the proof only if
-   * `script` is one command that waits for its effect, and fails without it.
+   * A command that succeeds only if it sees that the failure is gone. The exit code of `script` then does not count.
+   * Omit the proof only if `script` is one command that waits for its effect, and fails without it.
    */
   readonly proof?: string;
   /** Tells the administrator what is left if the repair fails. */
@@ -95,10 +107,16 @@ export type Repair = {
 
 export type UndoScript = Repair & { readonly on: string };
 
-/** What must be true after a drill. `primary`: whether the same node must stay the primary, or another node must be promoted. */
+/**
+ * What must be true after a drill. `primary`: whether the same node must stay the primary, or another node must be
+ * promoted.
+ */
 export type ExpectedOutcome<Baseline> = {
   readonly primary: 'stays' | 'moves' | 'either';
-  /** Returns the nodes that must reboot during the drill; any other reboot fails the drill. With `any`, reboots are not checked. */
+  /**
+   * Returns the nodes that must reboot during the drill; any other reboot fails the drill. With `any`, reboots are not
+   * checked.
+   */
   readonly rebooted: (baseline: Baseline) => readonly string[] | 'any';
   /** Whether acknowledged writes are allowed to be lost. `async`: yes, but only if the replication is asynchronous. */
   readonly loss: 'never' | 'async';
@@ -122,8 +140,8 @@ export type Drill<Baseline, State> = {
   /** The name of an earlier drill that must have passed, because this drill is not safe otherwise. */
   readonly needs?: string;
   /**
-   * True if the administrator has selected this drill by name. If such a drill cannot run, the whole verification fails. A drill that was
-   * not selected by name is then only skipped.
+   * True if the administrator has selected this drill by name. If such a drill cannot run, the whole verification
+   * fails. A drill that was not selected by name is then only skipped.
    */
   readonly isRequired?: boolean;
   readonly steps: (baseline: Baseline) => readonly DrillStep<State>[];
@@ -131,6 +149,9 @@ export type Drill<Baseline, State> = {
   /** Returns the commands by which any host stores the outcome of the trials for `cfha status`. */
   readonly record?: (baseline: Baseline, trials: readonly TimedTrial[]) => readonly string[];
   readonly expected: ExpectedOutcome<Baseline>;
-  /** Seconds within which the region or pair must be healthy after the drill; undefined: `DrillLimits.healthySeconds` applies. */
+  /**
+   * Seconds within which the region or pair must be healthy after the drill; undefined: `DrillLimits.healthySeconds`
+   * applies.
+   */
   readonly seconds?: number | undefined;
 };

@@ -1,5 +1,5 @@
-// Reads the hosts' journals after a drill, and measures the failover from these journals and the test client's writes. Journal times are
-// converted to the local clock.
+// Reads the hosts' journals after a drill, and measures the failover from these journals and the test client's writes.
+// Journal times are converted to the local clock.
 import { runScript, type Hosts } from '../../lib/host/hosts.ts';
 import { getOwn } from '../../lib/own-property.ts';
 import { findFailoverPhases, parseJournal, type LogLine } from '../measure/phases.ts';
@@ -18,7 +18,9 @@ export async function readClockOffsets(hosts: Hosts): Promise<ClockOffsets> {
 
 type JournalReadOptions = { readonly offsets: ClockOffsets; readonly services: string };
 
-/** Returns the journal lines that the programs in `services` have logged since `sinceMs`, from each host that answers. */
+/**
+ * Returns the journal lines that the programs in `services` have logged since `sinceMs`, from each host that answers.
+ */
 export async function readJournals(
   hosts: Hosts,
   sinceMs: number,
@@ -38,15 +40,15 @@ type DrillEvidence = {
   readonly breaksMs: readonly number[];
   readonly journal: JournalSource;
   /**
-   * For a pair of sites: when the drill began to make the first site the primary again, in ms since 1970. Interruptions of the client's
-   * writes that start after this time do not count as part of the failover.
+   * For a pair of sites: when the drill began to make the first site the primary again, in ms since 1970. Interruptions
+   * of the client's writes that start after this time do not count as part of the failover.
    */
   readonly untilMs: number | undefined;
 };
 
 /**
- * Summarizes the client's writes, and finds the failover phases within the longest gap between acknowledged writes. If the drill caused
- * several failures, the phases are measured from the last failure before the end of that gap.
+ * Summarizes the client's writes, and finds the failover phases within the longest gap between acknowledged writes. If
+ * the drill caused several failures, the phases are measured from the last failure before the end of that gap.
  */
 export function measureDrill(
   written: WriteHistory,

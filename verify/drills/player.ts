@@ -1,5 +1,5 @@
-// Runs one drill, a deliberate failure, while a test client writes: causes the failure, undoes it, and waits until the region or pair is
-// healthy. Before the failure, the scripts that undo it are stored on the hosts.
+// Runs one drill, a deliberate failure, while a test client writes: causes the failure, undoes it, and waits until the
+// region or pair is healthy. Before the failure, the scripts that undo it are stored on the hosts.
 import { setTimeout as sleep } from 'node:timers/promises';
 import { startDefaultClients } from '../client/default-clients.ts';
 import { startWriteProber } from '../client/prober.ts';
@@ -52,8 +52,8 @@ export async function runDrill<S extends DrillBaseline, State>(
   await performDrillSteps(run);
   await run.stopLoad?.();
   await run.transferClients?.stop();
-  // In a pair of sites, `recoverSystem` moves the primary back to the first site, which also makes clients wait. To measure the failover
-  // alone, the time and the new primary are recorded before that.
+  // In a pair of sites, `recoverSystem` moves the primary back to the first site, which also makes clients wait. To
+  // measure the failover alone, the time and the new primary are recorded before that.
   const failedOver = failback && { untilMs: timeOfDayMs(), primary: system.primaryIn(await system.observe()) };
   const { healthyMs, lacks, states } = await recoverSystem(run);
   await recordTrials(run);
@@ -133,7 +133,10 @@ async function waitForFirstWrites<S extends DrillBaseline, State>(run: DrillRun<
     if (monotonicMs() > end) throw new StepFailed('the server acknowledged too few writes within 30 s');
 }
 
-/** Undoes the failure, and waits until the system is healthy. `lacks` in the result lists the problems that remain after the time limit. */
+/**
+ * Undoes the failure, and waits until the system is healthy. `lacks` in the result lists the problems that remain after
+ * the time limit.
+ */
 async function recoverSystem<S extends DrillBaseline, State>(run: DrillRun<S, State>) {
   const { drill, baseline, system } = run;
   const open = new Map(drill.undo(baseline).map(({ on }) => [on, '']));
@@ -154,7 +157,9 @@ async function recoverSystem<S extends DrillBaseline, State>(run: DrillRun<S, St
   }
 }
 
-/** Runs the undo script on each host in `open`. Removes the host if the script succeeds, and otherwise stores the cause. */
+/**
+ * Runs the undo script on each host in `open`. Removes the host if the script succeeds, and otherwise stores the cause.
+ */
 async function runPendingUndos(open: Map<string, string>, { hosts }: DrillContext): Promise<void> {
   for (const host of open.keys()) {
     const { code, stderr, failure = 'no answer' } = await runRecordedUndo(hosts, host);

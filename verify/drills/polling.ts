@@ -11,8 +11,9 @@ type Polling<Reading> = {
 const realClock = { nowMs: monotonicMs, pause: () => sleep(1000) };
 
 /**
- * Returns the first good reading; otherwise the first reading that began after the time limit. On a slow host, one reading can last longer
- * than the whole limit. Such a reading may show a state from long before the limit, so one more reading follows.
+ * Returns the first good reading; otherwise the first reading that began after the time limit. On a slow host, one
+ * reading can last longer than the whole limit. Such a reading may show a state from long before the limit, so one more
+ * reading follows.
  */
 export async function pollUntilGood<Reading>(
   { read, isGood, seconds }: Polling<Reading>,

@@ -1,6 +1,6 @@
-// Builds the shell scripts with which a drill waits until a machine is off, or switches it on. The parameters `status`, `ownStatus` and
-// `on` are shell commands that call a fence agent. `status` and `on` act on that machine; `ownStatus` queries the machine on which the
-// script runs.
+// Builds the shell scripts with which a drill waits until a machine is off, or switches it on. The parameters `status`,
+// `ownStatus` and `on` are shell commands that call a fence agent. `status` and `on` act on that machine; `ownStatus`
+// queries the machine on which the script runs.
 import { powerOffExitCode } from '../../lib/pacemaker/fencing/agent-call.ts';
 
 export type PowerAction = 'on' | 'off' | 'status';
@@ -9,9 +9,9 @@ export type PowerAction = 'on' | 'off' | 'status';
 export const fenceAgentSeconds = 60;
 
 /**
- * Returns a script that waits up to a minute until the fence device reports a machine as off. `map`: the name of the setting that maps
- * nodes to machines, such as `pcmk_host_map`. The script fails at once if the device reports the script's own node as off. That node is
- * evidently running, so the setting must have swapped the two machines.
+ * Returns a script that waits up to a minute until the fence device reports a machine as off. `map`: the name of the
+ * setting that maps nodes to machines, such as `pcmk_host_map`. The script fails at once if the device reports the
+ * script's own node as off. That node is evidently running, so the setting must have swapped the two machines.
  */
 export function buildWaitForPowerOffScript(status: string, ownStatus: string, map: string): string {
   return `n=0
@@ -24,8 +24,8 @@ echo 'the fence device reports the machine as on: ${map} names another machine, 
 }
 
 /**
- * Returns a script that switches a machine on. The script fails if the machine is still off after a minute: some fence devices wrongly
- * report success.
+ * Returns a script that switches a machine on. The script fails if the machine is still off after a minute: some fence
+ * devices wrongly report success.
  */
 export function buildPowerOnScript(on: string, status: string): string {
   return `${on} 2>&1

@@ -14,7 +14,10 @@ ${[script, proof ?? []].flat().join('\n')}
   return ['failed=0', ...parts, 'exit "$failed"'].join('\n');
 }
 
-/** Returns a command that succeeds if `listing` succeeds, and prints no line that matches the extended regular expression. */
+/**
+ * Returns a command that succeeds if `listing` succeeds, and prints no line that matches the extended regular
+ * expression.
+ */
 export function buildAbsenceProof(listing: string, pattern: string): string {
   return `listed=$( ${listing} ) && { printf '%s\\n' "$listed" | grep -E ${quoted(pattern)} >/dev/null; [ $? = 1 ]; }`;
 }

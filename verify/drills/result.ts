@@ -35,15 +35,18 @@ export type DrillMeasurements = {
   readonly interrupted: boolean;
 };
 
-/** The limits that an administrator sets with `--max-gap` and `--no-loss`. These limits override each drill's own limits. */
+/**
+ * The limits that an administrator sets with `--max-gap` and `--no-loss`. These limits override each drill's own
+ * limits.
+ */
 export type GapAndLossLimits = { readonly maxGapSeconds: number | undefined; readonly noLoss: boolean };
 
 export type DrillResult = {
   readonly name: string;
   readonly says: string;
   /**
-   * `held`: passed. `broken`: failed. `refused`: skipped, because the drill does not suit this region or pair. `not played`: the drill
-   * should have run but could not, which fails the verification.
+   * `held`: passed. `broken`: failed. `refused`: skipped, because the drill does not suit this region or pair.
+   * `not played`: the drill should have run but could not, which fails the verification.
    */
   readonly verdict: 'held' | 'broken' | 'refused' | 'not played';
   /** The reasons for the verdict; empty if the drill has passed (`held`). */
@@ -99,7 +102,10 @@ function selectMaxWriteGap<S>(
   return limits.maxGapSeconds ?? (typeof gapSeconds === 'number' ? gapSeconds : gapSeconds(baseline));
 }
 
-/** Returns the violations that affect clients: two writable servers, lost or duplicated writes, or too long a time without writes. */
+/**
+ * Returns the violations that affect clients: two writable servers, lost or duplicated writes, or too long a time
+ * without writes.
+ */
 function findDataProblems<S extends DrillBaseline>(
   drill: DrillToJudge<S>,
   { measure, overlap }: DrillMeasurements,
@@ -122,7 +128,9 @@ function findDataProblems<S extends DrillBaseline>(
   ];
 }
 
-/** Returns how the outcome differs from the expected one: the wrong primary, the wrong reboots, or no return to health. */
+/**
+ * Returns how the outcome differs from the expected one: the wrong primary, the wrong reboots, or no return to health.
+ */
 function findRecoveryProblems<S extends DrillBaseline>(
   { expected }: DrillToJudge<S>,
   { primaryAfter, rebooted, lacks }: DrillMeasurements,

@@ -12,7 +12,10 @@ type DrillSeriesOptions<Baseline> = {
   readonly progress: (result: DrillResult) => void;
 };
 
-/** Returns the named drills and their prerequisites, in the order in which they run. Returns all drills if `names` is empty. */
+/**
+ * Returns the named drills and their prerequisites, in the order in which they run. Returns all drills if `names` is
+ * empty.
+ */
 export function selectDrills<D extends Pick<Drill<never, never>, 'name' | 'needs'>>(
   all: readonly D[],
   names: readonly string[],
@@ -54,8 +57,8 @@ function findReasonToStopDrills<S extends DrillBaseline, State>(
 }
 
 /**
- * Returns true if the region or pair did not recover, if two servers accepted writes at the same time, or if the drill was interrupted.
- * Also returns true if the drill `fence` failed, because later drills rely on fencing.
+ * Returns true if the region or pair did not recover, if two servers accepted writes at the same time, or if the drill
+ * was interrupted. Also returns true if the drill `fence` failed, because later drills rely on fencing.
  */
 function forbidsFurtherDrills({ verdict, played, name }: DrillResult): boolean {
   const isDamaged =
@@ -64,8 +67,8 @@ function forbidsFurtherDrills({ verdict, played, name }: DrillResult): boolean {
 }
 
 /**
- * Returns why a drill must not run although the region or pair is healthy; undefined if it may run. `results`: the results of the earlier
- * drills.
+ * Returns why a drill must not run although the region or pair is healthy; undefined if it may run. `results`: the
+ * results of the earlier drills.
  */
 function findRefusal<S, State>(
   { refuse, needs }: Drill<S, State>,

@@ -1,4 +1,5 @@
-// Finds what the drills have left changed. The state of the region or pair is given as lines of text, from before and after the drills.
+// Finds what the drills have left changed. The state of the region or pair is given as lines of text, from before and
+// after the drills.
 
 const maxLineChars = 300;
 

@@ -30,8 +30,8 @@ export type SystemUnderTest<Baseline extends DrillBaseline, State> = {
   /** Returns the observation in one line, for the error message of a step. */
   readonly describe: (observation: DrillObservation<State>) => string;
   /**
-   * Waits until the system is healthy. Returns the roles and settings for the next drill; after a timeout, the reason why the system is not
-   * healthy.
+   * Waits until the system is healthy. Returns the roles and settings for the next drill; after a timeout, the reason
+   * why the system is not healthy.
    */
   readonly waitUntilHealthy: () => Promise<Baseline | string>;
   /** Makes the first site the primary again after a failover. Undefined for a region, which needs no failback. */
@@ -41,8 +41,8 @@ export type SystemUnderTest<Baseline extends DrillBaseline, State> = {
     readonly notes: (result: DrillResult, baseline: Baseline) => readonly string[];
   };
   /**
-   * True for a pair of sites. A site that must not accept clients drops their packets, so a server that does not answer counts as not
-   * writable.
+   * True for a pair of sites. A site that must not accept clients drops their packets, so a server that does not answer
+   * counts as not writable.
    */
   readonly hasPacketFilters: boolean;
   /** The secrets that the scripts of steps contain. The error message of a step masks them. */

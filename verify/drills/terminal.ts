@@ -25,7 +25,9 @@ export function createTimedLog({ err }: Pick<Output, 'err'>): (line: string) => 
   return (line) => err(`${new Date().toISOString().slice(11, 19)} ${line}\n`);
 }
 
-/** The result of the static checks. `ready` is missing if they allow no drill; `checked.refused` then has the reason. */
+/**
+ * The result of the static checks. `ready` is missing if they allow no drill; `checked.refused` then has the reason.
+ */
 export type DrillPlan<Result> = {
   readonly checked: Result;
   readonly ready?: {

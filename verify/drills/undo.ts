@@ -1,6 +1,6 @@
-// An undo script repairs the failure that a drill causes, such as a blocked network. This file stores these scripts on the hosts before the
-// failure, and runs the scripts afterwards. In case cfha is killed or loses its connection, a systemd timer on each host runs the script 20
-// minutes after it was stored.
+// An undo script repairs the failure that a drill causes, such as a blocked network. This file stores these scripts on
+// the hosts before the failure, and runs the scripts afterwards. In case cfha is killed or loses its connection, a
+// systemd timer on each host runs the script 20 minutes after it was stored.
 import { runScript, type Hosts } from '../../lib/host/hosts.ts';
 import type { Result } from '../../lib/host/processes/exec.ts';
 import { quoted } from '../../lib/host/processes/shell.ts';
@@ -15,8 +15,8 @@ const undoSeconds = 120;
 const stopTimersCommand = `systemctl --quiet stop '${undoUnit}*.timer' 2>/dev/null`;
 
 /**
- * Returns a script that stores `text` as the undo script, and starts a timer. The timer runs the undo script after 20 minutes, unless cfha
- * has already run it. A script that an earlier run has left must succeed before it is replaced.
+ * Returns a script that stores `text` as the undo script, and starts a timer. The timer runs the undo script after 20
+ * minutes, unless cfha has already run it. A script that an earlier run has left must succeed before it is replaced.
  */
 function buildStoreUndoScript(text: string): string {
   // Only root can read the file, because the scripts may contain a fence device's password.
@@ -41,7 +41,8 @@ export function joinUndoScripts(undos: readonly UndoScript[]): ReadonlyMap<strin
 }
 
 /**
- * Stores the undo script on each host. Returns an error message if that fails. After such an error the drill must not cause any failure.
+ * Stores the undo script on each host. Returns an error message if that fails. After such an error the drill must not
+ * cause any failure.
  */
 export async function recordUndoScripts(hosts: Hosts, undos: readonly UndoScript[]): Promise<string | undefined> {
   for (const [host, text] of joinUndoScripts(undos)) {

@@ -6,8 +6,8 @@ export type WriteGap = Readonly<{ at: number; seconds: number }>;
 const shortestGapMs = 300;
 
 /**
- * Returns the gaps between acknowledgements that are longer than 0.3 s. The time from the last acknowledgement until `endMs` can be a gap;
- * the time before the first acknowledgement cannot.
+ * Returns the gaps between acknowledgements that are longer than 0.3 s. The time from the last acknowledgement until
+ * `endMs` can be a gap; the time before the first acknowledgement cannot.
  */
 export function findWriteGaps(times: readonly number[], endMs: number): readonly WriteGap[] {
   const ends = [...times.slice(1), endMs];

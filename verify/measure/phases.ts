@@ -13,7 +13,9 @@ export function parseJournal(node: string, text: string, offsetMs: number): read
 }
 
 export type PhaseName = 'detected' | 'fenced' | 'promoted' | 'VIP moved' | 'first write';
-/** A phase of a failover. `tookMs`: the time since the previous phase; for the first phase, the time since the failure. */
+/**
+ * A phase of a failover. `tookMs`: the time since the previous phase; for the first phase, the time since the failure.
+ */
 export type FailoverPhase = {
   readonly phase: PhaseName;
   readonly atMs: number;
@@ -44,12 +46,15 @@ type FailoverEvidence = {
   readonly signs?: PhaseLogPatterns;
 };
 
-/** How long after the first write a phase may be logged. Clients reach a new primary before Pacemaker has its results (docs/decisions/0065). */
+/**
+ * How long after the first write a phase may be logged. Clients reach a new primary before Pacemaker has its results
+ * (docs/decisions/0065).
+ */
 const selectLateMs = (phase: PhaseName): number => (phase === 'promoted' || phase === 'VIP moved' ? 5000 : 500);
 
 /**
- * Returns the phases of a failover in order of time. A phase's time is that of the first matching log line between the failure and
- * `firstWriteMs`.
+ * Returns the phases of a failover in order of time. A phase's time is that of the first matching log line between the
+ * failure and `firstWriteMs`.
  */
 export function findFailoverPhases({
   lines,

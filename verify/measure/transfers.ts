@@ -19,7 +19,10 @@ export type Books = { readonly ledger: readonly number[]; readonly balances: rea
 export type TransferSummary = {
   readonly acknowledged: number;
   readonly lost: number;
-  /** Of the lost transfers, those that were a client's last ones on the first server. Asynchronous replication may lose only these. */
+  /**
+   * Of the lost transfers, those that were a client's last ones on the first server. Asynchronous replication may lose
+   * only these.
+   */
   readonly lostAtCrash: number;
   /** Stored transfers that no client has committed, or that are stored twice. */
   readonly unexpected: number;

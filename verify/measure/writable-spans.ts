@@ -5,8 +5,9 @@ export type WriteProbeResult = { readonly node: string; readonly atMs: number; r
 export type WriteOverlap = { readonly nodes: readonly [string, string]; readonly atMs: number };
 
 /**
- * Returns two servers that accepted writes at the same time; undefined if there are none. The servers are tested at different moments. So A
- * and B overlap if A accepted writes before and after a write on B, and refused none in between.
+ * Returns two servers that accepted writes at the same time; undefined if there are none. The servers are tested at
+ * different moments. So A and B overlap if A accepted writes before and after a write on B, and refused none in
+ * between.
  */
 export function findWriteOverlap(answers: readonly WriteProbeResult[]): WriteOverlap | undefined {
   const sorted = answers.toSorted((a, b) => a.atMs - b.atMs);
@@ -27,7 +28,10 @@ export function findWriteOverlap(answers: readonly WriteProbeResult[]): WriteOve
 
 export type WritableSpan = { readonly node: string; readonly fromMs: number; readonly toMs: number };
 
-/** Returns the time spans in which each node accepted writes. A span ends when the node has accepted no write for two seconds. */
+/**
+ * Returns the time spans in which each node accepted writes. A span ends when the node has accepted no write for two
+ * seconds.
+ */
 export function listWritableSpans(answers: readonly WriteProbeResult[]): readonly WritableSpan[] {
   const spans: { node: string; fromMs: number; toMs: number }[] = [];
   for (const { node, atMs } of answers.filter(({ writable }) => writable).toSorted((a, b) => a.atMs - b.atMs)) {

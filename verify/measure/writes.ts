@@ -55,12 +55,15 @@ export function summarizeWrites({ writes, present, beganMs, endedMs }: WriteHist
   };
 }
 
-/** Matches every SQLSTATE except connection errors (08), shutdowns (57P), system errors (58) and internal errors (XX). */
+/**
+ * Matches every SQLSTATE except connection errors (08), shutdowns (57P), system errors (58) and internal errors (XX).
+ */
 const rollbackSqlStates = /^(?!08|57P|58|XX)[0-9A-Z]{5}$/;
 
 /**
- * Returns `failed` for an SQLSTATE that means a rollback. Returns `uncertain` for connection errors and for errors of a server that shuts
- * down. For example, 57P01 (admin_shutdown) can interrupt a commit that is already flushed locally and only waits for a standby.
+ * Returns `failed` for an SQLSTATE that means a rollback. Returns `uncertain` for connection errors and for errors of a
+ * server that shuts down. For example, 57P01 (admin_shutdown) can interrupt a commit that is already flushed locally
+ * and only waits for a standby.
  */
 export function classifyWriteError(code: unknown): WriteOutcome {
   return typeof code === 'string' && rollbackSqlStates.test(code) && !/^E[A-Z]+$/.test(code) ? 'failed' : 'uncertain';

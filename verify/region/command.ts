@@ -98,7 +98,8 @@ async function verifyWithDrills(
 }
 
 /**
- * Returns the limits for the clients' waiting time and for data loss. A limit on the command line overrides the limit in the region file.
+ * Returns the limits for the clients' waiting time and for data loss. A limit on the command line overrides the limit
+ * in the region file.
  */
 function selectGapAndLossLimits(
   { maxGapSeconds, noLoss }: DrillOptions,
@@ -146,7 +147,10 @@ function findOwnNode(spec: RegionSpec): string | undefined {
   return spec.nodes.find(({ address }) => isOwnAddress(address))?.name;
 }
 
-/** Undoes the failures that an interrupted drill has left, on the nodes of the region file; without a file, on this node alone. */
+/**
+ * Undoes the failures that an interrupted drill has left, on the nodes of the region file; without a file, on this node
+ * alone.
+ */
 export async function undoDrillsCommand(
   file: string | undefined,
   options: ChangeOptions,

@@ -13,7 +13,9 @@ export type RegionBaseline = {
   readonly nodes: readonly string[];
   readonly cib: CibFacts;
   readonly database: string;
-  /** PostgreSQL's directories, service user and port. `socket`: psql's option `-h` with the socket directory, or empty. */
+  /**
+   * PostgreSQL's directories, service user and port. `socket`: psql's option `-h` with the socket directory, or empty.
+   */
   readonly place: Readonly<Record<'pgdata' | 'bindir' | 'pgdba' | 'port' | 'socket', string>>;
   readonly mode: 'async' | 'sync';
   readonly gapLimits: GapLimits;
@@ -28,7 +30,9 @@ export type RegionBaseline = {
   readonly onNode: string | undefined;
 };
 
-/** What a node reports during a drill. `view` comes from the node's own copy of the CIB. `boot` is the kernel's boot id. */
+/**
+ * What a node reports during a drill. `view` comes from the node's own copy of the CIB. `boot` is the kernel's boot id.
+ */
 export type NodeState = { readonly view: View | undefined; readonly boot: string };
 
 export type RegionObservation = DrillObservation<NodeState>;
@@ -38,6 +42,9 @@ export type RegionStep = DrillStep<NodeState>;
 export type RegionDrill = Drill<RegionBaseline, NodeState> & {
   /** The faults that this drill tests, by their numbers in docs/internals/faults.md. */
   readonly faults: readonly number[];
-  /** True if a node can lose its power or its network in this drill. Such a drill is refused if cfha runs on a node of the region. */
+  /**
+   * True if a node can lose its power or its network in this drill. Such a drill is refused if cfha runs on a node of
+   * the region.
+   */
   readonly losesNode?: true;
 };

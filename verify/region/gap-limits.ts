@@ -1,6 +1,6 @@
 // The longest time for which clients may be unable to write during a drill (the gap). If every node runs the watcher
-// (cfha-watcher.service), which shortens failovers, the limits follow from the region's timeouts (docs/operate/tuning.md). Other regions, such as
-// those with the pgsql agent, have wider limits.
+// (cfha-watcher.service), which shortens failovers, the limits follow from the region's timeouts
+// (docs/operate/tuning.md). Other regions, such as those with the pgsql agent, have wider limits.
 import { parseDurationSeconds } from '../../lib/pacemaker/cib/values.ts';
 import { isSbdDevice } from '../../lib/pacemaker/fencing/device.ts';
 import type { CibFacts } from '../../status/facts/cib-facts.ts';
@@ -13,8 +13,8 @@ export type GapLimits = Readonly<Record<'switchover' | 'crash' | 'freeze' | 'nod
 const limitsWithoutWatcher: GapLimits = { switchover: 30, crash: 60, freeze: 300, nodeLoss: 60 };
 
 /**
- * Seconds allowed for the demotion, the election, the promotion and the move of the virtual IP. Idle test machines need two seconds; the
- * rest is a margin for busy machines.
+ * Seconds allowed for the demotion, the election, the promotion and the move of the virtual IP. Idle test machines need
+ * two seconds; the rest is a margin for busy machines.
  */
 const takeoverSeconds = 20;
 /** Seconds that a fence device may need to switch a machine off and on. */
@@ -23,8 +23,8 @@ const fencingSeconds = 15;
 const freezeDetectionSeconds = 10;
 
 /**
- * Returns how long clients may wait in each kind of drill. The limits depend on whether and how cfha-watcher.service runs on the nodes, on
- * Corosync's timeouts, and on the fencing delay.
+ * Returns how long clients may wait in each kind of drill. The limits depend on whether and how cfha-watcher.service
+ * runs on the nodes, on Corosync's timeouts, and on the fencing delay.
  */
 export function calculateGapLimits(cib: CibFacts, nodes: readonly NodeFacts[]): GapLimits {
   const sbdSeconds = calculateSbdFencingSeconds(cib);
@@ -42,8 +42,8 @@ export function calculateGapLimits(cib: CibFacts, nodes: readonly NodeFacts[]): 
 }
 
 /**
- * Returns the seconds until Corosync reports a lost node: the token timeout and the consensus timeout. A quorum device votes only when it
- * has given up that node, after 1.2 times its own timeout.
+ * Returns the seconds until Corosync reports a lost node: the token timeout and the consensus timeout. A quorum device
+ * votes only when it has given up that node, after 1.2 times its own timeout.
  */
 function calculateLossDetectionSeconds({ corosync }: NodeFacts): number {
   const tokenMs = Number(corosync['runtime.config.totem.token'] ?? 3000);
@@ -53,8 +53,9 @@ function calculateLossDetectionSeconds({ corosync }: NodeFacts): number {
 }
 
 /**
- * Returns the longest time of a fencing by sbd; 0 without sbd. If sbd uses a shared disk, a fencing takes sbd's `msgwait`, which is not in
- * the CIB. The fence agent's `power_timeout` (30 s by default) must exceed `msgwait`, and so serves as an upper limit.
+ * Returns the longest time of a fencing by sbd; 0 without sbd. If sbd uses a shared disk, a fencing takes sbd's
+ * `msgwait`, which is not in the CIB. The fence agent's `power_timeout` (30 s by default) must exceed `msgwait`, and so
+ * serves as an upper limit.
  */
 function calculateSbdFencingSeconds(cib: CibFacts): number {
   const { primitives } = cib;

@@ -1,11 +1,15 @@
-// Evaluates the states of a region's nodes: which node is the primary, which nodes have rebooted, and whether the region is healthy.
+// Evaluates the states of a region's nodes: which node is the primary, which nodes have rebooted, and whether the
+// region is healthy.
 import { getOwn } from '../../lib/own-property.ts';
 import { findPrimaryNode, getAttribute, type View } from '../../lib/pacemaker/cib/region-view.ts';
 import { isSynchronousStatus } from '../../meta/attributes.ts';
 import type { RegionObservation, RegionStates } from './drill.ts';
 import { isFollowing } from '../../lib/pacemaker/standbys.ts';
 
-/** Returns the name of the primary's node if the CIB shows the same primary on all nodes that answer; otherwise undefined. */
+/**
+ * Returns the name of the primary's node if the CIB shows the same primary on all nodes that answer; otherwise
+ * undefined.
+ */
 export function findAgreedPrimary(states: RegionStates): string | undefined {
   const primaries = Object.values(states).flatMap((node) =>
     node?.view === undefined ? [] : [findPrimaryNode(node.view)?.name],
@@ -13,7 +17,10 @@ export function findAgreedPrimary(states: RegionStates): string | undefined {
   return new Set(primaries).size === 1 ? primaries[0] : undefined;
 }
 
-/** True if at least one node's CIB shows the node `name` as the primary. In a partitioned cluster the copies of the CIB differ. */
+/**
+ * True if at least one node's CIB shows the node `name` as the primary. In a partitioned cluster the copies of the CIB
+ * differ.
+ */
 export function isPrimaryInAnyCib({ states }: Pick<RegionObservation, 'states'>, name: string): boolean {
   return Object.values(states).some((node) => node?.view !== undefined && findPrimaryNode(node.view)?.name === name);
 }
@@ -25,8 +32,8 @@ export function hasRebooted({ states, before }: Pick<RegionObservation, 'states'
 }
 
 /**
- * Returns why the region is not healthy. In a healthy region all nodes answer, have quorum and report the same primary. The primary has the
- * virtual IP, and all standbys stream from it.
+ * Returns why the region is not healthy. In a healthy region all nodes answer, have quorum and report the same primary.
+ * The primary has the virtual IP, and all standbys stream from it.
  */
 export function findRegionProblems(states: RegionStates, names: readonly string[]): readonly string[] {
   const silent = names
@@ -46,8 +53,8 @@ export function findViewProblems(view: View): readonly string[] {
   const primary = findPrimaryNode(view);
   if (primary === undefined) return ['there is no primary'];
   const others = view.nodes.filter((node) => node !== primary && !isFollowing(view, node));
-  // In synchronous mode, a primary without a synchronous standby may have acknowledged commits that no other node has. No standby is then
-  // eligible for promotion.
+  // In synchronous mode, a primary without a synchronous standby may have acknowledged commits that no other node has.
+  // No standby is then eligible for promotion.
   const needsSynchronous = view.parameters['rep_mode'] === 'sync';
   const hasSynchronous = view.nodes.some((node) => isSynchronousStatus(getAttribute(view, node, 'dataStatus')));
   return [

@@ -1,5 +1,5 @@
-// Builds the baseline of a drill: the region's roles and settings before the drill, from the facts that were collected for the read-only
-// checks.
+// Builds the baseline of a drill: the region's roles and settings before the drill, from the facts that were collected
+// for the read-only checks.
 import type { CibFacts } from '../../status/facts/cib-facts.ts';
 import { isArchiveConfigured } from '../static/archive-settings.ts';
 import { quoted } from '../../lib/host/processes/shell.ts';

@@ -1,4 +1,5 @@
-// Reads the configuration, roles and files of a region as lines of text. The lines from before and after the drills are compared.
+// Reads the configuration, roles and files of a region as lines of text. The lines from before and after the drills are
+// compared.
 import { runScript, type Hosts } from '../../lib/host/hosts.ts';
 import type { CibFacts } from '../../status/facts/cib-facts.ts';
 import { readParameter } from '../../status/facts/cib-queries.ts';
@@ -7,8 +8,9 @@ import { findPrimaryNode, getAttribute } from '../../lib/pacemaker/cib/region-vi
 import { hideSecretsInSetting } from '../../lib/host/log.ts';
 
 /**
- * Returns a script that prints what a drill might change on a node: files, firewall rules and routes, one item on each line. Of the IPv6
- * routes, the script prints only the type `unreachable`, which a drill adds. Other IPv6 routes can change at any router advertisement.
+ * Returns a script that prints what a drill might change on a node: files, firewall rules and routes, one item on each
+ * line. Of the IPv6 routes, the script prints only the type `unreachable`, which a drill adds. Other IPv6 routes can
+ * change at any router advertisement.
  */
 function buildNodeInventoryScript(pgdata: string, tmpdir: string): string {
   return `sha256sum ${quoted(pgdata)}/*.conf /etc/corosync/corosync.conf /etc/cfha/* /etc/hosts 2>/dev/null | sed 's/^/file /'
@@ -44,8 +46,8 @@ function describeCib(cib: CibFacts): readonly string[] {
 }
 
 /**
- * Returns the configuration, roles and files of the region as lines of text. The cluster property `last-lrm-refresh` is left out, because
- * Pacemaker itself changes it.
+ * Returns the configuration, roles and files of the region as lines of text. The cluster property `last-lrm-refresh` is
+ * left out, because Pacemaker itself changes it.
  */
 export async function readRegionInventory(hosts: Hosts, cib: CibFacts): Promise<readonly string[]> {
   const [pgdata, tmpdir] = [readParameter(cib.postgres, 'pgdata'), readParameter(cib.postgres, 'tmpdir')];

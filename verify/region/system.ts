@@ -70,8 +70,8 @@ async function readDrillBaseline({
   const { view } = facts.cib;
   const states = await observeRegion(context.hosts, view.resource);
   const names = view.nodes.map(({ name }) => name);
-  // The drill takes the nodes' roles from `view`, which was read before `states`. If the region recovered between the two readings, those
-  // roles are outdated. So `view` must show a healthy region too.
+  // The drill takes the nodes' roles from `view`, which was read before `states`. If the region recovered between the
+  // two readings, those roles are outdated. So `view` must show a healthy region too.
   const problems = [...new Set([...findRegionProblems(states, names), ...findViewProblems(view)])];
   const baseline = buildRegionBaseline({ ...facts, database, onNode });
   return baseline === undefined || problems.length > 0 ? `the region is not healthy: ${problems.join(', ')}` : baseline;

@@ -1,5 +1,5 @@
-// Verifies a region: read-only (static) checks, then the drills (deliberate failures), then a comparison of the state before and after the
-// drills.
+// Verifies a region: read-only (static) checks, then the drills (deliberate failures), then a comparison of the state
+// before and after the drills.
 import type { Exec } from '../../lib/host/processes/exec.ts';
 import { askVersionRefusal } from '../../lib/postgres/known-version.ts';
 import { findUnloggedLossOnHost } from '../../lib/postgres/server/unlogged.ts';
@@ -95,7 +95,9 @@ async function runRegionDrills(
   return { ...checked, drills, changed, endedMs: timeOfDayMs() };
 }
 
-/** Returns a copy of the drill with one more reason for refusal: the drill could power off the node on which cfha runs. */
+/**
+ * Returns a copy of the drill with one more reason for refusal: the drill could power off the node on which cfha runs.
+ */
 function addOwnNodeRefusal(drill: RegionDrill): RegionDrill {
   return {
     ...drill,
@@ -106,7 +108,10 @@ function addOwnNodeRefusal(drill: RegionDrill): RegionDrill {
   };
 }
 
-/** Switches back to the original primary and drops the schema `cfha_verify`. Returns the differences from the state before the drills. */
+/**
+ * Switches back to the original primary and drops the schema `cfha_verify`. Returns the differences from the state
+ * before the drills.
+ */
 async function cleanUpAfterDrills(
   { context, waitUntilHealthy }: RegionSystem,
   first: RegionBaseline,

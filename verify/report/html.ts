@@ -1,5 +1,5 @@
-// The report of `cfha verify` as one self-contained HTML file: verdict, problems, a timeline for each drill, evidence, versions and
-// configuration.
+// The report of `cfha verify` as one self-contained HTML file: verdict, problems, a timeline for each drill, evidence,
+// versions and configuration.
 import { isFailedCheck } from '../static/checks.ts';
 import type { DrillResult, DrillMeasurements } from '../drills/result.ts';
 import type { JudgedCheck } from '../../status/judge/configuration/check.ts';

@@ -43,8 +43,8 @@ function createDrillCase(result: DrillResult): TestCase {
 }
 
 /**
- * Returns one JUnit test case, which fails if the drills could not start or have left the region or the pair changed. Returns an empty list
- * if only the static checks were requested.
+ * Returns one JUnit test case, which fails if the drills could not start or have left the region or the pair changed.
+ * Returns an empty list if only the static checks were requested.
  */
 function createUnchangedStateCase({ subject, changed, refused }: VerificationResult): readonly TestCase[] {
   const because = [...(refused === undefined ? [] : [refused]), ...(changed ?? [])];

@@ -20,8 +20,8 @@ function formatCheck({ verdict, code, says, evidence }: JudgedCheck): string {
 }
 
 /**
- * Returns the failed checks and a summary. With `all`, the text also lists the other checks. Those come first, so that the failed checks
- * stay on the screen.
+ * Returns the failed checks and a summary. With `all`, the text also lists the other checks. Those come first, so that
+ * the failed checks stay on the screen.
  */
 export function formatChecks(judged: readonly JudgedCheck[], all: boolean): string {
   const bad = judged.filter(({ verdict }) => verdict === 'broken');
@@ -32,7 +32,10 @@ export function formatChecks(judged: readonly JudgedCheck[], all: boolean): stri
   return [...rest.map(formatCheck), ...bad.flatMap(formatBrokenCheck), formatVerdictCounts(judged), ''].join('\n');
 }
 
-/** Returns how many checks have each verdict. `held` counts passed checks, and `advised` counts failed checks of the severity `advice`. */
+/**
+ * Returns how many checks have each verdict. `held` counts passed checks, and `advised` counts failed checks of the
+ * severity `advice`.
+ */
 export function formatVerdictCounts(judged: readonly JudgedCheck[]): string {
   const count = (verdict: JudgedCheck['verdict']) => judged.filter((one) => one.verdict === verdict).length;
   const fails = judged.filter(isFailedCheck).length;

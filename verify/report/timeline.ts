@@ -1,4 +1,5 @@
-// Draws the timeline of a drill as SVG: writes per second, the writable servers, the failure and the phases of the failover.
+// Draws the timeline of a drill as SVG: writes per second, the writable servers, the failure and the phases of the
+// failover.
 import type { DrillMeasurements } from '../drills/result.ts';
 import { formatElement, escapeMarkup } from '../../lib/markup.ts';
 
@@ -24,7 +25,10 @@ function roundToTenth(value: number): number {
   return Math.round(value * 10) / 10;
 }
 
-/** Draws one bar for each second: its height is the number of acknowledged writes. A second without writes is drawn as a red area. */
+/**
+ * Draws one bar for each second: its height is the number of acknowledged writes. A second without writes is drawn as a
+ * red area.
+ */
 function drawWriteBars({ perSecond, beganMs }: DrillMeasurements, x: TimeScale): readonly string[] {
   const most = Math.max(1, ...perSecond);
   const wide = Math.max(0.5, x(beganMs + 1000) - x(beganMs) - 0.5);
@@ -73,7 +77,10 @@ function listMarkers({ brokenMs, phases, healthyMs }: DrillMeasurements): readon
   return [...mark('failure', brokenMs), ...phases, ...mark('healthy', healthyMs)].toSorted((a, b) => a.atMs - b.atMs);
 }
 
-/** Draws a line and a label for each marker, as stairs above the bars. Each later line starts one row lower, so it crosses no label. */
+/**
+ * Draws a line and a label for each marker, as stairs above the bars. Each later line starts one row lower, so it
+ * crosses no label.
+ */
 function drawMarkers(markers: readonly Marker[], x: TimeScale): readonly string[] {
   return markers.flatMap(({ phase, atMs, evidence }, n) => {
     const at = roundToTenth(x(atMs));

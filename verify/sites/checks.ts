@@ -1,4 +1,5 @@
-// The checks of a pair of sites: the conditions that a failover needs. Each check has a pure function that evaluates the collected facts.
+// The checks of a pair of sites: the conditions that a failover needs. Each check has a pure function that evaluates
+// the collected facts.
 import { lagLimits } from '../../lib/postgres/lag-limits.ts';
 import { formatSize } from '../../lib/units/size.ts';
 import { formatRetention } from '../../sites/wal-retention/policy.ts';
@@ -22,7 +23,10 @@ export type PairCheck = Omit<Check<PairFacts>, 'asks'>;
 
 const splitFields = (text: string | undefined): readonly string[] => (text ?? '').split(' ').filter(Boolean);
 
-/** True if the site's replication slot retains WAL for the other site, is not lost, and has a limit of at least max_wal_size. */
+/**
+ * True if the site's replication slot retains WAL for the other site, is not lost, and has a limit of at least
+ * max_wal_size.
+ */
 const retainsWal = (kept: SiteFacts['status']['kept']): boolean =>
   typeof kept?.from === 'string' && !kept.lost && !kept.small;
 

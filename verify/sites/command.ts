@@ -1,6 +1,6 @@
-// cfha sites verify. Each site has a packet filter, the gate, which blocks clients unless the site is the primary. The filter always admits
-// connections from the two sites, so only a third host is treated like a client. If cfha runs on a site, it refuses the drills in which the
-// filter must block the test client.
+// cfha sites verify. Each site has a packet filter, the gate, which blocks clients unless the site is the primary. The
+// filter always admits connections from the two sites, so only a third host is treated like a client. If cfha runs on a
+// site, it refuses the drills in which the filter must block the test client.
 import type { Report } from '../../lib/command/plan.ts';
 import { homedir } from 'node:os';
 import { dirname, join } from 'node:path';
@@ -115,7 +115,10 @@ async function runVerification(
   return performDrills({ drills, hosts, consent, plan, printReport: print }, options, terminal);
 }
 
-/** Throws `OperationalError` if a site accepts only the calls between the sites. A site that does not answer is left to the checks. */
+/**
+ * Throws `OperationalError` if a site accepts only the calls between the sites. A site that does not answer is left to
+ * the checks.
+ */
 async function requireFullLogins({ names, run }: Hosts): Promise<void> {
   for (const host of names) {
     const { stderr } = await run(host, { argv: ['true'], timeoutMs: 20_000 });
@@ -132,8 +135,8 @@ function printRefusal({ err }: Pick<Terminal, 'err'>, text: string): 2 {
 }
 
 /**
- * Returns the fence device from global.yaml, the configuration file of the pair, if there is one. Throws `OperationalError` if its password
- * cannot be read.
+ * Returns the fence device from global.yaml, the configuration file of the pair, if there is one. Throws
+ * `OperationalError` if its password cannot be read.
  */
 function readFenceDeviceOrThrow(spec: PairSpec, config = configFile): PairFenceDevice | undefined {
   const read = readFenceDevice(spec, dirname(config), secretInput);
@@ -142,8 +145,8 @@ function readFenceDeviceOrThrow(spec: PairSpec, config = configFile): PairFenceD
 }
 
 /**
- * Returns the connection parameters for both sites. The password of `database.user` comes from --passfile. Without that option it comes
- * from `database.passfile`, or else from the caller's ~/.pgpass.
+ * Returns the connection parameters for both sites. The password of `database.user` comes from --passfile. Without that
+ * option it comes from `database.passfile`, or else from the caller's ~/.pgpass.
  */
 function findDatabaseTargets(
   spec: PairSpec,
@@ -201,7 +204,10 @@ function printReport(
   return options.static ? Number(findings.checks.some(isFailedCheck)) : judgeVerification(findings).code;
 }
 
-/** Drops the schema. The undo scripts do not revert a failover, so this first prints the command that each site's status recommends. */
+/**
+ * Drops the schema. The undo scripts do not revert a failover, so this first prints the command that each site's status
+ * recommends.
+ */
 async function finishUndo(hosts: Hosts, targets: DatabaseTargets, report: Report): Promise<void> {
   for (const [host, status] of Object.entries(await readSiteStatuses(hosts)))
     if (status !== undefined && status.todo !== 'nothing')

@@ -4,8 +4,8 @@ import type { Drill, DrillStep } from '../drills/drill.ts';
 import { acceptsWrites, type ObservedSite } from './observation.ts';
 
 /**
- * The fence device that switches the sites' machines off and on. `attributes`: the fence agent's options, including the password. `hosts`:
- * the name of each site's machine in the device.
+ * The fence device that switches the sites' machines off and on. `attributes`: the fence agent's options, including the
+ * password. `hosts`: the name of each site's machine in the device.
  */
 export type PairFenceDevice = {
   readonly agent: string;
@@ -14,8 +14,8 @@ export type PairFenceDevice = {
 };
 
 /**
- * The roles and settings of a healthy pair before a drill. `service`, `user` and `data`: PostgreSQL's systemd unit, user and data
- * directory.
+ * The roles and settings of a healthy pair before a drill. `service`, `user` and `data`: PostgreSQL's systemd unit,
+ * user and data directory.
  */
 export type PairBaseline = {
   readonly primary: string;
@@ -54,8 +54,8 @@ export const refuseWithoutAutomaticFailover = ({ needsConfirmation }: PairBaseli
 export const firewallTable = 'cfha_verify';
 
 /**
- * Returns a refusal if cfha, and therefore the drill's client, runs on a site. The sites' gates never block such a client, so the client
- * cannot test them. The client would also go down together with its site.
+ * Returns a refusal if cfha, and therefore the drill's client, runs on a site. The sites' gates never block such a
+ * client, so the client cannot test them. The client would also go down together with its site.
  */
 export const refuseIfRunningOnSite = ({ runsOnSite }: PairBaseline): string | undefined =>
   runsOnSite

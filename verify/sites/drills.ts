@@ -25,7 +25,10 @@ const buildStaysWritableStep = ({ primary }: PairBaseline, seconds: number): Pai
   while: ({ states }) => acceptsWrites(getOwn(states, primary)),
 });
 
-/** Returns a command that drops all TCP packets between the sites, except those of ssh. Both sites still reach the witnesses. */
+/**
+ * Returns a command that drops all TCP packets between the sites, except those of ssh. Both sites still reach the
+ * witnesses.
+ */
 const buildCutLinkCommand = (address: string, sshPort: number): string => `nft -f - <<'E'
 table ip ${firewallTable} {
   chain in { type filter hook input priority -100; ip saddr ${address} tcp dport != ${sshPort} tcp sport != ${sshPort} drop; }

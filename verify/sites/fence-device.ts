@@ -7,8 +7,8 @@ import type { PairSpec } from '../../sites/config/schema.ts';
 import type { PairFenceDevice } from './drill-parts.ts';
 
 /**
- * Returns the fence device with its password; `device` is undefined if global.yaml configures none. A relative path of the password file is
- * resolved against `folder`.
+ * Returns the fence device with its password; `device` is undefined if global.yaml configures none. A relative path of
+ * the password file is resolved against `folder`.
  */
 export function readFenceDevice(
   { fencing }: Pick<PairSpec, 'fencing'>,

@@ -11,7 +11,9 @@ export type AnsweringSite = { readonly host: string } & SiteFacts;
 const listAnsweringSites = ({ first, second }: PairFacts): readonly AnsweringSite[] =>
   [first, second].flatMap((site: SiteAnswer) => ('silent' in site ? [] : [site]));
 
-/** Returns a `judge` function that needs the facts of both sites. The verdict is `unknown` if a site does not answer. */
+/**
+ * Returns a `judge` function that needs the facts of both sites. The verdict is `unknown` if a site does not answer.
+ */
 export const createBothSitesJudge =
   (judge: (first: AnsweringSite, second: AnsweringSite, facts: PairFacts) => CheckVerdict) => (facts: PairFacts) => {
     const [first, second] = listAnsweringSites(facts);
@@ -20,7 +22,10 @@ export const createBothSitesJudge =
       : judge(first, second, facts);
   };
 
-/** Returns a `judge` function that passes if both sites report the same value for `key`. `name` labels that value in the report. */
+/**
+ * Returns a `judge` function that passes if both sites report the same value for `key`. `name` labels that value in the
+ * report.
+ */
 export const createEqualValueJudge = (key: string, name: string) =>
   createBothSitesJudge((first, second) =>
     passIfEqual(

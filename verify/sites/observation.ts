@@ -3,7 +3,9 @@ import { getOwn } from '../../lib/own-property.ts';
 import type { DrillObservation, HostStates } from '../drills/drill.ts';
 import type { PairStatus } from '../../sites/rules/pair-status.ts';
 
-/** The status of a site during a drill. `boot`: the kernel's ID of the current boot; undefined if it could not be read. */
+/**
+ * The status of a site during a drill. `boot`: the kernel's ID of the current boot; undefined if it could not be read.
+ */
 export type ObservedSite = PairStatus & { readonly boot?: string | undefined };
 
 /** What a site reports about itself. `answers`: the values that site-script.ts prints, by their keys. */

@@ -1,5 +1,6 @@
-// The drills in which the whole first site is lost: it shuts down, loses its power, or loses its network. The second site calls the fence
-// agent and stores the undo script. So that site can switch the first site on again even if cfha is killed.
+// The drills in which the whole first site is lost: it shuts down, loses its power, or loses its network. The second
+// site calls the fence agent and stores the undo script. So that site can switch the first site on again even if cfha
+// is killed.
 import { tryPortCommand } from '../../lib/host/network/port-script.ts';
 import { formatAgentCommand } from '../../lib/pacemaker/fencing/agent-call.ts';
 import { quoted } from '../../lib/host/processes/shell.ts';
@@ -65,7 +66,10 @@ const buildPowerOnSteps = (s: PairBaseline): readonly PairStep[] => [
   },
 ];
 
-/** Returns the undo script. The script switches both machines on, because `fencing.hosts` in global.yaml might have swapped their names. */
+/**
+ * Returns the undo script. The script switches both machines on, because `fencing.hosts` in global.yaml might have
+ * swapped their names.
+ */
 function listPowerOnScripts(s: PairBaseline) {
   const callForBoth = (action: PowerAction) =>
     [s.primary, s.standby].map((host) => `${buildFenceCommand(s, host, action)} >/dev/null 2>&1`);

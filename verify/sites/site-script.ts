@@ -33,9 +33,9 @@ echo end
 }
 
 /**
- * Prints what must be the same before and after the drills: running services, nftables tables, cfha's state files. The unit that prunes the
- * WAL archive and its state files are left out. A timer or a rejoin can start that unit at any time, so its state may change without a
- * fault.
+ * Prints what must be the same before and after the drills: running services, nftables tables, cfha's state files. The
+ * unit that prunes the WAL archive and its state files are left out. A timer or a rejoin can start that unit at any
+ * time, so its state may change without a fault.
  */
 export const siteInventoryScript = `systemctl list-units --no-legend --plain --state=active 'cfha-global*' 'postgresql*' | awk '{ print "unit", $1 }' | grep -v cfha-global-prune
 nft list tables 2>/dev/null

@@ -1,4 +1,5 @@
-// Lets the drills observe a pair of sites, judge whether it is healthy, and make the first site the primary again (failback).
+// Lets the drills observe a pair of sites, judge whether it is healthy, and make the first site the primary again
+// (failback).
 import { runScript } from '../../lib/host/hosts.ts';
 import { getOwn } from '../../lib/own-property.ts';
 import { listFenceSecrets } from '../../lib/pacemaker/fencing/device.ts';
@@ -52,8 +53,8 @@ async function waitUntilHealthy({ hosts }: DrillContext, baseline: PairBaseline)
 }
 
 /**
- * Runs on the first site the next command that makes it the primary again after a failover: first `cfha sites rejoin`, then
- * `cfha sites switchover`.
+ * Runs on the first site the next command that makes it the primary again after a failover: first `cfha sites rejoin`,
+ * then `cfha sites switchover`.
  */
 async function continueFailback(
   states: HostStates<PairStatus>,
@@ -68,7 +69,10 @@ async function continueFailback(
   await runScript(hosts, primary, { text: `${remoteCommand.join(' ')} ${command} --yes\n`, seconds: 600 });
 }
 
-/** Returns a note for the report: the drill has failed back by itself, but after a real failover an administrator must fail back. */
+/**
+ * Returns a note for the report: the drill has failed back by itself, but after a real failover an administrator must
+ * fail back.
+ */
 function listFailbackNotes({ name, played }: DrillResult, { primary, standby }: PairBaseline): readonly string[] {
   if (played?.primaryAfter !== standby || name === 'switchover') return [];
   return [

@@ -29,7 +29,10 @@ import {
   type ConfigurationVerdict,
 } from '../../bootstrap/files/configuration-test.ts';
 
-/** Returns the CIB from the first node on which the CIB can be queried. Throws `OperationalError` if the query fails on all nodes. */
+/**
+ * Returns the CIB from the first node on which the CIB can be queried. Throws `OperationalError` if the query fails on
+ * all nodes.
+ */
 export async function readCibFromAnyNode(hosts: Hosts, resource: string | undefined): Promise<CibFacts> {
   const why: string[] = [];
   for (const node of hosts.names) {
@@ -82,8 +85,8 @@ async function readNodeFacts(hosts: Hosts, name: string, cib: CibFacts): Promise
 }
 
 /**
- * Restores the last archived segment on each standby, into a temporary directory, with that standby's restore_command. Returns the nodes'
- * facts with the result.
+ * Restores the last archived segment on each standby, into a temporary directory, with that standby's restore_command.
+ * Returns the nodes' facts with the result.
  */
 async function testRestoreCommand(
   hosts: Hosts,
@@ -104,7 +107,9 @@ async function testRestoreCommand(
   );
 }
 
-/** Checks on each node the directories that the primary uses as tablespaces. Returns the nodes' facts with the result. */
+/**
+ * Checks on each node the directories that the primary uses as tablespaces. Returns the nodes' facts with the result.
+ */
 async function addTablespaceFacts(
   hosts: Hosts,
   cib: CibFacts,
@@ -122,7 +127,10 @@ async function addTablespaceFacts(
   );
 }
 
-/** Returns the facts of the CIB and of all nodes. The result lacks the differences from the region file; `findDrift` returns those. */
+/**
+ * Returns the facts of the CIB and of all nodes. The result lacks the differences from the region file; `findDrift`
+ * returns those.
+ */
 export async function collectFacts(
   hosts: Hosts,
   resource: string | undefined,

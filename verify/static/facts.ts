@@ -1,5 +1,5 @@
-// The facts that the read-only (static) checks of `cfha verify` judge: types only. node-script.ts collects them; node-facts.ts and
-// cib-facts.ts parse them.
+// The facts that the read-only (static) checks of `cfha verify` judge: types only. node-script.ts collects them;
+// node-facts.ts and cib-facts.ts parse them.
 import type { UnitFacts } from '../../bootstrap/look/facts.ts';
 import type { Values } from '../../lib/pacemaker/cib/element.ts';
 import type { CibFacts } from '../../status/facts/cib-facts.ts';
@@ -10,7 +10,8 @@ import type { ConfigurationVerdict } from '../../bootstrap/files/configuration-t
 import type { FeedServiceVerdict } from '../../status/facts/topics/feed-service.ts';
 
 /**
- * The result of one attempt by a node to reach another node or a fence device, or to restore a WAL segment. `says` is the outcome as text.
+ * The result of one attempt by a node to reach another node or a fence device, or to restore a WAL segment. `says` is
+ * the outcome as text.
  */
 export type ConnectionTest = { readonly to: string; readonly ok: boolean; readonly says: string };
 /** A replication slot. `synced` is true if the standby synchronises the slot from the primary (PostgreSQL 17). */
@@ -34,7 +35,10 @@ export type ServerFacts = {
   readonly pendingRestart: readonly string[];
   /** Invalid lines of the configuration files. */
   readonly fileErrors: readonly string[];
-  /** The lines of other configuration files that override a setting that the resource agent controls, each as `NAME in FILE line N`. */
+  /**
+   * The lines of other configuration files that override a setting that the resource agent controls, each as
+   * `NAME in FILE line N`.
+   */
   readonly outranking: readonly string[];
   readonly replayPaused: boolean;
   /** Bytes of WAL that a standby has received and not replayed; undefined on a primary. */
@@ -81,7 +85,8 @@ export type NodeFacts = {
   /** True if PGSQL.lock exists on the node. */
   readonly lock: boolean;
   /**
-   * This node's tests. `ports`: TCP to PostgreSQL on each other node. `logins`: a replication login there. `fencing`: power status queries.
+   * This node's tests. `ports`: TCP to PostgreSQL on each other node. `logins`: a replication login there. `fencing`:
+   * power status queries.
    */
   readonly ports: readonly ConnectionTest[];
   readonly logins: readonly ConnectionTest[];
@@ -96,8 +101,8 @@ export type NodeFacts = {
   /** Why a base backup cannot replace the data directory; undefined if nothing prevents that. */
   readonly copyObstacle: string | undefined;
   /**
-   * The values that decide whether systemd removes PostgreSQL's shared memory. `uid` is the service user's UID, and `removed` is logind's
-   * RemoveIPC. The field is undefined if logind does not report RemoveIPC.
+   * The values that decide whether systemd removes PostgreSQL's shared memory. `uid` is the service user's UID, and
+   * `removed` is logind's RemoveIPC. The field is undefined if logind does not report RemoveIPC.
    */
   readonly ipc: { readonly uid: number; readonly systemUidMax: number; readonly removed: boolean } | undefined;
   /** Environment files that only Debian's pg_ctlcluster reads. */
@@ -113,8 +118,8 @@ export type NodeFacts = {
   /** Missing if the node has no repair service. */
   readonly feedService?: FeedServiceVerdict | undefined;
   /**
-   * The mode of cfha-watcher.service. That service shortens failovers. `report-only`: the service neither kills a frozen primary nor
-   * fences. Undefined if the service does not run.
+   * The mode of cfha-watcher.service. That service shortens failovers. `report-only`: the service neither kills a
+   * frozen primary nor fences. Undefined if the service does not run.
    */
   readonly watcher: 'full' | 'report-only' | undefined;
   readonly platform: PlatformFacts;

@@ -1,4 +1,5 @@
-// Tests the replication login on another node. primary_conninfo_opt may have secrets, so these reach psql in no argument.
+// Tests the replication login on another node. primary_conninfo_opt may have secrets, so these reach psql in no
+// argument.
 import { OperationalError } from '../../lib/host/processes/exec.ts';
 import { isSecretName } from '../../lib/host/secrets/names.ts';
 import { formatConninfo, parseConninfo } from '../../lib/postgres/client/conninfo.ts';
@@ -6,7 +7,8 @@ import { formatServiceFiles } from '../../lib/postgres/client/libpq/service-text
 
 const serviceFile = '/dev/stdin';
 
-// Runs as the service user. The input is a line with the password, and then a service file with the other secrets, if there are any.
+// Runs as the service user. The input is a line with the password, and then a service file with the other secrets, if
+// there are any.
 const withSecretsScript = `IFS= read -r PGPASSWORD; export PGPASSWORD
 service=$(cat)
 [ -z "$service" ] || export PGSERVICEFILE=${serviceFile} PGSERVICE=secrets

@@ -57,7 +57,10 @@ export function parseNodeFacts(node: string, result: Result, clock: ClockReading
   };
 }
 
-/** Parses `UID SYS_UID_MAX true|false`: the service user's UID, the highest UID of a system user, and logind's RemoveIPC. */
+/**
+ * Parses `UID SYS_UID_MAX true|false`: the service user's UID, the highest UID of a system user, and logind's
+ * RemoveIPC.
+ */
 function parseRemoveIpcFacts(line: string | undefined): NodeFacts['ipc'] {
   const [uid = '', most = '', removed = ''] = (line ?? '').split(' ');
   if (!/^\d+$/.test(uid) || !['true', 'false'].includes(removed)) return undefined;

@@ -1,4 +1,5 @@
-// The script that collects a node's facts in one round trip. The script changes nothing. node-facts.ts parses its output.
+// The script that collects a node's facts in one round trip. The script changes nothing. node-facts.ts parses its
+// output.
 import { formatUnitQuery, resolveNameScript } from '../../bootstrap/survey/common-facts.ts';
 import { tryPortCommand } from '../../lib/host/network/port-script.ts';
 import { layoutFunctions } from '../../lib/postgres/data/layout-script.ts';
@@ -27,7 +28,10 @@ import { feedServiceFiles } from '../../meta/feed/service.ts';
 
 const packagedPostgresUnits = [...new Set(listSupportedPackagings().map(({ unit }) => unit))];
 
-/** Selects one JSON object with the settings and the replication state of a server. node-facts.ts parses it into `ServerFacts`. */
+/**
+ * Selects one JSON object with the settings and the replication state of a server. node-facts.ts parses it into
+ * `ServerFacts`.
+ */
 export const serverFactsQuery = `SELECT json_build_object(
   'standby', pg_is_in_recovery(),
   'settings', (SELECT json_object_agg(name, setting) FROM pg_settings WHERE name IN (${checkedSettings.map((name) => `'${name}'`).join(', ')})),
@@ -128,8 +132,8 @@ ${collationScript}
 fi
 `;
 
-// The service user, not root, creates and removes the temporary directory and runs restore_command. The command may have
-// a secret, so it is not an argument.
+// The service user, not root, creates and removes the temporary directory and runs restore_command. The command may
+// have a secret, so it is not an argument.
 const walRestoreTestScript = `
 said=$(printf '%s' "$restore" | feed_user "$user" timeout 60 sh -c "$restoring" restoring 2>&1 | tail -n 1)
 case $said in
@@ -175,14 +179,17 @@ export function createScriptVariables(cib: CibFacts): Readonly<Record<string, st
   };
 }
 
-/** Returns the script that prints a node's facts. The script also queries each fence device for the power status of every node. */
+/**
+ * Returns the script that prints a node's facts. The script also queries each fence device for the power status of
+ * every node.
+ */
 export function createNodeScript(cib: CibFacts): string {
   return `${formatAssignments(createScriptVariables(cib))}${ownerShellFunctions}${nodeFactsScript}${formatPowerQueries(cib.view.fenceSetup)}echo end\n`;
 }
 
 /**
- * Returns the time limit of the node's script, in seconds. The limit includes each query of a fence device. Otherwise a device that hangs
- * would be reported as a node that does not answer.
+ * Returns the time limit of the node's script, in seconds. The limit includes each query of a fence device. Otherwise a
+ * device that hangs would be reported as a node that does not answer.
  */
 export function calculateNodeScriptSeconds(cib: CibFacts): number {
   return 120 + calculatePowerQuerySeconds(cib.view.fenceSetup);

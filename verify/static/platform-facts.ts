@@ -4,7 +4,10 @@ import { parseStarters, type PostgresStarter } from '../../bootstrap/look/postgr
 import type { Values } from '../../lib/pacemaker/cib/element.ts';
 import { parseAutomaticUpdates, type AutomaticUpdates } from '../../bootstrap/look/automatic-updates.ts';
 
-/** A collation whose version has changed. The indexes were built with the version `recorded`, and this node's library has `actual`. */
+/**
+ * A collation whose version has changed. The indexes were built with the version `recorded`, and this node's library
+ * has `actual`.
+ */
 export type CollationDifference = {
   readonly database: string;
   /** The name of the collation; undefined: the default collation of the database. */

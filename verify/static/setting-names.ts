@@ -44,8 +44,8 @@ export const checkedSettings: readonly string[] = [
 ];
 
 /**
- * The settings that the agent controls, and that no other configuration file is allowed to set. The agent writes some into recovery.conf
- * and rep_mode.conf; the others must stay empty.
+ * The settings that the agent controls, and that no other configuration file is allowed to set. The agent writes some
+ * into recovery.conf and rep_mode.conf; the others must stay empty.
  */
 export const agentSettings: readonly string[] = [
   'recovery_target',

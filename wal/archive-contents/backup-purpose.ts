@@ -1,5 +1,5 @@
-// Decides what a base backup was taken for. PostgreSQL archives a backup history file (NAME.backup) for every base backup of a primary,
-// also for a clone. Only the label in that file shows the purpose.
+// Decides what a base backup was taken for. PostgreSQL archives a backup history file (NAME.backup) for every base
+// backup of a primary, also for a clone. Only the label in that file shows the purpose.
 import { join } from 'node:path';
 import { readTextIfSmall } from '../../lib/host/files/bounded-read.ts';
 import { cloneLabel, discardedBackupLabel } from '../../lib/postgres/data/base-backup.ts';
@@ -8,7 +8,8 @@ import { nodeFileSystem, replaceTextFile } from '../disk.ts';
 
 /**
  * - `copy`: a clone, a dry run or a scan. No restore can start from it.
- * - `catalog`: taken by `cfha backup`. Only the catalog shows whether the backup was verified, and whether it still exists.
+ * - `catalog`: taken by `cfha backup`. Only the catalog shows whether the backup was verified, and whether it still
+ *   exists.
  * - `backup`: an administrator or another tool has labelled it.
  * - `unknown`: it has the default label of pg_basebackup, as have the clones of earlier versions of cfha.
  */
@@ -36,7 +37,9 @@ function classifyLabel(label = defaultLabel): BackupPurpose {
 
 const buildLabelledSincePath = (archive: string): string => join(archive, 'cfha-labelled-since');
 
-/** Returns the WAL position after which cfha has labelled all its clones; undefined if the archive does not record one. */
+/**
+ * Returns the WAL position after which cfha has labelled all its clones; undefined if the archive does not record one.
+ */
 export function readLabelledSince(archive: string): string | undefined {
   return /^([0-9A-F]{16})\n$/.exec(readTextIfSmall(buildLabelledSincePath(archive), 64) ?? '')?.[1];
 }

@@ -1,5 +1,5 @@
-// The file cfha-compressed, which an archive has while it may have compressed segments. By that file, cfha bootstrap learns without a
-// listing that an earlier version could not read the archive.
+// The file cfha-compressed, which an archive has while it may have compressed segments. By that file, cfha bootstrap
+// learns without a listing that an earlier version could not read the archive.
 import { join } from 'node:path';
 import { syncDirectory, writeBytes, type FileSystem } from '../disk.ts';
 import { compressionNoteName } from '../../meta/wal/archive.ts';

@@ -1,5 +1,5 @@
-// Distinguishes the WAL of a server's own timeline history from abandoned WAL, which a former primary wrote after a failover had forked the
-// timeline.
+// Distinguishes the WAL of a server's own timeline history from abandoned WAL, which a former primary wrote after a
+// failover had forked the timeline.
 import { join } from 'node:path';
 import { OperationalError } from '../../lib/host/processes/exec.ts';
 import type { Lsn } from '../../lib/postgres/wal/lsn.ts';
@@ -44,15 +44,19 @@ export function parseAncestors(text: string): readonly EarlierTimeline[] | undef
   }
 }
 
-/** Returns the history that a restore from the archive follows. Without a valid history file, no earlier timeline leads to this one. */
+/**
+ * Returns the history that a restore from the archive follows. Without a valid history file, no earlier timeline leads
+ * to this one.
+ */
 export function readArchivedHistory(disk: FileSystem, archive: string, timeline: number): HistoryFile {
   const file = join(archive, buildHistoryFileName(timeline));
   return { timeline, ancestors: parseAncestors(disk.existsSync(file) ? readSmallText(disk, file) : '') ?? [] };
 }
 
 /**
- * Returns true if the second argument describes the server's current timeline or one of its ancestors. `own`: the server's history. Two
- * promotions can choose the same timeline number, so the function also compares the LSNs at which the timelines branched off.
+ * Returns true if the second argument describes the server's current timeline or one of its ancestors. `own`: the
+ * server's history. Two promotions can choose the same timeline number, so the function also compares the LSNs at which
+ * the timelines branched off.
  */
 export function isOwnTimeline(own: HistoryFile, { timeline, ancestors }: HistoryFile): boolean {
   return (
@@ -62,8 +66,8 @@ export function isOwnTimeline(own: HistoryFile, { timeline, ancestors }: History
 }
 
 /**
- * Returns true if a recovery along this history reads the segment. The segment in which a promotion happened counts only under the new
- * timeline's name: the former primary may have continued to write its own copy.
+ * Returns true if a recovery along this history reads the segment. The segment in which a promotion happened counts
+ * only under the new timeline's name: the former primary may have continued to write its own copy.
  */
 export function isOwnSegment(own: HistoryFile, name: string, segmentBytes: number): boolean {
   const timeline = parseWalName(name)?.timeline;
@@ -73,7 +77,10 @@ export function isOwnSegment(own: HistoryFile, name: string, segmentBytes: numbe
     : name < buildSegmentName(ancestor.timeline, ancestor.until, segmentBytes);
 }
 
-/** Returns false for a base backup with WAL that a failover or a restore has abandoned. `end`: undefined if it is unknown. */
+/**
+ * Returns false for a base backup with WAL that a failover or a restore has abandoned. `end`: undefined if it is
+ * unknown.
+ */
 export function isOwnBackup(
   own: HistoryFile,
   backup: { readonly timeline: number; readonly end?: Lsn | undefined },

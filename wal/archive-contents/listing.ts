@@ -48,7 +48,10 @@ function addDetails(directory: string, file: WalFile): WalFile | [] {
   return compressed === undefined ? file : { ...file, compressed };
 }
 
-/** Adds the purpose to a backup history file. Omits the file of a copy that is no backup, so that nothing counts it as one. */
+/**
+ * Adds the purpose to a backup history file. Omits the file of a copy that is no backup, so that nothing counts it as
+ * one.
+ */
 function addPurpose(directory: string, file: WalFile): WalFile | [] {
   const { purpose, end } = readBackupHistoryFile(join(directory, file.name));
   return purpose === 'copy' ? [] : { ...file, purpose, end };
@@ -58,7 +61,10 @@ function isUnfinishedCopy(name: string): boolean {
   return name.startsWith('.') && name.endsWith(unfinishedSuffix);
 }
 
-/** A file that was removed meanwhile, or that this user may not read, counts as no whole segment. The listing still has all other files. */
+/**
+ * A file that was removed meanwhile, or that this user may not read, counts as no whole segment. The listing still has
+ * all other files.
+ */
 function inspectIfReadable(path: string): CompressedSegment | undefined {
   try {
     return inspectCompressed(nodeFileSystem, path);

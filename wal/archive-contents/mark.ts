@@ -1,5 +1,6 @@
-// Reads and writes the mark of a WAL archive: the file cfha-archive.json, which has the system identifier of the archived WAL. Without the
-// mark, no file is archived or restored, because the mount point of an unmounted archive would look like an empty archive.
+// Reads and writes the mark of a WAL archive: the file cfha-archive.json, which has the system identifier of the
+// archived WAL. Without the mark, no file is archived or restored, because the mount point of an unmounted archive
+// would look like an empty archive.
 import { join } from 'node:path';
 import { parseJson } from '../../lib/json.ts';
 import { readFirstBytes, readSmallText, replaceTextFile, type FileSystem } from '../disk.ts';
@@ -15,7 +16,9 @@ export type ArchiveMark = {
 
 export const markFileName = 'cfha-archive.json';
 
-/** Returns the content of the archive's cfha-archive.json. Throws `ExpectedError` if that file is missing or damaged. */
+/**
+ * Returns the content of the archive's cfha-archive.json. Throws `ExpectedError` if that file is missing or damaged.
+ */
 export function readArchiveMark(disk: FileSystem, directory: string): ArchiveMark {
   return parseArchiveMark(directory, readMarkText(disk, directory));
 }
@@ -46,7 +49,10 @@ export function writeArchiveMark(disk: FileSystem, directory: string, mark: Arch
   replaceTextFile(disk, join(directory, markFileName), `${JSON.stringify(mark)}\n`);
 }
 
-/** Returns the system identifier, which is at the beginning of pg_control. Source: PostgreSQL src/include/catalog/pg_control.h */
+/**
+ * Returns the system identifier, which is at the beginning of pg_control. Source: PostgreSQL
+ * src/include/catalog/pg_control.h
+ */
 export function readSystemIdentifier(disk: FileSystem, data: string): string {
   const file = join(data, 'global/pg_control');
   const bytes = readFirstBytes(disk, file, 8);

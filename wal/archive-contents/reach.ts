@@ -1,4 +1,5 @@
-// Finds what a restore can reach in a WAL archive: the segments and base backups along one timeline history. The functions do no I/O.
+// Finds what a restore can reach in a WAL archive: the segments and base backups along one timeline history. The
+// functions do no I/O.
 import type { Lsn } from '../../lib/postgres/wal/lsn.ts';
 import type { HistoryFile } from '../../lib/postgres/wal/timeline-fit.ts';
 import { buildSegmentName } from '../../lib/postgres/wal/timeline-history.ts';
@@ -18,7 +19,10 @@ export type ReachFacts = {
   readonly history?: HistoryFile;
 };
 
-/** `place`: the position of the first segment that a restore needs from the archive. `at`: when the backup ended, in ms since 1970. */
+/**
+ * `place`: the position of the first segment that a restore needs from the archive. `at`: when the backup ended, in ms
+ * since 1970.
+ */
 export type RecordedBackup = {
   readonly name: string;
   readonly at: number;
@@ -65,8 +69,8 @@ export function listRecordedBackups({ listing, catalog, segmentBytes }: ReachFac
 }
 
 /**
- * Returns true if a restore from the backup reaches the end of the archive. `from`: the first segment after the last gap; undefined if the
- * archive has no readable segment.
+ * Returns true if a restore from the backup reaches the end of the archive. `from`: the first segment after the last
+ * gap; undefined if the archive has no readable segment.
  */
 export function reachesEnd(backup: RecordedBackup, from: string | undefined, { history }: ReachFacts): boolean {
   return from !== undefined && backup.place >= from.slice(8) && (history === undefined || isOwnBackup(history, backup));

@@ -1,6 +1,6 @@
-// Reads and writes the note files that standbys leave in a WAL archive. On each run of `cfha wal prune`, a standby writes the LSN from
-// which it would need WAL after a restart. If a standby is disconnected and has no replication slot, the primary can get that LSN only from
-// the note.
+// Reads and writes the note files that standbys leave in a WAL archive. On each run of `cfha wal prune`, a standby
+// writes the LSN from which it would need WAL after a restart. If a standby is disconnected and has no replication
+// slot, the primary can get that LSN only from the note.
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { parseJson } from '../../lib/json.ts';
@@ -8,7 +8,9 @@ import { formatLsn, parseLsn, type Lsn } from '../../lib/postgres/wal/lsn.ts';
 import { nodeFileSystem, readSmallText, replaceTextFile } from '../disk.ts';
 import { getErrorCode } from '../../lib/host/system-error.ts';
 
-/** `from`: the LSN from which the standby would need WAL after a restart. `at`: when the note was written, in ms since 1970. */
+/**
+ * `from`: the LSN from which the standby would need WAL after a restart. `at`: when the note was written, in ms since 1970.
+ */
 export type StandbyNote = { readonly node: string; readonly from: Lsn; readonly at: number };
 
 const buildNoteName = (node: string): string => `cfha-standby.${node}.json`;
@@ -28,7 +30,10 @@ export function removeNoteFile(directory: string, node: string): void {
   }
 }
 
-/** Returns the notes of all standbys. A damaged note is left out, and the next `cfha wal prune` on that node replaces it. */
+/**
+ * Returns the notes of all standbys. A damaged note is left out, and the next `cfha wal prune` on that node replaces
+ * it.
+ */
 export function readStandbyNotes(directory: string): readonly StandbyNote[] {
   return readdirSync(directory).flatMap((name) => {
     const node = noteNamePattern.exec(name)?.[1];

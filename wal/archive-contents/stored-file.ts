@@ -1,8 +1,9 @@
-// The form of a file in the archive: a plain copy, or a compressed segment under the same name. Every reader of the archive goes through
-// this file. docs/decisions/0060.
+// The form of a file in the archive: a plain copy, or a compressed segment under the same name. Every reader of the
+// archive goes through this file. docs/decisions/0060.
 //
-// A compressed segment has two frames of Zstandard (RFC 8878). The first is a skippable frame, which `zstd` ignores. That frame has
-// the segment's header and the file's size, so that a listing need not decompress anything. The second frame has the segment and a checksum.
+// A compressed segment has two frames of Zstandard (RFC 8878). The first is a skippable frame, which `zstd` ignores.
+// That frame has the segment's header and the file's size, so that a listing need not decompress anything. The second
+// frame has the segment and a checksum.
 import { compressFrame, decompressFrame } from '../../lib/host/zstd.ts';
 import { isSegmentSize, parseWalHeader, walHeaderBytes, type WalHeader } from '../../lib/postgres/wal/wal-header.ts';
 import {
@@ -39,8 +40,8 @@ export function readStoredHeader(disk: FileSystem, path: string): WalHeader | un
 }
 
 /**
- * Returns the compressed form of a segment; undefined if the segment must be stored plain. That is so if compression saves nothing, or if
- * the result has the size of a segment, which a listing takes for a plain file.
+ * Returns the compressed form of a segment; undefined if the segment must be stored plain. That is so if compression
+ * saves nothing, or if the result has the size of a segment, which a listing takes for a plain file.
  */
 export function compressSegment(segment: Buffer): Buffer | undefined {
   const frame = compressFrame(segment);
@@ -64,7 +65,10 @@ export class DamagedFileError extends ExpectedError {
   }
 }
 
-/** Returns the segment in a compressed file; undefined for a plain file. Throws `DamagedFileError` unless every byte is as written. */
+/**
+ * Returns the segment in a compressed file; undefined for a plain file. Throws `DamagedFileError` unless every byte is
+ * as written.
+ */
 function readCompressed(disk: FileSystem, path: string): Buffer | undefined {
   const found = inspectCompressed(disk, path);
   if (found === undefined) return undefined;

@@ -10,15 +10,22 @@ export type BackupFacts = {
   readonly listing: ArchiveListing;
   readonly catalog: BackupCatalog;
   readonly server: { readonly segmentBytes: number };
-  /** The WAL position after which cfha has labelled all its clones. Up to that position, an unlabelled backup may be a clone. */
+  /**
+   * The WAL position after which cfha has labelled all its clones. Up to that position, an unlabelled backup may be a
+   * clone.
+   */
   readonly labelledSince?: string | undefined;
-  /** The primary's timeline history. A backup outside that history replaces no other, because it cannot restore the present data. */
+  /**
+   * The primary's timeline history. A backup outside that history replaces no other, because it cannot restore the
+   * present data.
+   */
   readonly history?: HistoryFile;
 };
 
 /**
- * Returns the backups that need their WAL, in the order of the listing. `sinceMs`: the start of the period of `keepDays`. A backup is needed
- * until a later one that ended before that period replaces it. Otherwise no restore could reach the first times of the period.
+ * Returns the backups that need their WAL, in the order of the listing. `sinceMs`: the start of the period of
+ * `keepDays`. A backup is needed until a later one that ended before that period replaces it. Otherwise no restore
+ * could reach the first times of the period.
  */
 export function listNeededBackups(
   { listing, catalog, labelledSince, history, server }: BackupFacts,
@@ -47,7 +54,10 @@ export function listNeededBackups(
   });
 }
 
-/** Returns the segments that were written during a backup. Without all of them the backup cannot be restored, so it replaces no other. */
+/**
+ * Returns the segments that were written during a backup. Without all of them the backup cannot be restored, so it
+ * replaces no other.
+ */
 function listOwnSegments(backup: WalFile, segmentBytes: number): readonly string[] {
   const [size, first] = [BigInt(segmentBytes), calculateSegmentNumber(getWalPosition(backup), segmentBytes)];
   const length = Math.min(Number(((backup.end ?? 0n) + size - 1n) / size - first), maxOwnSegments);
@@ -63,7 +73,10 @@ function findNewestMs(files: readonly WalFile[]): number {
   return files.reduce((newest, { at }) => Math.max(newest, at), -Infinity);
 }
 
-/** Returns a warning if WAL is retained only because a later backup may be a clone. `needed`: the result of `listNeededBackups`. */
+/**
+ * Returns a warning if WAL is retained only because a later backup may be a clone. `needed`: the result of
+ * `listNeededBackups`.
+ */
 export function listUnlabelledWarnings(needed: readonly WalFile[], sinceMs: number): string[] {
   const [first, ...later] = needed;
   const doubtful = later.findLast(({ purpose, at }) => purpose === 'unknown' && at < sinceMs);

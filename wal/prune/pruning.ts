@@ -1,5 +1,5 @@
-// Decides which files of a WAL archive can be removed, and why the others are retained. Only the oldest files are removed, so the remaining
-// WAL never has a gap. Pure.
+// Decides which files of a WAL archive can be removed, and why the others are retained. Only the oldest files are
+// removed, so the remaining WAL never has a gap. Pure.
 import { buildSegmentName } from '../../lib/postgres/wal/timeline-history.ts';
 import type { Lsn } from '../../lib/postgres/wal/lsn.ts';
 import { isSegmentFile, getWalPosition, type ArchiveListing, type WalFile } from '../archive-contents/listing.ts';
@@ -7,7 +7,10 @@ import type { ServerWalState } from '../required-wal.ts';
 import type { StandbyNote } from '../archive-contents/standby-notes.ts';
 import { listNeededBackups, listUnlabelledWarnings, type BackupFacts } from './needed-backups.ts';
 
-/** A reason to retain all WAL from the position `place` on. `place`: a segment's name without its timeline, 16 hexadecimal digits. */
+/**
+ * A reason to retain all WAL from the position `place` on. `place`: a segment's name without its timeline, 16
+ * hexadecimal digits.
+ */
 export type RetentionReason = {
   readonly by: 'age' | 'backup' | 'running backup' | 'standby' | 'restart' | 'slot' | 'server';
   readonly why: string;
@@ -18,8 +21,8 @@ export type PruningFacts = BackupFacts & {
   readonly server: ServerWalState;
   readonly notes: readonly StandbyNote[];
   /**
-   * The name of this node, the primary. `notes` has the oldest WAL that each standby needs. This node's own entry is ignored, because the
-   * entry dates from the time when this node was a standby.
+   * The name of this node, the primary. `notes` has the oldest WAL that each standby needs. This node's own entry is
+   * ignored, because the entry dates from the time when this node was a standby.
    */
   readonly node: string;
   readonly nowMs: number;
@@ -41,7 +44,10 @@ export type PruningDecision =
     };
 
 const dayMs = 86_400_000;
-/** An unfinished copy in the archive can be removed after this time (one hour), because copying a WAL file never takes that long. */
+/**
+ * An unfinished copy in the archive can be removed after this time (one hour), because copying a WAL file never takes
+ * that long.
+ */
 const maxUnfinishedMs = 3_600_000;
 /** The position before all WAL. A retention reason with this position prevents the removal of any WAL. */
 export const lowestWalPosition = '0'.repeat(16);
@@ -125,7 +131,8 @@ function findRetentionReasons(found: PruningFacts, { keepDays, standbyDays }: Re
 }
 
 /**
- * Returns the reason to retain recent WAL: the first segment archived within `keepDays`, and all later segments regardless of their age.
+ * Returns the reason to retain recent WAL: the first segment archived within `keepDays`, and all later segments
+ * regardless of their age.
  */
 function listAgeRetentionReasons({ files }: ArchiveListing, since: number, keepDays: number): RetentionReason[] {
   const first = files.find((file) => isSegmentFile(file) && file.at >= since);

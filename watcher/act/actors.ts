@@ -1,4 +1,5 @@
-// Everything that the watcher changes at intervals. What it does at an event, such as a crash, has a loop of its own in tasks.ts.
+// Everything that the watcher changes at intervals. What it does at an event, such as a crash, has a loop of its own in
+// tasks.ts.
 import { monotonicMs } from '../../lib/host/clock.ts';
 import type { Actor, DeclaredActor } from '../actor.ts';
 import type { WatcherContext } from '../region.ts';

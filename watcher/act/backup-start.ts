@@ -1,5 +1,5 @@
-// Starts the backup job after this node has replaced a lost primary. That job archives the segments which the lost primary had not archived.
-// By the timer's next hour, the server may have recycled them.
+// Starts the backup job after this node has replaced a lost primary. That job archives the segments which the lost
+// primary had not archived. By the timer's next hour, the server may have recycled them.
 import type { Exec } from '../../lib/host/processes/exec.ts';
 import { findNode, isPrimary, type View } from '../../lib/pacemaker/cib/region-view.ts';
 import { isSameNode } from '../../lib/pacemaker/node-name.ts';

@@ -1,4 +1,5 @@
-// Decides when the watcher clears a failure of PostgreSQL, so that the server starts before failure-timeout. Pure. See docs/decisions/0029.
+// Decides when the watcher clears a failure of PostgreSQL, so that the server starts before failure-timeout. Pure. See
+// docs/decisions/0029.
 import {
   findNode,
   findPrimaryNode,
@@ -15,8 +16,8 @@ import { isTurnedOff } from '../../meta/automatic/turn-off.ts';
 import type { LocalView } from './rules.ts';
 
 /**
- * The waits after the first failures in a row. Each further failure lasts until failure-timeout. The waits of the only possible primary
- * are shorter, because they are outages.
+ * The waits after the first failures in a row. Each further failure lasts until failure-timeout. The waits of the only
+ * possible primary are shorter, because they are outages.
  */
 const backOffSeconds = { standby: [0, 15, 30], primary: [0, 0, 5, 15, 30] } as const;
 /** A failover that has not started its promotion after this time has an obstacle, such as maximum_lag_on_failover. */
@@ -28,8 +29,8 @@ const hasStopped = (own: NodeView): boolean =>
   own.role === undefined && own.pendingOperation === undefined && !own.failing;
 
 /**
- * Returns the role for which the stopped server should start; undefined during a failover. A cleared failure could then make Pacemaker
- * restart the failed primary in place, or delay the promotion.
+ * Returns the role for which the stopped server should start; undefined during a failover. A cleared failure could then
+ * make Pacemaker restart the failed primary in place, or delay the promotion.
  */
 function findNextRole(view: View, own: NodeView, isOverdue: boolean): keyof typeof backOffSeconds | undefined {
   if (hasServingPrimary(view)) return 'standby';
@@ -69,8 +70,8 @@ function countFailure({ attributes, reason = 'no reason is recorded' }: NodeView
 export type ClearingStep = { readonly do: 'nothing' | 'wait' | 'back off' | 'clear'; readonly record?: LastFailure };
 
 /**
- * Returns the next step for this node. A failure is recorded before it is cleared, so that it stays visible, and a restarted watcher
- * still backs off. `nowMs`: in ms since 1970.
+ * Returns the next step for this node. A failure is recorded before it is cleared, so that it stays visible, and a
+ * restarted watcher still backs off. `nowMs`: in ms since 1970.
  */
 export function findClearingStep({ view, node }: LocalView, nowMs: number): ClearingStep {
   if (isTurnedOff('clear_failure', view)) return { do: 'nothing' };
@@ -89,7 +90,8 @@ function selectStep(
   const isOverdue = seconds >= failoverSeconds;
   const role = findNextRole(view, own, isOverdue);
   const record = readLastFailure(own.attributes)?.at === failure.at ? {} : { record: failure };
-  // A new attribute makes Pacemaker plan its failover again. So the record waits too, but not until the failure expires.
+  // A new attribute makes Pacemaker plan its failover again. So the record waits too, but not until the failure
+  // expires.
   if (role === undefined) return { do: 'wait', ...(isOverdue ? record : {}) };
   return { do: seconds >= (backOffSeconds[role][failure.inRow - 1] ?? Infinity) ? 'clear' : 'back off', ...record };
 }

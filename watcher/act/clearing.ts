@@ -1,4 +1,5 @@
-// Clears a failure of this node's PostgreSQL as soon as another node serves, or if no other node may become the primary.
+// Clears a failure of this node's PostgreSQL as soon as another node serves, or if no other node may become the
+// primary.
 import { setTimeout as sleep } from 'node:timers/promises';
 import { monotonicMs, timeOfDayMs } from '../../lib/host/clock.ts';
 import { formatErrorMessage } from '../../lib/host/system-error.ts';
@@ -37,8 +38,8 @@ async function followFailure(context: WatcherContext, end: PostmasterEnd): Promi
 }
 
 /**
- * Returns the function to call whenever this node has no postmaster, so a healthy node does no work for it. The function returns at once,
- * because a new postmaster must be watched meanwhile.
+ * Returns the function to call whenever this node has no postmaster, so a healthy node does no work for it. The
+ * function returns at once, because a new postmaster must be watched meanwhile.
  */
 export function createFailureClearer(context: WatcherContext): (end: PostmasterEnd) => void {
   let running: Promise<void> | undefined;

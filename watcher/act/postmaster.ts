@@ -32,8 +32,8 @@ const pollMs = 100;
 /** The pause while an open session would tell of the postmaster's end. */
 const quietPollMs = 1000;
 /**
- * If a signal keeps the postmaster stopped for this time, the watcher tries to connect to the server. Without an answer within
- * `probeTimeoutMs`, the postmaster counts as frozen.
+ * If a signal keeps the postmaster stopped for this time, the watcher tries to connect to the server. Without an answer
+ * within `probeTimeoutMs`, the postmaster counts as frozen.
  */
 const maxStoppedMs = 8000;
 const probeTimeoutMs = 2000;
@@ -53,8 +53,8 @@ type WatchedServer = {
 export type PostmasterEnd = 'crashed' | 'absent';
 
 /**
- * Watches the present postmaster until it exits. Returns at once if no postmaster runs. Throws OperationalError if Pacemaker does not
- * answer.
+ * Watches the present postmaster until it exits. Returns at once if no postmaster runs. Throws OperationalError if
+ * Pacemaker does not answer.
  */
 export async function watchPostmaster(
   context: WatcherContext,
@@ -70,8 +70,8 @@ export async function watchPostmaster(
     context.signal.throwIfAborted();
     state = readProcessState(server.postmaster);
     if (state === undefined) return handleExit(server, context);
-    // Only the state T means stopped by a signal. A process that waits for a disk has the state D, and a process in a debugger has the
-    // state t.
+    // Only the state T means stopped by a signal. A process that waits for a disk has the state D, and a process in a
+    // debugger has the state t.
     if (state !== 'T' || !killsFrozen) lastRunningMs = monotonicMs();
     else if (monotonicMs() - lastRunningMs > maxStoppedMs) {
       await killIfFrozen(server, context);
@@ -101,8 +101,8 @@ async function handleExit(server: WatchedServer, context: WatcherContext): Promi
 }
 
 /**
- * Kills the children that do not follow their postmaster by themselves. The query of a running monitor may wait for one of them, and
- * Pacemaker starts no other action on this node until that monitor has ended.
+ * Kills the children that do not follow their postmaster by themselves. The query of a running monitor may wait for one
+ * of them, and Pacemaker starts no other action on this node until that monitor has ended.
  */
 async function killLingeringOrphans({ identity }: WatchedServer, { log, readRegion }: WatcherContext): Promise<void> {
   await sleep(pollMs);
@@ -113,9 +113,9 @@ async function killLingeringOrphans({ identity }: WatchedServer, { log, readRegi
 }
 
 /**
- * Reports a dead postmaster to Pacemaker. The report is sent only if postmaster.pid still names the dead process. Every clean shutdown
- * removes that file, so a clean stop or restart is never reported. The report is postponed while an action of the agent runs, because that
- * action might report the failure itself.
+ * Reports a dead postmaster to Pacemaker. The report is sent only if postmaster.pid still names the dead process. Every
+ * clean shutdown removes that file, so a clean stop or restart is never reported. The report is postponed while an
+ * action of the agent runs, because that action might report the failure itself.
  */
 async function reportDeadPostmaster(server: WatchedServer, context: WatcherContext): Promise<void> {
   const { exec, log, signal, readRegion } = context;
@@ -135,8 +135,8 @@ async function reportDeadPostmaster(server: WatchedServer, context: WatcherConte
 }
 
 /**
- * Kills a frozen primary. Only SIGKILL ends a stopped process. The kill also ends the agent's monitor, whose query hangs on the frozen
- * server. Otherwise Pacemaker would wait a minute for that monitor.
+ * Kills a frozen primary. Only SIGKILL ends a stopped process. The kill also ends the agent's monitor, whose query
+ * hangs on the frozen server. Otherwise Pacemaker would wait a minute for that monitor.
  */
 async function killIfFrozen(server: WatchedServer, { log, readRegion }: WatcherContext): Promise<void> {
   const { postmaster, identity, address } = server;

@@ -1,5 +1,5 @@
-// Decides when the watcher acts. Pure. The watcher only shortens waits: without the watcher, Pacemaker detects the same failure, or fences
-// the same node, some seconds later.
+// Decides when the watcher acts. Pure. The watcher only shortens waits: without the watcher, Pacemaker detects the same
+// failure, or fences the same node, some seconds later.
 import { findNode, findPrimaryNode, type View } from '../../lib/pacemaker/cib/region-view.ts';
 import { isTrue, parseScore } from '../../lib/pacemaker/cib/values.ts';
 import { isUnmanaged } from '../../status/judge/cluster/storage-rules.ts';
@@ -17,8 +17,8 @@ export function findUnmanagedReason({ view, node }: LocalView): string | undefin
 }
 
 /**
- * Returns why the watcher must neither kill nor report the server of this node. Returns undefined if the server is a primary that Pacemaker
- * counts as healthy.
+ * Returns why the watcher must neither kill nor report the server of this node. Returns undefined if the server is a
+ * primary that Pacemaker counts as healthy.
  */
 export function findReasonNotToAct({ view, node }: LocalView): string | undefined {
   const own = findNode(view, node);
@@ -28,9 +28,10 @@ export function findReasonNotToAct({ view, node }: LocalView): string | undefine
 }
 
 /**
- * Returns why the watcher must not report the death of this node's postmaster; undefined if the watcher must report it. Pacemaker 2.1
- * counts one `crm_resource --fail` as two failures. The double count could cause a failover where migration-threshold permits a restart in
- * place. So the watcher reports only the failure that reaches migration-threshold anyway.
+ * Returns why the watcher must not report the death of this node's postmaster; undefined if the watcher must report it.
+ * Pacemaker 2.1 counts one `crm_resource --fail` as two failures. The double count could cause a failover where
+ * migration-threshold permits a restart in place. So the watcher reports only the failure that reaches
+ * migration-threshold anyway.
  */
 export function findReasonNotToReport(local: LocalView): string | undefined {
   if (isTurnedOff('report_crash', local.view)) return 'the key turn_off has report_crash';
@@ -40,9 +41,10 @@ export function findReasonNotToReport(local: LocalView): string | undefined {
 }
 
 /**
- * Returns the other node of a two-node cluster if that node is the primary and can be fenced; otherwise undefined. Pacemaker would fence
- * that node only after priority-fencing-delay. With three nodes, the majority fences without a delay. A node that has shut down cleanly is
- * no longer the primary, and is never returned. Fencing would reboot that node, and so undo the shutdown.
+ * Returns the other node of a two-node cluster if that node is the primary and can be fenced; otherwise undefined.
+ * Pacemaker would fence that node only after priority-fencing-delay. With three nodes, the majority fences without a
+ * delay. A node that has shut down cleanly is no longer the primary, and is never returned. Fencing would reboot that
+ * node, and so undo the shutdown.
  */
 export function findFenceablePrimary({ view, node }: LocalView): string | undefined {
   const target = findPrimaryNode(view)?.name;
@@ -51,7 +53,10 @@ export function findFenceablePrimary({ view, node }: LocalView): string | undefi
   return isFenceable && findUnmanagedReason({ view, node: target }) === undefined ? target : undefined;
 }
 
-/** Returns the primary if it is the other node with this Corosync id, and if this node may switch its suspended machine off. */
+/**
+ * Returns the primary if it is the other node with this Corosync id, and if this node may switch its suspended machine
+ * off.
+ */
 export function findLostPrimary({ view, node }: LocalView, id: string): string | undefined {
   const primary = findPrimaryNode(view);
   if (primary?.corosyncId !== id || primary === findNode(view, node)) return undefined;

@@ -4,7 +4,10 @@ import { listNeededDirectories, measureShortages, type NeededDirectory } from '.
 import { disksTopic, type Shortage } from '../../status/facts/topics/disks.ts';
 import { describeRoles, longRestMs, type MeasureContext, type Measurer } from '../measurer.ts';
 
-/** Fence agents need /tmp, and the cluster's daemons talk through /dev/shm. The directories of the logs differ between distributions. */
+/**
+ * Fence agents need /tmp, and the cluster's daemons talk through /dev/shm. The directories of the logs differ between
+ * distributions.
+ */
 const systemDirectories = [
   '/tmp',
   '/run',

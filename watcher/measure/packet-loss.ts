@@ -1,12 +1,16 @@
-// Whether the network between the nodes loses packets. Corosync keeps its members through such a loss, but a failover then takes minutes.
-// Corosync's links ping each other all the time, so their counters show the loss without further traffic. cmap_keys(7)
+// Whether the network between the nodes loses packets. Corosync keeps its members through such a loss, but a failover
+// then takes minutes. Corosync's links ping each other all the time, so their counters show the loss without further
+// traffic. cmap_keys(7)
 import { OperationalError } from '../../lib/host/processes/exec.ts';
 import { lossyLinksTopic } from '../../status/facts/topics/network.ts';
 import { longRestMs, type Measurer } from '../measurer.ts';
 
 type Pings = { readonly sent: number; readonly answered: number };
 
-/** One short interruption touches at most two periods. A period without any answer is an outage, which has its own codes. */
+/**
+ * One short interruption touches at most two periods. A period without any answer is an outage, which has its own
+ * codes.
+ */
 const lossRule = { periods: 4, lossyPeriods: 3, share: 0.05 } as const;
 
 function parsePings(statistics: string): ReadonlyMap<string, Pings> {
@@ -35,7 +39,10 @@ function isLossy(samples: readonly Pings[]): boolean {
   );
 }
 
-/** Returns a function that takes Corosync's statistics, and gives the links that have kept losing pings over its last calls. */
+/**
+ * Returns a function that takes Corosync's statistics, and gives the links that have kept losing pings over its last
+ * calls.
+ */
 export function createLossCounter(): (statistics: string) => string[] {
   let links = new Map<string, readonly Pings[]>();
   return (statistics) => {

@@ -72,7 +72,10 @@ function findMissingMonitor({ id, operations }: Primitive): readonly Defect[] {
   return blockIf(!isWatched, `${id} has no monitor for the promoted role`, `add or enable that operation of ${id}`);
 }
 
-/** Returns what in the CIB keeps the primary or its addresses away from the node. The status has its own codes for PostgreSQL's bans. */
+/**
+ * Returns what in the CIB keeps the primary or its addresses away from the node. The status has its own codes for
+ * PostgreSQL's bans.
+ */
 export function findClusterObstacles(region: Region): readonly Defect[] {
   const { view, node } = region;
   const attributes = findNode(view, node)?.attributes ?? {};
@@ -102,7 +105,10 @@ function findMissingPrograms({ agent, attributes }: Primitive): readonly Defect[
   }));
 }
 
-/** Node.js lists the running interfaces that have an address. /sys has the others too, but may show another network namespace. */
+/**
+ * Node.js lists the running interfaces that have an address. /sys has the others too, but may show another network
+ * namespace.
+ */
 function isInterfaceUp(name: string): boolean {
   if (Object.hasOwn(networkInterfaces(), name)) return true;
   return /^(up|unknown)/.test(readText(`/sys/class/net/${name}/operstate`) ?? '');

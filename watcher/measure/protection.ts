@@ -1,5 +1,5 @@
-// Notes in the journal whether the primary's commits wait for a standby. After the loss of that node, `cfha history` needs the other
-// nodes' notes.
+// Notes in the journal whether the primary's commits wait for a standby. After the loss of that node, `cfha history`
+// needs the other nodes' notes.
 import * as z from 'zod';
 import { findPrimaryNode } from '../../lib/pacemaker/cib/region-view.ts';
 import { readMeasurements } from '../../status/collect/measurements.ts';

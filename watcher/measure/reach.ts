@@ -39,7 +39,10 @@ function findOwnCopy(ip: string): { cidr: string; device: string } | undefined {
   )[0];
 }
 
-/** An address that only clients use may be closed to the nodes, so its silence counts only after an answer. A restart refuses for a moment. */
+/**
+ * An address that only clients use may be closed to the nodes, so its silence counts only after an answer. A restart
+ * refuses for a moment.
+ */
 function createAddressProbe(): (context: MeasureContext) => Promise<Reach['address']> {
   let [hasAnswered, last] = [false, 'answers'];
   const probe = async (

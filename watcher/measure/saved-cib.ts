@@ -1,5 +1,6 @@
-// Whether Pacemaker still saves the CIB on this node. After one failed write, as on a full disk, it saves nothing until it gets SIGPIPE
-// (daemons/based/based_io.c). After a power loss, the node would then start with outdated records of who has the latest data.
+// Whether Pacemaker still saves the CIB on this node. After one failed write, as on a full disk, it saves nothing until
+// it gets SIGPIPE (daemons/based/based_io.c). After a power loss, the node would then start with outdated records of
+// who has the latest data.
 import { isDeepStrictEqual } from 'node:util';
 import { monotonicMs } from '../../lib/host/clock.ts';
 import { readTextIfSmall } from '../../lib/host/files/bounded-read.ts';

@@ -1,4 +1,5 @@
-// Times the steps that are under way. A standby that does not stream also reports whether it replays, and why it cannot connect.
+// Times the steps that are under way. A standby that does not stream also reports whether it replays, and why it cannot
+// connect.
 import { monotonicMs } from '../../lib/host/clock.ts';
 import { descendants } from '../../lib/pacemaker/cib/element.ts';
 import { readPrimitive } from '../../lib/pacemaker/cib/sections.ts';

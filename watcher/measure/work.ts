@@ -18,7 +18,9 @@ import { workTopic } from '../../status/facts/topics/placement.ts';
 import type { MeasureContext, Measurer } from '../measurer.ts';
 import { isUnitWorking } from '../../roles/change/programs.ts';
 
-/** The test takes a free lock for a moment, which could make a command fail. So it runs only if a holder is recorded. */
+/**
+ * The test takes a free lock for a moment, which could make a command fail. So it runs only if a holder is recorded.
+ */
 async function isLockedByCommand(exec: Exec): Promise<boolean> {
   const holder = readText(regionLockHolderFile);
   if (holder === undefined || listOwnWork().some(({ by }) => by.startsWith(returnCaller))) return false;

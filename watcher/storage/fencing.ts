@@ -23,10 +23,15 @@ export function createReportFollower(readClockMs = monotonicMs): (facts: Storage
     Object.fromEntries(view.nodes.flatMap((node) => follow(node.name, findReport(reports, node)?.seconds)));
 }
 
-/** The least time between two requests. Frequent logins could lock the fence device's account, and a fenced node needs time to leave. */
+/**
+ * The least time between two requests. Frequent logins could lock the fence device's account, and a fenced node needs
+ * time to leave.
+ */
 const retrySeconds = 60;
 
-/** Returns a function that fences a node with the cluster's fencing action. That function throws if the fencing fails. */
+/**
+ * Returns a function that fences a node with the cluster's fencing action. That function throws if the fencing fails.
+ */
 export function createFencer({ exec, log }: WatcherContext): (target: string, cib: Cib) => Promise<void> {
   const dueMs = new Map<string, number>();
   return async (target, { properties }) => {

@@ -1,8 +1,11 @@
-// Runs the storage guard as a child of the watcher. The watcher reads the data disk synchronously, and so may hang with it.
+// Runs the storage guard as a child of the watcher. The watcher reads the data disk synchronously, and so may hang with
+// it.
 import { runOwnCommand } from '../../lib/host/processes/own-executable.ts';
 import type { WatcherContext } from '../region.ts';
 
-/** Returns when the guard has ended. Throws while the cluster does not answer, because the guard could not start then. */
+/**
+ * Returns when the guard has ended. Throws while the cluster does not answer, because the guard could not start then.
+ */
 export async function superviseStorageGuard(
   { readRegion, signal }: WatcherContext,
   limitSeconds: number,

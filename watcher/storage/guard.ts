@@ -1,5 +1,6 @@
-// The storage guard, a child process of the watcher. The guard tests this node's storage and publishes the result. On a standby it fences a
-// primary whose storage hangs. No call of the guard's event loop touches the data disk, and each task has its own loop. docs/concepts/storage.md.
+// The storage guard, a child process of the watcher. The guard tests this node's storage and publishes the result. On a
+// standby it fences a primary whose storage hangs. No call of the guard's event loop touches the data disk, and each
+// task has its own loop. docs/concepts/storage.md.
 import { setTimeout as sleep } from 'node:timers/promises';
 import { monotonicMs } from '../../lib/host/clock.ts';
 import { stayServiceUser } from '../../lib/host/files/as-owner.ts';
@@ -54,14 +55,20 @@ type Guard = WatcherContext & {
 
 const testPauseMs = 2000;
 const tickMs = 500;
-/** The pause between two readings of the reports while no storage waits. A report has the length of its stall, so this delays no fencing. */
+/**
+ * The pause between two readings of the reports while no storage waits. A report has the length of its stall, so this
+ * delays no fencing.
+ */
 const quietPollMs = 8000;
 /** While nothing changes, the CIB is read this often. */
 const refreshMs = 15_000;
 /** An unchanged report that Pacemaker is seen to have is still sent this often, in case another node has missed it. */
 const resendMs = 60_000;
 const maxWalAnswerAgeMs = 3000;
-/** The pause between two renewals of the hold while no storage waits. A stall is noticed more than this time before a hold is due. */
+/**
+ * The pause between two renewals of the hold while no storage waits. A stall is noticed more than this time before a
+ * hold is due.
+ */
 const quietHoldMs = 4000;
 const holdValidSeconds = 10;
 /** The pause after a refused login, because the primary logs each one. */
@@ -162,8 +169,8 @@ const isSeen = (value: string, { seenReport }: Guard): boolean =>
   seenReport !== undefined && value === formatReport(seenReport);
 
 /**
- * Pacemaker logs each change of the report, so a wait that has outlasted the limit is counted on less often. A restart of Pacemaker loses
- * the report, so the report is repeated sooner unless the last reading has shown it.
+ * Pacemaker logs each change of the report, so a wait that has outlasted the limit is counted on less often. A restart
+ * of Pacemaker loses the report, so the report is repeated sooner unless the last reading has shown it.
  */
 async function publishReport(guard: Guard): Promise<void> {
   const { sent } = guard;
@@ -225,7 +232,10 @@ function createWalWatch(guard: Guard): () => Promise<void> {
   };
 }
 
-/** While the primary hangs, measures what its fencing would lose. The WAL sender may hang too, so the standby may never catch up. */
+/**
+ * While the primary hangs, measures what its fencing would lose. The WAL sender may hang too, so the standby may never
+ * catch up.
+ */
 async function measureLoss(guard: Guard): Promise<void> {
   const { region, primaryWal } = guard;
   const facts = { view: region.view, reports: listReports(guard) };

@@ -1,4 +1,5 @@
-// The storage guard's ways into PostgreSQL. Each login reads the service user's files asynchronously, because their disk may hang.
+// The storage guard's ways into PostgreSQL. Each login reads the service user's files asynchronously, because their
+// disk may hang.
 import { readFile, stat } from 'node:fs/promises';
 import { readAgentCall } from '../../agent/invocation.ts';
 import { buildAgentConnectionTarget } from '../../agent/look/local-connection.ts';
@@ -16,7 +17,10 @@ export async function readOwnFile(file: string): Promise<string | undefined> {
   return found?.isFile() === true && found.size <= limits.credentialFile.max ? readFile(file, 'utf8') : undefined;
 }
 
-/** Returns how many bytes of WAL before this position the local standby has not received. Throws if the standby does not answer. */
+/**
+ * Returns how many bytes of WAL before this position the local standby has not received. Throws if the standby does not
+ * answer.
+ */
 export async function measureMissingWal(
   position: unknown,
   p: ParameterValues,

@@ -1,5 +1,6 @@
-// Lets a standby see that the primary's WAL disk hangs, even if the primary's node cannot say so because its system disk hangs too. An open
-// session reads two positions from the primary's memory. Silence proves nothing here: only a primary that answers can count as stalled.
+// Lets a standby see that the primary's WAL disk hangs, even if the primary's node cannot say so because its system
+// disk hangs too. An open session reads two positions from the primary's memory. Silence proves nothing here: only a
+// primary that answers can count as stalled.
 import { setTimeout as sleep } from 'node:timers/promises';
 import { monotonicMs } from '../../lib/host/clock.ts';
 import { noticeSeconds } from '../../lib/host/storage/storage-condition.ts';
@@ -10,7 +11,10 @@ import type { WatcherContext } from '../region.ts';
 
 const pollMs = 2000;
 
-/** The pause between two commits that prove nothing doubles up to this. The primary logs each failure, and keeps each login that hangs. */
+/**
+ * The pause between two commits that prove nothing doubles up to this. The primary logs each failure, and keeps each
+ * login that hangs.
+ */
 const maxRetryMs = 300_000;
 
 // At a page boundary the insert position lies behind the page's header, which has at most 40 bytes.
@@ -20,8 +24,9 @@ const positionsSql = `select pg_current_wal_flush_lsn()::text as flushed,
 export type WalPositions = { readonly flushed: unknown; readonly waits: boolean };
 
 /**
- * Returns a function that takes the primary's positions, and returns for how many seconds its WAL has been stalled. The WAL of an open
- * transaction may stay unflushed on a healthy disk for ever. So a stall counts only from a commit that waits, and that for no standby.
+ * Returns a function that takes the primary's positions, and returns for how many seconds its WAL has been stalled. The
+ * WAL of an open transaction may stay unflushed on a healthy disk for ever. So a stall counts only from a commit that
+ * waits, and that for no standby.
  */
 export function createStallTimer(
   isCommitHanging: () => Promise<boolean>,
@@ -66,7 +71,10 @@ export async function doesCommitWait(open: () => Promise<Session>, log: (line: s
   return false;
 }
 
-/** Yields the primary's position and stall after each answer, until the server is no primary. Throws if the session fails. */
+/**
+ * Yields the primary's position and stall after each answer, until the server is no primary. Throws if the session
+ * fails.
+ */
 export async function* followPrimaryWal(
   primary: ConnectionTarget,
   { signal, log }: Pick<WatcherContext, 'signal' | 'log'>,

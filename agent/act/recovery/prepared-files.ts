@@ -1,4 +1,5 @@
-// Lets a server that was rewound or cloned take its prepared transactions from the WAL. A failure does not fail the start.
+// Lets a server that was rewound or cloned take its prepared transactions from the WAL. A failure does not fail the
+// start.
 import { removeFuturePreparedFiles } from '../../../lib/postgres/recovery/prepared-files.ts';
 import type { ActionContext } from '../../context.ts';
 import type { StepOutcome } from '../outcome.ts';

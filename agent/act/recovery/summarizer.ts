@@ -14,7 +14,10 @@ export async function executeSummarizerStep(step: SummarizerStep, context: Actio
   return step.do === 'pause summarizer' ? { info: { code: 'SUMMARIZER_PAUSED', why: pauseCauses[step.cause] } } : {};
 }
 
-/** The server must not load a configuration that lacks an include line. For a promotion, the startup process is enough, and soon ends. */
+/**
+ * The server must not load a configuration that lacks an include line. For a promotion, the startup process is enough,
+ * and soon ends.
+ */
 function selectProcessToReload(context: ActionContext): Process | undefined {
   const postmaster = findOwnPostmaster(context, readOwnPidFile(context));
   return postmaster && readLostIncludes(context).length > 0 ? findChildByTitle('startup', postmaster) : postmaster;

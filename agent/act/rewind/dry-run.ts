@@ -30,7 +30,10 @@ import { findUnwritableFileError } from '../node-files.ts';
 import { describeProgramExit } from '../outcome.ts';
 import { createProgressWriter } from '../rejoin-progress.ts';
 
-/** Returns the paths of pg_ctl and of the data directory, from which the command lines of pg_rewind and pg_waldump are built. */
+/**
+ * Returns the paths of pg_ctl and of the data directory, from which the command lines of pg_rewind and pg_waldump are
+ * built.
+ */
 export const getRewindTarget = ({ call: { parameters: p } }: ActionContext) => ({ pgctl: p.pgctl, data: p.pgdata });
 
 export const runPgRewind = (context: ActionContext, argv: Argv, follow?: (text: string) => void): Promise<Result> =>
@@ -49,7 +52,8 @@ export type RewindStart = { readonly at?: Lsn; readonly noRewind?: string };
 
 /** Finds out by a dry run of pg_rewind whether a rewind is possible, and from which checkpoint it needs WAL. */
 export async function findRewindStart(fork: Lsn, context: ActionContext): Promise<RewindStart> {
-  // Before PostgreSQL 15, the dry run waits minutes for a busy primary's checkpoint. The status must show a rewind meanwhile.
+  // Before PostgreSQL 15, the dry run waits minutes for a busy primary's checkpoint. The status must show a rewind
+  // meanwhile.
   await createProgressWriter('rewind', context).settled();
   const { dry, unfetched } = await runDryWithArchive(context);
   if (dry.code !== 0) return { noRewind: `${unfetched ?? ''}${describePermanentFailure(dry)}` };
@@ -61,8 +65,8 @@ export async function findRewindStart(fork: Lsn, context: ActionContext): Promis
 }
 
 /**
- * A whole dry run fetches as much as the rewind, including all of the primary's pg_wal. That transfer only shows whether the primary can
- * read its files. If a query has shown that, the dry run is ended before the transfer.
+ * A whole dry run fetches as much as the rewind, including all of the primary's pg_wal. That transfer only shows
+ * whether the primary can read its files. If a query has shown that, the dry run is ended before the transfer.
  */
 async function runDry(context: ActionContext): Promise<Result> {
   const { code } = await withPrimaryClient(context, (primary) =>
@@ -79,7 +83,10 @@ async function runDry(context: ActionContext): Promise<Result> {
     : { code: 0, stdout: result.stdout, stderr: seen.stderr };
 }
 
-/** Starts the checkpoint that pg_rewind needs on the primary. Returns a note if that has failed: the dry run then tries again. */
+/**
+ * Starts the checkpoint that pg_rewind needs on the primary. Returns a note if that has failed: the dry run then tries
+ * again.
+ */
 export function hastenPrimaryCheckpoint(context: ActionContext): Promise<string> {
   if (!needsCheckpointForRewind(context.call.serverMajor)) return Promise.resolve('');
   const options = { psql: context.call.parameters.psql, left: () => Math.min(10_000, timeLeftMs(context)) };
@@ -90,9 +97,10 @@ export function hastenPrimaryCheckpoint(context: ActionContext): Promise<string>
 }
 
 /**
- * Repeats the dry run while it misses a segment that the WAL archive has. A checkpoint after the divergence removes such segments.
- * pg_rewind's own option for that cannot read a configuration outside the data directory before PostgreSQL 15. Each round fetches twice as
- * many neighbours, so that a long range needs few dry runs. `unfetched`: why the archive did not help.
+ * Repeats the dry run while it misses a segment that the WAL archive has. A checkpoint after the divergence removes
+ * such segments. pg_rewind's own option for that cannot read a configuration outside the data directory before
+ * PostgreSQL 15. Each round fetches twice as many neighbours, so that a long range needs few dry runs. `unfetched`: why
+ * the archive did not help.
  */
 async function runDryWithArchive(
   context: ActionContext,
@@ -109,7 +117,10 @@ async function runDryWithArchive(
   }
 }
 
-/** Fetches the `reach` segments after a segment, or with a negative number before it. Stops at the first one that it cannot fetch. */
+/**
+ * Fetches the `reach` segments after a segment, or with a negative number before it. Stops at the first one that it
+ * cannot fetch.
+ */
 async function fetchNeighbours(
   name: string,
   { reach, segmentBytes }: { readonly reach: number; readonly segmentBytes: number },
@@ -145,8 +156,8 @@ async function fetchSegment(name: string, segmentBytes: number, context: ActionC
 }
 
 /**
- * Returns an error message if the primary lacks WAL that a rewound server needs to start. Returns undefined if restore_command is set,
- * because the WAL archive may have that WAL.
+ * Returns an error message if the primary lacks WAL that a rewound server needs to start. Returns undefined if
+ * restore_command is set, because the WAL archive may have that WAL.
  */
 async function findWalMissingForRewind(fork: Lsn, context: ActionContext): Promise<string | undefined> {
   return context.call.parameters.restore_command === ''
@@ -163,8 +174,8 @@ async function findVolumeObstacle(context: ActionContext): Promise<string | unde
 }
 
 /**
- * Returns the error message of a failed pg_rewind, if the failure is permanent. Throws if another attempt may succeed: the primary did not
- * answer, or pg_rewind was killed.
+ * Returns the error message of a failed pg_rewind, if the failure is permanent. Throws if another attempt may succeed:
+ * the primary did not answer, or pg_rewind was killed.
  */
 export function describePermanentFailure(result: Result): string {
   if (isTransientFailure(result)) expectSuccess('pg_rewind', result);

@@ -1,4 +1,5 @@
-// Records the progress of the crash recovery before a rewind. That server runs in single-user mode, so no snapshot follows it.
+// Records the progress of the crash recovery before a rewind. That server runs in single-user mode, so no snapshot
+// follows it.
 import { basename } from 'node:path';
 import { timeOfDayMs } from '../../../lib/host/clock.ts';
 import { asServiceUser } from '../../../lib/host/files/as-owner.ts';

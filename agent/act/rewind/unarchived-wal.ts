@@ -1,5 +1,5 @@
-// Keeps the WAL that this node had not archived as the primary, and gets it archived. What the archive does not take at once waits in
-// TMPDIR/unarchived, where a systemd unit tries again each minute. docs/concepts/rejoin.md.
+// Keeps the WAL that this node had not archived as the primary, and gets it archived. What the archive does not take at
+// once waits in TMPDIR/unarchived, where a systemd unit tries again each minute. docs/concepts/rejoin.md.
 import { statSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { monotonicMs } from '../../../lib/host/clock.ts';
@@ -28,8 +28,8 @@ function formatScript(script: string, path: string, { call: { parameters: p } }:
 }
 
 /**
- * Archives the unarchived WAL before the LSN `before`, or copies it to the queue. Returns a note if WAL waits there, or else an empty text.
- * Throws `OperationalError` if neither is possible, so that nothing removes that WAL.
+ * Archives the unarchived WAL before the LSN `before`, or copies it to the queue. Returns a note if WAL waits there, or
+ * else an empty text. Throws `OperationalError` if neither is possible, so that nothing removes that WAL.
  */
 export async function keepUnarchivedWal(before: Lsn, context: ActionContext): Promise<string> {
   const names = [...(await findUnarchivedWal(before, context))];
@@ -80,7 +80,10 @@ function markArchived(name: string, { call, user }: ActionContext): void {
   });
 }
 
-/** pg_rewind copies the primary's marks. The primary archives those files itself, and its command may refuse a file that is there already. */
+/**
+ * pg_rewind copies the primary's marks. The primary archives those files itself, and its command may refuse a file that
+ * is there already.
+ */
 export function markPrimarysWalArchived(context: ActionContext): void {
   const marks = asServiceUser(context.user, () =>
     listDirectory(join(context.call.parameters.pgdata, 'pg_wal/archive_status')),
@@ -100,7 +103,10 @@ function addToQueue(name: string, context: ActionContext): void {
   markArchived(name, context);
 }
 
-/** Writes the queue's script, and starts the unit that repeats it until it succeeds. Returns why no unit runs, or else an empty text. */
+/**
+ * Writes the queue's script, and starts the unit that repeats it until it succeeds. Returns why no unit runs, or else
+ * an empty text.
+ */
 async function startArchivingUnit(context: ActionContext): Promise<string> {
   const { call, user, exec } = context;
   const script = join(getQueue(context), 'archive.sh');
@@ -118,7 +124,10 @@ async function startArchivingUnit(context: ActionContext): Promise<string> {
   return result.code === 0 ? '' : `${unit} did not start: ${describeProgramExit(result)}. ${byHand}`;
 }
 
-/** Continues to archive the queue, because a reboot ends the unit. Warns while WAL waits there. A failure does not prevent the start. */
+/**
+ * Continues to archive the queue, because a reboot ends the unit. Warns while WAL waits there. A failure does not
+ * prevent the start.
+ */
 export async function resumeArchiving(context: ActionContext): Promise<StepOutcome> {
   const queue = getQueue(context);
   const count = (): number => asServiceUser(context.user, () => listDirectory(join(queue, 'archive_status'))).length;

@@ -1,4 +1,5 @@
-// Finds the include lines that the configuration file lacks, and the programs that are writing the server's configuration.
+// Finds the include lines that the configuration file lacks, and the programs that are writing the server's
+// configuration.
 import { dirname, resolve } from 'node:path';
 import { timeOfDayMs } from '../../../lib/host/clock.ts';
 import { asServiceUser } from '../../../lib/host/files/as-owner.ts';
@@ -30,8 +31,8 @@ function listReadFiles({ parameters: { config, pgdata } }: AgentCall): readonly 
 }
 
 /**
- * Returns true if bootstrap has written cfha.conf, and no file includes it in any way. `cfha remove` turns the file's first line into
- * another comment. Call this function as the service user.
+ * Returns true if bootstrap has written cfha.conf, and no file includes it in any way. `cfha remove` turns the file's
+ * first line into another comment. Call this function as the service user.
  */
 export function lacksRegionSettings(configText: string, call: AgentCall): boolean {
   if (configText.includes(`\n${regionIncludeLine}\n`)) return false;
@@ -63,10 +64,16 @@ function hasChangedWithin(file: string, ms: number): boolean {
   return Math.abs(timeOfDayMs() - (readChangeTimeMs(file) ?? 0)) < ms;
 }
 
-/** A setting that needs a restart keeps its source after a reload without its file. Without pg_monitor, every source is null. */
+/**
+ * A setting that needs a restart keeps its source after a reload without its file. Without pg_monitor, every source is
+ * null.
+ */
 const loadedFilesSql = `select distinct sourcefile from pg_settings where context <> 'postmaster'`;
 
-/** Returns true if the server certainly has the settings of these files, and so has not reloaded since their lines were lost. */
+/**
+ * Returns true if the server certainly has the settings of these files, and so has not reloaded since their lines were
+ * lost.
+ */
 export async function areIncludesLoaded(
   files: readonly IncludedFile[],
   call: AgentCall,

@@ -14,7 +14,9 @@ export function readServerLog({ call, user }: ActionContext, mark: LogMark | und
   return asServiceUser(user, () => (mark === undefined ? readLogOfLastRun(place) : readLogSince(mark, place)));
 }
 
-/** Puts a full or failed disk before the cause from the log. The log is often on that disk, and then lacks the error. */
+/**
+ * Puts a full or failed disk before the cause from the log. The log is often on that disk, and then lacks the error.
+ */
 export function addDiskCause(logged: string, { call, user }: ActionContext): string {
   const { pgdata } = call.parameters;
   const disk = asServiceUser(user, () => findDataDiskProblem(pgdata));

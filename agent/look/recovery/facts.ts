@@ -14,7 +14,10 @@ import { findRecoveryFailure, needsRecoveryFacts } from '../../rules/recovery/pr
 import { getServerStatus, type ServerOrder, type Snapshot } from '../../snapshot.ts';
 import { addDiskCause, readServerLog } from './cause.ts';
 
-/** What one action remembers between its snapshots. `logMark`: the end of the log before this action has started the server. */
+/**
+ * What one action remembers between its snapshots. `logMark`: the end of the log before this action has started the
+ * server.
+ */
 export type RecoveryMemory = { order?: ServerOrder; logMark?: LogMark; track?: RecoveryTrack; watchedSinceMs?: number };
 
 type RecoveryLook = { readonly context: ActionContext; readonly memory: RecoveryMemory };
@@ -48,7 +51,9 @@ function addProgress(seen: Snapshot, postmaster: Process, look: RecoveryLook): S
     : { ...snapshot, cause: findStallCause(sample, look) };
 }
 
-/** A restore_command that is older than this action may still copy, so it counts as hanging only after a moment's watch. */
+/**
+ * A restore_command that is older than this action may still copy, so it counts as hanging only after a moment's watch.
+ */
 function measureWatchedRestoreMs(postmaster: Process, memory: RecoveryMemory): number | undefined {
   memory.watchedSinceMs ??= monotonicMs();
   return monotonicMs() - memory.watchedSinceMs < minWatchMs ? undefined : measureRestoreCommandMs(postmaster);

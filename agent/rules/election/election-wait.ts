@@ -1,5 +1,6 @@
-// With election=published, an election can finish within one monitor or notification. That action waits until the other nodes have
-// published their end of WAL (position), instead of leaving the decision to the next monitor. See docs/decisions/0031.
+// With election=published, an election can finish within one monitor or notification. That action waits until the other
+// nodes have published their end of WAL (position), instead of leaving the decision to the next monitor. See
+// docs/decisions/0031.
 import { listPeers, type AgentCall } from '../../invocation.ts';
 import { calculateElapsedMs, lookAgainAfter, type Decision, type RuleArguments } from '../../decision.ts';
 import type { Reason } from '../../reasons.ts';
@@ -11,20 +12,21 @@ import { readPublishedPosition } from './published-wal-end.ts';
 import { listElectionPeers } from '../readers.ts';
 
 /**
- * How long a monitor waits for the other nodes' positions. The wait exceeds the default interval of a standby's monitor, so every running
- * standby publishes meanwhile.
+ * How long a monitor waits for the other nodes' positions. The wait exceeds the default interval of a standby's
+ * monitor, so every running standby publishes meanwhile.
  */
 const monitorWaitMs = 5000;
 /**
- * How long a notification waits for the other nodes' positions. A short wait is enough, because Pacemaker usually notifies all nodes at
- * once. Under high load Pacemaker notifies one node after the other, so the next node cannot publish until this wait ends.
+ * How long a notification waits for the other nodes' positions. A short wait is enough, because Pacemaker usually
+ * notifies all nodes at once. Under high load Pacemaker notifies one node after the other, so the next node cannot
+ * publish until this wait ends.
  */
 const notificationWaitMs = 2000;
 const pollMs = 100;
 
 /**
- * Returns the nodes that may be elected, have not published their end of WAL yet, and may still do so. That includes a member of Corosync
- * whose Pacemaker is still starting: after a power loss, that node may have the newest data.
+ * Returns the nodes that may be elected, have not published their end of WAL yet, and may still do so. That includes a
+ * member of Corosync whose Pacemaker is still starting: after a power loss, that node may have the newest data.
  */
 export function listNodesWithoutPosition(context: RuleArguments): readonly string[] {
   const { snapshot, call } = context;
@@ -45,9 +47,10 @@ export function isInstanceStopping(node: string, { notification }: AgentCall): b
 }
 
 /**
- * Returns why an election must not start; undefined if it may start. The election waits until a lost node is fenced, because that node may
- * be a primary that still sends WAL. The election also waits while the last primary's server is starting, because that server has every
- * commit. After the action `start`, `findRecoveringRival` decides whether that wait continues.
+ * Returns why an election must not start; undefined if it may start. The election waits until a lost node is fenced,
+ * because that node may be a primary that still sends WAL. The election also waits while the last primary's server is
+ * starting, because that server has every commit. After the action `start`, `findRecoveringRival` decides whether that
+ * wait continues.
  */
 export function findElectionObstacle(context: RuleArguments): Reason | undefined {
   const { snapshot, call } = context;
@@ -65,8 +68,8 @@ export function findElectionObstacle(context: RuleArguments): Reason | undefined
 }
 
 /**
- * Returns true if the node is lost and Pacemaker has yet to fence it. Waiting for that fencing does not delay the failover, because
- * Pacemaker promotes no node before the fencing.
+ * Returns true if the node is lost and Pacemaker has yet to fence it. Waiting for that fencing does not delay the
+ * failover, because Pacemaker promotes no node before the fencing.
  */
 function isAwaitingFencing(peer: string, { snapshot }: RuleArguments): boolean {
   const node = findNode(snapshot, peer);
@@ -79,9 +82,9 @@ function isServerRunningOn(node: string, { snapshot, call }: RuleArguments): boo
 }
 
 /**
- * Returns the decision to wait briefly and read the CIB again; undefined if a wait would not help. Pacemaker cannot run another action on
- * this node meanwhile. A wait could therefore delay a promotion, or the start of another node's server. So the action does not wait if a
- * node is already promotable, or if an awaited node's server does not run.
+ * Returns the decision to wait briefly and read the CIB again; undefined if a wait would not help. Pacemaker cannot run
+ * another action on this node meanwhile. A wait could therefore delay a promotion, or the start of another node's
+ * server. So the action does not wait if a node is already promotable, or if an awaited node's server does not run.
  */
 export function awaitPositions(context: RuleArguments): Decision | undefined {
   const { call } = context;

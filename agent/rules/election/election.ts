@@ -1,6 +1,8 @@
-// Elects the standby to promote while the cluster has no primary. Each standby publishes its end of WAL (position) in a node attribute.
-// Each monitor is one round. When several rounds have found the same positions, the node with the highest position gets the promotion score
-// 1000. The rounds and their files (xlog_note.N) are the same as in the pgsql agent, so that nodes with either agent can take part.
+// Elects the standby to promote while the cluster has no primary. Each standby publishes its end of WAL (position) in a
+// node attribute. Each monitor is one round. When several rounds have found the same positions, the node with the
+// highest position gets the promotion score
+// 1000. The rounds and their files (xlog_note.N) are the same as in the pgsql agent, so that nodes with either agent
+//       can take part.
 import type { ServerStatus } from '../../../lib/postgres/server/queries.ts';
 import type { AgentCall } from '../../invocation.ts';
 import { exit, exitAfter, type RuleArguments, type Decision } from '../../decision.ts';
@@ -56,8 +58,8 @@ function takePartInElection(answer: ServerStatus, snapshot: Snapshot, call: Agen
 }
 
 /**
- * Returns the decision to postpone the election while this node's end of WAL may still grow, or the last primary is starting. Returns
- * undefined if this node can publish its end of WAL.
+ * Returns the decision to postpone the election while this node's end of WAL may still grow, or the last primary is
+ * starting. Returns undefined if this node can publish its end of WAL.
  */
 function postponeElection(answer: ServerStatus, context: RuleArguments): Decision | undefined {
   const steps = deletePublishedPosition(context.snapshot, context.call);
@@ -71,25 +73,27 @@ function postponeElection(answer: ServerStatus, context: RuleArguments): Decisio
 }
 
 /**
- * With quorum commit (`synchronous_standbys`), returns true if this standby has not replayed all of its local WAL since its start. The
- * replay position may then be below a commit that only this standby has confirmed. The sign is that pg_last_wal_receive_lsn() is null.
- * PostgreSQL sets that value only when it tries to stream, which is after that replay. The result is false for a former primary that still
- * has PGSQL.lock. That server was started without a primary_conninfo, so it never tries to stream. That server has replayed its WAL in a
- * crash recovery.
+ * With quorum commit (`synchronous_standbys`), returns true if this standby has not replayed all of its local WAL since
+ * its start. The replay position may then be below a commit that only this standby has confirmed. The sign is that
+ * pg_last_wal_receive_lsn() is null. PostgreSQL sets that value only when it tries to stream, which is after that
+ * replay. The result is false for a former primary that still has PGSQL.lock. That server was started without a
+ * primary_conninfo, so it never tries to stream. That server has replayed its WAL in a crash recovery.
  */
 function isQuorumStandbyReplaying({ received }: ServerStatus, { snapshot, call }: RuleArguments): boolean {
   return call.parameters.synchronous_standbys > 0 && received === undefined && !snapshot.lock;
 }
 
-/** Returns a message with the WAL of other nodes that this node lacks; undefined if not all nodes have been compared. */
+/**
+ * Returns a message with the WAL of other nodes that this node lacks; undefined if not all nodes have been compared.
+ */
 function findPromotionLossReason(context: RuleArguments): Reason | undefined {
   const lost = findPromotionLosses(context);
   return lost === undefined ? undefined : { code: 'INCOMPLETE', losses: lost.join('; ') };
 }
 
 /**
- * This node as a candidate in the election. `position`: its end of WAL now. `history`: its timeline and system identifier. `published`: the
- * end of WAL that this node has published earlier. `isReceiving`: a WAL receiver runs.
+ * This node as a candidate in the election. `position`: its end of WAL now. `history`: its timeline and system
+ * identifier. `published`: the end of WAL that this node has published earlier. `isReceiving`: a WAL receiver runs.
  */
 type Candidate = {
   readonly position: string;
@@ -99,9 +103,9 @@ type Candidate = {
 };
 
 /**
- * With election=published, decides the election as soon as all nodes have published their positions. Returns undefined if the election must
- * fall back to counting rounds, one in each monitor. That happens if a position is still missing after the wait, or if this node still
- * receives WAL.
+ * With election=published, decides the election as soon as all nodes have published their positions. Returns undefined
+ * if the election must fall back to counting rounds, one in each monitor. That happens if a position is still missing
+ * after the wait, or if this node still receives WAL.
  */
 function holdElectionWithoutRounds(candidate: Candidate, context: RuleArguments): Decision | undefined {
   const { position, published, isReceiving } = candidate;
@@ -131,9 +135,9 @@ function countElectionRound(candidate: Candidate, { snapshot, call }: RuleArgume
 }
 
 /**
- * Ends the election. The node with the newest WAL gets the promotion score 1000. A loser marks itself as out of date (DISCONNECT), except
- * with quorum commit (`synchronous_standbys`). With quorum commit, a later election needs a minimum number of synchronous standbys, and
- * this node may have to be one of them.
+ * Ends the election. The node with the newest WAL gets the promotion score 1000. A loser marks itself as out of date
+ * (DISCONNECT), except with quorum commit (`synchronous_standbys`). With quorum commit, a later election needs a
+ * minimum number of synchronous standbys, and this node may have to be one of them.
  */
 function decideElection(candidate: Candidate, { snapshot, call }: RuleArguments): Decision {
   if (isReaderNode(call.node, { snapshot })) return exit('success', { code: 'READER' });
@@ -152,8 +156,8 @@ function decideElection(candidate: Candidate, { snapshot, call }: RuleArguments)
 }
 
 /**
- * Gives a node with the newest WAL its score. An unfit node lets fit nodes with the same WAL get theirs first, and then takes a lower one.
- * So Pacemaker still promotes the unfit node if a constraint forbids the others, as in a switchover.
+ * Gives a node with the newest WAL its score. An unfit node lets fit nodes with the same WAL get theirs first, and then
+ * takes a lower one. So Pacemaker still promotes the unfit node if a constraint forbids the others, as in a switchover.
  */
 function winElection(position: string, context: RuleArguments): Decision {
   const preferred = listPreferredPeers(position, context);
@@ -192,8 +196,9 @@ function awaitPreferredPeers(position: string, context: RuleArguments): Decision
 }
 
 /**
- * Returns the end of WAL that wins the election, among the positions of this node and of the nodes that have published one. If every node
- * has published its timeline, a higher timeline wins over a higher LSN. The pgsql agent ignores timelines.
+ * Returns the end of WAL that wins the election, among the positions of this node and of the nodes that have published
+ * one. If every node has published its timeline, a higher timeline wins over a higher LSN. The pgsql agent ignores
+ * timelines.
  */
 function findWinningPosition(candidate: Candidate, { snapshot, call }: RuleArguments): string {
   const rivals = listElectionPeers({ snapshot, call }).flatMap((node) => {
@@ -213,7 +218,10 @@ function findWinningPosition(candidate: Candidate, { snapshot, call }: RuleArgum
   return best.position;
 }
 
-/** Returns the content of xlog_note.N: the name and the end of WAL of every node that has published it, in the order of node_list. */
+/**
+ * Returns the content of xlog_note.N: the name and the end of WAL of every node that has published it, in the order of
+ * node_list.
+ */
 function formatElectionFile(own: string, context: RuleArguments): string {
   const lines = context.call.members.map((node) => {
     const value = node === context.call.node ? own : readPublishedPosition(node, context);

@@ -1,5 +1,5 @@
-// Decides whether this node is eligible for promotion: either the node attributes or a comparison of WAL must show that its data are
-// complete. sync/record-proof.ts checks that no other node can be promoted at the same time.
+// Decides whether this node is eligible for promotion: either the node attributes or a comparison of WAL must show that
+// its data are complete. sync/record-proof.ts checks that no other node can be promoted at the same time.
 import type { ServerStatus } from '../../../lib/postgres/server/queries.ts';
 import { isSynchronousStatus } from '../../../meta/attributes.ts';
 import { listPeers } from '../../invocation.ts';
@@ -15,8 +15,8 @@ import { hasAllPeerWal } from './wal-completeness.ts';
 import { isReaderNode } from '../readers.ts';
 
 /**
- * Returns why this node must not be promoted, whatever its promotion score; undefined if the node is eligible. `findMissingDemotionWal`
- * checks separately that this node has all WAL of a demoted primary.
+ * Returns why this node must not be promoted, whatever its promotion score; undefined if the node is eligible.
+ * `findMissingDemotionWal` checks separately that this node has all WAL of a demoted primary.
  */
 export function findPromotionRefusal(answer: ServerStatus, context: RuleArguments): Reason | undefined {
   if (isReaderNode(context.call.node, context)) return { code: 'READER' };
@@ -27,7 +27,8 @@ export function findPromotionRefusal(answer: ServerStatus, context: RuleArgument
 export function findIneligibility(answer: ServerStatus, { snapshot, call }: RuleArguments): Reason | undefined {
   if (hasAllPeerWal({ snapshot, call })) return undefined;
   const mismatch = findHistoryMismatch(answer, { snapshot, call });
-  // If an administrator has accepted any loss (`--accept-loss all`), only a different system identifier still prevents the promotion.
+  // If an administrator has accepted any loss (`--accept-loss all`), only a different system identifier still prevents
+  // the promotion.
   if (readAcceptedLoss(snapshot, call) === Infinity) return mismatch?.code === 'FOREIGN_SYSTEM' ? mismatch : undefined;
   const dataStatus = readAttribute(snapshot, call, { node: call.node, key: 'dataStatus' });
   if (!isEligibleDataStatus(dataStatus, call)) return { code: 'OUT_OF_DATE', dataStatus: dataStatus ?? '' };
@@ -35,9 +36,9 @@ export function findIneligibility(answer: ServerStatus, { snapshot, call }: Rule
 }
 
 /**
- * Returns a reason that names the nodes for which an election must wait; undefined if there are none. With `synchronous_standbys`, an
- * acknowledged commit may be on only some of the standbys. So an election needs enough standbys that at least one of them has every
- * acknowledged commit.
+ * Returns a reason that names the nodes for which an election must wait; undefined if there are none. With
+ * `synchronous_standbys`, an acknowledged commit may be on only some of the standbys. So an election needs enough
+ * standbys that at least one of them has every acknowledged commit.
  */
 export function findMissingNodesReason(context: RuleArguments): Reason | undefined {
   const { snapshot, call } = context;
@@ -47,13 +48,14 @@ export function findMissingNodesReason(context: RuleArguments): Reason | undefin
 }
 
 /**
- * Returns the nodes that an election with quorum commit still waits for. The `voters` are the standbys whose `data-status` is synchronous.
+ * Returns the nodes that an election with quorum commit still waits for. The `voters` are the standbys whose
+ * `data-status` is synchronous.
  */
 function listAwaitedNodes(context: RuleArguments): readonly string[] {
   const { snapshot, call } = context;
-  // A promotion of another node that has started and not finished (attribute `promoting`) may have recorded some synchronous standbys as
-  // out of date. The attributes `data-status` then no longer show all standbys that may have confirmed commits. So the election waits for
-  // that node.
+  // A promotion of another node that has started and not finished (attribute `promoting`) may have recorded some
+  // synchronous standbys as out of date. The attributes `data-status` then no longer show all standbys that may have
+  // confirmed commits. So the election waits for that node.
   const promoting = listPeers(call).filter(
     (node) => readAttribute(snapshot, call, { node, key: 'promoting' }) !== undefined,
   );
@@ -69,14 +71,14 @@ function listAwaitedNodes(context: RuleArguments): readonly string[] {
 }
 
 /**
- * The end of WAL of a primary that was demoted and shut down cleanly. The next primary must have all WAL up to this point. `at`: 16
- * hexadecimal digits.
+ * The end of WAL of a primary that was demoted and shut down cleanly. The next primary must have all WAL up to this
+ * point. `at`: 16 hexadecimal digits.
  */
 export type Handover = { readonly node: string; readonly at: string };
 
 /**
- * Returns the end of WAL of a demoted primary if this standby does not have all of that WAL. Returns undefined if the standby has that WAL,
- * or if an administrator has accepted the loss.
+ * Returns the end of WAL of a demoted primary if this standby does not have all of that WAL. Returns undefined if the
+ * standby has that WAL, or if an administrator has accepted the loss.
  */
 export function findMissingDemotionWal(answer: ServerStatus, context: RuleArguments): Handover | undefined {
   const last = findLastDemotionWalEnd(context);

@@ -1,5 +1,6 @@
-// Frees the connections of a standby that a failover needs, if clients have taken them all. The agent ends every session, not just one. A
-// client that leaks would take that one again, and the application needs connections on its next primary.
+// Frees the connections of a standby that a failover needs, if clients have taken them all. The agent ends every
+// session, not just one. A client that leaks would take that one again, and the application needs connections on its
+// next primary.
 import { calculateElapsedMs, lookAgainAfter, waitOrFail, type Decision, type RuleArguments } from '../../decision.ts';
 import type { AgentCall } from '../../invocation.ts';
 import {

@@ -1,6 +1,6 @@
-// A promotion with `--accept-loss all` may reuse the number of a timeline that it gives up, and PostgreSQL cannot tell the two apart. So
-// before that promotion, each node that may have the former timeline is marked, and its server is stopped.
-// That node's next start compares the data.
+// A promotion with `--accept-loss all` may reuse the number of a timeline that it gives up, and PostgreSQL cannot tell
+// the two apart. So before that promotion, each node that may have the former timeline is marked, and its server is
+// stopped. That node's next start compares the data.
 import type { ServerStatus } from '../../../lib/postgres/server/queries.ts';
 import { exit, exitAfter, lookAgainAfter, type Decision, type RuleArguments } from '../../decision.ts';
 import { isReplicated, listPeers } from '../../invocation.ts';
@@ -16,12 +16,16 @@ import { findNodePromotedAfterServer, hasRogueData } from './timeline-record.ts'
 /** The part of the action's time that is kept for the promotion itself. */
 const promotionReserveMs = 3000;
 
-/** Returns the decision to mark other nodes, or to wait for their servers to stop; undefined if the promotion may continue. */
+/**
+ * Returns the decision to mark other nodes, or to wait for their servers to stop; undefined if the promotion may
+ * continue.
+ */
 export function stopPeersOfGivenUpTimelines(answer: ServerStatus, context: RuleArguments): Decision | undefined {
   const { snapshot, call } = context;
   if (readAcceptedLoss(snapshot, call) !== Infinity) return undefined;
   const runs = (peer: string): boolean => findNode(snapshot, peer)?.role !== undefined;
-  // A stopped node may have a promotion that this CIB has missed. Had such a node started, it would follow no primary (`hasRogueData`).
+  // A stopped node may have a promotion that this CIB has missed. Had such a node started, it would follow no primary
+  // (`hasRogueData`).
   const knowsOtherHistory = findNodePromotedAfterServer(answer, context) !== undefined || hasRogueData(context);
   const marks = listPeers(call)
     .filter((peer) => knowsOtherHistory || !runs(peer))
@@ -36,8 +40,9 @@ export function stopPeersOfGivenUpTimelines(answer: ServerStatus, context: RuleA
 }
 
 /**
- * The rule for a recurring monitor of a marked node, in any state of its server; undefined for other nodes. The monitor stops the server
- * itself, because Pacemaker orders no stop before the waiting promotion has ended. That promotion sees the result in the CIB.
+ * The rule for a recurring monitor of a marked node, in any state of its server; undefined for other nodes. The monitor
+ * stops the server itself, because Pacemaker orders no stop before the waiting promotion has ended. That promotion sees
+ * the result in the CIB.
  */
 export function stopMarkedServer(context: RuleArguments): Decision | undefined {
   const { snapshot, call } = context;

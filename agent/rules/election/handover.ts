@@ -1,5 +1,5 @@
-// Ensures that a switchover loses no commit. A demoted primary publishes its end of WAL in the node attribute `handover`, and the next
-// primary must have all of that WAL.
+// Ensures that a switchover loses no commit. A demoted primary publishes its end of WAL in the node attribute
+// `handover`, and the next primary must have all of that WAL.
 import { formatLsnDigits } from '../../../lib/postgres/wal/lsn.ts';
 import type { ServerStatus } from '../../../lib/postgres/server/queries.ts';
 import type { AgentCall } from '../../invocation.ts';
@@ -11,19 +11,20 @@ import { findMissingDemotionWal } from './eligibility.ts';
 import { banThisNode, electPeer } from '../promotion-score.ts';
 
 /**
- * How long a promotion waits for missing WAL after the old primary has ended. The WAL can still arrive over the network or from the WAL
- * archive.
+ * How long a promotion waits for missing WAL after the old primary has ended. The WAL can still arrive over the network
+ * or from the WAL archive.
  */
 const maxWalWaitMs = 5000;
 const pollMs = 50;
 /**
- * The wait for WAL ends this many ms before the deadline. The agent needs that time to change the promotion scores and report the refusal.
+ * The wait for WAL ends this many ms before the deadline. The agent needs that time to change the promotion scores and
+ * report the refusal.
  */
 const refusalReserveMs = 3000;
 
 /**
- * Returns the step that publishes the end of WAL of a primary after its clean shutdown. After a crash, the step deletes the end of WAL that
- * was published earlier.
+ * Returns the step that publishes the end of WAL of a primary after its clean shutdown. After a crash, the step deletes
+ * the end of WAL that was published earlier.
  */
 export function publishHandover(snapshot: Snapshot, call: AgentCall): readonly Step[] {
   const at = snapshot.cleanShutdown === true ? snapshot.shutdownAt : undefined;
@@ -34,8 +35,8 @@ export function publishHandover(snapshot: Snapshot, call: AgentCall): readonly S
 }
 
 /**
- * If this standby lacks WAL of the demoted primary, returns the decision to wait for that WAL or, later, to refuse the promotion. Returns
- * undefined if no WAL is missing.
+ * If this standby lacks WAL of the demoted primary, returns the decision to wait for that WAL or, later, to refuse the
+ * promotion. Returns undefined if no WAL is missing.
  */
 export function awaitDemotionWal(answer: ServerStatus, snapshot: Snapshot, call: AgentCall): Decision | undefined {
   const end = findMissingDemotionWal(answer, { snapshot, call });

@@ -1,5 +1,5 @@
-// Limits the loss of a failover with asynchronous replication. Each monitor of the primary records its end of WAL in a node attribute. A
-// standby must not be more than maximum_lag_on_failover bytes behind the last recorded value.
+// Limits the loss of a failover with asynchronous replication. Each monitor of the primary records its end of WAL in a
+// node attribute. A standby must not be more than maximum_lag_on_failover bytes behind the last recorded value.
 import { formatLsnDigits, selectLaterLsn, walPageBytes } from '../../../lib/postgres/wal/lsn.ts';
 import type { ServerStatus } from '../../../lib/postgres/server/queries.ts';
 import { listPeers, type AgentCall } from '../../invocation.ts';
@@ -16,8 +16,8 @@ function isLagLimited(call: AgentCall): boolean {
 }
 
 /**
- * Returns the steps that record the primary's end of WAL as an attribute of each standby. A transient attribute of the primary's own node
- * would not do, because Pacemaker deletes it when that node fails.
+ * Returns the steps that record the primary's end of WAL as an attribute of each standby. A transient attribute of the
+ * primary's own node would not do, because Pacemaker deletes it when that node fails.
  */
 export function recordPrimaryPosition(answer: ServerStatus, snapshot: Snapshot, call: AgentCall): readonly Step[] {
   if (!isLagLimited(call) || answer.written === undefined) return [];
@@ -35,7 +35,9 @@ function calculatePossibleLoss(answer: ServerStatus, snapshot: Snapshot, call: A
   return Math.max(0, Number(BigInt(`0x${reported}`) - own));
 }
 
-/** Returns a reason if this standby is too far behind, and no administrator has accepted that loss; undefined otherwise. */
+/**
+ * Returns a reason if this standby is too far behind, and no administrator has accepted that loss; undefined otherwise.
+ */
 export function findExcessiveLag(answer: ServerStatus, snapshot: Snapshot, call: AgentCall): Reason | undefined {
   if (!isLagLimited(call)) return undefined;
   const bytes = calculatePossibleLoss(answer, snapshot, call);
@@ -46,8 +48,8 @@ export function findExcessiveLag(answer: ServerStatus, snapshot: Snapshot, call:
 }
 
 /**
- * Returns the loss, in bytes of WAL, that an administrator has accepted for a promotion of this node. Returns Infinity for `all`, -1 if no
- * loss is accepted.
+ * Returns the loss, in bytes of WAL, that an administrator has accepted for a promotion of this node. Returns Infinity
+ * for `all`, -1 if no loss is accepted.
  */
 export function readAcceptedLoss(snapshot: Snapshot, call: AgentCall): number {
   const consent = readAttribute(snapshot, call, { node: call.node, key: 'acceptLoss' });
@@ -56,9 +58,10 @@ export function readAcceptedLoss(snapshot: Snapshot, call: AgentCall): number {
 }
 
 /**
- * Returns true if this standby has the complete last record of the primary's WAL, which starts at `at`. The record is complete if the
- * standby has replayed it, or if the received WAL ends after `at` and not at a page boundary. The reason: PostgreSQL splits a record
- * between two messages only at a page boundary. So WAL that ends elsewhere ends with a complete record.
+ * Returns true if this standby has the complete last record of the primary's WAL, which starts at `at`. The record is
+ * complete if the standby has replayed it, or if the received WAL ends after `at` and not at a page boundary. The
+ * reason: PostgreSQL splits a record between two messages only at a page boundary. So WAL that ends elsewhere ends with
+ * a complete record.
  */
 export function hasLastWalRecord({ received, replayed }: ServerStatus, at: string): boolean {
   if (replayed !== undefined && formatLsnDigits(replayed) > at) return true;
@@ -66,8 +69,9 @@ export function hasLastWalRecord({ received, replayed }: ServerStatus, at: strin
 }
 
 /**
- * Returns true if the primary of this standby's timeline has shut down cleanly, and the standby has that primary's last WAL record. A
- * promotion can proceed although the result is false: if the former primary is offline, or if an administrator has accepted the loss.
+ * Returns true if the primary of this standby's timeline has shut down cleanly, and the standby has that primary's last
+ * WAL record. A promotion can proceed although the result is false: if the former primary is offline, or if an
+ * administrator has accepted the loss.
  */
 function hasWalOfLastPrimary(answer: ServerStatus, snapshot: Snapshot, call: AgentCall): boolean {
   return listPeers(call).some((node) => {
@@ -87,7 +91,9 @@ export function describePossibleLoss(answer: ServerStatus, snapshot: Snapshot, c
     : `${bytes} bytes behind the last recorded position of the former primary`;
 }
 
-/** A consent to a loss was given for a region without a primary. The consent must not cover what this primary writes. */
+/**
+ * A consent to a loss was given for a region without a primary. The consent must not cover what this primary writes.
+ */
 export function withdrawPeerConsents(snapshot: Snapshot, call: AgentCall): readonly Step[] {
   if (snapshot.cluster === undefined) return [];
   return listPeers(call).flatMap((node) => setAttribute(snapshot, call, { node, key: 'acceptLoss', value: undefined }));

@@ -1,5 +1,6 @@
-// A primary whose agent has no session cannot see which standby streams. So an asynchronous standby reports that it has lost its WAL
-// receiver, and the primary's monitor records it as out. A primary that has failed records nothing, so its standby stays promotable.
+// A primary whose agent has no session cannot see which standby streams. So an asynchronous standby reports that it has
+// lost its WAL receiver, and the primary's monitor records it as out. A primary that has failed records nothing, so its
+// standby stays promotable.
 import type { ServerStatus } from '../../../lib/postgres/server/queries.ts';
 import type { RuleArguments } from '../../decision.ts';
 import { findPromotedNode } from '../../snapshot.ts';

@@ -1,5 +1,6 @@
-// Decides whether a server that runs as a primary is the region's primary. A server is the region's primary only if Pacemaker's state or
-// the node attributes record its promotion. Any other primary, such as one that was promoted by hand, is a rogue. docs/decisions/0013.
+// Decides whether a server that runs as a primary is the region's primary. A server is the region's primary only if
+// Pacemaker's state or the node attributes record its promotion. Any other primary, such as one that was promoted by
+// hand, is a rogue. docs/decisions/0013.
 import type { ServerStatus } from '../../../lib/postgres/server/queries.ts';
 import { listPeers } from '../../invocation.ts';
 import type { RuleArguments } from '../../decision.ts';
@@ -17,7 +18,10 @@ import {
 
 const rogueLockCause = 'PGSQL.lock records a promotion outside the cluster';
 
-/** Returns why a running primary is a rogue, that is, was not promoted by the cluster; undefined if it is the region's primary. */
+/**
+ * Returns why a running primary is a rogue, that is, was not promoted by the cluster; undefined if it is the region's
+ * primary.
+ */
 export function findRogueReason(answer: ServerStatus, context: RuleArguments): Reason | undefined {
   const why = describeRogueCause(answer, context);
   return why === undefined ? undefined : { code: 'ROGUE_PRIMARY', why };
@@ -27,15 +31,15 @@ function describeRogueCause(answer: ServerStatus, context: RuleArguments): strin
   const { snapshot, call } = context;
   const later = findNodePromotedAfterServer(answer, context);
   if (later !== undefined) return `${later} was promoted after this node`;
-  // `rogueLock`: an earlier action has noted in PGSQL.lock that this server was promoted outside the cluster. That file is checked before
-  // Pacemaker's role, because Pacemaker counts a node as promoted even after a failed promotion.
+  // `rogueLock`: an earlier action has noted in PGSQL.lock that this server was promoted outside the cluster. That file
+  // is checked before Pacemaker's role, because Pacemaker counts a node as promoted even after a failed promotion.
   if (snapshot.rogueLock === true) return rogueLockCause;
   return findNode(snapshot, call.node)?.role === 'Promoted' ? undefined : describeUnrecordedPromotion(answer, context);
 }
 
 /**
- * For a running primary that Pacemaker has not promoted, returns why it is a rogue. Returns undefined if the node attributes show that it
- * is the primary.
+ * For a running primary that Pacemaker has not promoted, returns why it is a rogue. Returns undefined if the node
+ * attributes show that it is the primary.
  */
 function describeUnrecordedPromotion(answer: ServerStatus, context: RuleArguments): string | undefined {
   const promoted = findPromotedPeer(context);
@@ -47,8 +51,8 @@ function describeUnrecordedPromotion(answer: ServerStatus, context: RuleArgument
 }
 
 /**
- * Returns a reason if a probe cannot yet decide whether this running primary is still the region's primary. Without quorum this node has
- * only its own copy of the CIB, which may lack a later promotion.
+ * Returns a reason if a probe cannot yet decide whether this running primary is still the region's primary. Without
+ * quorum this node has only its own copy of the CIB, which may lack a later promotion.
  */
 export function findNoQuorumReason({ snapshot, call }: RuleArguments): Reason | undefined {
   return isProbeWithoutQuorum(snapshot.cluster, call)
@@ -57,8 +61,9 @@ export function findNoQuorumReason({ snapshot, call }: RuleArguments): Reason | 
 }
 
 /**
- * Returns a reason if a probe finds a primary whose successor has been elected meanwhile. That promotion may have started, although this
- * node's copy of the CIB does not show it yet. It may also fail, so this server is not locked as a rogue.
+ * Returns a reason if a probe finds a primary whose successor has been elected meanwhile. That promotion may have
+ * started, although this node's copy of the CIB does not show it yet. It may also fail, so this server is not locked as
+ * a rogue.
  */
 export function findSuccessorReason({ senders }: ServerStatus, context: RuleArguments): Reason | undefined {
   const { snapshot, call } = context;
@@ -70,8 +75,8 @@ export function findSuccessorReason({ senders }: ServerStatus, context: RuleArgu
 }
 
 /**
- * Returns true if this server is being promoted and the promotion is not recorded yet. The attribute `promoting` must be set too, because
- * PGSQL.lock may be left from an earlier promotion.
+ * Returns true if this server is being promoted and the promotion is not recorded yet. The attribute `promoting` must
+ * be set too, because PGSQL.lock may be left from an earlier promotion.
  */
 function isPromotionUnfinished({ snapshot, call }: RuleArguments): boolean {
   return (
@@ -80,8 +85,8 @@ function isPromotionUnfinished({ snapshot, call }: RuleArguments): boolean {
 }
 
 /**
- * For a primary that cannot be queried, returns why the CIB shows that the cluster has not promoted this server (a rogue). Returns
- * undefined if the CIB has no such sign.
+ * For a primary that cannot be queried, returns why the CIB shows that the cluster has not promoted this server (a
+ * rogue). Returns undefined if the CIB has no such sign.
  */
 export function findRogueReasonInCib(context: RuleArguments): Reason | undefined {
   const why = context.snapshot.rogueLock === true ? rogueLockCause : describeRogueCauseInCib(context);
@@ -99,8 +104,8 @@ function describeRogueCauseInCib(context: RuleArguments): string | undefined {
 }
 
 /**
- * For a primary that the cluster has not promoted (a rogue), returns the steps that set the promotion score -INFINITY and write PGSQL.lock.
- * The lock makes the next start compare this node's data with those of the region's primary.
+ * For a primary that the cluster has not promoted (a rogue), returns the steps that set the promotion score -INFINITY
+ * and write PGSQL.lock. The lock makes the next start compare this node's data with those of the region's primary.
  */
 export function banRoguePrimary({ snapshot, call }: RuleArguments): readonly Step[] {
   return [...banThisNode({ snapshot, call }), ...lockRoguePrimary(snapshot)];
@@ -116,8 +121,8 @@ function readDataStatus(node: string, { snapshot, call }: RuleArguments): string
 }
 
 /**
- * Returns true if no promotion has ever been recorded, and the cluster has not started this server as a standby. The agent then accepts a
- * running primary as the region's primary, as the pgsql agent does.
+ * Returns true if no promotion has ever been recorded, and the cluster has not started this server as a standby. The
+ * agent then accepts a running primary as the region's primary, as the pgsql agent does.
  */
 function isFirstPrimary(answer: ServerStatus, context: RuleArguments): boolean {
   const { snapshot, call } = context;

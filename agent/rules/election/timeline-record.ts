@@ -1,6 +1,6 @@
-// Records and compares the promotions of all nodes. A record is the node attribute `timeline`. The attribute has the timeline that the
-// node's last promotion has started, and the system identifier of the data. A rogue primary is a server that runs as a primary without a
-// recorded promotion.
+// Records and compares the promotions of all nodes. A record is the node attribute `timeline`. The attribute has the
+// timeline that the node's last promotion has started, and the system identifier of the data. A rogue primary is a
+// server that runs as a primary without a recorded promotion.
 import type { ServerStatus } from '../../../lib/postgres/server/queries.ts';
 import type { RuleArguments } from '../../decision.ts';
 import type { Reason } from '../../reasons.ts';
@@ -10,8 +10,8 @@ import { setAttribute, setOwnAttribute, readAttribute } from '../attributes.ts';
 import { mayHaveGivenUpTimeline } from './given-up-mark.ts';
 
 /**
- * Returns the timeline as 8 hexadecimal digits, a hyphen, and the system identifier. With a fixed width, a later timeline also sorts later
- * as text.
+ * Returns the timeline as 8 hexadecimal digits, a hyphen, and the system identifier. With a fixed width, a later
+ * timeline also sorts later as text.
  */
 export function formatTimelineId({
   timeline,
@@ -22,21 +22,27 @@ export function formatTimelineId({
 
 export type TimelineId = { readonly timeline: string; readonly system: string };
 
-/** Returns the timeline and system identifier from a text that `formatTimelineId` has built; undefined for any other text. */
+/**
+ * Returns the timeline and system identifier from a text that `formatTimelineId` has built; undefined for any other
+ * text.
+ */
 export function parseTimelineId(text: string | undefined): TimelineId | undefined {
   if (text === undefined || !/^[0-9A-F]{8}-\d+$/.test(text)) return undefined;
   return { timeline: text.slice(0, 8), system: text.slice(9) };
 }
 
 /**
- * The content of PGSQL.lock if the node has run as a primary that the cluster had not promoted (a rogue). The PGSQL.lock that a regular
- * promotion writes is empty.
+ * The content of PGSQL.lock if the node has run as a primary that the cluster had not promoted (a rogue). The
+ * PGSQL.lock that a regular promotion writes is empty.
  */
 export const rogueLockText = 'no promotion\n';
 
 const writeRogueLock: Step = { do: 'write file', file: 'PGSQL.lock', content: rogueLockText };
 
-/** Returns true if the agent has ordered the server of this node to promote. The agent writes PGSQL.lock just before that order. */
+/**
+ * Returns true if the agent has ordered the server of this node to promote. The agent writes PGSQL.lock just before
+ * that order.
+ */
 export function isPromotionOrdered({ lock, rogueLock: isRogue }: Pick<Snapshot, 'lock' | 'rogueLock'>): boolean {
   return lock && isRogue !== true;
 }
@@ -79,7 +85,8 @@ export function findNodePromotedAfterServer(answer: ServerStatus, context: RuleA
 }
 
 /**
- * Returns why the timeline or system identifier of this node contradicts the recorded promotions; undefined if nothing contradicts them.
+ * Returns why the timeline or system identifier of this node contradicts the recorded promotions; undefined if nothing
+ * contradicts them.
  */
 export function findHistoryMismatch(answer: ServerStatus, context: RuleArguments): Reason | undefined {
   const mine = parseTimelineId(formatTimelineId(answer));
@@ -93,14 +100,14 @@ export function findHistoryMismatch(answer: ServerStatus, context: RuleArguments
 }
 
 /**
- * Returns a reason if the data are on a timeline that no promotion of the cluster has started. Such data prevent a promotion, because the
- * higher timeline number does not show that this node has more WAL.
+ * Returns a reason if the data are on a timeline that no promotion of the cluster has started. Such data prevent a
+ * promotion, because the higher timeline number does not show that this node has more WAL.
  */
 function findRogueTimeline(mine: TimelineId, context: RuleArguments): Reason | undefined {
   const { snapshot, call } = context;
   const highest = findHighestTimeline(listRecordedPromotions(context));
-  // The last primary (LATEST) is exempt. That node may have been promoted by the pgsql agent, which does not write the attribute
-  // `timeline`.
+  // The last primary (LATEST) is exempt. That node may have been promoted by the pgsql agent, which does not write the
+  // attribute `timeline`.
   const isLatest = readAttribute(snapshot, call, { node: call.node, key: 'dataStatus' }) === 'LATEST';
   return highest === undefined || highest >= mine.timeline || isLatest || hasPromotionStarted(context)
     ? undefined
@@ -108,10 +115,10 @@ function findRogueTimeline(mine: TimelineId, context: RuleArguments): Reason | u
 }
 
 /**
- * Returns true if this node's data may contain writes of a rogue: a primary that the cluster has not promoted. The function also works for
- * a stopped server. Any of three signs is enough. First, PGSQL.lock marks the node as a rogue. Second, standby.signal is missing although
- * the node should be a standby. Third, the timeline in pg_wal is higher than that of every recorded promotion. Data on a timeline that
- * was given up count as a rogue's too.
+ * Returns true if this node's data may contain writes of a rogue: a primary that the cluster has not promoted. The
+ * function also works for a stopped server. Any of three signs is enough. First, PGSQL.lock marks the node as a rogue.
+ * Second, standby.signal is missing although the node should be a standby. Third, the timeline in pg_wal is higher than
+ * that of every recorded promotion. Data on a timeline that was given up count as a rogue's too.
  */
 export function hasRogueData(context: RuleArguments): boolean {
   const { snapshot } = context;
@@ -127,9 +134,9 @@ function isWalBeyond(timeline: string | undefined, { walTimeline = 0 }: Snapshot
 }
 
 /**
- * Returns true if this node's last role in the cluster was that of a standby. Before the first promotion, and in a partition that has
- * missed that promotion, the CIB has no recorded promotion (`hasRecords` is false). Then only the agent's recovery.conf shows that the node
- * was a standby.
+ * Returns true if this node's last role in the cluster was that of a standby. Before the first promotion, and in a
+ * partition that has missed that promotion, the CIB has no recorded promotion (`hasRecords` is false). Then only the
+ * agent's recovery.conf shows that the node was a standby.
  */
 function isExpectedToBeStandby(hasRecords: boolean, { snapshot, call }: RuleArguments): boolean {
   const own = readAttribute(snapshot, call, { node: call.node, key: 'dataStatus' });
@@ -137,8 +144,8 @@ function isExpectedToBeStandby(hasRecords: boolean, { snapshot, call }: RuleArgu
 }
 
 /**
- * Returns the step that records the timeline of a stopped server after a promotion of this node has started. Returns no step if that
- * timeline is already recorded.
+ * Returns the step that records the timeline of a stopped server after a promotion of this node has started. Returns no
+ * step if that timeline is already recorded.
  */
 export function recordStartedPromotionTimeline(context: RuleArguments): readonly Step[] {
   const { walTimeline: timeline } = context.snapshot;
@@ -149,16 +156,17 @@ export function recordStartedPromotionTimeline(context: RuleArguments): readonly
 }
 
 /**
- * Returns true if the data directory is that of a primary, because it lacks standby.signal. A base backup that was never started lacks that
- * file too, and does not count.
+ * Returns true if the data directory is that of a primary, because it lacks standby.signal. A base backup that was
+ * never started lacks that file too, and does not count.
  */
 function wasPrimary({ standbySignal, freshBackup }: Snapshot): boolean {
   return !standbySignal && freshBackup !== true;
 }
 
 /**
- * If this node has run as a primary that the cluster had not promoted (a rogue), returns the step that writes PGSQL.lock. The next start
- * then compares the data with the primary's. Returns no step for any other node, or if the lock says so already.
+ * If this node has run as a primary that the cluster had not promoted (a rogue), returns the step that writes
+ * PGSQL.lock. The next start then compares the data with the primary's. Returns no step for any other node, or if the
+ * lock says so already.
  */
 export function lockRogueData(context: RuleArguments): readonly Step[] {
   return hasRogueData(context) && context.snapshot.rogueLock !== true ? [writeRogueLock] : [];
@@ -177,8 +185,8 @@ function findHighestTimeline(recorded: readonly RecordedPromotion[]): string | u
 }
 
 /**
- * Returns the step that records the timeline of a promotion of this node. Returns no step if the attribute `timeline` of any node has the
- * same or a later timeline, or another system identifier.
+ * Returns the step that records the timeline of a promotion of this node. Returns no step if the attribute `timeline`
+ * of any node has the same or a later timeline, or another system identifier.
  */
 export function recordOwnTimeline(history: string, context: RuleArguments): readonly Step[] {
   const mine = parseTimelineId(history);
@@ -189,8 +197,9 @@ export function recordOwnTimeline(history: string, context: RuleArguments): read
 }
 
 /**
- * Returns the steps that delete the attribute `timeline` of each node that was promoted to a later timeline than this server's. Call this
- * function only if this node provably has the WAL of those timelines, or an administrator has accepted their loss.
+ * Returns the steps that delete the attribute `timeline` of each node that was promoted to a later timeline than this
+ * server's. Call this function only if this node provably has the WAL of those timelines, or an administrator has
+ * accepted their loss.
  */
 export function deleteLaterPromotions(answer: ServerStatus, context: RuleArguments): readonly Step[] {
   return listLaterPromotions(formatTimelineId(answer), context).flatMap(({ node }) =>
@@ -199,8 +208,9 @@ export function deleteLaterPromotions(answer: ServerStatus, context: RuleArgumen
 }
 
 /**
- * Returns the step by which a standby records the timeline of the promoted node. That node may still run the pgsql agent, which does not
- * write the attribute `timeline`. This standby streams from that node, so both have the same timeline.
+ * Returns the step by which a standby records the timeline of the promoted node. That node may still run the pgsql
+ * agent, which does not write the attribute `timeline`. This standby streams from that node, so both have the same
+ * timeline.
  */
 export function recordPrimaryTimeline(
   answer: ServerStatus,
@@ -217,9 +227,10 @@ export function recordPrimaryTimeline(
 }
 
 /**
- * Returns the step that sets this node's attribute `timeline`, if its own promotion has put the data on an unrecorded timeline. The value
- * can be missing because the agent was killed before writing it, or because the attribute was lost. While there is no primary, even an
- * out-of-date standby writes the attribute. Without the attribute, nothing would keep a node on an earlier timeline from being promoted.
+ * Returns the step that sets this node's attribute `timeline`, if its own promotion has put the data on an unrecorded
+ * timeline. The value can be missing because the agent was killed before writing it, or because the attribute was lost.
+ * While there is no primary, even an out-of-date standby writes the attribute. Without the attribute, nothing would
+ * keep a node on an earlier timeline from being promoted.
  */
 export function recordMissingPromotion(answer: ServerStatus, context: RuleArguments): readonly Step[] {
   const mine = parseTimelineId(formatTimelineId(answer));

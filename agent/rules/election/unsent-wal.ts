@@ -1,5 +1,5 @@
-// Lets a promotion begin with the WAL that the last primary has written and not sent. No commit is then lost, and that node needs no rewind.
-// docs/decisions/0072
+// Lets a promotion begin with the WAL that the last primary has written and not sent. No commit is then lost, and that
+// node needs no rewind. docs/decisions/0072
 import type { ServerStatus } from '../../../lib/postgres/server/queries.ts';
 import { defaultFetchSeconds, parseWalSources } from '../../../meta/wal/unsent.ts';
 import type { RuleArguments } from '../../decision.ts';
@@ -9,8 +9,8 @@ import type { Step } from '../../steps.ts';
 import { findNode, readAttribute } from '../attributes.ts';
 
 /**
- * A primary that has published its `handover` has shut down cleanly, and so has sent everything. With restart_on_promote, two histories can
- * have one timeline.
+ * A primary that has published its `handover` has shut down cleanly, and so has sent everything. With
+ * restart_on_promote, two histories can have one timeline.
  */
 function findSource({ snapshot, call }: RuleArguments): string | undefined {
   if (call.parameters.restart_on_promote || isTurnedOffIn(snapshot, 'fetch_unsent_wal')) return undefined;
@@ -25,8 +25,8 @@ function findSource({ snapshot, call }: RuleArguments): string | undefined {
 }
 
 /**
- * The step must precede the records of the promotion. They end the source's `LATEST`, so the step is taken once. Without `received`, the
- * standby has restarted, and does not know the end of its own WAL yet.
+ * The step must precede the records of the promotion. They end the source's `LATEST`, so the step is taken once.
+ * Without `received`, the standby has restarted, and does not know the end of its own WAL yet.
  */
 export function fetchUnsentWal(answer: ServerStatus, { snapshot, call }: RuleArguments): readonly Step[] {
   const from = findSource({ snapshot, call });

@@ -1,6 +1,6 @@
-// Compares the WAL of all nodes if the node attributes forbid a promotion. When all nodes in node_list run as standbys, one node might have
-// the WAL of all others, byte for byte. A promotion of that node loses no commit, whatever its data status is. docs/decisions/0013.
-// Readers are not compared.
+// Compares the WAL of all nodes if the node attributes forbid a promotion. When all nodes in node_list run as standbys,
+// one node might have the WAL of all others, byte for byte. A promotion of that node loses no commit, whatever its data
+// status is. docs/decisions/0013. Readers are not compared.
 import { getOwn } from '../../../lib/own-property.ts';
 import { compareTimelineHistories, type EarlierTimeline } from '../../../lib/postgres/wal/timeline-history.ts';
 import { formatLsn, formatLsnDigits } from '../../../lib/postgres/wal/lsn.ts';
@@ -13,8 +13,8 @@ import { isEligibleDataStatus } from '../sync/standby-record.ts';
 import { countsInElection, listElectionPeers } from '../readers.ts';
 
 /**
- * Returns true if the WAL of all nodes must be compared. The comparison is needed if all nodes are standbys without a primary, and the node
- * attributes forbid the promotion of at least one.
+ * Returns true if the WAL of all nodes must be compared. The comparison is needed if all nodes are standbys without a
+ * primary, and the node attributes forbid the promotion of at least one.
  */
 export function needsWalComparison(action: string, context: RuleArguments): boolean {
   const { call } = context;
@@ -28,7 +28,10 @@ export function needsWalComparison(action: string, context: RuleArguments): bool
   );
 }
 
-/** Returns true if a comparison is possible, and either lacks this node's history or may show that this node has all WAL. */
+/**
+ * Returns true if a comparison is possible, and either lacks this node's history or may show that this node has all
+ * WAL.
+ */
 export function isAwaitedByComparison(context: RuleArguments): boolean {
   const { snapshot, call } = context;
   const peers = listElectionPeers(context);
@@ -51,7 +54,10 @@ function isPeerStandby(peer: string, { snapshot }: RuleArguments): boolean {
   return node?.online === true && node.role === 'Unpromoted';
 }
 
-/** Returns true if the attributes `data-status` or `timeline` forbid a node's promotion, or if another node has started the comparison. */
+/**
+ * Returns true if the attributes `data-status` or `timeline` forbid a node's promotion, or if another node has started
+ * the comparison.
+ */
 function hasDisqualifyingAttribute(context: RuleArguments): boolean {
   const { snapshot, call } = context;
   const answer = getServerStatus(snapshot);
@@ -66,7 +72,10 @@ function hasDisqualifyingAttribute(context: RuleArguments): boolean {
   );
 }
 
-/** Returns the value of the attribute `lineage`: timeline and system identifier, end of WAL, checksum, and earlier timelines. */
+/**
+ * Returns the value of the attribute `lineage`: timeline and system identifier, end of WAL, checksum, and earlier
+ * timelines.
+ */
 export function formatPublishedHistory({ lineage, sum }: PublishedHistory): string {
   const { timeline, systemId, end, ancestors } = lineage;
   const earlier = ancestors.map((branch) => `${branch.timeline}:${formatLsnDigits(branch.until)}`).join(',');
@@ -117,8 +126,8 @@ export function readPublishedHistories({ snapshot, call }: RuleArguments): Reado
 }
 
 /**
- * Returns the step that publishes the timeline history of this node during a comparison of WAL. Without a comparison, the step deletes the
- * published history.
+ * Returns the step that publishes the timeline history of this node during a comparison of WAL. Without a comparison,
+ * the step deletes the published history.
  */
 export function publishHistory({ snapshot, call }: RuleArguments): readonly Step[] {
   const { comparison } = snapshot;
@@ -126,7 +135,8 @@ export function publishHistory({ snapshot, call }: RuleArguments): readonly Step
 }
 
 /**
- * Returns what a promotion of this node would lose, one text for each node with more WAL; undefined if not all nodes have been compared.
+ * Returns what a promotion of this node would lose, one text for each node with more WAL; undefined if not all nodes
+ * have been compared.
  */
 export function findPromotionLosses(context: RuleArguments): readonly string[] | undefined {
   const { comparison } = context.snapshot;

@@ -1,5 +1,6 @@
-// Decides what an action does while the server recovers. Pacemaker stops the server after a failed action, which discards the work done.
-// So an action whose recovery advances succeeds before its timeout, and the monitors complete that action. docs/decisions/0040.
+// Decides what an action does while the server recovers. Pacemaker stops the server after a failed action, which
+// discards the work done. So an action whose recovery advances succeeds before its timeout, and the monitors complete
+// that action. docs/decisions/0040.
 import type { RecoveryPurpose } from '../../../meta/recovery-record.ts';
 import {
   calculateElapsedMs,
@@ -93,8 +94,8 @@ function removeObstacle({ purpose }: Awaited, { snapshot, call }: RuleArguments)
 }
 
 /**
- * A start or promotion uses its whole time, unless a lost primary waits for that start. A monitor ends once it has seen an advance, because
- * it blocks other actions on this node.
+ * A start or promotion uses its whole time, unless a lost primary waits for that start. A monitor ends once it has seen
+ * an advance, because it blocks other actions on this node.
  */
 function mayLeaveToNextAction({ action }: Awaited, context: RuleArguments): boolean {
   if (!isAdvancing(context.snapshot, context.call)) return false;
@@ -175,7 +176,10 @@ function completePromotion(action: string, { snapshot, call }: RuleArguments): D
     : decision;
 }
 
-/** A start or promotion keeps its record while the server refuses the agent's query, because a later monitor must complete it. */
+/**
+ * A start or promotion keeps its record while the server refuses the agent's query, because a later monitor must
+ * complete it.
+ */
 function deleteRecordAtExit(decision: Decision, context: RuleArguments): Decision {
   const { snapshot, call } = context;
   const purpose = readRecoveryRecord(call.node, context)?.purpose;

@@ -29,7 +29,10 @@ export function isNodeRecovering(node: string, context: RuleArguments): boolean 
   return findNode(context.snapshot, node)?.role !== undefined && readRecoveryRecord(node, context) !== undefined;
 }
 
-/** Returns true if a promotion of this node has passed all checks, in this action or an earlier one, and is not recorded as finished. */
+/**
+ * Returns true if a promotion of this node has passed all checks, in this action or an earlier one, and is not recorded
+ * as finished.
+ */
 export function isPromotionUnderWay(action: string, context: RuleArguments): boolean {
   const { snapshot, call } = context;
   if (action === 'promote') return snapshot.order !== undefined;
@@ -37,7 +40,10 @@ export function isPromotionUnderWay(action: string, context: RuleArguments): boo
   return readAttribute(snapshot, call, { node: call.node, key: 'promoting' }) !== undefined && hasPromotedRole(context);
 }
 
-/** Returns true if Pacemaker has promoted this node. A cleanup makes Pacemaker forget the role, which the record then replaces. */
+/**
+ * Returns true if Pacemaker has promoted this node. A cleanup makes Pacemaker forget the role, which the record then
+ * replaces.
+ */
 export function hasPromotedRole(context: RuleArguments): boolean {
   const { snapshot, call } = context;
   const promoted = findPromotedNode(snapshot);
@@ -67,7 +73,10 @@ export function isTimeUp({ snapshot, call }: RuleArguments): boolean {
 
 const calculateReserveMs = (call: AgentCall): number => Math.min(6000, call.timeoutMs / 5);
 
-/** After a crash of one of its processes, PostgreSQL begins the recovery again. Each attempt advances, but none may ever end. */
+/**
+ * After a crash of one of its processes, PostgreSQL begins the recovery again. Each attempt advances, but none may ever
+ * end.
+ */
 const maxAttempts = 3;
 
 /** Returns why the recovery counts as failed; undefined while it advances, or may still do so within this action. */
@@ -83,7 +92,10 @@ export function findRecoveryFailure(context: RuleArguments): Reason | undefined 
     : undefined;
 }
 
-/** PostgreSQL removes standby.signal when it has replayed all WAL. A server that answers without that file is past its replay. */
+/**
+ * PostgreSQL removes standby.signal when it has replayed all WAL. A server that answers without that file is past its
+ * replay.
+ */
 function describePhase({ phase }: RecoveryProgress, snapshot: Snapshot): string {
   const hasReplayed = phase === 'replay' && !snapshot.standbySignal && getServerStatus(snapshot) !== undefined;
   return hasReplayed ? 'ending its recovery' : recoveryPhases[phase];
@@ -96,7 +108,10 @@ function countAttempts({ pid }: RecoveryProgress, last: RecoveryRecord | undefin
 /** Returns the time between two writes of the record. Each write makes Pacemaker calculate a new transition. */
 export const calculateRecordIntervalMs = (call: AgentCall): number => Math.min(5000, call.timeoutMs / 4);
 
-/** Returns the step that writes the record, if there is none for this purpose, or if the recovery has advanced since an old one. */
+/**
+ * Returns the step that writes the record, if there is none for this purpose, or if the recovery has advanced since an
+ * old one.
+ */
 export function recordRecovery(purpose: RecoveryPurpose, context: RuleArguments): readonly Step[] {
   const { snapshot, call } = context;
   const { recovery, nowMs } = snapshot;
@@ -115,7 +130,9 @@ function isRecordOutdated({ at }: RecoveryRecord, { snapshot, call }: RuleArgume
   return Math.abs(snapshot.nowMs - at * 1000) >= intervalMs && (snapshot.recovery?.idleMs ?? Infinity) < intervalMs;
 }
 
-/** The rate is the average since the largest amount, because a server that does not answer shows only whole segments. */
+/**
+ * The rate is the average since the largest amount, because a server that does not answer shows only whole segments.
+ */
 export function measureWal(
   recovery: Pick<RecoveryProgress, 'pid' | 'bytesLeft'>,
   last: RecoveryRecord | undefined,

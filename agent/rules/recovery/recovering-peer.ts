@@ -10,8 +10,8 @@ import { listElectionPeers } from '../readers.ts';
 import { hasWorkingPrimary } from '../rejoin/lost-primary.ts';
 
 /**
- * Returns a recovering node that may have commits which this node lacks, so that an election must wait. The last primary and a
- * synchronous standby need not wait, nor does a node for which an administrator has accepted any loss.
+ * Returns a recovering node that may have commits which this node lacks, so that an election must wait. The last
+ * primary and a synchronous standby need not wait, nor does a node for which an administrator has accepted any loss.
  */
 export function findRecoveringRival(context: RuleArguments): string | undefined {
   const { snapshot, call } = context;

@@ -1,4 +1,5 @@
-// Decides whether the primary has all WAL of this node, by a comparison of both timeline histories. Pure. docs/decisions/0007.
+// Decides whether the primary has all WAL of this node, by a comparison of both timeline histories. Pure.
+// docs/decisions/0007.
 import {
   compareTimelineHistories,
   buildSegmentName,
@@ -9,12 +10,15 @@ import {
 import { formatLsn, type Lsn } from '../../../lib/postgres/wal/lsn.ts';
 
 /**
- * The result of comparing local WAL with the primary's, byte by byte. `other`: the bytes differ. `not there`: no WAL was available to
- * compare.
+ * The result of comparing local WAL with the primary's, byte by byte. `other`: the bytes differ. `not there`: no WAL
+ * was available to compare.
  */
 export type ByteComparison = 'same' | 'other' | 'not there';
 
-/** The result of comparing this node's timelines and WAL with the primary's: a verdict, and the positions that support the verdict. */
+/**
+ * The result of comparing this node's timelines and WAL with the primary's: a verdict, and the positions that support
+ * the verdict.
+ */
 export type DivergenceEvidence =
   | {
       readonly verdict: 'same history';
@@ -22,8 +26,8 @@ export type DivergenceEvidence =
       readonly end: string;
       readonly primary: string;
       /**
-       * True if a range of WAL was also compared byte by byte. False if that WAL was not available, for example because the primary has
-       * removed it.
+       * True if a range of WAL was also compared byte by byte. False if that WAL was not available, for example because
+       * the primary has removed it.
        */
       readonly bytes: boolean;
       /** The primary's error message if it has removed the WAL that this server would request first. */
@@ -44,7 +48,10 @@ export type DivergenceEvidence =
       readonly primaryTimeline: number;
       /** False if pg_rewind cannot find the differences. */
       readonly rewindable: boolean;
-      /** True if the server was not shut down cleanly. Crash recovery must run before a rewind, and moves the end of WAL. */
+      /**
+       * True if the server was not shut down cleanly. Crash recovery must run before a rewind, and moves the end of
+       * WAL.
+       */
       readonly crashed?: boolean;
     }
   | { readonly verdict: 'foreign system'; readonly local: string; readonly primary: string }
@@ -59,7 +66,10 @@ export type PrimaryHistoryAnswer =
 /** The timeline histories of both servers, before their WAL is compared. */
 export type HistoriesToCompare = { readonly local: TimelineHistory; readonly other: PrimaryHistoryAnswer };
 
-/** Removes the newest timelines of a history if they have no WAL, that is, if they end at the LSN where they branched off. */
+/**
+ * Removes the newest timelines of a history if they have no WAL, that is, if they end at the LSN where they branched
+ * off.
+ */
 export function removeEmptyTimelines(lineage: TimelineHistory): TimelineHistory {
   const parent = lineage.ancestors.at(-1);
   if (parent === undefined || parent.until < lineage.end) return lineage;
@@ -67,9 +77,9 @@ export function removeEmptyTimelines(lineage: TimelineHistory): TimelineHistory 
 }
 
 /**
- * Returns the range of the primary's WAL to compare with the local WAL. The bytes in that range are equal if both servers really share the
- * timeline. `written`: the end of the WAL in pg_wal. The range never passes `written`, although `local.end` can be later: after a rewind or
- * a base backup, the data need WAL that pg_wal lacks.
+ * Returns the range of the primary's WAL to compare with the local WAL. The bytes in that range are equal if both
+ * servers really share the timeline. `written`: the end of the WAL in pg_wal. The range never passes `written`,
+ * although `local.end` can be later: after a rewind or a base backup, the data need WAL that pg_wal lacks.
  */
 export function findRangeToCompare(
   { local, other }: HistoriesToCompare,
@@ -84,12 +94,15 @@ export function findRangeToCompare(
   return { file, begin, from: both.from > begin ? both.from : begin, to };
 }
 
-/** The LSNs from `from` to `to` within one segment. `file`: the name of that segment. `begin`: the first LSN of that segment. */
+/**
+ * The LSNs from `from` to `to` within one segment. `file`: the name of that segment. `begin`: the first LSN of that
+ * segment.
+ */
 export type WalRange = { readonly file: string; readonly begin: Lsn; readonly from: Lsn; readonly to: Lsn };
 
 /**
- * Returns whether the data of this node have diverged from the primary's. `restartOnPromote`: restart_on_promote is set. A promotion by a
- * restart keeps the timeline, so equal timelines do not prove equal WAL.
+ * Returns whether the data of this node have diverged from the primary's. `restartOnPromote`: restart_on_promote is
+ * set. A promotion by a restart keeps the timeline, so equal timelines do not prove equal WAL.
  */
 export function judgeDivergence(
   { local, other }: HistoriesToCompare,
@@ -115,15 +128,16 @@ function judgeSharedTimeline(
 ): DivergenceEvidence {
   const { relation } = compareTimelineHistories(pair.local, pair.primary);
   const isUnproven = bytes === 'not there' && restartOnPromote && relation !== 'within';
-  // Two servers have written different WAL under one timeline number, or may have done so. The point of divergence is unknown, so the start
-  // of that timeline is assumed.
+  // Two servers have written different WAL under one timeline number, or may have done so. The point of divergence is
+  // unknown, so the start of that timeline is assumed.
   if (bytes === 'other' || isUnproven)
     return buildDivergedEvidence(pair, {
       fork: both.from,
       forkUnknown: describeUnknownFork(both.timeline, restartOnPromote),
       rewindable: false,
     });
-  // A rewind needs different timeline numbers. With equal numbers, pg_rewind assumes that the servers have not diverged, and does nothing.
+  // A rewind needs different timeline numbers. With equal numbers, pg_rewind assumes that the servers have not
+  // diverged, and does nothing.
   const rewindable = relation === 'diverged' && pair.local.timeline !== pair.primary.timeline;
   return relation === 'within'
     ? buildSameHistoryEvidence(pair, bytes, restartOnPromote)
@@ -175,7 +189,10 @@ function buildDivergedEvidence({ local, primary }: HistoryPair, { fork, ...parte
   };
 }
 
-/** Returns the name of the folder in which the diverged WAL is saved before a rewind or clone. Each divergence has its own folder. */
+/**
+ * Returns the name of the folder in which the diverged WAL is saved before a rewind or clone. Each divergence has its
+ * own folder.
+ */
 export function buildPreservedWalName({
   timeline,
   fork,
@@ -187,8 +204,8 @@ export function buildPreservedWalName({
 }
 
 /**
- * The suffix of the attribute `evidence` if the last common LSN is unknown. The number of diverged bytes in the attribute is then an upper
- * limit.
+ * The suffix of the attribute `evidence` if the last common LSN is unknown. The number of diverged bytes in the
+ * attribute is then an upper limit.
  */
 export const unknownForkSuffix = 'fork-unknown';
 
@@ -201,8 +218,8 @@ export function describeLocalOnlyWal({ bytes, timeline, fork, end, forkUnknown }
 type DivergedEvidence = Extract<DivergenceEvidence, { verdict: 'diverged' }>;
 
 /**
- * Returns the comparison's result as the machine-readable value of the attribute `evidence`, which shows why a start was refused. Returns
- * undefined if the primary has all WAL of this node.
+ * Returns the comparison's result as the machine-readable value of the attribute `evidence`, which shows why a start
+ * was refused. Returns undefined if the primary has all WAL of this node.
  */
 export function formatEvidenceAttribute(evidence: DivergenceEvidence): string | undefined {
   switch (evidence.verdict) {
@@ -218,7 +235,10 @@ export function formatEvidenceAttribute(evidence: DivergenceEvidence): string | 
   }
 }
 
-/** The first words of `describeEvidence` for the verdict that the primary has all WAL of this node. `cfha history` looks for this text. */
+/**
+ * The first words of `describeEvidence` for the verdict that the primary has all WAL of this node. `cfha history` looks
+ * for this text.
+ */
 export const sameHistoryPrefix = 'the WAL here ends at ';
 
 /** Returns the result of the comparison as one line, for the log. */

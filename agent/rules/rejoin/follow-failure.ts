@@ -1,5 +1,6 @@
-// Decides whether a running standby needs a rewind or clone before it can stream from the primary again. The agent restarts such a standby
-// if the parameter rejoin or an administrator allows that repair. The start then rewinds or clones the data (rejoin.ts).
+// Decides whether a running standby needs a rewind or clone before it can stream from the primary again. The agent
+// restarts such a standby if the parameter rejoin or an administrator allows that repair. The start then rewinds or
+// clones the data (rejoin.ts).
 import { isReplicated, type AgentCall } from '../../invocation.ts';
 import type { Reason } from '../../reasons.ts';
 import { getServerStatus, type Snapshot } from '../../snapshot.ts';
@@ -16,8 +17,8 @@ import { holdsReplayBack } from '../settings/replay-delay.ts';
 import { hasWorkingPrimary } from './lost-primary.ts';
 
 /**
- * Returns true if this node must compare its data with the primary's: this standby does not stream, and a rejoin is allowed.
- * The comparison takes a second or two.
+ * Returns true if this node must compare its data with the primary's: this standby does not stream, and a rejoin is
+ * allowed. The comparison takes a second or two.
  */
 export function needsStandbyDivergenceCheck(action: string, snapshot: Snapshot, call: AgentCall): boolean {
   const isRecurringMonitor = action === 'monitor' && !call.probe && isReplicated(call);
@@ -31,8 +32,9 @@ export function needsStandbyDivergenceCheck(action: string, snapshot: Snapshot, 
 }
 
 /**
- * The virtual IP starts only after all nodes have had the notification post-promote, which waits for a running monitor. So a monitor that
- * asks the primary before then keeps all clients waiting until its time limit. That notification deletes a standby's `baseline`.
+ * The virtual IP starts only after all nodes have had the notification post-promote, which waits for a running monitor.
+ * So a monitor that asks the primary before then keeps all clients waiting until its time limit. That notification
+ * deletes a standby's `baseline`.
  */
 function awaitsPromotionNotification(snapshot: Snapshot, call: AgentCall): boolean {
   return (
@@ -43,10 +45,12 @@ function awaitsPromotionNotification(snapshot: Snapshot, call: AgentCall): boole
 
 /**
  * Returns true if the primary has recorded that this standby does not stream. Such a standby is in one of two states:
- * - Disconnected: it still has no WAL receiver. The attribute `status` must be HS:alone, so an earlier monitor has seen the same.
- * - Idle: its WAL receiver has reached the end of a former timeline and stays connected. The primary reports the state `startup`. A standby
- *   with WAL beyond the start of the primary's timeline never leaves that state (`WalRcvWaitForStartPosition` in walreceiver.c).
- *   An abandoned sender has the same state, and hides a disconnected standby (lib/postgres/server/senders.ts).
+ * - Disconnected: it still has no WAL receiver. The attribute `status` must be HS:alone, so an earlier monitor has seen
+ *   the same.
+ * - Idle: its WAL receiver has reached the end of a former timeline and stays connected. The primary reports the state
+ *   `startup`. A standby with WAL beyond the start of the primary's timeline never leaves that state
+ *   (`WalRcvWaitForStartPosition` in walreceiver.c). An abandoned sender has the same state, and hides a disconnected
+ *   standby (lib/postgres/server/senders.ts).
  */
 function isRecordedAsNotStreaming(snapshot: Snapshot, call: AgentCall): boolean {
   const own = (key: 'dataStatus' | 'status') => readAttribute(snapshot, call, { node: call.node, key });

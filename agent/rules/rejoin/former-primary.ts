@@ -1,5 +1,6 @@
-// Decides how a former primary starts, that is, a node with the file PGSQL.lock. The decision depends on a comparison of its data with the
-// primary's. docs/decisions/0007. rejoin.ts has already handled diverged data and data with another system identifier.
+// Decides how a former primary starts, that is, a node with the file PGSQL.lock. The decision depends on a comparison
+// of its data with the primary's. docs/decisions/0007. rejoin.ts has already handled diverged data and data with
+// another system identifier.
 import type { AgentCall } from '../../invocation.ts';
 import { exit, exitAfter, lookAgainAfter, waitOrFail, type Decision, type RuleArguments } from '../../decision.ts';
 import type { Reason } from '../../reasons.ts';
@@ -12,7 +13,10 @@ import { awaitPrimaryAnswer, delaysPrimaryRecovery } from './lost-primary.ts';
 
 const removeLockStep: Step = { do: 'remove file', file: 'PGSQL.lock' };
 
-/** The rule for a start with PGSQL.lock. `before`: the steps before every start as a standby. `start`: the steps that start the server. */
+/**
+ * The rule for a start with PGSQL.lock. `before`: the steps before every start as a standby. `start`: the steps that
+ * start the server.
+ */
 export function startFormerPrimary(
   { before, start }: { readonly before: readonly Step[]; readonly start: readonly Step[] },
   snapshot: Snapshot,
@@ -20,8 +24,8 @@ export function startFormerPrimary(
 ): Decision {
   const evidence = snapshot.evidence ?? { verdict: 'unknown', because: 'the data of this node were not compared' };
   const unlocked: Decision = {
-    // If this node's last promotion is missing in the attribute `timeline`, that attribute is written first. The next step removes
-    // PGSQL.lock, which may be the only other trace of that promotion.
+    // If this node's last promotion is missing in the attribute `timeline`, that attribute is written first. The next
+    // step removes PGSQL.lock, which may be the only other trace of that promotion.
     ...lookAgainAfter(...before, ...recordStartedPromotionTimeline({ snapshot, call }), removeLockStep, ...start),
     because: { code: 'UNLOCKED', evidence: describeEvidence(evidence) },
   };
@@ -32,9 +36,9 @@ export function startFormerPrimary(
     case 'same history':
       return unlocked;
     case 'no primary':
-      // No primary answers at master_ip. If there is none to wait for, this node starts and takes part in the election. That is safe,
-      // because a later promotion of another node prevents this node's promotion. That node then has a higher timeline, or has set this
-      // node's `data-status` to DISCONNECT (timeline-record.ts, eligibility.ts).
+      // No primary answers at master_ip. If there is none to wait for, this node starts and takes part in the election.
+      // That is safe, because a later promotion of another node prevents this node's promotion. That node then has a
+      // higher timeline, or has set this node's `data-status` to DISCONNECT (timeline-record.ts, eligibility.ts).
       return awaitPrimaryAnswer(locked, { snapshot, call }) ?? uncompared;
     default:
       return isPassing(evidence)
@@ -56,8 +60,8 @@ function compareAgain(because: Reason, context: RuleArguments): Decision {
 }
 
 /**
- * Starts a rogue so that it follows no primary; undefined for other nodes. A standby that streamed from a later primary without a comparison
- * could mix two histories, because two different timelines can have the same number.
+ * Starts a rogue so that it follows no primary; undefined for other nodes. A standby that streamed from a later primary
+ * without a comparison could mix two histories, because two different timelines can have the same number.
  */
 function isolateRogue(steps: readonly Step[], context: RuleArguments): Decision | undefined {
   if (!hasRogueData(context)) return undefined;

@@ -1,5 +1,5 @@
-// Decides how long a start waits for the primary. Pacemaker begins no transition while an action is pending, so a start that waits for a
-// failed primary prevents that primary's recovery. docs/decisions/0010.
+// Decides how long a start waits for the primary. Pacemaker begins no transition while an action is pending, so a start
+// that waits for a failed primary prevents that primary's recovery. docs/decisions/0010.
 import { exitAfter, lookAgainAfter, waitOrFail, type Decision, type RuleArguments } from '../../decision.ts';
 import { listPeers } from '../../invocation.ts';
 import type { Reason } from '../../reasons.ts';
@@ -40,8 +40,8 @@ function expectsOtherPrimary({ snapshot, call }: RuleArguments): boolean {
 }
 
 /**
- * The rule for a start that has got no answer from the primary; undefined if there is no primary to wait for. Only the background job
- * waits for the next primary. `because`: why the start fails if a working primary never answers.
+ * The rule for a start that has got no answer from the primary; undefined if there is no primary to wait for. Only the
+ * background job waits for the next primary. `because`: why the start fails if a working primary never answers.
  */
 export function awaitPrimaryAnswer(because: Reason, context: RuleArguments): Decision | undefined {
   const { snapshot, call } = context;

@@ -1,5 +1,5 @@
-// Decides what Pacemaker's actions do while a background job, a systemd unit, rewinds or clones this node. The job exists because that work
-// (a rejoin) may take longer than the timeout of a start. docs/decisions/0010.
+// Decides what Pacemaker's actions do while a background job, a systemd unit, rewinds or clones this node. The job
+// exists because that work (a rejoin) may take longer than the timeout of a start. docs/decisions/0010.
 import { calculateTimeoutMarginMs, type AgentCall } from '../../invocation.ts';
 import { exit, exitAfter, lookAgainAfter, type Decision, type Rule } from '../../decision.ts';
 import type { Snapshot } from '../../snapshot.ts';
@@ -8,8 +8,8 @@ import { banThisNode } from '../promotion-score.ts';
 import { delaysPrimaryRecovery, watchPrimaryStep } from './lost-primary.ts';
 
 /**
- * How long a start waits for the background job. Most rewinds finish in this time. A longer wait would delay Pacemaker's actions on other
- * nodes.
+ * How long a start waits for the background job. Most rewinds finish in this time. A longer wait would delay
+ * Pacemaker's actions on other nodes.
  */
 const maxJobWaitMs = 10_000;
 
@@ -18,9 +18,9 @@ function isJobRunning({ job }: Snapshot): boolean {
 }
 
 /**
- * Replaces the steps of a decision by the start of a background job, which does the same work without Pacemaker's time-out. Returns the
- * decision unchanged if no job can run, or if the decision has no work for a job. `attributeSteps`: the steps that write attributes before
- * the job starts.
+ * Replaces the steps of a decision by the start of a background job, which does the same work without Pacemaker's
+ * time-out. Returns the decision unchanged if no job can run, or if the decision has no work for a job.
+ * `attributeSteps`: the steps that write attributes before the job starts.
  */
 export function moveToBackgroundJob(
   work: Decision,
@@ -50,8 +50,8 @@ function calculateActionStartMs({ nowMs, remainingMs }: Snapshot, call: AgentCal
 }
 
 /**
- * The rule for a start while the background job runs. The start waits for at most `maxJobWaitMs`, and then succeeds. Pacemaker then counts
- * the instance as active, and the node is banned from promotion.
+ * The rule for a start while the background job runs. The start waits for at most `maxJobWaitMs`, and then succeeds.
+ * Pacemaker then counts the instance as active, and the node is banned from promotion.
  */
 function awaitRejoinJob(snapshot: Snapshot, call: AgentCall): Decision {
   const waitMs = Math.min(maxJobWaitMs, call.timeoutMs / 3);
@@ -66,8 +66,8 @@ export function startUnlessRejoining(rule: Rule): Rule {
 }
 
 /**
- * Returns a rule for monitor. The monitor succeeds while the background job runs. If the job has failed, the monitor fails, so that
- * Pacemaker stops and starts the instance. A probe only reports whether a server runs.
+ * Returns a rule for monitor. The monitor succeeds while the background job runs. If the job has failed, the monitor
+ * fails, so that Pacemaker stops and starts the instance. A probe only reports whether a server runs.
  */
 export function monitorUnlessRejoining(rule: Rule): Rule {
   return withRuleName(rule, (snapshot, call) => {
@@ -84,7 +84,9 @@ export function stopAfterRejoinJob(rule: Rule): Rule {
   );
 }
 
-/** Gives a wrapped rule the function name of the original rule, because docs/reference/behaviour.md shows these names. */
+/**
+ * Gives a wrapped rule the function name of the original rule, because docs/reference/behaviour.md shows these names.
+ */
 function withRuleName(rule: Rule, wrapped: Rule): Rule {
   return Object.defineProperty(wrapped, 'name', { value: rule.name });
 }

@@ -21,9 +21,9 @@ import { awaitPrimaryAnswer } from './lost-primary.ts';
 type DivergedEvidence = Extract<DivergenceEvidence, { verdict: 'diverged' }>;
 
 /**
- * The methods by which this node may become a standby again. The list comes from the parameter rejoin. With `byConsent`, the list comes
- * instead from a node attribute that an administrator has set by a command such as `cfha rejoin`. `accept`: the exact loss, in bytes of
- * WAL, that the administrator has accepted.
+ * The methods by which this node may become a standby again. The list comes from the parameter rejoin. With
+ * `byConsent`, the list comes instead from a node attribute that an administrator has set by a command such as
+ * `cfha rejoin`. `accept`: the exact loss, in bytes of WAL, that the administrator has accepted.
  */
 type AllowedRejoinMethods = {
   readonly methods: readonly RejoinMethod[];
@@ -31,7 +31,10 @@ type AllowedRejoinMethods = {
   readonly accept: string | undefined;
 };
 
-/** Returns the methods, rewind or clone, that are allowed now. An administrator's request takes precedence over the parameter rejoin. */
+/**
+ * Returns the methods, rewind or clone, that are allowed now. An administrator's request takes precedence over the
+ * parameter rejoin.
+ */
 export function readAllowedRejoinMethods({ snapshot, call }: RuleArguments): AllowedRejoinMethods {
   const consent = readAttribute(snapshot, call, { node: call.node, key: 'rejoinConsent' });
   const [, list = '', accept] = /^([a-z,]+)(?: accept (\d+))?$/.exec(consent ?? '') ?? [];
@@ -42,10 +45,11 @@ export function readAllowedRejoinMethods({ snapshot, call }: RuleArguments): All
 }
 
 /**
- * Returns true if the data must be compared with the primary's before a start. The comparison takes a second or two. The agent always
- * compares the data of a former primary (PGSQL.lock) or of a primary that the cluster has not promoted (a rogue). Other data are compared
- * only if a rejoin is allowed and Pacemaker has promoted a node. If an administrator has requested the rejoin, no promoted node is needed.
- * The primary at master_ip may then be outside this cluster, in another site.
+ * Returns true if the data must be compared with the primary's before a start. The comparison takes a second or two.
+ * The agent always compares the data of a former primary (PGSQL.lock) or of a primary that the cluster has not promoted
+ * (a rogue). Other data are compared only if a rejoin is allowed and Pacemaker has promoted a node. If an administrator
+ * has requested the rejoin, no promoted node is needed. The primary at master_ip may then be outside this cluster, in
+ * another site.
  */
 export function needsDivergenceEvidence(action: string, snapshot: Snapshot, call: AgentCall): boolean {
   if (action !== 'start' || snapshot.postmaster !== undefined || isDataIncomplete(snapshot)) return false;
@@ -58,7 +62,10 @@ function isRejoinPossible(context: RuleArguments): boolean {
   return byConsent || (methods.length > 0 && hasPromotedNode(context.snapshot));
 }
 
-/** Returns true if the data directory is empty or incomplete, is half rewound, or is about to be replaced by a base backup. */
+/**
+ * Returns true if the data directory is empty or incomplete, is half rewound, or is about to be replaced by a base
+ * backup.
+ */
 function isDataIncomplete({ rewinding, missing, copy }: Snapshot): boolean {
   return rewinding !== undefined || missing !== undefined || copy?.whole === true;
 }
@@ -77,15 +84,18 @@ function isWalMissing(snapshot: Snapshot, call: AgentCall): boolean {
 }
 
 /**
- * Returns the primary's error message if the primary has removed WAL that this standby needs, and there is no restore_command; undefined
- * otherwise.
+ * Returns the primary's error message if the primary has removed WAL that this standby needs, and there is no
+ * restore_command; undefined otherwise.
  */
 export function findMissingWalError({ evidence }: Snapshot, call: AgentCall): string | undefined {
   if (evidence?.verdict !== 'same history' || call.parameters.restore_command.trim() !== '') return undefined;
   return evidence.walGone;
 }
 
-/** Returns the decision that rewinds or clones this node, or refuses the start; undefined if the data are ready for a start. */
+/**
+ * Returns the decision that rewinds or clones this node, or refuses the start; undefined if the data are ready for a
+ * start.
+ */
 export function prepareDataForStart(snapshot: Snapshot, call: AgentCall): Decision | undefined {
   if (snapshot.copy?.whole === true) return lookAgainAfter(...replaceDataSteps);
   if (mustAwaitPrimary({ snapshot, call })) return lookAgainAfter({ do: 'await primary' });
@@ -136,8 +146,8 @@ function cloneOrRefuseMissingData(
 }
 
 /**
- * Decides whether data that have not diverged are still cloned: on an administrator's request, or because the primary has removed needed
- * WAL. Returns undefined if no clone is needed or allowed.
+ * Decides whether data that have not diverged are still cloned: on an administrator's request, or because the primary
+ * has removed needed WAL. Returns undefined if no clone is needed or allowed.
  */
 function cloneIfRequired({ snapshot, call }: RuleArguments): Decision | undefined {
   if (isOnlyCloneRequested({ snapshot, call }))
@@ -167,8 +177,8 @@ function resolveDivergence(evidence: DivergedEvidence, { snapshot, call }: RuleA
 }
 
 /**
- * Returns the first allowed method by which this node can rejoin; undefined if there is none. A failed rewind is repeated only if no other
- * method is allowed.
+ * Returns the first allowed method by which this node can rejoin; undefined if there is none. A failed rewind is
+ * repeated only if no other method is allowed.
  */
 export function chooseRejoinMethod(
   { rewindable }: DivergedEvidence,
@@ -185,8 +195,9 @@ function buildPreserveStep(evidence: DivergedEvidence, before: RejoinMethod): St
 }
 
 /**
- * Returns the first preparation for a rewind that is not done yet. The order is: crash recovery, saving the diverged WAL, writing the file
- * `rejoin`. While that file exists, the data count as partly rewound, and the server must not start.
+ * Returns the first preparation for a rewind that is not done yet. The order is: crash recovery, saving the diverged
+ * WAL, writing the file `rejoin`. While that file exists, the data count as partly rewound, and the server must not
+ * start.
  */
 function decideRewindPreparation(evidence: DivergedEvidence, { snapshot, call }: RuleArguments): Decision {
   const { preservedWal } = snapshot;
@@ -206,9 +217,9 @@ function decideRewindPreparation(evidence: DivergedEvidence, { snapshot, call }:
 }
 
 /**
- * Returns the steps before a rewind. After a crash the server recovers first, which extends the local WAL but adds no transaction. A loss
- * that an administrator has accepted thus stays the same, but its number of bytes would no longer match. So the first step removes that
- * number from the attribute `rejoinConsent`.
+ * Returns the steps before a rewind. After a crash the server recovers first, which extends the local WAL but adds no
+ * transaction. A loss that an administrator has accepted thus stays the same, but its number of bytes would no longer
+ * match. So the first step removes that number from the attribute `rejoinConsent`.
  */
 function buildStepsBeforeRewind(evidence: DivergedEvidence, { snapshot, call }: RuleArguments): readonly Step[] {
   if (evidence.crashed !== true) return [buildPreserveStep(evidence, 'rewind')];
@@ -223,8 +234,8 @@ function buildRewindFailure(message = 'the attempt changed nothing'): NonNullabl
 }
 
 /**
- * The rule for a start while the file `rejoin` marks a rewind as unfinished. Runs or repeats the rewind, or else clones the node. The
- * server must not start on partly rewound data.
+ * The rule for a start while the file `rejoin` marks a rewind as unfinished. Runs or repeats the rewind, or else clones
+ * the node. The server must not start on partly rewound data.
  */
 function resumeRewind(folder: string, { snapshot, call }: RuleArguments): Decision {
   const { methods } = readAllowedRejoinMethods({ snapshot, call });
@@ -253,8 +264,8 @@ function rewindIfPrimaryAnswers(folder: string, context: RuleArguments): Decisio
 }
 
 /**
- * The steps that replace the data by a complete base backup. The file `rejoin` is removed first, so that the new data are not rewound with
- * the preserved WAL of the old data.
+ * The steps that replace the data by a complete base backup. The file `rejoin` is removed first, so that the new data
+ * are not rewound with the preserved WAL of the old data.
  */
 const replaceDataSteps: readonly Step[] = [
   { do: 'remove file', file: 'rejoin' },
@@ -263,14 +274,14 @@ const replaceDataSteps: readonly Step[] = [
 ];
 
 /**
- * The agent takes no further base backup after two failures with the same error. A damaged page makes every attempt fail, and each attempt
- * first copies all data before that page.
+ * The agent takes no further base backup after two failures with the same error. A damaged page makes every attempt
+ * fail, and each attempt first copies all data before that page.
  */
 const maxIdenticalBackupFailures = 2;
 
 /**
- * Refuses another base backup after two failures with the same error and the same primary. Each new request of an administrator
- * (`cfha rejoin`) allows one more attempt.
+ * Refuses another base backup after two failures with the same error and the same primary. Each new request of an
+ * administrator (`cfha rejoin`) allows one more attempt.
  */
 function refuseRepeatedBackup({ snapshot, call }: RuleArguments): Decision | undefined {
   const { failedCopy: failed } = snapshot;
@@ -288,8 +299,8 @@ function refuseRepeatedBackup({ snapshot, call }: RuleArguments): Decision | und
 }
 
 /**
- * Returns the decision to replace the data by a base backup, or to refuse the start if no backup can be taken. `preserveSteps`: the steps
- * that save diverged WAL first. `why`: why the backup is needed, for the log.
+ * Returns the decision to replace the data by a base backup, or to refuse the start if no backup can be taken.
+ * `preserveSteps`: the steps that save diverged WAL first. `why`: why the backup is needed, for the log.
  */
 function cloneNode(preserveSteps: readonly Step[], why: string, { snapshot, call }: RuleArguments): Decision {
   const again = refuseRepeatedBackup({ snapshot, call });

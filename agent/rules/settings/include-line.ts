@@ -16,8 +16,9 @@ export function hasIncludeLine(text: string, file: string): boolean {
 }
 
 /**
- * Returns the text of the configuration file with or without the include line. The line has exactly the form that the pgsql agent searches
- * for. logical_wait.conf is included only if it exists, because a base backup can bring the line to a node that lacks the file.
+ * Returns the text of the configuration file with or without the include line. The line has exactly the form that the
+ * pgsql agent searches for. logical_wait.conf is included only if it exists, because a base backup can bring the line
+ * to a node that lacks the file.
  */
 export function changeIncludeLine(text: string, file: string, included: boolean): string {
   const directive = selectDirective(file);
@@ -30,8 +31,8 @@ export function changeIncludeLine(text: string, file: string, included: boolean)
 }
 
 /**
- * Appends the missing lines for the agent's `files`. `withRegion`: first appends the line for cfha.conf, and repeats the agent's present
- * lines, whose settings must override that file.
+ * Appends the missing lines for the agent's `files`. `withRegion`: first appends the line for cfha.conf, and repeats
+ * the agent's present lines, whose settings must override that file.
  */
 export function addIncludeLines(
   text: string,

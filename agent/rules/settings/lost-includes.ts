@@ -1,5 +1,6 @@
-// Restores include lines while the server runs, for example after configuration management has replaced postgresql.conf. After a reload
-// without these lines, the region's settings are gone, a standby stops streaming, and a primary's commits wait for no standby.
+// Restores include lines while the server runs, for example after configuration management has replaced
+// postgresql.conf. After a reload without these lines, the region's settings are gone, a standby stops streaming, and a
+// primary's commits wait for no standby.
 import { lookAgainAfter, type Decision, type RuleArguments } from '../../decision.ts';
 import { isReplicated, listPeers, type AgentCall } from '../../invocation.ts';
 import type { Reason } from '../../reasons.ts';
@@ -21,7 +22,10 @@ import { countNeededConfirmations, formatRepModeConf, getSyncNames, hasUnloadedS
 /** While nothing needs the lines, a configuration file gets them only after it has not changed for this long. */
 export const settleMs = 20_000;
 
-/** A program that has a file of the configuration open for writing postpones a reload, for at most this long after its last change. */
+/**
+ * A program that has a file of the configuration open for writing postpones a reload, for at most this long after its
+ * last change.
+ */
 export const maxWriterPauseMs = 300_000;
 
 export function restoresIncludes(action: string, call: AgentCall): boolean {
@@ -43,8 +47,8 @@ export function listIncludedFiles(
 const workingStates: readonly ServerState[] = ['standby', 'primary', 'full', 'locked'];
 
 /**
- * Puts the repair before the steps of a monitor. A file without the lines may be half written, or have changes that are not meant to
- * apply yet. So the repair reloads the server only if that has already lost the settings.
+ * Puts the repair before the steps of a monitor. A file without the lines may be half written, or have changes that are
+ * not meant to apply yet. So the repair reloads the server only if that has already lost the settings.
  */
 export function restoreIncludesBefore(decision: Decision, context: RuleArguments): Decision {
   const { lostIncludes: files = [] } = context.snapshot;
@@ -69,7 +73,10 @@ function restoreIfDue(files: readonly IncludedFile[], { steps }: Decision, snaps
   return isDue ? [{ do: 'restore include lines', files, withoutReload: true }] : [];
 }
 
-/** A requested restart waits for the lines, so the monitor looks again. The reload is the step whose repetition ends that attempt. */
+/**
+ * A requested restart waits for the lines, so the monitor looks again. The reload is the step whose repetition ends
+ * that attempt.
+ */
 function restoreForRestart(restore: Step, decision: Decision): Decision {
   const { steps, then } = decision;
   if (then !== 'success' && then !== 'promoted') return { ...decision, steps: [restore, ...steps] };
@@ -92,8 +99,8 @@ function mayHaveCommittedAlone(lost: readonly IncludedFile[], { snapshot, call }
 }
 
 /**
- * Records the synchronous standbys as out, so that each must catch up again. Only as many names stay as a commit needs. A standby
- * without a record must not confirm commits in place of one that has its record again.
+ * Records the synchronous standbys as out, so that each must catch up again. Only as many names stay as a commit needs.
+ * A standby without a record must not confirm commits in place of one that has its record again.
  */
 function withdrawStandbys(context: RuleArguments): readonly Step[] {
   const { snapshot, call } = context;

@@ -1,6 +1,6 @@
-// Finds settings that override the agent's own settings: in a later line of the configuration, in postgresql.auto.conf or in start_opt. A
-// start then passes the agent's values on the command line, where they override all others. If the command line cannot correct a setting,
-// the start fails and reports where the setting is. docs/decisions/0016.
+// Finds settings that override the agent's own settings: in a later line of the configuration, in postgresql.auto.conf
+// or in start_opt. A start then passes the agent's values on the command line, where they override all others. If the
+// command line cannot correct a setting, the start fails and reports where the setting is. docs/decisions/0016.
 import { getOwn } from '../../../lib/own-property.ts';
 import type { SettingSource } from '../../../lib/postgres/settings/config-files.ts';
 import { parseConninfo } from '../../../lib/postgres/client/conninfo.ts';
@@ -32,17 +32,19 @@ const recoveryTargetNames = [
 ];
 
 /**
- * Returns the settings of a standby that must have the agent's value. A setting with the function `fits` may also have any value for which
- * that function returns true.
+ * Returns the settings of a standby that must have the agent's value. A setting with the function `fits` may also have
+ * any value for which that function returns true.
  */
 function buildRequiredSettings(call: AgentCall): readonly RequiredSetting[] {
   const slot = buildOwnSlotName(call);
   return [
-    // Each of these settings would end recovery without the agent: PostgreSQL would promote the standby or shut it down.
+    // Each of these settings would end recovery without the agent: PostgreSQL would promote the standby or shut it
+    // down.
     ...recoveryTargetNames.map((name) => ({ name, value: '' })),
     { name: 'promote_trigger_file', value: '' }, // this setting exists up to PostgreSQL 15
     { name: 'recovery_target_timeline', value: 'latest' },
-    // The value without target_session_attrs is accepted too, because earlier versions of the agent start a standby with that value.
+    // The value without target_session_attrs is accepted too, because earlier versions of the agent start a standby
+    // with that value.
     {
       name: 'primary_conninfo',
       value: formatReceiverConninfo(call),
@@ -72,7 +74,9 @@ export const relevantSettingNames: readonly string[] = [
   ...standbyLimitNames,
 ];
 
-/** Returns the configured settings; undefined if the agent has not read the configuration files, or could not read them. */
+/**
+ * Returns the configured settings; undefined if the agent has not read the configuration files, or could not read them.
+ */
 export function getKnownSettings({ configured }: Snapshot): KnownSettings | undefined {
   return configured !== undefined && 'settings' in configured ? configured : undefined;
 }
@@ -96,7 +100,10 @@ function isAgentsDelay(name: string, { file }: SettingSource, { parameters: { tm
   return name === 'recovery_min_apply_delay' && file === `${tmpdir}/recovery.conf`;
 }
 
-/** Returns the limits, such as max_connections, that are lower than the primary's. A hot standby needs at least the primary's values. */
+/**
+ * Returns the limits, such as max_connections, that are lower than the primary's. A hot standby needs at least the
+ * primary's values.
+ */
 function findLowLimits({ settings, limits }: KnownSettings, { serverMajor }: AgentCall): readonly SettingOverride[] {
   if (limits === undefined) return [];
   return standbyLimitNames.flatMap((name) => {
@@ -121,7 +128,8 @@ export function buildSettingOverrides({ snapshot, call }: RuleArguments): {
 } {
   const known = getKnownSettings(snapshot);
   if (known === undefined) return {};
-  // A delay on the command line could not be changed by a reload. The status reports a delayed reader with another delay.
+  // A delay on the command line could not be changed by a reload. The status reports a delayed reader with another
+  // delay.
   const exempt = readOwnDelaySeconds({ snapshot, call }) > 0 ? 'recovery_min_apply_delay' : undefined;
   const overrides = [...findOverridingSettings(known, call), ...findLowLimits(known, call)].filter(
     (one) => !showsPassword(one) && one.name !== exempt,
@@ -131,7 +139,10 @@ export function buildSettingOverrides({ snapshot, call }: RuleArguments): {
 
 type StartRefusal = { readonly exit: ExitCodeName; readonly because: Reason };
 
-/** Returns why the server must not start: a setting is wrong, and the command line cannot correct it. Undefined if the server may start. */
+/**
+ * Returns why the server must not start: a setting is wrong, and the command line cannot correct it. Undefined if the
+ * server may start.
+ */
 export function findStartRefusal({ snapshot, call }: RuleArguments): StartRefusal | undefined {
   const { configured } = snapshot;
   if (configured === undefined) return undefined;
@@ -145,8 +156,9 @@ export function findStartRefusal({ snapshot, call }: RuleArguments): StartRefusa
 }
 
 /**
- * Refuses a start if a setting of synchronous_standby_names outside rep_mode.conf overrides the agent's value. The command line cannot
- * correct that: a reload cannot change a value from the command line, and the agent changes this setting by reloads.
+ * Refuses a start if a setting of synchronous_standby_names outside rep_mode.conf overrides the agent's value. The
+ * command line cannot correct that: a reload cannot change a value from the command line, and the agent changes this
+ * setting by reloads.
  */
 function refuseOverridingSyncNames(snapshot: Snapshot, call: AgentCall): StartRefusal | undefined {
   const found = findOverridingSyncNames(snapshot, call);
@@ -176,7 +188,9 @@ export function findOverridingLogicalWait(
     : { slots: found.value, place: formatSettingPlace(found) };
 }
 
-/** Refuses a start if the configuration sets a data_directory other than pgdata, because the agent checks only pgdata. */
+/**
+ * Refuses a start if the configuration sets a data_directory other than pgdata, because the agent checks only pgdata.
+ */
 function refuseOtherDataDirectory(
   { settings }: KnownSettings,
   { parameters: { pgdata } }: AgentCall,
@@ -199,8 +213,8 @@ function refuseVisiblePassword(known: KnownSettings, call: AgentCall): StartRefu
 }
 
 /**
- * Returns true if the override would put a password on the server's command line, which every user can read. A start then fails, and a
- * restart omits the override.
+ * Returns true if the override would put a password on the server's command line, which every user can read. A start
+ * then fails, and a restart omits the override.
  */
 function showsPassword({ name, value }: SettingOverride): boolean {
   return name === 'primary_conninfo' && hasPassword(value);

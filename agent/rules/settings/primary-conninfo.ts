@@ -1,4 +1,5 @@
-// Builds the connection parameters of a standby to its primary: as text for recovery.conf, and as options for a service file.
+// Builds the connection parameters of a standby to its primary: as text for recovery.conf, and as options for a service
+// file.
 import { formatNodeSlotName } from '../../../lib/pacemaker/node-name.ts';
 import { requireAuthByMethod, firstVersionWithRequireAuth } from '../../../lib/postgres/client/authentication.ts';
 import {
@@ -12,15 +13,19 @@ import { isReplicated, type AgentCall } from '../../invocation.ts';
 /** From this major version on, libpq has target_session_attrs=primary. */
 const firstVersionWithPrimaryTarget = 14;
 
-/** Returns the complete value of the setting primary_conninfo: `formatPrimaryConninfo`, plus target_session_attrs if needed. */
+/**
+ * Returns the complete value of the setting primary_conninfo: `formatPrimaryConninfo`, plus target_session_attrs if
+ * needed.
+ */
 export function formatReceiverConninfo(call: AgentCall): string {
   return `${formatPrimaryConninfo(call)}${formatTargetSessionAttrs(call)}`;
 }
 
 /**
- * Returns the option that makes the WAL receiver connect only to a primary. Empty without demote_to=standby, if libpq lacks the option, or
- * if primary_conninfo_opt sets it. With demote_to=standby, a former primary starts while it still has the virtual IP, and would stream from
- * itself. After the address has moved, the WAL sender of that connection would keep one CPU busy until wal_sender_timeout.
+ * Returns the option that makes the WAL receiver connect only to a primary. Empty without demote_to=standby, if libpq
+ * lacks the option, or if primary_conninfo_opt sets it. With demote_to=standby, a former primary starts while it still
+ * has the virtual IP, and would stream from itself. After the address has moved, the WAL sender of that connection
+ * would keep one CPU busy until wal_sender_timeout.
  */
 function formatTargetSessionAttrs(call: AgentCall): string {
   const { parameters: p, serverMajor = 0 } = call;
@@ -31,7 +36,10 @@ function formatTargetSessionAttrs(call: AgentCall): string {
   return isNeeded && serverMajor >= firstVersionWithPrimaryTarget ? ' target_session_attrs=primary' : '';
 }
 
-/** Returns the connection string for the server at master_ip. The options have the order and form in which the pgsql agent writes them. */
+/**
+ * Returns the connection string for the server at master_ip. The options have the order and form in which the pgsql
+ * agent writes them.
+ */
 export function formatPrimaryConninfo(call: AgentCall): string {
   const p = call.parameters;
   const [host, user, name] = [p.master_ip, p.repuser, call.node].map(quoteConninfoValue);
@@ -41,8 +49,8 @@ export function formatPrimaryConninfo(call: AgentCall): string {
 }
 
 /**
- * Returns the option require_auth if libpq supports it, judging by the server's major version. Returns an empty text if an administrator
- * has set the option in primary_conninfo_opt.
+ * Returns the option require_auth if libpq supports it, judging by the server's major version. Returns an empty text if
+ * an administrator has set the option in primary_conninfo_opt.
  */
 function formatRequireAuth({ parameters: p, serverMajor }: AgentCall): string {
   const value = requireAuthByMethod[p.password_auth];
@@ -52,8 +60,8 @@ function formatRequireAuth({ parameters: p, serverMajor }: AgentCall): string {
 }
 
 /**
- * Returns the options of a connection to the primary for the agent's own queries. These connections have another application_name, so they
- * do not count as this node's standby.
+ * Returns the options of a connection to the primary for the agent's own queries. These connections have another
+ * application_name, so they do not count as this node's standby.
  */
 export function buildPrimaryConnection(call: AgentCall): Conninfo {
   return { connect_timeout: '5', ...parseConninfo(formatPrimaryConninfo(call)), application_name: 'cfpgsql' };

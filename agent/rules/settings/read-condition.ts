@@ -1,5 +1,5 @@
-// Decides when the agent reads the configuration files: before a server starts, or if replication has a problem. A monitor of a healthy
-// server only looks for its include lines (lost-includes.ts).
+// Decides when the agent reads the configuration files: before a server starts, or if replication has a problem. A
+// monitor of a healthy server only looks for its include lines (lost-includes.ts).
 import { getOwn } from '../../../lib/own-property.ts';
 import { isReplicated, type AgentCall } from '../../invocation.ts';
 import { getServerStatus, hasPromotedNode, type Snapshot } from '../../snapshot.ts';
@@ -62,8 +62,8 @@ function hasReplicationProblem(snapshot: Snapshot, call: AgentCall): boolean {
 }
 
 /**
- * Returns true if the primary has recorded this standby as disconnected, and an earlier monitor of this node has seen that too (status
- * HS:alone).
+ * Returns true if the primary has recorded this standby as disconnected, and an earlier monitor of this node has seen
+ * that too (status HS:alone).
  */
 export function isRecordedDisconnected(snapshot: Snapshot, call: AgentCall): boolean {
   const own = (key: 'dataStatus' | 'status') => readAttribute(snapshot, call, { node: call.node, key });

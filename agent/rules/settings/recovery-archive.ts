@@ -1,5 +1,5 @@
-// Restarts a server whose restore_command waits for a WAL archive that does not answer, so that neither a promotion nor a start is delayed.
-// docs/decisions/0015.
+// Restarts a server whose restore_command waits for a WAL archive that does not answer, so that neither a promotion nor
+// a start is delayed. docs/decisions/0015.
 import type { AgentCall } from '../../invocation.ts';
 import { lookAgainAfter, waitOrFail, type Decision, type Rule } from '../../decision.ts';
 import { describeServerFailure, type Snapshot } from '../../snapshot.ts';
@@ -8,14 +8,14 @@ import { buildSettingOverrides } from './overrides.ts';
 type RestoreWait = Pick<Snapshot, 'restoringMs' | 'remainingMs' | 'recovery'>;
 
 /**
- * How long restore_command may take for one file; usually it takes a second or two. A promotion has the lower limit, because clients cannot
- * write until it ends. A start waits longer, because it may need WAL that only the archive has.
+ * How long restore_command may take for one file; usually it takes a second or two. A promotion has the lower limit,
+ * because clients cannot write until it ends. A start waits longer, because it may need WAL that only the archive has.
  */
 const maxRestoreMs = { promote: 5000, start: 10_000 } as const;
 
 /**
- * Returns true if restore_command has been running for too long with one file. A start waits for the archive for at least half of the
- * action's time-out; the other half remains for a start without the archive.
+ * Returns true if restore_command has been running for too long with one file. A start waits for the archive for at
+ * least half of the action's time-out; the other half remains for a start without the archive.
  */
 export function isArchiveUnresponsive(
   action: 'promote' | 'start',
@@ -31,8 +31,9 @@ export function isArchiveUnresponsive(
 }
 
 /**
- * Returns the decision to restart the server without restore_command; undefined if the archive answers. The server then has only the WAL in
- * pg_wal and the WAL that a primary sends. Recovery cannot cancel a running restore_command, but the command ends when the server stops.
+ * Returns the decision to restart the server without restore_command; undefined if the archive answers. The server then
+ * has only the WAL in pg_wal and the WAL that a primary sends. Recovery cannot cancel a running restore_command, but
+ * the command ends when the server stops.
  */
 export function restartWithoutArchive(
   action: 'promote' | 'start',
@@ -59,7 +60,9 @@ const awaitServerReady = waitOrFail((s) => ({
   message: describeServerFailure(s),
 }));
 
-/** The rule for a start while the server is starting: waits for recovery, but not for an archive that does not answer. */
+/**
+ * The rule for a start while the server is starting: waits for recovery, but not for an archive that does not answer.
+ */
 export const awaitStart: Rule = function awaitStart(snapshot, call) {
   return restartWithoutArchive('start', snapshot, call) ?? awaitServerReady(snapshot, call);
 };

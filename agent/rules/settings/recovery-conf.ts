@@ -10,8 +10,8 @@ export function buildOwnSlotName(call: AgentCall): string {
 }
 
 /**
- * Returns the text of recovery.conf. With `isolated`, the file names no primary and no WAL archive. So the server receives no WAL even if a
- * program other than the agent starts it.
+ * Returns the text of recovery.conf. With `isolated`, the file names no primary and no WAL archive. So the server
+ * receives no WAL even if a program other than the agent starts it.
  */
 export function formatRecoveryConf(
   call: AgentCall,

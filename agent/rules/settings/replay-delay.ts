@@ -6,12 +6,18 @@ import type { Step } from '../../steps.ts';
 import { findNode, setOwnAttribute } from '../attributes.ts';
 import { formatRecoveryConf } from './recovery-conf.ts';
 
-/** Without the CIB, Pacemaker's call has the delay. One start without the delay would replay all that the reader holds back. */
+/**
+ * Without the CIB, Pacemaker's call has the delay. One start without the delay would replay all that the reader holds
+ * back.
+ */
 export function readOwnDelaySeconds({ snapshot, call }: RuleArguments): number {
   return getReplayDelaySeconds(findNode(snapshot, call.node) ?? call);
 }
 
-/** Returns the steps of a standby's monitor. A locked server keeps its recovery.conf, which may isolate it from the primary. */
+/**
+ * Returns the steps of a standby's monitor. A locked server keeps its recovery.conf, which may isolate it from the
+ * primary.
+ */
 export function maintainReplayDelay({ replayDelay }: ServerStatus, context: RuleArguments): readonly Step[] {
   const delaySeconds = readOwnDelaySeconds(context);
   const record = recordReplayDelay(replayDelay && `${replayDelay.seconds} ${replayDelay.state}`, context);
@@ -24,7 +30,10 @@ export function recordReplayDelay(value: string | undefined, { snapshot, call }:
   return snapshot.cluster === undefined ? [] : setOwnAttribute(snapshot, call, { key: 'replayDelay', value });
 }
 
-/** Returns true if a delayed reader keeps earlier data on purpose: by its delay, or because an administrator has paused the replay. */
+/**
+ * Returns true if a delayed reader keeps earlier data on purpose: by its delay, or because an administrator has paused
+ * the replay.
+ */
 export function holdsReplayBack(answer: ServerStatus | undefined): boolean {
   if (answer?.replayDelay === undefined) return false;
   return answer.replayDelay.state === 'waiting' || answer.pausedWith !== undefined;

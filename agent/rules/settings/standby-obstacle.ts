@@ -1,5 +1,5 @@
-// Finds settings or states that prevent the promotion of a running standby. The agent records such an obstacle in a node attribute, and
-// restarts the standby if a restart removes the obstacle.
+// Finds settings or states that prevent the promotion of a running standby. The agent records such an obstacle in a
+// node attribute, and restarts the standby if a restart removes the obstacle.
 import { formatReasonText, type Reason } from '../../reasons.ts';
 import type { AgentCall } from '../../invocation.ts';
 import { lookAgainAfter, type RuleArguments, type Decision } from '../../decision.ts';
@@ -28,7 +28,10 @@ function buildPausedReplayReason(here: StandbyLimits, primary: StandbyLimits | u
   return below.length === 0 ? { code: 'REPLAY_PAUSED' } : { code: 'LIMITS_BELOW', settings: below.join('; ') };
 }
 
-/** Returns a reason if the standby is disconnected, and configured settings override the agent's settings in the running server. */
+/**
+ * Returns a reason if the standby is disconnected, and configured settings override the agent's settings in the running
+ * server.
+ */
 function findOverrideObstacle({ snapshot, call }: RuleArguments): Reason | undefined {
   const known = getKnownSettings(snapshot);
   if (known === undefined || !isRecordedDisconnected(snapshot, call)) return undefined;
@@ -46,7 +49,9 @@ export function recordStandbyObstacle(context: RuleArguments): readonly Step[] {
   return recordObstacle(findStandbyObstacle(context), context);
 }
 
-/** Returns the step that writes this node's attribute `obstacle`, from which `cfha status` on every node has the cause. */
+/**
+ * Returns the step that writes this node's attribute `obstacle`, from which `cfha status` on every node has the cause.
+ */
 export function recordObstacle(because: Reason | undefined, context: RuleArguments): readonly Step[] {
   return setOwnAttribute(context.snapshot, context.call, {
     key: 'obstacle',
@@ -70,9 +75,10 @@ export function buildStandbyRestartSteps({ snapshot, call }: RuleArguments): rea
 const minRestartMs = 8000;
 
 /**
- * Restarts a standby if nothing but a restart removes the obstacle to its promotion. The monitor could instead fail, and leave the restart
- * to Pacemaker. But Pacemaker would delay the start until failure-timeout has passed. The agent restarts the standby once per obstacle, and
- * only if the parameter rejoin or an administrator allows a rewind or clone.
+ * Restarts a standby if nothing but a restart removes the obstacle to its promotion. The monitor could instead fail,
+ * and leave the restart to Pacemaker. But Pacemaker would delay the start until failure-timeout has passed. The agent
+ * restarts the standby once per obstacle, and only if the parameter rejoin or an administrator allows a rewind or
+ * clone.
  */
 export function restartToRemoveObstacle(first: readonly Step[], context: RuleArguments): Decision | undefined {
   const { snapshot, call } = context;

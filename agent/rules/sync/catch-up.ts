@@ -1,5 +1,5 @@
-// Whether commits may start to wait for a standby. The state STREAMING says only that the standby had caught up once. The first commit
-// that waits for it must wait until all WAL that it lacks has crossed its link.
+// Whether commits may start to wait for a standby. The state STREAMING says only that the standby had caught up once.
+// The first commit that waits for it must wait until all WAL that it lacks has crossed its link.
 import { lagLimits } from '../../../lib/postgres/lag-limits.ts';
 import type { StandbySender } from '../../../lib/postgres/server/queries.ts';
 import type { RuleArguments } from '../../decision.ts';
@@ -8,7 +8,10 @@ import { getServerStatus, type Snapshot } from '../../snapshot.ts';
 import { isUnfit } from '../fitness.ts';
 import { isReaderNode } from '../readers.ts';
 
-/** A busy primary is always somewhat ahead. A standby also counts as caught up if it flushes what it lacks within this time. */
+/**
+ * A busy primary is always somewhat ahead. A standby also counts as caught up if it flushes what it lacks within this
+ * time.
+ */
 export const catchUpTestMs = 500;
 
 function findStreamingIn(senders: readonly StandbySender[] = [], name: string): StandbySender | undefined {

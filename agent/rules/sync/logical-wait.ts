@@ -1,5 +1,6 @@
-// Reads and writes the list of standbys that logical replication waits for. The slots of these standbys are in synchronized_standby_slots,
-// a setting of PostgreSQL 17. The setting is in logical_wait.conf, which the configuration file includes. docs/decisions/0024.
+// Reads and writes the list of standbys that logical replication waits for. The slots of these standbys are in
+// synchronized_standby_slots, a setting of PostgreSQL 17. The setting is in logical_wait.conf, which the configuration
+// file includes. docs/decisions/0024.
 // https://www.postgresql.org/docs/17/runtime-config-replication.html#GUC-SYNCHRONIZED-STANDBY-SLOTS
 import type { ServerStatus } from '../../../lib/postgres/server/queries.ts';
 import { listPeers, type AgentCall } from '../../invocation.ts';
@@ -37,8 +38,8 @@ export function changeAwaitedSlots(slots: readonly string[]): readonly Step[] {
 }
 
 /**
- * The steps that make the server read logical_wait.conf. The steps add the include line first, because that line is missing if the
- * parameter logical_slots was set while the server ran.
+ * The steps that make the server read logical_wait.conf. The steps add the include line first, because that line is
+ * missing if the parameter logical_slots was set while the server ran.
  */
 export const reloadAwaitedSlotsSteps: readonly Step[] = [
   { do: 'include in configuration', file: 'logical_wait.conf' },
@@ -46,8 +47,8 @@ export const reloadAwaitedSlotsSteps: readonly Step[] = [
 ];
 
 /**
- * Returns true if the server's synchronized_standby_slots differs from logical_wait.conf, for example because the server has not reloaded
- * the file.
+ * Returns true if the server's synchronized_standby_slots differs from logical_wait.conf, for example because the
+ * server has not reloaded the file.
  */
 export function hasUnloadedAwaitedSlots(answer: ServerStatus, snapshot: Snapshot): boolean {
   return (
@@ -58,7 +59,8 @@ export function hasUnloadedAwaitedSlots(answer: ServerStatus, snapshot: Snapshot
 }
 
 /**
- * Returns the steps that empty or remove logical_wait.conf before a standby starts, because only a primary makes logical replication wait.
+ * Returns the steps that empty or remove logical_wait.conf before a standby starts, because only a primary makes
+ * logical replication wait.
  */
 export function resetLogicalWait({ snapshot, call }: RuleArguments): readonly Step[] {
   if (isSlotSyncEnabled(call))

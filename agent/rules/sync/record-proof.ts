@@ -1,8 +1,8 @@
-// A node's out-of-date record is a value of its attribute `data-status` that forbids its promotion. This file checks that such a record
-// cannot be lost, so that every later election will read the record. That check is called the proof, and has two conditions. First, every
-// online node has the record in its own CIB copy. Second, the out-of-date node is online, fenced or shut down. A primary needs this proof
-// before its commits stop waiting for a lost standby. A standby needs the same proof before it is promoted.
-// docs/decisions/0006-going-alone.md has the argument.
+// A node's out-of-date record is a value of its attribute `data-status` that forbids its promotion. This file checks
+// that such a record cannot be lost, so that every later election will read the record. That check is called the proof,
+// and has two conditions. First, every online node has the record in its own CIB copy. Second, the out-of-date node is
+// online, fenced or shut down. A primary needs this proof before its commits stop waiting for a lost standby. A standby
+// needs the same proof before it is promoted. docs/decisions/0006-going-alone.md has the argument.
 import { getOwn } from '../../../lib/own-property.ts';
 import { listPeers, type AgentCall } from '../../invocation.ts';
 import type { RuleArguments } from '../../decision.ts';
@@ -22,9 +22,9 @@ export function needsRecordProof(call: AgentCall): boolean {
 }
 
 /**
- * Returns true if a promotion must wait until every online node's CIB marks the other nodes as out of date. Without fencing, that wait
- * would not prevent a second primary, because a lost node may still run. So asynchronous mode without fencing promotes at once, as the
- * pgsql agent does.
+ * Returns true if a promotion must wait until every online node's CIB marks the other nodes as out of date. Without
+ * fencing, that wait would not prevent a second primary, because a lost node may still run. So asynchronous mode
+ * without fencing promotes at once, as the pgsql agent does.
  */
 export function needsPromotionProof({ snapshot, call }: RuleArguments): boolean {
   const { rep_mode, go_alone } = call.parameters;
@@ -38,9 +38,10 @@ export function findWhyCommitsMustWait(peer: string, { snapshot, call }: RuleArg
 }
 
 /**
- * Returns why `peer` could be promoted at the same time as this node; undefined if `peer` cannot be promoted, or if `needsPromotionProof`
- * is false. Without quorum Pacemaker promotes only if it is configured to do so, and only after it has fenced the other nodes. The agent
- * still checks the quorum itself, because an action that Pacemaker ordered with quorum may start after the quorum is lost.
+ * Returns why `peer` could be promoted at the same time as this node; undefined if `peer` cannot be promoted, or if
+ * `needsPromotionProof` is false. Without quorum Pacemaker promotes only if it is configured to do so, and only after
+ * it has fenced the other nodes. The agent still checks the quorum itself, because an action that Pacemaker ordered
+ * with quorum may start after the quorum is lost.
  */
 export function findWhyPeerMayBePromoted(peer: string, context: RuleArguments): string | undefined {
   if (!needsPromotionProof(context)) return undefined;
@@ -48,8 +49,8 @@ export function findWhyPeerMayBePromoted(peer: string, context: RuleArguments): 
 }
 
 /**
- * Returns why marking `peer` as out of date would not reliably prevent its promotion, such as missing quorum or unfinished fencing. Returns
- * undefined if the mark is reliable.
+ * Returns why marking `peer` as out of date would not reliably prevent its promotion, such as missing quorum or
+ * unfinished fencing. Returns undefined if the mark is reliable.
  */
 function findPromotionProofObstacle(peer: string, { snapshot, call }: RuleArguments): string | undefined {
   if (call.parameters.rep_mode === 'sync') return findRecordProofObstacle(peer, snapshot);
@@ -58,9 +59,10 @@ function findPromotionProofObstacle(peer: string, { snapshot, call }: RuleArgume
 }
 
 /**
- * Returns an online node whose CIB shows that another node is being promoted at the same time; undefined if there is none. Each promotion
- * records the other node as out of date. This node was recorded as eligible when its promotion started. So a CIB copy that marks this node
- * as out of date shows the other promotion. Of two such promotions, at least the later one detects the other.
+ * Returns an online node whose CIB shows that another node is being promoted at the same time; undefined if there is
+ * none. Each promotion records the other node as out of date. This node was recorded as eligible when its promotion
+ * started. So a CIB copy that marks this node as out of date shows the other promotion. Of two such promotions, at
+ * least the later one detects the other.
  */
 export function findConcurrentPromotion({ snapshot, call }: RuleArguments): BlockingPeer | undefined {
   const { node } = call;
@@ -79,8 +81,8 @@ export function isProbeWithoutQuorum(cluster: Snapshot['cluster'], call: AgentCa
 }
 
 /**
- * Returns true if the agent must read the cluster membership again. Two actions need that: a promotion that waits until all online nodes
- * have its attribute changes, and a primary's probe that waits for quorum.
+ * Returns true if the agent must read the cluster membership again. Two actions need that: a promotion that waits until
+ * all online nodes have its attribute changes, and a primary's probe that waits for quorum.
  */
 export function needsFreshMembership(action: string, context: RuleArguments): boolean {
   if (isProbeWithoutQuorum(context.snapshot.cluster, context.call))
@@ -99,7 +101,8 @@ function isRecordedOutOfDate(peer: string, { snapshot, call }: RuleArguments): b
 }
 
 /**
- * Returns why a change of the `data-status` of `peer` could be lost, or overwritten by another partition; undefined if neither can happen.
+ * Returns why a change of the `data-status` of `peer` could be lost, or overwritten by another partition; undefined if
+ * neither can happen.
  */
 function findRecordProofObstacle(peer: string, snapshot: Snapshot): string | undefined {
   const { cluster } = snapshot;
@@ -109,7 +112,9 @@ function findRecordProofObstacle(peer: string, snapshot: Snapshot): string | und
   return findWhyNodeMayRun(peer, snapshot);
 }
 
-/** Returns why a node may still run and serve clients although it is lost; undefined if it is online, or certainly down. */
+/**
+ * Returns why a node may still run and serve clients although it is lost; undefined if it is online, or certainly down.
+ */
 function findWhyNodeMayRun(peer: string, snapshot: Snapshot): string | undefined {
   const node = findNode(snapshot, peer);
   if (node === undefined || node.online) return undefined;
@@ -118,8 +123,8 @@ function findWhyNodeMayRun(peer: string, snapshot: Snapshot): string | undefined
 }
 
 /**
- * Returns true if a node has left the cluster by a clean shutdown or by fencing. The result can be true only in synchronous mode with
- * go_alone=proven, or with logical_slots=synchronised.
+ * Returns true if a node has left the cluster by a clean shutdown or by fencing. The result can be true only in
+ * synchronous mode with go_alone=proven, or with logical_slots=synchronised.
  */
 export function isKnownDown(peer: string, { snapshot, call }: RuleArguments): boolean {
   const node = findNode(snapshot, peer);
@@ -134,8 +139,8 @@ export function isLostAndNotFenced(peer: string, { snapshot }: RuleArguments): b
 }
 
 /**
- * Returns a node that may still be a primary with a quorum of its own; undefined if there is none. While that node runs, standbys may still
- * receive WAL after they have published their end of WAL.
+ * Returns a node that may still be a primary with a quorum of its own; undefined if there is none. While that node
+ * runs, standbys may still receive WAL after they have published their end of WAL.
  */
 export function findPossiblePrimary({ snapshot, call }: RuleArguments): BlockingPeer | undefined {
   if (!needsRecordProof(call) || call.parameters.synchronous_standbys === 0) return undefined;
@@ -146,16 +151,16 @@ export function findPossiblePrimary({ snapshot, call }: RuleArguments): Blocking
 }
 
 /**
- * Returns true if quorum and fencing now ensure that a change of the `data-status` of `peer` cannot be lost. Always true in asynchronous
- * mode, and with go_alone=unproven.
+ * Returns true if quorum and fencing now ensure that a change of the `data-status` of `peer` cannot be lost. Always
+ * true in asynchronous mode, and with go_alone=unproven.
  */
 export function canRelyOnDataStatusChange(peer: string, { snapshot, call }: RuleArguments): boolean {
   return !needsRecordProof(call) || findRecordProofObstacle(peer, snapshot) === undefined;
 }
 
 /**
- * Returns a reason unless every online node's CIB marks `peer` as out of date. Every copy counts, because any of them may become the
- * cluster's CIB after the next partition.
+ * Returns a reason unless every online node's CIB marks `peer` as out of date. Every copy counts, because any of them
+ * may become the cluster's CIB after the next partition.
  */
 function findWhyRecordIsUnconfirmed(peer: string, { snapshot, call }: RuleArguments): string | undefined {
   if (findNode(snapshot, peer) === undefined) return undefined;
@@ -167,9 +172,9 @@ function findWhyRecordIsUnconfirmed(peer: string, { snapshot, call }: RuleArgume
 }
 
 /**
- * Returns an online node whose CIB does not yet record the standby on `peer` as synchronous. With quorum commit, that standby may become
- * the only one that has a commit, so every later election must count it. The standby may therefore join synchronous_standby_names only when
- * every online node's CIB has its synchronous `data-status`.
+ * Returns an online node whose CIB does not yet record the standby on `peer` as synchronous. With quorum commit, that
+ * standby may become the only one that has a commit, so every later election must count it. The standby may therefore
+ * join synchronous_standby_names only when every online node's CIB has its synchronous `data-status`.
  */
 export function findMemberWithoutRecord(peer: string, { snapshot, call }: RuleArguments): string | undefined {
   if (!needsRecordProof(call)) return undefined;
@@ -186,8 +191,8 @@ export function listOnlinePeers(snapshot: Snapshot, call: AgentCall): readonly s
 }
 
 /**
- * Returns true if the agent must query the CIB copies of the other online nodes. The agent does so only if a decision needs them, because
- * each query starts a process.
+ * Returns true if the agent must query the CIB copies of the other online nodes. The agent does so only if a decision
+ * needs them, because each query starts a process.
  */
 export function needsPeerRecords(action: string, snapshot: Snapshot, call: AgentCall): boolean {
   const recorded = (node: string) => readAttribute(snapshot, call, { node, key: 'dataStatus' });
@@ -207,7 +212,10 @@ export function needsPeerRecords(action: string, snapshot: Snapshot, call: Agent
   );
 }
 
-/** Returns true if logical replication waits for a lost standby, and a check of the other CIB copies could end that wait. */
+/**
+ * Returns true if logical replication waits for a lost standby, and a check of the other CIB copies could end that
+ * wait.
+ */
 function canEndLogicalWait(action: string, context: RuleArguments): boolean {
   if (getServerStatus(context.snapshot)?.inRecovery !== false || !needsPromotionProof(context)) return false;
   return (
@@ -219,8 +227,8 @@ function canEndLogicalWait(action: string, context: RuleArguments): boolean {
 }
 
 /**
- * Returns the nodes whose standbys stream. Nodes that Pacemaker reports as down are left out, because PostgreSQL notices a lost standby
- * later than Pacemaker. Readers are left out, because nothing may wait for them.
+ * Returns the nodes whose standbys stream. Nodes that Pacemaker reports as down are left out, because PostgreSQL
+ * notices a lost standby later than Pacemaker. Readers are left out, because nothing may wait for them.
  */
 export function listStreamingPeers(context: RuleArguments): readonly string[] {
   return (getServerStatus(context.snapshot)?.senders ?? [])
@@ -229,7 +237,10 @@ export function listStreamingPeers(context: RuleArguments): readonly string[] {
     .filter((peer) => !isKnownDown(peer, context) && !isReaderNode(peer, context));
 }
 
-/** For a primary that gives the agent no session, returns the nodes whose standbys cannot be streaming. Returns none for other servers. */
+/**
+ * For a primary that gives the agent no session, returns the nodes whose standbys cannot be streaming. Returns none for
+ * other servers.
+ */
 export function listCertainlyAbsentPeers({ snapshot, call }: RuleArguments): readonly string[] {
   const { sendsNoWal, standbySignal } = snapshot;
   if (sendsNoWal === undefined || standbySignal) return [];
@@ -274,8 +285,8 @@ function listSyncNamesToRemove(action: string, snapshot: Snapshot, call: AgentCa
 export type BlockingPeer = { readonly peer: string; readonly why: string };
 
 /**
- * Returns the step that writes the attribute `waits-for`: the node for which commits wait, the start of the wait (seconds since 1970) and
- * the reason. If commits do not wait, the step deletes the attribute.
+ * Returns the step that writes the attribute `waits-for`: the node for which commits wait, the start of the wait
+ * (seconds since 1970) and the reason. If commits do not wait, the step deletes the attribute.
  */
 export function recordCommitWait(
   waiting: BlockingPeer | undefined,

@@ -1,8 +1,9 @@
-// Decides when fit standbys replace an unfit one as the synchronous standby. The fit standby joins first, and the unfit one leaves
-// afterwards, each in the usual order (standbys.ts). So commits never need fewer confirmations than before.
+// Decides when fit standbys replace an unfit one as the synchronous standby. The fit standby joins first, and the unfit
+// one leaves afterwards, each in the usual order (standbys.ts). So commits never need fewer confirmations than before.
 //
-// Fitness is only a preference, for which no commit may wait. A replacement needs a standby that has nearly all WAL. It is taken back if
-// that standby holds up commits, also after it is complete. The attribute `replacement` then keeps that standby from another attempt.
+// Fitness is only a preference, for which no commit may wait. A replacement needs a standby that has nearly all WAL. It
+// is taken back if that standby holds up commits, also after it is complete. The attribute `replacement` then keeps
+// that standby from another attempt.
 import type { RuleArguments } from '../../decision.ts';
 import { listPeers } from '../../invocation.ts';
 import { formatLsnDigits } from '../../../lib/postgres/wal/lsn.ts';
@@ -16,7 +17,10 @@ import { getSyncNames, hasExternalStandbys } from './sync-names.ts';
 /** A replacement fails if commits wait longer than this for the preferred standby. */
 export const maxReplacementWaitMs = 3000;
 
-/** A failed replacement is remembered while any standby is unfit, and at least this long, because a mark may come and go. */
+/**
+ * A failed replacement is remembered while any standby is unfit, and at least this long, because a mark may come and
+ * go.
+ */
 export const minFailureMemoryMs = 3_600_000;
 
 type Attempt = { readonly state: 'since' | 'failed'; readonly ageMs: number };
@@ -82,7 +86,10 @@ export function isReplacement(peer: string, context: RuleArguments): boolean {
   return isPreferredTo(other, peer, context) && (names.includes(peer) || keepsUp(peer, context));
 }
 
-/** Returns true if a standby streams, but commits should wait for others instead. `streaming`: the nodes whose standbys stream. */
+/**
+ * Returns true if a standby streams, but commits should wait for others instead. `streaming`: the nodes whose standbys
+ * stream.
+ */
 export function isSpareStandby(peer: string, streaming: readonly string[], context: RuleArguments): boolean {
   if (!streaming.includes(peer) || hasExternalStandbys(context.call)) return false;
   const quorum = context.call.parameters.synchronous_standbys;
@@ -103,7 +110,10 @@ export function isSpareStandby(peer: string, streaming: readonly string[], conte
   );
 }
 
-/** Returns the step that keeps the attribute `replacement` of a standby. The time of an attempt counts from its sync-point. */
+/**
+ * Returns the step that keeps the attribute `replacement` of a standby. The time of an attempt counts from its
+ * sync-point.
+ */
 export function recordReplacement(peer: string, context: RuleArguments): readonly Step[] {
   const { snapshot, call } = context;
   const canReplace = call.parameters.rep_mode === 'sync' && !hasExternalStandbys(call);

@@ -1,5 +1,5 @@
-// Creates the replication slots of the other nodes on the primary, and drops leftover ones on a standby. See docs/decisions/0010 (section
-// "Slots") and docs/decisions/0018.
+// Creates the replication slots of the other nodes on the primary, and drops leftover ones on a standby. See
+// docs/decisions/0010 (section "Slots") and docs/decisions/0018.
 import type { ServerStatus } from '../../../lib/postgres/server/queries.ts';
 import { listPeers, type AgentCall } from '../../invocation.ts';
 import type { RuleArguments } from '../../decision.ts';
@@ -25,8 +25,9 @@ function listPeerSlots(call: AgentCall): readonly PeerSlot[] {
 }
 
 /**
- * Returns the steps that create missing slots and recreate lost ones. A slot is lost when it has exceeded max_slot_wal_keep_size: it
- * retains no WAL, and its standby cannot stream. The attribute `slot` shows `missing` or `lost` until the standby streams again.
+ * Returns the steps that create missing slots and recreate lost ones. A slot is lost when it has exceeded
+ * max_slot_wal_keep_size: it retains no WAL, and its standby cannot stream. The attribute `slot` shows `missing` or
+ * `lost` until the standby streams again.
  */
 export function repairSlots(answer: ServerStatus, snapshot: Snapshot, call: AgentCall): readonly Step[] {
   return listPeerSlots(call).flatMap((slot) => {
@@ -55,7 +56,10 @@ function readSlotAttribute(peer: string, snapshot: Snapshot, call: AgentCall): s
   return readAttribute(snapshot, call, { node: peer, key: 'slot' });
 }
 
-/** Returns the step that records the state of a node's slot. Nothing is recorded for an offline node, whose standby does not run. */
+/**
+ * Returns the step that records the state of a node's slot. Nothing is recorded for an offline node, whose standby does
+ * not run.
+ */
 function recordSlotState(peer: string, value: string | undefined, { snapshot, call }: RuleArguments): readonly Step[] {
   const isOnline = findNode(snapshot, peer)?.online === true;
   return value === undefined || isOnline ? setAttribute(snapshot, call, { node: peer, key: 'slot', value }) : [];
@@ -69,8 +73,8 @@ function isStreaming(peer: string, { senders }: ServerStatus): boolean {
 export type SlotCleanup = { readonly steps: readonly Step[]; readonly because?: Reason };
 
 /**
- * Returns the steps that drop leftover slots on a standby. A former primary leaves two kinds: the physical slots for the other nodes, and
- * logical slots that no client reads.
+ * Returns the steps that drop leftover slots on a standby. A former primary leaves two kinds: the physical slots for
+ * the other nodes, and logical slots that no client reads.
  */
 export function dropLeftoverSlots(answer: ServerStatus, { snapshot, call }: RuleArguments): SlotCleanup {
   const strays = listLogicalSlotsToDrop(answer, { snapshot, call }).filter((name) => slotNamePattern.test(name));
@@ -91,9 +95,9 @@ function listLeftoverPeerSlots({ physicalSlots }: ServerStatus, call: AgentCall)
 }
 
 /**
- * Returns the inactive logical slots that this standby must drop. The standby drops all of them if the disk is nearly full, or with
- * logical_slots=drop. Returns none while there is no primary, because this node may have been the last primary. Only this node's slots
- * would then have the positions of the subscribers.
+ * Returns the inactive logical slots that this standby must drop. The standby drops all of them if the disk is nearly
+ * full, or with logical_slots=drop. Returns none while there is no primary, because this node may have been the last
+ * primary. Only this node's slots would then have the positions of the subscribers.
  */
 function listLogicalSlotsToDrop(
   { strayLogicalSlots }: ServerStatus,
@@ -104,9 +108,9 @@ function listLogicalSlotsToDrop(
 }
 
 /**
- * Returns this standby's own logical slots that have the same name as a failover slot of the primary. One such name conflict stops
- * PostgreSQL's synchronisation of all slots. Such a slot may still be active, if its subscriber connected to this node before the virtual
- * IP moved.
+ * Returns this standby's own logical slots that have the same name as a failover slot of the primary. One such name
+ * conflict stops PostgreSQL's synchronisation of all slots. Such a slot may still be active, if its subscriber
+ * connected to this node before the virtual IP moved.
  */
 function listConflictingLogicalSlots({ logicalSlots }: ServerStatus, context: RuleArguments): readonly string[] {
   const primary = findPromotedNode(context.snapshot);
@@ -125,15 +129,19 @@ function readRecordedLogicalSlots(node: string, { snapshot, call }: RuleArgument
   return (readAttribute(snapshot, call, { node, key: 'logicalSlots' }) ?? '').split(' ').filter(Boolean);
 }
 
-/** Returns the step that records the primary's logical failover slots. Standbys, the next primary and `cfha switchover` read that list. */
+/**
+ * Returns the step that records the primary's logical failover slots. Standbys, the next primary and `cfha switchover`
+ * read that list.
+ */
 export function recordLogicalSlots(answer: ServerStatus, context: RuleArguments): readonly Step[] {
   return recordFailoverSlots('logicalSlots', answer, context);
 }
 
 /**
- * Returns the step that records the logical slots with which subscribers can continue on this standby. The attribute is transient, because
- * a permanent attribute would raise the version of this standby's CIB. The highest version wins when partitions merge, so that outdated
- * copy could replace the primary's (docs/internals/safety-proof.md, section "Going alone").
+ * Returns the step that records the logical slots with which subscribers can continue on this standby. The attribute is
+ * transient, because a permanent attribute would raise the version of this standby's CIB. The highest version wins when
+ * partitions merge, so that outdated copy could replace the primary's (docs/internals/safety-proof.md, section "Going
+ * alone").
  */
 export function recordSynchronisedSlots(answer: ServerStatus, context: RuleArguments): readonly Step[] {
   return recordFailoverSlots('synchronisedSlots', answer, context);
@@ -153,13 +161,13 @@ function recordFailoverSlots(
 }
 
 /**
- * Returns the steps by which a new primary moves the list of logical failover slots to its own node attribute. Also returns a warning if
- * the new primary lacks some of the slots. The subscribers of missing slots have stopped.
+ * Returns the steps by which a new primary moves the list of logical failover slots to its own node attribute. Also
+ * returns a warning if the new primary lacks some of the slots. The subscribers of missing slots have stopped.
  */
 export function takeOverLogicalSlots(answer: ServerStatus | undefined, { snapshot, call }: RuleArguments): SlotCleanup {
   if (answer?.logicalSlots === undefined) return { steps: [] };
-  // If an administrator has accepted an unlimited loss, a subscriber may be ahead of this node. The slots are dropped: if a slot remained,
-  // the subscriber would skip the next commits without an error.
+  // If an administrator has accepted an unlimited loss, a subscriber may be ahead of this node. The slots are dropped:
+  // if a slot remained, the subscriber would skip the next commits without an error.
   const isAnyLossAccepted = readAcceptedLoss(snapshot, call) === Infinity;
   const dropped = isAnyLossAccepted ? answer.logicalSlots.failover.filter((name) => slotNamePattern.test(name)) : [];
   const failover = answer.logicalSlots.failover.filter((name) => !dropped.includes(name));
@@ -174,7 +182,10 @@ export function takeOverLogicalSlots(answer: ServerStatus | undefined, { snapsho
   return names === '' ? { steps } : { steps, because: { code: 'LOGICAL_SLOTS_LOST', names } };
 }
 
-/** The slot names that PostgreSQL accepts. https://www.postgresql.org/docs/current/warm-standby.html#STREAMING-REPLICATION-SLOTS */
+/**
+ * The slot names that PostgreSQL accepts.
+ * https://www.postgresql.org/docs/current/warm-standby.html#STREAMING-REPLICATION-SLOTS
+ */
 const slotNamePattern = /^[a-z0-9_]{1,63}$/;
 
 /** Returns the first node with an invalid or duplicate slot name, and the reason; undefined if there is none. */

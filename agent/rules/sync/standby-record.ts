@@ -1,5 +1,5 @@
-// Sets the node attributes in which the primary records one standby: `data-status` (whether its data are up to date), the promotion score,
-// and `status`.
+// Sets the node attributes in which the primary records one standby: `data-status` (whether its data are up to date),
+// the promotion score, and `status`.
 import { listPeers, type AgentCall } from '../../invocation.ts';
 import type { RuleArguments } from '../../decision.ts';
 import type { Step } from '../../steps.ts';
@@ -26,8 +26,8 @@ export function selectStandbyStatus(dataStatus: string): string | undefined {
 }
 
 /**
- * Returns true if a node with this data status is allowed to be elected. Eligible are the last primary, synchronous standbys, nodes without
- * a data status and, in asynchronous mode, standbys recorded as streaming.
+ * Returns true if a node with this data status is allowed to be elected. Eligible are the last primary, synchronous
+ * standbys, nodes without a data status and, in asynchronous mode, standbys recorded as streaming.
  */
 export function isEligibleDataStatus(dataStatus: string | undefined, call: Pick<AgentCall, 'parameters'>): boolean {
   const good = [undefined, '', 'LATEST', 'STREAMING|SYNC', 'STREAMING|QUORUM'];
@@ -63,7 +63,10 @@ export function countSynchronousAfterChange(
   return voting.length + (isSynchronousStatus(dataStatus) ? 1 : 0);
 }
 
-/** Returns the step that sets another node's attribute `status`; none if that node is offline, or its status is STOP or UNKNOWN. */
+/**
+ * Returns the step that sets another node's attribute `status`; none if that node is offline, or its status is STOP or
+ * UNKNOWN.
+ */
 function setPeerStatus(peer: string, status: string, { snapshot, call }: RuleArguments): readonly Step[] {
   const current = readAttribute(snapshot, call, { node: peer, key: 'status' });
   const isLeftToPeer = current === 'STOP' || current === 'UNKNOWN' || findNode(snapshot, peer)?.online !== true;
@@ -71,8 +74,8 @@ function setPeerStatus(peer: string, status: string, { snapshot, call }: RuleArg
 }
 
 /**
- * Returns the steps that record every other node as out of date. After a promotion, no other node has the latest data until it streams from
- * the new primary.
+ * Returns the steps that record every other node as out of date. After a promotion, no other node has the latest data
+ * until it streams from the new primary.
  */
 export function disqualifyPeers({ snapshot, call }: RuleArguments): readonly Step[] {
   return listPeers(call).flatMap((peer) => [
@@ -86,9 +89,10 @@ export function disqualifyPeers({ snapshot, call }: RuleArguments): readonly Ste
 }
 
 /**
- * Returns the steps that withdraw the candidates of asynchronous mode, after rep_mode has changed to sync. Pacemaker would promote such a
- * standby, and its agent would refuse. A restart resets the score, but Pacemaker restarts no instance whose last action was a demotion.
- * The record changes too, because a monitor with the former parameters may still hold an election there.
+ * Returns the steps that withdraw the candidates of asynchronous mode, after rep_mode has changed to sync. Pacemaker
+ * would promote such a standby, and its agent would refuse. A restart resets the score, but Pacemaker restarts no
+ * instance whose last action was a demotion. The record changes too, because a monitor with the former parameters may
+ * still hold an election there.
  */
 export function withdrawAsyncCandidates({ snapshot, call }: RuleArguments): readonly Step[] {
   const isAsync = (node: string) => readAttribute(snapshot, call, { node, key: 'dataStatus' }) === 'STREAMING|ASYNC';

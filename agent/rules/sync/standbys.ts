@@ -1,7 +1,8 @@
 // The primary records each standby's data status, and in sync mode selects the standbys that commits wait for.
 // This comment explains the design of the whole folder.
 //
-// No acknowledged commit is lost, because this inequality holds after every step, in every copy of the CIB that may decide an election:
+// No acknowledged commit is lost, because this inequality holds after every step, in every copy of the CIB that may
+// decide an election:
 //
 //     |{ v in recorded : v has every acknowledged commit }|  >=  needed(|recorded|)
 //
@@ -17,8 +18,8 @@
 //                (record-proof.ts).
 //
 // The inequality determines whether synchronous_standby_names or a standby's record changes first.
-// A record may show a current standby as out of date ("out"), but never an out-of-date standby as current.
-// Each row lists, in order, the steps and the conditions to wait for, when a standby joins or leaves the synchronous standbys:
+// A record may show a current standby as out of date ("out"), but never an out-of-date standby as current. Each row
+// lists, in order, the steps and the conditions to wait for, when a standby joins or leaves the synchronous standbys:
 //
 //     standby   needed(n)      order
 //     joins     rises          name it, in force, it has flushed the sync-point, record it
@@ -67,14 +68,17 @@ import {
 import { isSynchronousStatus } from '../../../meta/attributes.ts';
 import { isReaderNode } from '../readers.ts';
 
-/** Returns true if the server hides the states of its standbys from monitor_user, because that user lacks the role pg_monitor. */
+/**
+ * Returns true if the server hides the states of its standbys from monitor_user, because that user lacks the role
+ * pg_monitor.
+ */
 export function hasHiddenStandbyStates(answer: ServerStatus): boolean {
   return answer.senders.some((sender) => sender.state === undefined);
 }
 
 /**
- * The steps that record each standby's data status and promotion score, and whether the action needs another snapshot. `again` is
- * `at once`, or `settling` while a standby catches up.
+ * The steps that record each standby's data status and promotion score, and whether the action needs another snapshot.
+ * `again` is `at once`, or `settling` while a standby catches up.
  */
 export type StandbyRecordPlan = {
   readonly steps: readonly Step[];
@@ -84,13 +88,16 @@ export type StandbyRecordPlan = {
 };
 
 /**
- * How long a monitor waits for a standby to catch up. The standby must receive the WAL that was written before commits started to wait for
- * that standby. After this time, the next monitor continues the wait.
+ * How long a monitor waits for a standby to catch up. The standby must receive the WAL that was written before commits
+ * started to wait for that standby. After this time, the next monitor continues the wait.
  */
 const maxCatchUpWaitMs = 10_000;
 const pollMs = 200;
 
-/** Returns the decision to poll the standbys again while they catch up, so that this action can record them as synchronous. */
+/**
+ * Returns the decision to poll the standbys again while they catch up, so that this action can record them as
+ * synchronous.
+ */
 export function awaitStandbys(
   then: ExitCodeName,
   { steps, again }: StandbyRecordPlan,
@@ -103,7 +110,10 @@ export function awaitStandbys(
     : exitAfter(then, steps, otherwise.because);
 }
 
-/** Returns the steps that record the data status and promotion score of every standby, and that change synchronous_standby_names. */
+/**
+ * Returns the steps that record the data status and promotion score of every standby, and that change
+ * synchronous_standby_names.
+ */
 export function recordStandbys(answer: ServerStatus, snapshot: Snapshot, call: AgentCall): StandbyRecordPlan {
   if (hasHiddenStandbyStates(answer)) return { steps: [] };
   // These come first, because a change of the names removes the evidence of a failed replacement.
@@ -115,8 +125,8 @@ export function recordStandbys(answer: ServerStatus, snapshot: Snapshot, call: A
   const steps = [
     ...replacements,
     ...parts.flatMap((part) => part.steps),
-    // If updateStandbyRecords has stopped early, synchronous_standby_names stays unchanged here, because commits may still have to wait for
-    // a node that was not handled.
+    // If updateStandbyRecords has stopped early, synchronous_standby_names stays unchanged here, because commits may
+    // still have to wait for a node that was not handled.
     ...(parts.length < listPeers(call).length
       ? []
       : setSyncNamesToKnownStandbys(answer.senders, awaited, { snapshot, call })),
@@ -126,8 +136,8 @@ export function recordStandbys(answer: ServerStatus, snapshot: Snapshot, call: A
 }
 
 /**
- * Adds the steps that end the wait of logical replication for lost standbys. If such a standby is only now recorded as out of date, the
- * action takes another snapshot at once. That snapshot shows whether all CIB copies have the change.
+ * Adds the steps that end the wait of logical replication for lost standbys. If such a standby is only now recorded as
+ * out of date, the action takes another snapshot at once. That snapshot shows whether all CIB copies have the change.
  */
 function endLogicalWaits(
   { steps, again }: StandbyRecordPlan,
@@ -144,7 +154,10 @@ function endLogicalWaits(
 /** The steps for one standby. `waits`: set if commits must keep waiting for that standby. */
 type StandbyUpdate = StandbyRecordPlan & { readonly waits?: BlockingPeer };
 
-/** Returns the steps for each standby, in the order of node_list. The list ends early at a standby that needs another snapshot. */
+/**
+ * Returns the steps for each standby, in the order of node_list. The list ends early at a standby that needs another
+ * snapshot.
+ */
 function updateStandbyRecords(answer: ServerStatus, snapshot: Snapshot, call: AgentCall): readonly StandbyUpdate[] {
   const parts: StandbyUpdate[] = [];
   let seen = snapshot;
@@ -152,8 +165,8 @@ function updateStandbyRecords(answer: ServerStatus, snapshot: Snapshot, call: Ag
     const part = updateStandbyRecord(peer, answer, { snapshot: seen, call });
     parts.push(part);
     seen = simulateSteps(part.steps, { snapshot: seen, call });
-    // This standby needs another snapshot first. The remaining nodes wait for that snapshot, so that attributes are written in the order of
-    // node_list.
+    // This standby needs another snapshot first. The remaining nodes wait for that snapshot, so that attributes are
+    // written in the order of node_list.
     if (part.again !== undefined && part.steps.length > 0) break;
   }
   return parts;
@@ -206,8 +219,8 @@ function findStandbySender(peer: string, answer: ServerStatus): StandbySender | 
 }
 
 /**
- * Keeps commits waiting for a synchronous standby if its node is lost and not fenced, and the standby has not flushed all WAL. Returns
- * undefined for any other standby.
+ * Keeps commits waiting for a synchronous standby if its node is lost and not fenced, and the standby has not flushed
+ * all WAL. Returns undefined for any other standby.
  */
 function keepCommitsWaitingForLostStandby(
   peer: string,
@@ -226,10 +239,10 @@ function keepCommitsWaitingForLostStandby(
 type PrimaryContext = RuleArguments & { readonly answer: ServerStatus };
 
 /**
- * Returns the steps that make a streaming standby synchronous. The order depends on how many confirmations a commit will need. If that
- * number rises, the standby is added to synchronous_standby_names when it has nearly all WAL, and is recorded as synchronous when it has
- * caught up. If the number stays the same, the standby is recorded as synchronous first. Once added, the standby may be the only one that
- * has a commit, so elections must already count it.
+ * Returns the steps that make a streaming standby synchronous. The order depends on how many confirmations a commit
+ * will need. If that number rises, the standby is added to synchronous_standby_names when it has nearly all WAL, and is
+ * recorded as synchronous when it has caught up. If the number stays the same, the standby is recorded as synchronous
+ * first. Once added, the standby may be the only one that has a commit, so elections must already count it.
  */
 function makeStandbySynchronous(peer: string, context: RuleArguments): StandbyUpdate {
   const { snapshot, call } = context;
@@ -240,8 +253,8 @@ function makeStandbySynchronous(peer: string, context: RuleArguments): StandbyUp
   const all = [...names, peer];
   const nameChangeSteps = changeSyncNames(all, call);
   if (countNeededConfirmations(all.length, call) === countNeededConfirmations(names.length, call)) {
-    // The standbys that are already in synchronous_standby_names must first have all earlier commits. The new standby is recorded without
-    // catching up, so an election relies on those standbys for the earlier commits.
+    // The standbys that are already in synchronous_standby_names must first have all earlier commits. The new standby
+    // is recorded without catching up, so an election relies on those standbys for the earlier commits.
     const areNamedCaughtUp = names.every((node) => isSynchronousNode(node, context));
     if (!areNamedCaughtUp) return { steps: recordStandby(peer, 'STREAMING|ASYNC', context) };
     return admitQuorumStandby(peer, nameChangeSteps, context);
@@ -251,8 +264,8 @@ function makeStandbySynchronous(peer: string, context: RuleArguments): StandbyUp
 }
 
 /**
- * Sets a standby's `data-status` to STREAMING|QUORUM, and adds the standby to synchronous_standby_names when every online node's CIB has
- * that value.
+ * Sets a standby's `data-status` to STREAMING|QUORUM, and adds the standby to synchronous_standby_names when every
+ * online node's CIB has that value.
  */
 function admitQuorumStandby(peer: string, nameChangeSteps: readonly Step[], context: RuleArguments): StandbyUpdate {
   if (!canRelyOnDataStatusChange(peer, context)) return { steps: [] };
@@ -264,8 +277,8 @@ function admitQuorumStandby(peer: string, nameChangeSteps: readonly Step[], cont
 }
 
 /**
- * Returns the steps that change the scores of the synchronous standbys. If commits wait for only some of these standbys, no standby may be
- * promoted without an election.
+ * Returns the steps that change the scores of the synchronous standbys. If commits wait for only some of these
+ * standbys, no standby may be promoted without an election.
  */
 function updateQuorumScores(joining: string, { snapshot, call }: RuleArguments): readonly Step[] {
   const voters = countSynchronousAfterChange(joining, 'STREAMING|QUORUM', { snapshot, call });
@@ -275,8 +288,8 @@ function updateQuorumScores(joining: string, { snapshot, call }: RuleArguments):
 }
 
 /**
- * Records a standby as synchronous once it has flushed all WAL from before commits started to wait for it (sync-point.ts). The standby is
- * already in synchronous_standby_names.
+ * Records a standby as synchronous once it has flushed all WAL from before commits started to wait for it
+ * (sync-point.ts). The standby is already in synchronous_standby_names.
  */
 function recordCaughtUpStandby(
   peer: string,
@@ -295,8 +308,8 @@ function recordCaughtUpStandby(
 }
 
 /**
- * Returns undefined once the server has applied the last change of synchronous_standby_names, and enough standbys have flushed the WAL from
- * before that change. Until then returns the steps to run while waiting, which may be none.
+ * Returns undefined once the server has applied the last change of synchronous_standby_names, and enough standbys have
+ * flushed the WAL from before that change. Until then returns the steps to run while waiting, which may be none.
  */
 function awaitCatchUp(
   peer: string,
@@ -317,8 +330,8 @@ function updateNonStreamingStandby(peer: string, dataStatus: string, seen: Prima
 }
 
 /**
- * Marks a standby that is not in synchronous_standby_names as out of date, in its attribute `data-status`. If the standby was one of
- * several synchronous standbys, the others must first have all WAL that only this standby had.
+ * Marks a standby that is not in synchronous_standby_names as out of date, in its attribute `data-status`. If the
+ * standby was one of several synchronous standbys, the others must first have all WAL that only this standby had.
  */
 function recordStandbyOutOfDate(peer: string, dataStatus: string, seen: PrimaryContext): StandbyUpdate {
   const { snapshot, call, answer } = seen;
@@ -333,8 +346,8 @@ function recordStandbyOutOfDate(peer: string, dataStatus: string, seen: PrimaryC
 }
 
 /**
- * Removes a standby from synchronous_standby_names. If commits then need fewer confirmations, the standby is first marked as out of date.
- * The name is removed only when every online node's CIB has that `data-status`.
+ * Removes a standby from synchronous_standby_names. If commits then need fewer confirmations, the standby is first
+ * marked as out of date. The name is removed only when every online node's CIB has that `data-status`.
  */
 export function removeSyncStandby(peer: string, dataStatus: string, seen: RuleArguments): StandbyUpdate {
   const { snapshot, call } = seen;
@@ -356,13 +369,14 @@ export function removeSyncStandby(peer: string, dataStatus: string, seen: RuleAr
 }
 
 /**
- * Returns the snapshot as it will be after these steps, so that the decision for the next standby includes the changes for the previous
- * ones.
+ * Returns the snapshot as it will be after these steps, so that the decision for the next standby includes the changes
+ * for the previous ones.
  */
 function simulateSteps(steps: readonly Step[], { snapshot, call }: RuleArguments): Snapshot {
   return steps.reduce((seen, step) => {
     if (step.do === 'set attribute') return applyAttributeChange(seen, call, step);
-    // logical_wait.conf is not simulated: after a change of that file, the agent takes a new snapshot before it decides further steps.
+    // logical_wait.conf is not simulated: after a change of that file, the agent takes a new snapshot before it decides
+    // further steps.
     return step.do === 'write file' && step.file === 'rep_mode.conf'
       ? { ...seen, syncNames: parseRepModeConf(step.content) }
       : seen;

@@ -1,4 +1,5 @@
-// Reads and writes synchronous_standby_names. The setting is in rep_mode.conf, which the configuration file includes in synchronous mode.
+// Reads and writes synchronous_standby_names. The setting is in rep_mode.conf, which the configuration file includes in
+// synchronous mode.
 // https://www.postgresql.org/docs/current/runtime-config-replication.html#GUC-SYNCHRONOUS-STANDBY-NAMES
 import type { ServerStatus, StandbySender } from '../../../lib/postgres/server/queries.ts';
 import type { AgentCall } from '../../invocation.ts';
@@ -9,8 +10,8 @@ import { isReaderNode } from '../readers.ts';
 import { streamsFarBehind } from './catch-up.ts';
 
 /**
- * Returns the content of rep_mode.conf for these standbys, exactly as the pgsql agent writes it. `any`: how many of them must confirm a
- * commit; 0 means all of them.
+ * Returns the content of rep_mode.conf for these standbys, exactly as the pgsql agent writes it. `any`: how many of
+ * them must confirm a commit; 0 means all of them.
  */
 export function formatRepModeConf(names: readonly string[], any = 0): string {
   const quoted = names.map((name) => `"${name}"`).join(', ');
@@ -19,7 +20,9 @@ export function formatRepModeConf(names: readonly string[], any = 0): string {
   return `synchronous_standby_names = '${value}'\n`;
 }
 
-/** Returns the names in a rep_mode.conf that this agent or the pgsql agent has written; undefined for any other text. */
+/**
+ * Returns the names in a rep_mode.conf that this agent or the pgsql agent has written; undefined for any other text.
+ */
 export function parseRepModeConf(text: string): readonly string[] | undefined {
   const value = /^synchronous_standby_names = '([^']*)'\s*$/.exec(text)?.[1];
   return value === undefined ? undefined : [...value.matchAll(/"([^"]*)"/g)].map((match) => match[1] ?? '');
@@ -41,7 +44,9 @@ export function changeSyncNames(names: readonly string[], call: AgentCall): read
   return [{ do: 'write file', file: 'rep_mode.conf', content }, { do: 'reload server' }];
 }
 
-/** Returns true if the server has not loaded rep_mode.conf, for example because a monitor was killed before the reload. */
+/**
+ * Returns true if the server has not loaded rep_mode.conf, for example because a monitor was killed before the reload.
+ */
 export function hasUnloadedSyncNames(answer: ServerStatus, snapshot: Snapshot, call: AgentCall): boolean {
   if (call.parameters.rep_mode !== 'sync' || snapshot.syncNames === undefined) return false;
   const inForce = `synchronous_standby_names = '${answer.synchronousStandbyNames}'\n`;
@@ -49,20 +54,23 @@ export function hasUnloadedSyncNames(answer: ServerStatus, snapshot: Snapshot, c
 }
 
 /**
- * Returns true if commits certainly wait for the standbys in rep_mode.conf. The value of synchronous_standby_names in a new session shows
- * only that the postmaster has reloaded the file. Commits wait only after the checkpointer has applied the setting too (syncrep.c,
- * SyncRepUpdateSyncStandbysDefined).
+ * Returns true if commits certainly wait for the standbys in rep_mode.conf. The value of synchronous_standby_names in a
+ * new session shows only that the postmaster has reloaded the file. Commits wait only after the checkpointer has
+ * applied the setting too (syncrep.c, SyncRepUpdateSyncStandbysDefined).
  */
 export function hasSyncNamesInForce(answer: ServerStatus, { snapshot, call }: RuleArguments): boolean {
   return !hasUnloadedSyncNames(answer, snapshot, call) && answer.checkpointerIdle;
 }
 
-/** A file's time comes from a coarse clock, and a server notes the time of a reload only after it has read the files. */
+/**
+ * A file's time comes from a coarse clock, and a server notes the time of a reload only after it has read the files.
+ */
 const clockSlackMs = 50;
 
 /**
- * Returns true if the configuration file has changed since the postmaster read it. The checkpointer reads the file later, and may have
- * found it half written. It then lets commits pass, although the postmaster has the names. A time in the future is no such change.
+ * Returns true if the configuration file has changed since the postmaster read it. The checkpointer reads the file
+ * later, and may have found it half written. It then lets commits pass, although the postmaster has the names. A time
+ * in the future is no such change.
  */
 export function hasChangedSinceReload(
   { configLoadedAtMs }: ServerStatus,
@@ -73,8 +81,8 @@ export function hasChangedSinceReload(
 }
 
 /**
- * Returns true if another standby may be added to synchronous_standby_names. As with the pgsql agent, the setting has at most one name,
- * unless the parameter synchronous_standbys is set.
+ * Returns true if another standby may be added to synchronous_standby_names. As with the pgsql agent, the setting has
+ * at most one name, unless the parameter synchronous_standbys is set.
  */
 export function canAddSyncName(snapshot: Snapshot, call: AgentCall): boolean {
   return call.parameters.synchronous_standbys > 0 || getSyncNames(snapshot).length === 0;
@@ -90,10 +98,10 @@ export function listKnownStandbys(call: AgentCall): ReadonlySet<string> {
 }
 
 /**
- * Returns the steps that set synchronous_standby_names if there are standbys outside the cluster. The setting then has all known standbys
- * that stream and have once had nearly all WAL, in the order of pg_stat_replication. The setting also has the standbys in `awaited`, which
- * do not stream but must confirm commits. An external standby that does not stream is removed at once, because it is never
- * promoted.
+ * Returns the steps that set synchronous_standby_names if there are standbys outside the cluster. The setting then has
+ * all known standbys that stream and have once had nearly all WAL, in the order of pg_stat_replication. The setting
+ * also has the standbys in `awaited`, which do not stream but must confirm commits. An external standby that does not
+ * stream is removed at once, because it is never promoted.
  */
 export function setSyncNamesToKnownStandbys(
   senders: readonly StandbySender[],

@@ -27,7 +27,8 @@ const additionSchema = z.object({
 });
 export type Addition = Readonly<z.infer<typeof additionSchema>>;
 
-// Each query returns these columns. A statement with an `expression` is compared by what that calls, and by its other `traits`.
+// Each query returns these columns. A statement with an `expression` is compared by what that calls, and by its other
+// `traits`.
 const resultColumns = 'level, what, sql, expression, traits, undo, guards';
 const noGuards = `'{}'::text[]`;
 
@@ -36,7 +37,9 @@ const withoutExpression = (sql: string): string => `select *, null, null, null, 
 
 const columns = 'tree join pg_attribute a on attrelid = rel and attnum > 0 and not attisdropped';
 
-/** From PostgreSQL 18 on, NOT NULL is a constraint with a name. One statement for all columns reads the table only once. */
+/**
+ * From PostgreSQL 18 on, NOT NULL is a constraint with a name. One statement for all columns reads the table only once.
+ */
 const notNull = `select level, format('NOT NULL in %s', rel), format('alter table %s %s', rel, string_agg(
   coalesce('add constraint ' || quote_ident(conname) || ' ' || pg_get_constraintdef(k.oid), format('alter %I set not null', attname)), ', ' order by attnum))
  from ${columns} left join pg_constraint k on conrelid = rel and contype = 'n' and conkey[1] = attnum

@@ -1,9 +1,12 @@
-// Compares the types, functions, collations, roles and other tables that a table used with those that have the same names in the live database.
+// Compares the types, functions, collations, roles and other tables that a table used with those that have the same
+// names in the live database.
 import { isDeepStrictEqual } from 'node:util';
 import * as z from 'zod';
 import { queryObjects, type Servers } from '../sessions.ts';
 
-/** Returns the SQL for the key of an object on the restored server: its catalog, its OID, and the number of a column. */
+/**
+ * Returns the SQL for the key of an object on the restored server: its catalog, its OID, and the number of a column.
+ */
 export const formatKeySql = (catalog: string, oid: string, column = '0'): string =>
   `concat_ws('/', ${catalog}::regclass, ${oid}::oid, ${column})`;
 
@@ -28,8 +31,8 @@ const edgesSql = `with recursive own (class, id, sub) as (
 const edgeSchema = z.object({ origin: z.string(), target: z.string(), oid: z.number() });
 
 /**
- * `layout` decides how the text of a value is read. `behaviour`: the rest of the definition. A table or a role is the same only if its OID is.
- * `labels`: those of an enum.
+ * `layout` decides how the text of a value is read. `behaviour`: the rest of the definition. A table or a role is the
+ * same only if its OID is. `labels`: those of an enum.
  */
 const definitionSchema = z.object({
   key: z.string(),

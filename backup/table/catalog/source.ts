@@ -15,7 +15,10 @@ export type SourceTable = Readonly<z.infer<typeof tableSchema>>;
 const tableSql = `select relname as name, pg_get_userbyid(relowner) as owner, n.oid as "schemaOid", pg_get_userbyid(nspowner) as "schemaOwner"
  from pg_class c join pg_namespace n on n.oid = relnamespace where c.oid = $1`;
 
-/** Fills two temporary tables, which all later queries use. `tree` has the table and its partitions. `parts` also has their indexes and sequences. */
+/**
+ * Fills two temporary tables, which all later queries use. `tree` has the table and its partitions. `parts` also has
+ * their indexes and sequences.
+ */
 const formatSurveySql = (table: string): string => `create temp table tree as
  select ${quoteLiteral(table)}::regclass as rel, null::regclass as parent, 0 as level
  union all select relid, parentrelid, level from pg_partition_tree(${quoteLiteral(table)}) join pg_class c on c.oid = relid
@@ -26,7 +29,10 @@ const formatSurveySql = (table: string): string => `create temp table tree as
   where classid = 'pg_class'::regclass and refclassid = classid;
  analyze tree, parts`;
 
-/** Only for the restored server. Prepared transactions are rolled back first: one of them may be the DROP, and hold its lock. */
+/**
+ * Only for the restored server. Prepared transactions are rolled back first: one of them may be the DROP, and hold its
+ * lock.
+ */
 export async function surveyTable(source: Session, oid: number): Promise<SourceTable> {
   for (const row of await source.query('select gid from pg_prepared_xacts where database = current_database()'))
     await source.query(`rollback prepared ${quoteLiteral(readText(row, 'gid'))}`);
@@ -61,8 +67,8 @@ const formatExpressionSql = (sql: string, tree: string): string =>
   `json_build_object('sql', ${sql}, 'calls', ${formatCallsSql(tree)}, 'schemas', ${formatSchemasSql(tree)})`;
 
 /**
- * Names are written as in SQL. `types`: the column's type, followed by those on which a domain is based. `form`: that of the last one, where
- * `fixed` is any type of a fixed length. `collation`: null for that of the database.
+ * Names are written as in SQL. `types`: the column's type, followed by those on which a domain is based. `form`: that
+ * of the last one, where `fixed` is any type of a fixed length. `collation`: null for that of the database.
  */
 const columnSchema = z.object({
   name: z.string(),
@@ -89,8 +95,8 @@ const columnsSql = `select quote_ident(attname) as name, types, form,
  where level = 0 and attnum > 0 and not attisdropped order by attnum`;
 
 /**
- * The table or a partition. `order`: the names of its columns. `key`: null if the relation has rows of its own. `tablespace`: null for that
- * of the database.
+ * The table or a partition. `order`: the names of its columns. `key`: null if the relation has rows of its own.
+ * `tablespace`: null for that of the database.
  */
 const relationSchema = z.object({
   sql: z.string(),

@@ -2,7 +2,10 @@
 
 export const formatRoleSql = (oid: string): string => `case ${oid} when 0 then 'public' else ${oid}::regrole::text end`;
 
-/** Late minor versions of PostgreSQL give each new column the option pg_attver. That is the server's own, so pg_dump leaves it out too. */
+/**
+ * Late minor versions of PostgreSQL give each new column the option pg_attver. That is the server's own, so pg_dump
+ * leaves it out too.
+ */
 export const formatOptionsSql = (options: string, prefix = ''): string =>
   `'set (' || (select string_agg(format('${prefix}%I = %L', option_name, option_value), ', ' order by option_name collate "C") from pg_options_to_table(${options}) where option_name <> 'pg_attver') || ')'`;
 

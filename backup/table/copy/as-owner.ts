@@ -1,5 +1,6 @@
-// Runs statements with no more rights than a table's owner has. Constraints, domains and generated columns call the owner's functions, which
-// could undo a SET ROLE. So the statements run within REFRESH MATERIALIZED VIEW, where PostgreSQL forbids that (docs/decisions/0056).
+// Runs statements with no more rights than a table's owner has. Constraints, domains and generated columns call the
+// owner's functions, which could undo a SET ROLE. So the statements run within REFRESH MATERIALIZED VIEW, where
+// PostgreSQL forbids that (docs/decisions/0056).
 import { OperationalError } from '../../../lib/host/processes/exec.ts';
 import { readSqlState } from '../../../lib/postgres/client/failure.ts';
 import { readText } from '../../../lib/postgres/client/row.ts';
@@ -32,7 +33,10 @@ export const isMisfit = (error: unknown): boolean =>
 export const [stagedLines, stagedPieces] = ['pg_temp.cfha_lines', 'pg_temp.cfha_pieces'];
 const queue = 'pg_temp.cfha_statements';
 
-/** Returns the statement that takes back what ALTER DEFAULT PRIVILEGES has granted on the current role's relations in a schema. */
+/**
+ * Returns the statement that takes back what ALTER DEFAULT PRIVILEGES has granted on the current role's relations in a
+ * schema.
+ */
 export const formatRevokeSql = (schemaOid: string): string => `do $$ declare one record; begin
  for one in select distinct c.oid::regclass as rel, grantee from pg_class c, aclexplode(relacl)
   where relnamespace = ${schemaOid} and grantee <> relowner and pg_get_userbyid(relowner) = current_user loop

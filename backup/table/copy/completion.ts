@@ -1,4 +1,5 @@
-// Applies the additions to the loaded table, and reads them back. What the live database understands differently is taken back.
+// Applies the additions to the loaded table, and reads them back. What the live database understands differently is
+// taken back.
 import { OperationalError } from '../../../lib/host/processes/exec.ts';
 import type { Session } from '../../../lib/postgres/client/session.ts';
 import { readAdditions, type Addition, type AdditionGroup } from '../catalog/additions.ts';

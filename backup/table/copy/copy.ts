@@ -1,5 +1,5 @@
-// Copies a table from the restored server into the live database. One transaction builds the table in a schema of its own, and moves it to
-// its destination. So a failure or an interruption leaves nothing behind.
+// Copies a table from the restored server into the live database. One transaction builds the table in a schema of its
+// own, and moves it to its destination. So a failure or an interruption leaves nothing behind.
 import { randomBytes } from 'node:crypto';
 import { cleanLine } from '../../../lib/host/foreign-text.ts';
 import { OperationalError } from '../../../lib/host/processes/exec.ts';
@@ -28,7 +28,10 @@ import {
   type Structure,
 } from '../catalog/source.ts';
 
-/** `omitted`: what the original had, and the copy lacks. `hasChildren`: a query of the original also showed the rows of other tables. */
+/**
+ * `omitted`: what the original had, and the copy lacks. `hasChildren`: a query of the original also showed the rows of
+ * other tables.
+ */
 export type CopiedTable = {
   readonly rows: number;
   readonly hasChildren: boolean;

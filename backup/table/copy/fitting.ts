@@ -1,5 +1,6 @@
-// Creates and fills the table in the most faithful shape that the live database allows. That database may have lost or changed the types
-// and functions that the table used. Each doubtful column is tried on its own, so that one obstacle costs only that column.
+// Creates and fills the table in the most faithful shape that the live database allows. That database may have lost or
+// changed the types and functions that the table used. Each doubtful column is tried on its own, so that one obstacle
+// costs only that column.
 import { isDeepStrictEqual } from 'node:util';
 import { OperationalError } from '../../../lib/host/processes/exec.ts';
 import { describeError } from '../../../lib/jobs/job.ts';

@@ -1,4 +1,5 @@
-// Lists what belonged to a table, and is never restored with it: whatever would tie the copy to the live data, or act on them.
+// Lists what belonged to a table, and is never restored with it: whatever would tie the copy to the live data, or act
+// on them.
 import * as z from 'zod';
 import { readCount } from '../../../lib/postgres/client/row.ts';
 import { queryObjects, type Servers } from '../sessions.ts';
@@ -6,7 +7,10 @@ import { formatGrantSql, formatGrantsSql, formatIndexSql, formatOptionsSql, poli
 import { formatSchemasSql } from '../catalog/expressions.ts';
 import type { Omission } from './paste.ts';
 
-/** `bases`: the table, its partitions, and the views on them. Views can form a circle. `dependents`: all that uses one of these. */
+/**
+ * `bases`: the table, its partitions, and the views on them. Views can form a circle. `dependents`: all that uses one
+ * of these.
+ */
 const dependentsSql = `with recursive paths (rel, depth) as (select rel, 0 from tree
   union select ev_class::regclass, depth + 1 from paths join pg_depend on (refclassid, refobjid) = ('pg_class'::regclass, rel)
   join pg_rewrite r on (r.tableoid, r.oid) = (classid, objid) where ev_type = '1' and ev_class <> rel and depth < 100),
@@ -21,7 +25,8 @@ const formatDependentSql = (catalog: string): string =>
   `dependents join ${catalog} o on (o.tableoid, o.oid) = (classid, objid)`;
 const described = 'pg_describe_object(classid, objid, 0)';
 
-// Each query returns these columns. `is_foreign`: the statement is wrong while the object `id` exists in the live database.
+// Each query returns these columns. `is_foreign`: the statement is wrong while the object `id` exists in the live
+// database.
 const columns = 'depth, id, is_foreign, what, sql, expression';
 
 const invalidIndexes = `select 0, indexrelid, false, format('the invalid index %s', indexrelid::regclass), ${formatIndexSql('indexrelid', 'rel')}, concat(indexprs, indpred)
@@ -67,7 +72,10 @@ const statistics = `select depth, objid, true, ${described},
  format('%s; alter statistics %s.%I owner to %s', pg_get_statisticsobjdef(objid), stxnamespace::regnamespace, stxname, stxowner::regrole),
  to_json(o) ->> 'stxexprs' from ${formatDependentSql('pg_statistic_ext')}`;
 
-/** Lists of columns and row filters exist from PostgreSQL 15 on. From 19 on, a publication of all tables has entries for its exceptions. */
+/**
+ * Lists of columns and row filters exist from PostgreSQL 15 on. From 19 on, a publication of all tables has entries for
+ * its exceptions.
+ */
 const publications = `select depth, objid, true, ${described}, case when not puballtables then concat(format('alter publication %I add table only %s', pubname, prrelid::regclass),
   (select ' (' || string_agg(quote_ident(attname), ', ' order by attnum) || ')' from pg_attribute where attrelid = prrelid and to_jsonb(o) -> 'prattrs' @> to_jsonb(attnum)),
   (select ' where (' || (to_json(t) ->> 'rowfilter') || ')' from pg_publication_tables t
@@ -95,7 +103,10 @@ const unloggedRows = `select 0, c.oid, false, format('the rows of the unlogged p
 const unloggedPositions = `select 0, c.oid, false, format('the position of the unlogged sequence %s, which now continues after the remaining rows', part),
  format('alter sequence %s set unlogged', part), null from parts join pg_class c on c.oid = part where relpersistence = 'u' and relkind = 'S'`;
 
-/** Before PostgreSQL 16, a partition can generate a column that its table does not. From then on, it can have another expression. */
+/**
+ * Before PostgreSQL 16, a partition can generate a column that its table does not. From then on, it can have another
+ * expression.
+ */
 const partitionGenerations = `select 0, d.oid, false, format('the expression of the generated column %s.%I: %s', rel, attname, pg_get_expr(adbin, rel)), null, null
  from tree join pg_attribute a on attrelid = rel and attgenerated <> '' join pg_attrdef d on (adrelid, adnum) = (rel, attnum)
  where level > 0 and pg_get_expr(adbin, rel) is distinct from (select pg_get_expr(p.adbin, p.adrelid) from tree root

@@ -1,5 +1,6 @@
-// Chooses the settings under which the owner's statements run. A function may name others without their schema, and a check may hold only in
-// one time zone. So a statement that fails with cfha's settings is tried again with those that the owner's own sessions have.
+// Chooses the settings under which the owner's statements run. A function may name others without their schema, and a
+// check may hold only in one time zone. So a statement that fails with cfha's settings is tried again with those that
+// the owner's own sessions have.
 import { readText } from '../../../lib/postgres/client/row.ts';
 import type { Session } from '../../../lib/postgres/client/session.ts';
 import { quoteIdentifier, quoteLiteral } from '../../../lib/postgres/sql/quoting.ts';
@@ -16,7 +17,10 @@ const settingsSql = `select s.name, s.setting as fixed, coalesce(
   boot_val) as own
  from pg_settings s where s.name in ('search_path', 'TimeZone', 'DateStyle')`;
 
-/** In these schemas, a role without the owner's rights has overloaded a name. That role's code could be called instead of the intended one. */
+/**
+ * In these schemas, a role without the owner's rights has overloaded a name. That role's code could be called instead
+ * of the intended one.
+ */
 const untrustedSql = `with code (name, schema, author) as (
   select proname, pronamespace, proowner from pg_proc union select oprname, oprnamespace, oprowner from pg_operator)
  select distinct nspname from code join code other using (name) join pg_namespace n on n.oid = code.schema

@@ -3,7 +3,10 @@ import { cleanLine, cleanLines } from '../../../lib/host/foreign-text.ts';
 import { quoteIdentifier, quoteLiteral } from '../../../lib/postgres/sql/quoting.ts';
 import { isGarbled } from '../catalog/source.ts';
 
-/** `sql` adds the missing part; undefined if no statement can, or should. `schemas`: those of that statement's operators. */
+/**
+ * `sql` adds the missing part; undefined if no statement can, or should. `schemas`: those of that statement's
+ * operators.
+ */
 export type Omission = {
   readonly what: string;
   readonly sql?: string | undefined;
@@ -13,7 +16,10 @@ export type Omission = {
 /** Both are written as in SQL. `building` is random, so no other text contains it. */
 type Schemas = { readonly building: string; readonly destination: string };
 
-/** Names the objects by their destination. Several statements become one transaction, so that a view or a policy is never half there. */
+/**
+ * Names the objects by their destination. Several statements become one transaction, so that a view or a policy is
+ * never half there.
+ */
 export function finishOmission({ what, sql, schemas = [] }: Omission, { building, destination }: Schemas): Omission {
   const line = cleanLine(what.replaceAll(`${building}.`, ''), 2000);
   if (sql === undefined || isGarbled(sql)) return { what: line };
@@ -26,7 +32,10 @@ export function finishOmission({ what, sql, schemas = [] }: Omission, { building
   return { what: line, sql: text.includes(';') ? `begin; ${text}; commit;` : `${text};` };
 }
 
-/** cfha prints no control character, and psql takes a pasted tab for a request to complete a word. Either would change a literal. */
+/**
+ * cfha prints no control character, and psql takes a pasted tab for a request to complete a word. Either would change a
+ * literal.
+ */
 function escapeInvisible(sql: string): string {
   const isVisible = (text: string): boolean => cleanLines(text) === text && !text.includes('\t');
   if (isVisible(sql)) return sql;

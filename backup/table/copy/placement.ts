@@ -1,4 +1,5 @@
-// Gives a table and its parts their new names, and moves the finished table from the schema in which it was built to its destination.
+// Gives a table and its parts their new names, and moves the finished table from the schema in which it was built to
+// its destination.
 import { readText } from '../../../lib/postgres/client/row.ts';
 import type { Session } from '../../../lib/postgres/client/session.ts';
 import { quoteIdentifier } from '../../../lib/postgres/sql/quoting.ts';
@@ -49,9 +50,9 @@ const freeNameSql = `select name from ${formatSuffixSql('$1::text', '$2::text')}
 type Renaming = { readonly schema: string; readonly original: string; readonly restored: TableName };
 
 /**
- * On the restored server, gives the table its new name in the schema in which the live server will build it. So PostgreSQL prints each
- * definition as that server needs it. A partition, an index or a sequence is named after the new table, so that the application can still
- * create the original again.
+ * On the restored server, gives the table its new name in the schema in which the live server will build it. So
+ * PostgreSQL prints each definition as that server needs it. A partition, an index or a sequence is named after the new
+ * table, so that the application can still create the original again.
  */
 export async function renameSource({ source, live }: Servers, { schema, original, restored }: Renaming): Promise<void> {
   const rename = async (from: string, to: string): Promise<void> => {

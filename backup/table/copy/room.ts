@@ -12,8 +12,8 @@ export type Room = {
   readonly lostPlaces: readonly Omission[];
   readonly directories: readonly string[];
   /**
-   * True if a publication has all tables. The subscribers would stop at the first row for a table that they lack. So the table is filled
-   * while it is unlogged, and then rewritten.
+   * True if a publication has all tables. The subscribers would stop at the first row for a table that they lack. So
+   * the table is filled while it is unlogged, and then rewritten.
    */
   readonly isUnlogged: boolean;
 };

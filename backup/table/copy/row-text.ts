@@ -1,11 +1,15 @@
-// Defines the lines in which rows travel, in the database's own encoding. A small row is one line: the text of its record. That text would
-// take many times the size of a large value, in cfha and in both servers. So a large row travels as pieces of its single values.
+// Defines the lines in which rows travel, in the database's own encoding. A small row is one line: the text of its
+// record. That text would take many times the size of a large value, in cfha and in both servers. So a large row
+// travels as pieces of its single values.
 import { stagedLines, stagedPieces } from './as-owner.ts';
 import { getType, listLeaves, type Column, type Structure } from '../catalog/source.ts';
 
 export const pieceBytes = 256 * 1024;
 
-/** Only the stored size is known without reading a value of another type than text or bytea. This is the assumed compression. */
+/**
+ * Only the stored size is known without reading a value of another type than text or bytea. This is the assumed
+ * compression.
+ */
 const compressionRatio = 8;
 
 export function formatRowsSql(structure: Structure): string {
@@ -26,11 +30,17 @@ export function formatIsLargeSql(columns: readonly Column[]): string {
   return `${['0::int8', ...sizes.map((size) => `coalesce(${size}, 0)`)].join(' + ')} > ${pieceBytes}`;
 }
 
-/** concat() calls the type's output function. A cast could be the owner's code, and IS NULL is true for a record of NULLs. */
+/**
+ * concat() calls the type's output function. A cast could be the owner's code, and IS NULL is true for a record of
+ * NULLs.
+ */
 const formatTextSql = ({ name, form }: Column): string =>
   form === 'text' ? `stored.${name}::text` : `case num_nulls(stored.${name}) when 0 then concat(stored.${name}) end`;
 
-/** The checksum begins with the number of rows, and depends neither on their order, nor on whether a column has become text. */
+/**
+ * The checksum begins with the number of rows, and depends neither on their order, nor on whether a column has become
+ * text.
+ */
 export function formatChecksumSql(columns: readonly Column[]): string {
   const digests = columns.map((column) => {
     if (column.form === 'fixed') return `stored.${column.name}`;

@@ -27,8 +27,8 @@ export type SourceRows = {
 const leastStagedBytes = 16 * 1024 ** 2;
 
 /**
- * The planner would evaluate parts of the expressions in indexes and statistics, and so run the owner's functions. With `is_last`, a batch
- * ends with the current row.
+ * The planner would evaluate parts of the expressions in indexes and statistics, and so run the owner's functions. With
+ * `is_last`, a batch ends with the current row.
  */
 const prepareSourceSql = `update pg_class set relhasindex = false where oid in (select rel from tree);
  delete from pg_statistic_ext;
@@ -91,7 +91,10 @@ export async function transferRows(transfer: Transfer, shape: Structure): Promis
     throw new MisfitError(`the copy has ${checksum}, but the original has ${rows.checksum}`);
 }
 
-/** Each call of the owner's session keeps some locks until the commit. So one call inserts at least a hundredth of the rows. */
+/**
+ * Each call of the owner's session keeps some locks until the commit. So one call inserts at least a hundredth of the
+ * rows.
+ */
 async function stageRows({ source, live, rows, directories }: Transfer, format: RowFormat): Promise<number> {
   const stageSql = format.formatStaging(`convert_from(decode($1, 'base64'), getdatabaseencoding())`);
   const leastCount = (format === largeRows ? rows.largeCount : rows.count) / 100;

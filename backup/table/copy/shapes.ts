@@ -1,4 +1,5 @@
-// Writes the statements for a shape: the table's structure, or a simpler one. Says what such a shape lacks of the original.
+// Writes the statements for a shape: the table's structure, or a simpler one. Says what such a shape lacks of the
+// original.
 import { quoteIdentifier } from '../../../lib/postgres/sql/quoting.ts';
 import type { OwnerStatement } from './as-owner.ts';
 import type { Dependencies } from '../catalog/dependencies.ts';
@@ -21,8 +22,8 @@ export const flatten = ({ root }: Structure, columns: readonly Column[]): Struct
 });
 
 /**
- * Returns the statements that create the empty table and its partitions. `tablespaces`: those that may be used. A partition is attached,
- * because PARTITION OF would give it the parent's order of columns.
+ * Returns the statements that create the empty table and its partitions. `tablespaces`: those that may be used. A
+ * partition is attached, because PARTITION OF would give it the parent's order of columns.
  */
 export function formatCreation(
   { root, partitions, columns }: Structure,
@@ -61,7 +62,10 @@ export function summarizeShape({ root, partitions, columns }: Structure): unknow
 /** Puts a word before the last part of a name that is written as in SQL. */
 const addPrefix = (name: string, prefix: string): string => name.replace(/^(\w+\.)?"?/, `$&${prefix}_`);
 
-/** No statement overwrites restored values with others. So a generated column and a partitioned table are added beside the plain ones. */
+/**
+ * No statement overwrites restored values with others. So a generated column and a partitioned table are added beside
+ * the plain ones.
+ */
 export function describeLosses(
   original: Structure,
   shape: Structure,

@@ -1,5 +1,5 @@
-// Finds the tables on the restored server that a name may mean. The name of a database or a schema means the one that had it then, or the
-// one that has it now.
+// Finds the tables on the restored server that a name may mean. The name of a database or a schema means the one that
+// had it then, or the one that has it now.
 import * as z from 'zod';
 import type { Job } from '../../../lib/jobs/job.ts';
 import { queryServer } from '../../../lib/jobs/server.ts';
@@ -7,7 +7,9 @@ import { readText } from '../../../lib/postgres/client/row.ts';
 import type { TableNames } from '../names.ts';
 import { queryObjects, withCopySession } from '../sessions.ts';
 
-/** All names are those on the restored server. `isHollow`: partitioned, but without a partition that could have rows. */
+/**
+ * All names are those on the restored server. `isHollow`: partitioned, but without a partition that could have rows.
+ */
 const candidateSchema = z.object({
   databaseOid: z.number(),
   database: z.string(),

@@ -1,4 +1,5 @@
-// Decides which table on the restored server is the wanted one. An ambiguous name is refused, with the options that choose each candidate.
+// Decides which table on the restored server is the wanted one. An ambiguous name is refused, with the options that
+// choose each candidate.
 import { cleanLine } from '../../../lib/host/foreign-text.ts';
 import { OperationalError } from '../../../lib/host/processes/exec.ts';
 import type { Job } from '../../../lib/jobs/job.ts';

@@ -1,6 +1,6 @@
 // Tells from the hashes in a commit which rows of the catalog it has changed.
-// Source: PostgreSQL src/backend/utils/cache/catcache.c (CatalogCacheComputeHashValue, PrepareToInvalidateCacheTuple) and
-// src/include/common/hashfn.h (murmurhash32).
+// Source: PostgreSQL src/backend/utils/cache/catcache.c (CatalogCacheComputeHashValue, PrepareToInvalidateCacheTuple)
+// and src/include/common/hashfn.h (murmurhash32).
 import type { CatalogCommit } from './commit-record.ts';
 
 export function hashInteger(value: number): number {
@@ -17,8 +17,8 @@ export const combineHashes = (first: number, second: number): number =>
 const systemColumnHash = hashInteger(-5);
 
 /**
- * Returns the relations that a commit has either created or dropped: nothing else writes the row of a system column. A relation that has
- * existed only within the transaction, as for a rewrite, has that row written twice.
+ * Returns the relations that a commit has either created or dropped: nothing else writes the row of a system column. A
+ * relation that has existed only within the transaction, as for a rewrite, has that row written twice.
  */
 export function listCreatedOrDropped({ invalidations, relations }: CatalogCommit): readonly number[] {
   const byHash = Map.groupBy(invalidations, ({ hash }) => hash);
@@ -30,7 +30,10 @@ export function listCaches({ invalidations }: CatalogCommit, hashes: ReadonlySet
   return [...new Set(invalidations.filter(({ hash }) => hashes.has(hash)).map(({ cache }) => cache))];
 }
 
-/** The numbers of the caches depend on the version. But for schemas, relations and types, the cache by OID follows the one by name. */
+/**
+ * The numbers of the caches depend on the version. But for schemas, relations and types, the cache by OID follows the
+ * one by name.
+ */
 export function listOidHashes({ invalidations }: CatalogCommit, cacheByName: number): readonly number[] {
   return invalidations.filter(({ cache }) => cache === cacheByName + 1).map(({ hash }) => hash);
 }

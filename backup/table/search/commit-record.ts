@@ -5,7 +5,10 @@ import type { Moment } from '../../../lib/units/time.ts';
 import { formatTime } from '../../rules/target.ts';
 import { recordHeaderBytes, type WalRecord } from './wal-records.ts';
 
-/** Tells other sessions to forget a changed row of the catalog. `hash`: of the key under which the cache `cache` has that row. */
+/**
+ * Tells other sessions to forget a changed row of the catalog. `hash`: of the key under which the cache `cache` has
+ * that row.
+ */
 export type Invalidation = { readonly cache: number; readonly hash: number };
 
 export type CommitPlace = { readonly lsn: Lsn; readonly time: Moment };

@@ -1,4 +1,5 @@
-// Reads the commits that have changed a database's catalog from the primary's WAL: backwards, along the timeline's history.
+// Reads the commits that have changed a database's catalog from the primary's WAL: backwards, along the timeline's
+// history.
 import { join } from 'node:path';
 import { setImmediate as yieldToSignals } from 'node:timers/promises';
 import { readByteRange } from '../../../lib/host/files/bounded-read.ts';

@@ -1,4 +1,5 @@
-// Recognizes the commits at which a table that is gone now may have lost its name: by a DROP, or by a renaming (docs/decisions/0056).
+// Recognizes the commits at which a table that is gone now may have lost its name: by a DROP, or by a renaming
+// (docs/decisions/0056).
 import {
   combineHashes,
   hashInteger,
@@ -28,8 +29,8 @@ export type Suspect = CommitPlace & {
 };
 
 /**
- * The returned function must get all commits, the newest first, because it learns from them which relations existed, and which schemas had
- * the name. `liveRelations`: the OIDs at the end of the WAL. A DROP counts only if it `isInTime`.
+ * The returned function must get all commits, the newest first, because it learns from them which relations existed,
+ * and which schemas had the name. `liveRelations`: the OIDs at the end of the WAL. A DROP counts only if it `isInTime`.
  */
 export function createDropFilter(
   { schemaOid, schemaHash, tableHash }: NameKeys,

@@ -1,5 +1,5 @@
-// Finds the commits that have taken something from a table before its DROP. A script of pg_dump --clean, for example, drops the indexes and
-// the partitions first, each in a transaction of its own.
+// Finds the commits that have taken something from a table before its DROP. A script of pg_dump --clean, for example,
+// drops the indexes and the partitions first, each in a transaction of its own.
 import { listCaches, listCreatedOrDropped } from './catalog-keys.ts';
 import type { CatalogCommit, CommitPlace } from './commit-record.ts';
 

@@ -1,5 +1,6 @@
-// Splits WAL into records, from the newest to the oldest. pg_waldump cannot serve the search for a DROP, because it does not print the hash
-// values in a commit. Source: PostgreSQL src/include/access/xlog_internal.h (XLogPageHeaderData) and xlogrecord.h (XLogRecord).
+// Splits WAL into records, from the newest to the oldest. pg_waldump cannot serve the search for a DROP, because it
+// does not print the hash values in a commit. Source: PostgreSQL src/include/access/xlog_internal.h
+// (XLogPageHeaderData) and xlogrecord.h (XLogRecord).
 import { OperationalError } from '../../../lib/host/processes/exec.ts';
 import { formatLsn, walPageBytes, type Lsn } from '../../../lib/postgres/wal/lsn.ts';
 
@@ -16,8 +17,9 @@ export const startsAt = (pages: Buffer, lsn: Lsn): boolean =>
   pages.length >= pageBytes && pages.readBigUInt64LE(8) === lsn;
 
 /**
- * Returns a function that takes consecutive segments, the newest first, and yields the records that start in each before `end`.
- * That function throws if a record is missing between two others. Only the recovery verifies the checksums.
+ * Returns a function that takes consecutive segments, the newest first, and yields the records that start in each
+ * before `end`. That function throws if a record is missing between two others. Only the recovery verifies the
+ * checksums.
  */
 export function createBackwardReader(end: Lsn): (segment: Buffer, start: Lsn) => Iterable<WalRecord> {
   let continuation: readonly Buffer[] = [];

@@ -1,4 +1,5 @@
-// Reads and adds WAL in Barman's directories. `barman get-wal` exits with 1 after every error, so only the directories show that a file is missing.
+// Reads and adds WAL in Barman's directories. `barman get-wal` exits with 1 after every error, so only the directories
+// show that a file is missing.
 import { readdir, type FileHandle } from 'node:fs/promises';
 import { hostname } from 'node:os';
 import { basename, join } from 'node:path';
@@ -17,7 +18,10 @@ export const openArchive = (getBarman: () => Promise<Barman>): ToolArchive => ({
   read: async (name, take) => readWalFile(await getBarman(), name, take),
 });
 
-/** Delivers a file as archive_command does. Barman passes over a name that begins with a dot, and refuses a file that it has already. */
+/**
+ * Delivers a file as archive_command does. Barman passes over a name that begins with a dot, and refuses a file that it
+ * has already.
+ */
 export function storeWalFile({ settings }: Barman, { name, path, isDamaged }: NewWalFile): void {
   const { incoming_wals_directory: incoming, wals_directory: wals } = settings;
   const part = join(incoming, `.${name}.${hostname()}`);

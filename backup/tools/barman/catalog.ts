@@ -1,4 +1,5 @@
-// Queries Barman, and lists its backups. The commands have their names of Barman 2, such as list-backup, which later versions also accept.
+// Queries Barman, and lists its backups. The commands have their names of Barman 2, such as list-backup, which later
+// versions also accept.
 import { join } from 'node:path';
 import type * as z from 'zod';
 import { isMissing, listDirectory, readText } from '../../../lib/host/files/disk.ts';
@@ -17,7 +18,10 @@ export type Catalog = { readonly backups: readonly StoredBackup[]; readonly prob
 /** A backup, and the earlier ones that it needs. */
 export type Chain = readonly [StoredBackup, ...StoredBackup[]];
 
-/** Returns Barman's answer. Throws `ToolError` if there is none. The exit code decides nothing, because `check` answers and then fails. */
+/**
+ * Returns Barman's answer. Throws `ToolError` if there is none. The exit code decides nothing, because `check` answers
+ * and then fails.
+ */
 export async function query<T>(
   { attempt, warn, server }: BarmanProgram,
   schema: z.ZodType<T>,
@@ -61,7 +65,10 @@ export async function readCatalog(barman: Barman, known: readonly StoredBackup[]
   return { backups: selectCurrentCluster(backups), problems };
 }
 
-/** An ID is a local time, so only `endedMs` orders the backups. Barman prints the system identifier only in late versions. */
+/**
+ * An ID is a local time, so only `endedMs` orders the backups. Barman prints the system identifier only in late
+ * versions.
+ */
 export function selectCurrentCluster(backups: readonly StoredBackup[]): readonly StoredBackup[] {
   const sorted = backups.toSorted((a, b) => a.endedMs - b.endedMs);
   const newest = sorted.at(-1);

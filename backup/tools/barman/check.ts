@@ -9,7 +9,9 @@ import { checksSchema, type StoredBackup } from './formats.ts';
 import { hasManifest, verifyFiles } from './manifest.ts';
 import { describeObstacle, restoreBackup } from './restore.ts';
 
-/** The checks that concern what is stored. The others, such as the connection to PostgreSQL, concern the next backup. */
+/**
+ * The checks that concern what is stored. The others, such as the connection to PostgreSQL, concern the next backup.
+ */
 const storeChecks = new Set([
   'archiver_errors',
   'systemid_coherence',
@@ -62,7 +64,9 @@ async function verifyBackup(job: Job, barman: Barman, backup: StoredBackup): Pro
   return result instanceof ToolError ? [`the backup ${backup.id} is damaged: ${result.message}`] : [];
 }
 
-/** Before PostgreSQL 18, pg_verifybackup reads no tar file, so a compressed backup is unpacked into a work directory. */
+/**
+ * Before PostgreSQL 18, pg_verifybackup reads no tar file, so a compressed backup is unpacked into a work directory.
+ */
 function verifyCopy(job: Job, barman: Barman, backup: StoredBackup): Promise<void> {
   return withWorkDirectory(join(job.settings.backup?.scratch ?? job.home, 'cfha-check'), (work) => {
     expectFreeSpace([{ directory: work, bytes: backup.bytes }]);

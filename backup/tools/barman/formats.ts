@@ -28,7 +28,10 @@ export const timeSchema = z
   .transform((text) => Date.parse(text.replace(' ', 'T')))
   .pipe(z.number());
 
-/** Version 3.11 has replaced `disk_usage_bytes` by `backup_size_bytes`, and has added incremental backups and `cluster_size_bytes`. */
+/**
+ * Version 3.11 has replaced `disk_usage_bytes` by `backup_size_bytes`, and has added incremental backups and
+ * `cluster_size_bytes`.
+ */
 export const backupSchema = z
   .object({
     backup_id: z.string(),

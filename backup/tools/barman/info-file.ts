@@ -1,12 +1,16 @@
-// Reads backup.info, Barman's record of a backup. `barman show-backup` also reads the history files of all later timelines, and fails if one
-// is damaged. The file has lines NAME=VALUE, with values as Python prints them. Source: Barman barman/infofile.py.
+// Reads backup.info, Barman's record of a backup. `barman show-backup` also reads the history files of all later
+// timelines, and fails if one is damaged. The file has lines NAME=VALUE, with values as Python prints them. Source:
+// Barman barman/infofile.py.
 import * as z from 'zod';
 import { lsnSchema } from '../../../wal/archive-contents/backups.ts';
 import { timeSchema, type StoredBackup } from './formats.ts';
 
 const tablespacePattern = /\('([^'\\]*)', (\d+), '([^'\\]*)'\)/g;
 
-/** A name that Python has escaped is refused, because Barman restores a tablespace without a mapping into its original location. */
+/**
+ * A name that Python has escaped is refused, because Barman restores a tablespace without a mapping into its original
+ * location.
+ */
 const tablespacesSchema = z
   .string()
   .refine((text) => /^\[[, ]*\]$/.test(text.replaceAll(tablespacePattern, '')))

@@ -1,5 +1,5 @@
-// Compares a backup of Barman with the backup_manifest that pg_basebackup has written. `barman verify-backup` does not serve: Barman 2
-// lacks it, and it fails on every compressed backup.
+// Compares a backup of Barman with the backup_manifest that pg_basebackup has written. `barman verify-backup` does not
+// serve: Barman 2 lacks it, and it fails on every compressed backup.
 import { join } from 'node:path';
 import { isMissing } from '../../../lib/host/files/disk.ts';
 import type { Job } from '../../../lib/jobs/job.ts';

@@ -43,8 +43,8 @@ export async function restoreBackup(job: Job, barman: Barman, restore: Restore):
 }
 
 /**
- * Returns a sentence if a backup cannot be restored safely. Barman splits --tablespace at the first colon, and restores a tablespace without a
- * matching rule into its original location.
+ * Returns a sentence if a backup cannot be restored safely. Barman splits --tablespace at the first colon, and restores
+ * a tablespace without a matching rule into its original location.
  */
 export function describeObstacle({ id, tablespaces }: StoredBackup): string | undefined {
   const { name } = tablespaces.find((one) => one.name.includes(':')) ?? {};
@@ -54,7 +54,10 @@ export function describeObstacle({ id, tablespaces }: StoredBackup): string | un
   );
 }
 
-/** Barman edits the settings, for example to `archive_command = false`, and keeps the backup's own files under other names. */
+/**
+ * Barman edits the settings, for example to `archive_command = false`, and keeps the backup's own files under other
+ * names.
+ */
 function undoChanges(directory: string, { id }: StoredBackup): void {
   const originalNames = {
     'postgresql.conf.origin': 'postgresql.conf',

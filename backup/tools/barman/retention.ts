@@ -1,5 +1,5 @@
-// The two ways in which backups of Barman expire: cfha deletes them after `backup.barman_keep_days`, or `barman cron` applies Barman's own
-// `retention_policy`.
+// The two ways in which backups of Barman expire: cfha deletes them after `backup.barman_keep_days`, or `barman cron`
+// applies Barman's own `retention_policy`.
 import { dirname, join } from 'node:path';
 import { timeOfDayMs } from '../../../lib/host/clock.ts';
 import { deleteFile, isMissing } from '../../../lib/host/files/disk.ts';
@@ -45,8 +45,8 @@ export function openRetention(
 }
 
 /**
- * Returns the target of `barman keep` for a backup. `list-backup` shows it only under a retention policy. Before version 2.14 the command
- * is unknown, which gives exit code 2.
+ * Returns the target of `barman keep` for a backup. `list-backup` shows it only under a retention policy. Before
+ * version 2.14 the command is unknown, which gives exit code 2.
  */
 async function readKeep({ attempt, server }: Barman, id: string): Promise<string> {
   const result = await attempt('keep', '--status', server, id);

@@ -11,8 +11,8 @@ import { listFailedChecks } from './check.ts';
 import { backupListSchema } from './formats.ts';
 
 /**
- * `barman backup --wait` does not serve. From PostgreSQL 17 on, Barman takes the segment after the backup for the last one, and an idle server
- * never completes that segment. The marker completes it.
+ * `barman backup --wait` does not serve. From PostgreSQL 17 on, Barman takes the segment after the backup for the last
+ * one, and an idle server never completes that segment. The marker completes it.
  */
 export async function takeBackup(job: Job, barman: Barman, order: BackupOrder): Promise<void> {
   expectNoDoubt(barman, order);

@@ -1,4 +1,5 @@
-// Gives access to the WAL in the archive of pgBackRest or Barman. No PostgreSQL server is queried, because none may be running.
+// Gives access to the WAL in the archive of pgBackRest or Barman. No PostgreSQL server is queried, because none may be
+// running.
 import { stat } from 'node:fs/promises';
 import { isSegmentName } from '../../../lib/postgres/wal/wal-files.ts';
 import { parseWalName } from '../../../lib/postgres/wal/wal-names.ts';
@@ -13,7 +14,10 @@ export type ContentReader<T> = (content: Content) => Promise<T>;
 export type ToolArchive = {
   /** Returns the names of the archived files. */
   readonly list: () => Promise<readonly string[]>;
-  /** Returns the result of `take`. If the archive lacks the file, returns undefined. Throws `ToolError` if the file cannot be read. */
+  /**
+   * Returns the result of `take`. If the archive lacks the file, returns undefined. Throws `ToolError` if the file
+   * cannot be read.
+   */
   readonly read: <T>(name: string, take: ContentReader<T>) => Promise<T | undefined>;
 };
 
@@ -23,8 +27,9 @@ export type WalAccess = Pick<BackupTool, 'listWal' | 'fetchWal'>;
 const maxBatch = { segments: 8, bytes: 128 * 1024 ** 2 };
 
 /**
- * A tool needs longer to start and to reach its repository than to deliver a segment. So when segments are fetched in their order, the next
- * ones are read in parallel. One that fails there is read again in its turn, which throws the error.
+ * A tool needs longer to start and to reach its repository than to deliver a segment. So when segments are fetched in
+ * their order, the next ones are read in parallel. One that fails there is read again in its turn, which throws the
+ * error.
  */
 export function openWalAccess(archive: ToolArchive): WalAccess {
   let successors = new Map<string, string>();

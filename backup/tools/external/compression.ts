@@ -1,4 +1,5 @@
-// Reads an archived WAL file in pieces, because a segment can have 1 GB. Decompresses the formats for which cfha needs no other program.
+// Reads an archived WAL file in pieces, because a segment can have 1 GB. Decompresses the formats for which cfha needs
+// no other program.
 import type { FileHandle } from 'node:fs/promises';
 import { Readable, type Transform } from 'node:stream';
 import { createGunzip, createZstdDecompress } from 'node:zlib';
@@ -22,7 +23,10 @@ const formats: readonly Format[] = [
   { magic: '04224d18', decompress: decompressLz4 },
 ];
 
-/** Yields the content of a gzip, Zstandard or LZ4 file, and any other file unchanged. Each call begins at the start of the file. */
+/**
+ * Yields the content of a gzip, Zstandard or LZ4 file, and any other file unchanged. Each call begins at the start of
+ * the file.
+ */
 export async function* readDecompressed(file: FileHandle): Content {
   let format: Format | undefined;
   let bytes = 0;

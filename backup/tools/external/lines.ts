@@ -1,4 +1,5 @@
-// Reads a tool's large text file line by line. A manifest has a line for each file of the database, and must not fill the node's memory.
+// Reads a tool's large text file line by line. A manifest has a line for each file of the database, and must not fill
+// the node's memory.
 import { createReadStream } from 'node:fs';
 import { megabyte } from '../../../lib/units/size.ts';
 

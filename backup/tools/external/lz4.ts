@@ -1,4 +1,5 @@
-// Decompresses the LZ4 frame format. Node.js lacks it, and pgBackRest links the library, so a node need not have the program lz4.
+// Decompresses the LZ4 frame format. Node.js lacks it, and pgBackRest links the library, so a node need not have the
+// program lz4.
 // https://github.com/lz4/lz4/blob/dev/doc/lz4_Frame_format.md and lz4_Block_format.md
 import type { FileHandle } from 'node:fs/promises';
 
@@ -10,7 +11,10 @@ const windowBytes = 65_535;
 
 type Output = { readonly bytes: Buffer; length: number };
 
-/** Yields the blocks of one frame. Throws if the frame is cut off or malformed. The caller must verify the content's checksum. */
+/**
+ * Yields the blocks of one frame. Throws if the frame is cut off or malformed. The caller must verify the content's
+ * checksum.
+ */
 export async function* decompressLz4(file: FileHandle): AsyncIterable<Buffer> {
   const start = await readExactly(file, 0, 6);
   const descriptor = start.readUInt8(4);
@@ -37,7 +41,10 @@ async function readExactly(file: FileHandle, at: number, length: number): Promis
   return buffer;
 }
 
-/** A block is a list of sequences: literal bytes, then a match that repeats earlier output. The last sequence has no match. */
+/**
+ * A block is a list of sequences: literal bytes, then a match that repeats earlier output. The last sequence has no
+ * match.
+ */
 function appendBlock(block: Buffer, output: Output): void {
   let at = 0;
   const readLength = (nibble: number): number => {

@@ -1,4 +1,5 @@
-// Runs pgBackRest or Barman. Both tools exit with 0 after a warning, so their warnings are printed for the administrator.
+// Runs pgBackRest or Barman. Both tools exit with 0 after a warning, so their warnings are printed for the
+// administrator.
 import { stat, type FileHandle } from 'node:fs/promises';
 import { join } from 'node:path';
 import { OperationalError, type Argv, type Result } from '../../../lib/host/processes/exec.ts';
@@ -8,7 +9,10 @@ import { formatLimit, limits, type Limit } from '../../../lib/limits.ts';
 import { openToRead, withTemporaryDirectory } from '../../work-directory.ts';
 import { forEachLine } from './lines.ts';
 
-/** A tool has failed, or has delivered a damaged file. A check reports this error as damage; a missing or killed program is no damage. */
+/**
+ * A tool has failed, or has delivered a damaged file. A check reports this error as damage; a missing or killed program
+ * is no damage.
+ */
 export class ToolError extends OperationalError {}
 
 export type ToolProgram = {

@@ -1,5 +1,6 @@
-// Reads WAL from pgBackRest's repositories with `repo-ls` and `repo-get`. `archive-get` does not serve: it needs a data directory, and it
-// delivers a damaged segment without comparing its checksum. Source: pgBackRest src/command/archive/get/.
+// Reads WAL from pgBackRest's repositories with `repo-ls` and `repo-get`. `archive-get` does not serve: it needs a data
+// directory, and it delivers a damaged segment without comparing its checksum. Source: pgBackRest
+// src/command/archive/get/.
 import { createHash } from 'node:crypto';
 import { basename, join } from 'node:path';
 import type { Job } from '../../../lib/jobs/job.ts';
@@ -46,7 +47,10 @@ export function openArchive(
   };
 }
 
-/** Returns the copies of all WAL files, or of the file `name`. A segment lies in a folder that is named after its first 16 digits. */
+/**
+ * Returns the copies of all WAL files, or of the file `name`. A segment lies in a folder that is named after its first
+ * 16 digits.
+ */
 async function listCopies(program: Pgbackrest, repositories: readonly Repository[], name?: string): Promise<Copy[]> {
   const subfolder = name === undefined || name.endsWith('.history') ? '' : name.slice(0, 16);
   const selection = name === undefined ? '--recurse' : `--filter=^${name}`;

@@ -20,7 +20,10 @@ export type StoredBackup = StoreBackup & { readonly repository: number };
 /** `backups`: the oldest first. `problems` also names each backup that cannot be described. */
 export type Catalog = Stanza & { readonly backups: readonly StoredBackup[] };
 
-/** The log levels are set, because the configuration could otherwise mix log lines into the output, or suppress warnings. */
+/**
+ * The log levels are set, because the configuration could otherwise mix log lines into the output, or suppress
+ * warnings.
+ */
 export function openPgbackrestProgram(
   job: Job,
   stanza: string,
@@ -37,7 +40,10 @@ export function openPgbackrestProgram(
   return { ...openToolProgram(job, [...call, ...logging]), stanza, call: call.join(' '), isVersionFrom };
 }
 
-/** From version 2.60 on, `restore` and `expire` fail by default if a backup has a damaged page. cfha judges such a backup itself. */
+/**
+ * From version 2.60 on, `restore` and `expire` fail by default if a backup has a damaged page. cfha judges such a
+ * backup itself.
+ */
 export const listPageErrorOptions = async ({ isVersionFrom }: Pgbackrest): Promise<readonly string[]> =>
   (await isVersionFrom(60)) ? ['--no-checksum-page-error'] : [];
 

@@ -49,7 +49,10 @@ export async function verifyBackups(
 /** A repository, or with `set` one backup in it. `ids`: the backups that it must vouch for. */
 type Part = { readonly repository: number; readonly set?: string; readonly ids: readonly string[] };
 
-/** Each call with --set reads the files of the full backup again. For more backups than this, the whole repository is less work. */
+/**
+ * Each call with --set reads the files of the full backup again. For more backups than this, the whole repository is
+ * less work.
+ */
 const maxSingleBackups = 4;
 
 function listParts(catalog: Catalog, stored: readonly StoredBackup[]): readonly Part[] {
@@ -64,7 +67,10 @@ function listParts(catalog: Catalog, stored: readonly StoredBackup[]): readonly 
     .filter(({ ids }) => isAll || ids.length > 0);
 }
 
-/** After a major upgrade without `stanza-upgrade`, the stanza still lists the backups of the former cluster as the current ones. */
+/**
+ * After a major upgrade without `stanza-upgrade`, the stanza still lists the backups of the former cluster as the
+ * current ones.
+ */
 async function compareWithLocalCluster(
   job: Job,
   { stanza, call }: Pgbackrest,
@@ -104,7 +110,10 @@ async function verify(job: Job, stanza: string, { repository: key, set, ids }: P
   return [{ says }, ...(hasReport ? failed : ids).map((backup) => ({ says, backup }))];
 }
 
-/** Returns the segments among `names` from the start of a repository's newest backup on. Retention may have removed earlier ones. */
+/**
+ * Returns the segments among `names` from the start of a repository's newest backup on. Retention may have removed
+ * earlier ones.
+ */
 function selectNeededSegments(names: readonly string[], { backups }: Repository): readonly string[] {
   const start = backups.flatMap(({ archive }) => archive.start ?? []).at(-1);
   if (start === undefined) return [];

@@ -1,4 +1,5 @@
-// Finds out whether pgBackRest knows other database hosts than this node. Before version 2.55, `pgbackrest help` shows only the first host.
+// Finds out whether pgBackRest knows other database hosts than this node. Before version 2.55, `pgbackrest help` shows
+// only the first host.
 import { join } from 'node:path';
 import { listDirectory, readText } from '../../../lib/host/files/disk.ts';
 import type { Job } from '../../../lib/jobs/job.ts';

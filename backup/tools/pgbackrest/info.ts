@@ -33,7 +33,10 @@ type Info = z.infer<typeof infoSchema>[0];
 type Cluster = z.infer<typeof clusterSchema>;
 export type ListedBackup = z.infer<typeof backupSchema>;
 
-/** What one repository has of the current database cluster. `archiveIds`: its directories of WAL. `backups`: the oldest first. */
+/**
+ * What one repository has of the current database cluster. `archiveIds`: its directories of WAL. `backups`: the oldest
+ * first.
+ */
 export type Repository = {
   readonly key: number;
   readonly archiveIds: readonly string[];
@@ -55,7 +58,8 @@ export function parseStanza(json: string, name: string, call = `pgbackrest --sta
   const [info] = infoSchema.safeParse(parseJson(json.replaceAll(/(?<="system-id":)\d+/g, '"$&"'))).data ?? [];
   if (info === undefined)
     throw new OperationalError('pgbackrest info printed an unknown format. cfha needs pgBackRest 2.33 or later');
-  // The identifier begins with the time of initdb. So after a major upgrade, the repository that knows the new cluster decides.
+  // The identifier begins with the time of initdb. So after a major upgrade, the repository that knows the new cluster
+  // decides.
   const current = info.repo
     .flatMap(({ key }) => findLastCluster(info, key) ?? [])
     .sort((a, b) => Number(a['system-id'] - b['system-id']))

@@ -1,5 +1,5 @@
-// Parses backup.manifest, the only place in which every version of pgBackRest records a backup's LSNs, tablespaces and damaged pages. The
-// file has sections of lines NAME=JSON. Source: pgBackRest src/info/manifest.c.
+// Parses backup.manifest, the only place in which every version of pgBackRest records a backup's LSNs, tablespaces and
+// damaged pages. The file has sections of lines NAME=JSON. Source: pgBackRest src/info/manifest.c.
 import * as z from 'zod';
 import { parseJson } from '../../../lib/json.ts';
 import { limits } from '../../../lib/limits.ts';
@@ -36,7 +36,10 @@ type Entry = { readonly section: string; readonly name: string; readonly value: 
 
 const keptNames: readonly string[] = ['backup-lsn-start', 'backup-lsn-stop', 'annotation'];
 
-/** `read` passes each line to its argument. Throws `ToolError` unless the lines are the manifest of a backup of a running server. */
+/**
+ * `read` passes each line to its argument. Throws `ToolError` unless the lines are the manifest of a backup of a
+ * running server.
+ */
 export async function parseManifest(read: (take: (line: string) => void) => Promise<void>): Promise<Manifest> {
   const summary: Summary = { values: new Map(), locations: new Map(), sizes: new Map(), damagedFiles: [] };
   const missing = new Set(['backup', 'target:file', 'backup:target']);

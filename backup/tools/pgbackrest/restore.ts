@@ -28,12 +28,14 @@ export async function restoreBackup(
       `--repo=${backup.repository}`,
       `--set=${backup.id}`,
       `--pg1-path=${directory}`,
-      // cfha chooses the timeline later. For any other value, late versions need a valid history of the archive's highest timeline.
+      // cfha chooses the timeline later. For any other value, late versions need a valid history of the archive's
+      // highest timeline.
       '--target-timeline=current',
       ...pageErrorOptions,
       ...overridingOptions,
       ...(mapping.length === 0 ? ['--reset-tablespace-map'] : mapping),
-      // Both options exist from 2.34 on. From then on, a restore also empties the spool, so it must not get that of the live server.
+      // Both options exist from 2.34 on. From then on, a restore also empties the spool, so it must not get that of the
+      // live server.
       ...(hasSpool ? ['--reset-db-exclude', `--spool-path=${spool}`] : []),
     ),
   );

@@ -36,7 +36,10 @@ export async function listOutlivingWal(program: Pgbackrest, { key, backups }: Re
   return oldest === undefined ? [] : labels.slice(0, labels.indexOf(oldest));
 }
 
-/** Returns the configured value of an option. An unnamed value is that of all repositories, but in early versions only that of repo1. */
+/**
+ * Returns the configured value of an option. An unnamed value is that of all repositories, but in early versions only
+ * that of repo1.
+ */
 async function readOption(program: Pgbackrest, name: string, key: number): Promise<string | undefined> {
   const help = await program.run('help', 'expire', name);
   const isUnnamedValid = key === 1 || (await program.isVersionFrom(55));

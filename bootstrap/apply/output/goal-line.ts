@@ -2,7 +2,9 @@
 import type { GoalState } from '../goal-loop.ts';
 import type { StepNumber } from './step-counter.ts';
 
-/** `step`: undefined for a goal that the plan did not have. `isPart`: the goal belongs to one that has its line already. */
+/**
+ * `step`: undefined for a goal that the plan did not have. `isPart`: the goal belongs to one that has its line already.
+ */
 export type GoalPlace = Readonly<{ step: StepNumber | undefined; isPart: boolean }>;
 
 /** A title alone would read like a result. */

@@ -1,4 +1,5 @@
-// Numbers the goals of a run for its reader. The goals of the plan count, so the counter neither jumps nor starts again. Pure.
+// Numbers the goals of a run for its reader. The goals of the plan count, so the counter neither jumps nor starts
+// again. Pure.
 
 export type StepNumber = Readonly<{ n: number; of: number }>;
 

@@ -1,5 +1,5 @@
-// Creates the firewall script of a node. The script opens the ports of the cluster and of PostgreSQL for the region's addresses, and closes
-// them for all others. The script does not change rules for other ports.
+// Creates the firewall script of a node. The script opens the ports of the cluster and of PostgreSQL for the region's
+// addresses, and closes them for all others. The script does not change rules for other ports.
 import { parseAddressRange, type Family } from '../../../lib/host/network/address.ts';
 import { gateTableName } from '../../../lib/host/network/nftables.ts';
 import { formatUnit, startAtBoot } from '../../../lib/host/system-files/unit-text.ts';
@@ -24,7 +24,10 @@ export const firewallPrograms: Readonly<Record<FirewallProgram, { readonly progr
     firewalld: { program: 'firewall-cmd', unit: 'firewalld.service' },
   };
 
-/** Returns the content of /etc/cfha/firewall. The script's actions: start, stop, and check, which exits with 0 if the rules are active. */
+/**
+ * Returns the content of /etc/cfha/firewall. The script's actions: start, stop, and check, which exits with 0 if the
+ * rules are active.
+ */
 export function formatFirewallScript(
   spec: RegionSpec,
   program: FirewallProgram,
@@ -69,9 +72,10 @@ const nftablesNamesByFamily = {
   ipv6: { table: 'ip6', comment: 'cfha-ip6' },
 } as const;
 
-// In nftables a packet passes only if all tables accept it. Therefore the script inserts accept rules into the existing input chains, and
-// puts the drop rules into a separate table. In a pair of sites, each server also has the table `gateTableName`, which blocks clients while
-// that server must not accept them. The script adds no accept rule to that table, because the rule would lift the block.
+// In nftables a packet passes only if all tables accept it. Therefore the script inserts accept rules into the existing
+// input chains, and puts the drop rules into a separate table. In a pair of sites, each server also has the table
+// `gateTableName`, which blocks clients while that server must not accept them. The script adds no accept rule to that
+// table, because the rule would lift the block.
 function formatNftablesFunctions(all: readonly PortOpening[], { pair }: RegionSpec): string {
   const skipped = ['cfha', ...(pair === undefined ? [] : [gateTableName])].map((table) => `table != "${table}"`);
   const accepts = ipFamilies.flatMap((family) => {
@@ -179,8 +183,8 @@ ${check('ipv6')}
 }
 
 /**
- * Returns the systemd unit that runs /etc/cfha/firewall at boot. A start or a reload of nftables or iptables flushes all rules, so the unit
- * follows that service. firewalld keeps the rules itself.
+ * Returns the systemd unit that runs /etc/cfha/firewall at boot. A start or a reload of nftables or iptables flushes
+ * all rules, so the unit follows that service. firewalld keeps the rules itself.
  */
 export function formatFirewallUnit(program: FirewallProgram): string {
   const { unit } = firewallPrograms[program];

@@ -1,5 +1,5 @@
-// The rules for firewalld. A policy comes before all zones, so neither a device's zone nor a service of that zone changes the result.
-// firewalld.policy(5), since firewalld 0.9.
+// The rules for firewalld. A policy comes before all zones, so neither a device's zone nor a service of that zone
+// changes the result. firewalld.policy(5), since firewalld 0.9.
 import { parseAddressRange } from '../../../lib/host/network/address.ts';
 import type { PortOpening } from './port-openings.ts';
 
@@ -38,7 +38,10 @@ function listPolicyRules(all: readonly PortOpening[]): readonly string[] {
   return [...new Set([...accepts, ...all.map((one) => `<rule>${formatPort(one)}<drop/></rule>`)])];
 }
 
-/** The policy is permanent, so firewalld loads it at each start. It changes only at a reload, and no port is closed meanwhile. */
+/**
+ * The policy is permanent, so firewalld loads it at each start. It changes only at a reload, and no port is closed
+ * meanwhile.
+ */
 export function formatFirewalldFunctions(all: readonly PortOpening[]): string {
   const rules = listPolicyRules(all);
   return `

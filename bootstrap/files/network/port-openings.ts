@@ -11,7 +11,10 @@ export type PortOpening = {
   readonly from: readonly string[];
 };
 
-/** Returns the ports of pcs, Corosync, the watcher, PostgreSQL and the health endpoint, each with the addresses that may connect. */
+/**
+ * Returns the ports of pcs, Corosync, the watcher, PostgreSQL and the health endpoint, each with the addresses that may
+ * connect.
+ */
 export function listPortOpenings(spec: RegionSpec): readonly PortOpening[] {
   const { admittedNodes: nodes = spec.nodes, postgres, firewall, monitoring, pair } = spec;
   if (pair !== undefined) return listSitePortOpenings(spec, pair);
@@ -35,9 +38,9 @@ export function listPortOpenings(spec: RegionSpec): readonly PortOpening[] {
 }
 
 /**
- * Returns the ports to open on a site of a pair. Witnesses are hosts without PostgreSQL that vote on which site may accept clients.
- * PostgreSQL's port is also open to the witnesses, which test it as clients would. The port of the voting service, which also runs on each
- * site, is open only to the sites.
+ * Returns the ports to open on a site of a pair. Witnesses are hosts without PostgreSQL that vote on which site may
+ * accept clients. PostgreSQL's port is also open to the witnesses, which test it as clients would. The port of the
+ * voting service, which also runs on each site, is open only to the sites.
  */
 function listSitePortOpenings(spec: RegionSpec, { witnesses }: NonNullable<RegionSpec['pair']>): PortOpening[] {
   const { port, clients } = spec.postgres;

@@ -4,8 +4,8 @@ import { routesScriptPath, routesUnitPath } from '../../../region/inventory/path
 import type { Node } from '../../../region/file/schema.ts';
 
 /**
- * Returns the script and the systemd unit that add a node's static routes at each boot. Unlike network configuration files, such a unit
- * works with every distribution.
+ * Returns the script and the systemd unit that add a node's static routes at each boot. Unlike network configuration
+ * files, such a unit works with every distribution.
  */
 export function listRouteFiles({ name, routes }: Node) {
   if (routes.length === 0) return [];

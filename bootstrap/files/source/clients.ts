@@ -1,4 +1,5 @@
-// Shell functions that run PostgreSQL's client programs during a move, as the service user. The functions work with servers from version 9.2 on.
+// Shell functions that run PostgreSQL's client programs during a move, as the service user. The functions work with
+// servers from version 9.2 on.
 import type { Argv } from '../../../lib/host/processes/exec.ts';
 import { quoted } from '../../../lib/host/processes/shell.ts';
 import { formatSessionOptions } from '../../../lib/postgres/client/session-settings.ts';
@@ -7,8 +8,8 @@ import { formatPrivateConnection, type PrivateSocket } from '../private-socket.t
 /** The new PostgreSQL instance while bootstrap is still creating it. */
 export type PrivateServer = PrivateSocket & { readonly bindir: string };
 
-// cfha's usual settings include some that an old server would reject as unknown. The text of a value of the type money depends on
-// lc_monetary, which pg_dump does not set.
+// cfha's usual settings include some that an old server would reject as unknown. The text of a value of the type money
+// depends on lc_monetary, which pg_dump does not set.
 const sessionOptions = formatSessionOptions({
   statement_timeout: '0',
   search_path: 'pg_catalog',
@@ -37,14 +38,16 @@ export const remarkFunction = `remark() { printf 'remark %s\\t%s\\n' "$1" "$(pri
 `;
 
 /**
- * Shell functions that need the variable `bindir`, and use `password` and the time limit `seconds` if these are set. With the client
- * encoding SQL_ASCII no server converts any text, so names and rows keep their bytes. The name of a database is passed in PGDATABASE,
- * because the option -d would take a name with `=` for a connection string.
+ * Shell functions that need the variable `bindir`, and use `password` and the time limit `seconds` if these are set.
+ * With the client encoding SQL_ASCII no server converts any text, so names and rows keep their bytes. The name of a
+ * database is passed in PGDATABASE, because the option -d would take a name with `=` for a connection string.
  *
  * - `connect CONNECTION DATABASE PROGRAM …` runs a client program. `become_client` replaces the shell by that program.
  * - `run_sql CONNECTION DATABASE SQL …` runs a script of psql. Further arguments are options of psql.
- * - `run_script CONNECTION DATABASE SQL [DEPTH]` first sets the switches for `onlyIf`, by the server's version and the `InventoryDepth`.
- * - `each_database CONNECTION COMMAND …` runs the command with the name of each database that admits connections as its last argument.
+ * - `run_script CONNECTION DATABASE SQL [DEPTH]` first sets the switches for `onlyIf`, by the server's version and the
+ *   `InventoryDepth`.
+ * - `each_database CONNECTION COMMAND …` runs the command with the name of each database that admits connections as its
+ *   last argument.
  * - `decode BASE64` sets the variable `decoded`. `remarkFunction` is included.
  */
 export const clientFunctions = `become_client() {
@@ -73,7 +76,9 @@ each_database() (
 ${remarkFunction}`;
 
 /**
- * The shell function `with_room DIRECTORY COMMAND …` runs a command that fills a data directory and its tablespaces. The function ends the command when one of their file systems has less than 512 MB and less than a twentieth free. The source may be using the same file system.
+ * The shell function `with_room DIRECTORY COMMAND …` runs a command that fills a data directory and its tablespaces.
+ * The function ends the command when one of their file systems has less than 512 MB and less than a twentieth free. The
+ * source may be using the same file system.
  */
 export const roomFunctions = `find_full_volume() (
   for place in "$1" "$1"/pg_tblspc/*/; do
@@ -102,7 +107,10 @@ const analyzeProgram = `${clientFunctions}bindir=$1 here=$2
 analyze() { error=$(run_sql "$here" "$1" ANALYZE 2>&1) || remark 'lost statistics' "$1 ($error)"; }
 each_database "$here" analyze`;
 
-/** Returns the command that collects the planner's statistics of all databases. Neither a dump nor pg_upgrade transfers the statistics. */
+/**
+ * Returns the command that collects the planner's statistics of all databases. Neither a dump nor pg_upgrade transfers
+ * the statistics.
+ */
 export function analyzeArgv(server: PrivateServer): Argv {
   return ['sh', '-euc', analyzeProgram, 'analyze', server.bindir, formatPrivateConnection(server)];
 }

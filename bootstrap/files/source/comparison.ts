@@ -1,4 +1,5 @@
-// Compares a moved server with its source, by an inventory of each (inventory-sql.ts). All programs run as the service user.
+// Compares a moved server with its source, by an inventory of each (inventory-sql.ts). All programs run as the service
+// user.
 import { quoted } from '../../../lib/host/processes/shell.ts';
 import { clientFunctions } from './clients.ts';
 import {
@@ -14,8 +15,8 @@ import {
 const serverSql = serverSettingsSql + prologueSql + serverObjectsSql + serverRemarksSql;
 const databaseSql = prologueSql + databaseObjectsSql + rowsSql + databaseRemarksSql;
 
-// Reads the result's inventory, then the source's. Rows are compared by their number if one side has no checksum. Passwords and settings
-// may be secrets, so their values are not printed.
+// Reads the result's inventory, then the source's. Rows are compared by their number if one side has no checksum.
+// Passwords and settings may be secrets, so their values are not printed.
 const listLossesProgram = `BEGIN { FS = "\\t" }
 function count(value) { sub(/ checksum .*/, "", value); return value }
 function is_same(a, b) { return a "" == b "" || ($2 ~ /rows$/ && count(a) "" == count(b) "" && !(a ~ /checksum/ && b ~ /checksum/)) }
@@ -39,7 +40,8 @@ FILENAME == ARGV[1] { print "remark kept " $2 "\\t" $3; next }
  *
  * - `print_inventory CONNECTION DEPTH` prints the inventory of a server, and fails if a database cannot be read.
  * - `print_inventories DEPTH CONNECTION FILE CONNECTION FILE` reads two servers at the same time.
- * - `list_losses SOURCE RESULT` prints what the result lacks, and `list_remarks SOURCE RESULT` prints the lines for `listMoveNotes`.
+ * - `list_losses SOURCE RESULT` prints what the result lacks, and `list_remarks SOURCE RESULT` prints the lines for
+ *   `listMoveNotes`.
  * - `require_no_loss SOURCE RESULT REMEDY` fails with the first losses, or else prints the remarks.
  */
 export const comparisonFunctions = `${clientFunctions}print_database() { run_script "$1" "$3" ${quoted(databaseSql)} "$2"; }

@@ -6,9 +6,9 @@ import type { PrivateServer } from './clients.ts';
 import { tarFunctions, tarVariables } from './tar.ts';
 import { findSocketDirectory } from '../private-socket.ts';
 
-// Restores a file of pg_dump. The database owner is a superuser during the restore. This privilege is needed because a dump may contain
-// extensions that only a superuser is allowed to create or comment on. The dump's entry for the schema public is skipped. A dump from
-// before version 11 would try to create that schema, which exists already.
+// Restores a file of pg_dump. The database owner is a superuser during the restore. This privilege is needed because a
+// dump may contain extensions that only a superuser is allowed to create or comment on. The dump's entry for the schema
+// public is skipped. A dump from before version 11 would try to create that schema, which exists already.
 const restoreFileProgram = `${tarFunctions}opener=$1; file=$2; user=$3; bindir=$4; data=$5; port=$6; database=$7; owner=$8; socket=$9; afterwards=\${10}
 role() { as_user "$user" env PGOPTIONS='-c search_path=pg_catalog' "$bindir/psql" -XAtqw -v ON_ERROR_STOP=1 -h "$socket" -p "$port" -d postgres -c "ALTER ROLE \\"$owner\\" $1"; }
 entries=$(open_tar "$file" "$user" "$bindir/pg_restore" --list)
@@ -25,7 +25,10 @@ type DumpFileRestore = {
   readonly staysSuperuser?: boolean;
 };
 
-/** Returns the command that restores a pg_dump archive into a database of the new instance. All restored objects belong to `owner`. */
+/**
+ * Returns the command that restores a pg_dump archive into a database of the new instance. All restored objects belong
+ * to `owner`.
+ */
 export function restoreFileArgv({ bindir, data, port }: PrivateServer, restored: DumpFileRestore): Argv {
   const { file, database, owner } = restored;
   const words = [tarVariables.opener, file, serviceUser, bindir, data, String(port), database, owner] as const;

@@ -1,5 +1,6 @@
-// The SQL that copies what pg_dump leaves out, because it belongs to no single database: roles, tablespaces, their settings and grants.
-// The definitions travel as rows of JSON, so neither psql nor the server can execute them as commands.
+// The SQL that copies what pg_dump leaves out, because it belongs to no single database: roles, tablespaces, their
+// settings and grants. The definitions travel as rows of JSON, so neither psql nor the server can execute them as
+// commands.
 import { onlyIf } from './inventory-sql.ts';
 
 /** The database from which the new instance is filled. The encoding is SQL_ASCII, so names keep their bytes. */
@@ -15,7 +16,10 @@ const printGrants = (type: string, objects: string): string =>
      FROM (SELECT name, aclexplode(nullif(acl, '{}')) AS item FROM (${objects}) o (name, acl)) items`,
   );
 
-/** Prints the definitions, for PostgreSQL 9.2 and later. Whole catalog rows are printed where their columns differ between versions. */
+/**
+ * Prints the definitions, for PostgreSQL 9.2 and later. Whole catalog rows are printed where their columns differ
+ * between versions.
+ */
 export const readGlobalsSql = [
   printRows(
     'role',
@@ -51,7 +55,8 @@ const createRoles = `FOR one IN SELECT entry FROM public.source WHERE kind = 'ro
     EXECUTE format('COMMENT ON ROLE %I IS %L', one->>'rolname', one->>'comment');
   END LOOP;`;
 
-// Since version 16, several roles may have granted the same membership. The options of these grants are combined with OR.
+// Since version 16, several roles may have granted the same membership. The options of these grants are combined with
+// OR.
 const grantMemberships = `FOR one IN SELECT jsonb_build_object('granted', entry->'granted', 'receiver', entry->'receiver',
       'admin', bool_or((entry->>'admin_option')::boolean), 'inherit', bool_or((entry->>'inherit_option')::boolean), 'set', bool_or((entry->>'set_option')::boolean))
     FROM public.source WHERE kind = 'membership' GROUP BY entry->'granted', entry->'receiver' LOOP
@@ -60,8 +65,8 @@ const grantMemberships = `FOR one IN SELECT jsonb_build_object('granted', entry-
       WHEN (one->>'admin')::boolean THEN ' WITH ADMIN OPTION' ELSE '' END;
   END LOOP;`;
 
-// ALTER ROLE accepts the name of an object that this database lacks, such as a text search configuration. ALTER ROLE quotes each element of these
-// lists, so the elements are passed singly.
+// ALTER ROLE accepts the name of an object that this database lacks, such as a text search configuration. ALTER ROLE
+// quotes each element of these lists, so the elements are passed singly.
 const applySettings = `FOR one IN SELECT entry FROM public.source WHERE kind = 'setting' LOOP
     name := split_part(one->>'setting', '=', 1);
     value := substr(one->>'setting', length(name) + 2);
@@ -88,7 +93,10 @@ const grantPrivileges = `FOR one IN SELECT entry FROM public.source WHERE kind =
       CASE WHEN (one->>'is_grantable')::boolean THEN 'WITH GRANT OPTION' END);
   END LOOP;`;
 
-/** Applies the definitions in the table `source` to the new instance, whose tablespaces exist already. The superuser is not changed. */
+/**
+ * Applies the definitions in the table `source` to the new instance, whose tablespaces exist already. The superuser is
+ * not changed.
+ */
 export const createGlobalsSql = `DO $do$
 DECLARE one jsonb; name text; value text;
 BEGIN
@@ -107,8 +115,8 @@ const allowConnections = (
     ELSE UPDATE pg_database SET datallowconn = ${String(allowed)}, datconnlimit = ${limit} WHERE datname = one.datname; END IF;`;
 
 /**
- * Opens each closed database for superusers, whom a connection limit of 0 does not stop. The same transaction marks the database, so that
- * it is closed again even if the next run has to do that.
+ * Opens each closed database for superusers, whom a connection limit of 0 does not stop. The same transaction marks the
+ * database, so that it is closed again even if the next run has to do that.
  */
 export const openDatabasesSql = `DO $do$ DECLARE one record; BEGIN
   FOR one IN SELECT datname, datconnlimit FROM pg_database WHERE NOT datallowconn AND datconnlimit <> -2 AND datname <> 'template0' LOOP

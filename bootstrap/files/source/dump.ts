@@ -1,4 +1,5 @@
-// Copies a running server into the new instance with pg_dump (`postgres.source.dump`). The server can have an earlier major version.
+// Copies a running server into the new instance with pg_dump (`postgres.source.dump`). The server can have an earlier
+// major version.
 import type { Argv } from '../../../lib/host/processes/exec.ts';
 import { quoted } from '../../../lib/host/processes/shell.ts';
 import { disableStatementLoggingSql } from '../../../lib/postgres/sql/secret-statements.ts';
@@ -23,7 +24,8 @@ bindir=$1 data=$2 here=$3 there=$4
 work=$data/cfha-dump
 `;
 
-// Some extensions can be created only while their library is preloaded. cfha.conf is included later, so the region file's settings prevail.
+// Some extensions can be created only while their library is preloaded. cfha.conf is included later, so the region
+// file's settings prevail.
 const preloadSql = `SELECT name || ' = ''' || replace(replace(replace(current_setting(name), chr(92), repeat(chr(92), 2)), chr(10), chr(92) || 'n'), chr(39), repeat(chr(39), 2)) || chr(39)
 FROM pg_settings WHERE source IN ('configuration file', 'command line') AND (name = 'shared_preload_libraries' OR name LIKE '%.%')`;
 
@@ -38,9 +40,9 @@ trap 'exit 1' HUP INT PIPE TERM
 run_sql "$there" postgres ${quoted(openDatabasesSql)}
 `;
 
-// The tablespaces are kept only if this node has a place for each. An error message could quote a statement with a password verifier, so
-// psql runs with VERBOSITY=terse. The logging of failed statements is off too, because the CSV and JSON logs quote the statement at any
-// verbosity.
+// The tablespaces are kept only if this node has a place for each. An error message could quote a statement with a
+// password verifier, so psql runs with VERBOSITY=terse. The logging of failed statements is off too, because the CSV
+// and JSON logs quote the statement at any verbosity.
 const copyGlobalsProgram = `${tablespaceFunctions}${clientFunctions}${prologue}
 rm -rf -- "$work"; mkdir -- "$work"
 run_script "$there" postgres ${quoted(prologueSql + readGlobalsSql)} >"$work/globals"
@@ -59,9 +61,10 @@ done <"$work/locations"
 load -c ${quoted(createGlobalsSql)}
 rm -- "$work/globals"`;
 
-// initdb's databases postgres and template1 are replaced, so that they get the source's encoding, owner, grants and settings. The directory
-// format allows parallel jobs in pg_dump and pg_restore. Materialized views are filled last, and a failure is only reported. A view's query
-// may need a foreign server or a search path, and the rows can be computed later.
+// initdb's databases postgres and template1 are replaced, so that they get the source's encoding, owner, grants and
+// settings. The directory format allows parallel jobs in pg_dump and pg_restore. Materialized views are filled last,
+// and a failure is only reported. A view's query may need a foreign server or a search path, and the rows can be
+// computed later.
 const copyDatabasesProgram = `${clientFunctions}${roomFunctions}${prologue}${openSourceProgram}
 jobs=$(nproc); [ "$jobs" -le 8 ] || jobs=8
 flat=; [ ! -e "$work/no-tablespaces" ] || flat=--no-tablespaces
@@ -94,8 +97,9 @@ rm -rf -- "$work"`;
 type DumpEndpoints = { readonly server: PrivateServer; readonly source: string; readonly destination: Destination };
 
 /**
- * Returns the commands that copy a running server into the new instance, and the one that compares both. The commands run as the service user, and
- * get the password for the source on standard input. `source`: the connection string of the source server. `preload` runs before the instance starts.
+ * Returns the commands that copy a running server into the new instance, and the one that compares both. The commands
+ * run as the service user, and get the password for the source on standard input. `source`: the connection string of
+ * the source server. `preload` runs before the instance starts.
  */
 export function buildDumpArgvs({
   server,

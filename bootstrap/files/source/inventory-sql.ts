@@ -1,15 +1,18 @@
-// The psql scripts that list what a server contains, in words that do not depend on its version (9.2 or later) or its settings. Each line
-// has four columns: `must` or `may`, the kind of the item, its name, and its value. A move must keep the `must` lines. The `may` lines are
-// what a move can leave behind by design, or what needs an administrator afterwards. A line that starts with `has` is a default, which
-// matters only if the source has it as a `may` line.
+// The psql scripts that list what a server contains, in words that do not depend on its version (9.2 or later) or its
+// settings. Each line has four columns: `must` or `may`, the kind of the item, its name, and its value. A move must
+// keep the `must` lines. The `may` lines are what a move can leave behind by design, or what needs an administrator
+// afterwards. A line that starts with `has` is a default, which matters only if the source has it as a `may` line.
 
 /**
- * How much an inventory reads. `catalog`: only the objects. `count`: also the values of sequences and the number of rows of each table.
- * `content`: also a checksum of all rows and large objects, from PostgreSQL 12 on.
+ * How much an inventory reads. `catalog`: only the objects. `count`: also the values of sequences and the number of
+ * rows of each table. `content`: also a checksum of all rows and large objects, from PostgreSQL 12 on.
  */
 export type InventoryDepth = 'catalog' | 'count' | 'content';
 
-/** Prints the server's settings. The value is `?` if another setting hides it, so this script comes before `prologueSql`. */
+/**
+ * Prints the server's settings. The value is `?` if another setting hides it, so this script comes before
+ * `prologueSql`.
+ */
 export const serverSettingsSql = `COPY (SELECT CASE source WHEN 'configuration file' THEN 'may' ELSE 'has' END, 'server setting'::text, name,
   CASE WHEN source IN ('configuration file', 'default', 'override') THEN current_setting(name) ELSE '?' END FROM pg_settings) TO STDOUT;\n`;
 
@@ -18,7 +21,10 @@ export const prologueSql = `SET datestyle = 'ISO, YMD'; SET intervalstyle = post
 SET quote_all_identifiers = off; SET standard_conforming_strings = on;
 `;
 
-/** Returns the statement that prints the rows of a query, whose columns are kind, name and value. COPY escapes tabs and line breaks. */
+/**
+ * Returns the statement that prints the rows of a query, whose columns are kind, name and value. COPY escapes tabs and
+ * line breaks.
+ */
 const list = (rank: 'must' | 'may', suffix: string, query: string): string =>
   `COPY (SELECT '${rank}', kind::text, name::text || ${suffix}, coalesce(value::text, '') FROM (${query}) q (kind, name, value)) TO STDOUT;\n`;
 const inDatabase = "' in ' || current_database()";
@@ -32,8 +38,8 @@ export const onlyIf = (variable: string, statements: string, otherwise = ''): st
   `\\if :${variable}\n${statements}\\else\n${otherwise}\\endif\n`;
 
 /**
- * Returns the expression for an object's owner and for the privileges of other roles. Grantors are left out, because a restore changes
- * them. MAINTAIN is left out, because a restore into version 17 adds it to every GRANT ALL.
+ * Returns the expression for an object's owner and for the privileges of other roles. Grantors are left out, because a
+ * restore changes them. MAINTAIN is left out, because a restore into version 17 adds it to every GRANT ALL.
  */
 const describeRights = (acl: string, owner: string): string => `'owner ' || pg_get_userbyid(${owner}) || coalesce((
   SELECT ', ' || string_agg(DISTINCT (CASE grantee WHEN 0 THEN 'PUBLIC' ELSE pg_get_userbyid(grantee)::text END || ' ' || privilege_type
@@ -147,7 +153,8 @@ export const databaseObjectsSql = [
 const sumChecksums = (bytes: string): string =>
   `coalesce(sum(('x' || encode(substr(sha256(${bytes}), 1, 8), 'hex'))::bit(64)::bigint), 0)`;
 
-// The hash of an enum depends on OIDs, so a restore puts the rows of such a table into other partitions. These rows are counted together.
+// The hash of an enum depends on OIDs, so a restore puts the rows of such a table into other partitions. These rows are
+// counted together.
 const hashedTables = `SELECT partrelid FROM pg_partitioned_table JOIN pg_opclass o ON o.oid = ANY (partclass::oid[])
   WHERE partstrat = 'h' AND opcintype = 'anyenum'::regtype`;
 
@@ -159,9 +166,9 @@ const rowBytes = `(SELECT 'textsend(ROW(' || coalesce(string_agg('t.' || quote_i
 const isReadable = "(relpersistence <> 'u' OR NOT pg_is_in_recovery())";
 
 /**
- * Returns the script that prints one line for each relation that meets the condition. `value` is an expression for the text of an
- * aggregate. With `\gexec`, psql sends the generated queries to the server unparsed, so a name cannot inject a command of psql. Each query
- * is a transaction of its own, and so holds few locks.
+ * Returns the script that prints one line for each relation that meets the condition. `value` is an expression for the
+ * text of an aggregate. With `\gexec`, psql sends the generated queries to the server unparsed, so a name cannot inject
+ * a command of psql. Each query is a transaction of its own, and so holds few locks.
  */
 const readEach = (kind: string, value: string, condition: string): string =>
   `SELECT format('COPY (SELECT %L::text, %L::text, %L::text, %s FROM %s %s t) TO STDOUT', 'must', ${kind}, path || ${inDatabase}, ${value},
@@ -177,7 +184,10 @@ const largeObjectsSql = `SELECT 'content', 'large objects', ${sumChecksums('oids
   FROM (SELECT loid, generate_series(0, (max(pageno::bigint * current_setting('block_size')::integer / 4 + length(data) - 1) / 1048576)::integer) AS piece
     FROM pg_largeobject WHERE length(data) > 0 GROUP BY loid) pieces`;
 
-/** What the script prints about the rows of the current database. Before version 12, the text of a number can have other digits. */
+/**
+ * What the script prints about the rows of the current database. Before version 12, the text of a number can have other
+ * digits.
+ */
 export const rowsSql =
   onlyIf('counts', readEach("'sequence'", "'ROW(last_value, is_called)'", "relkind = 'S'")) +
   onlyIf(

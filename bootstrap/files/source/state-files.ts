@@ -1,5 +1,5 @@
-// The small files of a data directory that tell its settings, and what it uses of their limits. A program that reads a directory, a tar file
-// or a backup prints a line `state-file PATH CONTENT` for each, with both parts in base64.
+// The small files of a data directory that tell its settings, and what it uses of their limits. A program that reads a
+// directory, a tar file or a backup prints a line `state-file PATH CONTENT` for each, with both parts in base64.
 
 /** Matches the end of such a file's path. For `grep -E` and Python. */
 export const stateFilePattern =
@@ -11,8 +11,8 @@ export const unreadFilePattern = 'pg_twophase/|pg_hba|pg_ident';
 export const maxStateFileBytes = 262_144;
 
 /**
- * Shell functions. `print_state_file PATH` prints the line for its input. `print_state_files COMMAND…` reads the paths of all files,
- * and gets the content of each from the command.
+ * Shell functions. `print_state_file PATH` prints the line for its input. `print_state_files COMMAND…` reads the paths
+ * of all files, and gets the content of each from the command.
  */
 export const stateFileFunctions = `print_state_file() { echo "state-file $(printf '%s' "$1" | base64 -w0) $(head -c ${maxStateFileBytes} | base64 -w0)"; }
 print_state_files() {

@@ -1,4 +1,5 @@
-// Chooses where a new region keeps the tablespaces of its source. The source may be on the same host, and its files are never touched.
+// Chooses where a new region keeps the tablespaces of its source. The source may be on the same host, and its files are
+// never touched.
 import type { Argv } from '../../../lib/host/processes/exec.ts';
 import { volumeFunctions } from '../../../lib/postgres/data/volumes.ts';
 
@@ -15,8 +16,9 @@ export const listDestinationWords = ({ region, version, data }: Destination): re
 /**
  * Shell functions for the service user, which take the words of `listDestinationWords` from the program's arguments.
  *
- * - `choose_location OID LOCATION` prints the location in the region. That is the source's, or a directory below it if the source's holds
- *   files of the same version. An unknown location, or one inside a data directory, is replaced by one beside the data directory.
+ * - `choose_location OID LOCATION` prints the location in the region. That is the source's, or a directory below it if
+ *   the source's holds files of the same version. An unknown location, or one inside a data directory, is replaced by
+ *   one beside the data directory.
  * - `can_hold_tablespace LOCATION` succeeds if the user owns the directory, or can create it.
  */
 export const locationFunctions = `region=$1 major=$2 final=$3; shift 3
@@ -37,8 +39,8 @@ can_hold_tablespace() { if [ -e "$1" ]; then [ -d "$1" ] && [ -O "$1" ] && [ -w 
 `;
 
 /**
- * `locationFunctions`, and `stage_location OID LOCATION`. That function creates the empty directory of a staged copy, and sets the variable
- * `staged` to it. Needs `remark`.
+ * `locationFunctions`, and `stage_location OID LOCATION`. That function creates the empty directory of a staged copy,
+ * and sets the variable `staged` to it. Needs `remark`.
  */
 export const tablespaceFunctions = `${locationFunctions}stage_location() {
   chosen=$(choose_location "$1" "$2")
@@ -52,8 +54,8 @@ export const tablespaceFunctions = `${locationFunctions}stage_location() {
 export const listLocationsSql = `SELECT oid || ' ' || translate(encode(textsend(pg_tablespace_location(oid)), 'base64'), chr(10), '')
 FROM pg_tablespace WHERE oid >= 16384 ORDER BY oid`;
 
-// While the file cfha-attaching exists, the tablespaces in their final places are those of the copy. Any other link to a final place may
-// lead to the source's files.
+// While the file cfha-attaching exists, the tablespaces in their final places are those of the copy. Any other link to
+// a final place may lead to the source's files.
 const attachProgram = `${volumeFunctions}[ -n "$(ls -A -- "$1/pg_tblspc")" ] || exit 0
 for link in "$1"/pg_tblspc/[0-9]*; do sync -f -- "$link/"; done
 : >"$1/cfha-attaching"; sync -- "$1"
@@ -65,8 +67,9 @@ if [ -e "$1/cfha-attaching" ]; then attach "$1"; detach "$1" cfha-next; rm -- "$
 discard_tablespaces "$1" /`;
 
 /**
- * Returns the commands of the service user around the rename of a copy in `building`. `discard` removes the tablespaces of an interrupted
- * run, `attach` moves those of the complete copy into their final places, and `finish` runs after the rename.
+ * Returns the commands of the service user around the rename of a copy in `building`. `discard` removes the tablespaces
+ * of an interrupted run, `attach` moves those of the complete copy into their final places, and `finish` runs after the
+ * rename.
  */
 export function buildTablespaceArgvs({
   building,

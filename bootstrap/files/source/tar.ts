@@ -1,12 +1,13 @@
-// Unpacks the tar file of a data directory (`postgres.source.tar`). The tar file is unpacked as the service user, because its content may
-// be hostile.
+// Unpacks the tar file of a data directory (`postgres.source.tar`). The tar file is unpacked as the service user,
+// because its content may be hostile.
 import type { Argv } from '../../../lib/host/processes/exec.ts';
 import { rootScriptArgv } from '../../../lib/host/files/owner-script.ts';
 import { serviceUser } from '../data-directory.ts';
 import { assembleTarProgram, inspectTarProgram } from './physical/tar-contents.ts';
 
-// Opens the tar file, and tests that it is a regular file owned by root or the service user. Then starts tar with the file as standard
-// input. The program passes the compression type as an option, because tar cannot detect the type on standard input.
+// Opens the tar file, and tests that it is a regular file owned by root or the service user. Then starts tar with the
+// file as standard input. The program passes the compression type as an option, because tar cannot detect the type on
+// standard input.
 const openTarProgram = `import os, pwd, shlex, stat, sys
 path, user, *argv = sys.argv[1:]
 try:
@@ -31,8 +32,9 @@ os.execvp(argv[0], [kind if word == "COMPRESSION" else word for word in argv])
 export const pythonFunction = 'python() { command -v python3 || echo /usr/libexec/platform-python; }\n';
 
 /**
- * Shell functions. `open_tar TAR USER PROGRAM …` starts a program as USER, with the tar file as standard input. The function replaces an
- * argument COMPRESSION by tar's option for the detected compression. The script must also contain the shell functions of owner-script.ts.
+ * Shell functions. `open_tar TAR USER PROGRAM …` starts a program as USER, with the tar file as standard input. The
+ * function replaces an argument COMPRESSION by tar's option for the detected compression. The script must also contain
+ * the shell functions of owner-script.ts.
  */
 export const tarFunctions = `${pythonFunction}open_tar() {
   tar=$1; user=$2; shift 2
@@ -41,10 +43,16 @@ export const tarFunctions = `${pythonFunction}open_tar() {
 }
 `;
 
-/** The shell variable `opener`, which the functions in `tarFunctions` need. The value is the Python program that opens the tar file. */
+/**
+ * The shell variable `opener`, which the functions in `tarFunctions` need. The value is the Python program that opens
+ * the tar file.
+ */
 export const tarVariables = { opener: openTarProgram } as const;
 
-/** The shell function `inspect_tar TAR USER VERSION` runs `inspectTarProgram`. Needs `tarFunctions` and `tarInspectionVariables`. */
+/**
+ * The shell function `inspect_tar TAR USER VERSION` runs `inspectTarProgram`. Needs `tarFunctions` and
+ * `tarInspectionVariables`.
+ */
 export const tarInspectionFunction = `inspect_tar() (
   inspected=$1 reader=$2
   set -- "$3"

@@ -1,5 +1,5 @@
-// The part of the probe script that asks the fence devices for the state of each machine. The list of a device only explains a failure.
-// Pacemaker does not need it, it has no UUIDs or paths, and some devices cannot produce it.
+// The part of the probe script that asks the fence devices for the state of each machine. The list of a device only
+// explains a failure. Pacemaker does not need it, it has no UUIDs or paths, and some devices cannot produce it.
 import { formatCommandLine } from '../../../lib/host/processes/shell.ts';
 import { getOwn } from '../../../lib/own-property.ts';
 import { formatAgentCommand, powerOffExitCode, type AgentCall } from '../../../lib/pacemaker/fencing/agent-call.ts';
@@ -57,7 +57,10 @@ export function formatFenceProbe(
   return reportFunction + probes.join('');
 }
 
-/** An agent removes double quotes around an option, but not around the output of the `password_script` that it will have later. */
+/**
+ * An agent removes double quotes around an option, but not around the output of the `password_script` that it will have
+ * later.
+ */
 function addPassword(device: Device, password: string | undefined): Device {
   if (password === undefined) return device;
   return { ...device, attributes: { ...device.attributes, password: password.replace(/^".*"$/, '"$&"') } };

@@ -1,8 +1,12 @@
-// Asks a node whether it has the vote of the quorum device. corosync-qdevice keeps running while its host is down or refuses the node.
+// Asks a node whether it has the vote of the quorum device. corosync-qdevice keeps running while its host is down or
+// refuses the node.
 import { decodeBase64, type ScriptOutput } from '../../../lib/host/processes/script-output.ts';
 import type { RegionSpec } from '../../../region/file/schema.ts';
 
-/** `host`: the quorum host to which the running daemon is connected, if any. `isCast`: Corosync counts the vote on this node. */
+/**
+ * `host`: the quorum host to which the running daemon is connected, if any. `isCast`: Corosync counts the vote on this
+ * node.
+ */
 export type DeviceVote = { readonly host: string | undefined; readonly isCast: boolean };
 
 const script = `echo "device-vote $({ timeout 10 corosync-qdevice-tool -s; timeout 10 corosync-quorumtool -s -i; } 2>&1 | base64 -w0)"\n`;

@@ -7,7 +7,10 @@ import { decodeBase64, parseScriptOutput } from '../../../lib/host/processes/scr
 /** `location` is that at the source, and `chosen` that in the region. */
 type PlacedTablespace = Tablespace & { readonly bytes: number; readonly chosen: string };
 
-/** A role that is connected to a database of the source, or owns it. `address`: that of its session, unless it is unknown or the source's own. */
+/**
+ * A role that is connected to a database of the source, or owns it. `address`: that of its session, unless it is
+ * unknown or the source's own.
+ */
 export type SourceLogin = { readonly role: string; readonly database: string; readonly address: string | undefined };
 
 export type SourcePlacement = {

@@ -1,4 +1,5 @@
-// The scripts that read where `postgres.source` keeps its data and how much, and whether a node has these places. The scripts change nothing.
+// The scripts that read where `postgres.source` keeps its data and how much, and whether a node has these places. The
+// scripts change nothing.
 import { ownerShellFunctions } from '../../../lib/host/files/owner-script.ts';
 import { formatAssignments, quoted } from '../../../lib/host/processes/shell.ts';
 import type { RegionContext } from '../../context.ts';
@@ -18,7 +19,8 @@ const sizesSql = `SELECT CASE WHEN oid < 16384 THEN 'bytes ' ELSE 'tablespace ' 
   || ' ' || translate(encode(textsend(pg_tablespace_location(oid)), 'base64'), chr(10), '') FROM pg_tablespace WHERE spcname <> 'pg_global';
 SELECT 'remark lost hidden settings' || chr(9) || current_user WHERE NOT EXISTS (SELECT 1 FROM pg_settings WHERE name = 'shared_preload_libraries');`;
 
-// The sessions, except those of this node's own probes, and the owners of databases. Without pg_read_all_stats, the addresses are null.
+// The sessions, except those of this node's own probes, and the owners of databases. Without pg_read_all_stats, the
+// addresses are null.
 const loginsSql = `SELECT DISTINCT 'login ' || translate(encode(textsend(usename::text), 'base64') || ' ' || encode(textsend(datname::text), 'base64'), chr(10), '')
   || ' ' || coalesce(host(client_addr), '') FROM (SELECT usename, datname, client_addr FROM pg_stat_activity
     WHERE datname IS NOT NULL AND usename IS NOT NULL AND (usename <> session_user OR client_addr <> inet_client_addr()) AND (usename <> 'postgres' OR client_addr IS NOT NULL)
@@ -31,7 +33,8 @@ SELECT 'remark kept closed database' || chr(9) || datname FROM pg_database WHERE
 
 const settingNamesSql = `SELECT DISTINCT name FROM (SELECT split_part(unnest(setconfig), '=', 1) AS name FROM pg_db_role_setting) s WHERE name ~ '^[A-Za-z0-9_]+$'`;
 
-// pg_dump locks all tables of a database in one transaction. The lock table has entries for each process and prepared transaction.
+// pg_dump locks all tables of a database in one transaction. The lock table has entries for each process and prepared
+// transaction.
 const locksSql = `SELECT 'locks ' || count(*) || ' ' || current_setting('max_locks_per_transaction')::integer * (SELECT sum(setting::integer) FROM pg_settings
   WHERE name IN ('max_connections', 'max_prepared_transactions', 'autovacuum_max_workers', 'max_worker_processes', 'max_wal_senders'))
   || ' ' || current_database() FROM pg_class WHERE relkind IN ('r', 'p') AND relpersistence <> 't' AND oid >= 16384;`;
@@ -73,8 +76,8 @@ const chooseProgram = `${locationFunctions}while IFS= read -r line; do
   printf '%s\\n' "$line"
 done`;
 
-// Prints for the data directory, and then for each location: whether the user can have it, its file system's free bytes, and its mount
-// point. The files of an interrupted run count as free.
+// Prints for the data directory, and then for each location: whether the user can have it, its file system's free
+// bytes, and its mount point. The files of an interrupted run count as free.
 const measureProgram = `${locationFunctions}building=$1; shift
 measure() {
   spare=0; [ ! -d "$3" ] || spare=$(du -sb -- "$3" | cut -f 1)
@@ -118,7 +121,10 @@ function formatArguments({ spec, layout }: RegionContext, more: readonly string[
   return `set -- ${words.map(quoted).join(' ')}\n`;
 }
 
-/** Returns the script that reads the source on the first node. The script contains a password: pass it on standard input only. */
+/**
+ * Returns the script that reads the source on the first node. The script contains a password: pass it on standard input
+ * only.
+ */
 export function formatPlacementScript(context: RegionContext): string {
   const { dump, clone, tar = '' } = context.spec.postgres.source ?? {};
   const server = dump ?? clone;

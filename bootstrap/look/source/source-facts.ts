@@ -1,5 +1,6 @@
-// Parses the output of the scripts that inspect `postgres.source`, the existing database that a new region takes over. The source server is
-// not trusted, so the parser validates every answer and replaces control characters in names and errors.
+// Parses the output of the scripts that inspect `postgres.source`, the existing database that a new region takes over.
+// The source server is not trusted, so the parser validates every answer and replaces control characters in names and
+// errors.
 import * as z from 'zod';
 import type { Result } from '../../../lib/host/processes/exec.ts';
 import { parseJson } from '../../../lib/json.ts';
@@ -28,8 +29,8 @@ const databaseAnswerSchema = z.object({
   }),
   extensions: z.array(text),
   /**
-   * One of the glibc collations that initdb has created. Since PostgreSQL 13, this row shows which glibc version the server had at the time
-   * of initdb.
+   * One of the glibc collations that initdb has created. Since PostgreSQL 13, this row shows which glibc version the
+   * server had at the time of initdb.
    */
   initial: collationRowSchema.nullable(),
   /** The collations that indexes use, each with the number of these indexes and the names of the first ten. */

@@ -1,5 +1,5 @@
-// The scripts that read the extensions, locales, collations and settings of `postgres.source`, the existing database that a new region
-// takes over. The scripts change nothing.
+// The scripts that read the extensions, locales, collations and settings of `postgres.source`, the existing database
+// that a new region takes over. The scripts change nothing.
 import { ownerShellFunctions } from '../../../lib/host/files/owner-script.ts';
 import type { Argv } from '../../../lib/host/processes/exec.ts';
 import { formatAssignments } from '../../../lib/host/processes/shell.ts';
@@ -16,9 +16,9 @@ import { formatPrivateConnection } from '../../files/private-socket.ts';
 const maxAnswerBytes = limits.sourceAnswer.max;
 
 /**
- * Returns the query that describes the current database as one JSON object. The query works with PostgreSQL 9.2 and later: it returns whole
- * catalog rows, because their columns differ between versions. `actual`: the SQL expression for the installed library's version of a
- * collation, whose row has the alias `c`.
+ * Returns the query that describes the current database as one JSON object. The query works with PostgreSQL 9.2 and
+ * later: it returns whole catalog rows, because their columns differ between versions. `actual`: the SQL expression for
+ * the installed library's version of a collation, whose row has the alias `c`.
  */
 const formatDescribeDatabaseSql = (
   actual: string,
@@ -34,9 +34,9 @@ const formatDescribeDatabaseSql = (
 FROM pg_database d WHERE datname = current_database()) r`;
 
 /**
- * Returns the SQL expression for a collation's version in the server's installed libraries. `regionVersion`: the major version of the
- * region's new instance; undefined for a query of the source server. For the source the expression is NULL, because the indexes will be
- * used with the libraries of the region's nodes.
+ * Returns the SQL expression for a collation's version in the server's installed libraries. `regionVersion`: the major
+ * version of the region's new instance; undefined for a query of the source server. For the source the expression is
+ * NULL, because the indexes will be used with the libraries of the region's nodes.
  */
 function formatActualVersionSql(regionVersion: number | undefined): string {
   if (regionVersion === undefined) return 'NULL::text';
@@ -44,8 +44,9 @@ function formatActualVersionSql(regionVersion: number | undefined): string {
   return `CASE WHEN c.oid = 100 THEN ${ofDatabase} ELSE pg_collation_actual_version(c.oid) END`;
 }
 
-// Reads the settings from the configuration files. The query runs without cfha's PGOPTIONS, which would override the configured
-// search_path. The source's search_path is then in effect and could lead to hostile functions, so every name is qualified with pg_catalog.
+// Reads the settings from the configuration files. The query runs without cfha's PGOPTIONS, which would override the
+// configured search_path. The source's search_path is then in effect and could lead to hostile functions, so every name
+// is qualified with pg_catalog.
 const settingsSql = `SELECT pg_catalog.row_to_json(r) FROM (SELECT name, pg_catalog.current_setting(name) AS value
 FROM pg_catalog.pg_settings WHERE source OPERATOR(pg_catalog.=) 'configuration file') r`;
 
@@ -53,8 +54,9 @@ FROM pg_catalog.pg_settings WHERE source OPERATOR(pg_catalog.=) 'configuration f
 const closedDatabasesSql = `SELECT row_to_json(r) FROM (SELECT row_to_json(d) AS entry, '{}'::text[] AS extensions, NULL::text AS initial,
   '{}'::text[] AS collations FROM pg_database d WHERE NOT datallowconn AND datconnlimit <> -2 AND datname <> 'template0') r`;
 
-// Prints a line `database BASE64` for each database, with the answer or the error. A password comes on standard input. The name of the
-// database is passed in PGDATABASE, because the option -d would take a name with `=` for a connection string.
+// Prints a line `database BASE64` for each database, with the answer or the error. A password comes on standard input.
+// The name of the database is passed in PGDATABASE, because the option -d would take a name with `=` for a connection
+// string.
 const askServerProgram = `bindir=$1 target=$2 sql=$3 settings=$4
 IFS= read -r PGPASSWORD || :
 export PGPASSWORD PGREQUIREAUTH='!password' PGCLIENTENCODING=UTF8 PGOPTIONS='-c statement_timeout=60s -c search_path=pg_catalog'
@@ -72,7 +74,10 @@ answer=$(ask postgres "${closedDatabasesSql}")
 [ -z "$answer" ] || echo "database $(printf '%s' "$answer" | base64 -w0)"
 [ -z "$settings" ] || echo "settings $(PGOPTIONS=''; ask postgres "$settings" | base64 -w0)"`;
 
-/** The shell function `show FILE 0` prints a configuration file and its includes, in the order in which PostgreSQL reads them. */
+/**
+ * The shell function `show FILE 0` prints a configuration file and its includes, in the order in which PostgreSQL reads
+ * them.
+ */
 export const showConfigFunction = `${configValuesFunction}show() (
   [ "$2" -le 10 ] && [ -f "$1" ] && cd -- "$(dirname -- "$1")" || exit 0
   { cat -- "\${1##*/}"; echo; } | grep -av '^[[:space:]]*#' | while read -r line; do
@@ -116,7 +121,10 @@ fi
 echo end
 `;
 
-/** Returns the script that reads the source on the first node. The script contains a password: pass it on standard input only. */
+/**
+ * Returns the script that reads the source on the first node. The script contains a password: pass it on standard input
+ * only.
+ */
 export function formatSourceScript({ spec, layout, passwords }: RegionContext): string {
   const { dump, clone, dump_file: file = '' } = spec.postgres.source ?? {};
   const server = dump ?? clone;
@@ -143,8 +151,8 @@ function findSourceDirectory({ spec, layout }: Pick<RegionContext, 'spec' | 'lay
 type NewInstance = { readonly data: string; readonly port: number; readonly version: number };
 
 /**
- * Returns the command that describes the databases of the region's new instance, for `parseSourceFacts`. Without `instance`, the command
- * describes the server at PGHOST and PGPORT.
+ * Returns the command that describes the databases of the region's new instance, for `parseSourceFacts`. Without
+ * `instance`, the command describes the server at PGHOST and PGPORT.
  */
 export function describeDatabasesArgv(bindir: string, instance?: NewInstance): Argv {
   const sql = formatDescribeDatabaseSql(formatActualVersionSql(instance?.version));

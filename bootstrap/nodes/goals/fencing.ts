@@ -83,7 +83,9 @@ function listFormerDevices({ all, change }: StepContext, nodes: readonly string[
     .map(([id]) => id);
 }
 
-/** A new node must be able to fence a node that has yet to leave. The region file no longer has that device's password. */
+/**
+ * A new node must be able to fence a node that has yet to leave. The region file no longer has that device's password.
+ */
 export function listFencePasswordCopies(step: StepContext): Command[] {
   const route = { from: step.on, to: step.node };
   return listFormerDevices(step, listNodeNames(step.others)).flatMap((name) => [

@@ -1,5 +1,5 @@
-// The goals with which a node joins a running region. The node has its data and can be fenced before it gets a vote. The node is
-// recorded as out before the agent counts it, so only the primary can make it a candidate.
+// The goals with which a node joins a running region. The node has its data and can be fenced before it gets a vote.
+// The node is recorded as out before the agent counts it, so only the primary can make it a candidate.
 import { isLoopback } from '../../../lib/host/network/address.ts';
 import { setHostArgv } from '../../../lib/host/system-files/foreign-file.ts';
 import { getOwn } from '../../../lib/own-property.ts';
@@ -99,7 +99,10 @@ function listGoalsOfOthers({ others, change }: StepContext): Goal[] {
   ];
 }
 
-/** A new node is set up like a machine that replaces a lost one, up to the first goal for the cluster. None of these goals runs initdb. */
+/**
+ * A new node is set up like a machine that replaces a lost one, up to the first goal for the cluster. None of these
+ * goals runs initdb.
+ */
 function listPreparationGoals({ node, all }: StepContext): Goal[] {
   const goals = listGoals({ ...selectNodes(all, [node]), replaced: node });
   // The primary's own address may be about to change, so that its certificate lacks the one in the region file.

@@ -1,5 +1,5 @@
-// The goals with which a node leaves a running region. The agent counts the node until no commit and no election depends on it. The node
-// keeps its vote, and can be fenced, until it is down.
+// The goals with which a node leaves a running region. The agent counts the node until no commit and no election
+// depends on it. The node keeps its vote, and can be fenced, until it is down.
 import { formatNodeChangeId } from '../../../lib/pacemaker/node-change.ts';
 import { findValueForNode } from '../../../lib/pacemaker/node-name.ts';
 import { nodeRemoveArgv } from '../../../lib/pacemaker/pcs.ts';

@@ -1,5 +1,6 @@
-// Changes node_list and clone-max without a restart of PostgreSQL. Pacemaker restarts an instance whose last start or probe had other
-// parameters. So, in a pause of some seconds, each instance is probed again with the new list. docs/decisions/0050
+// Changes node_list and clone-max without a restart of PostgreSQL. Pacemaker restarts an instance whose last start or
+// probe had other parameters. So, in a pause of some seconds, each instance is probed again with the new list.
+// docs/decisions/0050
 import { formatAssignments, formatCommandLine } from '../../../lib/host/processes/shell.ts';
 import { getOwn } from '../../../lib/own-property.ts';
 import { endPauseArgv, formatCibTime, pauseArgv } from '../../../lib/pacemaker/cib/pause.ts';
@@ -15,8 +16,8 @@ export const pauseOwner = 'cfha bootstrap';
 /** The script replaces these times by those of its node's clock. */
 const placeholders = { since: 0, until: 1000 };
 
-// The script renews the pause while it runs. If its node dies, the pause ends within a minute. clone-max changes last, so a value that
-// differs from the length of node_list shows that probes may be missing.
+// The script renews the pause while it runs. If its node dies, the pause ends within a minute. clone-max changes last,
+// so a value that differs from the length of node_list shows that probes may be missing.
 const relistScript = `has() {
   cibadmin --query --xpath="$1" >/dev/null 2>&1 && return
   [ $? = 105 ] || { echo 'Pacemaker does not answer' >&2; exit 1; }

@@ -17,7 +17,8 @@ export function listNodeChangeGoals(context: RegionContext, change: NodeChange):
 }
 
 function listStepGoals(interim: RegionContext, change: NodeChange, { does, node, others }: NodeStep): Goal[] {
-  // A standby runs the commands if possible, so that the pause of `buildNodeListGoal` ends at once if the primary is lost.
+  // A standby runs the commands if possible, so that the pause of `buildNodeListGoal` ends at once if the primary is
+  // lost.
   const on = others.find((name) => name !== interim.layout.first.name) ?? interim.layout.first.name;
   const first = findByName(interim.spec.nodes, on) ?? interim.layout.first;
   const all = { ...interim, layout: { ...interim.layout, first } };

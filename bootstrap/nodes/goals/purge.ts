@@ -1,12 +1,13 @@
-// Makes Pacemaker's controllers forget a node. A controller that remembers a node puts it back into the CIB at the next change of the
-// membership. A new node with the same id or name then cannot join.
+// Makes Pacemaker's controllers forget a node. A controller that remembers a node puts it back into the CIB at the next
+// change of the membership. A new node with the same id or name then cannot join.
 import { runPythonArgv } from '../../look/port-test.ts';
 import type { Command } from '../../plan/goal.ts';
 import { listNodeNames } from '../../plan/goals/nodes.ts';
 import type { StepContext } from './step.ts';
 
-// `crm_node --remove` of Pacemaker 2.0.5 to 2.1.6 disconnects before the controller has read its request (ClusterLabs T681). This program
-// sends the same request through Pacemaker's public library, and stays connected until the node is gone. Pacemaker 3 needs only time.
+// `crm_node --remove` of Pacemaker 2.0.5 to 2.1.6 disconnects before the controller has read its request (ClusterLabs
+// T681). This program sends the same request through Pacemaker's public library, and stays connected until the node is
+// gone. Pacemaker 3 needs only time.
 const formatPurgeProgram = (node: string): string => `import ctypes, subprocess, sys, time
 node = ${JSON.stringify(node)}
 def is_known():

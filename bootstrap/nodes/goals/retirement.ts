@@ -13,7 +13,8 @@ export const stopClusterScript = `for unit in pacemaker corosync-qdevice corosyn
   ! systemctl cat "$unit.service" >/dev/null 2>&1 || systemctl disable --now "$unit.service"
 done`;
 
-// Without the keys and passwords, the host can neither join, fence, stream nor change the archive, even if its services are started.
+// Without the keys and passwords, the host can neither join, fence, stream nor change the archive, even if its services
+// are started.
 const retireScript = `for kind in timer service; do
   for unit in $(systemctl list-unit-files --no-legend "cfha-*.$kind" | cut -d ' ' -f 1); do
     case $unit in ${firewallUnit} | ${routesUnit} | *@.*) ;; *) systemctl disable --now "$unit" ;; esac

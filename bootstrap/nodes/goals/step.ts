@@ -35,7 +35,10 @@ export const lackUnless = (holds: boolean, what: string): string[] => (holds ? [
 
 const uninterruptedScript = `said=$("$@" 2>&1) || { code=$?; printf '%s\\n' "$said" >&2; exit "$code"; }`;
 
-/** Returns a command that runs to its end if cfha is killed: it gets no signal of cfha's terminal, and writes to no connection. */
+/**
+ * Returns a command that runs to its end if cfha is killed: it gets no signal of cfha's terminal, and writes to no
+ * connection.
+ */
 export const uninterruptedArgv = (...argv: Argv): Argv => [
   'setsid',
   '--wait',

@@ -1,6 +1,6 @@
-// Compares Pacemaker's configuration with the region file, and returns pcs commands for each difference. A new region is compared with an
-// empty configuration. The comparison ignores what an administrator has added: resources, operations, and options of fence devices and
-// virtual IPs.
+// Compares Pacemaker's configuration with the region file, and returns pcs commands for each difference. A new region
+// is compared with an empty configuration. The comparison ignores what an administrator has added: resources,
+// operations, and options of fence devices and virtual IPs.
 import { isVirtualIp } from '../../../lib/pacemaker/layout/region-vips.ts';
 import { readEffectiveMeta } from '../../../lib/pacemaker/layout/resources.ts';
 import type { RegionSpec } from '../../../region/file/schema.ts';
@@ -21,7 +21,10 @@ import { findNvpairDifferences, hasWantedValues, type CibDifference } from './di
 import { listFenceOptionsToRemove } from './stale-fence-options.ts';
 import { findFencePlacementDifferences } from './fence-placement-differences.ts';
 
-/** Returns each difference between the desired and the present Pacemaker configuration, with the pcs commands that correct it. */
+/**
+ * Returns each difference between the desired and the present Pacemaker configuration, with the pcs commands that
+ * correct it.
+ */
 export function findCibDifferences(wanted: DesiredConfiguration, found: Configuration): CibDifference[] {
   return [
     ...findNvpairDifferences('property', [wanted.properties, found.properties], (pcs, pairs) =>
@@ -42,8 +45,8 @@ export function findCibDifferences(wanted: DesiredConfiguration, found: Configur
 }
 
 /**
- * Returns a difference if no-quorum-policy is `ignore` or `freeze`: nodes without quorum would continue to run PostgreSQL. Other values are
- * accepted.
+ * Returns a difference if no-quorum-policy is `ignore` or `freeze`: nodes without quorum would continue to run
+ * PostgreSQL. Other values are accepted.
  */
 function findQuorumPolicyDifferences({ properties: found }: Configuration): CibDifference[] {
   const unsafe = ['ignore', 'freeze'].includes((found['no-quorum-policy'] ?? '').toLowerCase());
@@ -52,7 +55,10 @@ function findQuorumPolicyDifferences({ properties: found }: Configuration): CibD
     : [];
 }
 
-/** With the short wait of two votes, the first nodes that have quorum at a start would fence a node that is only seconds later. */
+/**
+ * With the short wait of two votes, the first nodes that have quorum at a start would fence a node that is only seconds
+ * later.
+ */
 export function findDeadtimeDifferences(
   { nodes, quorum }: RegionSpec,
   { properties: found }: Configuration,
@@ -63,8 +69,8 @@ export function findDeadtimeDifferences(
 }
 
 /**
- * Returns a difference if a virtual IP has a finite migration-threshold. A virtual IP runs only on the primary's node, so the address would
- * run nowhere once its fail count on that node reached the threshold.
+ * Returns a difference if a virtual IP has a finite migration-threshold. A virtual IP runs only on the primary's node,
+ * so the address would run nowhere once its fail count on that node reached the threshold.
  */
 function findMigrationThresholdDifferences(
   id: string,
@@ -90,15 +96,18 @@ export function findResourcesWithOtherAgent(wanted: DesiredConfiguration, found:
 export const postgresRestartText = 'PostgreSQL on every node';
 
 /**
- * Whether `cfha adopt` can correct this difference while Pacemaker is in maintenance mode, without a restart of PostgreSQL. A changed
- * parameter of PostgreSQL qualifies, because `cfha migrate` applies it without that restart. A changed virtual IP does not qualify, because
- * Pacemaker would restart that resource when maintenance mode ends.
+ * Whether `cfha adopt` can correct this difference while Pacemaker is in maintenance mode, without a restart of
+ * PostgreSQL. A changed parameter of PostgreSQL qualifies, because `cfha migrate` applies it without that restart. A
+ * changed virtual IP does not qualify, because Pacemaker would restart that resource when maintenance mode ends.
  */
 export function isFixableDuringAdoption({ restarts }: CibDifference): boolean {
   return restarts === undefined || restarts === postgresRestartText;
 }
 
-/** Returns what `cfha adopt` corrects together with the agent. A virtual IP that fails to stop must not block a failover, or stay behind. */
+/**
+ * Returns what `cfha adopt` corrects together with the agent. A virtual IP that fails to stop must not block a
+ * failover, or stay behind.
+ */
 export function findAdoptionDifferences(wanted: DesiredConfiguration, found: Configuration): CibDifference[] {
   const resources = wanted.resources.map((one) => {
     const stop = getOwn(found.resources, one.id)?.operations.find(({ name }) => name === 'stop');
@@ -113,7 +122,10 @@ export function listEditCommands(all: readonly CibDifference[], pcs: CibEditor):
   return all.flatMap(({ commands }) => commands(pcs));
 }
 
-/** Returns what Pacemaker restarts if the parameters of this resource change; undefined if no client or standby notices the restart. */
+/**
+ * Returns what Pacemaker restarts if the parameters of this resource change; undefined if no client or standby notices
+ * the restart.
+ */
 function describeRestart(resource: DesiredResource): string | undefined {
   if (isOwnAgent(resource.agent)) return postgresRestartText;
   // Readers must expect to be disconnected at any time, because their address moves with the lag.
@@ -122,7 +134,8 @@ function describeRestart(resource: DesiredResource): string | undefined {
 }
 
 /**
- * Compares one fencing level of a node with the region file. A level with the wrong devices is removed before the correct level is added.
+ * Compares one fencing level of a node with the region file. A level with the wrong devices is removed before the
+ * correct level is added.
  */
 export function findFencingLevelDifferences(
   { target, index, devices }: FencingLevel,
@@ -181,16 +194,17 @@ function selectPresentNodeOrder(
 }
 
 /**
- * Returns the `tmpdir` that the resource uses now. Bootstrap never changes this parameter, because the agent has state in that directory:
- * the lock file PGSQL.lock, and files that postgresql.conf includes.
+ * Returns the `tmpdir` that the resource uses now. Bootstrap never changes this parameter, because the agent has state
+ * in that directory: the lock file PGSQL.lock, and files that postgresql.conf includes.
  */
 function selectPresentTmpdir(wanted: DesiredResource, { attributes }: ConfiguredResource): Values {
   return isOwnAgent(wanted.agent) ? { tmpdir: attributes['tmpdir'] ?? '' } : {};
 }
 
 /**
- * Returns an empty value for each agent parameter that the CIB sets and the region file does not. pcs removes a parameter with an empty
- * value. A parameter with its default value stays, because its removal would restart PostgreSQL without any effect.
+ * Returns an empty value for each agent parameter that the CIB sets and the region file does not. pcs removes a
+ * parameter with an empty value. A parameter with its default value stays, because its removal would restart PostgreSQL
+ * without any effect.
  */
 function listParametersToRemove(wanted: DesiredResource, { attributes }: ConfiguredResource): Values {
   if (wanted.agent.startsWith('stonith:')) return listFenceOptionsToRemove(wanted.attributes, attributes);
@@ -204,8 +218,8 @@ function listParametersToRemove(wanted: DesiredResource, { attributes }: Configu
 }
 
 /**
- * Returns the operation in the CIB that has the same name and role as the given operation. If there are several, returns the one with the
- * longest timeout.
+ * Returns the operation in the CIB that has the same name and role as the given operation. If there are several,
+ * returns the one with the longest timeout.
  */
 export function findPresentOperation(
   { name, role }: ResourceOperation,
@@ -218,8 +232,8 @@ export function findPresentOperation(
 }
 
 /**
- * Returns the operation with the timeout from the CIB, if that timeout is longer than cfha's default. A timeout that the region file sets
- * is never replaced.
+ * Returns the operation with the timeout from the CIB, if that timeout is longer than cfha's default. A timeout that
+ * the region file sets is never replaced.
  */
 function keepLongerTimeout(
   operation: ResourceOperation,
@@ -233,15 +247,18 @@ function keepLongerTimeout(
     : operation;
 }
 
-/** Only fencing lets a failover follow a failed stop. That is Pacemaker's default, so `on-fail` is written only in place of another value. */
+/**
+ * Only fencing lets a failover follow a failed stop. That is Pacemaker's default, so `on-fail` is written only in place
+ * of another value.
+ */
 function fenceAfterFailedStop(operation: ResourceOperation, found: ConfiguredResource): ResourceOperation {
   const isSet = operation.name === 'stop' && findPresentOperation(operation, found)?.['on-fail'] !== undefined;
   return isSet ? { ...operation, 'on-fail': operation['on-fail'] ?? 'fence' } : operation;
 }
 
 /**
- * Returns a single difference that covers all missing operations of a resource. Existing operations with the same name and role but other
- * values are removed first: pcs refuses two monitors with the same interval, whatever their roles.
+ * Returns a single difference that covers all missing operations of a resource. Existing operations with the same name
+ * and role but other values are removed first: pcs refuses two monitors with the same interval, whatever their roles.
  */
 function findOperationDifferences(
   { id, agent, operations: wanted }: DesiredResource,
@@ -267,8 +284,8 @@ function findOperationDifferences(
 }
 
 /**
- * Whether an operation in the CIB has all values of the desired operation. A missing `on-fail` counts as `restart`, which is Pacemaker's
- * default. The primary's monitor never equals the standbys' monitor, which has no role.
+ * Whether an operation in the CIB has all values of the desired operation. A missing `on-fail` counts as `restart`,
+ * which is Pacemaker's default. The primary's monitor never equals the standbys' monitor, which has no role.
  */
 function isSameOperation(wanted: ResourceOperation, found: ResourceOperation): boolean {
   const isForPrimary = ({ role }: ResourceOperation) => role === 'Promoted';

@@ -31,7 +31,10 @@ export function findConstraintDifferences(wanted: DesiredConfiguration, found: C
   ];
 }
 
-/** Returns the ids of the constraints that are in the way, but also name other resources. Only an administrator can rewrite these. */
+/**
+ * Returns the ids of the constraints that are in the way, but also name other resources. Only an administrator can
+ * rewrite these.
+ */
 export function listSharedObstacles(wanted: DesiredConfiguration, found: Configuration): readonly string[] {
   const own = wanted.resources.flatMap(({ id }) => listIds(id, found));
   const namesOthers = (one: Values): boolean =>
@@ -62,7 +65,10 @@ function listMissing({ constraints }: DesiredConfiguration, found: Configuration
   return constraints.filter((one) => !isPresent(one) && !isPresent(nameContainers(one, found)));
 }
 
-/** pcs refuses a second constraint between the same actions. With one in the opposite direction, Pacemaker would wait in a circle. */
+/**
+ * pcs refuses a second constraint between the same actions. With one in the opposite direction, Pacemaker would wait in
+ * a circle.
+ */
 function listObstacles(wanted: DesiredConfiguration, found: Configuration): readonly string[] {
   const missing = listMissing(wanted, found).map((one) => nameContainers(one, found));
   const obstacles = found.constraints

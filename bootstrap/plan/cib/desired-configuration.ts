@@ -46,7 +46,10 @@ export type DesiredResource = {
   readonly agent: string;
   readonly attributes: Values;
   readonly operations: readonly ResourceOperation[];
-  /** Operations whose timeout the region file does not set. If the cluster has a longer timeout than the default, bootstrap keeps it. */
+  /**
+   * Operations whose timeout the region file does not set. If the cluster has a longer timeout than the default,
+   * bootstrap keeps it.
+   */
   readonly operationsWithDefaultTimeout?: readonly string[];
   readonly meta: Values;
 };
@@ -65,8 +68,8 @@ export type DesiredConfiguration = {
 };
 
 /**
- * Returns the Pacemaker configuration for a region file. docs/reference/goals.md has the reason for each value. `corosync`: that of the present
- * cluster, for a caller that changes its properties.
+ * Returns the Pacemaker configuration for a region file. docs/reference/goals.md has the reason for each value.
+ * `corosync`: that of the present cluster, for a caller that changes its properties.
  */
 export function buildDesiredConfiguration(
   spec: RegionSpec,
@@ -111,9 +114,10 @@ export function buildDesiredConfiguration(
 }
 
 /**
- * Returns the properties that shorten the start of the cluster. By default, Pacemaker waits 20 s (dc-deadtime) for an existing controller
- * before it elects one. With three nodes, the first two have quorum and would fence the third if it had not joined by then. A cluster of
- * two nodes needs no such wait: it has no quorum until both nodes are present, and without quorum no node is fenced.
+ * Returns the properties that shorten the start of the cluster. By default, Pacemaker waits 20 s (dc-deadtime) for an
+ * existing controller before it elects one. With three nodes, the first two have quorum and would fence the third if it
+ * had not joined by then. A cluster of two nodes needs no such wait: it has no quorum until both nodes are present, and
+ * without quorum no node is fenced.
  */
 export function listStartProperties({ nodes, cluster, quorum }: RegionSpec): Values {
   const hasTwoVotes = nodes.length === 2 && quorum === undefined;
@@ -156,13 +160,14 @@ function buildFenceResource(device: FenceDevice, { fencing }: RegionSpec, layout
   };
 }
 
-// A virtual IP gets no `iflabel`, and keeps one that it has. IPaddr2 refuses to start if `DEVICE:LABEL` is longer than 15 characters.
+// A virtual IP gets no `iflabel`, and keeps one that it has. IPaddr2 refuses to start if `DEVICE:LABEL` is longer than
+// 15 characters.
 //
-// An IPv6 address is marked as deprecated (preferred_lft=0). A deprecated address accepts connections, but Linux does not choose it as the
-// source of outgoing connections.
+// An IPv6 address is marked as deprecated (preferred_lft=0). A deprecated address accepts connections, but Linux does
+// not choose it as the source of outgoing connections.
 //
-// With duplicate address detection, an IPv6 address accepts no connection for 2 to 3 s. The detection is skipped where possible: the
-// cluster ensures that only one node has the address, and IPv4 has no such detection either.
+// With duplicate address detection, an IPv6 address accepts no connection for 2 to 3 s. The detection is skipped where
+// possible: the cluster ensures that only one node has the address, and IPv4 has no such detection either.
 function buildVirtualIpResource({ id, address, prefix }: VirtualIp, layout: NodeLayout): DesiredResource {
   const skipDetection: Values = layout.vipSupportsNodad ? { nodad: 'true' } : {};
   const isIpv6 = findAddressFamily(address) === 'ipv6';
@@ -243,10 +248,11 @@ function buildPostgresResource(spec: RegionSpec, layout: NodeLayout): DesiredRes
 }
 
 /**
- * Returns the option tcp_user_timeout if standbys connect over IPv6. In a switchover, the former primary may connect to itself as a standby
- * while it still has the virtual IP. When an IPv6 virtual IP then moves, both ends of that connection lose their address, so no host sends
- * a TCP reset. The other timeouts do not help: the WAL receiver ignores connect_timeout, and keepalives pause while data are
- * unacknowledged. Without tcp_user_timeout the WAL receiver would wait 15 minutes.
+ * Returns the option tcp_user_timeout if standbys connect over IPv6. In a switchover, the former primary may connect to
+ * itself as a standby while it still has the virtual IP. When an IPv6 virtual IP then moves, both ends of that
+ * connection lose their address, so no host sends a TCP reset. The other timeouts do not help: the WAL receiver ignores
+ * connect_timeout, and keepalives pause while data are unacknowledged. Without tcp_user_timeout the WAL receiver would
+ * wait 15 minutes.
  */
 function formatTcpUserTimeout(spec: RegionSpec): string {
   return findAddressFamily(findReplicationAddress(spec)) === 'ipv6' ? ' tcp_user_timeout=10000' : '';

@@ -9,15 +9,18 @@ import type { Values } from '../../../lib/pacemaker/cib/element.ts';
 
 export type CibDifference = {
   readonly descriptions: readonly string[];
-  /** What Pacemaker restarts when this difference is corrected; undefined if Pacemaker restarts nothing that clients or standbys notice. */
+  /**
+   * What Pacemaker restarts when this difference is corrected; undefined if Pacemaker restarts nothing that clients or
+   * standbys notice.
+   */
   readonly restarts?: string;
   readonly commands: (pcs: CibEditor) => readonly Argv[];
 };
 
 /**
- * Returns a single difference that covers all name-value pairs that are missing or differ. `what`: the start of each description, such as
- * `property`. For the parameters of a resource, `what` ends with a colon. Such parameters are compared as plain text, and a missing
- * parameter equals an empty parameter.
+ * Returns a single difference that covers all name-value pairs that are missing or differ. `what`: the start of each
+ * description, such as `property`. For the parameters of a resource, `what` ends with a colon. Such parameters are
+ * compared as plain text, and a missing parameter equals an empty parameter.
  */
 export function findNvpairDifferences(
   what: string,

@@ -18,8 +18,8 @@ function findDisabling({ id, disabled }: PlacedDevice) {
 }
 
 /**
- * A device may be banned from the only node that it fences. A constraint that also names other resources is the administrator's, so it is
- * only reported.
+ * A device may be banned from the only node that it fences. A constraint that also names other resources is the
+ * administrator's, so it is only reported.
  */
 function findHarmfulBans(device: PlacedDevice, nodes: readonly string[]) {
   const harmful = Object.entries(device.bans).filter(([from]) =>

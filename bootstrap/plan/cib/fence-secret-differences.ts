@@ -1,4 +1,5 @@
-// Pacemaker's fencer reads a secret option once, and keeps it until the configuration changes. So each new secret must change the CIB.
+// Pacemaker's fencer reads a secret option once, and keeps it until the configuration changes. So each new secret must
+// change the CIB.
 import { getOwn } from '../../../lib/own-property.ts';
 import type { Configuration } from '../../../lib/pacemaker/cib/configuration.ts';
 import type { RegionContext } from '../../context.ts';

@@ -17,7 +17,10 @@ import type { RegionSpec } from '../../../region/file/schema.ts';
 import { findFencingLevelDifferences } from './configuration-differences.ts';
 import { findNvpairDifferences, type CibDifference } from './difference.ts';
 
-/** How long a fence device may take, unless its options say otherwise. Pacemaker would wait a minute for an unreachable device. */
+/**
+ * How long a fence device may take, unless its options say otherwise. Pacemaker would wait a minute for an unreachable
+ * device.
+ */
 const deviceSeconds = 10;
 const deviceTimeoutNames = ['pcmk_reboot_timeout', 'pcmk_off_timeout'];
 
@@ -30,7 +33,10 @@ const deviceDefaults = { ...setAll(deviceTimeoutNames, String(deviceSeconds)), p
 const listDeviceSeconds = ({ options }: FenceDevice): number[] =>
   deviceTimeoutNames.map((name) => Math.max(1, parseDurationSeconds(getOwn(options, name)) ?? deviceSeconds));
 
-/** A node resets itself at once if it loses quorum, or learns that it counts as fenced. So it cannot return while the others wait. */
+/**
+ * A node resets itself at once if it loses quorum, or learns that it counts as fenced. So it cannot return while the
+ * others wait.
+ */
 const resetProperties = { 'no-quorum-policy': 'suicide', 'fence-reaction': 'panic' };
 
 /** Returns what the configuration lacks for the watchdog level. */
@@ -72,9 +78,10 @@ export function findWatchdogRemains(spec: RegionSpec, found: Configuration): Cib
 }
 
 /**
- * Returns the last two levels of a node. Pacemaker before 2.1.6 ends a fencing after the sum of its devices' timeouts, and does not count
- * the wait for a lost node's watchdog. The first of these levels only raises that sum. That level's other devices never run, because
- * Pacemaker skips the level if the node is lost, and otherwise ends the fencing with the watchdog.
+ * Returns the last two levels of a node. Pacemaker before 2.1.6 ends a fencing after the sum of its devices' timeouts,
+ * and does not count the wait for a lost node's watchdog. The first of these levels only raises that sum. That level's
+ * other devices never run, because Pacemaker skips the level if the node is lost, and otherwise ends the fencing with
+ * the watchdog.
  */
 function listWatchdogLevels(spec: RegionSpec, { waitSeconds }: WatchdogLevel, target: string): FencingLevel[] {
   // If a node does not report the result of a device in time, each further node tries that device too.

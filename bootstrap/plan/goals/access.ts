@@ -1,4 +1,5 @@
-// The goal that pg_hba.conf has the access rules of the region file. An administrator's lines stay, unless they contradict the region file.
+// The goal that pg_hba.conf has the access rules of the region file. An administrator's lines stay, unless they
+// contradict the region file.
 import {
   listAccessSizeProblems,
   hasRegionData,

@@ -1,6 +1,6 @@
-// Goals of `cfha adopt`: a running cluster that an administrator has built becomes a region. With --release the cluster gets its former
-// configuration back. PostgreSQL is not restarted and its clients stay connected, because `cfha migrate` changes Pacemaker's configuration
-// in maintenance mode.
+// Goals of `cfha adopt`: a running cluster that an administrator has built becomes a region. With --release the cluster
+// gets its former configuration back. PostgreSQL is not restarted and its clients stay connected, because
+// `cfha migrate` changes Pacemaker's configuration in maintenance mode.
 import type { Argv } from '../../../lib/host/processes/exec.ts';
 import { getOwn } from '../../../lib/own-property.ts';
 import { writeAttributeArgv } from '../../../lib/pacemaker/attributes.ts';
@@ -26,8 +26,9 @@ import { isOwnAgent, ownAgent } from '../../../meta/agent-names.ts';
 import { testNewFilesCommand } from '../../files/host-access.ts';
 
 /**
- * The goal that the roles have SCRAM verifiers before pg_hba.conf requires SCRAM. A hand-built cluster may have only md5 hashes. Clients
- * keep their passwords: the preflight has checked that the region file has the same passwords as the server.
+ * The goal that the roles have SCRAM verifiers before pg_hba.conf requires SCRAM. A hand-built cluster may have only
+ * md5 hashes. Clients keep their passwords: the preflight has checked that the region file has the same passwords as
+ * the server.
  */
 export function buildRolesAdoptedGoals(context: RegionContext): Goal[] {
   if (context.adoption !== 'adopt') return [];
@@ -41,8 +42,9 @@ export function buildRolesAdoptedGoals(context: RegionContext): Goal[] {
 }
 
 /**
- * The goal that the data directories have the region's cfha.conf. Bootstrap takes a directory with cfha.conf as adopted, so the file is
- * written only after postgresql.conf includes it. If a run is interrupted before the file exists, the next run repeats all commands.
+ * The goal that the data directories have the region's cfha.conf. Bootstrap takes a directory with cfha.conf as
+ * adopted, so the file is written only after postgresql.conf includes it. If a run is interrupted before the file
+ * exists, the next run repeats all commands.
  */
 export function buildDataAdoptedGoals(context: RegionContext): Goal[] {
   if (context.adoption !== 'adopt') return [];
@@ -84,8 +86,9 @@ sync -- "$file.cfha-new"
 mv -- "$file.cfha-new" "$file"`;
 
 /**
- * A running standby keeps its connection string, and --release restores it. If that string has no password, as with `trust`, the standby
- * could not connect again under the region's access rules. libpq then looks into ~/.pgpass, at each connection.
+ * A running standby keeps its connection string, and --release restores it. If that string has no password, as with
+ * `trust`, the standby could not connect again under the region's access rules. libpq then looks into ~/.pgpass, at
+ * each connection.
  */
 function listDefaultPassfileCommands({ spec, passwords }: RegionContext, facts: Facts, on: string): Command[] {
   const found = getOwn(findClusterFacts(facts)?.configuration.resources, spec.cluster.resources.postgresql);
@@ -113,8 +116,8 @@ function findDifferencesFixedByAdoption({ spec, layout }: RegionContext, facts: 
 }
 
 /**
- * The goal that the PostgreSQL resource has the agent cfpgsql and the parameters from the region file. The former configuration is saved on
- * the first node.
+ * The goal that the PostgreSQL resource has the agent cfpgsql and the parameters from the region file. The former
+ * configuration is saved on the first node.
  */
 export function buildAgentAdoptedGoals(context: RegionContext): Goal[] {
   if (context.adoption !== 'adopt') return [];
@@ -157,9 +160,9 @@ export function buildAgentAdoptedGoals(context: RegionContext): Goal[] {
   ];
 }
 
-// Tests whether the changes of `cfha adopt` can be reverted: creates the reverse patch, and applies it to a copy of the present CIB.
-// crm_diff exits with 1 both for a difference and for a patch that cannot be applied. The script therefore accepts exit code 1 only from
-// the call that creates the patch.
+// Tests whether the changes of `cfha adopt` can be reverted: creates the reverse patch, and applies it to a copy of the
+// present CIB. crm_diff exits with 1 both for a difference and for a patch that cannot be applied. The script therefore
+// accepts exit code 1 only from the call that creates the patch.
 const checkReleaseProgram = `cd "$1" || exit
 pcs cluster cib present.xml
 crm_diff --original adopted.xml --new former.xml --no-version >release.patch || [ "$?" = 1 ]
@@ -173,9 +176,9 @@ export function buildAgentReleasedGoal(context: RegionContext): Goal {
   const { layout, spec } = context;
   const { postgresql } = spec.cluster.resources;
   const run = (summary: string, argv: Argv): Command => ({ on: layout.first.name, summary, run: argv });
-  // cfha's agent records each promotion in a node attribute, which the restored agent ocf:heartbeat:pgsql does not update. cfha's agent
-  // stops a primary that does not match these records. The attributes are therefore deleted, so that outdated records do not stop the
-  // primary after a later `cfha adopt`.
+  // cfha's agent records each promotion in a node attribute, which the restored agent ocf:heartbeat:pgsql does not
+  // update. cfha's agent stops a primary that does not match these records. The attributes are therefore deleted, so
+  // that outdated records do not stop the primary after a later `cfha adopt`.
   const forget = (node: string) =>
     run(
       `delete the attribute that records the promotion of ${node}`,

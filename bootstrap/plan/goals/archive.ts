@@ -1,4 +1,5 @@
-// Goals for the WAL archive: its settings on every node, one directory that all nodes share, and the timer that prunes it.
+// Goals for the WAL archive: its settings on every node, one directory that all nodes share, and the timer that prunes
+// it.
 import { findWalArchive, listArchivePrograms, pruneTimerUnit, type CfhaArchive } from '../../files/wal-archive.ts';
 import type { RegionContext } from '../../context.ts';
 import { getHostFacts, type Facts } from '../../look/facts.ts';
@@ -48,8 +49,8 @@ function buildArchiveProgramsRunnableGoal(context: RegionContext): Goal {
 }
 
 /**
- * Returns a problem if the archive is in use, although bootstrap is about to create a new database system. The preflight reports the same,
- * unless the node could not reach the archive yet.
+ * Returns a problem if the archive is in use, although bootstrap is about to create a new database system. The
+ * preflight reports the same, unless the node could not reach the archive yet.
  */
 function listUsedArchiveProblems(
   { spec, layout: { first } }: RegionContext,
@@ -76,8 +77,8 @@ function buildArchiveConfiguredGoal(context: RegionContext, { directory }: CfhaA
 }
 
 /**
- * The goal that the WAL archive has the system identifier of the region's PostgreSQL, and that all nodes see the same directory.
- * `cfha wal init` writes that identifier and an id of the archive into cfha-archive.json.
+ * The goal that the WAL archive has the system identifier of the region's PostgreSQL, and that all nodes see the same
+ * directory. `cfha wal init` writes that identifier and an id of the archive into cfha-archive.json.
  */
 function buildArchiveReadyGoal(context: RegionContext, { directory, compression }: CfhaArchive): Goal {
   const [{ spec }, { first }] = [context, context.layout];

@@ -21,8 +21,8 @@ import {
 import type { Command, Goal } from '../goal.ts';
 import { requireOnEachNode, listProblemsOnNodes, listNodeNames } from './nodes.ts';
 
-// Stops the default cluster that Debian's package installs. `pcs cluster setup` removes the remaining files of that cluster later.
-// `pcs cluster destroy` is not used, because it takes 4 s for each node.
+// Stops the default cluster that Debian's package installs. `pcs cluster setup` removes the remaining files of that
+// cluster later. `pcs cluster destroy` is not used, because it takes 4 s for each node.
 const removeDefaultClusterScript = 'systemctl stop pacemaker corosync; rm -f /etc/corosync/corosync.conf';
 
 export function buildDefaultClusterRemovedGoal(context: RegionContext): Goal {
@@ -39,14 +39,17 @@ export function buildDefaultClusterRemovedGoal(context: RegionContext): Goal {
   };
 }
 
-/** Whether a node's corosync.conf has the name and the nodes of the region. While the nodes change, only the name counts. */
+/**
+ * Whether a node's corosync.conf has the name and the nodes of the region. While the nodes change, only the name
+ * counts.
+ */
 export function isRegionCluster(
   { spec, joining }: Pick<RegionContext, 'spec' | 'joining'>,
   found: CorosyncFacts | undefined,
 ): boolean {
   if (joining !== undefined) return found?.name === spec.region;
-  // A node's name is accepted as its address, because pcs writes the name into corosync.conf if `addr=` is not given. The preflight checks
-  // that the name resolves to the right address.
+  // A node's name is accepted as its address, because pcs writes the name into corosync.conf if `addr=` is not given.
+  // The preflight checks that the name resolves to the right address.
   const has = (name: string, address: string) =>
     found?.nodes.some(
       (node) => isSameNode(node.name, name) && (isSameAddress(node.address, address) || isSameNode(node.address, name)),
@@ -58,7 +61,10 @@ export function isRegionCluster(
   );
 }
 
-/** A package that declares hacluster with `u!` (sysusers.d(5)) creates the account as expired, and pcsd then refuses each password. */
+/**
+ * A package that declares hacluster with `u!` (sysusers.d(5)) creates the account as expired, and pcsd then refuses
+ * each password.
+ */
 export function listHaclusterLoginCommands({ hacluster }: RegionContext, on: string): readonly Command[] {
   return [
     { on, summary: 'set a random password for hacluster', run: ['chpasswd'], input: `hacluster:${hacluster}\n` },
@@ -99,8 +105,8 @@ export function buildClusterCreatedGoal(context: RegionContext): Goal {
       listProblemsOnNodes(all, facts, ({ corosync }) =>
         isRegionCluster(context, corosync) ? [] : [`no cluster "${spec.region}"`],
       ),
-    // `pcs cluster setup` runs with --force, which replaces a cluster that an interrupted run left on some nodes. No other cluster can be
-    // destroyed, because the preflight refuses nodes that have one.
+    // `pcs cluster setup` runs with --force, which replaces a cluster that an interrupted run left on some nodes. No
+    // other cluster can be destroyed, because the preflight refuses nodes that have one.
     commands: () => [
       {
         on: layout.first.name,

@@ -1,4 +1,5 @@
-// Keeps the record that stops a downgrade for as long as the archive has compressed segments, whatever the region file says about new ones.
+// Keeps the record that stops a downgrade for as long as the archive has compressed segments, whatever the region file
+// says about new ones.
 import { getOwn } from '../../../lib/own-property.ts';
 import type { Compression } from '../../../meta/wal/archive.ts';
 import { withSizeAndHash, type RegionContext } from '../../context.ts';

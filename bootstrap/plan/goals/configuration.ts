@@ -23,7 +23,8 @@ import { isOwnAgent } from '../../../meta/agent-names.ts';
 import { findNodeRoleDifferences } from '../cib/role-differences.ts';
 
 /**
- * Returns how Pacemaker's configuration differs from the region file. Without a cluster, the whole desired configuration counts as missing.
+ * Returns how Pacemaker's configuration differs from the region file. Without a cluster, the whole desired
+ * configuration counts as missing.
  */
 function findConfigurationDifferences(context: RegionContext, facts: Facts): CibDifference[] {
   const { spec, layout, adoption } = context;
@@ -35,7 +36,8 @@ function findConfigurationDifferences(context: RegionContext, facts: Facts): Cib
     ...findNodeRoleDifferences(spec, configuration),
   ];
   const agent = getOwn(configuration.resources, spec.cluster.resources.postgresql)?.agent;
-  // `cfha adopt` corrects most differences together with the change of the resource agent (see adoption.ts), so these are left out here.
+  // `cfha adopt` corrects most differences together with the change of the resource agent (see adoption.ts), so these
+  // are left out here.
   return adoption === 'adopt' && !isOwnAgent(agent) ? all.filter((one) => !isFixableDuringAdoption(one)) : all;
 }
 
@@ -43,7 +45,10 @@ const selectWithoutRestart = (all: readonly CibDifference[]) => all.filter(({ re
 const selectWithRestart = (all: readonly CibDifference[]) => all.filter(({ restarts }) => restarts !== undefined);
 const listDescriptions = (all: readonly CibDifference[]) => all.flatMap(({ descriptions }) => descriptions);
 
-/** pcs stops the resource before it deletes it, so the command runs against the cluster and not against a copy of the CIB. */
+/**
+ * pcs stops the resource before it deletes it, so the command runs against the cluster and not against a copy of the
+ * CIB.
+ */
 function deleteResourceCommand({ layout }: RegionContext, id: string): Command {
   return {
     on: layout.first.name,
@@ -75,8 +80,9 @@ function listParameterChanges(context: RegionContext, facts: Facts): CibDifferen
 }
 
 /**
- * After a change of the parameters, a left failure would restart each primary on its node. The goal also waits for the probe that follows
- * the removal: a probe with the new parameters would hide from Pacemaker that the server needs a restart.
+ * After a change of the parameters, a left failure would restart each primary on its node. The goal also waits for the
+ * probe that follows the removal: a probe with the new parameters would hide from Pacemaker that the server needs a
+ * restart.
  */
 export function buildNoLeftFailureGoal(context: RegionContext): Goal {
   const listNodes = (facts: Facts, fact: 'leftFailures' | 'unprobed'): readonly string[] => {
@@ -104,7 +110,10 @@ export function buildNoLeftFailureGoal(context: RegionContext): Goal {
   };
 }
 
-/** The goal that running resources have the parameters of the region file. Pacemaker restarts a resource whose parameters change. */
+/**
+ * The goal that running resources have the parameters of the region file. Pacemaker restarts a resource whose
+ * parameters change.
+ */
 export function buildResourceParametersSetGoal(context: RegionContext): Goal {
   const open = (facts: Facts) => listParameterChanges(context, facts);
   return {

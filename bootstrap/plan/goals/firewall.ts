@@ -1,4 +1,5 @@
-// The goal that each node's firewall admits only the region's clients and nodes. The goal applies only with `firewall` in the region file.
+// The goal that each node's firewall admits only the region's clients and nodes. The goal applies only with `firewall`
+// in the region file.
 import type { RegionContext } from '../../context.ts';
 import { findClusterFacts, type HostFacts } from '../../look/facts.ts';
 import { testPorts } from '../../look/preflight-scripts.ts';
@@ -31,7 +32,10 @@ export function buildFirewallConfiguredGoal(context: RegionContext): Goal {
   };
 }
 
-/** Another firewall, on a node or between the nodes, may close what these rules open. A running cluster is the proof of its own ports. */
+/**
+ * Another firewall, on a node or between the nodes, may close what these rules open. A running cluster is the proof of
+ * its own ports.
+ */
 export function buildTestedFirewallGoal(context: RegionContext): Goal {
   const test: Goal['test'] = async (hosts, facts) => {
     if (findClusterFacts(facts) !== undefined) return undefined;

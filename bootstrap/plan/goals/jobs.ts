@@ -1,4 +1,5 @@
-// The goal that each node has exactly the background jobs (watcher, backup, maintenance, scan, feed) and the pooler list of the region file.
+// The goal that each node has exactly the background jobs (watcher, backup, maintenance, scan, feed) and the pooler
+// list of the region file.
 import { writeAttributeArgv } from '../../../lib/pacemaker/attributes.ts';
 import { backupTimerInstallAttribute } from '../../../meta/job-results.ts';
 import type { RegionContext } from '../../context.ts';
@@ -55,8 +56,9 @@ const recordBackupsEnabledArgv = (node: string): Command['run'] => [
 ];
 
 /**
- * Returns the commands that update the jobs of a node. The units whose files change are stopped first and started last, so after an
- * interruption the next run finds stopped units. For the backup and the corruption scan only the timer is stopped, so a running job continues.
+ * Returns the commands that update the jobs of a node. The units whose files change are stopped first and started last,
+ * so after an interruption the next run finds stopped units. For the backup and the corruption scan only the timer is
+ * stopped, so a running job continues.
  */
 function listJobUpdateCommands(context: RegionContext, host: HostFacts, on: string): readonly Command[] {
   if (listJobDifferences(context, host).length === 0) return [];

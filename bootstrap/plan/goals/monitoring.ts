@@ -1,5 +1,5 @@
-// The goal that each node runs the health endpoint, and cfha-status.service, which records the status history and sends events. The goal
-// exists only with `monitoring` in the region file.
+// The goal that each node runs the health endpoint, and cfha-status.service, which records the status history and sends
+// events. The goal exists only with `monitoring` in the region file.
 import { getOwn } from '../../../lib/own-property.ts';
 import type { RegionContext } from '../../context.ts';
 import { installEndpointArgv, listMonitoringUnits } from '../../files/monitoring.ts';
@@ -19,8 +19,8 @@ export function buildMonitoringRunningGoals(context: RegionContext): Goal[] {
       Object.values(hosts).some((host) => getOwn(host.files, file.path) !== undefined && listProblems(host).length > 0)
         ? ['the endpoint restarts: a load balancer that checks it may close the connections to that node']
         : [],
-    // The settings file is written last: if a run is interrupted earlier, the next run finds the file missing or outdated and installs
-    // again.
+    // The settings file is written last: if a run is interrupted earlier, the next run finds the file missing or
+    // outdated and installs again.
     ...requireOnEachNode(context, listProblems, (_, on) => [
       { on, summary: `install ${units.join(' and ')}`, run: installEndpointArgv(context.spec) },
       writeFileCommand(on, file),

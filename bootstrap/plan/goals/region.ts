@@ -1,4 +1,5 @@
-// The goal that the region is healthy: one node is the primary, all others stream from it, and PostgreSQL answers at the virtual IP.
+// The goal that the region is healthy: one node is the primary, all others stream from it, and PostgreSQL answers at
+// the virtual IP.
 import { getOwn } from '../../../lib/own-property.ts';
 import { findValueForNode } from '../../../lib/pacemaker/node-name.ts';
 import { attributes } from '../../../meta/attributes.ts';
@@ -93,8 +94,8 @@ function listAgentFailures(facts: Facts): string[] {
 }
 
 /**
- * Returns the problems of a region without a primary. The resource agent's exit reasons come first, because the cause may be a failed
- * Pacemaker probe, which `pcs status` does not always show.
+ * Returns the problems of a region without a primary. The resource agent's exit reasons come first, because the cause
+ * may be a failed Pacemaker probe, which `pcs status` does not always show.
  */
 function describeMissingPrimary({ spec }: RegionContext, facts: Facts): string[] {
   return [...listAgentFailures(facts), `no node has ${buildAttributeNames(spec).status} = PRI`];
@@ -128,7 +129,10 @@ function listProblemUnless(holds: boolean, what: string): string[] {
   return holds ? [] : [what];
 }
 
-/** The values of the node attributes RESOURCE-status and RESOURCE-data-status that a healthy standby has, by its kind of replication. */
+/**
+ * The values of the node attributes RESOURCE-status and RESOURCE-data-status that a healthy standby has, by its kind of
+ * replication.
+ */
 const expectedAttributes = {
   async: { status: 'HS:async', data: 'STREAMING|ASYNC' },
   sync: { status: 'HS:sync', data: 'STREAMING|SYNC' },
@@ -138,8 +142,8 @@ const expectedAttributes = {
 type ExpectedAttributes = { readonly status: string; readonly data: string };
 
 /**
- * Checks that each standby's node attributes have the values that the replication mode requires. In synchronous mode without
- * `synchronous_standbys` only one standby is synchronous.
+ * Checks that each standby's node attributes have the values that the replication mode requires. In synchronous mode
+ * without `synchronous_standbys` only one standby is synchronous.
  */
 function findStandbyProblems({ spec }: RegionContext, facts: Facts, names: readonly string[]): string[] {
   const { mode, synchronous_standbys } = spec.postgres.replication;

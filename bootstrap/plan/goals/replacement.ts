@@ -1,6 +1,6 @@
-// Goals for a new machine that replaces a lost node (--replace). The machine gets its base backup first, so it is never a cluster member
-// without data. The node is not removed from the cluster and added again: that would change the quorum, and delete the node's permanent
-// attributes.
+// Goals for a new machine that replaces a lost node (--replace). The machine gets its base backup first, so it is never
+// a cluster member without data. The node is not removed from the cluster and added again: that would change the
+// quorum, and delete the node's permanent attributes.
 import * as pcs from '../../../lib/pacemaker/pcs.ts';
 import type { RegionContext } from '../../context.ts';
 import { getHostFacts } from '../../look/facts.ts';
@@ -32,7 +32,10 @@ const authkeyFiles: readonly ClusterFile[] = [
   ['/etc/corosync/authkey', 'root:root', '0400'],
   ['/etc/pacemaker/authkey', 'hacluster:haclient', '0400'],
 ];
-/** The files of the quorum device's client certificate. All nodes of a cluster share one certificate: corosync-qdevice-net-certutil(8). */
+/**
+ * The files of the quorum device's client certificate. All nodes of a cluster share one certificate:
+ * corosync-qdevice-net-certutil(8).
+ */
 const quorumDeviceFiles = ['cert9.db', 'key4.db', 'pkcs11.txt', 'pwdfile.txt'].map((name): ClusterFile => [
   `/etc/corosync/qdevice/net/nssdb/${name}`,
   'root:root',
@@ -40,16 +43,16 @@ const quorumDeviceFiles = ['cert9.db', 'key4.db', 'pkcs11.txt', 'pwdfile.txt'].m
 ]);
 const corosyncConf: ClusterFile = ['/etc/corosync/corosync.conf', 'root:root', '0644'];
 
-// A cluster that was built by hand may have no authkey files. If a file is missing, the script prints nothing, and the new machine gets no
-// such file.
+// A cluster that was built by hand may have no authkey files. If a file is missing, the script prints nothing, and the
+// new machine gets no such file.
 const printFileScript = '[ ! -e "$1" ] || base64 -- "$1"';
 const receiveFileScript = `text=$(cat); [ -n "$text" ] || exit 0
 mkdir -p -- "\${1%/*}"; umask 077; rm -f -- "$1.cfha-new"
 printf '%s\\n' "$text" | base64 -d >"$1.cfha-new"
 chown -h -- "$2" "$1.cfha-new"; chmod -- "$3" "$1.cfha-new"; sync -- "$1.cfha-new"; mv -fT -- "$1.cfha-new" "$1"`;
 
-// When a node joins, Pacemaker uses the CIB with the higher version. The new machine's CIB from the distribution's default cluster is
-// removed, so that it cannot replace the region's CIB.
+// When a node joins, Pacemaker uses the CIB with the higher version. The new machine's CIB from the distribution's
+// default cluster is removed, so that it cannot replace the region's CIB.
 const removeCibScript =
   'systemctl stop pacemaker corosync; runuser -u hacluster -- find /var/lib/pacemaker/cib -maxdepth 1 -type f -delete';
 
@@ -70,8 +73,8 @@ export function copyClusterFileCommand(
 }
 
 /**
- * The goal that the new machine has the cluster's keys and corosync.conf. Bootstrap checks this goal only by corosync.conf, so the file is
- * copied last. After an interruption, the next run repeats all commands.
+ * The goal that the new machine has the cluster's keys and corosync.conf. Bootstrap checks this goal only by
+ * corosync.conf, so the file is copied last. After an interruption, the next run repeats all commands.
  */
 export function buildReplacementJoinedGoal(context: RegionContext, name: string): Goal {
   const { spec, layout } = context;
@@ -88,8 +91,8 @@ export function buildReplacementJoinedGoal(context: RegionContext, name: string)
     commands: (facts) => [
       removeCibCommand(name),
       ...listHaclusterLoginCommands(context, name),
-      // The pcs token of the lost machine is invalid for the new machine. `pcs host auth` also sends the tokens of all hosts to the new
-      // machine.
+      // The pcs token of the lost machine is invalid for the new machine. `pcs host auth` also sends the tokens of all
+      // hosts to the new machine.
       {
         on: layout.first.name,
         summary: `authenticate ${name}`,

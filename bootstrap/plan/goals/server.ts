@@ -1,4 +1,5 @@
-// Goals for a PostgreSQL instance: cfha.conf matches the region file, the log is rotated, no setting waits for a restart.
+// Goals for a PostgreSQL instance: cfha.conf matches the region file, the log is rotated, no setting waits for a
+// restart.
 import { getOwn } from '../../../lib/own-property.ts';
 import type { RegionContext } from '../../context.ts';
 import type { NodeLayout } from '../../../region/inventory/node-layout.ts';
@@ -76,8 +77,8 @@ function listSettingRemovalCommands(context: RegionContext, on: string, host: Ho
 
 /**
  * The goal that each node has its TLS files. The commands also reload a running server, instead of leaving that to
- * `buildSettingsWrittenGoal`. That later goal reloads only if a file is newer than the last reload. pg_stat_file() reports whole seconds,
- * so a file written just after a reload could be missed.
+ * `buildSettingsWrittenGoal`. That later goal reloads only if a file is newer than the last reload. pg_stat_file()
+ * reports whole seconds, so a file written just after a reload could be missed.
  */
 export function buildCertificatesInstalledGoals(context: RegionContext): Goal[] {
   const { certificateFiles } = context;
@@ -100,8 +101,8 @@ export function buildCertificatesInstalledGoals(context: RegionContext): Goal[] 
 }
 
 /**
- * The goal that the directory for `postgres.log.group` exists. cfha.conf names that directory as log_directory, so PostgreSQL does not
- * start without it.
+ * The goal that the directory for `postgres.log.group` exists. cfha.conf names that directory as log_directory, so
+ * PostgreSQL does not start without it.
  */
 export function buildLogDirectoryGoals(context: RegionContext): Goal[] {
   const { group } = context.spec.postgres.log;
@@ -135,9 +136,9 @@ export function buildLogRotatedGoals(context: RegionContext): Goal[] {
 }
 
 /**
- * The goal that no setting waits for a restart. `cfha restart` restarts a server in place, and returns when the standbys are streaming
- * again. Standbys restart first, because their limit settings (such as max_connections) must not be lower than the primary's. For the same
- * reason the primary restarts first if a limit is lowered.
+ * The goal that no setting waits for a restart. `cfha restart` restarts a server in place, and returns when the
+ * standbys are streaming again. Standbys restart first, because their limit settings (such as max_connections) must not
+ * be lower than the primary's. For the same reason the primary restarts first if a limit is lowered.
  */
 export function buildNoPendingRestartGoal(context: RegionContext): Goal {
   const findOpen = (facts: Facts) =>
@@ -178,9 +179,9 @@ type ServerAwaitingRestart = {
 };
 
 /**
- * Whether bootstrap performs a switchover instead of restarting this primary. A switchover restarts the former primary as a standby. A
- * switchover cannot lower a limit such as max_connections. A standby must run with at least its primary's value, so the promoted standby
- * would still have the old, higher limit.
+ * Whether bootstrap performs a switchover instead of restarting this primary. A switchover restarts the former primary
+ * as a standby. A switchover cannot lower a limit such as max_connections. A standby must run with at least its
+ * primary's value, so the promoted standby would still have the old, higher limit.
  */
 function usesSwitchover({ switchover }: RegionContext, { server, settings }: ServerAwaitingRestart): boolean {
   return switchover === true && server.state === 'primary' && !settings.some(lowersLimit);
@@ -209,7 +210,10 @@ function describeRestartEffects(context: RegionContext, one: ServerAwaitingResta
   return [`${one.name} restarts and stays the primary${because}: clients are disconnected, and wait about a second`];
 }
 
-/** Whether the restart lowers a setting, such as max_connections, that must be at least as high on a standby as on its primary. */
+/**
+ * Whether the restart lowers a setting, such as max_connections, that must be at least as high on a standby as on its
+ * primary.
+ */
 function lowersLimit({ name, now, next }: PendingSetting): boolean {
   return standbyLimitNames.some((limit) => limit === name) && (parseIntegerSetting(next) ?? Infinity) < Number(now);
 }

@@ -1,5 +1,5 @@
-// Goals for disks, mounts, SELinux labels and static routes. The goals for disks, mounts and routes exist only if the region file
-// configures them.
+// Goals for disks, mounts, SELinux labels and static routes. The goals for disks, mounts and routes exist only if the
+// region file configures them.
 import { getOwn } from '../../../lib/own-property.ts';
 import type { RegionContext } from '../../context.ts';
 import { getHostFacts, type Facts, type HostFacts, type MountPointFacts } from '../../look/facts.ts';
@@ -73,8 +73,8 @@ export function buildArchiveMountedGoals(context: RegionContext): Goal[] {
 }
 
 /**
- * Returns the goal that the sites of a pair have mounted a WAL archive: their own (`write`) or the other site's (`read`). Returns no goal
- * if no site lists that archive in `mounts`.
+ * Returns the goal that the sites of a pair have mounted a WAL archive: their own (`write`) or the other site's
+ * (`read`). Returns no goal if no site lists that archive in `mounts`.
  */
 export function buildSiteArchiveMountedGoals(context: RegionContext, archive: 'write' | 'read'): Goal[] {
   const findMount = (site: string) => findSiteMount(context.spec, site, archive);
@@ -85,8 +85,8 @@ export function buildSiteArchiveMountedGoals(context: RegionContext, archive: 'w
 }
 
 /**
- * Returns the command that compares the capacity of the WAL archive with `postgres.archive.space`. The command runs after the mount,
- * because the preflight cannot measure an archive that is not mounted yet.
+ * Returns the command that compares the capacity of the WAL archive with `postgres.archive.space`. The command runs
+ * after the mount, because the preflight cannot measure an archive that is not mounted yet.
  */
 function listArchiveSpaceCheckCommands({ spec, layout: { first } }: RegionContext): Command[] {
   if (spec.postgres.archive?.space === undefined) return [];
@@ -101,7 +101,10 @@ function listArchiveSpaceCheckCommands({ spec, layout: { first } }: RegionContex
   ];
 }
 
-/** The goal that a file system is mounted, now and at boot. `of`: returns a node's mount; undefined if that node has none. */
+/**
+ * The goal that a file system is mounted, now and at boot. `of`: returns a node's mount; undefined if that node has
+ * none.
+ */
 function buildFileSystemMountedGoal(context: RegionContext, id: string, of: (name: string) => Mount | undefined): Goal {
   const all = listNodeNames(context);
   const first = of(context.layout.first.name);

@@ -1,4 +1,5 @@
-// Findings about access: weak authentication methods in the region file, and lines in pg_hba.conf that an administrator has added.
+// Findings about access: weak authentication methods in the region file, and lines in pg_hba.conf that an administrator
+// has added.
 import { describeCharacter, hiddenCharacter } from '../../../lib/host/files/saved-text.ts';
 import { getOwn } from '../../../lib/own-property.ts';
 import { formatRule } from '../../../region/access/access-file.ts';
@@ -28,7 +29,8 @@ export function listWeakAccessFindings({ postgres }: RegionSpec, locateKey: Loca
 }
 
 /**
- * Returns a warning for each host name in `postgres.access` that the nodes resolve to different addresses, or that a node does not resolve.
+ * Returns a warning for each host name in `postgres.access` that the nodes resolve to different addresses, or that a
+ * node does not resolve.
  */
 export function listClientNameFindings(spec: RegionSpec, { hosts }: Facts, locateKey: LocateKey): Message[] {
   const clients = listClientHostNames(spec);
@@ -45,7 +47,10 @@ export function listClientNameFindings(spec: RegionSpec, { hosts }: Facts, locat
   });
 }
 
-/** Returns one note for each pg_hba.conf line that an administrator has added, with the nodes that have it and those that lack it. */
+/**
+ * Returns one note for each pg_hba.conf line that an administrator has added, with the nodes that have it and those
+ * that lack it.
+ */
 export function listManualAccessNotes(context: RegionContext, { hosts }: Facts): Message[] {
   const ours = Object.entries(hosts).filter(([, host]) => hasRegionData(context, host));
   const lines = ours.flatMap(([name, host]) =>
@@ -64,8 +69,8 @@ export function listManualAccessNotes(context: RegionContext, { hosts }: Facts):
 }
 
 /**
- * Returns a warning for each pg_hba.conf line that admits a role without the TLS that the region file requires. Bootstrap does not remove
- * such a line, because other applications might need it.
+ * Returns a warning for each pg_hba.conf line that admits a role without the TLS that the region file requires.
+ * Bootstrap does not remove such a line, because other applications might need it.
  */
 export function listClearTextFindings(context: RegionContext, { hosts }: Facts): Message[] {
   const rules = listRegionRules(context.spec);
@@ -81,7 +86,10 @@ export function listClearTextFindings(context: RegionContext, { hosts }: Facts):
     );
 }
 
-/** Returns a note for each password with an outer blank or an invisible character, which a paste or an arrow key may have added. */
+/**
+ * Returns a note for each password with an outer blank or an invisible character, which a paste or an arrow key may
+ * have added.
+ */
 export function listPasswordBlankFindings(passwords: RegionContext['passwords']): Message[] {
   const { fencing, roles, replication, owner, source, quorum, poolers } = passwords;
   return [fencing, roles, { replication, owner, source, quorum, poolers }]

@@ -29,8 +29,8 @@ import { isOwnAgent } from '../../../meta/agent-names.ts';
 import { parseConninfoOrEmpty } from '../../../lib/postgres/client/conninfo.ts';
 
 /**
- * Returns the findings that block or affect `cfha adopt`, or `cfha adopt --release`, which undoes the adoption. `isBuilt`: whether the
- * nodes run a cluster with the name, the nodes and the PostgreSQL resource of the region file.
+ * Returns the findings that block or affect `cfha adopt`, or `cfha adopt --release`, which undoes the adoption.
+ * `isBuilt`: whether the nodes run a cluster with the name, the nodes and the PostgreSQL resource of the region file.
  */
 export function listAdoptionFindings(context: RegionContext, facts: Facts, isBuilt: boolean): Message[] {
   const { adoption, spec } = context;
@@ -59,15 +59,18 @@ function listAdoptionReadinessFindings(context: RegionContext, facts: Facts, fou
 }
 
 /**
- * Returns ADOPT_MAINTENANCE, whose remedy is a `cfha migrate` command. `cfha migrate` normally replaces the resource agent, but here its
- * target is the agent that the resource has already. So the command only completes the Pacemaker probes that an interrupted `cfha adopt`
- * has left unfinished, or prints how to end maintenance mode.
+ * Returns ADOPT_MAINTENANCE, whose remedy is a `cfha migrate` command. `cfha migrate` normally replaces the resource
+ * agent, but here its target is the agent that the resource has already. So the command only completes the Pacemaker
+ * probes that an interrupted `cfha adopt` has left unfinished, or prints how to end maintenance mode.
  */
 function buildMaintenanceModeFinding(resource: string, isAdopted: boolean): Message {
   return { code: 'ADOPT_MAINTENANCE', command: `cfha migrate ${resource}${isAdopted ? '' : ' --back'} --yes` };
 }
 
-/** Returns ADOPT_LAYOUT where the adoption would create a resource a second time, or cannot tie an address to the primary. */
+/**
+ * Returns ADOPT_LAYOUT where the adoption would create a resource a second time, or cannot tie an address to the
+ * primary.
+ */
 function listLayoutFindings({ spec, layout }: RegionContext, facts: Facts): Message[] {
   const found = findClusterFacts(facts)?.configuration ?? emptyConfiguration;
   const { postgresql, clone } = spec.cluster.resources;
@@ -135,7 +138,9 @@ function listEncryptionFindings({ spec }: RegionContext, { attributes }: Configu
   return /^(require|verify-)/.test(sslmode) && !usesTls(spec) ? [{ code: 'ADOPT_TLS', sslmode }] : [];
 }
 
-/** Returns a warning for each line of pg_hba.conf that the adoption would remove or override with a less strict rule. */
+/**
+ * Returns a warning for each line of pg_hba.conf that the adoption would remove or override with a less strict rule.
+ */
 function listAccessChangeFindings(context: RegionContext, { hosts }: Facts): Message[] {
   return Object.entries(hosts).flatMap(([host, found]) => {
     const present = parseAccessFile(found.access ?? '', context.layout.version);
@@ -157,9 +162,9 @@ function listAccessChangeFindings(context: RegionContext, { hosts }: Facts): Mes
 }
 
 /**
- * Returns ADOPT_SYNC if commits will wait longer for a lost synchronous standby after the adoption. With the former agent,
- * ocf:heartbeat:pgsql, commits stopped waiting at the next monitor. cfha's agent first makes sure that the lost standby cannot be promoted,
- * unless its parameter `go_alone` is `unproven`.
+ * Returns ADOPT_SYNC if commits will wait longer for a lost synchronous standby after the adoption. With the former
+ * agent, ocf:heartbeat:pgsql, commits stopped waiting at the next monitor. cfha's agent first makes sure that the lost
+ * standby cannot be promoted, unless its parameter `go_alone` is `unproven`.
  */
 function listSyncModeFindings({ spec }: RegionContext): Message[] {
   const waits = spec.postgres.replication.mode === 'sync' && listAgentParameters(spec)['go_alone'] !== 'unproven';
@@ -191,8 +196,8 @@ function listHealthFindings(context: RegionContext, facts: Facts): Message[] {
 }
 
 /**
- * Returns ADOPT_PASSWORD for each role whose password on the server differs from the region file. `cfha adopt` would change the password
- * and lock out the role's clients. A role without a password gets one.
+ * Returns ADOPT_PASSWORD for each role whose password on the server differs from the region file. `cfha adopt` would
+ * change the password and lock out the role's clients. A role without a password gets one.
  */
 function listPasswordFindings({ spec, passwords }: RegionContext, facts: Facts): Message[] {
   const stored = Object.values(facts.hosts).flatMap(({ server }) =>

@@ -1,4 +1,5 @@
-// Findings about the resource agent's keys in the region file: a renamed key, and timeouts that are too short or differ from the CIB.
+// Findings about the resource agent's keys in the region file: a renamed key, and timeouts that are too short or differ
+// from the CIB.
 import { getOwn } from '../../../lib/own-property.ts';
 import { findRequiredTimeoutSeconds } from '../../../meta/actions.ts';
 import type { OperationTime } from '../../../lib/pacemaker/cib/operations.ts';
@@ -12,8 +13,8 @@ import { operationsWithTimeoutKey, type TimedOperation } from '../../../region/f
 import type { RegionSpec } from '../../../region/file/schema.ts';
 
 /**
- * Returns findings for the former key name `postgres.parameters` and for timeouts that are too short. These checks read only the region
- * file.
+ * Returns findings for the former key name `postgres.parameters` and for timeouts that are too short. These checks read
+ * only the region file.
  */
 export function listAgentSettingFindings({ agent, postgres }: RegionSpec): Message[] {
   const renamed = { code: 'KEY_RENAMED', former: 'postgres.parameters', present: 'agent.parameters' } as const;
@@ -29,8 +30,8 @@ function listShortTimeoutFindings(operation: TimedOperation, seconds: number | u
 }
 
 /**
- * Returns a note for each operation whose timeout in the CIB is longer than cfha's default. Also returns a note if the last operation took
- * more than half of its timeout.
+ * Returns a note for each operation whose timeout in the CIB is longer than cfha's default. Also returns a note if the
+ * last operation took more than half of its timeout.
  */
 export function listTimeoutFindings({ spec, layout }: RegionContext, facts: Facts): Message[] {
   const cluster = findClusterFacts(facts);
@@ -62,7 +63,10 @@ export function listTimeoutFindings({ spec, layout }: RegionContext, facts: Fact
 
 const parseSecondsOrZero = (text: string | undefined): number => parseDurationSeconds(text) ?? 0;
 
-/** Returns TIMEOUT_TIGHT. The finding advises three times the measured duration, because the next recovery may have more WAL to replay. */
+/**
+ * Returns TIMEOUT_TIGHT. The finding advises three times the measured duration, because the next recovery may have more
+ * WAL to replay.
+ */
 function buildTightTimeoutFinding(host: string, { operation, seconds }: OperationTime, limit: number): Message {
   const advised = Math.ceil((seconds * 3) / 10) * 10;
   return { code: 'TIMEOUT_TIGHT', host, operation, took: Math.round(seconds), seconds: limit, advised };

@@ -1,5 +1,5 @@
-// Findings about the certificates of the nodes. Only the files in `nodes[].tls` can be unusable, because cfha reissues its own certificates
-// when they are invalid.
+// Findings about the certificates of the nodes. Only the files in `nodes[].tls` can be unusable, because cfha reissues
+// its own certificates when they are invalid.
 import { getOwn } from '../../../lib/own-property.ts';
 import { authorityFolderPath } from '../../../region/certificates/authority.ts';
 import {
@@ -48,7 +48,10 @@ export function listCertificateFindings(
 
 const expiryNoticeMs = 30 * 86_400_000;
 
-/** Returns CHAIN_EXPIRES for each node whose chain ends soon. Of a certificate that cfha is about to issue, only the CA counts. */
+/**
+ * Returns CHAIN_EXPIRES for each node whose chain ends soon. Of a certificate that cfha is about to issue, only the CA
+ * counts.
+ */
 export function listExpiryNotes(certificates: Certificates, at: Date): Message[] {
   const authorities = listAuthorities(certificates);
   return Object.entries(certificates).flatMap(([host, found]): Message[] => {
@@ -60,8 +63,8 @@ export function listExpiryNotes(certificates: Certificates, at: Date): Message[]
 }
 
 /**
- * Returns CA_ELSEWHERE if a node has a CA certificate, but the CA's folder is missing on the host that runs cfha. A new CA would lock out
- * the clients that trust the existing CA.
+ * Returns CA_ELSEWHERE if a node has a CA certificate, but the CA's folder is missing on the host that runs cfha. A new
+ * CA would lock out the clients that trust the existing CA.
  */
 export function listMissingCaFindings(
   { spec, layout }: RegionContext,

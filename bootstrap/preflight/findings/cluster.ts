@@ -19,7 +19,10 @@ import { isPostgresAgent } from '../../../meta/agent-names.ts';
 
 type ClusterFindingsInput = { readonly found: HostFacts; readonly isBuilt: boolean };
 
-/** Compares one host's corosync.conf with the region file. `isBuilt`: whether the region is built already, so the host must be a member. */
+/**
+ * Compares one host's corosync.conf with the region file. `isBuilt`: whether the region is built already, so the host
+ * must be a member.
+ */
 export function listClusterFindings(
   context: RegionContext,
   host: string,
@@ -36,8 +39,8 @@ export function listClusterFindings(
 }
 
 /**
- * Returns BUILT_BY_HAND if an administrator built this cluster without cfha. Such a cluster has the region's name and nodes, but no
- * cfha.conf in its data directories.
+ * Returns BUILT_BY_HAND if an administrator built this cluster without cfha. Such a cluster has the region's name and
+ * nodes, but no cfha.conf in its data directories.
  */
 export function listHandBuiltClusterFindings(context: RegionContext, facts: Facts): Message[] {
   const { region } = context.spec;
@@ -52,8 +55,8 @@ export function listHandBuiltClusterFindings(context: RegionContext, facts: Fact
 }
 
 /**
- * Returns RESOURCE_ELSEWHERE if the PostgreSQL resource has another id in the cluster than in the region file: bootstrap would create a
- * second resource.
+ * Returns RESOURCE_ELSEWHERE if the PostgreSQL resource has another id in the cluster than in the region file:
+ * bootstrap would create a second resource.
  */
 export function listResourceIdFindings({ spec, layout }: RegionContext, facts: Facts): Message[] {
   const configuration = findClusterFacts(facts)?.configuration;
@@ -67,8 +70,8 @@ export function listResourceIdFindings({ spec, layout }: RegionContext, facts: F
 }
 
 /**
- * Returns RING_DIFFERS if Corosync's second ring has other addresses than the region file. The addresses can be changed only while the
- * cluster is stopped.
+ * Returns RING_DIFFERS if Corosync's second ring has other addresses than the region file. The addresses can be changed
+ * only while the cluster is stopped.
  */
 function listRingFindings({ spec }: RegionContext, host: string, corosync: CorosyncFacts): Message[] {
   const wanted = listSecondRingAddresses(spec);
@@ -81,7 +84,8 @@ function listRingFindings({ spec }: RegionContext, host: string, corosync: Coros
 }
 
 /**
- * Returns QUORUM_UNSAFE if `two_node` or `wait_for_all` is off in a cluster of two nodes. With a quorum device neither option is needed.
+ * Returns QUORUM_UNSAFE if `two_node` or `wait_for_all` is off in a cluster of two nodes. With a quorum device neither
+ * option is needed.
  */
 function listQuorumFindings({ spec }: RegionContext, host: string, corosync: CorosyncFacts): Message[] {
   if (spec.nodes.length !== 2 || spec.quorum !== undefined || corosync.device !== undefined) return [];

@@ -10,7 +10,10 @@ import { type RegionSpec } from '../../../region/file/schema.ts';
 
 type RegionDataFacts = Extract<DataFacts, { state: 'ours' }>;
 
-/** Returns findings about an unsuitable data directory: files that cfha did not create, data of another region, missing data. */
+/**
+ * Returns findings about an unsuitable data directory: files that cfha did not create, data of another region, missing
+ * data.
+ */
 export function listDataFindings(
   context: RegionContext,
   host: string,
@@ -44,8 +47,8 @@ const isRunningWantedVersion = ({ version }: NodeLayout, found: ForeignDataFacts
   found.version === version && found.was === 'running';
 
 /**
- * Returns the finding about a data directory that cfha did not create. Only `postgres.source.in_place` and `cfha adopt` take over such
- * data.
+ * Returns the finding about a data directory that cfha did not create. Only `postgres.source.in_place` and `cfha adopt`
+ * take over such data.
  */
 function listForeignDataFindings(context: RegionContext, host: string, found: ForeignDataFacts): Message[] {
   const { spec, layout, adoption } = context;
@@ -68,9 +71,10 @@ function listDataOfOtherNodes(host: string, facts: Facts): readonly DataFacts[] 
 }
 
 /**
- * Whether bootstrap is allowed to create a missing data directory. False in a region that is built already (`isBuilt`), where a missing
- * directory means lost data or a missing mount. Also false for the first node if a standby has data, because the standby's data were copied
- * from the first node. The first node has then lost its instance, and a new instance would not match the standby.
+ * Whether bootstrap is allowed to create a missing data directory. False in a region that is built already (`isBuilt`),
+ * where a missing directory means lost data or a missing mount. Also false for the first node if a standby has data,
+ * because the standby's data were copied from the first node. The first node has then lost its instance, and a new
+ * instance would not match the standby.
  */
 function canCreateDataDirectory(
   layout: NodeLayout,
@@ -80,7 +84,9 @@ function canCreateDataDirectory(
   return !at.isBuilt && !(host === layout.first.name && at.others.some(({ state }) => state === 'ours'));
 }
 
-/** Returns which other region, version or database system the data belong to; undefined if they belong to this region. */
+/**
+ * Returns which other region, version or database system the data belong to; undefined if they belong to this region.
+ */
 function describeOtherInstance(
   { spec, layout }: RegionContext,
   data: RegionDataFacts,

@@ -1,5 +1,5 @@
-// Findings about databases that bootstrap cannot correct: missing packages of extensions, an encoding or locale that differs from the
-// region file, and what ManageIQ needs.
+// Findings about databases that bootstrap cannot correct: missing packages of extensions, an encoding or locale that
+// differs from the region file, and what ManageIQ needs.
 import { getOwn } from '../../../lib/own-property.ts';
 import { findOwnerSuperuserKey, listDatabases } from '../../files/roles.ts';
 import type { RegionContext } from '../../context.ts';
@@ -33,8 +33,8 @@ export function listOwnerNotes({ spec }: RegionContext, { hosts }: Facts): Messa
 }
 
 /**
- * Returns databases whose encoding or locale differs from the region file. The encoding and locale of an existing database cannot be
- * changed.
+ * Returns databases whose encoding or locale differs from the region file. The encoding and locale of an existing
+ * database cannot be changed.
  */
 function findEncodingOrLocaleMismatches(spec: RegionContext['spec'], { server }: HostFacts) {
   if (server.state !== 'primary') return [];

@@ -18,7 +18,9 @@ export type SurveyResult = Survey | { readonly unreachable: string } | { readonl
 /** What `uname -m` prints for each processor architecture of Node.js. */
 const unameMachineByArch: Readonly<Record<string, string>> = { x64: 'x86_64', arm64: 'aarch64' };
 
-/** Returns the findings about one host. `arch`: the processor architecture for which this cfha is built, such as `x64`. */
+/**
+ * Returns the findings about one host. `arch`: the processor architecture for which this cfha is built, such as `x64`.
+ */
 export function listHostFindings(
   host: string,
   survey: SurveyResult,
@@ -49,8 +51,9 @@ function isSameHost(a: string, b: string): boolean {
 }
 
 /**
- * Compares the host's name with the region file. If the host has the name of another node, the finding is an error, because the addresses
- * are mixed up. Any other mismatch is only a warning, because Pacemaker uses the name in the region file.
+ * Compares the host's name with the region file. If the host has the name of another node, the finding is an error,
+ * because the addresses are mixed up. Any other mismatch is only a warning, because Pacemaker uses the name in the
+ * region file.
  */
 function listHostNameFindings(host: string, found: string, { nodes }: RegionSpec): Message[] {
   if (isSameHost(found, host)) return [];
@@ -69,8 +72,8 @@ function buildMissingProgramsFinding(host: string, missing: readonly MissingSoft
 }
 
 /**
- * The oldest releases that cfha supports: the first with `pcs cluster config update`, with `priority-fencing-delay`, and with a
- * default token timeout of 3 s.
+ * The oldest releases that cfha supports: the first with `pcs cluster config update`, with `priority-fencing-delay`,
+ * and with a default token timeout of 3 s.
  */
 const minimumVersions: Readonly<Record<string, readonly number[]>> = {
   pcs: [0, 10, 8],
@@ -96,7 +99,10 @@ function listSystemFindings(
   ];
 }
 
-/** Whether a release may damage a text with letters outside ASCII. pcs 0.10 may run on Python 3.6, which cannot decode them in the locale C. */
+/**
+ * Whether a release may damage a text with letters outside ASCII. pcs 0.10 may run on Python 3.6, which cannot decode
+ * them in the locale C.
+ */
 const damagesText: Readonly<Record<'pacemaker' | 'pcs', (version: string, text: string) => boolean>> = {
   pacemaker: (version, text) => describeStorableValue(text, version) !== undefined,
   pcs: (version) => isEarlierVersion(version, [0, 11]),

@@ -11,7 +11,10 @@ import type { Message } from '../../../region/messages.ts';
 import { listHostsToResolve, type RegionSpec } from '../../../region/file/schema.ts';
 import { listDeviceAnswerFindings } from './fencing/devices.ts';
 
-/** Returns a finding for each configured address that the host lacks, and for each node name that resolves to a wrong address. */
+/**
+ * Returns a finding for each configured address that the host lacks, and for each node name that resolves to a wrong
+ * address.
+ */
 export function listNameAndAddressFindings(spec: RegionSpec, host: string, { names, addresses }: HostFacts): Message[] {
   const { address: first = '', second_address: second } = spec.nodes.find(({ name }) => name === host) ?? {};
   const own = [first, ...(second === undefined ? [] : [second])];
@@ -56,7 +59,9 @@ export function listNewVirtualIps(spec: RegionSpec, facts: Facts): readonly stri
   return listMovingAddresses(spec).filter((address) => !present.some((one) => isSameAddress(one, address)));
 }
 
-/** Returns a finding for each of these virtual IPs that another host uses, or that is in none of this host's networks. */
+/**
+ * Returns a finding for each of these virtual IPs that another host uses, or that is in none of this host's networks.
+ */
 export function listVirtualIpFindings(host: string, addresses: readonly string[], probe: HostProbe): Message[] {
   return [
     ...addresses
@@ -68,7 +73,10 @@ export function listVirtualIpFindings(host: string, addresses: readonly string[]
   ];
 }
 
-/** Returns the findings about virtual IPs, PostgreSQL's port, the quorum device and the fence devices, as this host sees them. */
+/**
+ * Returns the findings about virtual IPs, PostgreSQL's port, the quorum device and the fence devices, as this host sees
+ * them.
+ */
 export function listProbeFindings(
   context: RegionContext,
   host: string,

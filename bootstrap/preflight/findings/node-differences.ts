@@ -1,4 +1,5 @@
-// Findings about differences between the nodes: versions, libraries, user ids, clocks. Also findings about long CPU scheduling delays.
+// Findings about differences between the nodes: versions, libraries, user ids, clocks. Also findings about long CPU
+// scheduling delays.
 import { getOwn } from '../../../lib/own-property.ts';
 import { supportedVersionsText } from '../../../lib/postgres/versions.ts';
 import { defaultTokenMs, listCorosyncTimeouts } from '../../../region/inventory/corosync-timeouts.ts';
@@ -51,7 +52,9 @@ export function listNodeDifferenceFindings(
   ];
 }
 
-/** Returns "HOST VALUE, HOST VALUE …" if the hosts have different values; undefined if not. Missing values are ignored. */
+/**
+ * Returns "HOST VALUE, HOST VALUE …" if the hosts have different values; undefined if not. Missing values are ignored.
+ */
 function describeDifferingValues(
   surveys: readonly SurveyWithHost[],
   of: (survey: SurveyWithHost) => string | undefined,
@@ -72,7 +75,10 @@ function listSharedMachineIdFindings(surveys: readonly SurveyWithHost[]): Messag
   });
 }
 
-/** Returns the notes about what Red Hat's support does not cover: live migration of a node under VMware, and cfha's resource agent. */
+/**
+ * Returns the notes about what Red Hat's support does not cover: live migration of a node under VMware, and cfha's
+ * resource agent.
+ */
 function listVendorSupportNotes(spec: RegionSpec, surveys: readonly SurveyWithHost[]): Message[] {
   return [
     ...(listFenceAgents(spec).some((agent) => agent.startsWith('fence_vmware'))
@@ -94,8 +100,8 @@ export function listClockFindings(offsets: Readonly<Record<string, ClockOffset>>
 }
 
 /**
- * Whether the preflight must measure CPU scheduling delays. True if this run would set a Corosync token timeout below the default: with a
- * short timeout, a delayed Corosync gets its node fenced.
+ * Whether the preflight must measure CPU scheduling delays. True if this run would set a Corosync token timeout below
+ * the default: with a short timeout, a delayed Corosync gets its node fenced.
  */
 export function needsSchedulingTest(spec: RegionSpec, { hosts }: Facts): boolean {
   const { token } = listCorosyncTimeouts(spec);
@@ -106,8 +112,8 @@ export function needsSchedulingTest(spec: RegionSpec, { hosts }: Facts): boolean
 const maxDelayFraction = 0.2;
 
 /**
- * Returns SCHEDULING_DELAYED for each node on which Corosync could miss the token. `delays`: the longest wait for a CPU on each node, in
- * milliseconds.
+ * Returns SCHEDULING_DELAYED for each node on which Corosync could miss the token. `delays`: the longest wait for a CPU
+ * on each node, in milliseconds.
  */
 export function listSchedulingFindings(spec: RegionSpec, delays: Readonly<Record<string, number>>): Message[] {
   const { token } = listCorosyncTimeouts(spec);

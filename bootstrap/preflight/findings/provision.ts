@@ -35,7 +35,10 @@ function listStorageFindings(device: string | undefined, host: string, { storage
   }
 }
 
-/** Returns MOUNT_TAKEN if a mount point of the region has another file system, either mounted now or listed in /etc/fstab. */
+/**
+ * Returns MOUNT_TAKEN if a mount point of the region has another file system, either mounted now or listed in
+ * /etc/fstab.
+ */
 function listMountFindings(
   { spec, layout }: Pick<RegionContext, 'spec' | 'layout'>,
   host: string,

@@ -1,5 +1,5 @@
-// Findings about `--replace NODE`, which puts a new machine in the place of a lost node. The lost node must have left the cluster, and
-// another node must be the primary.
+// Findings about `--replace NODE`, which puts a new machine in the place of a lost node. The lost node must have left
+// the cluster, and another node must be the primary.
 import { getOwn } from '../../../lib/own-property.ts';
 import { findValueForNode } from '../../../lib/pacemaker/node-name.ts';
 import type { RegionContext } from '../../context.ts';

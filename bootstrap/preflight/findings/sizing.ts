@@ -1,5 +1,5 @@
-// Findings about the size of the nodes. A finding is a warning only if a node has less memory or disk space than the region file requires.
-// All other findings are notes.
+// Findings about the size of the nodes. A finding is a warning only if a node has less memory or disk space than the
+// region file requires. All other findings are notes.
 import { getOwn } from '../../../lib/own-property.ts';
 import { estimateMemoryDemand } from '../../../lib/postgres/settings/memory.ts';
 import { formatSize, parseSize } from '../../../lib/units/size.ts';
@@ -15,8 +15,8 @@ type CapacitiesByHost = Readonly<Record<string, Capacity>>;
 const advisedSystemSpace = 2 ** 30;
 
 /**
- * A node counts as smaller only if its memory is below this fraction of the largest node's. Machines of the same size report slightly
- * different amounts.
+ * A node counts as smaller only if its memory is below this fraction of the largest node's. Machines of the same size
+ * report slightly different amounts.
  */
 const sameMemoryFraction = 0.9;
 
@@ -53,8 +53,8 @@ function listSystemSpaceNotes(host: string, { systemSpace }: Capacity): Message[
 }
 
 /**
- * Compares `postgres.space` with a blank `storage.device`. The size of the device counts, because the device has no file system yet whose
- * free space could be measured.
+ * Compares `postgres.space` with a blank `storage.device`. The size of the device counts, because the device has no
+ * file system yet whose free space could be measured.
  */
 function listDeviceSizeFindings({ storage, postgres }: RegionSpec, host: string, { device }: Capacity): Message[] {
   if (storage === undefined || postgres.space === undefined || device === undefined) return [];

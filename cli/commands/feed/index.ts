@@ -1,4 +1,5 @@
-// cfha feed. A feed is the logical replication from one region into the global database, which merges the data of all regions.
+// cfha feed. A feed is the logical replication from one region into the global database, which merges the data of all
+// regions.
 import type { Family } from '../../declaration.ts';
 import { pauseDeclaration, removeDeclaration, resumeDeclaration, skipDeclaration } from './changes.ts';
 import { initDeclaration } from './init.ts';

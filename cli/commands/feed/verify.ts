@@ -23,9 +23,10 @@ const loadPercentOption = {
 } as const;
 
 /**
- * The option --max-deletions limits a repair, which deletes the rows of the global database that the region no longer has. A failover loses
- * only seconds of writes, so it explains only a few such rows. If a region lacks more than 10,000 rows, it was probably restored from a
- * backup. The repair then stops, because the global database might have the only copy of those rows.
+ * The option --max-deletions limits a repair, which deletes the rows of the global database that the region no longer
+ * has. A failover loses only seconds of writes, so it explains only a few such rows. If a region lacks more than 10,000
+ * rows, it was probably restored from a backup. The repair then stops, because the global database might have the only
+ * copy of those rows.
  */
 const maxDeletionsOption = {
   type: 'number',

@@ -1,4 +1,5 @@
-// cfha sites import and cfha sites migrate. These commands replace Red Hat's `pgsql-*` failover scripts for CloudForms by cfha.
+// cfha sites import and cfha sites migrate. These commands replace Red Hat's `pgsql-*` failover scripts for CloudForms
+// by cfha.
 import { declareCommand } from '../../declaration.ts';
 import { declareSwitch } from '../../options/values.ts';
 import { siteChangeOptions } from './config-option.ts';

@@ -1,5 +1,5 @@
-// cfha sites. The former name `cfha global` stays valid: systemd units, crontabs and archive_command on installed hosts still use that
-// name.
+// cfha sites. The former name `cfha global` stays valid: systemd units, crontabs and archive_command on installed hosts
+// still use that name.
 import type { Family } from '../../declaration.ts';
 import { sitesBootstrapDeclaration } from '../bootstrap.ts';
 import { sitesInitDeclaration } from '../init.ts';

@@ -1,6 +1,6 @@
-// cfha sites archive-wal, check-start, …: the jobs that systemd units, cron and archive_command run. Each job replaces one of Red Hat's
-// `pgsql-*` scripts. The first site is normally the primary, and the second site its standby. A failback makes the first site the primary
-// again after a failover.
+// cfha sites archive-wal, check-start, …: the jobs that systemd units, cron and archive_command run. Each job replaces
+// one of Red Hat's `pgsql-*` scripts. The first site is normally the primary, and the second site its standby. A
+// failback makes the first site the primary again after a failover.
 import { declareCommand, type Command } from '../../declaration.ts';
 import { configOption, siteChangeOptions } from './config-option.ts';
 

@@ -1,4 +1,5 @@
-// cfha sites witness, and cfha sites witness-secret. A witness is a host without PostgreSQL that votes on which site may accept clients.
+// cfha sites witness, and cfha sites witness-secret. A witness is a host without PostgreSQL that votes on which site
+// may accept clients.
 import { declareCommand, type Family } from '../../declaration.ts';
 import { changeOptions } from '../../options/shared.ts';
 import { configOption } from './config-option.ts';

@@ -1,4 +1,5 @@
-// cfha wal archive and restore. To start faster, cli/entry.ts runs a valid call directly. This file gives the help and the usage errors.
+// cfha wal archive and restore. To start faster, cli/entry.ts runs a valid call directly. This file gives the help and
+// the usage errors.
 import { aheadVariable, compressions } from '../../../meta/wal/archive.ts';
 import { declareCommand } from '../../declaration.ts';
 import { declareText } from '../../options/values.ts';

@@ -1,5 +1,5 @@
-// Stores the keys that a repair will replace in a temporary table of the global database. So the repair can count all deletions before the
-// first one, whatever their number.
+// Stores the keys that a repair will replace in a temporary table of the global database. So the repair can count all
+// deletions before the first one, whatever their number.
 import type { Session } from '../../../lib/postgres/client/session.ts';
 import type { Difference } from '../../rules/rows/comparison.ts';
 import { isSearchable, type TablePair } from '../../rules/rows/table-pair.ts';

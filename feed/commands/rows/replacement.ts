@@ -1,5 +1,5 @@
-// Replaces rows of the global database with a region's rows. A table lock briefly blocks the feed, which then applies its pending changes
-// to the new rows.
+// Replaces rows of the global database with a region's rows. A table lock briefly blocks the feed, which then applies
+// its pending changes to the new rows.
 import * as z from 'zod';
 import { describeSessionFailure, readSqlState } from '../../../lib/postgres/client/failure.ts';
 import type { ComparedFeed } from '../../look/comparison.ts';
@@ -19,8 +19,9 @@ import { readBatch } from './batches.ts';
 type Replacement = Readonly<{ pair: TablePair; batches: readonly number[] }>;
 
 /**
- * Replaces each batch in a transaction of its own. Rows of two batches may have swapped their values in a unique column, so the rejected
- * batches are tried once more, together. Returns the error if the global table still rejects a row.
+ * Replaces each batch in a transaction of its own. Rows of two batches may have swapped their values in a unique
+ * column, so the rejected batches are tried once more, together. Returns the error if the global table still rejects a
+ * row.
  */
 export async function replaceRows(
   feed: ComparedFeed,
@@ -42,7 +43,8 @@ async function tryReplacement(feed: ComparedFeed, { pair, batches }: Replacement
   const { global } = feed;
   await global.query('begin');
   try {
-    // The lock blocks the apply workers of all regions. The timeouts free it if the region stops answering or this host fails.
+    // The lock blocks the apply workers of all regions. The timeouts free it if the region stops answering or this host
+    // fails.
     await global.query(`set local session_replication_role = replica; set local lock_timeout = '30s';
  set local idle_in_transaction_session_timeout = '${isSearchable(pair) ? '30s' : '10min'}'; ${formatStagingSql(pair)};
  lock table ${formatTableWithoutChildren(pair.global)} in share row exclusive mode`);

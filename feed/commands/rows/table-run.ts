@@ -10,8 +10,9 @@ import { storeBatches } from './batches.ts';
 import { replaceRows } from './replacement.ts';
 
 /**
- * The counts of one run. `busyBlocks`: groups of rows that kept changing, and could not be compared. `foreignIds`: rows that were not
- * copied, because they are not the region's. `omittedTables`: tables that could not be compared or repaired.
+ * The counts of one run. `busyBlocks`: groups of rows that kept changing, and could not be compared. `foreignIds`: rows
+ * that were not copied, because they are not the region's. `omittedTables`: tables that could not be compared or
+ * repaired.
  */
 export type Totals = {
   tables: number;
@@ -79,7 +80,10 @@ function countBatch(survey: Survey, { differences, open, isSettled }: ComparedBa
   if (!isSettled || open.some((row) => !isCopiedUnseen(survey.pair, row))) survey.busy += 1;
 }
 
-/** A repair copies a row that keeps changing, unless the table has no key: a pending INSERT would then add the row a second time. */
+/**
+ * A repair copies a row that keeps changing, unless the table has no key: a pending INSERT would then add the row a
+ * second time.
+ */
 const isCopiedUnseen = ({ key }: TablePair, { isOwn }: Difference): boolean => isOwn && key.length > 0;
 
 function listReplacedRows(pair: TablePair, { differences, open }: ComparedBatch): readonly Difference[] {
@@ -123,7 +127,10 @@ async function areEqual(feed: ComparedFeed, pair: TablePair): Promise<boolean> {
 
 const maxRepairRounds = 4;
 
-/** Replaces rows until a comparison finds no difference. A trigger may alter a copied row, and a row may get another key meanwhile. */
+/**
+ * Replaces rows until a comparison finds no difference. A trigger may alter a copied row, and a row may get another key
+ * meanwhile.
+ */
 async function repairTable(run: TableRun, first: Survey): Promise<string | undefined> {
   const { feed, totals, io } = run;
   totals.foreignIds += first.foreign;

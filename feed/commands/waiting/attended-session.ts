@@ -15,8 +15,8 @@ export const createStopError = (): OperationalError =>
   new OperationalError('stopped; run the same command again to continue');
 
 /**
- * Like `withSession`. After a request to stop, `work` has two seconds to end, and then loses its connection as if cfha were killed. A running
- * statement is not cancelled, because a cancelled CREATE SUBSCRIPTION can leave its slot behind.
+ * Like `withSession`. After a request to stop, `work` has two seconds to end, and then loses its connection as if cfha
+ * were killed. A running statement is not cancelled, because a cancelled CREATE SUBSCRIPTION can leave its slot behind.
  */
 export function withAttendedSession<T>(login: Login, io: WaitIo, work: (session: Session) => Promise<T>): Promise<T> {
   return withSession(login, async (session) => {

@@ -1,5 +1,5 @@
-// Checks the feeds for which a command waits, and ends a wait that cannot succeed. PostgreSQL retries every 5 seconds, so a single look may
-// show a cause that is already removed.
+// Checks the feeds for which a command waits, and ends a wait that cannot succeed. PostgreSQL retries every 5 seconds,
+// so a single look may show a cause that is already removed.
 import { monotonicMs } from '../../../lib/host/clock.ts';
 import { OperationalError } from '../../../lib/host/processes/exec.ts';
 import type { FeedFile } from '../../file/feed-file.ts';
@@ -26,8 +26,8 @@ function isHalted({ subscriber }: StreamFacts): boolean {
 }
 
 /**
- * Returns the function that `waitForFeedCatchUp` calls with the time that it has waited. The function prints why the wait lasts, and throws
- * `OperationalError` after a request to stop, or once it has found the feed halted twice.
+ * Returns the function that `waitForFeedCatchUp` calls with the time that it has waited. The function prints why the
+ * wait lasts, and throws `OperationalError` after a request to stop, or once it has found the feed halted twice.
  */
 export function createCatchUpCheck(file: FeedFile, region: number, io: WaitIo): (waitedMs: number) => Promise<void> {
   const regions = file.spec.regions.filter(({ number }) => number === region);
@@ -45,8 +45,8 @@ export function createCatchUpCheck(file: FeedFile, region: number, io: WaitIo): 
 }
 
 /**
- * Returns the function that follows each report of the copies. That function throws if a feed or a copy has failed twice,
- * with no table finished in between. Copies that advance without a new error are not checked.
+ * Returns the function that follows each report of the copies. That function throws if a feed or a copy has failed
+ * twice, with no table finished in between. Copies that advance without a new error are not checked.
  */
 export function createCopyCheck(file: FeedFile): (before: CopyProgress, now: CopyProgress) => Promise<void> {
   let [failures, restarts] = [0, 0];

@@ -31,8 +31,8 @@ const catalogSql = `(select coalesce(json_agg(json_build_object(
   where i.inhparent = t.oid and c.relispartition and not (${isFeedTableSql}))) order by t.relname), '[]')
  from (select * from pg_class c where ${isFeedTableSql}) t)`;
 
-// Row filters, column lists and published schemas exist since PostgreSQL 15, so the query names none of their catalog columns directly.
-// The entries of a publication for all tables are its exceptions, since PostgreSQL 19.
+// Row filters, column lists and published schemas exist since PostgreSQL 15, so the query names none of their catalog
+// columns directly. The entries of a publication for all tables are its exceptions, since PostgreSQL 19.
 const publicationsSql = `(select coalesce(json_agg(json_build_object(
  'name', pubname, 'truncates', pubtruncate, 'sendsAllChanges', pubinsert and pubupdate and pubdelete,
  'isOwned', pg_has_role(pubowner, 'USAGE'), 'isCreatedByCfha', coalesce(obj_description(p.oid, 'pg_publication') = $2, false),

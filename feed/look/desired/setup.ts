@@ -13,7 +13,10 @@ import { formatFilter, formatTableName } from '../../rules/publication.ts';
 import { parseFactsRow } from '../table-facts.ts';
 import { readCatalogFacts } from './catalog.ts';
 
-/** `conninfo`: the connection strings of the feed file and of the subscription; they are equal if there is no subscription. */
+/**
+ * `conninfo`: the connection strings of the feed file and of the subscription; they are equal if there is no
+ * subscription.
+ */
 export type SetupSources = Readonly<{
   file: FeedFile;
   region: RegionSpec;
@@ -38,7 +41,10 @@ export async function readFeedSetup(session: Session, sources: SetupSources): Pr
   return { ...state, wanted, outerPartitions, publications, reader, missingOptions };
 }
 
-/** Gives each row filter that equals the wanted one the spelling of the feed file. PostgreSQL does not keep a filter's text. */
+/**
+ * Gives each row filter that equals the wanted one the spelling of the feed file. PostgreSQL does not keep a filter's
+ * text.
+ */
 async function respellFilters(session: Session, publication: Publication, wanted: Selection): Promise<Publication> {
   const tables = new Map(publication.tables);
   for (const [name, part] of publication.tables) {
@@ -51,7 +57,10 @@ async function respellFilters(session: Session, publication: Publication, wanted
 
 const planSchema = z.tuple([z.object({ Plan: z.object({ Output: z.array(z.string()) }) })]);
 
-/** EXPLAIN prints both conditions in one spelling, and reads no row. A filter that the server rejects differs from any published one. */
+/**
+ * EXPLAIN prints both conditions in one spelling, and reads no row. A filter that the server rejects differs from any
+ * published one.
+ */
 async function areSameFilters(session: Session, table: string, filters: readonly string[]): Promise<boolean> {
   const query = `select ${filters.map(formatFilter).join(', ')} from only ${formatTableName(table)}`;
   try {

@@ -14,8 +14,8 @@ export function parseRows<T>(rows: readonly Row[], schema: z.ZodType<T>): readon
 type CursorQuery<T> = Readonly<{ sql: string; values: readonly unknown[]; schema: z.ZodType<T>; rowsPerFetch: number }>;
 
 /**
- * Yields the rows of a query. The server stores the result, so no snapshot stays open, and the session is free for other statements. A
- * session has one cursor at a time: the next one closes a cursor that was not read to its end.
+ * Yields the rows of a query. The server stores the result, so no snapshot stays open, and the session is free for
+ * other statements. A session has one cursor at a time: the next one closes a cursor that was not read to its end.
  */
 export async function* streamRows<T>(session: Session, query: CursorQuery<T>): AsyncGenerator<T, undefined> {
   await session.query('close all');

@@ -27,8 +27,8 @@ export async function* compareTable(feed: ComparedFeed, pair: TablePair): AsyncG
 }
 
 /**
- * Finds the rows that only the global database has, without waiting for the feed. The region is read last, so a new row cannot look extra.
- * While the feed runs, the result includes rows whose deletion is not replicated yet.
+ * Finds the rows that only the global database has, without waiting for the feed. The region is read last, so a new row
+ * cannot look extra. While the feed runs, the result includes rows whose deletion is not replicated yet.
  */
 export async function* findExtraRows(feed: ComparedFeed, pair: TablePair): AsyncGenerator<ComparedBatch> {
   const read = createReader(feed, pair);
@@ -43,8 +43,9 @@ export async function* findExtraRows(feed: ComparedFeed, pair: TablePair): Async
 const maxRounds = 10;
 
 /**
- * Reads rows until each has been equal once or has differed twice in the same way. Some rows, such as those with a heartbeat timestamp,
- * change during every reading. For those the comparison proves only that the global database has them.
+ * Reads rows until each has been equal once or has differed twice in the same way. Some rows, such as those with a
+ * heartbeat timestamp, change during every reading. For those the comparison proves only that the global database has
+ * them.
  */
 async function settleSuspects(
   feed: ComparedFeed,
@@ -73,7 +74,10 @@ async function settleSuspects(
   }
 }
 
-/** In a table without a key, a row that is gone on both sides may have been updated. The updated row may still be missing. */
+/**
+ * In a table without a key, a row that is gone on both sides may have been updated. The updated row may still be
+ * missing.
+ */
 function losesTrack(pair: TablePair, keys: readonly string[], { global, after }: RowReadings): boolean {
   return pair.key.length === 0 && keys.some((key) => !global.has(key) && !after.has(key));
 }

@@ -9,7 +9,10 @@ import { decideOwnership, type Ownership } from '../../rules/rows/ownership.ts';
 import { pairTables, type TablePair } from '../../rules/rows/table-pair.ts';
 import type { ComparedFeed } from '../comparison.ts';
 
-/** `whole`: set if the region's rows are unknown. That pair has all rows of both tables, and can only prove that nothing differs. */
+/**
+ * `whole`: set if the region's rows are unknown. That pair has all rows of both tables, and can only prove that nothing
+ * differs.
+ */
 type HinderedTable = Readonly<{ name: string; obstacle: string; whole?: TablePair }>;
 
 export type PublishedTable = TablePair | HinderedTable;
@@ -43,7 +46,10 @@ async function pairPublishedTable(
   return checkStatedRows(feed, pair(ownership.own), ownership);
 }
 
-/** Tests that both servers accept `region_rows` for the published columns, and that no other region claims one of the rows. */
+/**
+ * Tests that both servers accept `region_rows` for the published columns, and that no other region claims one of the
+ * rows.
+ */
 async function checkStatedRows(feed: ComparedFeed, pair: TablePair, { disputed }: Ownership): Promise<PublishedTable> {
   if (disputed === undefined) return pair;
   const { name, columns } = pair;

@@ -2,8 +2,8 @@
 import { migrationsTable } from '../../rules/desired/manageiq.ts';
 
 /**
- * The condition that the column `a` has other values in each region: it is an ID, refers to one, or is random. ManageIQ declares no foreign
- * keys and stores its GUIDs as text, so there the column's name decides.
+ * The condition that the column `a` has other values in each region: it is an ID, refers to one, or is random. ManageIQ
+ * declares no foreign keys and stores its GUIDs as text, so there the column's name decides.
  */
 const isRegionalSql = `a.attname = 'id' and a.atttypid in ('int4'::regtype, 'int8'::regtype) or a.atttypid = 'uuid'::regtype
  or a.atttypid = 'int8'::regtype and exists (select from pg_constraint f join pg_attribute target on target.attrelid = f.confrelid

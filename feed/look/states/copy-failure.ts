@@ -28,7 +28,10 @@ const sampleSchema = z.object({
 
 const sampleIntervalMs = 1000;
 
-/** Returns undefined if the copies of a running subscription advance, or wait for their turn. `version`: that of the global server. */
+/**
+ * Returns undefined if the copies of a running subscription advance, or wait for their turn. `version`: that of the
+ * global server.
+ */
 export async function findCopyFailure(
   global: Session,
   feed: StoppedFeed,

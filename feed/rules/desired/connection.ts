@@ -1,16 +1,18 @@
-// Compares a subscription's connection with that of the feed file. ManageIQ's interface saves only host, port, database, user and password.
+// Compares a subscription's connection with that of the feed file. ManageIQ's interface saves only host, port,
+// database, user and password.
 import { requireAuthByMethod } from '../../../lib/postgres/client/authentication.ts';
 import type { Conninfo } from '../../../lib/postgres/client/conninfo.ts';
 
 /** The connection options with which the global server notices a failover of the region within seconds. */
 export const failoverDetectionOptions = {
-  // After a failover the virtual IP is on another node. That node resets the old connection when the first keepalive arrives.
+  // After a failover the virtual IP is on another node. That node resets the old connection when the first keepalive
+  // arrives.
   connect_timeout: '5',
   keepalives_idle: '2',
   keepalives_interval: '2',
   keepalives_count: '5',
-  // TCP sends no keepalive while a packet is unacknowledged, and doubles the pause before each retransmission. This timeout ends a
-  // connection whose packets stay unacknowledged.
+  // TCP sends no keepalive while a packet is unacknowledged, and doubles the pause before each retransmission. This
+  // timeout ends a connection whose packets stay unacknowledged.
   tcp_user_timeout: '8000',
 } as const;
 

@@ -34,7 +34,10 @@ export function compareSelections(present: Selection | undefined, { tables }: Se
   };
 }
 
-/** Compares what the subscription receives with the feed file. Of several publications, each can send unwanted tables and rows. */
+/**
+ * Compares what the subscription receives with the feed file. Of several publications, each can send unwanted tables
+ * and rows.
+ */
 export function compareReceivedTables(setup: FeedSetup): SelectionChange {
   const changes = setup.publications
     .filter(({ name }) => setup.subscription?.publications.includes(name) === true)

@@ -22,7 +22,9 @@ type RegionState = Pick<FeedSetup, 'catalog' | 'publications' | 'subscription' |
 /** Takes the place of ManageIQ's publication if ManageIQ would undo the feed file's selection. */
 const ownPublication = 'cfha_feed';
 
-/** Returns the names by which an administrator can mean a table: its own, and those of the tables whose partition it is. */
+/**
+ * Returns the names by which an administrator can mean a table: its own, and those of the tables whose partition it is.
+ */
 const listNames = ({ name, isPartition, ancestors }: CatalogTable): readonly string[] =>
   isPartition ? [name, ...ancestors] : [name];
 
@@ -45,7 +47,10 @@ export function selectWanted(keys: SelectionKeys, state: RegionState): Pick<Feed
   };
 }
 
-/** Changes have the name of the table that stores the row, unless a publication has the option `publish_via_partition_root`. */
+/**
+ * Changes have the name of the table that stores the row, unless a publication has the option
+ * `publish_via_partition_root`.
+ */
 function isSentUnderOwnName(table: CatalogTable, published: Selection['tables']): boolean {
   const sent = listNames(table).find((name) => published.has(name));
   return sent === undefined ? !table.isPartitioned : sent === table.name;

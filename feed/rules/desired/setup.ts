@@ -1,7 +1,10 @@
 // The setup of a region's feed: what the feed file selects, beside what is published, granted, filtered and subscribed.
 import type { ManageIqOwner, Subscription } from '../facts.ts';
 
-/** The replicated part of a table. `filter`: a condition for its rows. `columns`: a column list that an administrator has set. */
+/**
+ * The replicated part of a table. `filter`: a condition for its rows. `columns`: a column list that an administrator
+ * has set.
+ */
 export type TablePart = Readonly<{ filter?: string | undefined; columns?: readonly string[] | undefined }>;
 
 /** The name of a publication, and the tables whose changes it sends. */
@@ -12,7 +15,10 @@ export type Publication = Selection &
   Readonly<{
     /** The tables that the publication names. A partitioned table stands for its partitions. */
     entries: readonly string[];
-    /** The tables of other schemas that it names, in SQL's spelling. A table stays published when it moves to another schema. */
+    /**
+     * The tables of other schemas that it names, in SQL's spelling. A table stays published when it moves to another
+     * schema.
+     */
     outerEntries: readonly string[];
     /** True for a publication of all tables or of a schema, from which no table can be removed. */
     isWholesale: boolean;
@@ -54,7 +60,10 @@ export type FeedSetup = Readonly<{
   missingOptions: Readonly<Record<string, string>>;
 }>;
 
-/** Returns the name of the publication that the subscription reads; without a subscription, that of the wanted publication. */
+/**
+ * Returns the name of the publication that the subscription reads; without a subscription, that of the wanted
+ * publication.
+ */
 export function namePresentPublication({ wanted, subscription }: FeedSetup): string {
   const names = subscription?.publications ?? [];
   return names.includes(wanted.name) ? wanted.name : (names[0] ?? wanted.name);
@@ -67,7 +76,10 @@ export function findPublication(setup: FeedSetup, name = namePresentPublication(
 export const isSubscribed = ({ subscription }: FeedSetup, table: string): boolean =>
   Object.hasOwn(subscription?.tables ?? {}, table);
 
-/** Returns the published tables of other schemas that the subscription lacks. A refresh or a new slot needs them in the global database. */
+/**
+ * Returns the published tables of other schemas that the subscription lacks. A refresh or a new slot needs them in the
+ * global database.
+ */
 export function listStrayEntries(setup: FeedSetup): readonly string[] {
   return findPublication(setup)?.outerEntries.filter((name) => !isSubscribed(setup, name)) ?? [];
 }

@@ -34,11 +34,14 @@ export type InspectedRegion = {
   /** True if an administrator has agreed to delete the region’s rows in the global database. */
   readonly mayReplace: boolean;
   readonly facts: RegionFacts;
-  /** The possible obstacles to the initial copy: existing rows in the global database, or a failing login. Only `readTableChange` reads them. */
+  /**
+   * The possible obstacles to the initial copy: existing rows in the global database, or a failing login. Only
+   * `readTableChange` reads them.
+   */
   readonly merge: InitialCopyFacts;
   /**
-   * `wanted`: the connection that the feed file describes. `present`: the connection that the subscription uses; equal to `wanted` if there
-   * is no subscription.
+   * `wanted`: the connection that the feed file describes. `present`: the connection that the subscription uses; equal
+   * to `wanted` if there is no subscription.
    */
   readonly links: { readonly wanted: RegionConnection; readonly present: RegionConnection };
   /** The tables that are replicated to the global database. */

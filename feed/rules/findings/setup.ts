@@ -77,7 +77,10 @@ function findPartitionErrors(setup: FeedSetup): readonly FeedProblem[] {
   ];
 }
 
-/** Returns an error if a publication must change that another subscriber may read. The slots of initial copies do not count. */
+/**
+ * Returns an error if a publication must change that another subscriber may read. The slots of initial copies do not
+ * count.
+ */
 export function findSharedPublicationError(region: InspectedRegion, global: GlobalFacts): readonly FeedProblem[] {
   const { setup, facts } = region;
   const own = findSubscription(global, region.name)?.slot;

@@ -1,4 +1,5 @@
-// Checks the feed file for names that match no table. With such a name, the feed would send rows that an administrator wanted to leave out.
+// Checks the feed file for names that match no table. With such a name, the feed would send rows that an administrator
+// wanted to leave out.
 import { revealHiddenCharacters } from '../../../lib/host/files/saved-text.ts';
 import { compareSelections } from '../desired/differences.ts';
 import { findPublication } from '../desired/setup.ts';
@@ -22,7 +23,10 @@ export function findUnknownTables(region: InspectedRegion): readonly FeedProblem
   );
 }
 
-/** Returns an error if an existing feed would lift the exclusion or the row filter of a table that may only have been renamed. */
+/**
+ * Returns an error if an existing feed would lift the exclusion or the row filter of a table that may only have been
+ * renamed.
+ */
 export function findRenamedTables(region: InspectedRegion): readonly FeedProblem[] {
   const { setup, excludedByName, filters } = region;
   if (setup.subscription === undefined) return [];

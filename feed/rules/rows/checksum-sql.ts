@@ -1,5 +1,6 @@
-// Formats the queries of a comparison. Rows are matched and ordered by the bytes of their text. So collations and encodings may differ,
-// and a type needs no operators. What one server has answered reaches the other only as a parameter.
+// Formats the queries of a comparison. Rows are matched and ordered by the bytes of their text. So collations and
+// encodings may differ, and a type needs no operators. What one server has answered reaches the other only as a
+// parameter.
 import { getOwn } from '../../../lib/own-property.ts';
 import { quoteIdentifier } from '../../../lib/postgres/sql/quoting.ts';
 import { formatTableWithoutChildren, hasNumericId } from '../publication.ts';
@@ -28,7 +29,10 @@ function formatValue(pair: TablePair, side: Side, column: string): string {
   return `${quoteIdentifier(column)}${isRespelt ? `::text::${type}` : ''}`;
 }
 
-/** The text of a record comes from each type's output function, as in logical replication. A cast of a single value may differ from that. */
+/**
+ * The text of a record comes from each type's output function, as in logical replication. A cast of a single value may
+ * differ from that.
+ */
 export const formatRecord = (pair: TablePair, side: Side, columns = pair.columns): string =>
   `row(${columns.map((column) => formatValue(pair, side, column)).join(', ')})::text`;
 

@@ -1,7 +1,7 @@
-// Compares the rows of a region with those of the global database while both change. A change that is not replicated yet never counts as a
-// difference. The region is read before and after the global database. After the first reading of the region, cfha waits until the feed has
-// confirmed everything written so far. A row with the same xmin in both readings of the region has not changed in between. So the global
-// database must have an identical row.
+// Compares the rows of a region with those of the global database while both change. A change that is not replicated
+// yet never counts as a difference. The region is read before and after the global database. After the first reading of
+// the region, cfha waits until the feed has confirmed everything written so far. A row with the same xmin in both
+// readings of the region has not changed in between. So the global database must have an identical row.
 
 /** The rows that have one key; usually a single row. */
 export type RowState = Readonly<{
@@ -17,7 +17,9 @@ export type RowState = Readonly<{
 
 export type RowStates = ReadonlyMap<string, RowState>;
 
-/** The rows of some keys. `before` and `after`: in the region, read before and after the rows of the global database. */
+/**
+ * The rows of some keys. `before` and `after`: in the region, read before and after the rows of the global database.
+ */
 export type RowReadings = Readonly<{ before: RowStates; global: RowStates; after: RowStates }>;
 
 export type Difference = Pick<RowState, 'bytes' | 'label' | 'isOwn'> &
@@ -61,9 +63,9 @@ function classifyDifference(surplus: number): Difference['kind'] {
 }
 
 /**
- * Returns the differences that both comparisons have found. One comparison can report a false difference, because it reads the region, the
- * global database, and the region again. A row that exists only between the two readings of the region would appear only in the global
- * database.
+ * Returns the differences that both comparisons have found. One comparison can report a false difference, because it
+ * reads the region, the global database, and the region again. A row that exists only between the two readings of the
+ * region would appear only in the global database.
  */
 export function confirmDifferences(first: readonly Difference[], second: readonly Difference[]): readonly Difference[] {
   const known = new Set(first.map((one) => `${one.key} ${one.kind}`));

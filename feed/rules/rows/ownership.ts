@@ -5,7 +5,10 @@ import type { InspectedRegion } from '../findings/finding.ts';
 import { formatFilter, hasNumericId } from '../publication.ts';
 import { formatIdCondition } from '../region-ids.ts';
 
-/** SQL conditions. `own`: the rows that only this region claims. `disputed`: those that another claims too; undefined between ID ranges. */
+/**
+ * SQL conditions. `own`: the rows that only this region claims. `disputed`: those that another claims too; undefined
+ * between ID ranges.
+ */
 export type Ownership = Readonly<{ own: string; disputed: string | undefined }>;
 
 /** Returns the condition of `region_rows` for a table, or else for its nearest ancestor. */

@@ -1,4 +1,5 @@
-// Formats the SQL that starts the sequences of new tables in the ID range of their database, as ManageIQ's migrations do.
+// Formats the SQL that starts the sequences of new tables in the ID range of their database, as ManageIQ's migrations
+// do.
 import { idsPerRegion } from '../region-ids.ts';
 
 /** Selects the sequences that fill a column `id` in the schema `public`, each with its `owner`: the table. */
@@ -12,8 +13,8 @@ export const noteSequencesSql =
   "select from set_config('cfha.sequences', array(select seqrelid from pg_sequence)::text, true)";
 
 /**
- * Restarts each sequence that is new since `noteSequencesSql`, and still unused at 1. The feed file has no number for the global database,
- * so without `region` the range is that of most older sequences.
+ * Restarts each sequence that is new since `noteSequencesSql`, and still unused at 1. The feed file has no number for
+ * the global database, so without `region` the range is that of most older sequences.
  */
 export function formatSequencePlacementSql(region: number | undefined): string {
   return `do $$ declare

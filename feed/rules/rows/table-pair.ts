@@ -13,9 +13,14 @@ export type TablePair = Readonly<Record<Side, Table>> &
     columns: readonly string[];
     /** The other columns of the global table. A replaced row keeps its values in them. */
     unpublished: readonly string[];
-    /** The columns that identify a row. Without any, a row is identified by all its values, and may occur several times. */
+    /**
+     * The columns that identify a row. Without any, a row is identified by all its values, and may occur several times.
+     */
     key: readonly string[];
-    /** The SQL conditions for the compared rows: the publication's row filter, and the region's share of the global table. */
+    /**
+     * The SQL conditions for the compared rows: the publication's row filter, and the region's share of the global
+     * table.
+     */
     rows: Readonly<Record<Side, string>>;
   }>;
 
@@ -36,8 +41,8 @@ export function pairTables({ region, global }: Readonly<Record<Side, Table>>, pa
 }
 
 /**
- * Returns the type by which both servers can search an index for a column of the key; undefined if there is none. The operators of a type
- * outside pg_catalog are not in the session's search path.
+ * Returns the type by which both servers can search an index for a column of the key; undefined if there is none. The
+ * operators of a type outside pg_catalog are not in the session's search path.
  */
 export function findSearchType({ region, global }: TablePair, column: string): string | undefined {
   if (!global.key.includes(column)) return undefined;

@@ -1,5 +1,6 @@
-// Formats the statements by which a repair copies rows. A row travels as the text of a record, which the input functions of the global
-// columns read, as in logical replication. The text is cut into pieces, so that no row is too large for cfha's memory.
+// Formats the statements by which a repair copies rows. A row travels as the text of a record, which the input
+// functions of the global columns read, as in logical replication. The text is cut into pieces, so that no row is too
+// large for cfha's memory.
 import { quoteIdentifier } from '../../../lib/postgres/sql/quoting.ts';
 import { formatTableName } from '../publication.ts';
 import { formatBytes, formatKey, formatRecord, formatRowsWithKeys } from './checksum-sql.ts';
@@ -9,7 +10,10 @@ const pieceBytes = 2_000_000;
 
 const formatColumns = (names: readonly string[]): string => names.map(quoteIdentifier).join(', ');
 
-/** Selects the region's own rows with the keys $1. Each `parcel` is a JSON array of pieces, which have less than twice `pieceBytes`. */
+/**
+ * Selects the region's own rows with the keys $1. Each `parcel` is a JSON array of pieces, which have less than twice
+ * `pieceBytes`.
+ */
 export function formatParcelsSql(pair: TablePair): string {
   return `select json_agg(json_build_object('line', line, 'start', start, 'data', encode(data, 'base64')))::text as parcel
  from (select *, sum(length(data)) over (rows unbounded preceding) as total
@@ -54,7 +58,10 @@ export function listDeletions(pair: TablePair): readonly string[] {
   return [...(pair.unpublished.length === 0 ? [] : [saving]), `delete from ${rows}`];
 }
 
-/** Inserts the staged rows, except any that the region has sent beyond its own. New rows get the defaults of the unpublished columns. */
+/**
+ * Inserts the staged rows, except any that the region has sent beyond its own. New rows get the defaults of the
+ * unpublished columns.
+ */
 export function formatInsertionSql(pair: TablePair): string {
   const { name, columns, unpublished, rows } = pair;
   const insert = (names: readonly string[]): string =>

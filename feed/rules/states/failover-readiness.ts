@@ -5,7 +5,9 @@ export type StandbyFacts = {
   readonly address: string;
   /** Why the standby could not be read. */
   readonly readError?: string | undefined;
-  /** True if the standby has loaded the extension pg_failover_slots, which copies slots to standbys before PostgreSQL 17. */
+  /**
+   * True if the standby has loaded the extension pg_failover_slots, which copies slots to standbys before PostgreSQL 17.
+   */
   readonly hasFailoverSlotsExtension?: boolean | undefined;
   /** The slot’s copy on the standby; undefined if it has none. */
   readonly slot?:

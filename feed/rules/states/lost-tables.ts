@@ -1,5 +1,6 @@
-// pg_dump, and pg_upgrade from before PostgreSQL 17, keep a subscription but neither its tables nor its position. If such a subscription is
-// enabled, it confirms and discards every change. If it is refreshed, it copies all rows onto the existing ones.
+// pg_dump, and pg_upgrade from before PostgreSQL 17, keep a subscription but neither its tables nor its position. If
+// such a subscription is enabled, it confirms and discards every change. If it is refreshed, it copies all rows onto
+// the existing ones.
 import { findPublication, type FeedSetup } from '../desired/setup.ts';
 
 export const lostTablesReason = 'the subscription has no tables, as after a dump or pg_upgrade of the global database';

@@ -1,7 +1,10 @@
 // The causes that stop a feed or the copy of a table, and their remedies.
 
 export type StopCause = Readonly<{
-  /** `schema`: a global table's definition does not match the region's. `conflict`: a row is rejected. `stopped`: any other cause. */
+  /**
+   * `schema`: a global table's definition does not match the region's. `conflict`: a row is rejected. `stopped`: any
+   * other cause.
+   */
   state: 'stopped' | 'schema' | 'conflict';
   reason: string;
   /** By default, the remedy of the state. */

@@ -8,7 +8,9 @@ import type { Step } from './init-steps.ts';
 import { formatFeedCommentSql } from '../continuity.ts';
 import { formatDefaultPrivileges } from './publication-steps.ts';
 
-/** Returns the steps that disable or enable a subscription; no steps if the subscription already has the wanted state. */
+/**
+ * Returns the steps that disable or enable a subscription; no steps if the subscription already has the wanted state.
+ */
 export function planEnableOrDisable(region: number, subscription: Subscription, enabled: boolean): readonly Step[] {
   if (subscription.isEnabled === enabled) return [];
   return [
@@ -22,9 +24,9 @@ export function planEnableOrDisable(region: number, subscription: Subscription, 
 }
 
 /**
- * Returns the steps that make a subscription skip a transaction. `position`: the LSN at which the transaction ends in the region's WAL. The
- * steps advance the replication origin, which works with all PostgreSQL versions. If the worker has applied the transaction meanwhile, the
- * origin stays unchanged.
+ * Returns the steps that make a subscription skip a transaction. `position`: the LSN at which the transaction ends in
+ * the region's WAL. The steps advance the replication origin, which works with all PostgreSQL versions. If the worker
+ * has applied the transaction meanwhile, the origin stays unchanged.
  */
 export function planSkip(region: number, { name, isEnabled, record }: Subscription, position: string): readonly Step[] {
   const subscription = quoteIdentifier(name);
@@ -46,8 +48,8 @@ export function planSkip(region: number, { name, isEnabled, record }: Subscripti
 }
 
 /**
- * Returns a DO block that advances the subscription's replication origin to `position`. The block first waits until it can acquire the
- * origin. The apply worker may hold the origin for a moment after the subscription is disabled.
+ * Returns a DO block that advances the subscription's replication origin to `position`. The block first waits until it
+ * can acquire the origin. The apply worker may hold the origin for a moment after the subscription is disabled.
  */
 function formatSkipSql(name: string, position: string): string {
   const target = quoteLiteral(position);
@@ -70,7 +72,9 @@ begin
 end $do$`;
 }
 
-/** Returns the steps that drop a subscription but not its slot, for a region that is unreachable or has lost the slot. */
+/**
+ * Returns the steps that drop a subscription but not its slot, for a region that is unreachable or has lost the slot.
+ */
 export function planDropWithoutSlot(region: number, { name }: Subscription): readonly Step[] {
   return [
     {
@@ -92,7 +96,10 @@ export function listDropWithoutSlotSql(name: string): readonly string[] {
   ];
 }
 
-/** Returns the steps that remove a feed: subscription, replication origin, slot, and what `cfha feed init` has created in the region. */
+/**
+ * Returns the steps that remove a feed: subscription, replication origin, slot, and what `cfha feed init` has created
+ * in the region.
+ */
 export function planFeedRemoval(region: InspectedRegion, global: GlobalFacts): readonly Step[] {
   const { number, name, facts } = region;
   const subscription = findSubscription(global, name);
@@ -117,7 +124,8 @@ function planSubscriptionDrop(region: number, subscription: Subscription, { slot
 
 function planRegionCleanup(region: InspectedRegion, ownSlot: string | undefined): readonly Step[] {
   const { facts, setup, number } = region;
-  // The publication and the role stay if the region has another logical slot: a second global database may be using them.
+  // The publication and the role stay if the region has another logical slot: a second global database may be using
+  // them.
   if (facts.slots.some(({ name }) => name !== ownSlot)) return [];
   const steps = [
     ...setup.publications
@@ -137,8 +145,8 @@ function planRegionCleanup(region: InspectedRegion, ownSlot: string | undefined)
 }
 
 /**
- * Returns the step that drops the global server's role in the region, if cfha has created that role. Any other role only loses its right to
- * read the tables, and only if cfha has created the publication.
+ * Returns the step that drops the global server's role in the region, if cfha has created that role. Any other role
+ * only loses its right to read the tables, and only if cfha has created the publication.
  */
 function planRoleRemoval({
   facts,

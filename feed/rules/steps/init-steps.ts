@@ -1,5 +1,5 @@
-// Decides the statements that create the feed of a region. After an interruption the command can be repeated, because the plan leaves out
-// what already exists.
+// Decides the statements that create the feed of a region. After an interruption the command can be repeated, because
+// the plan leaves out what already exists.
 import { formatConninfo } from '../../../lib/postgres/client/conninfo.ts';
 import { quoteIdentifier, quoteLiteral } from '../../../lib/postgres/sql/quoting.ts';
 import { disableStatementLoggingSql } from '../../../lib/postgres/sql/secret-statements.ts';
@@ -28,7 +28,10 @@ export type LoginSecrets = {
   readonly verifier: string;
 };
 
-/** Returns the steps that create a region's feed. For an existing subscription, returns the steps that add the options for failovers. */
+/**
+ * Returns the steps that create a region's feed. For an existing subscription, returns the steps that add the options
+ * for failovers.
+ */
 export function planFeedSetup(region: InspectedRegion, global: GlobalFacts, secrets: LoginSecrets): readonly Step[] {
   const existing = findSubscription(global, region.name);
   const steps =
@@ -50,8 +53,8 @@ export function planFeedSetup(region: InspectedRegion, global: GlobalFacts, secr
 export type StepWithoutRegion = Omit<Step, 'region'>;
 
 /**
- * Returns the step that deletes the region's rows in the global database. As in logical replication, triggers do not fire and foreign keys
- * are not checked.
+ * Returns the step that deletes the region's rows in the global database. As in logical replication, triggers do not
+ * fire and foreign keys are not checked.
  */
 export function planRegionRowDeletion(region: InspectedRegion, global: GlobalFacts): readonly StepWithoutRegion[] {
   const { merge, number } = region;
@@ -93,9 +96,10 @@ function planRoleCreation(
 }
 
 /**
- * The subscription option that makes the apply worker wait for synchronous standbys. Without this option, the global server confirms a
- * change to the region before the global standbys have that change. After a failover of the global database, the region would not send the
- * change again. https://www.postgresql.org/docs/current/sql-createsubscription.html
+ * The subscription option that makes the apply worker wait for synchronous standbys. Without this option, the global
+ * server confirms a change to the region before the global standbys have that change. After a failover of the global
+ * database, the region would not send the change again.
+ * https://www.postgresql.org/docs/current/sql-createsubscription.html
  */
 const synchronousCommitOption = "synchronous_commit = 'on'";
 
@@ -125,8 +129,8 @@ function planSubscription(region: InspectedRegion, global: GlobalFacts, secrets:
 }
 
 /**
- * Returns the step that stores the region's system identifier and timeline in the subscription's SQL comment; no step if they are stored
- * already.
+ * Returns the step that stores the region's system identifier and timeline in the subscription's SQL comment; no step
+ * if they are stored already.
  */
 export function planTimelineComment({ name, number, facts }: InspectedRegion, global: GlobalFacts): readonly Step[] {
   if (findSubscription(global, name)?.record !== undefined) return [];
@@ -142,8 +146,9 @@ export function planTimelineComment({ name, number, facts }: InspectedRegion, gl
 }
 
 /**
- * Returns the step that sets `failover = true` on an existing subscription, without copying the tables again. From PostgreSQL 17 on, a slot
- * needs this option to survive a failover. PostgreSQL sets the option only while the subscription is disabled, and not in a transaction.
+ * Returns the step that sets `failover = true` on an existing subscription, without copying the tables again. From
+ * PostgreSQL 17 on, a slot needs this option to survive a failover. PostgreSQL sets the option only while the
+ * subscription is disabled, and not in a transaction.
  */
 function planFailoverSlot({ facts, number }: InspectedRegion, existing: Subscription): readonly StepWithoutRegion[] {
   if (existing.failover !== false || facts.version < 170000) return [];
@@ -173,8 +178,8 @@ function planSynchronousCommit(
 }
 
 /**
- * Returns the step that adds the missing options to a subscription's connection string. PostgreSQL itself appends the options, so the
- * password never leaves the server.
+ * Returns the step that adds the missing options to a subscription's connection string. PostgreSQL itself appends the
+ * options, so the password never leaves the server.
  */
 function planConnectionOptions({ name, setup: { missingOptions } }: InspectedRegion): readonly StepWithoutRegion[] {
   const keys = Object.keys(missingOptions);

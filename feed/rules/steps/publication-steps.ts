@@ -57,7 +57,9 @@ function planChange({ setup, number }: InspectedRegion, present: Publication): r
   );
 }
 
-/** An entry that stands for its partitions is replaced by them, because a single partition cannot leave such an entry. */
+/**
+ * An entry that stands for its partitions is replaced by them, because a single partition cannot leave such an entry.
+ */
 function listTableClauses(setup: FeedSetup, { entries, tables }: Publication, outdated: readonly string[]): string[] {
   const dropped = entries.filter((name) => outdated.includes(name) || !tables.has(name));
   const added = listWantedTables(setup)

@@ -1,7 +1,8 @@
-// Decides the statements that give a feed a new slot. The feed's subscription exists during all steps, and its SQL comment (`FeedRecord`)
-// shows that rows may differ. So `cfha feed status` still reports the feed as lost or incomplete after an interruption. cfha's role in the
-// region may lack the privilege to drop and create slots. So cfha uses DROP and CREATE SUBSCRIPTION of a second, temporary subscription,
-// which logs in with the replication role. These statements drop and create the slot in the region as a side effect.
+// Decides the statements that give a feed a new slot. The feed's subscription exists during all steps, and its SQL
+// comment (`FeedRecord`) shows that rows may differ. So `cfha feed status` still reports the feed as lost or incomplete
+// after an interruption. cfha's role in the region may lack the privilege to drop and create slots. So cfha uses DROP
+// and CREATE SUBSCRIPTION of a second, temporary subscription, which logs in with the replication role. These
+// statements drop and create the slot in the region as a side effect.
 import { quoteIdentifier, quoteLiteral } from '../../../lib/postgres/sql/quoting.ts';
 import { disableStatementLoggingSql } from '../../../lib/postgres/sql/secret-statements.ts';
 import { listDropWithoutSlotSql } from './change-steps.ts';
@@ -17,7 +18,10 @@ export function getSlotName({ name }: InspectedRegion, global: GlobalFacts): str
   return findSubscription(global, name)?.slot ?? name;
 }
 
-/** Returns the step that stops the feed and drops its slot. The step also drops the temporary subscription of an interrupted repair. */
+/**
+ * Returns the step that stops the feed and drops its slot. The step also drops the temporary subscription of an
+ * interrupted repair.
+ */
 export function planSlotRemoval(region: InspectedRegion, global: GlobalFacts, conninfo: string): Step {
   const { name, number, facts, publication } = region;
   const [temporary, slot] = [getTemporarySubscriptionName(region), getSlotName(region, global)];
@@ -29,8 +33,8 @@ export function planSlotRemoval(region: InspectedRegion, global: GlobalFacts, co
     `drop subscription ${temporary}`,
   ];
   const [exists, isInterrupted] = [name, temporary].map((one) => findSubscription(global, one) !== undefined);
-  // The slot is dropped only if the feed's subscription or the temporary one exists. Otherwise the slot may belong to another global
-  // database.
+  // The slot is dropped only if the feed's subscription or the temporary one exists. Otherwise the slot may belong to
+  // another global database.
   const hasOwnSlot = (exists === true || isInterrupted === true) && facts.slots.some((one) => one.name === slot);
   return {
     on: 'global',
@@ -45,8 +49,8 @@ export function planSlotRemoval(region: InspectedRegion, global: GlobalFacts, co
 }
 
 /**
- * Returns the step that creates the slot through a temporary subscription. One transaction then puts that subscription in place of the old
- * one.
+ * Returns the step that creates the slot through a temporary subscription. One transaction then puts that subscription
+ * in place of the old one.
  */
 export function planSlotCreation(region: InspectedRegion, global: GlobalFacts, conninfo: string): Step {
   const { name, number, facts } = region;

@@ -1,5 +1,5 @@
-// Decides the statements that bring a running feed to the wanted tables and rows. Each step follows from the state of the servers, so a
-// repeated command completes an interrupted one.
+// Decides the statements that bring a running feed to the wanted tables and rows. Each step follows from the state of
+// the servers, so a repeated command completes an interrupted one.
 import { quoteIdentifier, quoteLiteral } from '../../../lib/postgres/sql/quoting.ts';
 import { createFeedRecord, formatFeedCommentSql, type FeedRecord } from '../continuity.ts';
 import { compareReceivedTables } from '../desired/differences.ts';
@@ -23,7 +23,10 @@ export function planTableChanges(region: InspectedRegion, global: GlobalFacts): 
   ].map((step) => ({ ...step, region: region.number }));
 }
 
-/** Returns the tables that have received other changes than the wanted ones. PostgreSQL does not copy a subscribed table again. */
+/**
+ * Returns the tables that have received other changes than the wanted ones. PostgreSQL does not copy a subscribed table
+ * again.
+ */
 function listStaleTables(setup: FeedSetup): readonly string[] {
   const { added, refiltered } = compareReceivedTables(setup);
   const stale =
@@ -35,8 +38,9 @@ function listStaleTables(setup: FeedSetup): readonly string[] {
 const countChanges = ({ cause = '' }: FeedRecord): number => Number(/ change (\d+)/.exec(cause)?.[1] ?? 0);
 
 /**
- * Records that the feed needs a repair. The record before the change covers an interruption, the one after it a repair in between. A
- * slot cannot pass WAL from a time without its publication, so in that case the record asks for a new slot.
+ * Records that the feed needs a repair. The record before the change covers an interruption, the one after it a repair
+ * in between. A slot cannot pass WAL from a time without its publication, so in that case the record asks for a new
+ * slot.
  */
 function planRepairRecord(region: InspectedRegion, global: GlobalFacts, when: 'before' | 'after'): StepWithoutRegion[] {
   const { setup, name, facts } = region;
@@ -55,8 +59,9 @@ function planRepairRecord(region: InspectedRegion, global: GlobalFacts, when: 'b
 }
 
 /**
- * PostgreSQL looks a publication up as of each change, and fails for good at a change that is older than the publication. So the move waits
- * for the slot's restart_lsn, which does not go back in a crash. The messages keep the WAL of an idle region advancing.
+ * PostgreSQL looks a publication up as of each change, and fails for good at a change that is older than the
+ * publication. So the move waits for the slot's restart_lsn, which does not go back in a crash. The messages keep the
+ * WAL of an idle region advancing.
  */
 function planWaitForSlot({ setup, number }: InspectedRegion, { slot }: Subscription): readonly StepWithoutRegion[] {
   if (!needsMove(setup) || findPublication(setup) === undefined) return [];

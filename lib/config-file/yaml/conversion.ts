@@ -1,5 +1,5 @@
-// Converts a YAML document to plain values, guided by the file's schema. Each use of an alias is converted for its own place, and counts
-// against the limits like text that is written out.
+// Converts a YAML document to plain values, guided by the file's schema. Each use of an alias is converted for its own
+// place, and counts against the limits like text that is written out.
 import {
   isAlias,
   isMap,
@@ -30,7 +30,10 @@ type ContentNode = Exclude<ParsedNode, Alias>;
 type ParsedPair = Pair<ParsedNode, ParsedNode | null>;
 type Entry = readonly [name: string, value: unknown];
 
-/** A place in the document. All places share `targets`, the node of each alias, and `total`, what has been converted so far. */
+/**
+ * A place in the document. All places share `targets`, the node of each alias, and `total`, what has been converted so
+ * far.
+ */
 type Place = Readonly<{
   path: KeyPath;
   depth: number;

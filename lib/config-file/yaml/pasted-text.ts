@@ -1,4 +1,5 @@
-// Finds what word processors, chats and web pages leave in copied text. YAML would silently make it a part of a key or a value.
+// Finds what word processors, chats and web pages leave in copied text. YAML would silently make it a part of a key or
+// a value.
 import { describeCharacter, hiddenCharacter } from '../../host/files/saved-text.ts';
 import type { Fault } from './refusal.ts';
 
@@ -11,7 +12,9 @@ export function removeMarkdownFence(text: string): string {
 /** Within a name, a joiner or a space of any width belongs to the spelling. */
 const spellingCharacters = /(?<=[\p{L}\p{M}])[\p{Zs}\p{Join_Control}](?=[\p{L}\p{N}])/gu;
 
-/** Returns the first sign of copying in a key or a value that has no quotes, with its index; undefined if there is none. */
+/**
+ * Returns the first sign of copying in a key or a value that has no quotes, with its index; undefined if there is none.
+ */
 export function findPasteFault(plain: string): (Fault & { readonly index: number }) | undefined {
   const fence = plain.search(/^```/m);
   if (fence >= 0) return { index: fence, given: 'a Markdown fence (```)', expected: 'only the lines of YAML' };

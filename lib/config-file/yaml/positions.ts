@@ -28,7 +28,8 @@ function findOffsetInMapping(node: YAMLMap, path: KeyPath): number | undefined {
     const pair = node.items.find(({ key }) => isScalar(key) && key.source === name);
     if (pair === undefined) continue;
     const rest = path.slice(steps);
-    // A problem with a scalar gets the position of the value. A problem with a mapping or list gets the position of its key.
+    // A problem with a scalar gets the position of the value. A problem with a mapping or list gets the position of its
+    // key.
     return rest.length === 0 && !isScalar(pair.value) ? findKeyOffset(pair.key, []) : findKeyOffset(pair.value, rest);
   }
   return undefined;

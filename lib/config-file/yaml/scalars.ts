@@ -1,10 +1,13 @@
-// Decides what a YAML scalar means. YAML alone would turn `004711` and `2.10` into numbers, also where a text is expected.
+// Decides what a YAML scalar means. YAML alone would turn `004711` and `2.10` into numbers, also where a text is
+// expected.
 import { Scalar } from 'yaml';
 import * as z from 'zod';
 import { acceptsValue, type ExpectedTypes } from '../expected-type.ts';
 import { readingRules } from '../values.ts';
 
-/** Returns the value of a scalar: the text as it was typed, wherever `types` expect a text. `name`: the scalar's key. */
+/**
+ * Returns the value of a scalar: the text as it was typed, wherever `types` expect a text. `name`: the scalar's key.
+ */
 export function readScalar({ value, source, type }: Scalar.Parsed, types: ExpectedTypes, name: string): unknown {
   if (value === null) return null;
   if (typeof value === 'number' || typeof value === 'boolean') {

@@ -1,11 +1,13 @@
-// Reads files that another user can write. Every read has a size limit, and refuses pipes and devices. As root, a read follows no symbolic
-// link that the other user could have created.
+// Reads files that another user can write. Every read has a size limit, and refuses pipes and devices. As root, a read
+// follows no symbolic link that the other user could have created.
 import { type Stats, closeSync, constants, fstatSync, openSync, readSync, statSync } from 'node:fs';
 import { formatSize } from '../../units/size.ts';
 import { isRootControlledPath } from './as-owner.ts';
 import { decodeLosslessly } from './lossless-text.ts';
 
-/** The result of reading a file with a size limit: the text, the fact that the file is missing, or why the read failed. */
+/**
+ * The result of reading a file with a size limit: the text, the fact that the file is missing, or why the read failed.
+ */
 export type BoundedText = { readonly text: string } | { readonly missing: true } | { readonly problem: string };
 
 class NotRegularFile extends Error {
@@ -13,8 +15,8 @@ class NotRegularFile extends Error {
 }
 
 /**
- * Returns the flags for opening a file. Root follows a symbolic link only if no other user can have created it. A process that is not root
- * always follows links.
+ * Returns the flags for opening a file. Root follows a symbolic link only if no other user can have created it. A
+ * process that is not root always follows links.
  */
 function selectOpenFlags(file: string): number {
   const follows = process.geteuid?.() !== 0 || isRootControlledPath(file);
@@ -23,8 +25,8 @@ function selectOpenFlags(file: string): number {
 
 /** Calls `read` with an open regular file. Throws `NotRegularFile`, and the errors of the system calls. */
 export function withRegularFile<T>(file: string, read: (handle: number, found: Stats) => T): T {
-  // The type is checked before the file is opened, because opening a device can have an effect. The open file is checked again, because the
-  // path may have changed meanwhile.
+  // The type is checked before the file is opened, because opening a device can have an effect. The open file is
+  // checked again, because the path may have changed meanwhile.
   if (!statSync(file).isFile()) throw new NotRegularFile();
   const handle = openSync(file, selectOpenFlags(file));
   try {
@@ -45,7 +47,10 @@ export function readOrUndefined<T>(read: () => T): T | undefined {
   }
 }
 
-/** Returns the text of a regular file of at most `maxBytes`, or why the file cannot be read. A named pipe does not block the call. */
+/**
+ * Returns the text of a regular file of at most `maxBytes`, or why the file cannot be read. A named pipe does not block
+ * the call.
+ */
 export function readBoundedText(file: string, maxBytes: number): BoundedText {
   try {
     return withRegularFile(file, (handle) => readTextUpTo(handle, maxBytes));
@@ -63,7 +68,8 @@ export function readTextIfSmall(file: string, maxBytes: number): string | undefi
 }
 
 /**
- * Returns the trimmed first line of a regular file; undefined if the file cannot be read. `bytes`: how much of the file is read at most.
+ * Returns the trimmed first line of a regular file; undefined if the file cannot be read. `bytes`: how much of the file
+ * is read at most.
  */
 export function readFirstLine(file: string, bytes: number): string | undefined {
   return readOrUndefined(() => withRegularFile(file, (handle) => readAtPosition(handle, 0, bytes)))
@@ -121,7 +127,10 @@ function readAtPosition(handle: number, from: number, length: number): Buffer {
 
 const chunkBytes = 64 * 1024;
 
-/** Reads up to the end of the file and ignores its reported size. The file may grow meanwhile, and in /proc the size is always 0. */
+/**
+ * Reads up to the end of the file and ignores its reported size. The file may grow meanwhile, and in /proc the size is
+ * always 0.
+ */
 function readTextUpTo(handle: number, maxBytes: number): BoundedText {
   const chunks: Buffer[] = [];
   for (let done = 0; done <= maxBytes;) {

@@ -32,9 +32,10 @@ export function removeOwnDirectory(directory: string): void {
 type RunWithRights = <T>(work: () => T) => T;
 
 /**
- * Removes a file, or a user's directory with its content. The content is removed with the user's rights, because that user could replace a
- * subdirectory by a symbolic link between two system calls. Removing the emptied directory needs write access to its parent, which that
- * user may lack. So the callback `at` selects the rights for that step; the default is `asPathOwner`.
+ * Removes a file, or a user's directory with its content. The content is removed with the user's rights, because that
+ * user could replace a subdirectory by a symbolic link between two system calls. Removing the emptied directory needs
+ * write access to its parent, which that user may lack. So the callback `at` selects the rights for that step; the
+ * default is `asPathOwner`.
  */
 export function removeDirectoryTree(
   path: string,

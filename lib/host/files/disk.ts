@@ -1,5 +1,5 @@
-// Writes files atomically, with an owner and a mode. In another user's directory, call these functions within asServiceUser or
-// asPathOwner (docs/decisions/0019).
+// Writes files atomically, with an owner and a mode. In another user's directory, call these functions within
+// asServiceUser or asPathOwner (docs/decisions/0019).
 import {
   closeSync,
   constants,
@@ -35,7 +35,10 @@ import { withUmask } from './umask.ts';
 
 export type FileOwner = { readonly uid: number; readonly gid: number };
 
-/** Returns the text of a regular file of at most 16 MiB; undefined if the file cannot be read. A named pipe does not block the call. */
+/**
+ * Returns the text of a regular file of at most 16 MiB; undefined if the file cannot be read. A named pipe does not
+ * block the call.
+ */
 export function readText(file: string): string | undefined {
   return readTextIfSmall(file, limits.nodeTextFile.max);
 }
@@ -56,7 +59,10 @@ function useHandle(path: string, handle: number, work: (handle: number) => void)
   });
 }
 
-/** Writes a temporary file in the same directory, then renames it to `file`. `fill` writes the content and returns the mode. */
+/**
+ * Writes a temporary file in the same directory, then renames it to `file`. `fill` writes the content and returns the
+ * mode.
+ */
 function replaceAtomically(file: string, { uid, gid }: FileOwner, fill: (handle: number) => number): void {
   const part = `${file}.cfpgsql-new`;
   rmSync(part, { force: true });
@@ -106,8 +112,8 @@ function copyBytes(source: number, target: number, size: number): void {
 }
 
 /**
- * Changes the text of another user's file. Owner and mode do not change, and a symbolic link to the file remains a link. `change` returns
- * the new text. Bytes that are not UTF-8 stay as they are.
+ * Changes the text of another user's file. Owner and mode do not change, and a symbolic link to the file remains a
+ * link. `change` returns the new text. Bytes that are not UTF-8 stay as they are.
  */
 export function rewriteFile(file: string, change: (text: string) => string): void {
   const target = realpathSync(file);
@@ -120,8 +126,9 @@ export function rewriteFile(file: string, change: (text: string) => string): voi
 }
 
 /**
- * Like `rewriteFile`, for a change that only adds to the end of the text. The addition is appended in place, so it cannot undo what another
- * program writes or renames at the same moment. Only a file that this user may not write is replaced.
+ * Like `rewriteFile`, for a change that only adds to the end of the text. The addition is appended in place, so it
+ * cannot undo what another program writes or renames at the same moment. Only a file that this user may not write is
+ * replaced.
  */
 export function extendFile(file: string, change: (text: string) => string): void {
   const target = realpathSync(file);
@@ -144,8 +151,8 @@ export type EditedFile = {
 };
 
 /**
- * Edits a small file that another program replaces at any time. A replacement may undo the edit, but the edit cannot undo a replacement. It
- * also works on most full disks. Creates a missing file with the mode 0600.
+ * Edits a small file that another program replaces at any time. A replacement may undo the edit, but the edit cannot
+ * undo a replacement. It also works on most full disks. Creates a missing file with the mode 0600.
  */
 export function editInPlace(path: string, edit: (file: EditedFile) => void): void {
   const handle = openSync(
@@ -234,7 +241,10 @@ export function syncDirectory(directory: string): void {
   useHandle(directory, openSync(directory, 'r'), fsyncSync);
 }
 
-/** Creates a directory and its parents. An existing directory gets the owner and the mode. A gid of -1 leaves the group unchanged. */
+/**
+ * Creates a directory and its parents. An existing directory gets the owner and the mode. A gid of -1 leaves the group
+ * unchanged.
+ */
 export function makeDirectory(directory: string, as: FileOwner & { readonly mode: number }): void {
   // With root's umask 077, the owner could not pass the new parents.
   withUmask(0o022, () => mkdirSync(directory, { recursive: true }));
@@ -242,8 +252,8 @@ export function makeDirectory(directory: string, as: FileOwner & { readonly mode
 }
 
 /**
- * Sets owner and mode of a directory through a file descriptor. So both changes apply to the same directory, even if another user replaces
- * the path meanwhile.
+ * Sets owner and mode of a directory through a file descriptor. So both changes apply to the same directory, even if
+ * another user replaces the path meanwhile.
  */
 export function setOwnerAndMode(directory: string, { uid, gid, mode }: FileOwner & { readonly mode: number }): void {
   const place = realpathSync(directory);
@@ -273,7 +283,10 @@ export function listDirectory(directory: string): readonly string[] {
   return readOrUndefined(() => readdirSync(directory)) ?? [];
 }
 
-/** Returns when a file was last written or renamed, in ms since 1970. Unlike the modification time, no program can set this time. */
+/**
+ * Returns when a file was last written or renamed, in ms since 1970. Unlike the modification time, no program can set
+ * this time.
+ */
 export function readChangeTimeMs(path: string): number | undefined {
   return readOrUndefined(() => statSync(path))?.ctimeMs;
 }
@@ -297,7 +310,10 @@ export function exists(path: string): boolean {
   return existsSync(path);
 }
 
-/** Returns true if the path certainly does not exist. If this process lacks the permission to check, the result is false. */
+/**
+ * Returns true if the path certainly does not exist. If this process lacks the permission to check, the result is
+ * false.
+ */
 export function isMissing(path: string): boolean {
   try {
     statSync(path);

@@ -1,6 +1,6 @@
-// Locks a root-owned file with flock(2). The kernel releases the lock when the process ends, for any reason. Node.js has no flock, so this
-// process passes an open file to the program flock of util-linux. The lock belongs to the open file, and remains with this process after
-// flock has ended. https://man7.org/linux/man-pages/man2/flock.2.html
+// Locks a root-owned file with flock(2). The kernel releases the lock when the process ends, for any reason. Node.js
+// has no flock, so this process passes an open file to the program flock of util-linux. The lock belongs to the open
+// file, and remains with this process after flock has ended. https://man7.org/linux/man-pages/man2/flock.2.html
 import { spawn } from 'node:child_process';
 import { closeSync, constants, fchmodSync, fstatSync, ftruncateSync, openSync, statSync, writeSync } from 'node:fs';
 import { dirname } from 'node:path';
@@ -16,15 +16,24 @@ import { getOwnIdentity } from '../identity.ts';
 import { findProcess, getOwnPid } from '../processes/processes.ts';
 import { expectRootControlledPath } from './as-owner.ts';
 
-/** `release` releases the lock. `holder` describes the other process that holds the lock (command, pid and time), for a message. */
+/**
+ * `release` releases the lock. `holder` describes the other process that holds the lock (command, pid and time), for a
+ * message.
+ */
 export type LockResult = { readonly release: () => void } | { readonly holder: string };
 
 /** The exit code of flock if another process holds the lock. Every other non-zero exit code is an error. */
 const lockConflictCode = 75;
-/** The maximum number of attempts to lock. An attempt is repeated if the file was removed or replaced between opening and locking. */
+/**
+ * The maximum number of attempts to lock. An attempt is repeated if the file was removed or replaced between opening
+ * and locking.
+ */
 const maxLockAttempts = 10;
 
-/** Takes a lock without waiting, and records `command` as its holder. Throws `OperationalError` if the file cannot be locked. */
+/**
+ * Takes a lock without waiting, and records `command` as its holder. Throws `OperationalError` if the file cannot be
+ * locked.
+ */
 export async function takeFileLock(file: string, command: string): Promise<LockResult> {
   for (let tries = 0; tries < maxLockAttempts; tries++) {
     const handle = openLockFile(file);
@@ -51,8 +60,8 @@ export async function waitForFileLock(file: string, command: string, ms: number)
 }
 
 /**
- * Opens the lock file. Every user who can open a file can lock it, and that lock would block cfha. Therefore only root may open the lock
- * file and change its directory.
+ * Opens the lock file. Every user who can open a file can lock it, and that lock would block cfha. Therefore only root
+ * may open the lock file and change its directory.
  */
 function openLockFile(file: string): number {
   try {
@@ -96,8 +105,8 @@ function runFlock(handle: number): Promise<boolean> {
 }
 
 /**
- * Returns true if the path still leads to the open file. A lock on a removed file has no effect, because the next process creates a new
- * file.
+ * Returns true if the path still leads to the open file. A lock on a removed file has no effect, because the next
+ * process creates a new file.
  */
 function pathLeadsToHandle(file: string, handle: number): boolean {
   const [named, held] = [statSync(file, { throwIfNoEntry: false }), fstatSync(handle)];
@@ -119,7 +128,10 @@ function writeLockHolder(handle: number, command: string): void {
   writeSync(handle, `${JSON.stringify({ pid, startTicks, command, since: new Date().toISOString() })}\n`, 0);
 }
 
-/** Describes the process that holds the lock. Shortly after the lock was taken, the file may be empty or still name the previous holder. */
+/**
+ * Describes the process that holds the lock. Shortly after the lock was taken, the file may be empty or still name the
+ * previous holder.
+ */
 function readLockHolder(file: string): string {
   const read = readBoundedText(file, maxHolderBytes);
   const said = 'text' in read ? lockHolderSchema.safeParse(parseJson(read.text)).data : undefined;

@@ -1,11 +1,15 @@
-// Reads a JSON file of settings that `cfha bootstrap` has written. A damaged file must not switch its feature off silently.
+// Reads a JSON file of settings that `cfha bootstrap` has written. A damaged file must not switch its feature off
+// silently.
 import type * as z from 'zod';
 import { parseJson } from '../../json.ts';
 import { OperationalError } from '../processes/exec.ts';
 import { isMissing } from './disk.ts';
 import { readExactFile } from './transfer.ts';
 
-/** Returns the settings; undefined if the file is missing. Throws `OperationalError`, which quotes no value, if the file is unusable. */
+/**
+ * Returns the settings; undefined if the file is missing. Throws `OperationalError`, which quotes no value, if the file
+ * is unusable.
+ */
 export function readJsonSettings<T>(file: string, schema: z.ZodType<T>): T | undefined {
   if (isMissing(file)) return undefined;
   const read = readExactFile(file);

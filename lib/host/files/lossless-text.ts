@@ -1,5 +1,6 @@
-// Converts between bytes and text without a loss, so that an edit keeps the other bytes of a file in any encoding. A byte that is not
-// UTF-8 becomes one of the unpaired surrogates U+DC80 to U+DCFF, which no valid text has. https://peps.python.org/pep-0383/
+// Converts between bytes and text without a loss, so that an edit keeps the other bytes of a file in any encoding. A
+// byte that is not UTF-8 becomes one of the unpaired surrogates U+DC80 to U+DCFF, which no valid text has.
+// https://peps.python.org/pep-0383/
 import { isUtf8 } from 'node:buffer';
 
 const surrogateHighByte = 0xdc;

@@ -44,8 +44,8 @@ export async function readShortInput({
 }
 
 /**
- * Appends to a log file, and creates the file if it is missing. Throws if the path is not a regular file with exactly one hard link,
- * because a link could redirect the text into another file.
+ * Appends to a log file, and creates the file if it is missing. Throws if the path is not a regular file with exactly
+ * one hard link, because a link could redirect the text into another file.
  */
 export function appendToLog(file: string, text: string, mode = 0o640): void {
   const handle = openSync(

@@ -1,18 +1,21 @@
-// Applies the rules of as-owner.ts in shell scripts. In a directory that another user can change, a script of root writes with only that
-// user's rights. docs/decisions/0019. Values are passed as arguments and are never part of a script's text.
+// Applies the rules of as-owner.ts in shell scripts. In a directory that another user can change, a script of root
+// writes with only that user's rights. docs/decisions/0019. Values are passed as arguments and are never part of a
+// script's text.
 import type { Argv } from '../processes/exec.ts';
 
 /**
- * Shell functions for a program that runs as root. If the program runs as another user, each function has that user's rights.
+ * Shell functions for a program that runs as root. If the program runs as another user, each function has that user's
+ * rights.
  *
- * - `roots_alone PATH`: exits with 0 if only root can change which file the path leads to, by the rule of `isRootControlledPath`.
- * - `as_user USER PROGRAM …`: runs the program as the user, without a terminal and with empty standard input. The input is withheld because
- *   the rest of a script that `sh -s` reads may contain passwords.
+ * - `roots_alone PATH`: exits with 0 if only root can change which file the path leads to, by the rule of
+ *   `isRootControlledPath`.
+ * - `as_user USER PROGRAM …`: runs the program as the user, without a terminal and with empty standard input. The input
+ *   is withheld because the rest of a script that `sh -s` reads may contain passwords.
  * - `feed_user USER PROGRAM …`: like `as_user`, but the program gets the caller's standard input.
- * - `as_owner PATH USER PROGRAM …`: runs the program as root if only root can change the path, else as the user. The function fails
- *   if USER is root and another user can change the path. The program gets the caller's standard input.
- * - `make_directory PATH USER MODE`: makes a missing directory for the user. Root runs chown only on a directory that root has
- *   just created, and only if no other user can change the path.
+ * - `as_owner PATH USER PROGRAM …`: runs the program as root if only root can change the path, else as the user. The
+ *   function fails if USER is root and another user can change the path. The program gets the caller's standard input.
+ * - `make_directory PATH USER MODE`: makes a missing directory for the user. Root runs chown only on a directory that
+ *   root has just created, and only if no other user can change the path.
  */
 export const ownerShellFunctions = `roots_alone() (
   rest=\${1%/*}; at=; links=0
@@ -76,14 +79,16 @@ export type OwnedPath = {
   readonly user: string;
 };
 
-/** A shell script that runs another script ($3) with the rights that `as_owner` selects for the path $1 and the user $2. */
+/**
+ * A shell script that runs another script ($3) with the rights that `as_owner` selects for the path $1 and the user $2.
+ */
 const ownerScript = `${ownerShellFunctions}
 path=$1 user=$2 program=$3; shift 3
 as_owner "$path" "$user" sh -euc "$program" "$0" "$@"`;
 
 /**
- * Returns the command line of a shell script. The script runs as root if only root can change `path`, otherwise as `user`. `words` are the
- * script's $0, $1, …
+ * Returns the command line of a shell script. The script runs as root if only root can change `path`, otherwise as
+ * `user`. `words` are the script's $0, $1, …
  */
 export function ownerScriptArgv(
   { path, user }: OwnedPath,

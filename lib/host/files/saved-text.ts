@@ -2,8 +2,9 @@
 import { decodeLosslessly } from './lossless-text.ts';
 
 /**
- * Returns the text of a file in UTF-8 or UTF-16, without a byte order mark. If all lines end with a bare CR, they get LF instead. Other
- * encodings, such as Latin-1, are not guessed: their letters outside ASCII stay bytes, which `findEncodingFault` finds.
+ * Returns the text of a file in UTF-8 or UTF-16, without a byte order mark. If all lines end with a bare CR, they get
+ * LF instead. Other encodings, such as Latin-1, are not guessed: their letters outside ASCII stay bytes, which
+ * `findEncodingFault` finds.
  */
 export function decodeSavedText(bytes: Buffer): string {
   const text = decodeUnicode(bytes).replace(/^\uFEFF+/, '');

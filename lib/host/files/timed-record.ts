@@ -1,5 +1,5 @@
-// Reads a status record: a JSON file with a timestamp. A service that runs as root replaces the file every few seconds, so that
-// unprivileged programs can read the status (docs/decisions/0025).
+// Reads a status record: a JSON file with a timestamp. A service that runs as root replaces the file every few seconds,
+// so that unprivileged programs can read the status (docs/decisions/0025).
 import { parseJson } from '../../json.ts';
 import { limits } from '../../limits.ts';
 import { readBoundedText } from './bounded-read.ts';
@@ -13,7 +13,10 @@ type RecordSource = { readonly file: string; readonly format: number; readonly w
 /** The age limit of a record. An older record shows that the service that writes the file has stopped or hangs. */
 export const maxRecordAgeMs = 20_000;
 
-/** Returns the record; undefined if the file is missing. For an unreadable or outdated record, the result has a `problem`. */
+/**
+ * Returns the record; undefined if the file is missing. For an unreadable or outdated record, the result has a
+ * `problem`.
+ */
 export function readTimedRecord(
   { file, format, writer }: RecordSource,
   nowMs: number,

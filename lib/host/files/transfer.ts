@@ -28,16 +28,16 @@ export async function fingerprintFile(path: string): Promise<{ path: string; byt
 }
 
 /**
- * Returns the absolute path for a path in a configuration file. `~/` is the home directory. A relative path starts at `folder`, the
- * directory of the configuration file.
+ * Returns the absolute path for a path in a configuration file. `~/` is the home directory. A relative path starts at
+ * `folder`, the directory of the configuration file.
  */
 export function resolveConfiguredPath(folder: string, path: string): string {
   return path === '~' || path.startsWith('~/') ? join(homedir(), path.slice(1)) : resolve(folder, path);
 }
 
 /**
- * Returns the text of a file that an administrator has saved, or the reason why it cannot be read. Bytes that are not UTF-8 pass, because
- * they do no harm in a comment. Where each character counts, use `readExactFile`.
+ * Returns the text of a file that an administrator has saved, or the reason why it cannot be read. Bytes that are not
+ * UTF-8 pass, because they do no harm in a comment. Where each character counts, use `readExactFile`.
  */
 export function readSmallFile(
   path: string,
@@ -62,8 +62,8 @@ export function readExactFile(path: string): { text: string } | { problem: strin
 }
 
 /**
- * Returns the text of a file with a secret, or why it cannot be used. If other users have access, `expected` has the chmod command
- * that corrects the mode.
+ * Returns the text of a file with a secret, or why it cannot be used. If other users have access, `expected` has the
+ * chmod command that corrects the mode.
  */
 export function readPrivateFile(path: string): { text: string } | { problem: string; expected?: string | undefined } {
   const read = readExactFile(path);
@@ -84,10 +84,11 @@ function explainReadError(error: unknown): string {
   return `cannot be read (${String(code)})`;
 }
 
-// A shell script that writes its standard input to a file atomically. The file gets its name only when it is complete, so a broken
-// connection leaves the old file. The script detects an incomplete transfer by the size, not by a hash. A hash would have to be passed as
-// an argument, which every user can read in the process list. If the file contains a password, a user could then test guesses against that
-// hash. With `conv=excl` (O_EXCL), dd neither follows a symbolic link nor waits for the reader of a named pipe.
+// A shell script that writes its standard input to a file atomically. The file gets its name only when it is complete,
+// so a broken connection leaves the old file. The script detects an incomplete transfer by the size, not by a hash. A
+// hash would have to be passed as an argument, which every user can read in the process list. If the file contains a
+// password, a user could then test guesses against that hash. With `conv=excl` (O_EXCL), dd neither follows a symbolic
+// link nor waits for the reader of a named pipe.
 const writeFileScript = `umask 077
 new=$1.cfha-new
 rm -f -- "$new"
@@ -101,7 +102,10 @@ fi
 chmod -- "$2" "$new"
 mv -fT -- "$new" "$1"`;
 
-/** A shell script that creates a missing directory, then runs `writeFileScript` ($6) with the rights that `as_owner` selects. */
+/**
+ * A shell script that creates a missing directory, then runs `writeFileScript` ($6) with the rights that `as_owner`
+ * selects.
+ */
 const writeAsOwnerScript = `make_directory "\${1%/*}" "$3" "$5" </dev/null
 as_owner "$1" "$3" sh -euc "$6" put "$@"`;
 
@@ -114,7 +118,8 @@ export type FileDestination = {
 };
 
 /**
- * Returns the command line that writes its standard input to a file atomically. A missing directory is created with the mode `folderMode`.
+ * Returns the command line that writes its standard input to a file atomically. A missing directory is created with the
+ * mode `folderMode`.
  */
 export function writeFileArgv(file: FileDestination, folderMode = '0755'): Argv {
   return rootScriptArgv(writeAsOwnerScript, [

@@ -1,4 +1,5 @@
-// Creates files with a known umask. The process keeps its own one, which protects the reports and backups that it writes.
+// Creates files with a known umask. The process keeps its own one, which protects the reports and backups that it
+// writes.
 
 /** Calls the synchronous function `work` with this umask. */
 export function withUmask<T>(mask: number, work: () => T): T {

@@ -1,5 +1,6 @@
-// Lets cfha read the output of programs that SELinux confines. Node.js gives a child sockets as its output. The policy lets a daemon use
-// the pipes of Pacemaker's agents, but not their sockets, so the kernel replaces those by /dev/null (selinux-policy, init.te).
+// Lets cfha read the output of programs that SELinux confines. Node.js gives a child sockets as its output. The policy
+// lets a daemon use the pipes of Pacemaker's agents, but not their sockets, so the kernel replaces those by /dev/null
+// (selinux-policy, init.te).
 import { existsSync } from 'node:fs';
 import type { Argv } from '../processes/exec.ts';
 
@@ -18,7 +19,10 @@ export function needsPipes(argv: Argv): boolean {
 // shellcheck disable=SC3001 -- bash runs it
 const throughPipesScript = 'exec 2> >(exec cat >&2); exec > >(exec cat); exec "$@"';
 
-/** Returns a command line whose program writes to pipes. The program keeps its pid and its exit code; its output may arrive after its end. */
+/**
+ * Returns a command line whose program writes to pipes. The program keeps its pid and its exit code; its output may
+ * arrive after its end.
+ */
 export function throughPipesArgv(argv: Argv): Argv {
   return ['bash', '--norc', '-c', throughPipesScript, 'cfha-pipes', ...argv];
 }

@@ -1,5 +1,5 @@
-// Keeps the administrator's terminal from the programs that cfha starts. With that terminal, a program of another user could read what root
-// types, and type for root. credentials(7), ioctl_tty(2).
+// Keeps the administrator's terminal from the programs that cfha starts. With that terminal, a program of another user
+// could read what root types, and type for root. credentials(7), ioctl_tty(2).
 import { spawn, type ChildProcess } from 'node:child_process';
 import { closeSync, readdirSync, readFileSync } from 'node:fs';
 import { readOrUndefined } from '../files/bounded-read.ts';
@@ -7,8 +7,9 @@ import { programPath } from '../processes/exec.ts';
 import { hasControllingTerminal } from '../processes/processes.ts';
 
 /**
- * Calls `start`, which must pass `detached` on to spawn(). At a terminal the program so gets its own session, and still ends with Ctrl-C or
- * with this process. Otherwise the program stays in this process group, which Pacemaker kills when an action times out.
+ * Calls `start`, which must pass `detached` on to spawn(). At a terminal the program so gets its own session, and still
+ * ends with Ctrl-C or with this process. Otherwise the program stays in this process group, which Pacemaker kills when
+ * an action times out.
  */
 export function startWithoutTerminal<Child extends ChildProcess>(start: (detached: boolean) => Child): Child {
   if (!hasControllingTerminal()) return start(false);
@@ -18,7 +19,10 @@ export function startWithoutTerminal<Child extends ChildProcess>(start: (detache
   return child;
 }
 
-/** Each line of input interrupts the process group $1. The end of the input, which even SIGKILL of the writer causes, ends that group. */
+/**
+ * Each line of input interrupts the process group $1. The end of the input, which even SIGKILL of the writer causes,
+ * ends that group.
+ */
 const tieScript = 'while read -r _; do kill -s INT -- "-$1"; done; kill -s TERM -- "-$1"';
 
 const ties = new Set<ChildProcess>();
@@ -54,8 +58,8 @@ function forwardInterrupt(): void {
 const closeOnExec = 0o2000000;
 
 /**
- * Closes the further descriptors of a terminal that the caller has left open, as `exec 200>&1` does. Node.js keeps only descriptors with
- * low numbers from its children.
+ * Closes the further descriptors of a terminal that the caller has left open, as `exec 200>&1` does. Node.js keeps only
+ * descriptors with low numbers from its children.
  */
 export function closeInheritedTerminals(): void {
   const { isatty } = process.getBuiltinModule('node:tty');
@@ -63,7 +67,9 @@ export function closeInheritedTerminals(): void {
   for (const one of descriptors) if (one > 2 && isatty(one) && isInheritable(one)) closeSync(one);
 }
 
-/** A process that has changed its user may be unable to read its flags, but has closed such descriptors at its start. */
+/**
+ * A process that has changed its user may be unable to read its flags, but has closed such descriptors at its start.
+ */
 function isInheritable(descriptor: number): boolean {
   const text = readOrUndefined(() => readFileSync(`/proc/self/fdinfo/${descriptor}`, 'utf8')) ?? '';
   const [, flags] = /^flags:\s*(\d+)/m.exec(text) ?? [];

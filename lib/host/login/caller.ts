@@ -27,7 +27,9 @@ function findLoginName(): string | undefined {
   return users.find((fields) => fields[2] === uid)?.[0];
 }
 
-/** Returns the address of the ssh client. sudo removes that variable, so the ancestors of this process are searched too. */
+/**
+ * Returns the address of the ssh client. sudo removes that variable, so the ancestors of this process are searched too.
+ */
 export function findLoginAddress(pid = process.pid): string | undefined {
   const address = /(?:^|\0)SSH_CONNECTION=([\da-f.:]{2,45})[ %]/.exec(readText(`/proc/${pid}/environ`) ?? '')?.[1];
   const parent = findProcess(pid)?.parent ?? 0;

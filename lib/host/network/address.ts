@@ -1,5 +1,5 @@
-// Parses, compares and formats IPv4 and IPv6 addresses and networks. No other file may parse or compare addresses itself; eslint.config.js
-// reports code that works for only one address family.
+// Parses, compares and formats IPv4 and IPv6 addresses and networks. No other file may parse or compare addresses
+// itself; eslint.config.js reports code that works for only one address family.
 import { isIP } from 'node:net';
 
 export type Family = 'ipv4' | 'ipv6';
@@ -19,7 +19,9 @@ export function isAddress(text: string): boolean {
   return findAddressFamily(text) !== undefined;
 }
 
-/** Returns the address as programs print it (RFC 5952): `fd00::1` for `FD00:0::0001`. Returns any other text unchanged. */
+/**
+ * Returns the address as programs print it (RFC 5952): `fd00::1` for `FD00:0::0001`. Returns any other text unchanged.
+ */
 export function normalizeAddress(text: string): string {
   return findAddressFamily(text) === 'ipv6' ? new URL(`http://[${text}]`).hostname.slice(1, -1) : text;
 }
@@ -37,8 +39,8 @@ export type AddressRange = {
 };
 
 /**
- * Returns the address range of a network such as `10.1.2.0/24`, `fd00::/64` or `10.1.2.0/255.255.255.0`. An address without a prefix counts
- * as a network with one address. Returns undefined for any other text.
+ * Returns the address range of a network such as `10.1.2.0/24`, `fd00::/64` or `10.1.2.0/255.255.255.0`. An address
+ * without a prefix counts as a network with one address. Returns undefined for any other text.
  */
 export function parseAddressRange(network: string): AddressRange | undefined {
   const [address = '', mask, more] = network.split('/');
@@ -83,7 +85,10 @@ export function formatAddressNumber(value: bigint, family: Family): string {
   );
 }
 
-/** Returns the network of an address: `10.1.2.0/24` for `10.1.2.3/24`, `fd00::1/128` for `fd00::1`. Returns any other text unchanged. */
+/**
+ * Returns the network of an address: `10.1.2.0/24` for `10.1.2.3/24`, `fd00::1/128` for `fd00::1`. Returns any other
+ * text unchanged.
+ */
 export function findEnclosingNetwork(text: string): string {
   const range = parseAddressRange(text);
   return range === undefined ? text : `${formatAddressNumber(range.first, range.family)}/${range.prefix}`;

@@ -1,4 +1,5 @@
-// Follows a server's certificate to its CA, as a client does. A client refuses the server once any certificate on that path has expired.
+// Follows a server's certificate to its CA, as a client does. A client refuses the server once any certificate on that
+// path has expired.
 import { X509Certificate } from 'node:crypto';
 
 export type ChainExpiry = {
@@ -23,7 +24,9 @@ export function isIssuedBy(certificate: X509Certificate, issuer: X509Certificate
   return certificate.checkIssued(issuer) && certificate.verify(issuer.publicKey);
 }
 
-/** A path of issuers from the server's certificate to `last`. `earliest` is the certificate on it that expires first. */
+/**
+ * A path of issuers from the server's certificate to `last`. `earliest` is the certificate on it that expires first.
+ */
 type Path = { readonly last: X509Certificate; readonly earliest: X509Certificate };
 
 /** Returns the longest-lived path to each certificate that can be reached, the longest-lived first. */
@@ -44,8 +47,9 @@ function listPaths(own: X509Certificate, issuers: readonly X509Certificate[]): r
 }
 
 /**
- * Returns the earliest expiry on the path from the first certificate of `chainPem` to its root CA; undefined if that certificate cannot be
- * read. Of several paths the longest-lived counts, among those to a root of `authoritiesPem` if there is one.
+ * Returns the earliest expiry on the path from the first certificate of `chainPem` to its root CA; undefined if that
+ * certificate cannot be read. Of several paths the longest-lived counts, among those to a root of `authoritiesPem` if
+ * there is one.
  */
 export function findChainExpiry(chainPem: string, authoritiesPem = ''): ChainExpiry | undefined {
   const [own, ...sent] = parseCertificates(chainPem);

@@ -1,4 +1,5 @@
-// Returns the commands that open a port in a host's own firewall (firewalld, iptables). The commands add one rule and change no other.
+// Returns the commands that open a port in a host's own firewall (firewalld, iptables). The commands add one rule and
+// change no other.
 // https://firewalld.org/documentation/man-pages/firewall-cmd.html, iptables(8)
 import type { Argv } from '../processes/exec.ts';
 
@@ -13,10 +14,16 @@ export type PortOpening = {
   readonly close: readonly Argv[];
 };
 
-/** The comment of the iptables rule. iptables finds an existing rule only with the same comment, so this text must not change. */
+/**
+ * The comment of the iptables rule. iptables finds an existing rule only with the same comment, so this text must not
+ * change.
+ */
 const ruleComment = 'cfha global';
 
-/** Returns the commands that open a port; undefined for nftables, whose rules are in a file that only an administrator edits. */
+/**
+ * Returns the commands that open a port; undefined for nftables, whose rules are in a file that only an administrator
+ * edits.
+ */
 export function buildPortOpening(opener: FirewallProgram, port: number): PortOpening | undefined {
   switch (opener) {
     case 'nftables':

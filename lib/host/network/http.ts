@@ -1,4 +1,5 @@
-// Sends one HTTP request, with limits for the total duration and for the size of the response. Redirects are not followed.
+// Sends one HTTP request, with limits for the total duration and for the size of the response. Redirects are not
+// followed.
 import { request as httpRequest } from 'node:http';
 import { request as httpsRequest } from 'node:https';
 import { isIP, type Socket } from 'node:net';
@@ -7,8 +8,8 @@ import { cleanLine } from '../foreign-text.ts';
 import { requireCa } from './named-ca.ts';
 
 /**
- * The CA that signed the server's certificate, and the client's certificate and key, in PEM form. Without `ca`, the built-in CAs of Node.js
- * are trusted.
+ * The CA that signed the server's certificate, and the client's certificate and key, in PEM form. Without `ca`, the
+ * built-in CAs of Node.js are trusted.
  */
 export type ClientTls = {
   readonly ca?: string | undefined;
@@ -19,8 +20,8 @@ export type ClientTls = {
 type HttpRequest = {
   readonly timeoutMs: number;
   /**
-   * The time limit for the TCP handshake alone, shorter than `timeoutMs`. A short limit is safe, because the kernel of a running host
-   * completes the handshake even under high load.
+   * The time limit for the TCP handshake alone, shorter than `timeoutMs`. A short limit is safe, because the kernel of
+   * a running host completes the handshake even under high load.
    */
   readonly connectMs?: number;
   /** The body of a POST; undefined for a GET. */
@@ -32,8 +33,8 @@ type HttpRequest = {
 export type HttpAnswer = { readonly text: string } | { readonly problem: string; readonly slow?: true };
 
 /**
- * Returns the body of an answer with a status of 2xx, or the problem. The text of a problem never includes the URL, because the URL may
- * contain a token.
+ * Returns the body of an answer with a status of 2xx, or the problem. The text of a problem never includes the URL,
+ * because the URL may contain a token.
  */
 export function sendRequest(url: string, { timeoutMs, connectMs, json, tls }: HttpRequest): Promise<HttpAnswer> {
   const signal = AbortSignal.timeout(timeoutMs);
@@ -74,8 +75,9 @@ export function sendRequest(url: string, { timeoutMs, connectMs, json, tls }: Ht
 const describeTimeout = (ms: number): string => `no answer within ${ms / 1000} s`;
 
 /**
- * Limits the TCP handshake to `ms` for each address of a host name. When the limit expires, the handshake may have succeeded while this
- * process was too busy to notice. So the event loop runs once more, and the socket is closed only if it is still connecting.
+ * Limits the TCP handshake to `ms` for each address of a host name. When the limit expires, the handshake may have
+ * succeeded while this process was too busy to notice. So the event loop runs once more, and the socket is closed only
+ * if it is still connecting.
  */
 function limitHandshake(socket: Socket, host: string, ms: number): void {
   const closeIfStillConnecting = (): void => {

@@ -1,4 +1,5 @@
-// Checks a certificate and its private key. Node.js itself ignores empty PEM data, and OpenSSL's errors do not name the cause.
+// Checks a certificate and its private key. Node.js itself ignores empty PEM data, and OpenSSL's errors do not name the
+// cause.
 import { createPrivateKey, X509Certificate } from 'node:crypto';
 import { createSecureContext } from 'node:tls';
 import { hasCertificate } from './named-ca.ts';

@@ -1,7 +1,8 @@
-// Builds and reads the gate: the nftables rules that admit or block clients at the PostgreSQL port, on each site of a pair. The rules are
-// in an nftables table of their own, so the host's other rules do not change. https://www.netfilter.org/projects/nftables/manpage.html
-// The port is open while its number is in the nftables set `open`. An element of a set can have a timeout, so the kernel closes the gate
-// even if cfha does not run. The rules apply to every packet, so a closed gate also ends existing connections.
+// Builds and reads the gate: the nftables rules that admit or block clients at the PostgreSQL port, on each site of a
+// pair. The rules are in an nftables table of their own, so the host's other rules do not change.
+// https://www.netfilter.org/projects/nftables/manpage.html The port is open while its number is in the nftables set
+// `open`. An element of a set can have a timeout, so the kernel closes the gate even if cfha does not run. The rules
+// apply to every packet, so a closed gate also ends existing connections.
 import { OperationalError, type Argv, type Result } from '../processes/exec.ts';
 import { parseJson } from '../../json.ts';
 
@@ -14,8 +15,8 @@ export type GateRules = {
 };
 
 /**
- * Returns the commands of nft that create the gate, the packet filter on PostgreSQL's port, in one transaction. The new filter blocks
- * clients.
+ * Returns the commands of nft that create the gate, the packet filter on PostgreSQL's port, in one transaction. The new
+ * filter blocks clients.
  */
 export function buildGateRuleset({ port, always }: GateRules): string {
   return `add table ${gateTable}
@@ -45,8 +46,8 @@ table ${gateTable} {
 }
 
 /**
- * Returns the commands of nft that admit clients to the port for `forMs`. Without `forMs`, clients are admitted until a later command
- * blocks them.
+ * Returns the commands of nft that admit clients to the port for `forMs`. Without `forMs`, clients are admitted until a
+ * later command blocks them.
  */
 export function buildOpenGateInput(port: number, forMs?: number): string {
   const end = forMs === undefined ? '' : ` timeout ${Math.floor(forMs)}ms`;
@@ -63,8 +64,9 @@ export const listGateArgv: Argv = ['nft', '-j', 'list', 'table', ...gateTable.sp
 export type GateState = 'open' | 'closed' | 'absent';
 
 /**
- * Returns whether the packet filter admits clients (`open`) or blocks them (`closed`), from the output of `listGateArgv`. The state is
- * `absent` if the nftables table or some of its rules are missing. Throws `OperationalError` if nft fails.
+ * Returns whether the packet filter admits clients (`open`) or blocks them (`closed`), from the output of
+ * `listGateArgv`. The state is `absent` if the nftables table or some of its rules are missing. Throws
+ * `OperationalError` if nft fails.
  */
 export function parseGateState({ code, stdout, stderr, failure }: Result, port: number): GateState {
   if (code === 1 && stderr.includes('No such file or directory')) return 'absent';
@@ -97,8 +99,8 @@ function readElementPort(element: unknown): unknown {
 }
 
 /**
- * Returns the command that ends all connections of a local port, except those with the addresses in `always`. Both ends of a connection get
- * a TCP reset. ss(8)
+ * Returns the command that ends all connections of a local port, except those with the addresses in `always`. Both ends
+ * of a connection get a TCP reset. ss(8)
  */
 export const endConnectionsArgv = (rules: GateRules): Argv => ['ss', '-K', ...selectConnections(rules)];
 

@@ -1,11 +1,14 @@
-// Builds and reads the barrier: routing rules that discard what a server sends from its port. No firewall's flush touches routing rules.
-// ip-rule(8). The selectors need Linux 4.17. The table `local` has priority 0, so clients on the host itself pass.
+// Builds and reads the barrier: routing rules that discard what a server sends from its port. No firewall's flush
+// touches routing rules. ip-rule(8). The selectors need Linux 4.17. The table `local` has priority 0, so clients on the
+// host itself pass.
 import type { Argv } from '../processes/exec.ts';
 import type { GateRules } from './nftables.ts';
 
 export type AddressFamily = '-4' | '-6';
 
-/** `uid`: the server's user. The kernel's own resets have no such owner, so a closed gate still rejects clients at once. */
+/**
+ * `uid`: the server's user. The kernel's own resets have no such owner, so a closed gate still rejects clients at once.
+ */
 export type BarrierRules = GateRules & { readonly uid: number };
 
 /** The words after `ip rule add`, separated by spaces. */
@@ -19,7 +22,10 @@ const buildExemption = (address: string, port: number): RoutingRule =>
 export const buildBlockingRule = ({ port, uid }: Pick<BarrierRules, 'port' | 'uid'>): RoutingRule =>
   `pref 2 uidrange ${uid}-${uid} ipproto 6 sport ${port} blackhole`;
 
-/** Returns the rules in a safe order to add them. A lifted barrier keeps its exemptions, so that one more rule raises it. */
+/**
+ * Returns the rules in a safe order to add them. A lifted barrier keeps its exemptions, so that one more rule raises
+ * it.
+ */
 export function listWantedRules(rules: BarrierRules, family: AddressFamily, isRaised: boolean): readonly RoutingRule[] {
   const exemptions = [endRule, ...rules.always.map((address) => buildExemption(address, rules.port))];
   return [...(family === '-4' ? exemptions : []), ...(isRaised ? [buildBlockingRule(rules)] : [])];

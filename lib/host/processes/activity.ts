@@ -8,7 +8,10 @@ export type ProcessActivity = {
   readonly readBytes: number;
   readonly writtenBytes: number;
   readonly openFiles: readonly string[];
-  /** How often the process has slept; undefined unless it now waits for a disk. The count rises while that disk completes requests. */
+  /**
+   * How often the process has slept; undefined unless it now waits for a disk. The count rises while that disk
+   * completes requests.
+   */
   readonly diskWaits: number | undefined;
 };
 
@@ -30,7 +33,10 @@ export function readProcessActivity({ pid }: Pick<Process, 'pid'>): ProcessActiv
 
 export type FileWriter = { readonly pid: number; readonly file: string };
 
-/** Returns a process that has one of the files open for writing. The paths must have no links. Only root sees all processes. */
+/**
+ * Returns a process that has one of the files open for writing. The paths must have no links. Only root sees all
+ * processes.
+ */
 export function findFileWriter(files: readonly string[]): FileWriter | undefined {
   for (const pid of listPids())
     for (const handle of readOrUndefined(() => readdirSync(`/proc/${pid}/fd`)) ?? []) {

@@ -17,7 +17,8 @@ export type Command = {
   /** The time after which the program is killed, in ms. */
   readonly timeoutMs?: number;
   /**
-   * The size limit of each output stream in characters; 64 million by default. A program that writes more is killed and counts as failed.
+   * The size limit of each output stream in characters; 64 million by default. A program that writes more is killed and
+   * counts as failed.
    */
   readonly maxOutputChars?: number;
   /** Receives each part of the standard error when it arrives. */
@@ -44,14 +45,16 @@ export function describeOutputExcess(maxChars: number): NonNullable<Result['fail
 export type Exec = (command: Command) => Promise<Result>;
 
 /**
- * A failure that is not a bug in cfha, such as a failed program or output in an unexpected form. The message is written for an
- * administrator.
+ * A failure that is not a bug in cfha, such as a failed program or output in an unexpected form. The message is written
+ * for an administrator.
  */
 export class OperationalError extends Error {
   override readonly name = 'OperationalError';
 }
 
-/** The PATH of every program that is started. The value is constant, so that the caller's environment has no influence. */
+/**
+ * The PATH of every program that is started. The value is constant, so that the caller's environment has no influence.
+ */
 export const programPath = '/usr/sbin:/usr/bin:/sbin:/bin';
 
 /** A program with its arguments, and the variables that it needs. */

@@ -19,8 +19,8 @@ export type CommandWithInputFile = Command & {
 export type ExecWithInputFile = (command: CommandWithInputFile) => Promise<Result>;
 
 /**
- * Runs a command on this host. The program has its own process group, so Ctrl-C at the terminal reaches only cfha. cfha can then let the
- * program finish before stopping.
+ * Runs a command on this host. The program has its own process group, so Ctrl-C at the terminal reaches only cfha. cfha
+ * can then let the program finish before stopping.
  */
 export const localExec: ExecWithInputFile = async (command) => {
   const [file, ...args] = command.argv;

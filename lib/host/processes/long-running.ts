@@ -21,8 +21,9 @@ export type LockRefusal = Readonly<{ refused: string; code: number | undefined }
 export type LockHolderStartResult = LockHolder | LockRefusal;
 
 /**
- * Starts a program that takes a lock, and waits until the program prints the line `held`, which means that it has the lock. After `signal`,
- * this process no longer waits for the program, which ends by itself when it reads the end of its input.
+ * Starts a program that takes a lock, and waits until the program prints the line `held`, which means that it has the
+ * lock. After `signal`, this process no longer waits for the program, which ends by itself when it reads the end of its
+ * input.
  */
 export async function startLockHolder(
   argv: Argv,
@@ -52,12 +53,15 @@ export async function startLockHolder(
   return { write, readOutput: () => output, waitForLine, ended, release };
 }
 
-/** `end` closes the program's input and waits for its exit. `end` returns the error output after a failure, otherwise undefined. */
+/**
+ * `end` closes the program's input and waits for its exit. `end` returns the error output after a failure, otherwise
+ * undefined.
+ */
 type LineInputProgram = { readonly write: (line: string) => void; readonly end: () => Promise<string | undefined> };
 
 /**
- * Starts a program that reads lines from its standard input. If root starts the program, it keeps running as root, even after this process
- * has changed to another user.
+ * Starts a program that reads lines from its standard input. If root starts the program, it keeps running as root, even
+ * after this process has changed to another user.
  */
 export function startLineInputProgram(argv: Argv): LineInputProgram {
   const child = startWithPipe(argv);
@@ -77,7 +81,10 @@ type LineDialogue = Pick<LineInputProgram, 'write'> & {
   readonly end: () => Promise<unknown>;
 };
 
-/** Like `startLineInputProgram`, but `onLine` receives each line of the program's standard output, which is not collected. */
+/**
+ * Like `startLineInputProgram`, but `onLine` receives each line of the program's standard output, which is not
+ * collected.
+ */
 export function startLineDialogue([file, ...args]: Argv, onLine: (line: string) => void): LineDialogue {
   const child = execa(file, args, { ...pipeOptions, buffer: false, stderr: 'ignore' });
   createInterface({ input: child.stdout }).on('line', onLine);

@@ -1,5 +1,5 @@
-// Finds the executable that cfha installs on nodes: the running program if it is a Node.js single executable application (SEA), otherwise
-// dist/cfha.
+// Finds the executable that cfha installs on nodes: the running program if it is a Node.js single executable
+// application (SEA), otherwise dist/cfha.
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync } from 'node:fs';
@@ -9,8 +9,8 @@ import { fileURLToPath } from 'node:url';
 import { OperationalError, programPath } from './exec.ts';
 
 /**
- * Returns the path by which this program was called, or the executable's own path if the call used no absolute path. The file name in this
- * path decides whether the executable acts as cfha or as the agent cfpgsql.
+ * Returns the path by which this program was called, or the executable's own path if the call used no absolute path.
+ * The file name in this path decides whether the executable acts as cfha or as the agent cfpgsql.
  */
 export function getInvokedPath(): string {
   return isAbsolute(process.argv0) ? process.argv0 : process.execPath;
@@ -34,8 +34,8 @@ export function continueAsOwnCommand(args: readonly string[], env: Readonly<Reco
 }
 
 /**
- * Runs another command of this program with the same output, and ends it when the signal is aborted. Throws if the command fails. The
- * child has this very version, even if an upgrade has replaced the file.
+ * Runs another command of this program with the same output, and ends it when the signal is aborted. Throws if the
+ * command fails. The child has this very version, even if an upgrade has replaced the file.
  */
 export async function runOwnCommand(args: readonly string[], signal: AbortSignal): Promise<void> {
   signal.throwIfAborted();
@@ -52,7 +52,10 @@ export async function runOwnCommand(args: readonly string[], signal: AbortSignal
   if (code !== 0) throw new OperationalError(`cfha ${args.join(' ')} has ended with ${String(code ?? killedBy)}`);
 }
 
-/** Runs another command of this program, and starts it again when it ends. This process may exit at any time: the command must notice that. */
+/**
+ * Runs another command of this program, and starts it again when it ends. This process may exit at any time: the
+ * command must notice that.
+ */
 export function keepOwnCommandRunning(args: readonly string[], log: (problem: string) => void): void {
   spawn('/proc/self/exe', addOwnScript(args), { argv0: process.argv0, stdio: 'inherit' })
     .on('error', ({ message }) => log(`cfha ${args.join(' ')}: ${message}`))

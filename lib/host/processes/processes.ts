@@ -4,7 +4,10 @@ import { basename } from 'node:path';
 import { readOrUndefined } from '../files/bounded-read.ts';
 import { getOwn } from '../../own-property.ts';
 
-/** A process of this host. `startTicks`: the start time in clock ticks since boot, which distinguishes two processes with the same pid. */
+/**
+ * A process of this host. `startTicks`: the start time in clock ticks since boot, which distinguishes two processes
+ * with the same pid.
+ */
 export type Process = { readonly pid: number; readonly startTicks: string; readonly parent: number };
 
 /** Returns the process with that pid; undefined if there is none, or if it is a zombie. */
@@ -13,8 +16,8 @@ export function findProcess(pid: number): Process | undefined {
 }
 
 /**
- * Returns the process that the text of /proc/PID/stat describes; undefined for a zombie. The command name may contain spaces and
- * parentheses, so the fields are counted from the last parenthesis.
+ * Returns the process that the text of /proc/PID/stat describes; undefined for a zombie. The command name may contain
+ * spaces and parentheses, so the fields are counted from the last parenthesis.
  */
 export function parseProcessStat(pid: number, text: string): Process | undefined {
   const fields = splitProcessStat(text);
@@ -58,8 +61,8 @@ export function isAlive(process: Process): boolean {
 const ticksPerSecond = 100;
 
 /**
- * Returns the age of a process in ms. In a container, /proc/uptime may count from the container's start; the result may then be too low,
- * but never too high.
+ * Returns the age of a process in ms. In a container, /proc/uptime may count from the container's start; the result may
+ * then be too low, but never too high.
  */
 export function calculateAgeMs({ startTicks }: Process): number {
   const uptime = Number(readOrUndefined(() => readFileSync('/proc/uptime', 'utf8'))?.split(' ')[0] ?? 0);
@@ -67,8 +70,8 @@ export function calculateAgeMs({ startTicks }: Process): number {
 }
 
 /**
- * Returns the age of this process in ms, or 0 without /proc. If a script has started this program with exec(2), the age includes the
- * script's run time.
+ * Returns the age of this process in ms, or 0 without /proc. If a script has started this program with exec(2), the age
+ * includes the script's run time.
  */
 export function calculateOwnAgeMs(): number {
   const own = findProcess(process.pid);
@@ -91,14 +94,16 @@ export function listDescendants(...ancestors: readonly Process[]): readonly Proc
 }
 
 /**
- * Returns the command line of a process as text; empty if the process has ended. For PostgreSQL's processes the command line is the process
- * title.
+ * Returns the command line of a process as text; empty if the process has ended. For PostgreSQL's processes the command
+ * line is the process title.
  */
 export function readCommandLine({ pid }: Pick<Process, 'pid'>): string {
   return readProcessFile(pid, 'cmdline').replaceAll('\0', ' ').trimEnd();
 }
 
-/** Returns how many bytes a process has read and written; 0 if it has ended, or belongs to another user. proc_pid_io(5). */
+/**
+ * Returns how many bytes a process has read and written; 0 if it has ended, or belongs to another user. proc_pid_io(5).
+ */
 export function readTransferredBytes(pid: number): number {
   const text = readProcessFile(pid, 'io');
   return [...text.matchAll(/^[rw]char: (\d+)$/gm)].reduce((sum, [, bytes]) => sum + Number(bytes), 0);
@@ -131,8 +136,8 @@ export function getOwnPid(): number {
 }
 
 /**
- * Sends SIGKILL to `pid` if it is a child of this process, and otherwise does nothing. If a shell script has started this program with
- * exec(2), the script's children count as children of this process.
+ * Sends SIGKILL to `pid` if it is a child of this process, and otherwise does nothing. If a shell script has started
+ * this program with exec(2), the script's children count as children of this process.
  */
 export function killChild(pid: number): void {
   if (findProcess(pid)?.parent === process.pid) readOrUndefined(() => process.kill(pid, 'SIGKILL'));
@@ -147,17 +152,21 @@ export function isPidInUse(pid: number): boolean {
 export type ServerIdentity = {
   /** The path of the data directory with which the server was started. */
   readonly data: string;
-  /** The uid of the user who runs PostgreSQL (the service user); undefined if the lookup has failed, for example in LDAP. */
+  /**
+   * The uid of the user who runs PostgreSQL (the service user); undefined if the lookup has failed, for example in
+   * LDAP.
+   */
   readonly uid: number | undefined;
   /** The directory of PostgreSQL's programs. */
   readonly programs: string;
 };
 
 /**
- * Returns true if a process belongs to this PostgreSQL server. Such a process runs as the service user, its program is called `postgres`,
- * and its working directory is the data directory. That last test fails if the disk has failed, or if the data directory was moved, removed
- * or unmounted. In that case, the former name of the working directory or the option `-D DIRECTORY` must name the data directory. Any user
- * can fake that name and that option, so the program must then also be in PostgreSQL's bindir.
+ * Returns true if a process belongs to this PostgreSQL server. Such a process runs as the service user, its program is
+ * called `postgres`, and its working directory is the data directory. That last test fails if the disk has failed, or
+ * if the data directory was moved, removed or unmounted. In that case, the former name of the working directory or the
+ * option `-D DIRECTORY` must name the data directory. Any user can fake that name and that option, so the program must
+ * then also be in PostgreSQL's bindir.
  */
 export function isServerProcess(pid: number, server: ServerIdentity): boolean {
   if (!isUserProcess(pid, server.uid)) return false;
@@ -169,7 +178,9 @@ export function isServerProcess(pid: number, server: ServerIdentity): boolean {
   );
 }
 
-/** Returns true if the real, effective and saved uid of a process all equal `uid`. An undefined uid matches every user. */
+/**
+ * Returns true if the real, effective and saved uid of a process all equal `uid`. An undefined uid matches every user.
+ */
 export function isUserProcess(pid: number, uid: number | undefined): boolean {
   if (uid === undefined) return true;
   const ids = /^Uid:\s+(\d+)\s+(\d+)\s+(\d+)\s/m.exec(readProcessFile(pid, 'status'));
@@ -177,8 +188,8 @@ export function isUserProcess(pid: number, uid: number | undefined): boolean {
 }
 
 /**
- * Returns the path of the program that a process runs. The function removes the suffix " (deleted)", which the kernel appends after an
- * upgrade has replaced the program.
+ * Returns the path of the program that a process runs. The function removes the suffix " (deleted)", which the kernel
+ * appends after an upgrade has replaced the program.
  */
 function readProgramPath(pid: number): string | undefined {
   return readOrUndefined(() => readlinkSync(`/proc/${pid}/exe`))?.replace(/ \(deleted\)$/, '');
@@ -195,8 +206,9 @@ export function hasWorkingDirectory(pid: number, directory: string): boolean {
 }
 
 /**
- * Returns true if the process was started with `-D directory`, or if its working directory had that path and is now removed or unreachable.
- * The process must be in the caller's mount namespace, because the same name in a container is another directory.
+ * Returns true if the process was started with `-D directory`, or if its working directory had that path and is now
+ * removed or unreachable. The process must be in the caller's mount namespace, because the same name in a container is
+ * another directory.
  */
 function refersToDataDirectoryByName(pid: number, directory: string): boolean {
   const named = directory.replace(/(?<=.)\/+$/, '');
@@ -218,7 +230,9 @@ export function listServerProcesses(server: ServerIdentity): readonly Process[] 
     .flatMap((pid) => findProcess(pid) ?? []);
 }
 
-/** Returns the processes of a user whose working directory begins with this prefix. The directory may have been removed. */
+/**
+ * Returns the processes of a user whose working directory begins with this prefix. The directory may have been removed.
+ */
 export function listProcessesInDirectory(prefix: string, uid: number): readonly Process[] {
   return listPids()
     .filter((pid) => readOrUndefined(() => readlinkSync(`/proc/${pid}/cwd`))?.startsWith(prefix) === true)
@@ -226,7 +240,10 @@ export function listProcessesInDirectory(prefix: string, uid: number): readonly 
     .flatMap((pid) => findProcess(pid) ?? []);
 }
 
-/** Returns the processes of a user whose standard error is a pipe that one of `readers` has open. An undefined uid matches every user. */
+/**
+ * Returns the processes of a user whose standard error is a pipe that one of `readers` has open. An undefined uid
+ * matches every user.
+ */
 export function listStderrWriters(readers: readonly Process[], uid: number | undefined): readonly Process[] {
   const readTarget = (pid: number, fd: string) => readOrUndefined(() => readlinkSync(`/proc/${pid}/fd/${fd}`)) ?? '';
   const pipes = readers

@@ -11,8 +11,8 @@ function describeActivity(pid: number): string {
 }
 
 /**
- * Calls `onStall` once, when a process and its descendants have neither read nor written for `stallMs`. Returns a function that ends the
- * watch.
+ * Calls `onStall` once, when a process and its descendants have neither read nor written for `stallMs`. Returns a
+ * function that ends the watch.
  */
 export function watchProgress(pid: number, stallMs: number, onStall: () => void): () => void {
   let last = { activity: '', atMs: monotonicMs() };

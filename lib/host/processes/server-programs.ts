@@ -1,5 +1,5 @@
-// Prevents root from running PostgreSQL's programs with root's rights. These programs read files that another user can write, and some of
-// the programs run commands from those files.
+// Prevents root from running PostgreSQL's programs with root's rights. These programs read files that another user can
+// write, and some of the programs run commands from those files.
 import { basename } from 'node:path';
 import type { Command } from './exec.ts';
 
@@ -21,7 +21,10 @@ const serverProgramNames = new Set([
   'psql',
 ]);
 
-/** The name ($0) of the shell program that changes to the service user in a private root (lib/postgres/second-server/confinement.ts). */
+/**
+ * The name ($0) of the shell program that changes to the service user in a private root
+ * (lib/postgres/second-server/confinement.ts).
+ */
 export const confinementName = 'cfha-confine';
 
 const isServerProgram = (word: string): boolean => word.startsWith('/') && serverProgramNames.has(basename(word));
@@ -31,11 +34,15 @@ function changesUser(word: string, next: string | undefined): boolean {
   return name === 'setpriv' ? /^--reuid=[1-9]/.test(next ?? '') : ['runuser', confinementName].includes(name);
 }
 
-/** Throws if root would run a program of PostgreSQL with its own rights. Use `execAs`, which runs it as the service user. */
+/**
+ * Throws if root would run a program of PostgreSQL with its own rights. Use `execAs`, which runs it as the service
+ * user.
+ */
 export function refuseServerProgramAsRoot({ argv, as }: Pick<Command, 'argv' | 'as'>): void {
   if (process.geteuid?.() !== 0 || (as !== undefined && as.uid !== 0)) return;
   const at = argv.findIndex(isServerProgram);
-  // runuser need not be the first word. A wrapper may precede it, such as the program that protects a postmaster from the OOM killer.
+  // runuser need not be the first word. A wrapper may precede it, such as the program that protects a postmaster from
+  // the OOM killer.
   if (at < 0 || argv.slice(0, at).some((word, n) => changesUser(word, argv[n + 1]))) return;
   throw new Error(`root does not run ${argv[at] ?? ''}: this program must run as the service user`);
 }

@@ -1,4 +1,5 @@
-// Quotes text for POSIX shells. ssh needs a command as one string, and only this file converts arguments to such a string.
+// Quotes text for POSIX shells. ssh needs a command as one string, and only this file converts arguments to such a
+// string.
 import { programPath, type Command } from './exec.ts';
 
 /** Quotes a text, so that a POSIX shell reads it as one word. */
@@ -35,13 +36,16 @@ export function formatAssignments(variables: Readonly<Record<string, string>>): 
 }
 
 /**
- * Returns the command line with env(1) in front, which sets the command's environment variables. ssh cannot pass the variables in another
- * way.
+ * Returns the command line with env(1) in front, which sets the command's environment variables. ssh cannot pass the
+ * variables in another way.
  */
 export function buildEnvArgv(command: Command): [string, ...string[]] {
   const env = { PATH: programPath, LC_ALL: 'C', ...command.env };
   return ['env', ...Object.entries(env).map(([name, value]) => `${name}=${value}`), ...command.argv];
 }
 
-/** Runs the script on the standard input. Unlike with `sh -s`, an empty input fails, and no program can read a part of the script. */
+/**
+ * Runs the script on the standard input. Unlike with `sh -s`, an empty input fails, and no program can read a part of
+ * the script.
+ */
 export const inputScriptArgv = ['sh', '-c', 'script=$(cat) && eval "${script:?}"'] as const;

@@ -5,23 +5,27 @@ import { cleanLines } from '../foreign-text.ts';
 import { describeSystemError, formatStack } from '../system-error.ts';
 
 /**
- * Repairs the timers of Node.js after a start from a snapshot. The snapshot still has the expiry time of a timer from the build, although
- * the new process has no timers (`nextExpiry` in lib/internal/timers.js, Node 26). Node arms the system timer only for a timer that expires
- * before `nextExpiry`. A timer that expires later, such as a time limit, would never fire. A timer of 1 ms expires early enough, and when
- * it has fired, Node recalculates `nextExpiry`.
+ * Repairs the timers of Node.js after a start from a snapshot. The snapshot still has the expiry time of a timer from
+ * the build, although the new process has no timers (`nextExpiry` in lib/internal/timers.js, Node 26). Node arms the
+ * system timer only for a timer that expires before `nextExpiry`. A timer that expires later, such as a time limit,
+ * would never fire. A timer of 1 ms expires early enough, and when it has fired, Node recalculates `nextExpiry`.
  */
 function repairTimers(): void {
   setTimeout(() => undefined, 1);
 }
 
-/** Returns the message for an error that no code has handled. Only an error that is not the operating system's is a defect. */
+/**
+ * Returns the message for an error that no code has handled. Only an error that is not the operating system's is a
+ * defect.
+ */
 export function formatUnhandledError(error: unknown): string {
   return `${describeSystemError(error) ?? `internal error: ${formatStack(error)}\n${defectReportAdvice}`}\n`;
 }
 
 /**
- * Runs a program and passes its exit code to `ended`. If the event loop becomes empty before the program has finished, the process exits
- * with 1. Node's default would be 0, which would wrongly report to Pacemaker or to an administrator that the work is done.
+ * Runs a program and passes its exit code to `ended`. If the event loop becomes empty before the program has finished,
+ * the process exits with 1. Node's default would be 0, which would wrongly report to Pacemaker or to an administrator
+ * that the work is done.
  */
 export function runToCompletion(program: () => Promise<number>, ended: (code: number) => void): void {
   repairTimers();

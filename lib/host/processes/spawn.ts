@@ -1,5 +1,5 @@
-// Runs programs on this host for the agent, with node:child_process alone. Loading execa would take 20 ms, which is as much as all other
-// work of a monitor action (docs/decisions/0003). cfha uses local.ts for most other programs.
+// Runs programs on this host for the agent, with node:child_process alone. Loading execa would take 20 ms, which is as
+// much as all other work of a monitor action (docs/decisions/0003). cfha uses local.ts for most other programs.
 import { spawn, type ChildProcess } from 'node:child_process';
 import { limits } from '../../limits.ts';
 import { needsPipes, throughPipesArgv } from '../isolation/confined-output.ts';
@@ -12,18 +12,19 @@ import { describeSystemError, getErrorCode } from '../system-error.ts';
 import { encodeLosslessly } from '../files/lossless-text.ts';
 
 /**
- * Returns an Exec for this host. The programs get PATH, LC_ALL and the variables that `env` returns. `env` is called again for each
- * program.
+ * Returns an Exec for this host. The programs get PATH, LC_ALL and the variables that `env` returns. `env` is called
+ * again for each program.
  */
 export function createSpawnExec(env: () => Readonly<Record<string, string>> = () => ({})): Exec {
   return (command) => runCommand(command, env(), startWithoutTerminal);
 }
 
 /**
- * Runs a long-running program that must not outlive this process. The program and its children get SIGINT when `signal` is aborted, or when
- * this process dies. The same happens when they have neither read nor written for `stallHours`; the result is then `timed out`. timeout(1),
- * which has no time limit here, passes the signal to the whole process group. That matters for pg_basebackup: if only its main process got
- * the signal, its child would stream WAL for ever. The program has its own session, without the administrator's terminal.
+ * Runs a long-running program that must not outlive this process. The program and its children get SIGINT when `signal`
+ * is aborted, or when this process dies. The same happens when they have neither read nor written for `stallHours`; the
+ * result is then `timed out`. timeout(1), which has no time limit here, passes the signal to the whole process group.
+ * That matters for pg_basebackup: if only its main process got the signal, its child would stream WAL for ever. The
+ * program has its own session, without the administrator's terminal.
  */
 export async function runTiedToProcess(command: Command, signal: AbortSignal, stallHours: number): Promise<Result> {
   refuseServerProgramAsRoot(command);
@@ -83,8 +84,8 @@ function runCommand(command: Command, env: Readonly<Record<string, string>>, lau
         if (name === 'stderr') command.onErrorOutput?.(text);
       });
     }
-    // A program may end without reading its input. The resulting write error is ignored, because the exit code shows whether the program
-    // failed.
+    // A program may end without reading its input. The resulting write error is ignored, because the exit code shows
+    // whether the program failed.
     child.stdin?.on('error', () => undefined);
     child.stdin?.end(encodeLosslessly(command.input ?? ''));
     const end = (rest: Pick<Result, 'code' | 'failure'>) => {
@@ -124,9 +125,9 @@ const isOutputTooLong = ({ stdout, stderr }: { stdout: string; stderr: string },
 const maxPipeDelayMs = 2000;
 
 /**
- * Waits until the output of an ended program has been read. If several programs exit together, Node reports all exits in one turn
- * of the event loop, but reads only the first program's pipes. Node reads the other pipes in the next turn, so this function waits for two
- * setImmediate callbacks.
+ * Waits until the output of an ended program has been read. If several programs exit together, Node reports all exits
+ * in one turn of the event loop, but reads only the first program's pipes. Node reads the other pipes in the next turn,
+ * so this function waits for two setImmediate callbacks.
  * https://nodejs.org/en/learn/asynchronous-work/event-loop-timers-and-nexttick
  */
 function waitForOutput(child: ChildProcess, isPiped: boolean): Promise<void> {

@@ -1,4 +1,5 @@
-// The end of a relay on the administrator's host: a connection to one node, which changes nothing until it gets a command.
+// The end of a relay on the administrator's host: a connection to one node, which changes nothing until it gets a
+// command.
 import { describeCaller } from '../login/caller.ts';
 import { cleanOutputEnd } from '../foreign-text.ts';
 import type { Invocation } from '../processes/exec.ts';

@@ -1,5 +1,5 @@
-// What cfha on an administrator's host and `cfha answer-relay` on a node tell each other, as one JSON object a line. The two may have
-// different versions, so only add to these messages (docs/decisions/0046).
+// What cfha on an administrator's host and `cfha answer-relay` on a node tell each other, as one JSON object a line.
+// The two may have different versions, so only add to these messages (docs/decisions/0046).
 import * as z from 'zod';
 import { parseJson } from '../../json.ts';
 

@@ -1,4 +1,5 @@
-// The node's end of a relay: runs at most one command, whose output, questions and Ctrl-C are those of the administrator's host.
+// The node's end of a relay: runs at most one command, whose output, questions and Ctrl-C are those of the
+// administrator's host.
 import { createInterface } from 'node:readline';
 import { cleanLines } from '../foreign-text.ts';
 import { surviveWriteErrors, type Dialogue } from '../terminal.ts';
@@ -9,7 +10,9 @@ export type RunRelayed = (args: readonly string[], dialogue: Dialogue) => Promis
 
 const send = (message: NodeMessage): void => void process.stdout.write(cleanLines(`${formatMessage(message)}\n`));
 
-/** Returns the exit code of the requested command. On a node that is not chosen, the end of the input ends the process. */
+/**
+ * Returns the exit code of the requested command. On a node that is not chosen, the end of the input ends the process.
+ */
 export async function answerRelay(greeting: Greeting, runRelayed: RunRelayed): Promise<number> {
   surviveWriteErrors();
   const { request, askForLine, close } = listenToCaller();

@@ -1,8 +1,11 @@
-// Finds secrets by their form, for texts whose secrets cfha does not know. In doubt a pattern hides too much. The time is linear: each
-// repetition has an upper limit, or ends its pattern, so that no text is searched twice.
+// Finds secrets by their form, for texts whose secrets cfha does not know. In doubt a pattern hides too much. The time
+// is linear: each repetition has an upper limit, or ends its pattern, so that no text is searched twice.
 import { secretNamePattern as name } from './names.ts';
 
-/** A quote inside the text is doubled, follows a backslash, or is spliced in as shells do it. A missing last quote is tolerated. */
+/**
+ * A quote inside the text is doubled, follows a backslash, or is spliced in as shells do it. A missing last quote is
+ * tolerated.
+ */
 function buildQuotedPattern(quote: string, character = '.'): string {
   return String.raw`${quote}(?:'\\''|'"'"'|${quote}${quote}|(?!${quote})\\?${character}){0,8192}(?:${quote})?`;
 }

@@ -17,7 +17,8 @@ export type SecretInput = {
 const secretsFromEnvironment = new Map<string, string>();
 
 /**
- * Returns the value of an environment variable. The variable is removed from the environment, so that child processes do not inherit it.
+ * Returns the value of an environment variable. The variable is removed from the environment, so that child processes
+ * do not inherit it.
  */
 function moveSecretFromEnvironment(name: string): string | undefined {
   const value = getOwn(process.env, name);
@@ -26,7 +27,10 @@ function moveSecretFromEnvironment(name: string): string | undefined {
   return secretsFromEnvironment.get(name);
 }
 
-/** Removes each variable that a key `env` of a parsed file names, so that ssh does not inherit a secret that the command never reads. */
+/**
+ * Removes each variable that a key `env` of a parsed file names, so that ssh does not inherit a secret that the command
+ * never reads.
+ */
 export function withholdSecretVariables(file: unknown): void {
   if (typeof file !== 'object' || file === null) return;
   if ('env' in file && typeof file.env === 'string') moveSecretFromEnvironment(file.env);
@@ -39,8 +43,8 @@ const interruptKeys = ['\u0003', '\u0004'];
 const eraseLineKey = '\u0015';
 const eraseKeys = ['\u007f', '\b'];
 
-// Reads /dev/tty, because standard input may be a pipe. The function reads byte by byte, without the terminal's line editing. Otherwise
-// Ctrl-C would send a signal, and Node.js would handle the signal only after the line is complete.
+// Reads /dev/tty, because standard input may be a pipe. The function reads byte by byte, without the terminal's line
+// editing. Otherwise Ctrl-C would send a signal, and Node.js would handle the signal only after the line is complete.
 function askForSecret(question: string): string | undefined {
   const terminal = readOrUndefined(() => openSync('/dev/tty', 'r+'));
   if (terminal === undefined) return undefined;
@@ -80,7 +84,9 @@ function removeLastCharacter(line: Buffer): Buffer<ArrayBuffer> {
 
 const commandSeconds = 120;
 
-/** The command gets the administrator's environment and standard error, because the client of a vault may need a login. */
+/**
+ * The command gets the administrator's environment and standard error, because the client of a vault may need a login.
+ */
 function runSecretCommand(command: string, cwd: string): { text: string } | { problem: string } {
   const { error, status, signal, stdout } = spawnSync('/bin/sh', ['-c', command], {
     cwd,

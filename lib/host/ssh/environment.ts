@@ -1,4 +1,5 @@
-// The environment of the local ssh. Other programs inherit no variable from cfha, but ssh_config may need any: for an agent, or for a proxy.
+// The environment of the local ssh. Other programs inherit no variable from cfha, but ssh_config may need any: for an
+// agent, or for a proxy.
 import { programPath } from '../processes/exec.ts';
 
 /** Returns the caller's variables. Those that a file names for its secrets are gone by then (secret-input.ts). */

@@ -1,4 +1,5 @@
-// Chooses the login for a host. A name in ssh_config may belong to another region's host, so that host must show the file's address.
+// Chooses the login for a host. A name in ssh_config may belong to another region's host, so that host must show the
+// file's address.
 import { monotonicMs } from '../clock.ts';
 import { cleanOutputEnd } from '../foreign-text.ts';
 import { isSameAddress } from '../network/address.ts';
@@ -32,7 +33,10 @@ export async function chooseLogin(target: NamedTarget, attempts: Attempts): Prom
 
 const getConnectMs = ({ connectSeconds = 10 }: SshTarget): number => connectSeconds * 1000;
 
-/** Returns why a login is of no use. A plain one must succeed, and any other must give root's rights on the host with this address. */
+/**
+ * Returns why a login is of no use. A plain one must succeed, and any other must give root's rights on the host with
+ * this address.
+ */
 async function testLogin(
   login: Login,
   address: string,

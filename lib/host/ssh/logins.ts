@@ -1,4 +1,5 @@
-// Lists the ways to log in to a host: those of the administrator's ssh_config, and the plain one of the file. ssh_config(5)
+// Lists the ways to log in to a host: those of the administrator's ssh_config, and the plain one of the file.
+// ssh_config(5)
 import { existsSync } from 'node:fs';
 import { isSameAddress } from '../network/address.ts';
 import { localExec } from '../processes/local.ts';
@@ -8,7 +9,10 @@ import { readSshEnvironment } from './environment.ts';
 /** A host as a file describes it. Without `name`, only the plain login is used. */
 export type NamedTarget = SshTarget & { readonly name?: string | undefined };
 
-/** `address` is what ssh gets, and may be a name. `isPlain`: it leads to the file's address, port and user, and so needs no proof. */
+/**
+ * `address` is what ssh gets, and may be a name. `isPlain`: it leads to the file's address, port and user, and so needs
+ * no proof.
+ */
 export type Login = SshTarget & { readonly isPlain: boolean };
 
 /** What ssh would do for a destination. `rest`: the other options, for a comparison. */
@@ -35,14 +39,20 @@ export async function listLogins({ name, ...target }: NamedTarget): Promise<read
 export const describeLogin = ({ user, address, port }: SshTarget): string =>
   `${user}@${address}${port === 22 ? '' : ` port ${port}`}`;
 
-/** ssh falls back on the local user's name, which is a weaker hint than a line `User`, or than a key that the file names for root. */
+/**
+ * ssh falls back on the local user's name, which is a weaker hint than a line `User`, or than a key that the file names
+ * for root.
+ */
 function listUsers({ user }: HostBlock, target: SshTarget): readonly string[] {
   if (target.user !== 'root') return [target.user];
   const { USER: own, LOGNAME: login } = readSshEnvironment();
   return target.identity !== undefined || [own, login].includes(user) ? ['root', user] : [user, 'root'];
 }
 
-/** The name counts only if ssh treats it otherwise than the address. An invalid ssh_config is reported by the plain login. */
+/**
+ * The name counts only if ssh treats it otherwise than the address. An invalid ssh_config is reported by the plain
+ * login.
+ */
 async function listHostBlocks(name: string, target: SshTarget): Promise<readonly HostBlock[]> {
   const [byName, byAddress] = await Promise.all([name, target.address].map((one) => readHostBlock(one, target)));
   if (byAddress === undefined) return [];

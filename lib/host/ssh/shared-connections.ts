@@ -16,8 +16,8 @@ export type SshConnection = {
 };
 
 /**
- * Returns the directory for the folder of the control sockets: TMPDIR, if ssh can use it as it is. The path of a socket has at most 107
- * bytes, of which the folder and ssh's name for the socket take at most 70.
+ * Returns the directory for the folder of the control sockets: TMPDIR, if ssh can use it as it is. The path of a socket
+ * has at most 107 bytes, of which the folder and ssh's name for the socket take at most 70.
  */
 function selectControlParent(): string {
   return /^\/[\w/.-]{0,36}$/.test(tmpdir()) ? tmpdir() : '/tmp';

@@ -1,4 +1,5 @@
-// Writes a path as the value of an ssh option. ssh splits such a value at blanks, and expands `%h` and `${NAME}` in it. ssh_config(5)
+// Writes a path as the value of an ssh option. ssh splits such a value at blanks, and expands `%h` and `${NAME}` in it.
+// ssh_config(5)
 import { spawnSync } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { readSshEnvironment } from './environment.ts';
@@ -31,8 +32,8 @@ function preventExpansion(option: PathOption, path: string, version: number): st
 }
 
 /**
- * Returns the value with which ssh opens the file at an absolute path. ssh's tokens keep their meaning only if no file has that very name.
- * Throws `OperationalError` if this version of ssh cannot be given the path.
+ * Returns the value with which ssh opens the file at an absolute path. ssh's tokens keep their meaning only if no file
+ * has that very name. Throws `OperationalError` if this version of ssh cannot be given the path.
  */
 export function formatSshPath(option: PathOption, path: string, readVersion: () => number = readSshVersion): string {
   if (tokenPathPattern.test(path) && !(path.includes('%') && existsSync(path))) return path;

@@ -12,8 +12,8 @@ export type SshSettings = {
   readonly port: number;
   readonly identity?: string | undefined;
   /**
-   * A known_hosts file that must contain the host's key. Without such a file, a new key is accepted, unless ssh_config forbids that. A
-   * changed key is never accepted.
+   * A known_hosts file that must contain the host's key. Without such a file, a new key is accepted, unless ssh_config
+   * forbids that. A changed key is never accepted.
    */
   readonly known_hosts?: string | undefined;
 };
@@ -22,7 +22,10 @@ export type SshTarget = SshSettings & {
   readonly address: string;
   /** The file that replaces the ssh_config of the user and of the system. */
   readonly configFile?: string | undefined;
-  /** The interval of keep-alive messages in seconds. After `aliveCount` messages without an answer, ssh closes the connection. */
+  /**
+   * The interval of keep-alive messages in seconds. After `aliveCount` messages without an answer, ssh closes the
+   * connection.
+   */
   readonly aliveSeconds?: number;
   readonly aliveCount?: number;
   readonly connectSeconds?: number;
@@ -38,8 +41,9 @@ export const stretchSshLimits = (seconds: number | undefined): KeepAlive | undef
 export const sshFailureCode = 255;
 
 /**
- * Options that disable all forwarding. No command needs a forwarded connection, and an attacker who controls a host could use forwarding to
- * reach the administrator's machine or keys. These command-line options take precedence over ssh_config. https://man.openbsd.org/ssh_config
+ * Options that disable all forwarding. No command needs a forwarded connection, and an attacker who controls a host
+ * could use forwarding to reach the administrator's machine or keys. These command-line options take precedence over
+ * ssh_config. https://man.openbsd.org/ssh_config
  */
 const noForwardingOptions = {
   ClearAllForwardings: 'yes',
@@ -52,8 +56,8 @@ const noForwardingOptions = {
 } as const;
 
 /**
- * Returns the ssh command line that runs a command on a host. The function reads ssh_config with `ssh -G`, once for each host, so that the
- * command line never weakens a configured check of host keys.
+ * Returns the ssh command line that runs a command on a host. The function reads ssh_config with `ssh -G`, once for
+ * each host, so that the command line never weakens a configured check of host keys.
  */
 export function sshArgv(target: SshTarget, controlPath: string, remote: readonly string[]): Argv {
   const options = {
@@ -104,8 +108,8 @@ function buildDestinationOptions({ configFile, port, user, address }: SshTarget)
 const hostKeyCheckingCache = new Map<string, 'yes' | 'accept-new'>();
 
 /**
- * Returns the value for StrictHostKeyChecking: `yes` with a known_hosts file or if ssh_config requires it, otherwise `accept-new`. ssh's
- * default, `ask`, also becomes `accept-new`, because cfha cannot answer a prompt.
+ * Returns the value for StrictHostKeyChecking: `yes` with a known_hosts file or if ssh_config requires it, otherwise
+ * `accept-new`. ssh's default, `ask`, also becomes `accept-new`, because cfha cannot answer a prompt.
  */
 function selectHostKeyChecking(target: SshTarget): 'yes' | 'accept-new' {
   if (target.known_hosts !== undefined) return 'yes';
@@ -126,15 +130,22 @@ function readHostKeyChecking(words: readonly string[]): 'yes' | 'accept-new' {
   return /^stricthostkeychecking (true|yes)$/m.test(stdout) ? 'yes' : 'accept-new';
 }
 
-/** Returns the arguments of a command as the host runs it, with its environment. For users other than root the command uses sudo. */
+/**
+ * Returns the arguments of a command as the host runs it, with its environment. For users other than root the command
+ * uses sudo.
+ */
 export function remoteArgv(user: string, command: CommandWithInputFile): readonly string[] {
   return [...(user === 'root' ? [] : ['sudo', '-n']), ...buildEnvArgv(command)];
 }
 
-// The shell finds the program's full path and passes it to sudo, because sudo's own secure_path may lack the program's directory.
+// The shell finds the program's full path and passes it to sudo, because sudo's own secure_path may lack the program's
+// directory.
 const sudoProgramScript = 'exec sudo -n "$(command -v "$0" || echo "$0")" "$@"';
 
-/** Like `remoteArgv`, but sudo starts the program itself instead of env. So sudoers can limit the user to this one program. */
+/**
+ * Like `remoteArgv`, but sudo starts the program itself instead of env. So sudoers can limit the user to this one
+ * program.
+ */
 export function remoteProgramArgv(user: string, argv: Argv): readonly string[] {
   return buildEnvArgv({ argv: user === 'root' ? argv : ['sh', '-c', sudoProgramScript, ...argv] });
 }

@@ -3,7 +3,10 @@ import { mkdir, open, rename, rm, writeFile } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { getErrorCode } from '../system-error.ts';
 
-/** While the main thread acts as another user, so does the thread pool. Root's own work is denied in that moment, and is repeated. */
+/**
+ * While the main thread acts as another user, so does the thread pool. Root's own work is denied in that moment, and is
+ * repeated.
+ */
 export async function repeatIfDenied<T>(work: () => Promise<T>, attempts = 10): Promise<T> {
   try {
     return await work();
@@ -20,7 +23,9 @@ export async function replaceFileInBackground(file: string, text: string): Promi
   await repeatIfDenied(() => rename(`${file}.new`, file));
 }
 
-/** Tests whether a file could be replaced, without changing it. Only for a directory in which no other user may write. */
+/**
+ * Tests whether a file could be replaced, without changing it. Only for a directory in which no other user may write.
+ */
 export async function testWriteBeside(file: string): Promise<void> {
   await (await repeatIfDenied(() => open(file, 'r+'))).close();
   const handle = await repeatIfDenied(() => open(`${file}.test`, 'w', 0o600));

@@ -1,10 +1,12 @@
-// A file from which a shell script reads until when a statement holds, in the seconds of /proc/uptime. So the statement ends by itself if
-// its writer dies or hangs.
+// A file from which a shell script reads until when a statement holds, in the seconds of /proc/uptime. So the statement
+// ends by itself if its writer dies or hangs.
 import { constants, openSync, writeSync } from 'node:fs';
 import { uptime } from 'node:os';
 import { expectRootControlledPath } from '../files/as-owner.ts';
 
-/** Returns a function that overwrites the file's one line in place, so it needs neither root's rights nor free space. */
+/**
+ * Returns a function that overwrites the file's one line in place, so it needs neither root's rights nor free space.
+ */
 export function openLineInPlace(file: string, width: number): (text: string) => void {
   expectRootControlledPath(file);
   const handle = openSync(file, constants.O_WRONLY | constants.O_CREAT, 0o600);

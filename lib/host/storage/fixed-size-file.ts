@@ -1,4 +1,5 @@
-// Creates and changes files of a fixed size, such as WAL segments. In another user's directory, call these functions within asServiceUser.
+// Creates and changes files of a fixed size, such as WAL segments. In another user's directory, call these functions
+// within asServiceUser.
 import { closeSync, constants, fchmodSync, fstatSync, fsyncSync, openSync, writeFileSync, writeSync } from 'node:fs';
 import { OperationalError } from '../processes/exec.ts';
 import { deleteFile, renameFile } from '../files/disk.ts';
@@ -7,7 +8,9 @@ const { O_WRONLY, O_CREAT, O_EXCL, O_DSYNC, O_NOFOLLOW, O_NONBLOCK, O_NOCTTY } =
 
 export type SizedFile = Readonly<{ path: string; size: number }>;
 
-/** Writes every block, so that no later write can find the disk full. `part`: the path of the file until it is whole. */
+/**
+ * Writes every block, so that no later write can find the disk full. `part`: the path of the file until it is whole.
+ */
 export function createZeroedFile({ path, size }: SizedFile, part: string, mode: number): void {
   deleteFile(part);
   const handle = openSync(part, O_WRONLY | O_CREAT | O_EXCL, 0o600);

@@ -1,5 +1,5 @@
-// Tells a command whether it can touch some directories without hanging. A child process tries it, because a process cannot exit while one
-// of its own threads waits for a disk.
+// Tells a command whether it can touch some directories without hanging. A child process tries it, because a process
+// cannot exit while one of its own threads waits for a disk.
 import { spawn } from 'node:child_process';
 import type { User } from '../identity.ts';
 import { startWithoutTerminal } from '../isolation/own-session.ts';
@@ -8,10 +8,15 @@ import { findProcess, readProcessState } from '../processes/processes.ts';
 
 export const hangLimitMs = 2000;
 
-/** The checks whose child still exists, by their directories. A service so leaves one waiting child, however often it asks. */
+/**
+ * The checks whose child still exists, by their directories. A service so leaves one waiting child, however often it
+ * asks.
+ */
 const unfinished = new Map<string, Promise<boolean>>();
 
-/** `write` changes the directories' access times. `read` changes nothing, and misses a disk on which only writes hang. */
+/**
+ * `write` changes the directories' access times. `read` changes nothing, and misses a disk on which only writes hang.
+ */
 const accessArgvs = { write: ['touch', '-a', '--no-create'], read: ['stat', '--file-system'] } as const;
 export type DiskAccess = keyof typeof accessArgvs;
 

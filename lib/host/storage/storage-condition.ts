@@ -1,8 +1,8 @@
 // What the test of a server's storage can find.
 
 /**
- * `slow`: the test write waits, but other writes complete. `stalled`: no write completes. `failed`: the test write has returned an error.
- * `idle`: no server runs, so nothing is tested.
+ * `slow`: the test write waits, but other writes complete. `stalled`: no write completes. `failed`: the test write has
+ * returned an error. `idle`: no server runs, so nothing is tested.
  */
 export const storageStates = ['works', 'slow', 'stalled', 'failed', 'idle'] as const;
 

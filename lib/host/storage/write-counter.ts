@@ -1,5 +1,5 @@
-// Reads the kernel's count of completed writes for a file system, without touching that file system. The count tells a slow disk from one
-// that hangs. https://docs.kernel.org/block/stat.html, proc_pid_mountstats(5)
+// Reads the kernel's count of completed writes for a file system, without touching that file system. The count tells a
+// slow disk from one that hangs. https://docs.kernel.org/block/stat.html, proc_pid_mountstats(5)
 import { openSync, readFileSync, readSync } from 'node:fs';
 import { basename } from 'node:path';
 import { readText, realPath } from '../files/disk.ts';

@@ -5,12 +5,14 @@ import { withRegularFile } from '../files/bounded-read.ts';
 import { OperationalError, programPath, type Argv } from '../processes/exec.ts';
 
 /**
- * Shell functions for a script with `set -e`. Owner, mode, ACL and SELinux label of the file stay, and a link to it remains a link.
+ * Shell functions for a script with `set -e`. Owner, mode, ACL and SELinux label of the file stay, and a link to it
+ * remains a link.
  *
- * - `edit_file FILE COMMAND …`: replaces the file by the output of the command, which gets the old bytes as its input. The command can
- *   test its output, which is in the file `$draft`. If the command fails, the file stays. The replacement is atomic, unless the file is a
- *   mount point, as /etc/hosts is in a container.
- * - `append_line FILE LINE`: adds a line, after it has ended a last line that has no newline. A missing file is created.
+ * - `edit_file FILE COMMAND …`: replaces the file by the output of the command, which gets the old bytes as its input.
+ *   The command can test its output, which is in the file `$draft`. If the command fails, the file stays. The
+ *   replacement is atomic, unless the file is a mount point, as /etc/hosts is in a container.
+ * - `append_line FILE LINE`: adds a line, after it has ended a last line that has no newline. A missing file is
+ *   created.
  */
 export const editFileFunctions = String.raw`edit_file() (
   edited=$(readlink -f -- "$1"); shift
@@ -35,7 +37,10 @@ export function addHostArgv(address: string, name: string): Argv {
   return ['sh', '-euc', addHostScript, 'hosts', address, name];
 }
 
-/** Prints /etc/hosts with `name` at `address`. The other names of a line stay, as do the addresses of the other IP family. */
+/**
+ * Prints /etc/hosts with `name` at `address`. The other names of a line stay, as do the addresses of the other IP
+ * family.
+ */
 const setHostAwk = `{ kept = ""; found = 0; comment = index($0, "#") ? " " substr($0, index($0, "#")) : ""; entry = $0; sub(/#.*/, "", entry)
   count = split(entry, word)
   for (i = 2; i <= count; i++) if (tolower(word[i]) == tolower(name)) found = 1; else kept = kept " " word[i]
@@ -53,8 +58,8 @@ const replaceContentScript = `${editFileFunctions}new_content() { cat <&3; [ "$(
 edit_file "$1" new_content "$2" 3<&0`;
 
 /**
- * Changes a file of root's on this host. `change` gets one character for each byte. Unlike `rewriteFile`, this keeps the SELinux label,
- * without which cron ignores a table.
+ * Changes a file of root's on this host. `change` gets one character for each byte. Unlike `rewriteFile`, this keeps
+ * the SELinux label, without which cron ignores a table.
  */
 export function editSystemFile(file: string, change: (text: string) => string): void {
   const input = Buffer.from(

@@ -26,7 +26,10 @@ systemctl --quiet enable $enable
 for unit in $start; do systemctl start "$unit"; done
 for unit in $restart; do systemctl restart "$unit"; done`;
 
-/** Returns the command that tests and writes the files, and starts the units. If one file is refused, the command changes nothing. */
+/**
+ * Returns the command that tests and writes the files, and starts the units. If one file is refused, the command
+ * changes nothing.
+ */
 export function installUnitsArgv({ files, enable, start = [], restart }: UnitInstallation): Argv {
   const units = [enable, start, restart].map((names) => names.join(' '));
   return ['sh', '-euc', installScript, 'install-units', ...units, ...listReaderArguments(files.map(withReader))];
@@ -37,7 +40,10 @@ export function installUnits(installation: UnitInstallation, exec: Exec): Promis
   return runScript(installUnitsArgv(installation), exec);
 }
 
-/** Throws `OperationalError` if a reader refuses a file. For a command that changes other things before it installs its units. */
+/**
+ * Throws `OperationalError` if a reader refuses a file. For a command that changes other things before it installs its
+ * units.
+ */
 export function testFiles(files: readonly SystemFile[], exec: Exec): Promise<void> {
   return runScript(testFilesArgv(files.map(withReader)), exec);
 }

@@ -1,4 +1,5 @@
-// Lets the program that will read a generated file test it first, on the host that gets the file. A test changes nothing.
+// Lets the program that will read a generated file test it first, on the host that gets the file. A test changes
+// nothing.
 import type { Argv } from '../processes/exec.ts';
 
 /** A generated file. The text is passed as an argument, so it must have no secret. */
@@ -18,10 +19,11 @@ export function withReader({ path, text }: SystemFile): ReaderInput {
 /** The keys of cfha's units that systemd 239 of Enterprise Linux 8 lacks. A unit works without them. */
 const optionalUnitKeys = 'OOMPolicy|ProcSubset|ProtectClock|ProtectHostname|ProtectKernelLogs|ProtectProc';
 
-// systemd-analyze exits with 0 after a line that it ignores, and with 1 for a program that a later step installs. So its messages decide.
-// An empty SYSTEMD_UNIT_PATH hides the units of the host. A drop-in is read only beside a unit. The program runs without privileges,
-// because as root older versions move the caller's processes into another control group. The complaint about the probe shows that the
-// program has read the units. The program also judges the host's mounts, which do not count.
+// systemd-analyze exits with 0 after a line that it ignores, and with 1 for a program that a later step installs. So
+// its messages decide. An empty SYSTEMD_UNIT_PATH hides the units of the host. A drop-in is read only beside a unit.
+// The program runs without privileges, because as root older versions move the caller's processes into another control
+// group. The complaint about the probe shows that the program has read the units. The program also judges the host's
+// mounts, which do not count.
 const unitComplaintsFunction = String.raw`unit_complaints() {
   units=$1; shift
   for folder in "$units"/*.service.d; do
@@ -40,9 +42,10 @@ const unitComplaintsFunction = String.raw`unit_complaints() {
 }
 `;
 
-// logrotate also exits with 0 after a line that it ignores. Messages about the logs do not count, because they depend on the host's
-// logrotate.conf. The line "Handling" shows that the whole file was read. firewall-cmd exits with 0 after a bad rule among several, so its
-// answers are counted. The firewalls read from a pipe, because SELinux may keep them from a temporary file.
+// logrotate also exits with 0 after a line that it ignores. Messages about the logs do not count, because they depend
+// on the host's logrotate.conf. The line "Handling" shows that the whole file was read. firewall-cmd exits with 0 after
+// a bad rule among several, so its answers are counted. The firewalls read from a pipe, because SELinux may keep them
+// from a temporary file.
 const fileComplaintsFunction = String.raw`failure_of() { said=$("$@" 2>&1) || printf '%s: %s\n' "$1" "$said"; }
 logrotate_complaints() {
   said=$(logrotate --debug --state "$1.state" "$1" 2>&1)
@@ -69,9 +72,9 @@ file_complaints() {
 `;
 
 /**
- * The shell function `test_files [READER PATH TEXT]…`, which fails with the complaints of the readers. A file is skipped if the host has
- * it already, or lacks the optional program that reads it. systemd gets all units in one call. TMPDIR is not used, because
- * pam_tmpdir sets it to a directory that only root can enter.
+ * The shell function `test_files [READER PATH TEXT]…`, which fails with the complaints of the readers. A file is
+ * skipped if the host has it already, or lacks the optional program that reads it. systemd gets all units in one call.
+ * TMPDIR is not used, because pam_tmpdir sets it to a directory that only root can enter.
  */
 export const testFilesFunction = String.raw`${unitComplaintsFunction}${fileComplaintsFunction}
 has_text() { [ -r "$1" ] && [ "$(cat -- "$1"; echo .)" = "$2." ]; }

@@ -26,8 +26,8 @@ const databasesSql = `select d.oid, datname, datallowconn, datistemplate, xmax::
  order by datname`;
 
 /**
- * Before its commit, DROP DATABASE marks the database as invalid, deletes its row, and removes its files. Older minor versions set no mark,
- * so there the only evidence is the unfinished transaction in the row's xmax.
+ * Before its commit, DROP DATABASE marks the database as invalid, deletes its row, and removes its files. Older minor
+ * versions set no mark, so there the only evidence is the unfinished transaction in the row's xmax.
  */
 export async function listDatabaseStates(data: string): Promise<readonly DatabaseState[]> {
   return (await queryServer(data, databasesSql)).map((row) => {
@@ -62,8 +62,9 @@ export async function wasDropped(job: Job, { oid, name }: DatabaseState): Promis
 }
 
 /**
- * Returns true if the WAL had the commit or rollback of a transaction. SQL calls a transaction that never ended "aborted" as well, so the
- * function reads its two bits in pg_xact (clog.c). An end since the last checkpoint may be missed.
+ * Returns true if the WAL had the commit or rollback of a transaction. SQL calls a transaction that never ended
+ * "aborted" as well, so the function reads its two bits in pg_xact (clog.c). An end since the last checkpoint may be
+ * missed.
  */
 function hasEnded(data: string, xid: number): boolean {
   const perFile = 32 * 8192 * 4;

@@ -7,12 +7,18 @@ import { withSession } from '../server.ts';
 import { isOrdinary, listDatabaseStates, wasDropped, type DatabaseState } from './databases.ts';
 import { findLostRelations } from './relations.ts';
 
-/** Sentences about databases. `barred`: those that refuse the login, as they will next time. `failures`: others that could not be read. */
+/**
+ * Sentences about databases. `barred`: those that refuse the login, as they will next time. `failures`: others that
+ * could not be read.
+ */
 export type FileSurvey = Readonly<Record<'losses' | 'barred' | 'failures', readonly string[]>>;
 
 const secondLookDelayMs = 1000;
 
-/** A finding counts only if a second look has it too, with the same file and size. By then the catalog shows a concurrent change. */
+/**
+ * A finding counts only if a second look has it too, with the same file and size. By then the catalog shows a
+ * concurrent change.
+ */
 export async function surveyFiles(job: Job): Promise<FileSurvey> {
   const lookAgain = (): Promise<FileSurvey> => sleep(secondLookDelayMs, job, { signal: job.signal }).then(lookAtFiles);
   const attempt = await lookAtFiles(job);

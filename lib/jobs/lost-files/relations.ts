@@ -1,15 +1,18 @@
-// Finds tables and indexes whose files are missing or too short. No checksum shows that, and PostgreSQL reads a short table without an error.
-// The server itself looks at the files, because a restored server sees other tablespaces than the job does.
+// Finds tables and indexes whose files are missing or too short. No checksum shows that, and PostgreSQL reads a short
+// table without an error. The server itself looks at the files, because a restored server sees other tablespaces than
+// the job does.
 import { readText } from '../../postgres/client/row.ts';
 import type { Session } from '../../postgres/client/session.ts';
 
 /**
- * `segments` follows the files of a relation up to the first that is not full, as md.c does. Then each of these is a loss:
+ * `segments` follows the files of a relation up to the first that is not full, as md.c does. Then each of these is a
+ * loss:
  * - The next file has pages.
  * - The last page is incomplete. Zeros do not count, because an extension on a full disk leaves them.
  * - A valid index of a built-in kind lacks its first page.
- * - The visibility map has a page for blocks beyond the end. A truncation shortens both in one WAL record (RelationTruncate in storage.c).
- *   A page of the map has a header of 24 bytes, and two bits for each block. relpages alone proves nothing, because it is updated later.
+ * - The visibility map has a page for blocks beyond the end. A truncation shortens both in one WAL record
+ *   (RelationTruncate in storage.c). A page of the map has a header of 24 bytes, and two bits for each block. relpages
+ *   alone proves nothing, because it is updated later.
  *
  * Unlogged and temporary relations lose their files or their content in every recovery.
  */
@@ -33,7 +36,10 @@ where case when bytes is null then true
  when blocks < relpages then (pg_stat_file(path || '_vm', true)).size / page > ceil(blocks / ((page - 24) * 4.0)) end
 order by oid limit 5`;
 
-/** Returns a sentence for each of the first losses in a database. Locks no table, so a concurrent DROP or TRUNCATE can look like a loss. */
+/**
+ * Returns a sentence for each of the first losses in a database. Locks no table, so a concurrent DROP or TRUNCATE can
+ * look like a loss.
+ */
 export async function findLostRelations(session: Session): Promise<readonly string[]> {
   return (await session.query(formatLossesSql('true'))).map((row) => readText(row, 'says'));
 }

@@ -1,5 +1,5 @@
-// Reads the parts of a CIB's configuration that cfha writes: resources, constraints, properties and defaults. state.ts reads the state of
-// the nodes from the same document.
+// Reads the parts of a CIB's configuration that cfha writes: resources, constraints, properties and defaults. state.ts
+// reads the state of the nodes from the same document.
 import { OperationalError } from '../../host/processes/exec.ts';
 import { normalizePropertyNames, normalizeRoleNames } from '../dialect.ts';
 import { listConstraints } from '../layout/constraints.ts';
@@ -36,8 +36,8 @@ export type Configuration = {
   readonly propertyNames?: readonly string[];
   readonly resourceDefaults: Values;
   /**
-   * Set if this cluster is the standby in a pair of sites. The resource's parameters then include the overrides that make the nodes stream
-   * from the other site (`setUpstreamArgv`).
+   * Set if this cluster is the standby in a pair of sites. The resource's parameters then include the overrides that
+   * make the nodes stream from the other site (`setUpstreamArgv`).
    */
   readonly followsSite?: true;
   /** The nodes that `cfha bootstrap` has started to add or remove; undefined if there are none. */
@@ -86,8 +86,8 @@ export function parseCibConfiguration(xml: string): Configuration {
 }
 
 /**
- * Replaces the score of an order constraint by an explicit `kind`. Without a kind, a score of 0 means Optional, and anything else Mandatory
- * (pcmk_sched_ordering.c, get_ordering_type).
+ * Replaces the score of an order constraint by an explicit `kind`. Without a kind, a score of 0 means Optional, and
+ * anything else Mandatory (pcmk_sched_ordering.c, get_ordering_type).
  */
 function normalizeOrderKind({ score, kind, ...rest }: Values): Values {
   return { ...rest, kind: kind ?? (score !== undefined && parseScore(score) === 0 ? 'Optional' : 'Mandatory') };

@@ -1,4 +1,5 @@
-// Defines XML elements, and finds their children and values for all code that reads the CIB. xml-parser.ts creates the elements from text.
+// Defines XML elements, and finds their children and values for all code that reads the CIB. xml-parser.ts creates the
+// elements from text.
 
 /** Attributes, options or parameters: values by name. */
 export type Values = Readonly<Record<string, string>>;

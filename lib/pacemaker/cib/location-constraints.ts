@@ -11,7 +11,10 @@ export type Constraint = {
   readonly avoids: boolean;
   /** Set if the constraint avoids the node by a finite score, which other scores may outweigh. */
   readonly isAdvisory?: true;
-  /** True if the resource must not run on the node at all; false for a preference, or if only the promotion is forbidden. */
+  /**
+   * True if the resource must not run on the node at all; false for a preference, or if only the promotion is
+   * forbidden.
+   */
   readonly bans: boolean;
 };
 
@@ -36,7 +39,10 @@ function readAvoidance(location: Element): Pick<Constraint, 'avoids' | 'isAdviso
   return least < 0 && least > -1_000_000 ? { avoids: true, isAdvisory: true } : { avoids: least < 0 };
 }
 
-/** Returns true if the constraint forbids every role. If the constraint or its rule names a role, the other role remains permitted. */
+/**
+ * Returns true if the constraint forbids every role. If the constraint or its rule names a role, the other role remains
+ * permitted.
+ */
 function isBanForAllRoles(location: Element): boolean {
   const all = [location, ...descendants(location, 'rule')].map((one) => one.attributes);
   const score = all.map((one) => parseScore(one['score'])).find((found) => found !== undefined);
@@ -54,8 +60,8 @@ function hasExpired(location: Element, now: number): boolean {
 }
 
 /**
- * Returns an administrator's constraints that test only measured attributes, such as the result of a ping, and apply to no online node now.
- * A rule about a node's name or about the time is never dormant.
+ * Returns an administrator's constraints that test only measured attributes, such as the result of a ping, and apply to
+ * no online node now. A rule about a node's name or about the time is never dormant.
  */
 export function listDormantConstraintIds(
   constraints: Element | undefined,

@@ -1,4 +1,5 @@
-// Replaces the agent of a running resource: builds the commands, and reads the progress of the replacement from the CIB.
+// Replaces the agent of a running resource: builds the commands, and reads the progress of the replacement from the
+// CIB.
 import type { Argv } from '../../host/processes/exec.ts';
 import { children, descendants, getElementId, readNvpairs, type Element, type Values } from './element.ts';
 import { selectFinishedOperations, listHistoryEntries, isMonitored, listOperations } from './operations.ts';
@@ -23,7 +24,10 @@ export function deletePropertyArgv(name: string): Argv {
   return ['crm_attribute', '--type=crm_config', `--name=${name}`, '--delete'];
 }
 
-/** Returns the command that replaces the agent of a resource and leaves the rest of its configuration unchanged. cibadmin(8) */
+/**
+ * Returns the command that replaces the agent of a resource and leaves the rest of its configuration unchanged.
+ * cibadmin(8)
+ */
 export function setAgentArgv(resource: string, agent: AgentName): Argv {
   const xml = `<primitive id="${resource}" class="ocf" provider="${agent.provider}" type="${agent.type}"/>`;
   return ['cibadmin', '--modify', '--scope=resources', `--xml-text=${xml}`];
@@ -34,8 +38,8 @@ export function setAgentInFileArgv(file: string, resource: string, agent: AgentN
 }
 
 /**
- * Two CIB files that `cfha adopt` writes when it takes over an existing cluster: the CIB as found, and the CIB with the planned changes.
- * `cfha migrate` applies the difference between the files to the cluster when it replaces the agent.
+ * Two CIB files that `cfha adopt` writes when it takes over an existing cluster: the CIB as found, and the CIB with the
+ * planned changes. `cfha migrate` applies the difference between the files to the cluster when it replaces the agent.
  */
 export type AdoptionCibFiles = { readonly former: string; readonly adopted: string };
 
@@ -45,8 +49,9 @@ export function buildAdoptionCibPaths(folder: string): AdoptionCibFiles {
 }
 
 /**
- * Returns the command that deletes a resource's operation history on a node, so that Pacemaker probes the resource again. The command omits
- * --force, because that option would limit the probe to one instance of a clone. crm_resource(8)
+ * Returns the command that deletes a resource's operation history on a node, so that Pacemaker probes the resource
+ * again. The command omits --force, because that option would limit the probe to one instance of a clone.
+ * crm_resource(8)
  */
 export function refreshResourceArgv(resource: string, node: string): Argv {
   return ['crm_resource', '--refresh', `--resource=${resource}`, `--node=${node}`];
@@ -65,13 +70,16 @@ export type ResourceState = {
   readonly parameters: Values;
   readonly hasReaders?: true | undefined;
   readonly maintenance: boolean;
-  /** The last operation of the resource on each online node, by node name; undefined if the resource has not been probed there yet. */
+  /**
+   * The last operation of the resource on each online node, by node name; undefined if the resource has not been probed
+   * there yet.
+   */
   readonly probes: Readonly<Record<string, LastOperation | undefined>>;
 };
 
 /**
- * Returns the agent, the parameters and the state of one resource. Throws `OperationalError` if the text is not a CIB. `now`: the time in
- * ms since 1970, which decides whether a `cfha pause` (maintenance mode with an end time) has ended.
+ * Returns the agent, the parameters and the state of one resource. Throws `OperationalError` if the text is not a CIB.
+ * `now`: the time in ms since 1970, which decides whether a `cfha pause` (maintenance mode with an end time) has ended.
  */
 export function parseResourceState(xml: string, resource: string, now = 0): ResourceState {
   const { resources, options, status } = parseCib(xml);
@@ -99,7 +107,10 @@ function findLastOperation(nodeState: Element, resource: string): LastOperation 
   return { provider, type, code: deriveMonitorCode(finished.at(-1)), recurring };
 }
 
-/** Returns the exit code that a monitor would return after an operation: 8 after a successful promote, 7 after a successful stop. */
+/**
+ * Returns the exit code that a monitor would return after an operation: 8 after a successful promote, 7 after a
+ * successful stop.
+ */
 function deriveMonitorCode(operation: Values | undefined): number | undefined {
   const code = Number(operation?.['rc-code'] ?? NaN);
   if (Number.isNaN(code)) return undefined;

@@ -1,12 +1,14 @@
-// Reads and writes a pause: maintenance mode with an end time. A pause is a set of cluster options with a time rule. Pacemaker itself
-// evaluates the rule. So the pause ends on time even if no cfha process runs, and even if all nodes have restarted. Source: Pacemaker
-// Explained, "Using Rules to Control Cluster Options".
+// Reads and writes a pause: maintenance mode with an end time. A pause is a set of cluster options with a time rule.
+// Pacemaker itself evaluates the rule. So the pause ends on time even if no cfha process runs, and even if all nodes
+// have restarted. Source: Pacemaker Explained, "Using Rules to Control Cluster Options".
 import { escapeXml } from '../../../meta/metadata-xml.ts';
 import type { Argv } from '../../host/processes/exec.ts';
 import { child, children, descendants, getElementId, readNvpairs, type Element } from './element.ts';
 import { isTrue } from './values.ts';
 
-/** A period of maintenance mode. Times are in ms since 1970. `by`: the user who started the pause, and that user's host. */
+/**
+ * A period of maintenance mode. Times are in ms since 1970. `by`: the user who started the pause, and that user's host.
+ */
 export type Pause = { readonly since: number; readonly until: number; readonly by: string; readonly why: string };
 
 export type Maintenance = {
@@ -14,7 +16,9 @@ export type Maintenance = {
   readonly maintenance: boolean;
   /** The present pause; undefined if there is none, if it has ended, or if maintenance mode has no end time. */
   readonly pause?: Pause;
-  /** The ids of the nvpairs that set `maintenance-mode` without an end time. These nvpairs take precedence over a pause. */
+  /**
+   * The ids of the nvpairs that set `maintenance-mode` without an end time. These nvpairs take precedence over a pause.
+   */
   readonly permanent: readonly string[];
 };
 

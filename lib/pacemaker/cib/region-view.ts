@@ -1,4 +1,5 @@
-// Reads the state of a region for the administrator's commands, from one CIB and for one PostgreSQL resource. The functions do no I/O.
+// Reads the state of a region for the administrator's commands, from one CIB and for one PostgreSQL resource. The
+// functions do no I/O.
 import { listConstraints } from '../layout/constraints.ts';
 import { listResources, readEffectiveMeta } from '../layout/resources.ts';
 import { isSameNode } from '../node-name.ts';
@@ -52,11 +53,14 @@ export type NodeView = {
   readonly reader?: Reader | undefined;
   readonly attributes: Values;
   /**
-   * The fail count of the resource on the node. Pacemaker's INFINITY becomes Infinity. Pacemaker counts no failed probe, so a probe that
-   * needs a repair counts Infinity here, like a failed start.
+   * The fail count of the resource on the node. Pacemaker's INFINITY becomes Infinity. Pacemaker counts no failed
+   * probe, so a probe that needs a repair counts Infinity here, like a failed start.
    */
   readonly failures: number;
-  /** Set if Pacemaker keeps the resource off the node because of a failure that needs a repair, such as a missing program. */
+  /**
+   * Set if Pacemaker keeps the resource off the node because of a failure that needs a repair, such as a missing
+   * program.
+   */
   readonly needsRepair?: true;
   /** Set if the node is online, and has the record of a failed start without a fail count. */
   readonly leftFailure?: LeftFailure | undefined;
@@ -64,7 +68,9 @@ export type NodeView = {
   readonly reason: string | undefined;
   /** True if the last finished operation failed. */
   readonly failing: boolean;
-  /** The time of the last failure in seconds since 1970; undefined if there was none, or if its record has been deleted. */
+  /**
+   * The time of the last failure in seconds since 1970; undefined if there was none, or if its record has been deleted.
+   */
   readonly failedAt: number | undefined;
   /** The operation that Pacemaker waits for: start, promote, demote or stop. */
   readonly pendingOperation: string | undefined;
@@ -83,7 +89,10 @@ export type View = {
   /** The id of the resource's clone; the id of the resource itself if it is not cloned. */
   readonly clone: string;
   readonly parameters: Values;
-  /** The effective meta attributes. The resource's values override the clone's values, and these override the resource defaults. */
+  /**
+   * The effective meta attributes. The resource's values override the clone's values, and these override the resource
+   * defaults.
+   */
   readonly meta: Values;
   readonly nodes: readonly NodeView[];
   /** The CIB's `crm_feature_set`, which shows the release of Pacemaker that schedules the resources. */
@@ -93,8 +102,9 @@ export type View = {
   /** The present `cfha pause`: maintenance mode with an end time. */
   readonly pause?: Pause;
   /**
-   * The full name of the configured resource agent, if it has replaced another agent and Pacemaker has not probed every online node with it
-   * yet. The operation history then still names the former agent, and Pacemaker would restart PostgreSQL because of the difference.
+   * The full name of the configured resource agent, if it has replaced another agent and Pacemaker has not probed every
+   * online node with it yet. The operation history then still names the former agent, and Pacemaker would restart
+   * PostgreSQL because of the difference.
    */
   readonly unprobedAgent?: string | undefined;
   /** The region's role in a pair of sites; undefined if the region belongs to no pair. */
@@ -114,21 +124,25 @@ export type View = {
   /** The virtual IP for clients, and the node that has it. */
   readonly vip: (VirtualIp & { readonly on: string | undefined }) | undefined;
   readonly readersVip?: ReadersVip | undefined;
-  /** The location constraints on the resource's clone, for any role. Preferences are included, and dormant ones and those of readers are not. */
+  /**
+   * The location constraints on the resource's clone, for any role. Preferences are included, and dormant ones and
+   * those of readers are not.
+   */
   readonly bans: readonly Constraint[];
 };
 
 /**
- * Returns the state of a region from the output of `cibadmin --query`. Throws `OperationalError` if the text is not a complete CIB, or has
- * no such resource. `now`: the time in ms since 1970; without `now`, even an expired `cfha pause` counts as active.
+ * Returns the state of a region from the output of `cibadmin --query`. Throws `OperationalError` if the text is not a
+ * complete CIB, or has no such resource. `now`: the time in ms since 1970; without `now`, even an expired `cfha pause`
+ * counts as active.
  */
 export function parseRegionView(result: Result, resource: string | undefined, now = 0): View {
   return buildRegionView(parseCibadminOutput(result), resource, now);
 }
 
 /**
- * Returns the state of a region for a PostgreSQL resource. `wanted` may be undefined if the cluster has only one PostgreSQL resource.
- * Throws `OperationalError` if there is no such resource.
+ * Returns the state of a region for a PostgreSQL resource. `wanted` may be undefined if the cluster has only one
+ * PostgreSQL resource. Throws `OperationalError` if there is no such resource.
  */
 export function buildRegionView(cib: Cib, wanted: string | undefined, now = 0): View {
   const { resources, constraints, options, resourceDefaults, status } = cib;
@@ -170,9 +184,9 @@ export function buildRegionView(cib: Cib, wanted: string | undefined, now = 0): 
 const maxClockSkewMs = 3_600_000;
 
 /**
- * Returns the state of maintenance mode. Pacemaker may evaluate the end time of `cfha pause` on another node, whose clock can be behind
- * this node's clock. Pacemaker runs no monitors in maintenance mode. So if no monitor runs, a pause that has expired by this node's clock
- * still counts as active, for at most one hour.
+ * Returns the state of maintenance mode. Pacemaker may evaluate the end time of `cfha pause` on another node, whose
+ * clock can be behind this node's clock. Pacemaker runs no monitors in maintenance mode. So if no monitor runs, a pause
+ * that has expired by this node's clock still counts as active, for at most one hour.
  */
 function readEffectiveMaintenance(
   options: Element | undefined,
@@ -186,7 +200,10 @@ function readEffectiveMaintenance(
   return { ...rest, permanentMaintenance: permanent };
 }
 
-/** Returns the resource's configured agent if the operation history of an online node still names another agent; otherwise undefined. */
+/**
+ * Returns the resource's configured agent if the operation history of an online node still names another agent;
+ * otherwise undefined.
+ */
 function findUnprobedAgent(states: readonly Element[], { id, agent }: Primitive): string | undefined {
   const online = states.filter(({ attributes: { join } }) => join === 'member');
   const recorded = online.flatMap((state) => listHistoryEntries(state, id).map(readPrimitive));
@@ -245,7 +262,8 @@ export function listLogicalSlots(view: View): readonly string[] {
 }
 
 /**
- * Returns the logical slots that this standby has synchronised from the primary, so that subscribers could continue after its promotion.
+ * Returns the logical slots that this standby has synchronised from the primary, so that subscribers could continue
+ * after its promotion.
  */
 export function listSynchronisedSlots(view: View, node: NodeView | undefined): readonly string[] {
   return (getAttribute(view, node, 'synchronisedSlots') ?? '').split(' ').filter(Boolean);
@@ -256,7 +274,8 @@ export function getNodeName(node: NodeView | undefined): string {
 }
 
 /**
- * Returns the node with the promoted instance. If several instances are promoted, prefers the node whose status attribute is `PRI`.
+ * Returns the node with the promoted instance. If several instances are promoted, prefers the node whose status
+ * attribute is `PRI`.
  */
 export function findPrimaryNode(view: View): NodeView | undefined {
   const promoted = view.nodes.filter((node) => node.role === 'Promoted');
@@ -264,7 +283,8 @@ export function findPrimaryNode(view: View): NodeView | undefined {
 }
 
 /**
- * Returns true if the node has the only promoted instance, its last operation has not failed, and its status attribute is `PRI`.
+ * Returns true if the node has the only promoted instance, its last operation has not failed, and its status attribute
+ * is `PRI`.
  */
 export function isPrimary(view: View, node: NodeView | undefined): boolean {
   const promoted = view.nodes.filter(({ role }) => role === 'Promoted');
@@ -276,7 +296,10 @@ export function findNode(view: View, name: string): NodeView | undefined {
   return view.nodes.find((node) => isSameNode(node.name, name));
 }
 
-/** Returns true if the node is online and runs an unpromoted instance, and the primary has recorded that this standby streams. */
+/**
+ * Returns true if the node is online and runs an unpromoted instance, and the primary has recorded that this standby
+ * streams.
+ */
 export function isStreaming(view: View, node: NodeView | undefined): boolean {
   const seen = getAttribute(view, node, 'dataStatus') ?? '';
   return node?.online === true && node.role === 'Unpromoted' && seen.startsWith('STREAMING|');

@@ -1,5 +1,5 @@
-// Reads and writes a scheduled switchover. The schedule is stored as cluster options that Pacemaker ignores. So every node can read the
-// schedule, and the schedule survives a restart of all nodes.
+// Reads and writes a scheduled switchover. The schedule is stored as cluster options that Pacemaker ignores. So every
+// node can read the schedule, and the schedule survives a restart of all nodes.
 import { escapeXml } from '../../../meta/metadata-xml.ts';
 import type { Argv } from '../../host/processes/exec.ts';
 import { children, getElementId, readNvpairs, type Element } from './element.ts';
@@ -19,8 +19,8 @@ export type ScheduledSwitchover = {
 };
 
 /**
- * The id of the schedule's cluster_property_set. The id must differ from `cfha-switchover`, the id of a switchover's location constraint,
- * because ids are unique in a CIB.
+ * The id of the schedule's cluster_property_set. The id must differ from `cfha-switchover`, the id of a switchover's
+ * location constraint, because ids are unique in a CIB.
  */
 const scheduleId = 'cfha-schedule';
 
@@ -45,7 +45,10 @@ function modifyScheduleArgv(values: Readonly<Record<string, string | undefined>>
   return ['cibadmin', '--modify', '--allow-create', '--scope=crm_config', `--xml-text=${xml}`];
 }
 
-/** Returns the command that records a scheduled switchover. The caller must first delete an earlier scheduled switchover. cibadmin(8) */
+/**
+ * Returns the command that records a scheduled switchover. The caller must first delete an earlier scheduled
+ * switchover. cibadmin(8)
+ */
 export function recordScheduleArgv({ at, ...rest }: ScheduledSwitchover): Argv {
   return modifyScheduleArgv({ at: formatCibTime(at), ...rest });
 }

@@ -31,7 +31,10 @@ export type Primitive = {
   readonly operations: readonly Values[];
 };
 
-/** Returns the sections of a CIB. Throws `OperationalError` if the text is not one complete document with the root element `cib`. */
+/**
+ * Returns the sections of a CIB. Throws `OperationalError` if the text is not one complete document with the root
+ * element `cib`.
+ */
 export function parseCib(text: string): Cib {
   const root = parseXmlDocument(text);
   if (root.name !== 'cib') throw new OperationalError(`the document is not a CIB: its root element is <${root.name}>`);
@@ -53,12 +56,15 @@ export function parseCib(text: string): Cib {
   };
 }
 
-/** The watcher's monitors, measurements and rules read the same text while nothing changes. A `Cib` is immutable, so all can share one. */
+/**
+ * The watcher's monitors, measurements and rules read the same text while nothing changes. A `Cib` is immutable, so all
+ * can share one.
+ */
 let lastParsed: { readonly text: string; readonly cib: Cib } | undefined;
 
 /**
- * Returns the sections of the CIB that `cibadmin --query` has printed. Throws `OperationalError` if cibadmin failed, or printed no nodes or
- * no status.
+ * Returns the sections of the CIB that `cibadmin --query` has printed. Throws `OperationalError` if cibadmin failed, or
+ * printed no nodes or no status.
  */
 export function parseCibadminOutput(result: Result): Cib {
   expectCibadminSuccess(result);

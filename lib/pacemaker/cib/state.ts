@@ -1,6 +1,6 @@
-// Reads the state of the cluster from one CIB: a consistent snapshot of nodes, roles and node attributes. crm_mon is not used, because its
-// output changes far more between releases than the format of the CIB. Source: Pacemaker Explained, "Status -- Here be dragons":
-// node_state, transient_attributes.
+// Reads the state of the cluster from one CIB: a consistent snapshot of nodes, roles and node attributes. crm_mon is
+// not used, because its output changes far more between releases than the format of the CIB. Source: Pacemaker
+// Explained, "Status -- Here be dragons": node_state, transient_attributes.
 import type { AttributeLifetime } from '../../../meta/attributes.ts';
 import { OperationalError, type Argv, type Result } from '../../host/processes/exec.ts';
 import { child, children, descendants, getElementId, readNvpairs, type Element, type Values } from './element.ts';
@@ -26,11 +26,14 @@ export type ClusterNode = {
    */
   readonly name: string;
   readonly online: boolean;
-  /** True if the node is in Corosync's membership. Such a node can still be offline, if its Pacemaker does not run or does not answer. */
+  /**
+   * True if the node is in Corosync's membership. Such a node can still be offline, if its Pacemaker does not run or
+   * does not answer.
+   */
   readonly inMembership: boolean;
   /**
-   * The state that Pacemaker expects: `down` after a shutdown or a successful fencing, otherwise `member`. An offline node with `member` is
-   * lost and not fenced yet.
+   * The state that Pacemaker expects: `down` after a shutdown or a successful fencing, otherwise `member`. An offline
+   * node with `member` is lost and not fenced yet.
    */
   readonly expected: 'member' | 'down' | undefined;
   readonly attributes: Readonly<Record<AttributeLifetime, Values>>;
@@ -75,16 +78,23 @@ export type Cluster = {
   readonly fetchSeconds?: number;
 };
 
-/** The command that prints this node’s copy of the whole CIB. Since Pacemaker 2.0 a query without `--node` is answered locally. */
+/**
+ * The command that prints this node’s copy of the whole CIB. Since Pacemaker 2.0 a query without `--node` is answered
+ * locally.
+ */
 export const queryCibArgv: Argv = ['cibadmin', '--query'];
 
-/** Returns the command that prints the permanent attributes of all nodes from another node’s copy of the CIB. cibadmin(8) */
+/**
+ * Returns the command that prints the permanent attributes of all nodes from another node’s copy of the CIB.
+ * cibadmin(8)
+ */
 export function queryNodesArgv(node: string): Argv {
   return ['cibadmin', '--query', `--node=${node}`, '--scope=nodes'];
 }
 
 /**
- * Returns the permanent attributes of each node, by its name in lower case, from the output of `queryNodesArgv`. Throws `OperationalError`.
+ * Returns the permanent attributes of each node, by its name in lower case, from the output of `queryNodesArgv`. Throws
+ * `OperationalError`.
  */
 export function parseNodesAttributes(result: Result): Readonly<Record<string, Values>> {
   expectCibadminSuccess(result);
@@ -95,7 +105,10 @@ export function parseNodesAttributes(result: Result): Readonly<Record<string, Va
   );
 }
 
-/** Returns the state of the cluster from the output of `queryCibArgv`. Throws `OperationalError` if the text is not a complete CIB. */
+/**
+ * Returns the state of the cluster from the output of `queryCibArgv`. Throws `OperationalError` if the text is not a
+ * complete CIB.
+ */
 export function parseCluster(result: Result, resource: string): Cluster {
   return buildCluster(parseCibadminOutput(result), resource);
 }
@@ -153,8 +166,8 @@ function readInstanceProgress(
 }
 
 /**
- * Returns true if the node is in Corosync's membership and in Pacemaker's process group, and has joined the controller. Since Pacemaker
- * 2.1.7, `in_ccm` and `crmd` are timestamps, and 0 means false.
+ * Returns true if the node is in Corosync's membership and in Pacemaker's process group, and has joined the controller.
+ * Since Pacemaker 2.1.7, `in_ccm` and `crmd` are timestamps, and 0 means false.
  */
 function isOnline(state: Values): boolean {
   return (
@@ -162,7 +175,9 @@ function isOnline(state: Values): boolean {
   );
 }
 
-/** Returns true if an attribute of node_state equals `word`, or is a timestamp other than 0 (Pacemaker 2.1.7 and later). */
+/**
+ * Returns true if an attribute of node_state equals `word`, or is a timestamp other than 0 (Pacemaker 2.1.7 and later).
+ */
 function isStateFlagSet(value: string | undefined, word: string): boolean {
   return value === word || (value !== undefined && /^[1-9]\d*$/.test(value));
 }

@@ -14,8 +14,8 @@ type TemporaryBan = {
 };
 
 /**
- * Returns the command that adds the constraint. The command uses cibadmin, because `crm_resource --ban --lifetime` of Pacemaker 2.1.5 would
- * ignore the role.
+ * Returns the command that adds the constraint. The command uses cibadmin, because `crm_resource --ban --lifetime` of
+ * Pacemaker 2.1.5 would ignore the role.
  */
 export function createBanArgv({ clone, featureSet }: View, { id, operation, node, role, until }: TemporaryBan): Argv {
   const last = `${until.toISOString().slice(0, 19).replace('T', ' ')}Z`;

@@ -1,7 +1,8 @@
-// Reads values as Pacemaker does, in a CIB of any release from 2.0 to 3.0. No other file may compare booleans, durations or scores of the
-// CIB as text; test/unit/lib/pacemaker/cib/values.test.ts checks this rule. Sources in Pacemaker: lib/common/strings.c, crm_str_to_boolean
-// (booleans); utils.c, crm_get_msec, and iso8601.c (times); scores.c, char2score (scores). Pacemaker 3.0.2 has renamed the options
-// `stonith-…` to `fencing-…`, and prefers the new names.
+// Reads values as Pacemaker does, in a CIB of any release from 2.0 to 3.0. No other file may compare booleans,
+// durations or scores of the CIB as text; test/unit/lib/pacemaker/cib/values.test.ts checks this rule. Sources in
+// Pacemaker: lib/common/strings.c, crm_str_to_boolean (booleans); utils.c, crm_get_msec, and iso8601.c (times);
+// scores.c, char2score (scores). Pacemaker 3.0.2 has renamed the options `stonith-…` to `fencing-…`, and prefers the
+// new names.
 import { getOwn } from '../../own-property.ts';
 import { parseDurationIn } from '../../units/duration.ts';
 import type { Values } from './element.ts';
@@ -22,8 +23,9 @@ export function isTrue(value: string | undefined, otherwise = false): boolean {
 }
 
 /**
- * Returns a duration in seconds, for texts such as `20`, `1500ms`, `2min` and `PT1M`; undefined for any other text. Pacemaker drops
- * decimals, and reads only the start of the first unit: `1.5h` and `1h30m` are one hour. There is no unit for days.
+ * Returns a duration in seconds, for texts such as `20`, `1500ms`, `2min` and `PT1M`; undefined for any other text.
+ * Pacemaker drops decimals, and reads only the start of the first unit: `1.5h` and `1h30m` are one hour. There is no
+ * unit for days.
  */
 export function parseDurationSeconds(value = ''): number | undefined {
   if (value.startsWith('P')) return parseIsoSeconds(value);
@@ -69,7 +71,9 @@ const rolesByName: Readonly<Record<string, Role>> = {
   promoted: 'Promoted',
 };
 
-/** Returns the name of a role in current Pacemaker, such as Promoted for Master; undefined if the text is not a role. */
+/**
+ * Returns the name of a role in current Pacemaker, such as Promoted for Master; undefined if the text is not a role.
+ */
 export function parseRole(value: string | undefined): Role | undefined {
   return getOwn(rolesByName, value?.toLowerCase() ?? '');
 }
@@ -84,7 +88,10 @@ export const renamedOptions: Values = {
   'fence-reaction': 'fencing-reaction',
 };
 
-/** Returns the name under which an option counts in this CIB: the new one, if that is set. `name`: the name before Pacemaker 3.0.2. */
+/**
+ * Returns the name under which an option counts in this CIB: the new one, if that is set. `name`: the name before
+ * Pacemaker 3.0.2.
+ */
 export function nameClusterOption(properties: Values, name: string): string {
   const renamed = getOwn(renamedOptions, name) ?? name;
   return getOwn(properties, renamed) === undefined ? name : renamed;
@@ -112,8 +119,8 @@ export function isSameValue(wanted: string, found: string | undefined): boolean 
 }
 
 /**
- * Returns after how many failures Pacemaker bans a resource from a node; undefined if never. `meta`: the resource's meta attributes,
- * including the defaults.
+ * Returns after how many failures Pacemaker bans a resource from a node; undefined if never. `meta`: the resource's
+ * meta attributes, including the defaults.
  */
 export function readMigrationThreshold(meta: Readonly<Record<string, string | undefined>>): number | undefined {
   const limit = parseScore(meta['migration-threshold']) ?? 0;
@@ -121,8 +128,8 @@ export function readMigrationThreshold(meta: Readonly<Record<string, string | un
 }
 
 /**
- * Returns true if Pacemaker relies on each node's watchdog for fencing (diskless sbd). Any non-zero stonith-watchdog-timeout counts,
- * because a negative value makes Pacemaker use twice sbd's own watchdog timeout.
+ * Returns true if Pacemaker relies on each node's watchdog for fencing (diskless sbd). Any non-zero
+ * stonith-watchdog-timeout counts, because a negative value makes Pacemaker use twice sbd's own watchdog timeout.
  */
 export function isWatchdogFencingEnabled(properties: Values): boolean {
   return /[1-9]/.test(findClusterOption(properties, 'stonith-watchdog-timeout') ?? '');

@@ -9,7 +9,10 @@ type Parsed = Readonly<{ '#name': string; $?: Record<string, string>; $$?: reado
 
 const options = { explicitRoot: false, explicitChildren: true, preserveChildrenOrder: true, charkey: '#text' };
 
-/** Returns the root element, without the text between the elements. Throws `OperationalError` unless `text` is one complete document. */
+/**
+ * Returns the root element, without the text between the elements. Throws `OperationalError` unless `text` is one
+ * complete document.
+ */
 export function parseXmlDocument(text: string): Element {
   const roots: (Parsed | null)[] = [];
   const errors: Error[] = [];

@@ -1,4 +1,5 @@
-// Reads corosync.conf: the cluster's name, its nodes and its quorum device. corosync.conf(5): sections in braces, lines `key: value`.
+// Reads corosync.conf: the cluster's name, its nodes and its quorum device. corosync.conf(5): sections in braces, lines
+// `key: value`.
 
 export type CorosyncConf = {
   readonly name: string;
@@ -6,8 +7,8 @@ export type CorosyncConf = {
   /** The option two_node: true if one of two nodes keeps quorum when the other is lost. */
   readonly twoNode: boolean;
   /**
-   * The option wait_for_all: true if a starting node gets quorum only after it has seen all other nodes. The default is the value of
-   * two_node.
+   * The option wait_for_all: true if a starting node gets quorum only after it has seen all other nodes. The default is
+   * the value of two_node.
    */
   readonly waitForAll: boolean;
   readonly device?: { readonly host: string; readonly algorithm: string };
@@ -28,7 +29,10 @@ export type CorosyncConf = {
 type Section = { readonly name: string; readonly entries: [string, string][]; readonly inner: Section[] };
 type Values = Readonly<Record<string, string>>;
 
-/** Returns the content of a corosync.conf. A line that Corosync would refuse is skipped, because a running cluster does not depend on it. */
+/**
+ * Returns the content of a corosync.conf. A line that Corosync would refuse is skipped, because a running cluster does
+ * not depend on it.
+ */
 export function parseCorosyncConf(text: string): CorosyncConf {
   const root = parseSections(text);
   const totem = mergeValues(listSections(root, 'totem'));
@@ -50,8 +54,8 @@ export function parseTotemOptions(text: string): ReadonlyMap<string, string> {
 }
 
 /**
- * Returns two_node and wait_for_all. votequorum(5): "enabling two_node: 1 automatically enables wait_for_all". An explicit `wait_for_all:
- * 0` overrides that default.
+ * Returns two_node and wait_for_all. votequorum(5): "enabling two_node: 1 automatically enables wait_for_all". An
+ * explicit `wait_for_all: 0` overrides that default.
  */
 function readQuorumOptions(root: Section): Pick<CorosyncConf, 'twoNode' | 'waitForAll'> {
   const { two_node: twoNode, wait_for_all: waitForAll = twoNode } = mergeValues(listSections(root, 'quorum'));
@@ -137,7 +141,10 @@ function openSection(around: Section, line: string): Section {
   return section;
 }
 
-/** The keys whose value is a text even if it has only digits. Corosync reads each number as decimal, also `+3000` and `03000`. */
+/**
+ * The keys whose value is a text even if it has only digits. Corosync reads each number as decimal, also `+3000` and
+ * `03000`.
+ */
 const textKeyPattern = /name$|^host$/;
 
 function parseEntry(line: string): [string, string] {
@@ -146,7 +153,10 @@ function parseEntry(line: string): [string, string] {
   return [key, /^\+?\d+$/.test(value) && !textKeyPattern.test(key) ? String(BigInt(value)) : value];
 }
 
-/** True if at most one partition can have quorum. With lms and wait_for_all, a node that loses the device keeps the device's vote. */
+/**
+ * True if at most one partition can have quorum. With lms and wait_for_all, a node that loses the device keeps the
+ * device's vote.
+ */
 export function hasDecidingDevice({ device, twoNode, waitForAll }: CorosyncConf): boolean {
   return device !== undefined && !twoNode && !(device.algorithm === 'lms' && waitForAll);
 }

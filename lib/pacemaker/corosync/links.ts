@@ -1,12 +1,14 @@
-// Reads Corosync's links to the other nodes. A link is reported as disconnected after about half of Corosync's token timeout.
+// Reads Corosync's links to the other nodes. A link is reported as disconnected after about half of Corosync's token
+// timeout.
 import type { Argv, Result } from '../../host/processes/exec.ts';
 
 /** The command that prints the state of each Corosync link. Only root may run the command. corosync-cfgtool(8) */
 export const corosyncLinksArgv: Argv = ['corosync-cfgtool', '-s'];
 
 /**
- * The command that reloads corosync.conf a second time, after a change of the token timeout on a running cluster. One reload is not enough:
- * during the first, Corosync 3.1.7 still derives the ping timeouts of its links from the old token timeout.
+ * The command that reloads corosync.conf a second time, after a change of the token timeout on a running cluster. One
+ * reload is not enough: during the first, Corosync 3.1.7 still derives the ping timeouts of its links from the old
+ * token timeout.
  */
 export const reloadLinkTimeoutsArgv: Argv = ['corosync-cfgtool', '-R'];
 
@@ -24,7 +26,8 @@ function parseLinks({ code, stdout }: Pick<Result, 'code' | 'stdout'>): readonly
   if (code !== 0) return [];
   return [...stdout.matchAll(/^\s*nodeid:?\s*(\d+):\s*(.*)$/gm)].map(([, id = '', state = '']) => ({
     id,
-    // Corosync 3.0: `link enabled:1 link connected:1`; since 3.1: `connected`, `disconnected`, and `localhost` for this node.
+    // Corosync 3.0: `link enabled:1 link connected:1`; since 3.1: `connected`, `disconnected`, and `localhost` for this
+    // node.
     up: /^(localhost|connected)\b|\bconnected:1\b/.test(state),
   }));
 }

@@ -1,5 +1,5 @@
-// Builds the call of a fence agent as Pacemaker's fencer does (make_args in lib/fencing). So a test asks for the machine that a
-// fencing would switch. https://github.com/ClusterLabs/fence-agents/blob/main/doc/FenceAgentAPI.md
+// Builds the call of a fence agent as Pacemaker's fencer does (make_args in lib/fencing). So a test asks for the
+// machine that a fencing would switch. https://github.com/ClusterLabs/fence-agents/blob/main/doc/FenceAgentAPI.md
 import { quoted } from '../../host/processes/shell.ts';
 import { getOwn } from '../../own-property.ts';
 import { isEarlierVersion } from '../dialect.ts';
@@ -50,7 +50,10 @@ export function formatAgentInput(call: AgentCall): string {
 const standardActionPattern =
   /\b(on|off|reboot|enable|disable|diag|status|monitor|list|metadata|meta-data|manpage|validate-all)\b/i;
 
-/** Applies `pcmk_ACTION_action`. A query never becomes another standard action, which would switch the machine or not ask for it. */
+/**
+ * Applies `pcmk_ACTION_action`. A query never becomes another standard action, which would switch the machine or not
+ * ask for it.
+ */
 function selectAction({ device, action }: AgentCall): string {
   const usual = action === 'off' ? selectOffAction(device) : action;
   const replacement = getOwn(device.attributes, `pcmk_${action}_action`) ?? usual;
@@ -63,8 +66,9 @@ function selectOffAction({ attributes: { action = '' }, pacemaker = '2' }: Devic
 }
 
 /**
- * Returns a shell command that makes the call on a node, and has the agent's exit code. No process gets an option as an argument. Hidden
- * options never leave the node: the command reads them there, and drops each line of output that repeats one.
+ * Returns a shell command that makes the call on a node, and has the agent's exit code. No process gets an option as an
+ * argument. Hidden options never leave the node: the command reads them there, and drops each line of output that
+ * repeats one.
  */
 export function formatAgentCommand(call: AgentCall, seconds: number): string {
   const input = `printf %s ${quoted(formatAgentInput(call))}`;

@@ -3,8 +3,8 @@ import { cleanLine } from '../../host/foreign-text.ts';
 import { maskSecrets } from '../../host/log.ts';
 
 /**
- * Returns the agent's last two errors as one line, or else its last line, which in a traceback is the exception. Debugging output is never
- * returned, because it may have a session's key.
+ * Returns the agent's last two errors as one line, or else its last line, which in a traceback is the exception.
+ * Debugging output is never returned, because it may have a session's key.
  */
 export function summariseAgentError(stderr: string, secrets: readonly string[]): string | undefined {
   const lines = maskSecrets(stderr, secrets)
@@ -21,8 +21,8 @@ export function summariseAgentError(stderr: string, secrets: readonly string[]):
 }
 
 /**
- * Returns the error of the last fence agent in a part of Pacemaker's log. Pacemaker 2.0 to 3.0 logs `AGENT[PID] stderr: [ LINE ]`
- * (lib/fencing, log_action).
+ * Returns the error of the last fence agent in a part of Pacemaker's log. Pacemaker 2.0 to 3.0 logs
+ * `AGENT[PID] stderr: [ LINE ]` (lib/fencing, log_action).
  */
 export function parseLoggedAgentError(log: string, secrets: readonly string[]): string | undefined {
   const lines = [...log.matchAll(/\b(fence_\w+)\[(\d+)\] stderr: \[ (.*) \]$/gm)];

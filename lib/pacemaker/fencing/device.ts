@@ -14,7 +14,8 @@ export type Device = Pick<Primitive, 'id' | 'agent' | 'attributes'> & {
 type DeviceOptions = Pick<Device, 'attributes' | 'pacemaker'>;
 
 /**
- * The result of a test of the fence devices, which queries the power status of each node and fences no node. `atMs`: the time in ms since
+ * The result of a test of the fence devices, which queries the power status of each node and fences no node. `atMs`:
+ * the time in ms since
  * 1970. `longestMs`: the duration of the slowest query.
  */
 export type FenceProof = {
@@ -23,8 +24,8 @@ export type FenceProof = {
 };
 
 /**
- * Returns the option from which the agent takes the machine; undefined if the agent gets none. `plug` and `port` are one option to an
- * agent. If both are set, `plug` counts, because Pacemaker sends it last.
+ * Returns the option from which the agent takes the machine; undefined if the agent gets none. `plug` and `port` are
+ * one option to an agent. If both are set, `plug` counts, because Pacemaker sends it last.
  */
 export function findHostArgument({ attributes, pacemaker = '2' }: DeviceOptions): string | undefined {
   const { pcmk_host_argument: name = isEarlierVersion(pacemaker, [3, 0, 1]) ? 'port' : 'plug' } = attributes;
@@ -33,7 +34,10 @@ export function findHostArgument({ attributes, pacemaker = '2' }: DeviceOptions)
   return name === 'port' ? (own ?? name) : name;
 }
 
-/** Returns the machine that the device's own options name. Pacemaker passes it for every node, even if it is the word `dynamic`. */
+/**
+ * Returns the machine that the device's own options name. Pacemaker passes it for every node, even if it is the word
+ * `dynamic`.
+ */
 export function findFixedMachine(device: DeviceOptions): string | undefined {
   const argument = findHostArgument(device);
   return argument === undefined ? undefined : getOwn(device.attributes, argument);
@@ -54,7 +58,10 @@ function fencesUnmappedNode({ attributes }: DeviceOptions, node: string): boolea
   return map === undefined && check.toLowerCase() !== 'static-list';
 }
 
-/** Splits the name of a machine as the agent does: `1,2` is a machine with two plugs, such as the outlets of its power supplies. */
+/**
+ * Splits the name of a machine as the agent does: `1,2` is a machine with two plugs, such as the outlets of its power
+ * supplies.
+ */
 export function splitPlugs(device: DeviceOptions, machine: string): readonly string[] {
   const { plug_separator: separator = ',' } = device.attributes;
   return /^(plug|port)$/.test(findHostArgument(device) ?? '') ? machine.split(separator) : [machine];
@@ -79,15 +86,18 @@ export function listPowerQueries(devices: readonly Device[], nodes: readonly str
 /** Returns the name of the agent's program. */
 export const getAgentName = ({ agent }: Pick<Device, 'agent'>): string => agent.replace('stonith:', '');
 
-/** Returns the values of the devices' secret options. Mask them in the output of a fence agent, which may repeat its options. */
+/**
+ * Returns the values of the devices' secret options. Mask them in the output of a fence agent, which may repeat its
+ * options.
+ */
 export function listFenceSecrets(devices: readonly DeviceOptions[]): string[] {
   const options = devices.flatMap(({ attributes }) => Object.entries(attributes));
   return options.filter(([name]) => isSecretName(name)).map(([, value]) => value);
 }
 
 /**
- * Returns true for fence_sbd, which resets a node but does not control its power. Such a device cannot switch a node on, or prove that a
- * node is off.
+ * Returns true for fence_sbd, which resets a node but does not control its power. Such a device cannot switch a node
+ * on, or prove that a node is off.
  */
 export const isSbdDevice = ({ agent }: Pick<Primitive, 'agent'>): boolean => agent === 'stonith:fence_sbd';
 
@@ -95,6 +105,8 @@ export const isSbdDevice = ({ agent }: Pick<Primitive, 'agent'>): boolean => age
 export const reportsState = ({ agent }: Pick<Primitive, 'agent'>): boolean =>
   /^stonith:fence_(?!kdump|watchdog|heuristics|ovh$|rcd_serial)\w+$/.test(agent);
 
-/** True if the device fences through a shared disk. The state of such a device says nothing about the power of a node. */
+/**
+ * True if the device fences through a shared disk. The state of such a device says nothing about the power of a node.
+ */
 export const usesDisk = ({ agent }: Pick<Primitive, 'agent'>): boolean =>
   /^stonith:fence_(sbd|scsi|mpath)$/.test(agent);

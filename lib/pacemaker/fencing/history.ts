@@ -5,8 +5,8 @@ import { parseXmlDocument } from '../cib/xml-parser.ts';
 import { descendants, type Values } from '../cib/element.ts';
 
 /**
- * The command that prints the fencing history. Without `--verbose`, Pacemaker 2.1 prints only a few, possibly old, entries.
- * stonith_admin(8)
+ * The command that prints the fencing history. Without `--verbose`, Pacemaker 2.1 prints only a few, possibly old,
+ * entries. stonith_admin(8)
  */
 export const fenceHistoryArgv: Argv = ['stonith_admin', '--history=*', '--verbose', '--output-as=xml'];
 
@@ -36,7 +36,10 @@ export function parseFenceHistory(result: Pick<Result, 'code' | 'stdout'>): read
   return parsePowerHistory(result).filter(({ action }) => action !== 'on');
 }
 
-/** Returns all recorded actions of fence devices, the oldest first and pending actions last; empty if the output cannot be read. */
+/**
+ * Returns all recorded actions of fence devices, the oldest first and pending actions last; empty if the output cannot
+ * be read.
+ */
 export function parsePowerHistory({ code, stdout }: Pick<Result, 'code' | 'stdout'>): readonly FenceEvent[] {
   if (code !== 0) return [];
   const time = ({ endedMs }: FenceEvent) => endedMs ?? Infinity;

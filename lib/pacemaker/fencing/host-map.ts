@@ -1,5 +1,5 @@
-// Parses and formats `pcmk_host_map`, by which a fence device identifies the nodes: db1:vm1;db2:vm2. Pacemaker has had three syntaxes
-// (build_port_aliases in daemons/fenced/fenced_commands.c).
+// Parses and formats `pcmk_host_map`, by which a fence device identifies the nodes: db1:vm1;db2:vm2. Pacemaker has had
+// three syntaxes (build_port_aliases in daemons/fenced/fenced_commands.c).
 // Before 2.1.2, a machine's name cannot have a blank, a semicolon, a colon or an equals sign.
 // From 2.1.2 to 3.0.1, a backslash escapes these characters, and cannot itself be part of a name.
 // Since 3.0.2, there are no escapes, and a name may have colons and equals signs.

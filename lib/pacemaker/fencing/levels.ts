@@ -1,4 +1,5 @@
-// Judges by the configuration alone whether other nodes can fence a node. A fencing succeeds if all devices of one level succeed. Pure.
+// Judges by the configuration alone whether other nodes can fence a node. A fencing succeeds if all devices of one
+// level succeed. Pure.
 import { getOwn } from '../../own-property.ts';
 import { listNodePlugs } from './device.ts';
 import type { FenceSetup, PlacedDevice } from './setup.ts';
@@ -8,7 +9,9 @@ export const watchdogDeviceId = 'watchdog';
 
 export type FenceObstacle = { readonly says: string; readonly todo: string };
 
-/** One device of a level. `executors`: the nodes that may use it. `obstacle`: why the configuration prevents its use. */
+/**
+ * One device of a level. `executors`: the nodes that may use it. `obstacle`: why the configuration prevents its use.
+ */
 export type FenceStep = {
   readonly id: string;
   readonly executors: readonly string[];
@@ -16,8 +19,8 @@ export type FenceStep = {
 };
 
 /**
- * Returns the levels by which `survivors` could fence a node. Without a topology, each device that knows the node is a level of its own.
- * A level that cannot stop a running node, such as fence_kdump alone, is left out.
+ * Returns the levels by which `survivors` could fence a node. Without a topology, each device that knows the node is a
+ * level of its own. A level that cannot stop a running node, such as fence_kdump alone, is left out.
  */
 export function listFenceLevels(
   setup: FenceSetup,
@@ -39,7 +42,8 @@ export function listFenceLevels(
   const levels = (topology.length > 0 ? topology : single)
     .filter((ids) => !ids.every((id) => /:fence_(kdump|heuristics)/.test(findDevice(id)?.agent ?? '')))
     .map((ids) => ids.map(buildStep));
-  // Without a topology, Pacemaker waits for the watchdog only if no device is eligible. One of two nodes keeps its quorum, and stays on.
+  // Without a topology, Pacemaker waits for the watchdog only if no device is eligible. One of two nodes keeps its
+  // quorum, and stays on.
   const fallsBack = topology.length === 0 && setup.watchdog && setup.nodes.length > 2 && !levels.some(isUsableLevel);
   return fallsBack ? [...levels, [buildStep(watchdogDeviceId)]] : levels;
 }
@@ -87,7 +91,8 @@ function findAbsence({ devices, watchdog }: FenceSetup, id: string, target: stri
 
 function findObstacle(device: PlacedDevice, target: string, survivors: readonly string[]): FenceObstacle | undefined {
   const { id, disabled, bans } = device;
-  // `pcs stonith enable` only deletes the device's own target-role, which leaves that of the resource defaults in effect.
+  // `pcs stonith enable` only deletes the device's own target-role, which leaves that of the resource defaults in
+  // effect.
   if (disabled)
     return {
       says: `the fence device ${id} is disabled`,

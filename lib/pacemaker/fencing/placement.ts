@@ -1,5 +1,6 @@
-// Finds where the configuration forbids a fence device. No node uses a disabled device, and a node with a negative score for a device does
-// not use it. Where the device is started does not matter. Source in Pacemaker: daemons/fenced/fenced_scheduler.c. Pure.
+// Finds where the configuration forbids a fence device. No node uses a disabled device, and a node with a negative
+// score for a device does not use it. Where the device is started does not matter. Source in Pacemaker:
+// daemons/fenced/fenced_scheduler.c. Pure.
 import { getOwn } from '../../own-property.ts';
 import { child, children, descendants, getElementId, readNvpairs, type Element } from '../cib/element.ts';
 import type { Cib } from '../cib/sections.ts';
@@ -31,8 +32,8 @@ export function isDisabled({ configuration }: Cib, ancestry: Ancestry, now: numb
 }
 
 /**
- * Returns the ids of the constraints that keep a device from a node; undefined if the node may use the device. The list is empty if the
- * cluster has `symmetric-cluster=false`, and no constraint permits the node.
+ * Returns the ids of the constraints that keep a device from a node; undefined if the node may use the device. The list
+ * is empty if the cluster has `symmetric-cluster=false`, and no constraint permits the node.
  */
 export function findBan(cib: Cib, ancestry: Ancestry, node: RuleInput): readonly string[] | undefined {
   const ids = addTags(cib, ancestry.map(getElementId));
@@ -58,7 +59,10 @@ function isAbout(location: Element, id: string): boolean {
   return rsc === id || descendants(location, 'resource_ref').some((one) => getElementId(one) === id);
 }
 
-/** Returns the scores that a constraint gives to a node. A rule that cannot be evaluated counts only if its score is negative. */
+/**
+ * Returns the scores that a constraint gives to a node. A rule that cannot be evaluated counts only if its score is
+ * negative.
+ */
 function listScores(location: Element, input: RuleInput): readonly number[] {
   const { node } = location.attributes;
   const readScore = ({ attributes }: Element): number =>

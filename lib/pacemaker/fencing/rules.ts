@@ -1,8 +1,11 @@
-// Evaluates the rules of a CIB, as far as they decide where a fence device may be used. Source: Pacemaker Explained, "Rules". Pure.
+// Evaluates the rules of a CIB, as far as they decide where a fence device may be used. Source: Pacemaker Explained,
+// "Rules". Pure.
 import { getOwn } from '../../own-property.ts';
 import type { Element, Values } from '../cib/element.ts';
 
-/** `attributes`: those of a node, with `#uname`. `resource`: the class, provider and type of an agent. `now`: ms since 1970. */
+/**
+ * `attributes`: those of a node, with `#uname`. `resource`: the class, provider and type of an agent. `now`: ms since 1970.
+ */
 export type RuleInput = { readonly attributes: Values; readonly resource: Values; readonly now: number };
 
 /** Undefined if cfha cannot evaluate the condition, such as a recurring date. */

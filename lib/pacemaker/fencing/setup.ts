@@ -1,4 +1,5 @@
-// Reads from a CIB how Pacemaker would fence each node: by which devices, and from which nodes. Source: Pacemaker Explained, "Fencing". Pure.
+// Reads from a CIB how Pacemaker would fence each node: by which devices, and from which nodes. Source: Pacemaker
+// Explained, "Fencing". Pure.
 import { getOwn } from '../../own-property.ts';
 import { descendants, getElementId, type Values } from '../cib/element.ts';
 import { readPrimitive, type Cib } from '../cib/sections.ts';

@@ -1,9 +1,12 @@
-// Finds the fence devices whose agent may need longer for a reboot than Pacemaker waits. Pacemaker then begins the fencing again.
+// Finds the fence devices whose agent may need longer for a reboot than Pacemaker waits. Pacemaker then begins the
+// fencing again.
 import { parseDurationSeconds } from '../cib/values.ts';
 import { getAgentName, usesDisk, type Device } from './device.ts';
 import { findShape, switchesPower } from './power/shape.ts';
 
-/** The agents whose `power_timeout` is more than 30 s by default: the seconds that they allow for each change of power. */
+/**
+ * The agents whose `power_timeout` is more than 30 s by default: the seconds that they allow for each change of power.
+ */
 export const slowAgents: ReadonlyMap<string, number> = new Map([
   ['fence_aliyun', 60],
   ['fence_aws', 60],
@@ -33,7 +36,10 @@ export function listShortTimeouts(devices: readonly Device[], clusterSeconds?: n
     .filter(({ allowed, needed }) => allowed < needed);
 }
 
-/** The agent of a board logs in again for each order and each look. Other agents spend most of a query on their one login. */
+/**
+ * The agent of a board logs in again for each order and each look. Other agents spend most of a query on their one
+ * login.
+ */
 const queriesByAction = { off: { board: 3, others: 2 }, reboot: { board: 5, others: 2 } } as const;
 
 /** Returns how many queries take as long as an action, without the time in which the power changes. */

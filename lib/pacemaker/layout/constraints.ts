@@ -4,8 +4,8 @@ import type { Cib } from '../cib/sections.ts';
 import { isTrue } from '../cib/values.ts';
 
 /**
- * Returns the attributes of each constraint and of its rule, and its kind as `constraint`, such as `order`. An order or a colocation of
- * sets becomes one entry for each pair of resources. These entries have the same `id`.
+ * Returns the attributes of each constraint and of its rule, and its kind as `constraint`, such as `order`. An order or
+ * a colocation of sets becomes one entry for each pair of resources. These entries have the same `id`.
  */
 export function listConstraints({ constraints }: Cib): readonly Values[] {
   return (constraints?.children ?? []).flatMap((element) => {

@@ -12,8 +12,9 @@ export const isVirtualIp = ({ agent }: { readonly agent: string }): boolean => /
 export const getVipAddress = ({ attributes }: { readonly attributes: Values }): string => attributes['ip'] ?? '';
 
 /**
- * `clients`: the first virtual IP that is colocated with the primary, alone or by its group, and is not the agent's master_ip. Without one,
- * master_ip serves clients too. `standbys`: master_ip, if it is separate. The guides to pgsql call these two vip-master and vip-rep.
+ * `clients`: the first virtual IP that is colocated with the primary, alone or by its group, and is not the agent's
+ * master_ip. Without one, master_ip serves clients too. `standbys`: master_ip, if it is separate. The guides to pgsql
+ * call these two vip-master and vip-rep.
  */
 export function findRegionVips<Resource extends PlacedResource>(
   database: PlacedResource,
@@ -32,7 +33,10 @@ export function findRegionVips<Resource extends PlacedResource>(
   return { clients: own ?? masterIp, standbys: own && masterIp };
 }
 
-/** Returns the ids of the resources that colocations place with the primary. `database`: the ids of PostgreSQL and of its clone. */
+/**
+ * Returns the ids of the resources that colocations place with the primary. `database`: the ids of PostgreSQL and of
+ * its clone.
+ */
 export function listColocatedWithPrimary(
   constraints: readonly Values[],
   database: readonly string[],

@@ -1,4 +1,5 @@
-// Reads the resources of a CIB, wherever they are: alone, in a group, in a clone, or in the former element `master`. Pure.
+// Reads the resources of a CIB, wherever they are: alone, in a group, in a clone, or in the former element `master`.
+// Pure.
 import { children, getElementId, readNvpairs, type Element, type Values } from '../cib/element.ts';
 import { readPrimitive, type Cib, type Primitive } from '../cib/sections.ts';
 

@@ -1,4 +1,5 @@
-// Finds the virtual IPs that Pacemaker will start as soon as a promotion has ended. Any doubt excludes an address. Pure.
+// Finds the virtual IPs that Pacemaker will start as soon as a promotion has ended. Any doubt excludes an address.
+// Pure.
 import { findAddressFamily } from '../../host/network/address.ts';
 import { child, children, descendants, getElementId, readNvpairs, type Element } from '../cib/element.ts';
 import { listOperations, findPendingOperation, selectFinishedOperations, sumFailCounts } from '../cib/operations.ts';
@@ -11,7 +12,10 @@ import { listDatabaseIds, listPrimaryAddresses, type AddressOwner, type PrimaryA
 
 const plainParameters = ['ip', 'cidr_netmask', 'nic', 'iflabel', 'broadcast'];
 
-/** True for an IPv4 address without special parameters. IPaddr2 then ignores the same address with the prefix 32 (`find_interface`). */
+/**
+ * True for an IPv4 address without special parameters. IPaddr2 then ignores the same address with the prefix 32
+ * (`find_interface`).
+ */
 export function isPlainAddress({ agent, address, attributes }: PrimaryAddress): boolean {
   const prefix = Number(attributes['cidr_netmask']);
   const isPlain = Object.keys(attributes).every((name) => plainParameters.includes(name));

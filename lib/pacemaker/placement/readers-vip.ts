@@ -1,4 +1,5 @@
-// How the CIB describes the virtual IP for readers. No constraint ties it to PostgreSQL, so it has no weight in a promotion. Pure.
+// How the CIB describes the virtual IP for readers. No constraint ties it to PostgreSQL, so it has no weight in a
+// promotion. Pure.
 import { attributes } from '../../../meta/attributes.ts';
 import { getOwn } from '../../own-property.ts';
 import { children, type Element, type Values } from '../cib/element.ts';
@@ -49,8 +50,8 @@ export type LocationRule = {
 export const readersStickiness = '10';
 
 /**
- * The address starts only on the chosen standby or on the primary, but may stay anywhere. So Pacemaker has no action for it while a
- * primary is missing. A promotion would have to wait for such an action.
+ * The address starts only on the chosen standby or on the primary, but may stay anywhere. So Pacemaker has no action
+ * for it while a primary is missing. A promotion would have to wait for such an action.
  */
 export function listReadersRules(rsc: string, postgresql: string): readonly LocationRule[] {
   const status = attributes.status.name(postgresql);

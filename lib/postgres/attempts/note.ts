@@ -1,5 +1,6 @@
-// What unasked work on a primary remembers: the relation under way, and those whose statement has ended badly. The note is the comment of
-// a built-in tablespace. So it reaches every standby with the WAL, and no database, dump or publication has it. Pure.
+// What unasked work on a primary remembers: the relation under way, and those whose statement has ended badly. The note
+// is the comment of a built-in tablespace. So it reaches every standby with the WAL, and no database, dump or
+// publication has it. Pure.
 import * as z from 'zod';
 import { parseJson } from '../../json.ts';
 import { quoteLiteral } from '../sql/quoting.ts';
@@ -63,14 +64,21 @@ export function describeSkippedTable({ name, database, command, error }: Skipped
 
 const [maxCrashes, maxSkipped] = [2, 20];
 
-/** True if no further table may be tried. A faulty extension would crash the server once for each table that uses it. */
+/**
+ * True if no further table may be tried. A faulty extension would crash the server once for each table that uses it.
+ */
 export const isHalted = (skipped: readonly SkippedTable[]): boolean =>
   skipped.length >= maxSkipped || skipped.filter(({ error }) => error === undefined).length >= maxCrashes;
 
-/** A session that uses temporary objects can remove the evidence of a crash, so orderly ends do not count as harmless for ever. */
+/**
+ * A session that uses temporary objects can remove the evidence of a crash, so orderly ends do not count as harmless
+ * for ever.
+ */
 const maxInterruptions = 3;
 
-/** Judges the statement that an earlier pass has left unfinished. `hasCrashed`: that pass's session had no orderly end. */
+/**
+ * Judges the statement that an earlier pass has left unfinished. `hasCrashed`: that pass's session had no orderly end.
+ */
 export function settleNote(note: Note, hasCrashed: boolean): Note {
   if (note.started === undefined) return note;
   const { interruptions, ...table } = note.started;

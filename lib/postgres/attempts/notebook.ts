@@ -27,8 +27,8 @@ export type Notebook = {
   readonly forget: (table: SkippedTable) => Promise<void>;
 };
 
-// PostgreSQL drops a temporary function at each orderly end of its session, a shutdown included. After a crash, that function remains on
-// all servers. Unlike a temporary table, it is not removed by autovacuum.
+// PostgreSQL drops a temporary function at each orderly end of its session, a shutdown included. After a crash, that
+// function remains on all servers. Unlike a temporary table, it is not removed by autovacuum.
 const formatWitnessSql = (work: Work): string =>
   `create function pg_temp.cfha_${work}() returns void language sql as ''`;
 const formatReadingSql = (
@@ -45,7 +45,10 @@ const arrivalMs = 10_000;
 /** The notes wait for no synchronous standby, and fire no event trigger. */
 export const notebookSettings = { synchronous_commit: 'local', session_replication_role: 'replica' };
 
-/** `session` must have `notebookSettings`, and last for the whole pass. Throws `OperationalError` if the note's place is taken. */
+/**
+ * `session` must have `notebookSettings`, and last for the whole pass. Throws `OperationalError` if the note's place is
+ * taken.
+ */
 export async function openNotebook(work: Work, session: Session, signal: AbortSignal): Promise<Notebook> {
   const { comment, witnesses } = rowSchema.parse((await session.query(formatReadingSql(work)))[0]);
   const found = parseNote(work, comment);

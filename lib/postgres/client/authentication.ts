@@ -1,10 +1,11 @@
-// Checks the authentication requests of a server. An impostor that listens at the server's address could request a password in clear text.
-// So each request is read here before the client receives it, and a request for a forbidden method ends the connection.
+// Checks the authentication requests of a server. An impostor that listens at the server's address could request a
+// password in clear text. So each request is read here before the client receives it, and a request for a forbidden
+// method ends the connection.
 // https://www.postgresql.org/docs/current/protocol-message-formats.html (AuthenticationOk and the others)
 
 /**
- * The values of cfha's setting `password_auth`, which names the weakest permitted authentication method. `md5` also permits SCRAM, and
- * `password` permits all three methods.
+ * The values of cfha's setting `password_auth`, which names the weakest permitted authentication method. `md5` also
+ * permits SCRAM, and `password` permits all three methods.
  */
 export const passwordMethods = ['scram-sha-256', 'md5', 'password'] as const;
 export type PasswordMethod = (typeof passwordMethods)[number];
@@ -40,15 +41,20 @@ const headerBytes = 9;
 /** The reason why a connection must end: a forbidden method, or data that are not PostgreSQL's protocol. */
 export type ServerProblem = { readonly insecure: string } | { readonly unreadable: string };
 
-/** The size limit of an authentication request. No valid request is refused, because libpq's own limit (fe-connect.c) is lower. */
+/**
+ * The size limit of an authentication request. No valid request is refused, because libpq's own limit (fe-connect.c) is
+ * lower.
+ */
 const maxRequestBytes = 65_536;
 
-/** Finds authentication requests for forbidden methods in the data of a server. Each connection needs its own reader. */
+/**
+ * Finds authentication requests for forbidden methods in the data of a server. Each connection needs its own reader.
+ */
 export class AuthenticationReader {
   readonly #weakest: PasswordMethod;
   /**
-   * The first 9 bytes of the current message: type, length and request number. If the message is shorter, the buffer also has the beginning
-   * of the next message.
+   * The first 9 bytes of the current message: type, length and request number. If the message is shorter, the buffer
+   * also has the beginning of the next message.
    */
   #header = Buffer.alloc(0);
   /** The number of bytes of the current message that are still to be skipped. */
@@ -98,7 +104,8 @@ export class AuthenticationReader {
   #readRequest(number: number): ServerProblem | undefined {
     const wasProven = this.#isProven;
     if (number === okRequest) this.#isOver = true;
-    // Only the presence of the server's SCRAM signature is checked here. The client, pg or libpq, verifies the signature.
+    // Only the presence of the server's SCRAM signature is checked here. The client, pg or libpq, verifies the
+    // signature.
     if (number === saslRequest || number === saslFinalRequest) this.#isProven = number === saslFinalRequest;
     if (number === okRequest && !wasProven) return { insecure: 'skips the server signature of SCRAM' };
     return isRequestAllowed(number, this.#weakest) ? undefined : { insecure: describeRequest(number) };
@@ -115,7 +122,10 @@ const describeRequest = (number: number): string =>
 
 const protocolViolationProblem: ServerProblem = { unreadable: 'the server’s answer violates PostgreSQL’s protocol' };
 
-/** Returns the error message for a refused authentication request, with the server's address, the request and the remedy. */
+/**
+ * Returns the error message for a refused authentication request, with the server's address, the request and the
+ * remedy.
+ */
 export function formatAuthRefusal(where: string, problem: string, weakest: PasswordMethod): string {
   return `the server at ${where} ${problem}. The weakest permitted method is ${weakest}. On that server, set password_encryption and the method in pg_hba.conf to scram-sha-256, then set the password again. Or change password_auth`;
 }

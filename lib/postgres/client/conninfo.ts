@@ -1,4 +1,5 @@
-// Parses and formats libpq's connection strings. https://www.postgresql.org/docs/current/libpq-connect.html#LIBPQ-CONNSTRING
+// Parses and formats libpq's connection strings.
+// https://www.postgresql.org/docs/current/libpq-connect.html#LIBPQ-CONNSTRING
 import { OperationalError } from '../../host/processes/exec.ts';
 import { isConnectionUri, parseConnectionUri, type Parameter } from './libpq/connection-uri.ts';
 
@@ -15,8 +16,8 @@ export function formatConninfo(pairs: Conninfo): string {
 }
 
 /**
- * Returns the keys and values of a connection string or URI. If a key occurs twice, the last value counts, as in libpq. Throws
- * `OperationalError` for a syntax error. The message quotes no value, because a value may be a password.
+ * Returns the keys and values of a connection string or URI. If a key occurs twice, the last value counts, as in libpq.
+ * Throws `OperationalError` for a syntax error. The message quotes no value, because a value may be a password.
  */
 export function parseConninfo(text: string): Conninfo {
   return Object.fromEntries(

@@ -7,10 +7,11 @@ import { InvalidServerDataError, ForbiddenAuthMethodError } from './socket/guard
 import { HeldBackError } from './socket/unanswered.ts';
 
 /**
- * Why a session failed. `absent`: no server listens. `starting`: the server refuses connections while it starts, recovers or shuts down;
- * postmaster.pid shows which of these three applies. `full`: the server has no free connection slot. `hung`: the server accepts connections
- * and does not answer. `insecure`: the server requested a password by a forbidden method, and received none. `refused`: the login was
- * rejected, or the database does not exist. `failed`: any other error.
+ * Why a session failed. `absent`: no server listens. `starting`: the server refuses connections while it starts,
+ * recovers or shuts down; postmaster.pid shows which of these three applies. `full`: the server has no free connection
+ * slot. `hung`: the server accepts connections and does not answer. `insecure`: the server requested a password by a
+ * forbidden method, and received none. `refused`: the login was rejected, or the database does not exist. `failed`: any
+ * other error.
  */
 export type SessionFailure = {
   readonly kind: 'absent' | 'starting' | 'full' | 'hung' | 'refused' | 'insecure' | 'failed';
@@ -55,7 +56,8 @@ function readErrorCode(error: unknown): string {
 
 const kindsBySqlState: Readonly<Record<string, SessionFailure['kind']>> = {
   '57P03': 'starting', // cannot_connect_now
-  // Transient errors count as `hung`: a lack of resources, a restart after a crash, or a session ended by an administrator or a timeout.
+  // Transient errors count as `hung`: a lack of resources, a restart after a crash, or a session ended by an
+  // administrator or a timeout.
   '53000': 'hung', // insufficient_resources
   '53200': 'hung', // out_of_memory
   '55P03': 'hung', // lock_not_available
@@ -85,7 +87,9 @@ const kindsByErrno: Readonly<Record<string, SessionFailure['kind']>> = {
 export const isQueryTimeout = (error: unknown): boolean =>
   error instanceof Error && readSqlState(error) === undefined && error.message === 'Query read timeout';
 
-/** Error messages of the package pg (lib/client.js, lib/connection.js), which have no code and are always in English. */
+/**
+ * Error messages of the package pg (lib/client.js, lib/connection.js), which have no code and are always in English.
+ */
 const hungSessionMessages = [
   'timeout expired',
   'Query read timeout',

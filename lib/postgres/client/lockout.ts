@@ -1,15 +1,22 @@
-// Tells errors that keep one role out of a working server (a lockout) from errors of a damaged server. The SQLSTATE is not enough: a
-// missing library and a missing data file have the same one. An error also names its place in PostgreSQL's source, in every language.
+// Tells errors that keep one role out of a working server (a lockout) from errors of a damaged server. The SQLSTATE is
+// not enough: a missing library and a missing data file have the same one. An error also names its place in
+// PostgreSQL's source, in every language.
 // https://www.postgresql.org/docs/current/protocol-error-fields.html
 import { getOwn } from '../../own-property.ts';
 
 /** What keeps a role from using a server. */
 export type LockoutCause = 'pg_hba.conf' | 'password' | 'role' | 'database' | 'privilege' | 'settings' | 'socket';
 
-/** The fields of an error that a server has sent. `file` and `routine`: where in its source the server has raised the error. */
+/**
+ * The fields of an error that a server has sent. `file` and `routine`: where in its source the server has raised the
+ * error.
+ */
 export type ServerError = Readonly<{ code: string; message: string; detail?: string; file?: string; routine?: string }>;
 
-/** The source files that load libraries, apply settings and check logins. That code reads no data, whatever the SQLSTATE of its errors. */
+/**
+ * The source files that load libraries, apply settings and check logins. That code reads no data, whatever the SQLSTATE
+ * of its errors.
+ */
 const sessionSourcePattern = /^(dfmgr|guc|hba|auth(-\w+)?)\.c$/;
 const dataPathPattern = /\b(base|global|pg_[a-z]+)\/\w/;
 /** The classes for insufficient resources, system errors and internal errors. */
@@ -29,7 +36,9 @@ const causesByRoutine: Readonly<Record<string, LockoutCause>> = {
   ClientAuthentication: 'pg_hba.conf',
 };
 
-/** Returns what keeps the role out; undefined if the error may come from damaged data, or from a failure of the host. */
+/**
+ * Returns what keeps the role out; undefined if the error may come from damaged data, or from a failure of the host.
+ */
 export function findLockoutCause(error: ServerError): LockoutCause | undefined {
   if (mayAffectAllClients(error)) return undefined;
   return getOwn(causesByRoutine, error.routine ?? '') ?? getOwn(causesBySqlState, error.code) ?? 'settings';
@@ -40,7 +49,10 @@ function mayAffectAllClients({ code, message, detail = '', file = '' }: ServerEr
   return failureClassPattern.test(code) || dataPathPattern.test(`${message} ${detail}`);
 }
 
-/** The messages with which the package pg gives up a login, and what they mean. These messages have no code, and are always in English. */
+/**
+ * The messages with which the package pg gives up a login, and what they mean. These messages have no code, and are
+ * always in English.
+ */
 const unanswerableRequests: readonly (readonly [RegExp, string])[] = [
   [/^SASL: .* client password must be /, 'the server asks for a password, and none is configured'],
   [
@@ -49,7 +61,10 @@ const unanswerableRequests: readonly (readonly [RegExp, string])[] = [
   ],
 ];
 
-/** Returns the meaning of an error about an authentication request that the client cannot answer; undefined for any other error. */
+/**
+ * Returns the meaning of an error about an authentication request that the client cannot answer; undefined for any
+ * other error.
+ */
 export function describeUnanswerableRequest(message: string): string | undefined {
   return unanswerableRequests.find(([pattern]) => pattern.test(message))?.[1];
 }

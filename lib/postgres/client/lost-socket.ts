@@ -6,8 +6,8 @@ import type { SessionFailure } from './failure.ts';
 import type { ConnectionTarget } from './session.ts';
 
 /**
- * Returns a lockout if only the Unix socket is unusable: it was removed or its permissions were changed, and the server still answers over
- * TCP. Returns any other failure unchanged.
+ * Returns a lockout if only the Unix socket is unusable: it was removed or its permissions were changed, and the server
+ * still answers over TCP. Returns any other failure unchanged.
  */
 export async function checkForLostSocket(
   failure: SessionFailure,

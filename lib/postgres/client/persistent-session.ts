@@ -3,15 +3,18 @@ import { describeSessionFailure, readSqlState } from './failure.ts';
 import { openSession, type QueryResult, type Session, type ConnectionTarget } from './session.ts';
 
 export type PersistentSession = {
-  /** Runs a query on the open connection, or on a new one. The only time limit is the `timeoutMs` of the connection target. */
+  /**
+   * Runs a query on the open connection, or on a new one. The only time limit is the `timeoutMs` of the connection
+   * target.
+   */
   readonly ask: (sql: string) => Promise<QueryResult>;
   /** Closes the connection, even if a query is still running. */
   readonly end: () => void;
 };
 
 /**
- * Returns a session that opens at the first query. A query that exceeds `target.timeoutMs` fails. After a lost connection, the next query
- * opens a new one.
+ * Returns a session that opens at the first query. A query that exceeds `target.timeoutMs` fails. After a lost
+ * connection, the next query opens a new one.
  */
 export function createPersistentSession(target: ConnectionTarget): PersistentSession {
   let session: Session | undefined;
@@ -40,8 +43,8 @@ export function createPersistentSession(target: ConnectionTarget): PersistentSes
 }
 
 /**
- * Returns true if only the statement has failed. The SQLSTATE then starts neither with 08 (connection failure) nor with 57P (session ended
- * by an administrator, a crash or a shutdown).
+ * Returns true if only the statement has failed. The SQLSTATE then starts neither with 08 (connection failure) nor with
+ * 57P (session ended by an administrator, a crash or a shutdown).
  */
 function isStatementError(error: unknown): boolean {
   const state = readSqlState(error);

@@ -5,8 +5,8 @@ import { getOwnIdentity } from '../../host/identity.ts';
 import { openSession, type Session } from './session.ts';
 
 /**
- * The addresses and the login of the PgBouncer instances. `cfha bootstrap` writes this file from the region file's key `poolers`; only root
- * may read it.
+ * The addresses and the login of the PgBouncer instances. `cfha bootstrap` writes this file from the region file's key
+ * `poolers`; only root may read it.
  */
 export const poolersFile = '/etc/cfha/poolers.json';
 
@@ -23,10 +23,16 @@ const poolersSchema = z.object({
 
 export type Poolers = z.infer<typeof poolersSchema>;
 
-/** Returns the settings of the region's PgBouncer instances; undefined in a region without poolers. Throws `OperationalError`. */
+/**
+ * Returns the settings of the region's PgBouncer instances; undefined in a region without poolers. Throws
+ * `OperationalError`.
+ */
 export const readPoolers = (): Poolers | undefined => readJsonSettings(poolersFile, poolersSchema);
 
-/** Calls `work` with a session on PgBouncer's admin console. Each command has a time limit of `wait` seconds (the key `poolers.wait`). */
+/**
+ * Calls `work` with a session on PgBouncer's admin console. Each command has a time limit of `wait` seconds (the key
+ * `poolers.wait`).
+ */
 export async function withPoolerConsole<T>(
   { port, user, password, wait }: Poolers,
   host: string,

@@ -1,4 +1,5 @@
-// Reads the columns of an SQL row. Each function throws `OperationalError` with the name of the column if its value has another type.
+// Reads the columns of an SQL row. Each function throws `OperationalError` with the name of the column if its value has
+// another type.
 import { OperationalError } from '../../host/processes/exec.ts';
 import { parseJson } from '../../json.ts';
 import { getOwn } from '../../own-property.ts';

@@ -1,6 +1,7 @@
-// Opens every SQL session of this project (eslint.config.js forbids any other way). Each session has fixed settings and converts only a
-// fixed list of column types. Each answer has a time limit and a size limit (docs/decisions/0017). The package pg is loaded at the first
-// connection, so that an agent action without a query does not load it. In the built agent, Node's startup snapshot already contains pg.
+// Opens every SQL session of this project (eslint.config.js forbids any other way). Each session has fixed settings and
+// converts only a fixed list of column types. Each answer has a time limit and a size limit (docs/decisions/0017). The
+// package pg is loaded at the first connection, so that an agent action without a query does not load it. In the built
+// agent, Node's startup snapshot already contains pg.
 import type pg from 'pg';
 import type { Client } from 'pg';
 import { withEffectiveUser } from '../../host/identity.ts';
@@ -27,12 +28,19 @@ export type ConnectionTarget = {
   /** The weakest permitted authentication method; by default SCRAM. */
   readonly passwords?: PasswordMethod;
   /**
-   * The certificate of the CA. If it is set, the session is encrypted, and the server must have a certificate for `host`. Default: no TLS.
+   * The certificate of the CA. If it is set, the session is encrypted, and the server must have a certificate for
+   * `host`. Default: no TLS.
    */
   readonly ca?: string | undefined;
-  /** If true and `ca` is not set, a session over TCP tries TLS first and accepts any certificate, as libpq's `sslmode=prefer` does. */
+  /**
+   * If true and `ca` is not set, a session over TCP tries TLS first and accepts any certificate, as libpq's
+   * `sslmode=prefer` does.
+   */
   readonly prefersTls?: boolean;
-  /** If true, the session is encrypted, and the certificate may be for any host: libpq's `verify-ca` with `ca`, and `require` without. */
+  /**
+   * If true, the session is encrypted, and the certificate may be for any host: libpq's `verify-ca` with `ca`, and
+   * `require` without.
+   */
   readonly requiresTlsOfAnyHost?: boolean;
   /** The application_name of the session. */
   readonly application?: string;
@@ -43,15 +51,19 @@ export type ConnectionTarget = {
   readonly connectMs?: number;
   /** The time limit for the server's first byte. A login takes many more round trips than that. */
   readonly firstByteMs?: number;
-  /** True for sessions with long queries: if the server loses its power, TCP keepalives end the query after 15 seconds. */
+  /**
+   * True for sessions with long queries: if the server loses its power, TCP keepalives end the query after 15 seconds.
+   */
   readonly keepsAlive?: boolean;
   /**
-   * Settings that override `fixedSettings`. For a setting that is undefined, the server's own value applies. `'of the server'`: the session
-   * sets only statement_timeout, for a query that an administrator has written. `'none'`: for the console of PgBouncer, which refuses every
-   * setting.
+   * Settings that override `fixedSettings`. For a setting that is undefined, the server's own value applies.
+   * `'of the server'`: the session sets only statement_timeout, for a query that an administrator has written.
+   * `'none'`: for the console of PgBouncer, which refuses every setting.
    */
   readonly settings?: SessionSettings | 'of the server' | 'none';
-  /** True if the role is expected to be a superuser. The session then sets lc_messages, which only a superuser may do. */
+  /**
+   * True if the role is expected to be a superuser. The session then sets lc_messages, which only a superuser may do.
+   */
   readonly owner?: boolean;
   /** The size limit of one answer in bytes. */
   readonly maxBytes?: number | undefined;
@@ -76,7 +88,10 @@ export type Session = {
   readonly query: (sql: string, values?: readonly unknown[]) => Promise<readonly Row[]>;
   /** Ends the session without waiting. */
   readonly end: () => void;
-  /** Closes the connection without a word to the server. After a statement without an answer, both leave it to `abandon`. */
+  /**
+   * Closes the connection without a word to the server. After a statement without an answer, both leave it to
+   * `abandon`.
+   */
   readonly destroy: () => void;
 };
 
@@ -100,7 +115,10 @@ export async function openSession(
   }
 }
 
-/** Returns undefined unless the server knows the database under other bytes. If the lookup fails, the login's error stands. */
+/**
+ * Returns undefined unless the server knows the database under other bytes. If the lookup fails, the login's error
+ * stands.
+ */
 async function addStoredName(target: ConnectionTarget, state = ''): Promise<ConnectionTarget | undefined> {
   if (state !== '3D000' || target.storedName !== undefined || !dependsOnEncoding(target.database)) return undefined;
   const lookup = { ...target, database: 'postgres', otherDatabase: undefined, settings: {} };
@@ -110,14 +128,15 @@ async function addStoredName(target: ConnectionTarget, state = ''): Promise<Conn
 }
 
 /**
- * The SQLSTATEs after which a connection to another database may succeed. The codes mean: no such database, a database that allows no
- * connections, no entry in pg_hba.conf, a missing privilege.
+ * The SQLSTATEs after which a connection to another database may succeed. The codes mean: no such database, a database
+ * that allows no connections, no entry in pg_hba.conf, a missing privilege.
  */
 const otherDatabaseSqlStates = ['3D000', '55000', '28000', '42501'];
 
 /** Returns the next connection parameters to try after a refused session; undefined if none are left. */
 function findFallbackTarget(target: ConnectionTarget, state = ''): ConnectionTarget | undefined {
-  // A role that is not a superuser may not set lc_messages (42501, insufficient_privilege), so the next attempt omits that setting.
+  // A role that is not a superuser may not set lc_messages (42501, insufficient_privilege), so the next attempt omits
+  // that setting.
   if (state === '42501' && target.owner === true) return { ...target, owner: false };
   const { otherDatabase: database, storedName: _, ...rest } = target;
   return database !== undefined && otherDatabaseSqlStates.includes(state) ? { ...rest, database } : undefined;
@@ -134,7 +153,10 @@ function buildStartupOptions({ settings = {}, owner, timeoutMs }: ConnectionTarg
 const triesTls = ({ prefersTls, ca, host }: ConnectionTarget): boolean =>
   prefersTls === true && ca === undefined && !host.startsWith('/');
 
-/** Connects to the server. If TLS is only preferred, and the server or its pg_hba.conf refuses TLS, connects again in clear text. */
+/**
+ * Connects to the server. If TLS is only preferred, and the server or its pg_hba.conf refuses TLS, connects again in
+ * clear text.
+ */
 async function connectWithTlsFallback(
   library: typeof pg,
   target: ConnectionTarget,
@@ -272,8 +294,8 @@ const asText: ColumnReader = (text) => text;
 const asNumber: ColumnReader = (text) => Number(text);
 
 /**
- * The functions that convert a column, by pg_type.oid. All other types remain text, because an untrusted server could declare any value as
- * a date or an array, which pg would then parse.
+ * The functions that convert a column, by pg_type.oid. All other types remain text, because an untrusted server could
+ * declare any value as a date or an array, which pg would then parse.
  */
 const columnReaders: Readonly<Record<number, ColumnReader>> = {
   16: (text) => text === 't', // bool
@@ -288,7 +310,10 @@ function selectColumnReader(type: number): ColumnReader {
   return columnReaders[type] ?? asText;
 }
 
-/** Runs several statements in one session, one after the other. Returns the rows of each; the last result may be a failure. */
+/**
+ * Runs several statements in one session, one after the other. Returns the rows of each; the last result may be a
+ * failure.
+ */
 export async function query(target: ConnectionTarget, plan: NextStatementSelector): Promise<readonly QueryResult[]> {
   const rows: (readonly Row[])[] = [];
   let session: Session | undefined;

@@ -1,5 +1,5 @@
-// Tests whether a postmaster accepts connections. A successful connect(2) does not prove that, because the kernel also accepts connections
-// for a process that a signal has stopped.
+// Tests whether a postmaster accepts connections. A successful connect(2) does not prove that, because the kernel also
+// accepts connections for a process that a signal has stopped.
 // https://www.postgresql.org/docs/current/protocol-message-formats.html
 import { createConnection, type Socket } from 'node:net';
 import { upgradeToTls } from './tls-upgrade.ts';
@@ -7,8 +7,9 @@ import { upgradeToTls } from './tls-upgrade.ts';
 type ServerAddress = { readonly host: string; readonly port: number };
 
 /**
- * Connects, and ends its own side without a byte. A new child of the postmaster then closes the other side; it logs nothing, and uses no
- * connection slot (ProcessStartupPacket, PostgreSQL 12 and later). Returns 'answers', the code of the socket error, or 'ETIMEDOUT'.
+ * Connects, and ends its own side without a byte. A new child of the postmaster then closes the other side; it logs
+ * nothing, and uses no connection slot (ProcessStartupPacket, PostgreSQL 12 and later). Returns 'answers', the code of
+ * the socket error, or 'ETIMEDOUT'.
  */
 export function probePostmaster(where: ServerAddress, limitMs: number): Promise<string> {
   return probe(where, limitMs, (socket, end) => {
@@ -19,9 +20,10 @@ export function probePostmaster(where: ServerAddress, limitMs: number): Promise<
 }
 
 /**
- * Returns the SQLSTATE with which a server refuses a session before authentication, such as 57P03 (cannot_connect_now). Returns 'answers'
- * if the server starts authentication or its answer is unreadable. Socket errors and timeouts are returned as by `probePostmaster`. The
- * probe sends no password. With `encrypted`, the probe sends nothing in clear text, and returns 'answers' for a server without TLS.
+ * Returns the SQLSTATE with which a server refuses a session before authentication, such as 57P03 (cannot_connect_now).
+ * Returns 'answers' if the server starts authentication or its answer is unreadable. Socket errors and timeouts are
+ * returned as by `probePostmaster`. The probe sends no password. With `encrypted`, the probe sends nothing in clear
+ * text, and returns 'answers' for a server without TLS.
  */
 export function probeWithStartupMessage(
   { user, encrypted = false, ...where }: ServerAddress & { readonly user: string; readonly encrypted?: boolean },

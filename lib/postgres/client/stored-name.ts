@@ -1,5 +1,6 @@
-// pg_database keeps a name in the encoding of the database in which it was typed, and a login must send exactly these bytes (postinit.c,
-// GetDatabaseTuple). cfha reads the names in the database postgres, converted to UTF-8. They differ if postgres has another encoding.
+// pg_database keeps a name in the encoding of the database in which it was typed, and a login must send exactly these
+// bytes (postinit.c, GetDatabaseTuple). cfha reads the names in the database postgres, converted to UTF-8. They differ
+// if postgres has another encoding.
 import type { Writable } from 'node:stream';
 import { quoteLiteral } from '../sql/quoting.ts';
 

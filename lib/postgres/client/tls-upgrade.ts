@@ -1,4 +1,5 @@
-// Starts TLS on a connection to PostgreSQL. https://www.postgresql.org/docs/current/protocol-flow.html#PROTOCOL-FLOW-SSL
+// Starts TLS on a connection to PostgreSQL.
+// https://www.postgresql.org/docs/current/protocol-flow.html#PROTOCOL-FLOW-SSL
 import type { Socket } from 'node:net';
 import { connect, type SecureContextOptions, type TLSSocket } from 'node:tls';
 
@@ -6,8 +7,8 @@ import { connect, type SecureContextOptions, type TLSSocket } from 'node:tls';
 const sslRequest = Buffer.from([0, 0, 0, 8, 0x04, 0xd2, 0x16, 0x2f]);
 
 /**
- * Returns the encrypted connection, or undefined if the server has no TLS. The certificate is not verified. Throws if the connection
- * closes.
+ * Returns the encrypted connection, or undefined if the server has no TLS. The certificate is not verified. Throws if
+ * the connection closes.
  */
 export async function upgradeToTls(plain: Socket, identity: SecureContextOptions = {}): Promise<TLSSocket | undefined> {
   plain.write(sslRequest);
@@ -20,7 +21,8 @@ export async function upgradeToTls(plain: Socket, identity: SecureContextOptions
 }
 
 /**
- * Waits until the TCP connection is open (`connect`) or the TLS handshake is complete (`secureConnect`). Throws if the connection fails.
+ * Waits until the TCP connection is open (`connect`) or the TLS handshake is complete (`secureConnect`). Throws if the
+ * connection fails.
  */
 export function waitForSocketEvent(socket: Socket, name: 'connect' | 'secureConnect'): Promise<void> {
   return new Promise((resolve, reject) => {

@@ -1,4 +1,5 @@
-// Decides when a service restores the counters of its primary: once after each promotion or crash, and again while tables are left.
+// Decides when a service restores the counters of its primary: once after each promotion or crash, and again while
+// tables are left.
 import { setTimeout as sleep } from 'node:timers/promises';
 import { findProcess, isAlive, type Process } from '../../host/processes/processes.ts';
 import { describeSessionFailure } from '../client/failure.ts';
@@ -12,7 +13,10 @@ export type OwnPrimary = {
   readonly log: (line: string) => void;
 };
 
-/** `delayMs` leaves the disks to the returning clients and to a rewind. `retryMs` doubles with each pass, up to `maxRetryMs`. */
+/**
+ * `delayMs` leaves the disks to the returning clients and to a rewind. `retryMs` doubles with each pass, up to
+ * `maxRetryMs`.
+ */
 const usualTimes = { delayMs: 15_000, retryMs: 30_000 };
 const maxRetryMs = 3_600_000;
 
@@ -23,8 +27,8 @@ type Work = 'count' | 'review';
 type Tenure = { readonly stop: AbortController; checkpointer?: Process | undefined };
 
 /**
- * Returns a function that the service calls in each round: with undefined unless its server is a working primary, and when it stops. The
- * work runs in the background. After that, a call only looks whether a process lives.
+ * Returns a function that the service calls in each round: with undefined unless its server is a working primary, and
+ * when it stops. The work runs in the background. After that, a call only looks whether a process lives.
  */
 export function createCounterKeeper(times = usualTimes): (primary: OwnPrimary | undefined) => void {
   let tenure: Tenure | undefined;

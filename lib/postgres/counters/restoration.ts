@@ -43,7 +43,10 @@ type Pass = z.infer<typeof tenureSchema> & {
   readonly result: Restoration;
   isStandbyBehind: boolean;
 };
-/** The work in one database. `after`: the OID of the last table that was tried. `isCounting`: that table's statement runs. */
+/**
+ * The work in one database. `after`: the OID of the last table that was tried. `isCounting`: that table's statement
+ * runs.
+ */
 type Visit = Counting & Pick<NotedTable, 'database' | 'databaseOid'> & { after: number; isCounting: boolean };
 
 const tenureSchema = z.object({
@@ -61,7 +64,10 @@ const endLeftoversSql = `select pg_terminate_backend(pid) from pg_stat_activity
 
 const quiet = { log_statement: 'none', log_min_duration_statement: '-1' };
 
-/** Tries each due table once. `superuser`: a login at the primary. Throws if the server fails, or if the signal is aborted. */
+/**
+ * Tries each due table once. `superuser`: a login at the primary. Throws if the server fails, or if the signal is
+ * aborted.
+ */
 export async function restoreCounters(
   superuser: ConnectionTarget,
   signal: AbortSignal,
@@ -91,7 +97,9 @@ export async function restoreCounters(
   }
 }
 
-/** A login would wait for the lock of its database, beyond any time limit. Undefined: the database is gone, or closed. */
+/**
+ * A login would wait for the lock of its database, beyond any time limit. Undefined: the database is gone, or closed.
+ */
 async function findDatabase(oid: number, { guard }: Pass): Promise<z.infer<typeof databaseSchema>> {
   const found = databaseSchema.parse((await guard.query(databaseSql, [oid]))[0]);
   return found && { ...found, name: Buffer.from(found.name, 'hex').toString() };

@@ -1,6 +1,7 @@
 // The SQL that finds the tables with lost counters, and counts their rows again. Pure.
-// The counters are not in the WAL, and crash recovery discards them. Since version 15, a former primary keeps its outdated ones while it is
-// a standby (StartupXLOG in xlog.c). So a table is due unless it was counted after the last promotion.
+// The counters are not in the WAL, and crash recovery discards them. Since version 15, a former primary keeps its
+// outdated ones while it is a standby (StartupXLOG in xlog.c). So a table is due unless it was counted after the last
+// promotion.
 
 /** `promoted`: a promotion writes the history file of its timeline. The query fails on a standby. */
 export const tenureSql = `select current_setting('server_version_num')::int / 10000 as major,
@@ -18,7 +19,9 @@ export const databaseSql = `select encode(convert_to(datname, 'SQL_ASCII'), 'hex
   where classid = 'pg_database'::regclass and objid = $1 and mode in ('ShareLock', 'AccessExclusiveLock')) as "isLocked"
  from ${openDatabases} and oid = $1`;
 
-/** A session reads at most 1000 pages a second from the disk. The owner of a database can change none of these settings. */
+/**
+ * A session reads at most 1000 pages a second from the disk. The owner of a database can change none of these settings.
+ */
 export const gentleSettings = {
   vacuum_cost_delay: '20ms',
   vacuum_cost_limit: '200',
@@ -66,16 +69,20 @@ const selectDue = (command: Command, condition: string): string => `select oid, 
 /** Smaller catalogs and TOAST tables cannot waste much. */
 const minSystemBytes = 2 * 1024 ** 2;
 
-/** ANALYZE reads 300 pages for each unit of the highest statistics target. More than a million pages would take most of its time limit. */
+/**
+ * ANALYZE reads 300 pages for each unit of the highest statistics target. More than a million pages would take most of
+ * its time limit.
+ */
 const hasSmallSample = `(bytes / current_setting('block_size')::int <= 1e6 or 300 * greatest(current_setting('default_statistics_target')::int,
  (select max(attstattarget) from pg_attribute where attrelid = tables.oid),
  (select max(attstattarget) from pg_attribute join pg_index on indexrelid = attrelid where indrelid = tables.oid),
  (select max(stxstattarget) from pg_statistic_ext where stxrelid = tables.oid)) <= 1e6)`;
 
 /**
- * ANALYZE reads a sample, whatever the table's size, and runs the functions of indexes as the table's owner. A nearly empty table is left
- * out, because the planner would then expect it to stay so. A table without autovacuum keeps the statistics of its columns: a rollback
- * undoes those, but not the counters (pgstat_report_analyze). Since version 18, only the word ONLY spares the tables that inherit.
+ * ANALYZE reads a sample, whatever the table's size, and runs the functions of indexes as the table's owner. A nearly
+ * empty table is left out, because the planner would then expect it to stay so. A table without autovacuum keeps the
+ * statistics of its columns: a rollback undoes those, but not the counters (pgstat_report_analyze). Since version 18,
+ * only the word ONLY spares the tables that inherit.
  */
 const sampling: Counting = {
   command: 'analyze',
@@ -89,7 +96,10 @@ const sampling: Counting = {
  ${isAutomatic ? 'commit' : 'rollback'}`,
 };
 
-/** ANALYZE ignores these tables, whose names are PostgreSQL's own. VACUUM skips their unchanged pages. A truncation would lock clients out. */
+/**
+ * ANALYZE ignores these tables, whose names are PostgreSQL's own. VACUUM skips their unchanged pages. A truncation
+ * would lock clients out.
+ */
 const vacuuming: Counting = {
   command: 'vacuum',
   listSql: selectDue(

@@ -1,4 +1,5 @@
-// A superuser's session for background work, which ends as soon as it is in a client's way. PostgreSQL does that only for autovacuum.
+// A superuser's session for background work, which ends as soon as it is in a client's way. PostgreSQL does that only
+// for autovacuum.
 import { setTimeout as sleep } from 'node:timers/promises';
 import { readBoolean, readCount, requireRow } from '../client/row.ts';
 import { openSession, type ConnectionTarget, type Session } from '../client/session.ts';
@@ -7,7 +8,8 @@ export const counterApplication = 'cfha counters';
 
 const checkMs = 200;
 
-// DROP DATABASE, a rename and a copy wait for no lock of the session. They lock the database, and fail unless its sessions end within 5 s.
+// DROP DATABASE, a rename and a copy wait for no lock of the session. They lock the database, and fail unless its
+// sessions end within 5 s.
 const isInTheWaySql = `with locks as materialized (select * from pg_locks)
  select exists (select from locks waiter join locks own using (locktype) where own.pid = $1 and own.granted and not waiter.granted and waiter.pid <> $1
   and (own.database, own.relation, own.virtualxid, own.transactionid) is not distinct from (waiter.database, waiter.relation, waiter.virtualxid, waiter.transactionid))

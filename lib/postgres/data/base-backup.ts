@@ -5,13 +5,14 @@ import { OperationalError, type Argv, type Result } from '../../host/processes/e
 import { extractErrors } from '../client/libpq/stderr.ts';
 
 /**
- * The label of the base backups that `cfha scan` takes only to check the data, and then discards. No restore can start from such a backup.
+ * The label of the base backups that `cfha scan` takes only to check the data, and then discards. No restore can start
+ * from such a backup.
  */
 export const discardedBackupLabel = 'cfha scan';
 
 /**
- * The label of the base backups that become a server's data, or serve a dry run. Without the label, `cfha wal prune` could not distinguish
- * them from the backups of an administrator.
+ * The label of the base backups that become a server's data, or serve a dry run. Without the label, `cfha wal prune`
+ * could not distinguish them from the backups of an administrator.
  */
 export const cloneLabel = 'cfha clone';
 
@@ -49,7 +50,10 @@ export function formatTablespaceMapping(location: string, into: string): string 
   return `--tablespace-mapping=${escape(location)}=${escape(into)}`;
 }
 
-/** Returns the command that takes a base backup. `into`: an empty directory. pg_basebackup flushes all files to disk before it exits. */
+/**
+ * Returns the command that takes a base backup. `into`: an empty directory. pg_basebackup flushes all files to disk
+ * before it exits.
+ */
 export function cloneArgv(bindir: string, conninfo: string, into: string): Argv {
   return [`${bindir}/pg_basebackup`, '-D', into, '-d', conninfo, '-w', ...baseBackupOptions.clone()];
 }
@@ -60,8 +64,8 @@ export function baseBackupArgv(pgctl: string, service: string, into: string): Ar
 }
 
 /**
- * Returns the command that prints the version of pg_controldata. That is also the server's version, because pg_controldata is in the same
- * bindir.
+ * Returns the command that prints the version of pg_controldata. That is also the server's version, because
+ * pg_controldata is in the same bindir.
  */
 export function serverVersionArgv(pgctl: string): Argv {
   return [`${dirname(pgctl)}/pg_controldata`, '--version'];
@@ -82,9 +86,9 @@ export function parseServerMajor({ stdout }: Result): number | undefined {
 }
 
 /**
- * Returns the command that compares each file of a base backup with its manifest, and reads the WAL that the backup needs. The command
- * exits at the first difference. Some distributions ship pg_waldump in a separate package. Without pg_waldump the WAL is not checked until
- * PostgreSQL starts and reads it.
+ * Returns the command that compares each file of a base backup with its manifest, and reads the WAL that the backup
+ * needs. The command exits at the first difference. Some distributions ship pg_waldump in a separate package. Without
+ * pg_waldump the WAL is not checked until PostgreSQL starts and reads it.
  */
 export function verifyBackupArgv(pgctl: string, copy: string, hasWalDump: boolean): Argv {
   return [`${dirname(pgctl)}/pg_verifybackup`, '--exit-on-error', ...(hasWalDump ? [] : ['--no-parse-wal']), copy];
@@ -93,8 +97,8 @@ export function verifyBackupArgv(pgctl: string, copy: string, hasWalDump: boolea
 export type CopiedBytes = { readonly done: number; readonly total: number };
 
 /**
- * Returns the progress in bytes from the output of `pg_basebackup --progress` or `pg_rewind --progress`. A progress line has the form
- * `1234/5678 kB (21%), …`.
+ * Returns the progress in bytes from the output of `pg_basebackup --progress` or `pg_rewind --progress`. A progress
+ * line has the form `1234/5678 kB (21%), …`.
  */
 export function parseCopyProgress(text: string): CopiedBytes | undefined {
   const found = [...text.matchAll(/(\d+)\/\s*(\d+) kB \(/g)].at(-1);
@@ -111,13 +115,16 @@ export type SourceSize = {
   readonly tablespaces: readonly SourceTablespace[];
 };
 
-// A replication role may not call pg_tablespace_size for other tablespaces, but has the functions of pg_rewind. PostgreSQL checks the right
-// to call a function even in a branch that it does not take. So this query is a text.
+// A replication role may not call pg_tablespace_size for other tablespaces, but has the functions of pg_rewind.
+// PostgreSQL checks the right to call a function even in a branch that it does not take. So this query is a text.
 const sumFilesSql = `select sum((pg_stat_file(file, true)).size) as n from (select db || '/' || pg_ls_dir(db, true, false) as file
  from (select top || '/' || pg_ls_dir(top, true, false) as db from (select %1$L || '/' || pg_ls_dir(%1$L, true, false) as top) a
  where top ~ '/PG_%2$s_[0-9]+$') b where db ~ '/[0-9]+$') c`;
 
-/** Prints `BYTES|OID:BYTES:LOCATION …`. For a tablespace that the role cannot measure, the size is all that the databases have besides. */
+/**
+ * Prints `BYTES|OID:BYTES:LOCATION …`. For a tablespace that the role cannot measure, the size is all that the
+ * databases have besides.
+ */
 export const sourceSizeSql = `with measured as (select oid, pg_tablespace_location(oid) as location, case
  when pg_has_role('pg_read_all_stats', 'usage') or has_tablespace_privilege(oid, 'create')
   or oid = (select dattablespace from pg_database where datname = current_database()) then pg_tablespace_size(oid)
@@ -135,7 +142,9 @@ from sized`;
 /** Matches the answer to `sourceSizeSql`, in JavaScript and in `grep -E`. */
 export const sourceSizePattern = '(0|[1-9][0-9]{0,14})[|]([0-9]{1,10}:(0|[1-9][0-9]{0,14}):[A-Za-z0-9+/=]+( |$))*';
 
-/** Returns the psql command that prints the primary's size and tablespaces. `service`: an entry of a libpq service file. */
+/**
+ * Returns the psql command that prints the primary's size and tablespaces. `service`: an entry of a libpq service file.
+ */
 export function sourceSizeArgv(psql: string, service: string): Argv {
   return [psql, '-XAtq', '-d', `service=${service}`, '-c', sourceSizeSql];
 }

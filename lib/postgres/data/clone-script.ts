@@ -1,5 +1,6 @@
-// Shell programs that copy a primary together with its tablespaces, for the agent, a pair of sites and bootstrap. The programs run as the
-// service user. A copy is detached until it replaces the data (volumes.ts), so it never writes where a server reads. docs/decisions/0010.
+// Shell programs that copy a primary together with its tablespaces, for the agent, a pair of sites and bootstrap. The
+// programs run as the service user. A copy is detached until it replaces the data (volumes.ts), so it never writes
+// where a server reads. docs/decisions/0010.
 import type { Argv } from '../../host/processes/exec.ts';
 import { quotedFunction } from '../../host/processes/shell.ts';
 import {
@@ -13,9 +14,10 @@ import {
 import { copyGrowth, copyReserveBytes } from './disk-space.ts';
 import { volumeFunctions } from './volumes.ts';
 
-// The functions read the variables `data`, `copy` and `source` (the answer to `sourceSizeSql`). `each_tablespace FUNCTION` sets `oid`,
-// `bytes`, `theirs` and `location`. A tablespace that this node has already stays where it is, even if the primary has it elsewhere.
-// `demand DIRECTORY KB` prints a line for `require_room`, which adds up the lines of each file system.
+// The functions read the variables `data`, `copy` and `source` (the answer to `sourceSizeSql`).
+// `each_tablespace FUNCTION` sets `oid`, `bytes`, `theirs` and `location`. A tablespace that this node has already
+// stays where it is, even if the primary has it elsewhere. `demand DIRECTORY KB` prints a line for `require_room`,
+// which adds up the lines of each file system.
 const sourceFunctions = `${volumeFunctions}${quotedFunction}umask 077
 each_tablespace() {
   for word in \${source#*|}; do
@@ -40,8 +42,8 @@ require_room() {
 }
 `;
 
-// What an interrupted run has left counts as free, because the next run removes it first. The former WAL leaves its volume, and goes into
-// the former data directory.
+// What an interrupted run has left counts as free, because the next run removes it first. The former WAL leaves its
+// volume, and goes into the former data directory.
 const copyFunctions = `${sourceFunctions}
 copy_kb() { echo $(($1 * ${Math.round(copyGrowth * 100)} / 102400 + $2 - $(used_kb "$3"))); }
 demand_tablespace() { demand "$location" "$(copy_kb "$bytes" 16384 "$location/cfha-copying")"; }
@@ -81,15 +83,19 @@ export const cloneScripts = {
   discard: `${copyFunctions}${takeArguments}discard_tablespaces "$copy" "$data"; each_tablespace discard_side`,
   /** Fails if the copy cannot replace the data. */
   prepare: `${volumeFunctions}prepare_swap "$1" "$2"`,
-  /** Gives the copy the volumes of the data, which have been renamed to $1.cfpgsql-old, or to $1.cfpgsql-copying if they are not kept. */
+  /**
+   * Gives the copy the volumes of the data, which have been renamed to $1.cfpgsql-old, or to $1.cfpgsql-copying if they
+   * are not kept.
+   */
   exchange: `${volumeFunctions}umask 077
 detach "$1.cfpgsql-copying" cfha-displaced; detach "$1.cfpgsql-old" cfha-old; attach "$2"
 for side in "$2"/pg_tblspc/*/cfha-copying; do remove_if_empty "$side"; done
 discard_tablespaces "$1.cfpgsql-copying" "$2"`,
 } as const;
 
-// pg_rewind makes all of pg_tblspc/OID equal to the primary's, and so would remove former data, or the files of another version, from
-// LOCATION. So pg_rewind gets only a side directory. That program also stops half-way at a new tablespace whose directory is missing.
+// pg_rewind makes all of pg_tblspc/OID equal to the primary's, and so would remove former data, or the files of another
+// version, from LOCATION. So pg_rewind gets only a side directory. That program also stops half-way at a new tablespace
+// whose directory is missing.
 const rewindFunctions = `${sourceFunctions}
 demand_growth() { more=$(($2 / 1024 - $3)); [ "$more" -le 0 ] || demand "$1" "$more"; }
 demand_tablespace() {
@@ -127,16 +133,17 @@ const formatVerification = (hasWalDump: boolean): string =>
     .join(' ');
 
 /**
- * The programs of a clone for a node that has no data. The programs print notes on standard error. Arguments: the data directory, and the
- * directory of the copy.
+ * The programs of a clone for a node that has no data. The programs print notes on standard error. Arguments: the data
+ * directory, and the directory of the copy.
  */
 const firstCloneScripts = {
   /** Removes the tablespaces and the linked WAL of an interrupted run. */
   discard: `${volumeFunctions}umask 077; detach "$2" cfha-copying; discard_tablespaces "$2" "$1"`,
 
   /**
-   * Checks the node, takes the copy, verifies it and attaches it. Further arguments: a connection string for psql, `sourceSizeSql`, and the
-   * command of pg_basebackup. Standard input: the target of the primary's link pg_wal, if it has one.
+   * Checks the node, takes the copy, verifies it and attaches it. Further arguments: a connection string for psql,
+   * `sourceSizeSql`, and the command of pg_basebackup. Standard input: the target of the primary's link pg_wal, if it
+   * has one.
    */
   take: `${copyFunctions}data=$(realpath -m -- "$1") copy=$2 conninfo=$3 sql=$4; shift 4
 bindir=\${1%/*} volume=$(head -n 1)

@@ -1,5 +1,5 @@
-// Reads LSNs and timelines from the bytes of pg_control, for programs that must not start pg_controldata. Source: PostgreSQL
-// src/include/catalog/pg_control.h.
+// Reads LSNs and timelines from the bytes of pg_control, for programs that must not start pg_controldata. Source:
+// PostgreSQL src/include/catalog/pg_control.h.
 import type { NewestVersion } from '../versions.ts';
 import type { Lsn } from '../wal/lsn.ts';
 
@@ -12,7 +12,9 @@ export type ControlPositions = {
   readonly minRecovery: TimelinePosition | undefined;
 };
 
-/** `version`: PG_CONTROL_VERSION. `minRecoveryAt`: the offset of the minimum recovery point, which its timeline follows. */
+/**
+ * `version`: PG_CONTROL_VERSION. `minRecoveryAt`: the offset of the minimum recovery point, which its timeline follows.
+ */
 type ControlLayout = { readonly version: number; readonly minRecoveryAt: number };
 
 /** By major version. The suite `versions` compares each supported row with pg_controldata. */

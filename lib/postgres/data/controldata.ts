@@ -1,4 +1,5 @@
-// Reads pg_control of a stopped server with pg_controldata. https://www.postgresql.org/docs/current/app-pgcontroldata.html
+// Reads pg_control of a stopped server with pg_controldata.
+// https://www.postgresql.org/docs/current/app-pgcontroldata.html
 import { dirname } from 'node:path';
 import { execAs, type User } from '../../host/identity.ts';
 import { OperationalError, type Argv, type Exec, type Result } from '../../host/processes/exec.ts';
@@ -19,14 +20,17 @@ export type ControlData = {
   readonly blockBytes: number;
 };
 
-/** Returns the command that prints the content of pg_control. `pgctl`: the path of pg_ctl, whose directory also contains pg_controldata. */
+/**
+ * Returns the command that prints the content of pg_control. `pgctl`: the path of pg_ctl, whose directory also contains
+ * pg_controldata.
+ */
 export function controlDataArgv(pgctl: string, data: string): Argv {
   return [`${dirname(pgctl)}/pg_controldata`, '-D', data];
 }
 
 /**
- * What a function needs to run PostgreSQL's programs. `pgctl`: the path of pg_ctl, whose directory also contains the other programs.
- * `user`: the service user, who runs these programs.
+ * What a function needs to run PostgreSQL's programs. `pgctl`: the path of pg_ctl, whose directory also contains the
+ * other programs. `user`: the service user, who runs these programs.
  */
 export type ServerPrograms = { readonly pgctl: string; readonly user: User; readonly exec: Exec };
 
@@ -40,8 +44,8 @@ export async function runControlData(
 }
 
 /**
- * Returns the content of pg_control from the output of pg_controldata. Throws `OperationalError` with the name of a line that is missing or
- * unreadable.
+ * Returns the content of pg_control from the output of pg_controldata. Throws `OperationalError` with the name of a
+ * line that is missing or unreadable.
  */
 export function parseControlData(result: Result): ControlData {
   if (result.code !== 0)
@@ -87,8 +91,8 @@ export function wasShutDownCleanly(result: Result): boolean {
 }
 
 /**
- * Returns the LSN of the shutdown checkpoint of a former primary. That checkpoint is the last record of its WAL. Undefined for a standby,
- * and after a crash.
+ * Returns the LSN of the shutdown checkpoint of a former primary. That checkpoint is the last record of its WAL.
+ * Undefined for a standby, and after a crash.
  */
 export function findShutdownCheckpoint(result: Result): Lsn | undefined {
   return /^Database cluster state:\s+shut down$/m.test(result.stdout) ? findLastCheckpoint(result) : undefined;

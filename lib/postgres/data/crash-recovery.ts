@@ -1,5 +1,5 @@
-// Recovers a crashed server in single-user mode and shuts it down, because pg_rewind needs a clean shutdown. That is a second server: it is
-// confined to the node's own data, and has its settings from them. docs/decisions/0036.
+// Recovers a crashed server in single-user mode and shuts it down, because pg_rewind needs a clean shutdown. That is a
+// second server: it is confined to the node's own data, and has its settings from them. docs/decisions/0036.
 import { dirname, join } from 'node:path';
 import { asServiceUser } from '../../host/files/as-owner.ts';
 import { readBoundedText } from '../../host/files/bounded-read.ts';
@@ -21,7 +21,10 @@ import { explainMissingFile, listLibraryDirectories } from '../second-server/ins
 /** A stopped server. `config`: the path of postgresql.conf. `options`: the options with which it is started. */
 export type ConfiguredData = { readonly data: string; readonly config: string; readonly options?: string };
 
-/** Returns the values with which a server would start, by name. Call it as the service user. Throws `UnreadableSettings`. */
+/**
+ * Returns the values with which a server would start, by name. Call it as the service user. Throws
+ * `UnreadableSettings`.
+ */
 export function readConfiguredValues({ data, config, options = '' }: ConfiguredData): Readonly<Record<string, string>> {
   const files = readConfigFiles(config, data, {
     read: (file) => readBoundedText(file, limits.nodeTextFile.max),
@@ -32,8 +35,9 @@ export function readConfiguredValues({ data, config, options = '' }: ConfiguredD
 }
 
 /**
- * Returns the settings of a crash recovery. If no rewind follows, the data start as a standby again, and may be promoted. So the settings
- * that pg_control records stay as a normal start would set them. The recovery's checkpoints remove no WAL, because pg_rewind reads it.
+ * Returns the settings of a crash recovery. If no rewind follows, the data start as a standby again, and may be
+ * promoted. So the settings that pg_control records stay as a normal start would set them. The recovery's checkpoints
+ * remove no WAL, because pg_rewind reads it.
  */
 export function deriveCrashRecoverySettings(facts: Parameters<typeof deriveSecondServerSettings>[0]): ServerSettings {
   const { major, control, configured } = facts;
@@ -45,7 +49,8 @@ export function deriveCrashRecoverySettings(facts: Parameters<typeof deriveSecon
     ...deriveSecondServerSettings(facts),
     ...Object.fromEntries(kept),
     wal_log_hints: /^wal_log_hints setting: +on$/m.test(control.stdout) ? 'on' : 'off',
-    // With `off`, a segment that the recovery fills would not be marked for the archive. A single-user server runs no archive_command.
+    // With `off`, a segment that the recovery fills would not be marked for the archive. A single-user server runs no
+    // archive_command.
     archive_mode: configured['archive_mode'] ?? 'off',
     ...(major < 13 ? { wal_keep_segments: 2e9 } : { wal_keep_size: 2e9, max_slot_wal_keep_size: -1 }),
   };
@@ -59,8 +64,8 @@ type Recovery = ServerPrograms & {
 };
 
 /**
- * Recovers a crashed server and shuts it down. Returns a note if this host cannot confine the server, or else an empty text. Throws
- * `OperationalError`.
+ * Recovers a crashed server and shuts it down. Returns a note if this host cannot confine the server, or else an empty
+ * text. Throws `OperationalError`.
  */
 export async function recoverInSingleUserMode(
   programs: ServerPrograms,
@@ -75,7 +80,8 @@ export async function recoverInSingleUserMode(
     configured: readConfiguredValues(server),
   }));
   const settings = deriveCrashRecoverySettings({ major, control, configured });
-  // The command line overrides postgresql.auto.conf. The settings of extensions are only in the file, because they may have secrets.
+  // The command line overrides postgresql.auto.conf. The settings of extensions are only in the file, because they may
+  // have secrets.
   const file = join(data, 'postmaster.recovery.conf');
   const overrides = Object.entries(settings).filter(([name]) => !name.includes('.'));
   const argv = singleUserArgv(
@@ -112,7 +118,10 @@ async function runRecovery(recovery: Recovery, more: readonly string[] = []): Pr
   return runRecovery(recovery, [...more, location]);
 }
 
-/** For a host that may not mount, such as some containers. The server then does no more than every start of these data does. */
+/**
+ * For a host that may not mount, such as some containers. The server then does no more than every start of these data
+ * does.
+ */
 async function runUnconfined({ user, exec, argv, data, timeoutMs }: Recovery, why: string): Promise<string> {
   expectRecovered(await execAs(user, exec)({ argv, input: '', cwd: data, timeoutMs }));
   return `the crash recovery was not confined: ${why}`;

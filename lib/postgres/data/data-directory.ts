@@ -1,5 +1,5 @@
-// Replaces a data directory by a copy of the primary's data (a base backup). All paths are in the parent of the data directory, on the same
-// file system, so that a rename is enough.
+// Replaces a data directory by a copy of the primary's data (a base backup). All paths are in the parent of the data
+// directory, on the same file system, so that a rename is enough.
 import { lstatSync, readdirSync, readlinkSync, realpathSync, statfsSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
 import { removeDirectoryTree } from '../../host/files/directories.ts';
@@ -20,7 +20,10 @@ export type DataPaths = {
   readonly old: string;
 };
 
-/** Returns the paths for a data directory. For a symbolic link, the paths are in the parent directory of the link's target. */
+/**
+ * Returns the paths for a data directory. For a symbolic link, the paths are in the parent directory of the link's
+ * target.
+ */
 export function buildDataPaths(pgdata: string): DataPaths {
   const data = exists(pgdata) ? realpathSync(pgdata) : resolveTarget(pgdata);
   return {
@@ -33,8 +36,8 @@ export function buildDataPaths(pgdata: string): DataPaths {
 }
 
 /**
- * Returns the target of a symbolic link, even if the target does not exist. The target does not exist between the two renames of
- * `swapDataDirectory`.
+ * Returns the target of a symbolic link, even if the target does not exist. The target does not exist between the two
+ * renames of `swapDataDirectory`.
  */
 function resolveTarget(path: string): string {
   try {
@@ -46,8 +49,9 @@ function resolveTarget(path: string): string {
 }
 
 /**
- * Returns `empty` for an empty data directory, `incomplete` if it lacks PG_VERSION or pg_control, and otherwise undefined. A missing
- * directory also gives undefined: its data are not necessarily lost, because their volume may not be mounted yet.
+ * Returns `empty` for an empty data directory, `incomplete` if it lacks PG_VERSION or pg_control, and otherwise
+ * undefined. A missing directory also gives undefined: its data are not necessarily lost, because their volume may not
+ * be mounted yet.
  */
 export function classifyMissingData(pgdata: string): 'empty' | 'incomplete' | undefined {
   // A link to the node's WAL volume is no data.
@@ -68,12 +72,15 @@ function listNames(directory: string): readonly string[] | undefined {
   }
 }
 
-/** The agent's monitor must get a result on a failing disk too. An unreadable directory never counts as empty, so no clone replaces it. */
+/**
+ * The agent's monitor must get a result on a failing disk too. An unreadable directory never counts as empty, so no
+ * clone replaces it.
+ */
 const isFileSystemError = (error: unknown): boolean => (error as NodeJS.ErrnoException).syscall !== undefined;
 
 /**
- * Returns the free space in the parent of the data directory. `obstacle`: why a rename cannot replace the data directory; undefined if a
- * rename is possible.
+ * Returns the free space in the parent of the data directory. `obstacle`: why a rename cannot replace the data
+ * directory; undefined if a rename is possible.
  */
 export function inspectDataDirectoryParent(pgdata: string): {
   readonly freeBytes: number;
@@ -86,8 +93,9 @@ export function inspectDataDirectoryParent(pgdata: string): {
 }
 
 /**
- * Renames the data directory, if it exists. If PGDATA.cfpgsql-old remains from an earlier replacement, it is not overwritten, because it may
- * have transactions that exist nowhere else. The present data directory then gets the path `unfinished`, which `swapDataDirectory` removes.
+ * Renames the data directory, if it exists. If PGDATA.cfpgsql-old remains from an earlier replacement, it is not
+ * overwritten, because it may have transactions that exist nowhere else. The present data directory then gets the path
+ * `unfinished`, which `swapDataDirectory` removes.
  */
 export function renameDataAway(paths: DataPaths, user: User): void {
   const { data, unfinished, old } = paths;
@@ -98,7 +106,10 @@ export function renameDataAway(paths: DataPaths, user: User): void {
   at(() => renameFile(data, target));
 }
 
-/** Replaces the data directory by the complete copy. If a call is interrupted between the two renames, the next call completes the swap. */
+/**
+ * Replaces the data directory by the complete copy. If a call is interrupted between the two renames, the next call
+ * completes the swap.
+ */
 export function swapDataDirectory(paths: DataPaths, user: User): void {
   const at = <T>(work: () => T): T => withDataPathRights(paths, user, work);
   renameDataAway(paths, user);
@@ -117,8 +128,8 @@ export function hasVolumes(directory: string, user: User): boolean {
 }
 
 /**
- * Calls `work` as root if only root can change the path of the data directory. Otherwise `work` has the rights of the service user, because
- * that user could redirect a symbolic link in the path.
+ * Calls `work` as root if only root can change the path of the data directory. Otherwise `work` has the rights of the
+ * service user, because that user could redirect a symbolic link in the path.
  */
 export function withDataPathRights<T>(
   { configured, data }: Pick<DataPaths, 'configured' | 'data'>,

@@ -1,7 +1,10 @@
-// Checks whether a base backup fits next to the data directory of this host. clone-script.ts also checks the other file systems.
+// Checks whether a base backup fits next to the data directory of this host. clone-script.ts also checks the other file
+// systems.
 import { statfsSync } from 'node:fs';
 
-/** A base backup needs the size of the data times `copyGrowth`, for the WAL that is written meanwhile, and a reserve. */
+/**
+ * A base backup needs the size of the data times `copyGrowth`, for the WAL that is written meanwhile, and a reserve.
+ */
 export const copyGrowth = 1.1;
 export const copyReserveBytes = 256 * 1024 * 1024;
 
@@ -23,7 +26,9 @@ export function findBaseBackupObstacle({ bytes, freeBytes, obstacle }: BaseBacku
     : `${needed} bytes are needed next to the data directory, ${freeBytes} are free`;
 }
 
-/** Returns the figures if the file system of a directory cannot take `bytes` more, and keep 16 MB; undefined if it can. */
+/**
+ * Returns the figures if the file system of a directory cannot take `bytes` more, and keep 16 MB; undefined if it can.
+ */
 export function findLackOfRoom(directory: string, bytes: number): string | undefined {
   const { bavail, bsize } = statfsSync(directory);
   const [needed, free] = [bytes + 16 * 1024 * 1024, bavail * bsize];

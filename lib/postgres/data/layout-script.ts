@@ -43,8 +43,8 @@ require_replaceable() (
 )
 `;
 
-// Prints records of three fields, each of which ends with a zero byte. Without $2, the configuration file is the one in the data directory.
-// If there is none, postmaster.opts has the path that the last start has used.
+// Prints records of three fields, each of which ends with a zero byte. Without $2, the configuration file is the one in
+// the data directory. If there is none, postmaster.opts has the path that the last start has used.
 export const layoutScript = `${layoutFunctions}${configValuesFunction}
 say() { printf '%s\\0' "$1" "$2" "\${3:-}"; }
 say_config() (

@@ -1,5 +1,6 @@
-// Describes where a database lives: its data directory, its WAL, its tablespaces and its configuration files. layout-script.ts reads the
-// same description on another host. https://www.postgresql.org/docs/current/storage-file-layout.html
+// Describes where a database lives: its data directory, its WAL, its tablespaces and its configuration files.
+// layout-script.ts reads the same description on another host.
+// https://www.postgresql.org/docs/current/storage-file-layout.html
 import { lstatSync, readdirSync, readFileSync, readlinkSync, realpathSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { isMissing } from '../../host/files/disk.ts';
@@ -49,7 +50,10 @@ export function describeStorage({ data, tablespaces, walLink, mountTable }: Stor
   return { data, wal, tablespaces: tablespaces.toSorted((a, b) => Number(a.oid) - Number(b.oid)), mounts };
 }
 
-/** Returns the directories of a database on this host. The data directory may be empty or missing. The caller chooses the rights. */
+/**
+ * Returns the directories of a database on this host. The data directory may be empty or missing. The caller chooses
+ * the rights.
+ */
 export function readStorage(pgdata: string): Storage {
   const data = isMissing(pgdata) ? resolve(pgdata) : realpathSync(pgdata);
   const [links, wal] = [join(data, 'pg_tblspc'), join(data, 'pg_wal')];
@@ -69,8 +73,8 @@ function readLinkTarget(path: string): string | undefined {
 }
 
 /**
- * Returns why a copy cannot be swapped for these data (swap.ts), with the remedy; undefined if it can. A mount point cannot be renamed, and
- * the rename of a directory takes along everything below it.
+ * Returns why a copy cannot be swapped for these data (swap.ts), with the remedy; undefined if it can. A mount point
+ * cannot be renamed, and the rename of a directory takes along everything below it.
  */
 export function findSwapObstacle({ data, wal, tablespaces, mounts }: Storage): string | undefined {
   const [mount] = mounts;

@@ -1,6 +1,6 @@
-// Saves and restores the files of a data directory that belong only to this node: configuration, certificates, keys. pg_rewind and
-// pg_basebackup would replace these files by the primary's files. All commands run as the service user, with GNU find(1) and tar(1), which
-// preserve links.
+// Saves and restores the files of a data directory that belong only to this node: configuration, certificates, keys.
+// pg_rewind and pg_basebackup would replace these files by the primary's files. All commands run as the service user,
+// with GNU find(1) and tar(1), which preserve links.
 import type { Argv } from '../../host/processes/exec.ts';
 import { limits } from '../../limits.ts';
 
@@ -32,24 +32,24 @@ list \\( ${smallFileOrLinkTest} \\) -exec rm -f -- {} + || exit 1
 tar --extract --preserve-permissions --file="$2" && sync -f .`;
 
 /**
- * Returns the command that saves the node's own files in a tar file. The tar file gets its final name only when it is complete and flushed
- * to disk.
+ * Returns the command that saves the node's own files in a tar file. The tar file gets its final name only when it is
+ * complete and flushed to disk.
  */
 export function saveNodeFilesArgv(data: string, archive: string): Argv {
   return ['sh', '-c', saveScript, 'save', data, archive];
 }
 
 /**
- * Returns the command that replaces the node's own files in a data directory by those that `saveNodeFilesArgv` has saved. The command can
- * be repeated.
+ * Returns the command that replaces the node's own files in a data directory by those that `saveNodeFilesArgv` has
+ * saved. The command can be repeated.
  */
 export function restoreNodeFilesArgv(data: string, archive: string): Argv {
   return ['sh', '-c', restoreScript, 'restore', data, archive];
 }
 
 /**
- * Returns the command that prints the first file or directory which the service user cannot write. Such a file would make pg_rewind fail
- * halfway, after other files have changed.
+ * Returns the command that prints the first file or directory which the service user cannot write. Such a file would
+ * make pg_rewind fail halfway, after other files have changed.
  */
 export function findUnwritableArgv(data: string): Argv {
   return ['find', data, '-xdev', '(', '-type', 'f', '-o', '-type', 'd', ')', '!', '-writable', '-print', '-quit'];

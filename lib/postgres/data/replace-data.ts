@@ -1,4 +1,5 @@
-// Replaces a data directory by a base backup, for the agent and for a pair of sites. All directories have the same parent as PGDATA.
+// Replaces a data directory by a base backup, for the agent and for a pair of sites. All directories have the same
+// parent as PGDATA.
 //   1. PGDATA.cfpgsql-copying: the unfinished copy. A repeated run removes it and starts again.
 //   2. PGDATA.cfpgsql-new: the complete and verified copy. The copy gets this name only after the verification.
 //   3. PGDATA becomes PGDATA.cfpgsql-old, and PGDATA.cfpgsql-new becomes PGDATA.
@@ -75,7 +76,10 @@ export async function inspectRoomForCopy(
     : { ...found, obstacle: extractErrors(result.stderr) };
 }
 
-/** Removes a directory beside the data with its tablespaces. `source` names tablespaces to which the directory may have no link yet. */
+/**
+ * Removes a directory beside the data with its tablespaces. `source` names tablespaces to which the directory may have
+ * no link yet.
+ */
 async function removeWithTablespaces(replacement: DataReplacement, call: ScriptCall): Promise<void> {
   const { paths, user } = replacement;
   if ((call.source?.tablespaces.length ?? 0) > 0 || hasVolumes(call.copy, user))
@@ -83,7 +87,10 @@ async function removeWithTablespaces(replacement: DataReplacement, call: ScriptC
   removeDirectoryTree(call.copy, user, (work) => withDataPathRights(paths, user, work));
 }
 
-/** Creates the empty directory for an unfinished copy and returns its path. First removes the unfinished copy of an interrupted run. */
+/**
+ * Creates the empty directory for an unfinished copy and returns its path. First removes the unfinished copy of an
+ * interrupted run.
+ */
 export function createUnfinishedCopy({ paths, user }: Pick<DataReplacement, 'paths' | 'user'>): string {
   removeUnfinishedCopy({ paths, user });
   withDataPathRights(paths, user, () => makeDirectory(paths.unfinished, { ...user, mode: 0o700 }));
@@ -105,8 +112,8 @@ type BackupRunner = {
 };
 
 /**
- * Takes a base backup of the primary, and verifies each file against its manifest. Returns the program that failed; undefined if the copy
- * is complete. A failed copy is removed, because the disk may be full.
+ * Takes a base backup of the primary, and verifies each file against its manifest. Returns the program that failed;
+ * undefined if the copy is complete. A failed copy is removed, because the disk may be full.
  */
 export async function takeVerifiedBackup(
   replacement: DataReplacement,
@@ -141,8 +148,8 @@ export async function takeVerifiedBackup(
 }
 
 /**
- * Removes the complete copy of an earlier run if it has tablespaces, because the next copy fills the same directories. If that run was
- * interrupted between its renames, the copy becomes the data instead.
+ * Removes the complete copy of an earlier run if it has tablespaces, because the next copy fills the same directories.
+ * If that run was interrupted between its renames, the copy becomes the data instead.
  */
 async function removeEarlierCopy(replacement: DataReplacement): Promise<void> {
   const { paths, user } = replacement;
@@ -153,8 +160,8 @@ async function removeEarlierCopy(replacement: DataReplacement): Promise<void> {
 }
 
 /**
- * Returns true if a base backup can be verified; false for PostgreSQL 12, whose base backups have no manifest. Throws if pg_verifybackup is
- * missing, so that this problem appears before the hours that a base backup may take.
+ * Returns true if a base backup can be verified; false for PostgreSQL 12, whose base backups have no manifest. Throws
+ * if pg_verifybackup is missing, so that this problem appears before the hours that a base backup may take.
  */
 async function checkVerifyBackupSupport({ pgctl, user, exec }: DataReplacement): Promise<boolean> {
   const version = await execAs(user, exec)({ argv: serverVersionArgv(pgctl), timeoutMs: 10_000 });
@@ -183,8 +190,8 @@ export function markCopyComplete({ paths, user }: Pick<DataReplacement, 'paths' 
 }
 
 /**
- * Replaces the data by the complete copy. Returns a note if files were in the way, or else an empty text. Throws `OperationalError` if the
- * data and the copy have different system identifiers.
+ * Replaces the data by the complete copy. Returns a note if files were in the way, or else an empty text. Throws
+ * `OperationalError` if the data and the copy have different system identifiers.
  */
 export async function replaceData(replacement: DataReplacement): Promise<string> {
   const { paths, user } = replacement;

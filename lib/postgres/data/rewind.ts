@@ -1,8 +1,8 @@
 // Runs pg_rewind, which makes a former primary's data equal to the new primary's and copies only changed blocks.
-// https://www.postgresql.org/docs/current/app-pgrewind.html
-// The two callers, the resource agent and `cfha sites`, prepare for a rewind differently. The agent saves copies of pg_control and of all
-// WAL that pg_rewind reads, so that an interrupted rewind can start again. `cfha sites` saves only the WAL that the new primary lacks;
-// after an interrupted rewind, it replaces the data by a base backup.
+// https://www.postgresql.org/docs/current/app-pgrewind.html The two callers, the resource agent and `cfha sites`,
+// prepare for a rewind differently. The agent saves copies of pg_control and of all WAL that pg_rewind reads, so that
+// an interrupted rewind can start again. `cfha sites` saves only the WAL that the new primary lacks; after an
+// interrupted rewind, it replaces the data by a base backup.
 import { statSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { asServiceUser } from '../../host/files/as-owner.ts';
@@ -18,19 +18,24 @@ import { parseLsn, type Lsn } from '../wal/lsn.ts';
 type RewindTarget = { readonly pgctl: string; readonly data: string };
 
 /**
- * Returns the command that runs pg_rewind. `service`: the name of the connection in a service file. The connection parameters are not
- * arguments, because every user can read a command line.
+ * Returns the command that runs pg_rewind. `service`: the name of the connection in a service file. The connection
+ * parameters are not arguments, because every user can read a command line.
  */
 export function rewindArgv({ pgctl, data }: RewindTarget, service: string): Argv {
   return [`${dirname(pgctl)}/pg_rewind`, '-D', data, `--source-server=service=${service}`, '--progress'];
 }
 
-/** Returns the command that runs pg_rewind with --dry-run, which changes no data. The command prints the last common checkpoint. */
+/**
+ * Returns the command that runs pg_rewind with --dry-run, which changes no data. The command prints the last common
+ * checkpoint.
+ */
 export function rewindDryRunArgv(where: RewindTarget, service: string): Argv {
   return [...rewindArgv(where, service), '--dry-run'];
 }
 
-/** True once pg_rewind has read the WAL and compared the files. A dry run then only fetches the data, and discards them. */
+/**
+ * True once pg_rewind has read the WAL and compared the files. A dry run then only fetches the data, and discards them.
+ */
 export const hasPlannedRewind = (stderr: string): boolean => /^pg_rewind: need to copy \d+ MB/m.test(stderr);
 
 const openAllFilesSql = `with recursive files (path, is_directory) as (
@@ -45,8 +50,8 @@ export function openAllFilesArgv(psql: string, service: string): Argv {
 }
 
 /**
- * Returns the last common checkpoint of both servers, from the output of pg_rewind. pg_rewind reads all WAL of the former primary after
- * that checkpoint to find the changed blocks.
+ * Returns the last common checkpoint of both servers, from the output of pg_rewind. pg_rewind reads all WAL of the
+ * former primary after that checkpoint to find the changed blocks.
  */
 export function parseLastCommonCheckpoint({ code, stdout, stderr }: Result): {
   readonly at: Lsn;
@@ -60,8 +65,8 @@ export function parseLastCommonCheckpoint({ code, stdout, stderr }: Result): {
 }
 
 /**
- * Returns true if a failed pg_rewind may succeed at a second attempt, for example after a lost connection or a full disk. The function
- * looks for error messages of libpq and of the operating system, in the C locale.
+ * Returns true if a failed pg_rewind may succeed at a second attempt, for example after a lost connection or a full
+ * disk. The function looks for error messages of libpq and of the operating system, in the C locale.
  */
 export function isTransientFailure({ stderr, failure }: Result): boolean {
   return (
@@ -78,8 +83,8 @@ export function findSegmentMissingForRewind({ code, stderr }: Result): string | 
 }
 
 /**
- * Returns the command that recovers a crashed server in single-user mode. With empty input, the server then shuts down. `settings`: texts
- * of the form NAME=VALUE.
+ * Returns the command that recovers a crashed server in single-user mode. With empty input, the server then shuts down.
+ * `settings`: texts of the form NAME=VALUE.
  */
 export function singleUserArgv({ pgctl, data }: RewindTarget, config: string, settings: readonly string[] = []): Argv {
   const options = [`config_file=${config}`, ...settings].flatMap((setting) => ['-c', setting]);
@@ -98,8 +103,8 @@ type RewindOptions = {
 };
 
 /**
- * Runs pg_rewind or its dry run. Up to version 15, first waits for the primary's checkpoint after its promotion: before that, pg_rewind would
- * read an outdated timeline from the primary (promotion-checkpoint.ts).
+ * Runs pg_rewind or its dry run. Up to version 15, first waits for the primary's checkpoint after its promotion: before
+ * that, pg_rewind would read an outdated timeline from the primary (promotion-checkpoint.ts).
  */
 export async function runRewind(
   primary: ServiceClient,
@@ -110,7 +115,10 @@ export async function runRewind(
   return primary.run(argv, { timeoutMs: timeoutMs(), ...(follow === undefined ? {} : { onErrorOutput: follow }) });
 }
 
-/** Copies WAL segments between two directories of the service user. Each copy is atomic. Throws `OperationalError` if they do not fit. */
+/**
+ * Copies WAL segments between two directories of the service user. Each copy is atomic. Throws `OperationalError` if
+ * they do not fit.
+ */
 export function copySegments(
   names: readonly string[],
   { from, to, user }: { readonly from: string; readonly to: string; readonly user: User },

@@ -1,6 +1,6 @@
-// Shell programs that put a staged copy in place of the data, with tablespaces and linked WAL (volumes.ts). The programs run as the service user,
-// while no server runs, and can be repeated after an interruption. Arguments: the data directory, the path that the new data get (often the
-// same), and a time stamp.
+// Shell programs that put a staged copy in place of the data, with tablespaces and linked WAL (volumes.ts). The
+// programs run as the service user, while no server runs, and can be repeated after an interruption. Arguments: the
+// data directory, the path that the new data get (often the same), and a time stamp.
 //
 //   DATA.cfha-next               the staged copy: pg_wal is a directory, and pg_tblspc/OID leads to LOCATION/cfha-next.
 //   DATA.cfha-former             the former data, with their tablespaces in LOCATION/cfha-former.
@@ -32,7 +32,10 @@ export const swapScripts = {
   /** Like `check`, for a caller that may have staged its copy already. */
   checkBesideNext: formatCheck('"$1.cfha-former"'),
 
-  /** Keeps the data as DATA.cfha-former, and puts DATA.cfha-next in place. A node without that copy gets a directory without data. */
+  /**
+   * Keeps the data as DATA.cfha-former, and puts DATA.cfha-next in place. A node without that copy gets a directory
+   * without data.
+   */
   replace: `${functions}
 if [ -e "$1.cfha-former" ] && [ ! -e "$1.cfha-next" ] && [ -e "$2" ]; then exit 0; fi
 mkdir -p -- "\${2%/*}" "$1.cfha-next"
@@ -50,7 +53,10 @@ detach "$1.cfha-former" cfha-former; detach "$1.cfha-next" cfha-next; abandon "$
 attach "$1.cfha-former"
 mv -T -- "$1.cfha-former" "$1"; sync -- "\${1%/*}"`,
 
-  /** Abandons the present and the former data, and leaves a directory without data. The link pg_wal still leads to the node's WAL volume. */
+  /**
+   * Abandons the present and the former data, and leaves a directory without data. The link pg_wal still leads to the
+   * node's WAL volume.
+   */
   empty: `${functions}mkdir -p -- "$1.cfha-empty"
 if [ -e "$1.cfha-former" ]; then detach "$1.cfha-former" cfha-former; detach "$1.cfha-next" cfha-next; fi
 for link in "$1.cfha-former/pg_wal.cfha-volume" "$1/pg_wal" "$2/pg_wal"; do
@@ -63,7 +69,10 @@ mv -T -- "$1.cfha-empty" "$1"; sync -- "\${1%/*}"`,
   /** Removes DATA.cfha-former with its tablespaces. */
   removeFormer: `${functions}discard "$1.cfha-former" "$2"`,
 
-  /** Removes DATA.cfha-next with its tablespaces, also those that pg_upgrade has made, and those of a copy that has no links yet. */
+  /**
+   * Removes DATA.cfha-next with its tablespaces, also those that pg_upgrade has made, and those of a copy that has no
+   * links yet.
+   */
   removeNext: `${functions}discard "$1.cfha-next" "$1"
 for side in "$1"/pg_tblspc/*/cfha-next; do rm -rf --one-file-system -- "$side"; done`,
 } as const;

@@ -1,16 +1,17 @@
-// Shell functions that move the parts of a database which are outside its data directory: the tablespaces, and WAL behind a link. The
-// functions run as the service user. A data directory is in one of two forms:
+// Shell functions that move the parts of a database which are outside its data directory: the tablespaces, and WAL
+// behind a link. The functions run as the service user. A data directory is in one of two forms:
 //
 //               pg_tblspc/OID leads to    pg_wal
 //   attached    LOCATION                  a link to the WAL volume, if the node has one
 //   detached    LOCATION/SIDE             a directory; the link pg_wal.cfha-volume remembers the volume
 //
-// Only one data directory of a node is attached. Staged copies and former data are detached, each with a side directory of its own. Every
-// function can be repeated after an interruption at any point. docs/decisions/0010.
+// Only one data directory of a node is attached. Staged copies and former data are detached, each with a side directory
+// of its own. Every function can be repeated after an interruption at any point. docs/decisions/0010.
 import { layoutFunctions } from './layout-script.ts';
 
-// `set_aside` keeps files that are in the way and belong to no known data, such as the tablespace of a lost data directory.
-// `require_unused` follows a server's links from that server's root, because a confined server has other directories at the same paths.
+// `set_aside` keeps files that are in the way and belong to no known data, such as the tablespace of a lost data
+// directory. `require_unused` follows a server's links from that server's root, because a confined server has other
+// directories at the same paths.
 const helperFunctions = `location_of() {
   case \${1##*/} in
     cfha-next | cfha-former | cfha-copying | cfha-old | cfha-displaced | cfha-rewinding | cfha-abandoned-*) printf '%s\\n' "\${1%/*}" ;;
@@ -43,8 +44,8 @@ set_aside() (
 )
 `;
 
-// PostgreSQL keeps the files of a tablespace in LOCATION/PG_<version>_<catalog>. Only that directory is renamed, so LOCATION may be a mount
-// point, and may hold the files of other versions.
+// PostgreSQL keeps the files of a tablespace in LOCATION/PG_<version>_<catalog>. Only that directory is renamed, so
+// LOCATION may be a mount point, and may hold the files of other versions.
 const tablespaceFunctions = `make_location() {
   [ -d "$1" ] || (umask 077; mkdir -p -- "$1") || fail "the directory $1 of a tablespace is missing. Create it for the user $(id -un)"
   [ -O "$1" ] || fail "the directory $1 of a tablespace must belong to the user $(id -un)"
@@ -70,8 +71,9 @@ move_tablespaces() (
 )
 `;
 
-// WAL changes its file system, so it is copied and flushed before the original is removed. `with_wal DIRECTORY COMMAND…` appends PostgreSQL's
-// files to the command, and leaves out other files of the volume. While the file cfha-filling exists, the volume has only partial copies.
+// WAL changes its file system, so it is copied and flushed before the original is removed.
+// `with_wal DIRECTORY COMMAND…` appends PostgreSQL's files to the command, and leaves out other files of the volume.
+// While the file cfha-filling exists, the volume has only partial copies.
 const walFunctions = `with_wal() (
   directory=$1; shift
   find "$directory/" -mindepth 1 -maxdepth 1 -regextype posix-extended \\
@@ -120,10 +122,10 @@ attach_wal() (
  *
  * - `stage_tablespace LOCATION SIDE`: makes an empty LOCATION/SIDE, and LOCATION if it is missing.
  * - `prepare_swap DATA COPY`: exits if the copy cannot replace the data, and gives the copy the WAL volume of the data.
- * - `detach DIRECTORY SIDE`, `attach DIRECTORY`: change the form of a data directory. No server may find it meanwhile, so the caller renames
- *   the data away before, and the copy into place afterwards.
- * - `discard_tablespaces DIRECTORY DATA`: removes the tablespaces of a detached directory. A tablespace that pg_upgrade has made is in
- *   LOCATION itself, and is removed only if DATA has another version.
+ * - `detach DIRECTORY SIDE`, `attach DIRECTORY`: change the form of a data directory. No server may find it meanwhile,
+ *   so the caller renames the data away before, and the copy into place afterwards.
+ * - `discard_tablespaces DIRECTORY DATA`: removes the tablespaces of a detached directory. A tablespace that pg_upgrade
+ *   has made is in LOCATION itself, and is removed only if DATA has another version.
  */
 export const volumeFunctions = `${layoutFunctions}${helperFunctions}${tablespaceFunctions}${walFunctions}
 require_wal_room() {

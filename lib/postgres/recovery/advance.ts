@@ -1,6 +1,6 @@
-// Decides whether a recovery advances, by comparing samples of the server's processes. A recovering server accepts no query, and logs no
-// progress before PostgreSQL 15. Activity alone proves nothing: a server that lacks WAL reads its last record and runs restore_command
-// again and again. Pure.
+// Decides whether a recovery advances, by comparing samples of the server's processes. A recovering server accepts no
+// query, and logs no progress before PostgreSQL 15. Activity alone proves nothing: a server that lacks WAL reads its
+// last record and runs restore_command again and again. Pure.
 import type { ProcessActivity } from '../../host/processes/activity.ts';
 import type { Lsn } from '../wal/lsn.ts';
 
@@ -18,7 +18,9 @@ export type RecoverySample = {
   readonly waitEvent?: string | undefined;
 };
 
-/** `segments`: all segments of the samples so far. `advancedAtMs`: the time of the last sample that showed an advance. */
+/**
+ * `segments`: all segments of the samples so far. `advancedAtMs`: the time of the last sample that showed an advance.
+ */
 export type RecoveryTrack = {
   readonly last: RecoverySample;
   readonly segments: readonly string[];
@@ -45,7 +47,10 @@ function hasAdvanced(track: RecoveryTrack, now: RecoverySample): boolean {
   );
 }
 
-/** A server that lacks the second half of a record alternates between two segments. So only the later segment counts, and only once. */
+/**
+ * A server that lacks the second half of a record alternates between two segments. So only the later segment counts,
+ * and only once.
+ */
 function hasReachedNewWal({ last, segments }: RecoveryTrack, { segment, commands }: RecoverySample): boolean {
   if (segment === undefined) return false;
   if (!segments.includes(segment)) return segment > (last.segment ?? '');
@@ -66,7 +71,10 @@ function hasWritten(before: ProcessActivity, now: ProcessActivity): boolean {
   return now.writtenBytes - before.writtenBytes >= pageBytes;
 }
 
-/** The startup process closes its segment when it finds no further record (ReadRecord in xlogrecovery.c; before 15, in xlog.c). */
+/**
+ * The startup process closes its segment when it finds no further record (ReadRecord in xlogrecovery.c; before 15, in
+ * xlog.c).
+ */
 function hasReplayed(before: ProcessActivity, now: ProcessActivity): boolean {
   return hasOpenSegment(before) && hasOpenSegment(now) && now.readBytes - before.readBytes >= pageBytes;
 }
@@ -74,7 +82,10 @@ function hasReplayed(before: ProcessActivity, now: ProcessActivity): boolean {
 const hasOpenSegment = ({ openFiles }: ProcessActivity): boolean =>
   openFiles.some((file) => /\/[0-9A-F]{24}$/.test(file));
 
-/** After a crash, PostgreSQL opens and syncs one file after the other (SyncDataDirectory in fd.c). That transfers no bytes. */
+/**
+ * After a crash, PostgreSQL opens and syncs one file after the other (SyncDataDirectory in fd.c). That transfers no
+ * bytes.
+ */
 function hasMovedToNextFile(before: ProcessActivity, now: ProcessActivity): boolean {
   const inBoth = before.openFiles.filter((file) => now.openFiles.includes(file));
   return [before, now].every(({ openFiles }) => openFiles.some((file) => !inBoth.includes(file)));

@@ -36,7 +36,10 @@ function listDetail(lines: readonly string[], error: string): readonly string[] 
   return next.includes('DETAIL: ') ? [next] : [];
 }
 
-/** Returns why a start has failed. The postmaster logs some causes, such as a wrong line of a file, just before its FATAL line. */
+/**
+ * Returns why a start has failed. The postmaster logs some causes, such as a wrong line of a file, just before its
+ * FATAL line.
+ */
 export function describeFailedStartInLog(all: readonly string[]): string {
   const known = describeEndInLog(all);
   if (known !== '') return known;
@@ -58,7 +61,10 @@ export function describeStallInLog(all: readonly string[], startupPid?: number):
   return formatLines(patterns.flatMap((pattern) => lines.findLast((line) => pattern.test(line)) ?? []).slice(0, 1));
 }
 
-/** Pacemaker keeps 127 bytes of an exit reason. So an error of the operating system comes first, and times and pids are removed. */
+/**
+ * Pacemaker keeps 127 bytes of an exit reason. So an error of the operating system comes first, and times and pids are
+ * removed.
+ */
 function formatLines(lines: readonly string[]): string {
   const text = lines
     .map((line) =>

@@ -1,6 +1,7 @@
-// A rewind or a base backup can bring the file of a transaction that was prepared after the checkpoint at which the recovery begins.
-// PostgreSQL removes such a file, and takes the transaction from the WAL. But 17 and 18 try a name with a wrong epoch, and then skip the WAL
-// record because the file exists (ProcessTwoPhaseBuffer and PrepareRedoAdd in twophase.c). A promotion would lose that transaction.
+// A rewind or a base backup can bring the file of a transaction that was prepared after the checkpoint at which the
+// recovery begins. PostgreSQL removes such a file, and takes the transaction from the WAL. But 17 and 18 try a name
+// with a wrong epoch, and then skip the WAL record because the file exists (ProcessTwoPhaseBuffer and PrepareRedoAdd in
+// twophase.c). A promotion would lose that transaction.
 import { asServiceUser } from '../../host/files/as-owner.ts';
 import { deleteFile, listDirectory, readText, syncDirectory } from '../../host/files/disk.ts';
 import { asUserArgv, type User } from '../../host/identity.ts';

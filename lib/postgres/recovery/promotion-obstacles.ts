@@ -6,8 +6,8 @@ import { findChildByTitle } from '../server/children.ts';
 import { terminateConflictingSessionsSql } from '../server/replay-conflicts.ts';
 
 /**
- * Call it after the request to promote. The promotion ends this worker too, and waits for it (ShutDownSlotSync in slotsync.c). But in some
- * releases before 17.10 and 18.4, a worker that waits for a silent primary does not notice.
+ * Call it after the request to promote. The promotion ends this worker too, and waits for it (ShutDownSlotSync in
+ * slotsync.c). But in some releases before 17.10 and 18.4, a worker that waits for a silent primary does not notice.
  */
 export function endSlotSyncWorker(postmaster: Process | undefined): void {
   const worker = postmaster && findChildByTitle('slotSync', postmaster);
@@ -16,7 +16,10 @@ export function endSlotSyncWorker(postmaster: Process | undefined): void {
 
 const pollMs = 500;
 
-/** Ends conflicting sessions while the caller waits for the promotion. Returns the result of the promotion and the number of ended sessions. */
+/**
+ * Ends conflicting sessions while the caller waits for the promotion. Returns the result of the promotion and the
+ * number of ended sessions.
+ */
 export async function endConflictsUntilPromoted<T>(
   owner: ConnectionTarget,
   promotion: Promise<T>,

@@ -1,4 +1,5 @@
-// Waits until a standby has become a primary. `pg_ctl -w promote` looks only every 100 ms, and clients cannot write meanwhile.
+// Waits until a standby has become a primary. `pg_ctl -w promote` looks only every 100 ms, and clients cannot write
+// meanwhile.
 import { setTimeout as sleep } from 'node:timers/promises';
 import { monotonicMs } from '../../host/clock.ts';
 import { describeSessionFailure, type SessionFailure } from '../client/failure.ts';
@@ -6,7 +7,10 @@ import { openSession, type ConnectionTarget, type Session } from '../client/sess
 
 const pollMs = 10;
 
-/** Returns whether the server has ended its recovery within `target.timeoutMs`, or why it has not answered. Never throws. */
+/**
+ * Returns whether the server has ended its recovery within `target.timeoutMs`, or why it has not answered. Never
+ * throws.
+ */
 export async function waitForPromotion(
   target: ConnectionTarget,
 ): Promise<{ readonly isPromoted: boolean } | { readonly failure: SessionFailure }> {

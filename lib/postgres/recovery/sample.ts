@@ -9,7 +9,10 @@ import { hasWorked, type RecoverySample } from './advance.ts';
 
 type ProcessSample = RecoverySample & { readonly phase: RecoveryPhase };
 
-/** Returns a sample; its `startup` is undefined if the server is not in recovery. `answer`: undefined if the server gives none. */
+/**
+ * Returns a sample; its `startup` is undefined if the server is not in recovery. `answer`: undefined if the server
+ * gives none.
+ */
 export function sampleRecovery(postmaster: Process, isStandby: boolean, answer?: ServerStatus): ProcessSample {
   const said = { replayed: answer?.replayed, waitEvent: answer?.startupWait };
   const startup = findChildByTitle('startup', postmaster);
@@ -42,8 +45,9 @@ function selectPhase(
 const checkpointSampleMs = 500;
 
 /**
- * Returns a function that tells whether the checkpointer has worked within the last `idleMs`. Call it often. The function starts to watch
- * at its first call, and until it has watched for `idleMs`, it returns true for any running checkpointer.
+ * Returns a function that tells whether the checkpointer has worked within the last `idleMs`. Call it often. The
+ * function starts to watch at its first call, and until it has watched for `idleMs`, it returns true for any running
+ * checkpointer.
  */
 export function watchCheckpointer(postmaster: Process, idleMs: number): () => boolean {
   let last: ProcessActivity | undefined;

@@ -4,7 +4,10 @@ import { listDirectory } from '../../host/files/disk.ts';
 import { isSegmentName, matchesSegmentName } from '../wal/wal-files.ts';
 import { parseWalHeader, walHeaderBytes } from '../wal/wal-header.ts';
 
-/** Returns the bytes from the start of `segment` to the end of the last written segment; undefined if pg_wal lacks `segment`. */
+/**
+ * Returns the bytes from the start of `segment` to the end of the last written segment; undefined if pg_wal lacks
+ * `segment`.
+ */
 export function measureWalFrom(segment: string, data: string): number | undefined {
   const readHeader = (name: string): Buffer | undefined =>
     readByteRange(`${data}/pg_wal/${name}`, { from: 0, to: walHeaderBytes });

@@ -1,6 +1,7 @@
-// Confines a second server: one that runs beside a node's own, for a restore, a pg_upgrade or a crash recovery. WAL and catalogs hold
-// absolute paths, such as those of tablespaces, and a second server would write there. So such a server gets a private root directory
-// without a network. Only the system's programs (read-only) and its own directories exist there. See docs/decisions/0036.
+// Confines a second server: one that runs beside a node's own, for a restore, a pg_upgrade or a crash recovery. WAL and
+// catalogs hold absolute paths, such as those of tablespaces, and a second server would write there. So such a server
+// gets a private root directory without a network. Only the system's programs (read-only) and its own directories exist
+// there. See docs/decisions/0036.
 import { dirname } from 'node:path';
 import type { Argv } from '../../host/processes/exec.ts';
 import { confinementName } from '../../host/processes/server-programs.ts';
@@ -13,8 +14,8 @@ export type MovedDirectory = { readonly source: string; readonly target: string 
 /** What a confined program sees. All paths are absolute, and the user must be able to enter each directory. */
 export type ConfinedView = {
   /**
-   * The only directories that the program can change, with the mounts below them. Name the target of each symbolic link that leads out of
-   * them. Each directory is a mount of its own, so hard links and renames work only within one.
+   * The only directories that the program can change, with the mounts below them. Name the target of each symbolic link
+   * that leads out of them. Each directory is a mount of its own, so hard links and renames work only within one.
    */
   readonly writable: readonly (string | MovedDirectory)[];
   /** The bindirs of the PostgreSQL installations that the program uses. */
@@ -26,11 +27,12 @@ export type ConfinedView = {
 };
 
 /**
- * The shell program that root runs in new mount and network namespaces. Arguments: the user; any number of `write SOURCE TARGET`,
- * `read PATH` and `programs DIRECTORY`, which also shows what that directory links to; `--` and the command.
+ * The shell program that root runs in new mount and network namespaces. Arguments: the user; any number of
+ * `write SOURCE TARGET`, `read PATH` and `programs DIRECTORY`, which also shows what that directory links to; `--` and
+ * the command.
  *
- * The user may have chosen all but the first argument. So a process of the user enters each source,
- * and root mounts the working directory of that process. Each target is a new directory in root's own tmpfs, never below another mount.
+ * The user may have chosen all but the first argument. So a process of the user enters each source, and root mounts the
+ * working directory of that process. Each target is a new directory in root's own tmpfs, never below another mount.
  */
 export const confinementScript = `user=$1 root=/sys targets='' installations='' asides=0 aside='' newline='
 '; shift
@@ -146,7 +148,10 @@ export function listConfinementWords(
   ];
 }
 
-/** Returns true if the mount of `other` already shows `one` at its target. Of two equal directories, the earlier one counts. */
+/**
+ * Returns true if the mount of `other` already shows `one` at its target. Of two equal directories, the earlier one
+ * counts.
+ */
 function isShownBy(one: MovedDirectory, other: MovedDirectory, isEarlier: boolean): boolean {
   const rest = one.target.slice(other.target.length);
   const isSamePlace = one.target === other.target + rest && one.source === other.source + rest;
@@ -154,8 +159,9 @@ function isShownBy(one: MovedDirectory, other: MovedDirectory, isEarlier: boolea
 }
 
 /**
- * Returns the command with which root runs a program as `user`, confined to a view. The program keeps the process ID, the environment and
- * the standard streams, and starts in `/`. Exit code 125: the confinement has failed, and the program has not run.
+ * Returns the command with which root runs a program as `user`, confined to a view. The program keeps the process ID,
+ * the environment and the standard streams, and starts in `/`. Exit code 125: the confinement has failed, and the
+ * program has not run.
  */
 export function confineArgv({ user, ...view }: ConfinedView & { readonly user: string }, argv: Argv): Argv {
   return [...confinementArgv(user), ...listConfinementWords(view, argv)];

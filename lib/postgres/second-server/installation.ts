@@ -1,10 +1,11 @@
-// Finds what a PostgreSQL installation uses outside its own directories, so that a confined server (confinement.ts) can read it too.
+// Finds what a PostgreSQL installation uses outside its own directories, so that a confined server (confinement.ts) can
+// read it too.
 import { dirname, join } from 'node:path';
 
 /**
- * The shell program that prints where the links of installations lead, and the directories of the dynamic linker. The service user runs
- * it. Arguments: prefixes and directories of libraries. A chain of links works only if each step exists, so each step is printed. The
- * distributions keep the shared files apart from the prefix.
+ * The shell program that prints where the links of installations lead, and the directories of the dynamic linker. The
+ * service user runs it. Arguments: prefixes and directories of libraries. A chain of links works only if each step
+ * exists, so each step is printed. The distributions keep the shared files apart from the prefix.
  */
 export const listLinkedPathsProgram = String.raw`each() { printf '%s\n' "$links" | xargs -d '\n' "$@"; }
 for top; do shift; [ "$top" = /usr ] || set -- "$@" "$top"; done
@@ -34,8 +35,8 @@ export function listLibraryDirectories(settings: Readonly<Record<string, string 
 }
 
 /**
- * The shell function `list_library_directories COMMAND…` does the same on a host that may lack cfha. The command prints the setting whose
- * name it gets, and fails for a name that its version lacks.
+ * The shell function `list_library_directories COMMAND…` does the same on a host that may lack cfha. The command prints
+ * the setting whose name it gets, and fails for a name that its version lacks.
  */
 export const libraryDirectoriesFunction = String.raw`list_library_directories() {
   {

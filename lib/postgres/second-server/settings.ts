@@ -1,5 +1,5 @@
-// Derives the settings of a second server (confinement.ts) from its data. The settings must fit whatever the data and their WAL contain,
-// and the server must fit into the memory beside a live one.
+// Derives the settings of a second server (confinement.ts) from its data. The settings must fit whatever the data and
+// their WAL contain, and the server must fit into the memory beside a live one.
 import type { Result } from '../../host/processes/exec.ts';
 import { getOwn } from '../../own-property.ts';
 import { quoteConfigValue } from '../settings/config-text.ts';
@@ -16,11 +16,16 @@ export type SecondServerFacts = {
   readonly control: Result;
   /** The settings in the data's own configuration files, by name; empty if there are no such files. */
   readonly configured: Readonly<Record<string, string>>;
-  /** The number of relations in the largest database, or more. pg_dump and pg_upgrade lock them all in one transaction. */
+  /**
+   * The number of relations in the largest database, or more. pg_dump and pg_upgrade lock them all in one transaction.
+   */
   readonly relations?: number;
 };
 
-/** The settings that decide whether the data can be read at all. The settings of extensions, whose names have a dot, count as well. */
+/**
+ * The settings that decide whether the data can be read at all. The settings of extensions, whose names have a dot,
+ * count as well.
+ */
 export const inheritedNames = [
   'shared_preload_libraries',
   'dynamic_library_path',
@@ -28,13 +33,17 @@ export const inheritedNames = [
   'max_stack_depth',
 ];
 
-/** The least number of prepared transactions and of replication origins. WAL can need more than the data had at their last checkpoint. */
+/**
+ * The least number of prepared transactions and of replication origins. WAL can need more than the data had at their
+ * last checkpoint.
+ */
 export const leastSlots = 1000;
 
 /**
- * Returns the settings of a second server. Preloaded libraries are loaded, because extensions and their WAL records need them. With
- * `max_worker_processes = 0`, none of their background jobs runs, and no subscription. A server that is no standby writes its limits into
- * pg_control. Data that must start as a hot standby afterwards need one more run with the limits that they had.
+ * Returns the settings of a second server. Preloaded libraries are loaded, because extensions and their WAL records
+ * need them. With `max_worker_processes = 0`, none of their background jobs runs, and no subscription. A server that is
+ * no standby writes its limits into pg_control. Data that must start as a hot standby afterwards need one more run with
+ * the limits that they had.
  */
 export function deriveSecondServerSettings(facts: SecondServerFacts): ServerSettings {
   const { major, control, configured, relations = 0 } = facts;
@@ -55,7 +64,8 @@ export function deriveSecondServerSettings(facts: SecondServerFacts): ServerSett
     max_prepared_transactions: prepared,
     max_replication_slots: atLeast(leastSlots, 'max_replication_slots'),
     ...(major < 18 ? {} : { max_active_replication_origins: atLeast(leastSlots, 'max_active_replication_origins') }),
-    // With `off`, the server would erase the commit timestamps. A lower wal_level would refuse or invalidate logical slots.
+    // With `off`, the server would erase the commit timestamps. A lower wal_level would refuse or invalidate logical
+    // slots.
     track_commit_timestamp: readControlSetting(control, 'track_commit_timestamp') ?? 'off',
     wal_level: readControlSetting(control, 'wal_level') === 'logical' ? 'logical' : 'replica',
     wal_log_hints: 'on',

@@ -6,8 +6,9 @@ import { openSession, type ConnectionTarget } from '../client/session.ts';
 export const isArchivingSql = `(current_setting('archive_mode') = 'always' or (current_setting('archive_mode') = 'on' and not pg_is_in_recovery()))`;
 
 /**
- * SQL for the seconds that the oldest file has waited for a stalled archiver; null if the archiver keeps up. pg_stat_archiver counts no
- * failure if archive_command is missing, is killed or hangs, so only the `.ready` files show such a stall. The archiver is stalled if
+ * SQL for the seconds that the oldest file has waited for a stalled archiver; null if the archiver keeps up.
+ * pg_stat_archiver counts no failure if archive_command is missing, is killed or hangs, so only the `.ready` files show
+ * such a stall. The archiver is stalled if
  * - a file has waited for five minutes,
  * - files have waited for a minute in which none was archived, or
  * - 32 files have piled up since the last success. The times of the files have whole seconds, hence the margins.
@@ -18,12 +19,16 @@ export const archiveStallSql = `(select extract(epoch from now() - oldest)::int
  or (oldest is not null and greatest(oldest, last_archived_time) < now() - interval '1 min')
  or (files >= 32 and oldest < now() - interval '3 s' and coalesce(last_archived_time < oldest + interval '1 s', true))))`;
 
-/** How long a promotion waits for the switch, in ms: long enough for a refusal. The server completes the switch without its client. */
+/**
+ * How long a promotion waits for the switch, in ms: long enough for a refusal. The server completes the switch without
+ * its client.
+ */
 const switchWaitMs = 20;
 
 /**
- * Ends the current segment of a server that has just been promoted, so that the segment is archived at once. Until then no restore can
- * reach the new timeline, or the last commits before it. Returns why the server was not reached or has refused; never throws.
+ * Ends the current segment of a server that has just been promoted, so that the segment is archived at once. Until then
+ * no restore can reach the new timeline, or the last commits before it. Returns why the server was not reached or has
+ * refused; never throws.
  */
 export async function switchFirstSegment(target: ConnectionTarget): Promise<string | undefined> {
   try {

@@ -20,8 +20,8 @@ import {
 type Postmaster = Pick<Process, 'pid'>;
 
 /**
- * The titles of PostgreSQL's processes, without the cluster_name. The whole title must match, because a backend's title contains its role
- * name, and a role could be called `startup`.
+ * The titles of PostgreSQL's processes, without the cluster_name. The whole title must match, because a backend's title
+ * contains its role name, and a role could be called `startup`.
  */
 const titlePatterns = {
   startup: /^startup(?: (?:recovering|waiting for) [0-9A-F]{24})?(?: +waiting)?$/,
@@ -43,8 +43,8 @@ export function findChildByTitle(what: keyof typeof titlePatterns, postmaster: P
 }
 
 /**
- * Returns how long the current restore_command has been running, in ms; undefined if none runs. The startup process waits for the command,
- * so a slow command also delays a promotion.
+ * Returns how long the current restore_command has been running, in ms; undefined if none runs. The startup process
+ * waits for the command, so a slow command also delays a promotion.
  */
 export function measureRestoreCommandMs(postmaster: Postmaster): number | undefined {
   const startup = findChildByTitle('startup', postmaster);
@@ -52,14 +52,20 @@ export function measureRestoreCommandMs(postmaster: Postmaster): number | undefi
   return command === undefined ? undefined : calculateAgeMs(command);
 }
 
-/** Returns true if a running server certainly sends WAL to no standby. A role called `walsender` can only make the result false. */
+/**
+ * Returns true if a running server certainly sends WAL to no standby. A role called `walsender` can only make the
+ * result false.
+ */
 export function lacksWalSenders(postmaster: Process): boolean {
   const titles = listChildren(postmaster).map(readCommandLine);
   // The senders also end with their postmaster, which says nothing about the standbys.
   return titles.length > 0 && !titles.some((title) => title.includes(': walsender ')) && isAlive(postmaster);
 }
 
-/** Returns true for the title of a client's session: role, database, then `[local]` or `HOST(PORT)`. A WAL sender is no such session. */
+/**
+ * Returns true for the title of a client's session: role, database, then `[local]` or `HOST(PORT)`. A WAL sender is no
+ * such session.
+ */
 export function isSessionTitle(title: string): boolean {
   const words = title.slice(title.lastIndexOf(': ') + 2);
   return (
@@ -67,22 +73,27 @@ export function isSessionTitle(title: string): boolean {
   );
 }
 
-/** Returns the children that still wait for the first message of their client. A child gets a title only after that message. */
+/**
+ * Returns the children that still wait for the first message of their client. A child gets a title only after that
+ * message.
+ */
 export function listSilentConnections(postmaster: Process): readonly Process[] {
   const inherited = isAlive(postmaster) ? readCommandLine(postmaster) : '';
   if (inherited === '' || inherited.startsWith('postgres: ')) return [];
   return listChildren(postmaster).filter((child) => readCommandLine(child) === inherited);
 }
 
-/** Returns the archiver process, and its child processes, which run archive_command; undefined if there is no archiver. */
+/**
+ * Returns the archiver process, and its child processes, which run archive_command; undefined if there is no archiver.
+ */
 export function findArchiver(postmaster: Postmaster): { archiver: Process; commands: readonly Process[] } | undefined {
   const archiver = findChildByTitle('archiver', postmaster);
   return archiver && findProcess(archiver.pid) && { archiver, commands: listChildren(archiver) };
 }
 
 /**
- * Returns the postmaster among the processes of a server, or the server in single-user mode. A child whose postmaster has died is neither.
- * It has a title, or is a childless fork that still waits for its client's first message.
+ * Returns the postmaster among the processes of a server, or the server in single-user mode. A child whose postmaster
+ * has died is neither. It has a title, or is a childless fork that still waits for its client's first message.
  */
 export function selectPostmaster(processes: readonly Process[]): Process | undefined {
   const pids = new Set(processes.map(({ pid }) => pid));
@@ -96,8 +107,8 @@ export function selectPostmaster(processes: readonly Process[]): Process | undef
 }
 
 /**
- * Returns the processes of a server that have outlived their postmaster; none while a postmaster runs. A child notices that end only when it
- * next waits, so a backend that computes continues, and may even commit.
+ * Returns the processes of a server that have outlived their postmaster; none while a postmaster runs. A child notices
+ * that end only when it next waits, so a backend that computes continues, and may even commit.
  */
 export function listOrphans(server: ServerIdentity): readonly Process[] {
   const all = listServerProcesses(server);
@@ -105,8 +116,8 @@ export function listOrphans(server: ServerIdentity): readonly Process[] {
 }
 
 /**
- * Returns the programs that orphans have started, as for archive_command, restore_command or COPY. A program whose parent has ended is known
- * by its working directory, and by its standard error, which the logger reads.
+ * Returns the programs that orphans have started, as for archive_command, restore_command or COPY. A program whose
+ * parent has ended is known by its working directory, and by its standard error, which the logger reads.
  */
 export function listOrphanedCommands(orphans: readonly Process[], server: ServerIdentity): readonly Process[] {
   if (orphans.length === 0) return [];

@@ -1,5 +1,6 @@
-// Builds the commands that start and promote a server with pg_ctl. https://www.postgresql.org/docs/current/app-pg-ctl.html
-// With -w, pg_ctl exits when the server is ready, or at once when the postmaster has ended.
+// Builds the commands that start and promote a server with pg_ctl.
+// https://www.postgresql.org/docs/current/app-pg-ctl.html With -w, pg_ctl exits when the server is ready, or at once
+// when the postmaster has ended.
 import type { Argv } from '../../host/processes/exec.ts';
 
 export type StartOptions = {

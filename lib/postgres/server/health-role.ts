@@ -1,10 +1,12 @@
-// Defines the database role of the HTTP health endpoint, `cfha serve`. The role may read statistics, list the files that wait for the
-// archiver, and make a test write. An attacker with this role can do nothing else.
+// Defines the database role of the HTTP health endpoint, `cfha serve`. The role may read statistics, list the files
+// that wait for the archiver, and make a test write. An attacker with this role can do nothing else.
 // https://www.postgresql.org/docs/current/predefined-roles.html
 export const healthRole = 'cfha_health';
 export const healthDatabase = 'postgres';
 
-/** The line for this role in pg_hba.conf. The role can connect only from this host, as the system user of the same name. */
+/**
+ * The line for this role in pg_hba.conf. The role can connect only from this host, as the system user of the same name.
+ */
 export const healthHbaLine = `local ${healthDatabase} ${healthRole} peer`;
 
 /** The SQL function that makes the test write: it commits an empty logical decoding message. */
@@ -17,9 +19,9 @@ const formatCreateRoleIfMissing = (name: string): string =>
   `  IF NOT EXISTS (SELECT FROM pg_catalog.pg_roles WHERE rolname = '${name}') THEN CREATE ROLE ${name}; END IF;`;
 
 /**
- * The SQL that creates or corrects the role and its function. The function is SECURITY DEFINER, and its owner has no privileges and cannot
- * log in. So calling the function grants no more than the privileges that every role has (PUBLIC). cfha_health is not a superuser, so it
- * cannot use the reserved connection slots.
+ * The SQL that creates or corrects the role and its function. The function is SECURITY DEFINER, and its owner has no
+ * privileges and cannot log in. So calling the function grants no more than the privileges that every role has
+ * (PUBLIC). cfha_health is not a superuser, so it cannot use the reserved connection slots.
  */
 export const healthRoleSql = `DO $do$ BEGIN
 ${formatCreateRoleIfMissing(healthRole)}

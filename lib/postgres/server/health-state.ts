@@ -10,9 +10,15 @@ export type HealthState = {
   readonly mayWrite: boolean;
   /** How many bytes of its primary's WAL a standby has not replayed yet; undefined if it does not stream. */
   readonly lagBytes: number | undefined;
-  /** The seconds since the commit of the last replayed transaction; 0 if the standby has replayed up to its primary's last reported LSN. */
+  /**
+   * The seconds since the commit of the last replayed transaction; 0 if the standby has replayed up to its primary's
+   * last reported LSN.
+   */
   readonly lagSeconds: number | undefined;
-  /** How many bytes of its primary's WAL a standby did not have on disk at the primary's last message; undefined if it does not stream. */
+  /**
+   * How many bytes of its primary's WAL a standby did not have on disk at the primary's last message; undefined if it
+   * does not stream.
+   */
   readonly missingBytes: number | undefined;
   /** The seconds since that message. */
   readonly silentSeconds: number | undefined;
@@ -42,13 +48,18 @@ export type SlotState = {
   readonly retainedBytes: number | null;
   /** How much WAL can still be written before the slot is lost, in bytes; null without a limit. */
   readonly safeBytes: number | null;
-  /** WAL that the subscriber of a logical slot has not confirmed, in bytes; null for a physical slot, and on a standby. */
+  /**
+   * WAL that the subscriber of a logical slot has not confirmed, in bytes; null for a physical slot, and on a standby.
+   */
   readonly backlogBytes: number | null;
   /** Set for a logical slot that no client reads, and that is not synchronised from a primary. */
   readonly isUnused?: true | undefined;
 };
 
-/** The counters of pg_stat_archiver. Times are in seconds since 1970; null if no file has been archived, or none has failed. */
+/**
+ * The counters of pg_stat_archiver. Times are in seconds since 1970; null if no file has been archived, or none has
+ * failed.
+ */
 export type ArchiveState = {
   readonly archived: number;
   readonly failed: number;
@@ -81,7 +92,9 @@ export type WalPositions = {
   readonly written: number | undefined;
   readonly received: number | undefined;
   readonly replayed: number | undefined;
-  /** When the last replayed transaction was committed on the primary; undefined if no transaction has been replayed yet. */
+  /**
+   * When the last replayed transaction was committed on the primary; undefined if no transaction has been replayed yet.
+   */
   readonly replayedAt: string | undefined;
   readonly replayPaused: boolean;
 };
@@ -95,7 +108,10 @@ export type ConnectedStandby = {
   /** async, potential, sync or quorum. */
   readonly sync: string | null;
   readonly priority: number | null;
-  /** `missingBytes`: the WAL that the standby has not flushed to disk. `lagBytes`: the WAL that the standby has not replayed. */
+  /**
+   * `missingBytes`: the WAL that the standby has not flushed to disk. `lagBytes`: the WAL that the standby has not
+   * replayed.
+   */
   readonly missingBytes: number | null;
   readonly lagBytes: number | null;
   /** The time from a commit until the standby has replayed it, in seconds; null if nothing was written lately. */
@@ -104,15 +120,15 @@ export type ConnectedStandby = {
   readonly flushSeconds: number | null;
 };
 
-// A standby gets the end of its primary's WAL from the last replication message. If that message is older than this limit, the lag is
-// unknown.
+// A standby gets the end of its primary's WAL from the last replication message. If that message is older than this
+// limit, the lag is unknown.
 const maxMessageAgeSeconds = 30;
 
 const utcFormat = `'YYYY-MM-DD HH24:MI:SS.US"+00:00"'`;
 
 /**
- * Returns SQL for the bytes of this server's WAL after an LSN; null if the LSN is null. The CASE is needed because `greatest` ignores a
- * null, and would return 0.
+ * Returns SQL for the bytes of this server's WAL after an LSN; null if the LSN is null. The CASE is needed because
+ * `greatest` ignores a null, and would return 0.
  */
 const bytesAfterSql = (lsn: string): string =>
   `case when ${lsn} is not null then greatest(pg_wal_lsn_diff(coalesce(written, received), ${lsn}), 0) end`;
@@ -159,7 +175,9 @@ export const healthStateSql = `with s as (select pg_is_in_recovery() as in_recov
    extract(epoch from max(clock_timestamp() - state_change) filter (where wait_event = 'SyncRep'))::float8 as wait_seconds
    from pg_stat_activity) activity`;
 
-/** This query is no part of `healthStateSql`, because a role without the privilege could then not read the state at all. */
+/**
+ * This query is no part of `healthStateSql`, because a role without the privilege could then not read the state at all.
+ */
 export const archiveStallQuery = `select ${archiveStallSql} as stalled,
  (select count(*)::int from pg_ls_archive_statusdir() where name like '%.ready') as waiting`;
 
@@ -172,8 +190,8 @@ export function addArchiveStall(state: HealthState, row: Row | undefined): Healt
 
 /**
  * The statement that tests whether the server can write. The statement commits a WAL record, and changes no table. With
- * synchronous_commit=local, which `cfha serve` sets, the commit waits only for this server's disk. Logical decoding shows the write as a
- * message with the prefix 'cfha'.
+ * synchronous_commit=local, which `cfha serve` sets, the commit waits only for this server's disk. Logical decoding
+ * shows the write as a message with the prefix 'cfha'.
  */
 export const testWriteSql = `select pg_logical_emit_message(true, 'cfha', '')`;
 

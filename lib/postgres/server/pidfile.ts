@@ -1,5 +1,6 @@
-// Reads postmaster.pid. The file's lines are: pid, data directory, start time (seconds since 1970), port, socket directory, listen address,
-// shared memory key, status. Source: PostgreSQL src/include/utils/pidfile.h. While a server starts, the later lines may still be missing.
+// Reads postmaster.pid. The file's lines are: pid, data directory, start time (seconds since 1970), port, socket
+// directory, listen address, shared memory key, status. Source: PostgreSQL src/include/utils/pidfile.h. While a server
+// starts, the later lines may still be missing.
 
 export type PostmasterStatus = 'starting' | 'stopping' | 'ready' | 'standby';
 

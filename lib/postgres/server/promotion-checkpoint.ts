@@ -1,14 +1,15 @@
-// Waits for the first checkpoint of a primary after its promotion. Until that checkpoint, the primary's pg_control has the previous
-// timeline. pg_rewind up to version 15 reads the timeline from pg_control (getTimelineHistory and minRecoveryPointTLI in
-// src/bin/pg_rewind/pg_rewind.c). A former primary that is rewound before that checkpoint cannot start afterwards.
+// Waits for the first checkpoint of a primary after its promotion. Until that checkpoint, the primary's pg_control has
+// the previous timeline. pg_rewind up to version 15 reads the timeline from pg_control (getTimelineHistory and
+// minRecoveryPointTLI in src/bin/pg_rewind/pg_rewind.c). A former primary that is rewound before that checkpoint cannot
+// start afterwards.
 // https://www.postgresql.org/docs/15/app-pgrewind.html, "Notes".
 import { setTimeout as sleep } from 'node:timers/promises';
 import { OperationalError, type Argv, type Result } from '../../host/processes/exec.ts';
 import type { ServiceClient } from '../client/libpq/service-file.ts';
 
 /**
- * Returns the command that prints the primary's present timeline and the timeline in its pg_control. `service`: the entry of a libpq
- * service file for an SQL connection to the primary.
+ * Returns the command that prints the primary's present timeline and the timeline in its pg_control. `service`: the
+ * entry of a libpq service file for an SQL connection to the primary.
  */
 function queryTimelinesArgv(psql: string, service: string): Argv {
   const sql =
@@ -17,16 +18,16 @@ function queryTimelinesArgv(psql: string, service: string): Argv {
 }
 
 /**
- * Returns the command that runs a checkpoint, which needs the role pg_checkpoint. PostgreSQL spreads its own checkpoint after a promotion
- * over minutes; this command finishes one at full speed.
+ * Returns the command that runs a checkpoint, which needs the role pg_checkpoint. PostgreSQL spreads its own checkpoint
+ * after a promotion over minutes; this command finishes one at full speed.
  */
 function checkpointArgv(psql: string, service: string): Argv {
   return [psql, '-XAtq', '-d', `service=${service}`, '-c', 'checkpoint'];
 }
 
 /**
- * Returns true if the output of `queryTimelinesArgv` shows that the primary's pg_control has the present timeline. Throws
- * `OperationalError`.
+ * Returns true if the output of `queryTimelinesArgv` shows that the primary's pg_control has the present timeline.
+ * Throws `OperationalError`.
  */
 export function isTimelineInControlFile({ code, stdout, stderr, failure }: Result): boolean {
   const [, written, recorded] = /^(\d+) (\d+)$/.exec(stdout.trim()) ?? [];
@@ -37,7 +38,10 @@ export function isTimelineInControlFile({ code, stdout, stderr, failure }: Resul
   return Number(recorded) >= Number(written);
 }
 
-/** From version 16 on, pg_rewind also reads the timeline that the promotion itself has recorded. An unknown version needs the checkpoint. */
+/**
+ * From version 16 on, pg_rewind also reads the timeline that the promotion itself has recorded. An unknown version
+ * needs the checkpoint.
+ */
 export const needsCheckpointForRewind = (major = 0): boolean => major < 16;
 
 type CheckpointWaitOptions = {
@@ -67,8 +71,8 @@ export async function requestCheckpoint(
 }
 
 /**
- * Waits until the primary has run a checkpoint since its promotion, which pg_rewind needs. Throws `OperationalError` at the time limit; a
- * later call may succeed.
+ * Waits until the primary has run a checkpoint since its promotion, which pg_rewind needs. Throws `OperationalError` at
+ * the time limit; a later call may succeed.
  */
 export async function waitForCheckpoint(
   primary: Pick<ServiceClient, 'run'>,

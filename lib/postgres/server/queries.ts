@@ -1,4 +1,5 @@
-// Defines the SQL query of the agent's monitor action, and reads the result. One row has everything that the monitor needs.
+// Defines the SQL query of the agent's monitor action, and reads the result. One row has everything that the monitor
+// needs.
 import { OperationalError } from '../../host/processes/exec.ts';
 import { parseJson } from '../../json.ts';
 import { standbyLimitNames, readStandbyLimits, type StandbyLimits } from '../settings/standby-limits.ts';
@@ -17,31 +18,40 @@ import { selectOneSenderPerName } from './senders.ts';
 import { readReplayDelay, replayDelayColumn, type ReplayDelay } from '../recovery/replay-delay.ts';
 import { readSummarizerStatus, summarizerColumn, type SummarizerStatus } from '../summarizer/rule.ts';
 
-/** One standby in pg_stat_replication. `state` is undefined if the agent's role (parameter monitor_user) lacks pg_monitor. */
+/**
+ * One standby in pg_stat_replication. `state` is undefined if the agent's role (parameter monitor_user) lacks
+ * pg_monitor.
+ */
 export type StandbySender = {
   readonly applicationName: string;
   readonly state: string | undefined;
   readonly syncState: string | undefined;
   /** The end of the WAL that the standby has flushed to its disk. */
   readonly flushed: Lsn | undefined;
-  /** How long the standby took to flush the WAL that it has confirmed last: the wait of a commit. Missing on an idle connection. */
+  /**
+   * How long the standby took to flush the WAL that it has confirmed last: the wait of a commit. Missing on an idle
+   * connection.
+   */
   readonly flushLagMs?: number;
 };
 
 /**
- * The state of the replication slots. The agent reads it only if its parameter logical_slots is `synchronised`. Needs PostgreSQL 17 or
- * later.
+ * The state of the replication slots. The agent reads it only if its parameter logical_slots is `synchronised`. Needs
+ * PostgreSQL 17 or later.
  */
 export type LogicalSlotStatus = {
   /** The setting synchronized_standby_slots. */
   readonly awaited: string;
   /** The physical slots that are in use now. */
   readonly active: readonly string[];
-  /** The logical failover slots that subscribers can continue to use on this server. On a standby, only synchronised slots count. */
+  /**
+   * The logical failover slots that subscribers can continue to use on this server. On a standby, only synchronised
+   * slots count.
+   */
   readonly failover: readonly string[];
   /**
-   * The logical slots that are not synchronised copies of a primary's slots. Unlike `ServerStatus.strayLogicalSlots`, the list includes
-   * slots that are in use.
+   * The logical slots that are not synchronised copies of a primary's slots. Unlike `ServerStatus.strayLogicalSlots`,
+   * the list includes slots that are in use.
    */
   readonly own: readonly string[];
 };
@@ -59,22 +69,25 @@ export type ServerStatus = {
   readonly physicalSlots: readonly string[];
   /** Inactive physical slots that have exceeded max_slot_wal_keep_size and retain no WAL any more. */
   readonly lostSlots: readonly string[];
-  /** Inactive logical slots, except those that are synchronised from the primary (column `synced`, PostgreSQL 17 and later). */
+  /**
+   * Inactive logical slots, except those that are synchronised from the primary (column `synced`, PostgreSQL 17 and
+   * later).
+   */
   readonly strayLogicalSlots: readonly string[];
   /** The current timeline of a primary. On a standby, the newest timeline in pg_control or at the WAL receiver. */
   readonly timeline: number;
   readonly systemIdentifier: string;
   /**
-   * True if this is a primary with synchronous replication whose checkpointer is idle, and so has processed any configuration reload.
-   * Commits wait for a standby only after the checkpointer has processed the reload and set a flag in shared memory. So a new
-   * synchronous_standby_names counts as in force only when the checkpointer is idle.
+   * True if this is a primary with synchronous replication whose checkpointer is idle, and so has processed any
+   * configuration reload. Commits wait for a standby only after the checkpointer has processed the reload and set a
+   * flag in shared memory. So a new synchronous_standby_names counts as in force only when the checkpointer is idle.
    */
   readonly checkpointerIdle: boolean;
   /** When the postmaster last read the configuration, in ms since 1970. */
   readonly configLoadedAtMs?: number | undefined;
   /**
-   * This standby's values of max_connections and the other `StandbyLimits`; undefined unless replay is paused. PostgreSQL pauses replay if
-   * one of these values is lower than the primary's.
+   * This standby's values of max_connections and the other `StandbyLimits`; undefined unless replay is paused.
+   * PostgreSQL pauses replay if one of these values is lower than the primary's.
    */
   readonly pausedWith?: StandbyLimits | undefined;
   readonly replayDelay?: ReplayDelay;
@@ -86,17 +99,18 @@ export type ServerStatus = {
   readonly logicalSlots?: LogicalSlotStatus;
 };
 
-// The query takes the greatest timeline, because the WAL receiver reports a new timeline before pg_control has it. Without a WAL receiver
-// the result can be outdated; see `findNewestWalTimeline` in ../wal/wal-files.ts.
+// The query takes the greatest timeline, because the WAL receiver reports a new timeline before pg_control has it.
+// Without a WAL receiver the result can be outdated; see `findNewestWalTimeline` in ../wal/wal-files.ts.
 const standbyTimelineSql = `greatest((select timeline_id from pg_control_checkpoint()),
  (select min_recovery_end_timeline from pg_control_recovery()), receiver.received_tli)`;
 
 const limitsSql = `json_build_object(${standbyLimitNames.map((name) => `'${name}', current_setting('${name}')`).join(', ')})::text`;
 
-// The columns of the status query, for PostgreSQL 12 and later. The CASE expressions avoid functions that fail in recovery. Each query runs
-// in a new session, whose empty catalog caches make views slow. So the query avoids the views pg_stat_replication, pg_stat_activity,
-// pg_stat_wal_receiver and pg_replication_slots, and calls their underlying functions. These functions take a third of the time of the
-// views (`src/backend/catalog/system_views.sql`; docs/decisions/0011).
+// The columns of the status query, for PostgreSQL 12 and later. The CASE expressions avoid functions that fail in
+// recovery. Each query runs in a new session, whose empty catalog caches make views slow. So the query avoids the views
+// pg_stat_replication, pg_stat_activity, pg_stat_wal_receiver and pg_replication_slots, and calls their underlying
+// functions. These functions take a third of the time of the views (`src/backend/catalog/system_views.sql`;
+// docs/decisions/0011).
 const statusColumns = `pg_is_in_recovery() as in_recovery,
  current_setting('synchronous_standby_names') as sync_names,
  pg_last_wal_receive_lsn()::text as received, pg_last_wal_replay_lsn()::text as replayed,
@@ -133,8 +147,8 @@ export const serverStatusWithSlotsSql = `select current_setting('synchronized_st
  ${statusColumns}`;
 
 /**
- * Returns the content of the row that `serverStatusSql` has selected. Throws `OperationalError` with the name of a column that has an
- * unexpected value.
+ * Returns the content of the row that `serverStatusSql` has selected. Throws `OperationalError` with the name of a
+ * column that has an unexpected value.
  */
 export function readServerStatus(answer: Row | undefined): ServerStatus {
   const row = requireRow(answer);

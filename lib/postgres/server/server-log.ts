@@ -1,5 +1,5 @@
-// Reads the part of the server's log that belongs to one attempt. Call these functions as the service user, not as root, because that user
-// can put symbolic links into the log's directory.
+// Reads the part of the server's log that belongs to one attempt. Call these functions as the service user, not as
+// root, because that user can put symbolic links into the log's directory.
 import { statSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
 import { readOrUndefined, readFileSize, readFirstLine, readTail } from '../../host/files/bounded-read.ts';

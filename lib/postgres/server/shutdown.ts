@@ -20,7 +20,10 @@ export type ShutdownSchedule = {
   readonly fastMs: number;
   /** The time from the start of the shutdown until SIGKILL, in ms. */
   readonly killMs: number;
-  /** Callbacks during the fast shutdown. Each `call` runs once, if the server still runs `ms` after the start of the shutdown. */
+  /**
+   * Callbacks during the fast shutdown. Each `call` runs once, if the server still runs `ms` after the start of the
+   * shutdown.
+   */
   readonly meanwhile?: readonly { readonly ms: number; readonly call: () => void }[];
 };
 
@@ -33,8 +36,8 @@ const maxWaitAfterKillMs = 3000;
 const commandGraceMs = 500;
 
 /**
- * Shuts the server down. Returns when the postmaster and all its children have ended, or a few seconds after SIGKILL. Children that
- * outlive the postmaster are killed.
+ * Shuts the server down. Returns when the postmaster and all its children have ended, or a few seconds after SIGKILL.
+ * Children that outlive the postmaster are killed.
  */
 export async function shutDown(
   postmaster: Process,
@@ -49,9 +52,10 @@ export async function shutDown(
 }
 
 /**
- * Ends the connections that were already silent at the last look (`before`), and returns all silent ones. A client that connects while the
- * server starts or stops gets a process that only refuses it. Before PostgreSQL 18 no shutdown signals such a "dead-end" process, and each
- * waits for it. If the virtual IP leaves before the client's first message, that wait lasts for authentication_timeout.
+ * Ends the connections that were already silent at the last look (`before`), and returns all silent ones. A client that
+ * connects while the server starts or stops gets a process that only refuses it. Before PostgreSQL 18 no shutdown
+ * signals such a "dead-end" process, and each waits for it. If the virtual IP leaves before the client's first message,
+ * that wait lasts for authentication_timeout.
  */
 function endSilentConnections(postmaster: Process, before: readonly Process[]): readonly Process[] {
   const silent = listSilentConnections(postmaster);
@@ -60,9 +64,10 @@ function endSilentConnections(postmaster: Process, before: readonly Process[]): 
 }
 
 /**
- * Kills what has outlived the postmaster, and returns false if a process of the server is left after `timeoutMs`. Does nothing while a
- * postmaster runs. Only SIGKILL ends every orphan: the logger ignores the other signals, and a command may handle them. The logger goes
- * last, once it is idle, because it writes the postmaster's last error. Nothing waits for a killed command, which holds no shared memory.
+ * Kills what has outlived the postmaster, and returns false if a process of the server is left after `timeoutMs`. Does
+ * nothing while a postmaster runs. Only SIGKILL ends every orphan: the logger ignores the other signals, and a command
+ * may handle them. The logger goes last, once it is idle, because it writes the postmaster's last error. Nothing waits
+ * for a killed command, which holds no shared memory.
  */
 export async function killOrphans(server: ServerIdentity, timeoutMs: number): Promise<boolean> {
   const startedMs = monotonicMs();
@@ -108,7 +113,9 @@ async function escalateSignals(
   };
   const children = () => listServerProcesses(server);
   const gone = () => !isAlive(postmaster) && children().length === 0;
-  /** Signals the postmaster, which forwards the signal. If the postmaster has exited, signals the remaining children. */
+  /**
+   * Signals the postmaster, which forwards the signal. If the postmaster has exited, signals the remaining children.
+   */
   const signalServer = (name: NodeJS.Signals) =>
     (isAlive(postmaster) ? [postmaster] : children()).forEach((process) => sendSignal(process, name));
   if (fastMs > 0) {
@@ -124,16 +131,16 @@ async function escalateSignals(
   // The postmaster is killed first, so that it starts no new children.
   [postmaster, ...children()].forEach((process) => sendSignal(process, 'SIGKILL'));
   if (!(await until(gone, killMs + maxWaitAfterKillMs))) return 'still alive';
-  // A killed server leaves its lock files. The next server does not start while any process, even a zombie, has the pid in these files. So
-  // the function waits until the pid is free.
+  // A killed server leaves its lock files. The next server does not start while any process, even a zombie, has the pid
+  // in these files. So the function waits until the pid is free.
   await until(() => !isPidInUse(postmaster.pid), killMs + maxWaitAfterKillMs);
   return 'killed';
 }
 
 /**
- * Returns the running postmaster of a server, if any. `hint`: the pid in postmaster.pid, which avoids a search of all processes. The
- * service user can write that file. So the hint is used only if its process belongs to the server and is no child of a postmaster. A server
- * whose postmaster has died has none, whatever its children still do.
+ * Returns the running postmaster of a server, if any. `hint`: the pid in postmaster.pid, which avoids a search of all
+ * processes. The service user can write that file. So the hint is used only if its process belongs to the server and is
+ * no child of a postmaster. A server whose postmaster has died has none, whatever its children still do.
  */
 export function findPostmaster(server: ServerIdentity, hint: number | undefined): Process | undefined {
   const hinted = hint === undefined || !isServerProcess(hint, server) ? undefined : findProcess(hint);

@@ -1,5 +1,5 @@
-// Finds the unlogged tables that a change of the primary empties. Unlogged rows are not in the WAL, so no standby has them, and a server
-// deletes them when it starts as a standby. Only a clean restart in place keeps them.
+// Finds the unlogged tables that a change of the primary empties. Unlogged rows are not in the WAL, so no standby has
+// them, and a server deletes them when it starts as a standby. Only a clean restart in place keeps them.
 import * as z from 'zod';
 import { rootScriptArgv } from '../../host/files/owner-script.ts';
 import { cleanLine } from '../../host/foreign-text.ts';
@@ -86,7 +86,10 @@ type ServerPlace = Readonly<Record<'data' | 'bindir' | 'user', string>>;
 
 const options = formatPgOptionsAssignment({ statement_timeout: '10s' });
 
-/** Lines 4 and 5 of postmaster.pid have the port and the socket. Unlike the option -d, PGDATABASE takes every name literally. */
+/**
+ * Lines 4 and 5 of postmaster.pid have the port and the socket. Unlike the option -d, PGDATABASE takes every name
+ * literally.
+ */
 const psqlScript =
   'PGPORT=$(sed -n 4p "$1/postmaster.pid") PGHOST=$(sed -n 5p "$1/postmaster.pid") PGDATABASE=$3 exec "$2/psql" -XAtqw -c "$4"';
 

@@ -1,5 +1,6 @@
-// Reads the settings of a PostgreSQL server from its files, in the server's order: the configuration file with its includes, then
-// postgresql.auto.conf. If a setting occurs several times, the last value applies, and the command line overrides all files.
+// Reads the settings of a PostgreSQL server from its files, in the server's order: the configuration file with its
+// includes, then postgresql.auto.conf. If a setting occurs several times, the last value applies, and the command line
+// overrides all files.
 // https://www.postgresql.org/docs/current/config-setting.html; src/backend/utils/misc/guc-file.l
 import { dirname, isAbsolute, join } from 'node:path';
 import type { BoundedText } from '../../host/files/bounded-read.ts';
@@ -19,8 +20,8 @@ export type SettingSource = {
 export type Settings = Readonly<Record<string, SettingSource>>;
 
 /**
- * The functions that read files and directories. A caller can pass its own functions, to check configuration files that are not
- * written yet.
+ * The functions that read files and directories. A caller can pass its own functions, to check configuration files that
+ * are not written yet.
  */
 export type ConfigReader = {
   readonly read: (file: string) => BoundedText;
@@ -36,8 +37,8 @@ export class UnreadableSettings extends Error {
 type ConfigReadState = { readonly disk: ConfigReader; readonly found: Map<string, SettingSource>; files: number };
 
 /**
- * Returns the settings in a server's configuration files. Throws `UnreadableSettings`. Skips invalid lines and missing files, although the
- * server would not start with them.
+ * Returns the settings in a server's configuration files. Throws `UnreadableSettings`. Skips invalid lines and missing
+ * files, although the server would not start with them.
  */
 export function readConfigFiles(config: string, data: string, disk: ConfigReader): Settings {
   const reading: ConfigReadState = { disk, found: new Map(), files: 0 };
@@ -93,8 +94,8 @@ const shortOptions: Readonly<Record<string, string>> = {
 };
 
 /**
- * Returns the settings in a server's command-line options. `options` is one text with shell quoting. `file`: describes where the options
- * come from.
+ * Returns the settings in a server's command-line options. `options` is one text with shell quoting. `file`: describes
+ * where the options come from.
  */
 export function parseServerOptions(options: string, file: string): Settings {
   return Object.fromEntries(

@@ -5,8 +5,8 @@ import { settingPattern } from './config-text.ts';
 export const includeNames = 'include|include_if_exists|include_dir';
 
 /**
- * The shell function `config_values 'NAME|NAME…'` reads a configuration file from its input, and prints `name value` for each line with one
- * of the names. The function is meant for paths, so it decodes no escape of a control character.
+ * The shell function `config_values 'NAME|NAME…'` reads a configuration file from its input, and prints `name value`
+ * for each line with one of the names. The function is meant for paths, so it decodes no escape of a control character.
  */
 export const configValuesFunction = String.raw`config_values() {
   LC_ALL=C sed -nE "s/^[[:space:]]*($1)([[:space:]=]+([^[:space:]#'=]+)|[[:space:]=]*'(([^'\\\\]|\\\\.|'')*)').*/\\L\\1\\E \\3\\4/I; T
@@ -15,8 +15,8 @@ export const configValuesFunction = String.raw`config_values() {
 `;
 
 /**
- * The Python function `parse(line)` returns the name and the value of a setting; two empty texts for any other line. The code needs
- * os and re.
+ * The Python function `parse(line)` returns the name and the value of a setting; two empty texts for any other line.
+ * The code needs os and re.
  */
 export const parseSettingPython = String.raw`SETTING = re.compile(r"${settingPattern.source}", re.S)
 ESCAPES = {b"b": b"\b", b"f": b"\f", b"n": b"\n", b"r": b"\r", b"t": b"\t"}

@@ -11,7 +11,8 @@ export type ConfigLine = {
   readonly line: number;
 };
 
-// PostgreSQL takes every character beyond ASCII for a letter. So these classes list the ASCII characters that they do not have.
+// PostgreSQL takes every character beyond ASCII for a letter. So these classes list the ASCII characters that they do
+// not have.
 const letter = String.raw`[^\x00-@\[-^\x60{-\x7f]`;
 const letterOrDigit = String.raw`[^\x00-/:-@\[-^\x60{-\x7f]`;
 /** Also `-`, `.`, `/` and `:`. */
@@ -24,13 +25,19 @@ const word = String.raw`(?!${identifier}\.${identifier}(?!${wordCharacter}))${le
 const integer = '[-+]?(?:0x[0-9a-fA-F]+(?:[g-zG-Z][a-zA-Z]*)?|[0-9]+[a-zA-Z]*)';
 const real = String.raw`[-+]?[0-9]*\.[0-9]*(?:[eE][-+]?[0-9]+)?`;
 
-/** Matches a line with a setting, in JavaScript and in Python. The groups are the name, a quoted value and a plain value. */
+/**
+ * Matches a line with a setting, in JavaScript and in Python. The groups are the name, a quoted value and a plain
+ * value.
+ */
 export const settingPattern = new RegExp(
   String.raw`^${blanks}(${settingName})(?:${blanks}=)?${blanks}(?:'((?:[^'\\]|\\.|'')*)'|(${word}|${integer}|${real}))${blanks}(?:#.*)?$`,
   's',
 );
 
-/** Returns the settings in the text of a configuration file. Skips invalid lines, although the server would not start with them. */
+/**
+ * Returns the settings in the text of a configuration file. Skips invalid lines, although the server would not start
+ * with them.
+ */
 export function parseConfigText(text: string): readonly ConfigLine[] {
   return text.split('\n').flatMap((content, index) => {
     const [, key, quoted, plain] = settingPattern.exec(content) ?? [];
@@ -42,7 +49,10 @@ export function parseConfigText(text: string): readonly ConfigLine[] {
 
 const escapeSequences: Readonly<Record<string, string>> = { b: '\b', f: '\f', n: '\n', r: '\r', t: '\t' };
 
-/** Decodes the doubled quotes and the backslash escapes inside a quoted value. An octal escape is a byte, and a zero ends the value. */
+/**
+ * Decodes the doubled quotes and the backslash escapes inside a quoted value. An octal escape is a byte, and a zero
+ * ends the value.
+ */
 function unescapeConfigValue(text: string): string {
   const bytes = encodeLosslessly(text).toString('latin1');
   const unescaped = bytes.replaceAll(/''|\\([0-7]{1,3}|.)/gs, (_, escape: string | undefined) => {
@@ -58,7 +68,10 @@ export function quoteConfigValue(value: string): string {
   return `'${value.replaceAll(/['\\]/g, '$&$&').replaceAll('\n', '\\n')}'`;
 }
 
-/** Returns a configuration file without the settings that `isUnwanted` selects. `content` is the whole line, with its comment. */
+/**
+ * Returns a configuration file without the settings that `isUnwanted` selects. `content` is the whole line, with its
+ * comment.
+ */
 export function removeConfigLines(text: string, isUnwanted: (setting: ConfigLine, content: string) => boolean): string {
   const lines = text.split(/(?<=\n)/);
   const unwanted = parseConfigText(text).filter((setting) => isUnwanted(setting, lines[setting.line - 1] ?? ''));
@@ -71,5 +84,8 @@ export function appendConfigLines(text: string, lines: readonly string[]): strin
   return complete + lines.map((line) => `${line}\n`).join('');
 }
 
-/** Returns true if PostgreSQL reads the value of a boolean setting as on. PostgreSQL accepts every unique prefix of its words. */
+/**
+ * Returns true if PostgreSQL reads the value of a boolean setting as on. PostgreSQL accepts every unique prefix of its
+ * words.
+ */
 export const isTrueSetting = (value = ''): boolean => /^(on|t|tr|tru|true|y|ye|yes|1)$/i.test(value);

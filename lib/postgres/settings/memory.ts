@@ -1,4 +1,5 @@
-// Estimates from its settings how much memory a server needs. https://www.postgresql.org/docs/current/runtime-config-resource.html
+// Estimates from its settings how much memory a server needs.
+// https://www.postgresql.org/docs/current/runtime-config-resource.html
 import { getOwn } from '../../own-property.ts';
 import { kilobyte, megabyte, parseSize } from '../../units/size.ts';
 import { parseIntegerSetting, standbyLimitDefaults } from './standby-limits.ts';
@@ -9,8 +10,8 @@ export type MemoryDemand = {
   /** Whether the server starts only if huge pages can hold its shared memory. */
   readonly needsHugePages: boolean;
   /**
-   * The bytes in use if every connection runs one sort of work_mem at the same time, and every autovacuum worker runs. A query with several
-   * sorts needs more.
+   * The bytes in use if every connection runs one sort of work_mem at the same time, and every autovacuum worker runs.
+   * A query with several sorts needs more.
    */
   readonly peak: number;
 };
@@ -18,8 +19,8 @@ export type MemoryDemand = {
 const memoryValuePattern = /^\s*\+?(0[xX][\da-fA-F]+|[\d.]+(?:[eE][+-]?\d+)?)\s*([kMGT]?B)?\s*$/;
 
 /**
- * Returns the bytes of a value such as `1.5GB` as PostgreSQL reads it; undefined for other text, such as -1 or `1gb`. `plainUnit`: the unit
- * of the setting, in which a plain number counts.
+ * Returns the bytes of a value such as `1.5GB` as PostgreSQL reads it; undefined for other text, such as -1 or `1gb`.
+ * `plainUnit`: the unit of the setting, in which a plain number counts.
  */
 export function parseMemorySetting(value: string | undefined, plainUnit: number): number | undefined {
   const [, amount = '', unit = ''] = memoryValuePattern.exec(value ?? '') ?? [];
@@ -27,7 +28,10 @@ export function parseMemorySetting(value: string | undefined, plainUnit: number)
   return bytes === undefined ? undefined : Math.round(bytes / plainUnit) * plainUnit;
 }
 
-/** Returns the memory that a server with these settings needs. PostgreSQL's default replaces a missing or invalid setting. */
+/**
+ * Returns the memory that a server with these settings needs. PostgreSQL's default replaces a missing or invalid
+ * setting.
+ */
 export function estimateMemoryDemand(settings: Readonly<Record<string, string>>): MemoryDemand {
   const size = (name: string, otherwise: number, unit = kilobyte) =>
     parseMemorySetting(getOwn(settings, name), unit) ?? otherwise;

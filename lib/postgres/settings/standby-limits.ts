@@ -27,7 +27,10 @@ const controlDataLabels: Readonly<Record<StandbyLimitName, string>> = {
   max_locks_per_transaction: 'max_locks_per_xact',
 };
 
-/** Returns the primary's limits, such as max_connections, from the output of pg_controldata on a standby. Throws `OperationalError`. */
+/**
+ * Returns the primary's limits, such as max_connections, from the output of pg_controldata on a standby. Throws
+ * `OperationalError`.
+ */
 export function parsePrimaryLimits({ code, stdout }: Result): StandbyLimits {
   return collectLimits((name) => {
     const value = new RegExp(`^${controlDataLabels[name]} setting: +(\\d{1,10})$`, 'm').exec(
@@ -38,8 +41,8 @@ export function parsePrimaryLimits({ code, stdout }: Result): StandbyLimits {
 }
 
 /**
- * Returns the limits, such as max_connections, in a JSON object that the server has returned; undefined for null. Throws
- * `OperationalError`.
+ * Returns the limits, such as max_connections, in a JSON object that the server has returned; undefined for null.
+ * Throws `OperationalError`.
  */
 export function readStandbyLimits(value: unknown): StandbyLimits | undefined {
   if (value === null || value === undefined) return undefined;

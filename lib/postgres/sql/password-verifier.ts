@@ -1,6 +1,6 @@
-// Computes SCRAM-SHA-256 verifiers of passwords. PostgreSQL accepts a verifier in place of a password, so cfha need not put the password
-// itself into an SQL statement. The format, from PostgreSQL's src/common/scram-common.c: SCRAM-SHA-256$ITERATIONS:SALT$STOREDKEY:SERVERKEY
-// (RFC 5802, RFC 7677).
+// Computes SCRAM-SHA-256 verifiers of passwords. PostgreSQL accepts a verifier in place of a password, so cfha need not
+// put the password itself into an SQL statement. The format, from PostgreSQL's src/common/scram-common.c:
+// SCRAM-SHA-256$ITERATIONS:SALT$STOREDKEY:SERVERKEY (RFC 5802, RFC 7677).
 import { createHash, createHmac, pbkdf2Sync, randomBytes } from 'node:crypto';
 
 const scramIterations = 4096;
@@ -22,7 +22,10 @@ export function matchesVerifier(stored: string, password: string): boolean {
   return stored === computeVerifier(password, Buffer.from(match[2], 'base64'), Number(match[1]));
 }
 
-/** Whether an md5 verifier from pg_authid belongs to this role and password. PostgreSQL: src/common/md5_common.c, pg_md5_encrypt. */
+/**
+ * Whether an md5 verifier from pg_authid belongs to this role and password. PostgreSQL: src/common/md5_common.c,
+ * pg_md5_encrypt.
+ */
 export function matchesMd5Verifier(stored: string, { role, password }: { role: string; password: string }): boolean {
   return stored === `md5${createHash('md5').update(`${password}${role}`).digest('hex')}`;
 }
@@ -30,10 +33,16 @@ export function matchesMd5Verifier(stored: string, { role, password }: { role: s
 /** The characters that SASLprep removes: RFC 3454, table B.1. */
 const droppedCharacter = /[\u00AD\u1806\u200B\u2060\uFEFF\p{Join_Control}]|[\u180B-\u180D]|[\uFE00-\uFE0F]|\u034F/u;
 
-/** With a control character, or an emoji that came after Unicode 3.2, SASLprep fails. PostgreSQL then uses the password as it is. */
+/**
+ * With a control character, or an emoji that came after Unicode 3.2, SASLprep fails. PostgreSQL then uses the password
+ * as it is.
+ */
 const prohibitedCharacter = /[\p{Cc}\u{1F000}-\u{1FFFF}]/u;
 
-/** Returns a character that libpq drops from the password, so that no login would match `createVerifier`; undefined if there is none. */
+/**
+ * Returns a character that libpq drops from the password, so that no login would match `createVerifier`; undefined if
+ * there is none.
+ */
 export function findDroppedCharacter(password: string): string | undefined {
   return prohibitedCharacter.test(password) ? undefined : droppedCharacter.exec(password)?.[0];
 }

@@ -6,7 +6,10 @@ export function quoteIdentifier(name: string): string {
   return `"${name.replaceAll('"', '""')}"`;
 }
 
-/** Returns a text as an SQL literal. `standard_conforming_strings` must be on, as it is in every session of this project. */
+/**
+ * Returns a text as an SQL literal. `standard_conforming_strings` must be on, as it is in every session of this
+ * project.
+ */
 export function quoteLiteral(text: string): string {
   return `'${text.replaceAll("'", "''")}'`;
 }

@@ -1,9 +1,11 @@
-// The line of postgresql.auto.conf that pauses the WAL summarizer. As the last line of that file, it overrides every other file, and leaves
-// an administrator's own line as it is. Pure.
+// The line of postgresql.auto.conf that pauses the WAL summarizer. As the last line of that file, it overrides every
+// other file, and leaves an administrator's own line as it is. Pure.
 import { parseConfigText } from '../settings/config-text.ts';
 import { pauseCauses, type PauseCause, type SummarizerFiles } from './rule.ts';
 
-/** ALTER SYSTEM removes all comments, but keeps the spelling of each value. So the spelling marks the line as cfha's. */
+/**
+ * ALTER SYSTEM removes all comments, but keeps the spelling of each value. So the spelling marks the line as cfha's.
+ */
 const pausedValue = 'oFF';
 
 /** For the rows of pg_file_settings: false for a pause, which is no setting of an administrator. */
@@ -18,7 +20,9 @@ export function formatPauseLine(cause: PauseCause, newest: string | undefined): 
   return `${pauseLinePattern} # cfha has paused the WAL summarizer${until}: ${pauseCauses[cause]}\n`;
 }
 
-/** Returns the pause in the text of postgresql.auto.conf; undefined if there is none, or if a later line overrides it. */
+/**
+ * Returns the pause in the text of postgresql.auto.conf; undefined if there is none, or if a later line overrides it.
+ */
 export function parsePause(text: string): SummarizerFiles['pause'] {
   const last = parseConfigText(text).findLast(({ name }) => name === 'summarize_wal');
   if (last?.value !== pausedValue) return undefined;

@@ -23,7 +23,10 @@ export function readSummarizerFiles({ data, user }: DataDirectory): SummarizerFi
   }));
 }
 
-/** A stopped server tells neither its settings nor its minor version. The first look at the running server ends a needless pause. */
+/**
+ * A stopped server tells neither its settings nor its minor version. The first look at the running server ends a
+ * needless pause.
+ */
 export function listStepsBeforeStart(directory: DataDirectory): readonly SummarizerStep[] {
   const summaries = asServiceUser(directory.user, () => listDirectory(`${directory.data}/pg_wal/summaries`));
   if (summaries.length === 0) return [];
@@ -31,7 +34,10 @@ export function listStepsBeforeStart(directory: DataDirectory): readonly Summari
   return pause === undefined && wal?.hasEarlierTimeline === true ? [{ do: 'pause summarizer', cause: 'timeline' }] : [];
 }
 
-/** Takes the step, and lets `reader`, usually the postmaster, reload. Returns why the file could not be changed; never throws. */
+/**
+ * Takes the step, and lets `reader`, usually the postmaster, reload. Returns why the file could not be changed; never
+ * throws.
+ */
 export async function takeSummarizerStep(
   step: SummarizerStep,
   directory: DataDirectory,

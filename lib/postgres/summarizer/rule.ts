@@ -1,5 +1,6 @@
-// Decides when the WAL summarizer (summarize_wal, PostgreSQL 17 and later) is paused, and when it resumes. The summarizer serves only
-// incremental backups, but a promotion waits for it, and a stuck one retains all WAL. docs/decisions/0071. Pure.
+// Decides when the WAL summarizer (summarize_wal, PostgreSQL 17 and later) is paused, and when it resumes. The
+// summarizer serves only incremental backups, but a promotion waits for it, and a stuck one retains all WAL.
+// docs/decisions/0071. Pure.
 import { readList, type Row } from '../client/row.ts';
 import { parseWalName } from '../wal/wal-names.ts';
 
@@ -30,7 +31,10 @@ export const pauseCauses = {
 export type PauseCause = keyof typeof pauseCauses;
 
 export type SummarizerFiles = {
-  /** Undefined without a pause. `through`: the pause lasts until this segment has left pg_wal; it is a `place` of `WalName`. */
+  /**
+   * Undefined without a pause. `through`: the pause lasts until this segment has left pg_wal; it is a `place` of
+   * `WalName`.
+   */
   readonly pause: { readonly through: string | undefined } | undefined;
   /** Undefined if pg_wal shows no segment. */
   readonly wal: WalSpan | undefined;
@@ -53,15 +57,18 @@ export type SummarizerStep =
   { readonly do: 'pause summarizer'; readonly cause: PauseCause } | { readonly do: 'resume summarizer' };
 
 /**
- * After each start and each error, the summarizer reads all timelines in pg_wal again (GetOldestUnsummarizedLSN in walsummarizer.c). The
- * last segment of a timeline is often missing, or named `.partial`. Only since 17.11 and 18.5 does the summarizer then read the next
- * timeline's copy (summarizer_wal_segment_open).
+ * After each start and each error, the summarizer reads all timelines in pg_wal again (GetOldestUnsummarizedLSN in
+ * walsummarizer.c). The last segment of a timeline is often missing, or named `.partial`. Only since 17.11 and 18.5
+ * does the summarizer then read the next timeline's copy (summarizer_wal_segment_open).
  */
 const followsTimelines = (version: number): boolean => version >= (version < 180_000 ? 170_011 : 180_005);
 
 const mayGetStuck = (version: number, wal: WalSpan): boolean => wal.hasEarlierTimeline && !followsTimelines(version);
 
-/** Returns the step for a server that is not being promoted. A pause that has had no effect is repeated only while the summarizer fails. */
+/**
+ * Returns the step for a server that is not being promoted. A pause that has had no effect is repeated only while the
+ * summarizer fails.
+ */
 export function decideSummarizerStep(
   { state, version }: SummarizerStatus,
   { pause, wal }: SummarizerFiles,

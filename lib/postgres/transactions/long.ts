@@ -50,8 +50,9 @@ type Waiting = TransactionOptions & { readonly report: (line: string) => void; r
 type Refusal = { readonly refused: string; readonly todo: string };
 
 /**
- * Returns a function that waits for the transactions that are open at its first call, and for later ones that have become long. All calls
- * share one limit, after which they refuse. The wait changes nothing, and ends without a refusal once `stopping` is true.
+ * Returns a function that waits for the transactions that are open at its first call, and for later ones that have
+ * become long. All calls share one limit, after which they refuse. The wait changes nothing, and ends without a refusal
+ * once `stopping` is true.
  */
 export function createTransactionWait(
   ask: AskPrimary,

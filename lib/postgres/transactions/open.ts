@@ -16,13 +16,15 @@ export type OpenTransaction = {
   readonly user: string;
   readonly database: string;
   readonly application: string;
-  /** Null if the asking role may not see the session. `seconds` is then the time since the transaction was first seen. */
+  /**
+   * Null if the asking role may not see the session. `seconds` is then the time since the transaction was first seen.
+   */
   readonly state: string | null;
   readonly seconds: number;
 };
 
-// Every role sees pg_locks and the names in pg_stat_activity, so a standby's login suffices. Autovacuum has no user. The text of a query is
-// not read, because it may hold secrets.
+// Every role sees pg_locks and the names in pg_stat_activity, so a standby's login suffices. Autovacuum has no user.
+// The text of a query is not read, because it may hold secrets.
 const openSql = `select coalesce(json_agg(json_build_object('id', virtualxid, 'pid', pid, 'user', usename, 'database', datname,
  'application', coalesce(application_name, ''), 'state', case when xact_start is not null then state end,
  'seconds', floor(extract(epoch from now() - xact_start)))), '[]')

@@ -59,7 +59,10 @@ function readAncestorTimelines(timeline: number, data: string): readonly Earlier
 
 type WalScanStart = { readonly timeline: number; readonly from: Lsn };
 
-/** Returns the LSN after the last readable WAL record, where recovery would end too. `start.from` must be the LSN of a valid record. */
+/**
+ * Returns the LSN after the last readable WAL record, where recovery would end too. `start.from` must be the LSN of a
+ * valid record.
+ */
 async function findWalEnd(wal: WalReader, control: ControlData, start: WalScanStart): Promise<Lsn> {
   const ask = (argv: Argv) => execAs(wal.user, wal.exec)({ argv, timeoutMs: wal.leftMs() });
   const findLast = (): Lsn =>
@@ -85,15 +88,18 @@ async function findWalEnd(wal: WalReader, control: ControlData, start: WalScanSt
 }
 
 /**
- * Returns the LSN at which a new timeline starts, for a timeline that has no WAL record yet. Throws if the timeline is that of the last
- * checkpoint. That timeline has at least the checkpoint's record, so its WAL must be missing.
+ * Returns the LSN at which a new timeline starts, for a timeline that has no WAL record yet. Throws if the timeline is
+ * that of the last checkpoint. That timeline has at least the checkpoint's record, so its WAL must be missing.
  */
 function findEmptyTimelineStart({ timeline, from }: WalScanStart, control: ControlData): Lsn {
   if (timeline !== control.timeline) return from;
   throw new OperationalError('the WAL of the last checkpoint is not in pg_wal');
 }
 
-/** Follows the segments in pg_wal from the LSN `from` until one is missing. Returns the first LSN of the last segment before that gap. */
+/**
+ * Follows the segments in pg_wal from the LSN `from` until one is missing. Returns the first LSN of the last segment
+ * before that gap.
+ */
 function findLastSegmentStart(
   names: readonly string[],
   { timeline, from }: WalScanStart,

@@ -17,8 +17,8 @@ export function formatLsn(lsn: Lsn): string {
 }
 
 /**
- * Returns an LSN as 16 upper-case hexadecimal digits, as the agent ocf:heartbeat:pgsql writes it in its node attribute xlog-loc. These
- * texts sort in the same order as the LSNs.
+ * Returns an LSN as 16 upper-case hexadecimal digits, as the agent ocf:heartbeat:pgsql writes it in its node attribute
+ * xlog-loc. These texts sort in the same order as the LSNs.
  */
 export function formatLsnDigits(lsn: Lsn): string {
   return lsn.toString(16).toUpperCase().padStart(16, '0');

@@ -1,4 +1,5 @@
-// Expands a restore_command as PostgreSQL does. https://www.postgresql.org/docs/current/runtime-config-wal.html#GUC-RESTORE-COMMAND
+// Expands a restore_command as PostgreSQL does.
+// https://www.postgresql.org/docs/current/runtime-config-wal.html#GUC-RESTORE-COMMAND
 import { quoted } from '../../host/processes/shell.ts';
 import { getOwn } from '../../own-property.ts';
 

@@ -1,5 +1,5 @@
-// Lists the WAL segments that a recovery reads between two LSNs, and builds the command that verifies their checksums. The functions do no
-// I/O.
+// Lists the WAL segments that a recovery reads between two LSNs, and builds the command that verifies their checksums.
+// The functions do no I/O.
 import type { Argv } from '../../host/processes/exec.ts';
 import { formatLsn, parseLsn, type Lsn } from './lsn.ts';
 import { buildSegmentName, listSpansAfter, type TimelineHistory, type WalSpan } from './timeline-history.ts';
@@ -8,9 +8,9 @@ import { buildSegmentName, listSpansAfter, type TimelineHistory, type WalSpan } 
 export type SegmentRun = WalSpan & { readonly names: readonly string[] };
 
 /**
- * Returns the segments from an LSN to the end of a timeline history, grouped by timeline. The segment in which a promotion happened is
- * listed under the new timeline. The promotion copies that segment to the new timeline, and the former primary may never have archived the
- * old timeline's file.
+ * Returns the segments from an LSN to the end of a timeline history, grouped by timeline. The segment in which a
+ * promotion happened is listed under the new timeline. The promotion copies that segment to the new timeline, and the
+ * former primary may never have archived the old timeline's file.
  */
 export function listSegmentRuns(history: TimelineHistory, start: Lsn, segmentBytes: number): readonly SegmentRun[] {
   const size = BigInt(segmentBytes);
@@ -33,7 +33,9 @@ export function verifySegmentRunArgv(waldump: string, directory: string, span: W
 /** The resource manager XLOG also logs page images, whose lines would exceed the limit of a program's output. */
 const minimalWalFilter = `"$0" "$@" | sed -n '/PARAMETER_CHANGE.* wal_level=minimal/p'`;
 
-/** Like `verifySegmentRunArgv`, but the command also prints each record of a server's start with wal_level = minimal. */
+/**
+ * Like `verifySegmentRunArgv`, but the command also prints each record of a server's start with wal_level = minimal.
+ */
 export function findMinimalWalArgv(waldump: string, directory: string, span: WalSpan): Argv {
   return [
     'bash',
@@ -52,7 +54,10 @@ function listRangeOptions(directory: string, { timeline, from, to }: WalSpan): r
   return [`--path=${directory}`, `--timeline=${timeline}`, `--start=${formatLsn(from)}`, `--end=${formatLsn(to)}`];
 }
 
-/** Returns the name of the segment at which pg_waldump has failed, from the segment name or the last LSN in its error message. */
+/**
+ * Returns the name of the segment at which pg_waldump has failed, from the segment name or the last LSN in its error
+ * message.
+ */
 export function findFailedSegment(stderr: string, { timeline, from }: WalSpan, segmentBytes: number): string {
   const at = parseLsn(stderr.match(/\b[\dA-F]+\/[\dA-F]+\b/g)?.at(-1) ?? '') ?? from;
   return /\b[\dA-F]{24}\b/.exec(stderr)?.[0] ?? buildSegmentName(timeline, at, segmentBytes);

@@ -1,12 +1,16 @@
-// Tests whether a server can recover from its present data to a target timeline. PostgreSQL makes the same test at startup, and does not
-// start if the test fails. Source: PostgreSQL src/backend/access/transam/xlogrecovery.c, "is not a child of this server's history".
+// Tests whether a server can recover from its present data to a target timeline. PostgreSQL makes the same test at
+// startup, and does not start if the test fails. Source: PostgreSQL src/backend/access/transam/xlogrecovery.c, "is not
+// a child of this server's history".
 import { findTimelineAt, type EarlierTimeline, type TimelineHistory } from './timeline-history.ts';
 import { formatLsn, parseLsn } from './lsn.ts';
 import type { TimelinePosition, ControlPositions } from '../data/control-file.ts';
 
 export type HistoryFile = { readonly timeline: number; readonly ancestors: readonly EarlierTimeline[] };
 
-/** Returns why a server with this pg_control cannot recover to the timeline of a history file; undefined if the server can. */
+/**
+ * Returns why a server with this pg_control cannot recover to the timeline of a history file; undefined if the server
+ * can.
+ */
 export function findTimelineMismatch(
   { timeline, ancestors }: HistoryFile,
   { checkpoint, minRecovery }: ControlPositions,
@@ -36,9 +40,9 @@ export function describeForeignTimeline(primary: TimelineHistory, { timeline }: 
 }
 
 /**
- * Returns an error message if the primary has bypassed the timeline of `history`; otherwise undefined. Bypassed means that the primary's
- * WAL continues on the parent timeline beyond the LSN where this timeline forks. Such a timeline can never become part of the primary's
- * history.
+ * Returns an error message if the primary has bypassed the timeline of `history`; otherwise undefined. Bypassed means
+ * that the primary's WAL continues on the parent timeline beyond the LSN where this timeline forks. Such a timeline can
+ * never become part of the primary's history.
  */
 export function describeBypassedTimeline(primary: TimelineHistory, history: HistoryFile): string | undefined {
   const others = [...primary.ancestors, { timeline: primary.timeline, until: primary.end }];
@@ -49,10 +53,15 @@ export function describeBypassedTimeline(primary: TimelineHistory, history: Hist
     : undefined;
 }
 
-/** The environment variable that passes the primary's timeline history to restore_command. The value is set when the standby starts. */
+/**
+ * The environment variable that passes the primary's timeline history to restore_command. The value is set when the
+ * standby starts.
+ */
 export const primaryHistoryVariable = 'CFHA_PRIMARY';
 
-/** Formats a timeline history as `SYSTEM_ID TIMELINE END_LSN`, followed by `TIMELINE@END_LSN` for each earlier timeline. */
+/**
+ * Formats a timeline history as `SYSTEM_ID TIMELINE END_LSN`, followed by `TIMELINE@END_LSN` for each earlier timeline.
+ */
 export function formatTimelineSummary({ systemId, timeline, end, ancestors }: TimelineHistory): string {
   const before = ancestors.map((branch) => `${branch.timeline}@${formatLsn(branch.until)}`);
   return [systemId, timeline, formatLsn(end), ...before].join(' ');

@@ -25,16 +25,16 @@ export type HistoryRelation =
   | { readonly relation: 'unrelated' };
 
 /**
- * Returns the earlier timelines from the text of a timeline history file. Each line has a timeline, the LSN of its end and a reason; `#`
- * starts a comment (PostgreSQL: timeline.c, readTimeLineHistory).
+ * Returns the earlier timelines from the text of a timeline history file. Each line has a timeline, the LSN of its end
+ * and a reason; `#` starts a comment (PostgreSQL: timeline.c, readTimeLineHistory).
  */
 export function parseHistoryFile(text: string): readonly EarlierTimeline[] {
   return parseHistoryLines(text, isLaterTimeline);
 }
 
 /**
- * Returns the timelines that a recovery really follows. Unlike `parseHistoryFile`, accepts the file of a recovery that ended before its
- * target timeline began (see `correctLastParent`). The files of all later timelines inherit that line.
+ * Returns the timelines that a recovery really follows. Unlike `parseHistoryFile`, accepts the file of a recovery that
+ * ended before its target timeline began (see `correctLastParent`). The files of all later timelines inherit that line.
  */
 export function parseFollowedHistory(text: string): readonly EarlierTimeline[] {
   return parseHistoryLines(text, (branch, before) => branch.timeline > before.timeline).reduce<EarlierTimeline[]>(
@@ -65,11 +65,12 @@ function isLaterTimeline(branch: EarlierTimeline, before: EarlierTimeline): bool
 }
 
 /**
- * Returns the text of the history file that a recovery has just written, with the timeline on which the recovery really ended.
+ * Returns the text of the history file that a recovery has just written, with the timeline on which the recovery really
+ * ended.
  *
- * PostgreSQL records the recovery's target timeline as the parent, even if the recovery stopped before that timeline began (xlog.c,
- * StartupXLOG). The last line then has a lower LSN than the line before. pg_rewind would take a wrong point of divergence from such a file,
- * so `parseHistoryFile` refuses it.
+ * PostgreSQL records the recovery's target timeline as the parent, even if the recovery stopped before that timeline
+ * began (xlog.c, StartupXLOG). The last line then has a lower LSN than the line before. pg_rewind would take a wrong
+ * point of divergence from such a file, so `parseHistoryFile` refuses it.
  */
 export function correctLastParent(text: string): string {
   const lines = text.trimEnd().split('\n');
@@ -117,13 +118,19 @@ export function listSpansAfter(history: TimelineHistory, fork: Lsn): readonly Wa
     .map((span) => ({ ...span, from: span.from > fork ? span.from : fork }));
 }
 
-/** Returns how the WAL of the local server relates to the other server's WAL. The result is `unrelated` for another database cluster. */
+/**
+ * Returns how the WAL of the local server relates to the other server's WAL. The result is `unrelated` for another
+ * database cluster.
+ */
 export function compareTimelineHistories(local: TimelineHistory, other: TimelineHistory): HistoryRelation {
   const last = findLastSharedTimeline(local, other);
   return last === undefined ? { relation: 'unrelated' } : classifyHistoryRelation(last, last.ends);
 }
 
-/** Returns the last range of WAL that both servers have, according to timelines and LSNs; undefined if they have none in common. */
+/**
+ * Returns the last range of WAL that both servers have, according to timelines and LSNs; undefined if they have none in
+ * common.
+ */
 export function findSharedSpan(local: TimelineHistory, other: TimelineHistory): WalSpan | undefined {
   const last = findLastSharedTimeline(local, other);
   return last && { ...last.mine, to: last.mine.to < last.yours.to ? last.mine.to : last.yours.to };
@@ -142,17 +149,24 @@ function findLastSharedTimeline(local: TimelineHistory, other: TimelineHistory):
   return { mine, yours, ends: { ours: last === ours.length - 1, theirs: last === theirs.length - 1 } };
 }
 
-/** For the local server (`ours`) and the other server (`theirs`): true if the last shared timeline is its current timeline. */
+/**
+ * For the local server (`ours`) and the other server (`theirs`): true if the last shared timeline is its current
+ * timeline.
+ */
 type CurrentTimelineFlags = { readonly ours: boolean; readonly theirs: boolean };
 
-/** Compares the ends of the last common timeline. `ends`: whether that timeline is also the current timeline of each server. */
+/**
+ * Compares the ends of the last common timeline. `ends`: whether that timeline is also the current timeline of each
+ * server.
+ */
 function classifyHistoryRelation(
   { mine, yours }: { mine: WalSpan; yours: WalSpan },
   ends: CurrentTimelineFlags,
 ): HistoryRelation {
   if (ends.ours && mine.to <= yours.to) return { relation: 'within' };
-  // The local server has more WAL on the timeline that both servers are on. Either the other server has lost WAL, or two servers have
-  // written this timeline. pg_rewind repairs neither case, because it detects a divergence only by different timelines.
+  // The local server has more WAL on the timeline that both servers are on. Either the other server has lost WAL, or
+  // two servers have written this timeline. pg_rewind repairs neither case, because it detects a divergence only by
+  // different timelines.
   if (ends.ours && ends.theirs) return { relation: 'ahead' };
   return { relation: 'diverged', timeline: mine.timeline, fork: mine.to < yours.to ? mine.to : yours.to };
 }

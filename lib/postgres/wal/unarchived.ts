@@ -1,5 +1,5 @@
-// Archives the WAL that a former primary had not archived yet. As a standby it archives nothing, and a rewind or clone removes those
-// segments. After a long outage of the archive, they are the only copy.
+// Archives the WAL that a former primary had not archived yet. As a standby it archives nothing, and a rewind or clone
+// removes those segments. After a long outage of the archive, they are the only copy.
 import { join } from 'node:path';
 import { readByteRange } from '../../host/files/bounded-read.ts';
 import { listDirectory } from '../../host/files/disk.ts';
@@ -10,8 +10,9 @@ import { isSegmentName, matchesSegmentName } from './wal-files.ts';
 import { walHeaderBytes } from './wal-header.ts';
 
 /**
- * Returns the files in a WAL directory that wait for the archive, and end before the LSN `before`; the oldest first. PostgreSQL does not
- * flush a mark `.ready` to disk. So a written segment of the data's timeline counts also if it has no mark.
+ * Returns the files in a WAL directory that wait for the archive, and end before the LSN `before`; the oldest first.
+ * PostgreSQL does not flush a mark `.ready` to disk. So a written segment of the data's timeline counts also if it has
+ * no mark.
  */
 export function listUnarchivedWal(
   wal: string,
@@ -32,8 +33,9 @@ export function listUnarchivedWal(
     .toSorted();
 }
 
-// Arguments: the program postgres, the data directory, postgresql.conf and a restore_command. The server reads its own configuration, so a
-// repaired archive_command applies at once. Many commands refuse a file that the archive has already; restore_command shows that case.
+// Arguments: the program postgres, the data directory, postgresql.conf and a restore_command. The server reads its own
+// configuration, so a repaired archive_command applies at once. Many commands refuse a file that the archive has
+// already; restore_command shows that case.
 const archiveFunctions = `postgres=$1 data=$2 config=$3 restore=$4; shift 4
 cd "$data" || exit 1
 command=$("$postgres" -D "$data" -c "config_file=$config" -C archive_command)
@@ -53,7 +55,10 @@ export const archiveScripts = {
   /** Archives the file whose path follows. */
   file: `${archiveFunctions}archive "$1"`,
 
-  /** Archives and removes the files of the directory whose path follows. Fails if a file remains; gives up after three failures in a row. */
+  /**
+   * Archives and removes the files of the directory whose path follows. Fails if a file remains; gives up after three
+   * failures in a row.
+   */
   queue: `${archiveFunctions}exec 9<"$1"; flock -n 9 || { echo "another process archives $1" >&2; exit 1; }
 # A command may use %p without quotes, because PostgreSQL gives it a plain path.
 case $1 in *[!A-Za-z0-9/._+@-]*) set -- "/proc/$$/fd/9" ;; esac

@@ -1,5 +1,5 @@
-// Computes a checksum of the WAL just before an LSN. Two servers with equal checksums have the same WAL in that range, even on different
-// timelines.
+// Computes a checksum of the WAL just before an LSN. Two servers with equal checksums have the same WAL in that range,
+// even on different timelines.
 import { createHash } from 'node:crypto';
 import { join } from 'node:path';
 import { readFileSize, readByteRange } from '../../host/files/bounded-read.ts';
@@ -9,16 +9,17 @@ import type { Lsn } from './lsn.ts';
 import { isSegmentName } from './wal-files.ts';
 
 /**
- * The most WAL that the checksum reads from one segment: the default segment size. A smaller limit would not do: pg_switch_wal() fills the
- * rest of a segment with zeroes, so a short range might hold only zeroes.
+ * The most WAL that the checksum reads from one segment: the default segment size. A smaller limit would not do:
+ * pg_switch_wal() fills the rest of a segment with zeroes, so a short range might hold only zeroes.
  */
 const checksumRangeBytes = 16 * 1024 * 1024;
 /** If the last segment has less WAL than this, the checksum also covers the previous segment. */
 const minBytes = 1024 * 1024;
 
 /**
- * Returns the checksum of the WAL before an LSN as 32 hexadecimal digits. Returns undefined if pg_wal lacks a part of that WAL, or if that
- * WAL is all zeroes. A promotion copies the last segment to the new timeline, so the function can read the file of either timeline.
+ * Returns the checksum of the WAL before an LSN as 32 hexadecimal digits. Returns undefined if pg_wal lacks a part of
+ * that WAL, or if that WAL is all zeroes. A promotion copies the last segment to the new timeline, so the function can
+ * read the file of either timeline.
  */
 export function calculateWalChecksumBefore(data: string, history: TimelineHistory, at: Lsn): string | undefined {
   const bytes = readBytesBefore(join(data, 'pg_wal'), history, at);

@@ -1,7 +1,7 @@
 // Reads the header of a WAL segment, which has its system identifier, timeline and LSN. Source: PostgreSQL
-// src/include/access/xlog_internal.h, XLogLongPageHeaderData. Sizes in bytes: magic (2), info (2), timeline (4), page address (8),
-// remaining length (4, padded to 8). Then follow system identifier (8), segment size (4) and block size (4). All fields have the byte order
-// of the host. All supported hosts are little-endian.
+// src/include/access/xlog_internal.h, XLogLongPageHeaderData. Sizes in bytes: magic (2), info (2), timeline (4), page
+// address (8), remaining length (4, padded to 8). Then follow system identifier (8), segment size (4) and block size
+// (4). All fields have the byte order of the host. All supported hosts are little-endian.
 import type { Lsn } from './lsn.ts';
 
 export type WalHeader = {
@@ -21,8 +21,8 @@ export const isSegmentSize = (bytes: number): boolean =>
 const longHeaderFlag = 0x0002;
 
 /**
- * Returns the header of a segment; undefined if the bytes are not the beginning of one. The WAL magic numbers of all PostgreSQL versions
- * are 0xD0xx and 0xD1xx.
+ * Returns the header of a segment; undefined if the bytes are not the beginning of one. The WAL magic numbers of all
+ * PostgreSQL versions are 0xD0xx and 0xD1xx.
  */
 export function parseWalHeader(bytes: Buffer): WalHeader | undefined {
   if (bytes.length < walHeaderBytes) return undefined;

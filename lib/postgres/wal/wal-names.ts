@@ -2,8 +2,9 @@
 // Source: PostgreSQL src/include/access/xlog_internal.h (XLogFileName, IsPartialXLogFileName, IsBackupHistoryFileName).
 
 /**
- * The parts of a file name. `place`: the 16 hexadecimal digits after the timeline. Compared as text, these digits order the segments of all
- * timelines by WAL position. The name of a backup history file has the segment and the byte offset where the base backup started.
+ * The parts of a file name. `place`: the 16 hexadecimal digits after the timeline. Compared as text, these digits order
+ * the segments of all timelines by WAL position. The name of a backup history file has the segment and the byte offset
+ * where the base backup started.
  */
 export type WalName =
   | { readonly kind: 'segment' | 'partial' | 'backup'; readonly timeline: number; readonly place: string }

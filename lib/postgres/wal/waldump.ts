@@ -1,4 +1,5 @@
-// Finds the end of WAL and the transactions in it with pg_waldump. https://www.postgresql.org/docs/current/pgwaldump.html
+// Finds the end of WAL and the transactions in it with pg_waldump.
+// https://www.postgresql.org/docs/current/pgwaldump.html
 import { dirname } from 'node:path';
 import { OperationalError, type Argv, type Result } from '../../host/processes/exec.ts';
 import { extractErrors } from '../client/libpq/stderr.ts';
@@ -19,8 +20,9 @@ export function scanWalArgv(wal: WalSource, { timeline, from }: ScanStart): Argv
 }
 
 /**
- * Unless it gets the names of the first and the last segment, pg_waldump reads their size from any file, and a preallocated one has only
- * zeros. The names are the second choice, because pg_waldump prints nothing if the last one is missing.
+ * Unless it gets the names of the first and the last segment, pg_waldump reads their size from any file, and a
+ * preallocated one has only zeros. The names are the second choice, because pg_waldump prints nothing if the last one
+ * is missing.
  */
 export async function runWaldump(
   run: (argv: Argv) => Promise<Result>,
@@ -39,8 +41,8 @@ export type ScanResult =
   | 'to the last file';
 
 /**
- * Returns where the command of `scanWalArgv` has stopped reading. The first unreadable record ends the WAL. Recovery ends there too,
- * because recovery and pg_waldump share the code that reads WAL.
+ * Returns where the command of `scanWalArgv` has stopped reading. The first unreadable record ends the WAL. Recovery
+ * ends there too, because recovery and pg_waldump share the code that reads WAL.
  */
 export function parseScanResult({ code, stderr, failure }: Result): ScanResult {
   if (failure !== undefined) throw new OperationalError(`pg_waldump ${failure}`);
@@ -56,8 +58,8 @@ function buildScanResult(at: Lsn | undefined): ScanResult {
 }
 
 /**
- * Returns the command that prints the record at an LSN. With `wholeSegment`, the command prints all records of the segment that contains
- * the LSN.
+ * Returns the command that prints the record at an LSN. With `wholeSegment`, the command prints all records of the
+ * segment that contains the LSN.
  */
 export function printRecordsArgv(
   wal: WalSource,
@@ -86,8 +88,8 @@ export function parseLastRecordEnd({ stdout, failure }: Result, form: WalFormat)
 }
 
 /**
- * Returns the LSN after a record. A record that does not fit into a page continues after the next page's header. That header has 40 bytes
- * in the first page of a segment, and 24 in the others (xlog_internal.h).
+ * Returns the LSN after a record. A record that does not fit into a page continues after the next page's header. That
+ * header has 40 bytes in the first page of a segment, and 24 in the others (xlog_internal.h).
  */
 export function calculateRecordEnd(start: Lsn, length: number, { segmentBytes, blockBytes }: WalFormat): Lsn {
   const [block, segment] = [BigInt(blockBytes), BigInt(segmentBytes)];
@@ -113,7 +115,10 @@ export function printTransactionsArgv(wal: WalSource, { timeline, from, to }: Sc
 
 export type Transaction = { readonly xid: string; readonly lsn: string; readonly committed: string };
 
-/** Matches a commit record. For `COMMIT PREPARED`, `tx` is 0, and the prepared transaction's xid comes before the timestamp. */
+/**
+ * Matches a commit record. For `COMMIT PREPARED`, `tx` is 0, and the prepared transaction's xid comes before the
+ * timestamp.
+ */
 const commitLinePattern =
   /tx:\s+(\d+), lsn: (\S+), .*desc: COMMIT(?:_PREPARED (\d+):)? (\d{4}-\d\d-\d\d \d\d:\d\d:\d\d[^;]*)/;
 
@@ -126,7 +131,10 @@ export function parseCommits({ stdout }: Result): readonly Transaction[] {
   });
 }
 
-/** The commits in a range of WAL. `incomplete`: why the range may have more; undefined if pg_waldump has read it to its end. */
+/**
+ * The commits in a range of WAL. `incomplete`: why the range may have more; undefined if pg_waldump has read it to its
+ * end.
+ */
 export type CommitList = { readonly transactions: readonly Transaction[]; readonly incomplete?: string };
 
 export function parseCommitList(result: Result): CommitList {

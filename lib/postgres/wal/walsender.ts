@@ -1,8 +1,8 @@
 // Queries the primary's system identifier and timeline history with psql, over the replication protocol.
-// https://www.postgresql.org/docs/current/protocol-replication.html
-// The queries use psql instead of the package pg. A standby's connection may need features that only libpq has (sslmode, certificates,
-// channel binding, GSSAPI). psql sends each query of `-c` without substituting variables. No answer is stored in a psql variable. psql
-// could later interpret that text, which would let a malicious server start programs.
+// https://www.postgresql.org/docs/current/protocol-replication.html The queries use psql instead of the package pg. A
+// standby's connection may need features that only libpq has (sslmode, certificates, channel binding, GSSAPI). psql
+// sends each query of `-c` without substituting variables. No answer is stored in a psql variable. psql could later
+// interpret that text, which would let a malicious server start programs.
 import { OperationalError, type Argv, type Result } from '../../host/processes/exec.ts';
 import { getOwn } from '../../own-property.ts';
 import type { ServiceClient } from '../client/libpq/service-file.ts';
@@ -10,7 +10,8 @@ import { parseHistoryFile, type EarlierTimeline, type TimelineHistory } from './
 import { parseLsn } from './lsn.ts';
 
 /**
- * The result of `queryTimelineHistory`. `answers`: the timeline history that the server has sent. `silent`: why the server did not answer.
+ * The result of `queryTimelineHistory`. `answers`: the timeline history that the server has sent. `silent`: why the
+ * server did not answer.
  */
 export type HistoryAnswer =
   | { readonly answers: TimelineHistory; readonly inRecovery: boolean }
@@ -26,8 +27,8 @@ type HistoryQuery = {
 };
 
 /**
- * Returns the primary's system identifier and timeline history, or why the primary does not answer. Throws `OperationalError` if the answer
- * is not that of a PostgreSQL server.
+ * Returns the primary's system identifier and timeline history, or why the primary does not answer. Throws
+ * `OperationalError` if the answer is not that of a PostgreSQL server.
  */
 export async function queryTimelineHistory(
   primary: Pick<ServiceClient, 'run'>,
@@ -50,9 +51,9 @@ export function identifySystemArgv(from: Pick<HistoryQuery, 'psql' | 'service'>)
 }
 
 /**
- * Returns the command that queries the timeline history, and whether the server is a standby. in_hot_standby exists since PostgreSQL 14; in
- * older versions, transaction_read_only shows a standby. IDENTIFY_SYSTEM is repeated, because this second connection may reach a different
- * server. Timeline 1 has no history.
+ * Returns the command that queries the timeline history, and whether the server is a standby. in_hot_standby exists
+ * since PostgreSQL 14; in older versions, transaction_read_only shows a standby. IDENTIFY_SYSTEM is repeated, because
+ * this second connection may reach a different server. Timeline 1 has no history.
  */
 export function queryHistoryArgv(from: Pick<HistoryQuery, 'psql' | 'service'>, timeline: number): Argv {
   const titled = [
@@ -69,7 +70,10 @@ function hasNoConnection({ code, failure }: Result): boolean {
   return code === 2 || failure === 'timed out';
 }
 
-/** Parts of the error messages that libpq prints in the C locale if no server answers. A server's own messages may be in any language. */
+/**
+ * Parts of the error messages that libpq prints in the C locale if no server answers. A server's own messages may be in
+ * any language.
+ */
 const connectionErrors = [
   'could not connect',
   'Connection refused',
@@ -120,8 +124,8 @@ function parseIdentifySystemTimeline(result: Result): number {
 }
 
 /**
- * Returns the primary's timeline history and recovery state from the output of `queryHistoryArgv`. `timeline`: the timeline whose history
- * was requested.
+ * Returns the primary's timeline history and recovery state from the output of `queryHistoryArgv`. `timeline`: the
+ * timeline whose history was requested.
  */
 export function parseHistoryAnswer(result: Result, timeline: number): HistoryAnswer {
   const sections = result.code === 0 ? historyAnswerPattern.exec(result.stdout)?.groups : undefined;
@@ -138,7 +142,10 @@ function isStandbyAnswer({ standby = '', readonly = '' }: PsqlOutputFields): boo
   return standby === '' ? readonly === 'on\n' : standby !== 'off\n';
 }
 
-/** Returns the timeline history from psql's output, where it has the form `00000002.history|…`. Timeline 1 has no history file. */
+/**
+ * Returns the timeline history from psql's output, where it has the form `00000002.history|…`. Timeline 1 has no
+ * history file.
+ */
 function buildTimelineHistory(sections: PsqlOutputFields): TimelineHistory {
   const [systemId, id, position, history] = ['system', 'timeline', 'position', 'history'].map(
     (name) => getOwn(sections, name) ?? '',
@@ -153,7 +160,9 @@ function buildTimelineHistory(sections: PsqlOutputFields): TimelineHistory {
   return { systemId, timeline, end, ancestors };
 }
 
-/** Returns true if a history is complete: every timeline except 1 has ancestors, and all ancestors have lower numbers. */
+/**
+ * Returns true if a history is complete: every timeline except 1 has ancestors, and all ancestors have lower numbers.
+ */
 function isCompleteHistory(timeline: number, ancestors: readonly EarlierTimeline[]): boolean {
   const parent = ancestors.at(-1)?.timeline ?? 0;
   return parent < timeline && (parent === 0) === (timeline === 1);

@@ -1,4 +1,5 @@
-// The pages in pg_prewarm's file autoprewarm.blocks, which has an unsorted line for each buffer. A bitmap keeps millions of them small.
+// The pages in pg_prewarm's file autoprewarm.blocks, which has an unsorted line for each buffer. A bitmap keeps
+// millions of them small.
 
 /** `first` and `count` are pages within `file`, which is relative to its tablespace. */
 export type PageRange = {

@@ -1,5 +1,6 @@
-// Keeps the pages of the primary's buffers in a standby's memory. pg_prewarm lists them. The function pg_prewarm() would need its extension
-// in each of the application's databases, and locks that delay the replay. So the standby reads the files, into the kernel's cache.
+// Keeps the pages of the primary's buffers in a standby's memory. pg_prewarm lists them. The function pg_prewarm()
+// would need its extension in each of the application's databases, and locks that delay the replay. So the standby
+// reads the files, into the kernel's cache.
 import { setTimeout as sleep } from 'node:timers/promises';
 import { monotonicMs } from '../../host/clock.ts';
 import { OperationalError } from '../../host/processes/exec.ts';
@@ -67,7 +68,10 @@ const readSql = `select pg_is_in_recovery() as "isStandby", coalesce(sum(length(
 
 const rangesPerQuery = 100;
 
-/** Reads one range at a time, and rests for half of the time. A promotion ends the work. Returns the bytes that were read. */
+/**
+ * Reads one range at a time, and rests for half of the time. A promotion ends the work. Returns the bytes that were
+ * read.
+ */
 export function warmStandby(superuser: ConnectionTarget, pages: PageSet, signal: AbortSignal): Promise<number> {
   return withWarmingSession(superuser, async ({ query }) => {
     await query("set log_statement = 'none'; set log_min_duration_statement = -1");

@@ -1,4 +1,5 @@
-// Checks that the options of an access rule suit its method. In the preflight, the installed PostgreSQL checks their values.
+// Checks that the options of an access rule suit its method. In the preflight, the installed PostgreSQL checks their
+// values.
 // https://www.postgresql.org/docs/current/auth-methods.html
 import { formatSuggestion } from '../../../lib/config-file/values.ts';
 import type { Problem } from '../../../lib/config-file/yaml-file.ts';

@@ -1,5 +1,5 @@
-// Checks the rules of `postgres.access` in the region file. Address and method must suit the connection type, and the roles must be defined
-// in the file. No rule may be hidden by an earlier rule.
+// Checks the rules of `postgres.access` in the region file. Address and method must suit the connection type, and the
+// roles must be defined in the file. No rule may be hidden by an earlier rule.
 import { formatAccessLine, selectConnectionType } from '../../access/access-line.ts';
 import { findRuleOverlap } from '../../access/rule-overlap.ts';
 import { parseAccessRule, type AccessRecord } from '../../access/access-file.ts';
@@ -80,7 +80,8 @@ function findUnknownRoleProblems({ path, keys }: AccessEntry, known: readonly st
 }
 
 /**
- * Returns a problem if an earlier access rule matches all connections that this rule matches. PostgreSQL uses the first rule that matches.
+ * Returns a problem if an earlier access rule matches all connections that this rule matches. PostgreSQL uses the first
+ * rule that matches.
  */
 function findHiddenRuleProblems({ path, rule }: AccessEntry, before: readonly AccessEntry[]): Problem[] {
   if (typeof rule !== 'object') return [];
@@ -91,8 +92,8 @@ function findHiddenRuleProblems({ path, rule }: AccessEntry, before: readonly Ac
 }
 
 /**
- * Returns a problem if a rule rejects a whole network of `postgres.clients`. Such a rule wins, because pg_hba.conf has the lines for
- * `postgres.clients` after all rules of `postgres.access`.
+ * Returns a problem if a rule rejects a whole network of `postgres.clients`. Such a rule wins, because pg_hba.conf has
+ * the lines for `postgres.clients` after all rules of `postgres.access`.
  */
 function findRejectedClientProblems(
   { path, rule }: AccessEntry,

@@ -1,5 +1,5 @@
-// Checks that the addresses of nodes and virtual IPs are unique and have the right IP family. Each virtual IP must be in the network of the
-// nodes, or in the one that its key `network` names.
+// Checks that the addresses of nodes and virtual IPs are unique and have the right IP family. Each virtual IP must be
+// in the network of the nodes, or in the one that its key `network` names.
 import {
   isInNetwork,
   isSameAddress,
@@ -31,8 +31,8 @@ export function findAddressProblems(top: UntypedMapping, nodes: readonly Unvalid
     ...findFamilyProblems(nodes, 'address'),
     ...findFamilyProblems(second, 'second_address'),
     ...findVirtualIpProblems('vip', vip, nodes),
-    // The virtual IP for standbys may be in the network of either Corosync ring. The address is checked against both rings, and the ring
-    // with fewer problems counts.
+    // The virtual IP for standbys may be in the network of either Corosync ring. The address is checked against both
+    // rings, and the ring with fewer problems counts.
     ...selectShortestProblemList(rings.map((ring) => findVirtualIpProblems('postgres.replication.vip', own, ring))),
     ...(readers['prefix'] === undefined
       ? findVirtualIpProblems('vip.readers', { ...readers, prefix: vip['prefix'], network: vip['network'] }, nodes)
@@ -79,7 +79,10 @@ function findSecondAddressProblems(nodes: readonly UnvalidatedNode[]): Problem[]
 
 const familyNames = { ipv4: 'an IPv4 address', ipv6: 'an IPv6 address' } as const;
 
-/** Checks that all addresses of one Corosync ring have the same IP family, because Corosync connects these addresses with each other. */
+/**
+ * Checks that all addresses of one Corosync ring have the same IP family, because Corosync connects these addresses
+ * with each other.
+ */
 function findFamilyProblems(ring: readonly UnvalidatedNode[], key: 'address' | 'second_address'): Problem[] {
   const known = ring.flatMap(({ index, address = '' }) => {
     const family = findAddressFamily(address);
@@ -123,8 +126,8 @@ function findVirtualIpProblems(path: string, vip: UntypedMapping, nodes: readonl
   const given = toValidAddress(vip['address']) ?? '';
   const prefix = vip['prefix'];
   const own = parseAddressRange(given);
-  // An invalid address or prefix cannot be compared with the nodes' network. The validation against `regionFileSchema` reports such a
-  // value.
+  // An invalid address or prefix cannot be compared with the nodes' network. The validation against `regionFileSchema`
+  // reports such a value.
   if (own === undefined || !isPrefixLength(prefix)) return [];
   const named = toText(vip['network']);
   const longest = named === undefined ? 30 : 32;
@@ -149,7 +152,10 @@ function listExpectationsIn(network: string, vip: VirtualAddress, nodes: readonl
   return listExpectations({ ...vip, network, net: 'network' }, twins);
 }
 
-/** `given`: the virtual IP. `network`: the address with its prefix. `net`: the network's name in messages, such as `/24 network`. */
+/**
+ * `given`: the virtual IP. `network`: the address with its prefix. `net`: the network's name in messages, such as
+ * `/24 network`.
+ */
 type VirtualAddress = {
   readonly given: string;
   readonly family: Family;
@@ -158,8 +164,8 @@ type VirtualAddress = {
 };
 
 /**
- * Checks a virtual IP against the addresses of the nodes. Returns the text for `expected` of the first problem; an empty list if there is
- * none.
+ * Checks a virtual IP against the addresses of the nodes. Returns the text for `expected` of the first problem; an
+ * empty list if there is none.
  */
 function listUnmetVirtualIpExpectations(
   { given, family, network, net }: VirtualAddress,

@@ -28,7 +28,8 @@ export function findAgentProblems(top: UntypedMapping): Problem[] {
 }
 
 /**
- * Checks that the monitors of primary and standby have different intervals. Pacemaker runs only one of two monitors with the same interval.
+ * Checks that the monitors of primary and standby have different intervals. Pacemaker runs only one of two monitors
+ * with the same interval.
  */
 function findIntervalProblems({ primary = 3, standby = 4 }: UntypedMapping): Problem[] {
   const [first, second] = [primary, standby].map((interval) => parseDurationIn('seconds', String(interval)));

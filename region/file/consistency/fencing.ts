@@ -1,5 +1,5 @@
-// Checks that each node has a fence device, and that the devices name only nodes of the region. Within one device, each node must have a
-// different machine name.
+// Checks that each node has a fence device, and that the devices name only nodes of the region. Within one device, each
+// node must have a different machine name.
 import type { Problem } from '../../../lib/config-file/yaml-file.ts';
 import { getOwn } from '../../../lib/own-property.ts';
 import { splitPlugs } from '../../../lib/pacemaker/fencing/device.ts';
@@ -29,7 +29,10 @@ export function findFencingProblems(fencing: UntypedMapping, nodes: readonly Unv
   ];
 }
 
-/** Returns a problem if the service `cfha watcher` must switch fenced machines on again (`power_on: watcher`), but is disabled. */
+/**
+ * Returns a problem if the service `cfha watcher` must switch fenced machines on again (`power_on: watcher`), but is
+ * disabled.
+ */
 export function findPowerOnProblems(fencing: UntypedMapping, cluster: UntypedMapping): Problem[] {
   return fencing['power_on'] === 'watcher' && cluster['watcher'] === false
     ? [buildFencingProblem('power_on', 'watcher', 'device, because cluster.watcher is false')]
@@ -109,7 +112,10 @@ function findDeviceProblems(device: UntypedMapping, path: string, names: readonl
 const includesNodeName = (name: string, names: readonly string[]): boolean =>
   names.some((one) => isSameNode(one, name));
 
-/** Checks a device's `hosts`, which maps nodes to machine names: each node must be known, and no two nodes may share a plug. */
+/**
+ * Checks a device's `hosts`, which maps nodes to machine names: each node must be known, and no two nodes may share a
+ * plug.
+ */
 function findMachineProblems(path: string, { hosts, options }: UntypedMapping, names: readonly string[]): Problem[] {
   const machines = Object.entries(toMapping(hosts));
   const unknown = machines.filter(([name]) => !includesNodeName(name, names));

@@ -21,7 +21,10 @@ export function findPlacementKeyProblems(top: UntypedMapping): Problem[] {
   ];
 }
 
-/** With a prefix of its own, the address would get a route, and a node's connections would start from it and break when it moves. */
+/**
+ * With a prefix of its own, the address would get a route, and a node's connections would start from it and break when
+ * it moves.
+ */
 function findPrefixProblems({ address, prefix }: UntypedMapping, readers: UntypedMapping): Problem[] {
   const own = readers['prefix'];
   if (typeof own !== 'number' || typeof prefix !== 'number' || own === prefix) return [];

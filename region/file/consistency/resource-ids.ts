@@ -1,4 +1,5 @@
-// Checks that the resources of a region have different ids in Pacemaker. pcs would refuse duplicate ids only after the databases are built.
+// Checks that the resources of a region have different ids in Pacemaker. pcs would refuse duplicate ids only after the
+// databases are built.
 import type { Problem } from '../../../lib/config-file/yaml-file.ts';
 import { getOwn } from '../../../lib/own-property.ts';
 import { singleDeviceName } from '../../inventory/fence-devices.ts';
@@ -19,8 +20,8 @@ export function findResourceIdProblems(top: UntypedMapping): Problem[] {
 }
 
 /**
- * Returns the resource ids of the region file, or their defaults. The ids must match those in region/inventory/virtual-ips.ts and in
- * bootstrap/plan/cib/desired-configuration.ts.
+ * Returns the resource ids of the region file, or their defaults. The ids must match those in
+ * region/inventory/virtual-ips.ts and in bootstrap/plan/cib/desired-configuration.ts.
  */
 function listResourceIds(top: UntypedMapping): readonly ResourceId[] {
   const ids = toMapping(toMapping(top['cluster'])['resources']);

@@ -1,4 +1,5 @@
-// Checks the roles and databases of the region file: unique names, known owners and memberships, locales that match the encoding.
+// Checks the roles and databases of the region file: unique names, known owners and memberships, locales that match the
+// encoding.
 import type { Problem } from '../../../lib/config-file/yaml-file.ts';
 import { findClosestWord } from '../../../lib/host/did-you-mean.ts';
 import { formatSuggestion } from '../../../lib/config-file/values.ts';

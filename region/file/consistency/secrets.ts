@@ -8,7 +8,8 @@ export function findSecretProblems(top: UntypedMapping): Problem[] {
   return listPasswordKeyPaths(top).flatMap((path) => {
     const secret = findValueAt(top, path);
     const ways = ['file', 'env', 'command', 'prompt'].filter((way) => getOwn(toMapping(secret), way) !== undefined);
-    // A password that is missing or is not a mapping is skipped here, because the validation against `regionFileSchema` reports it.
+    // A password that is missing or is not a mapping is skipped here, because the validation against `regionFileSchema`
+    // reports it.
     if (typeof secret !== 'object' || secret === null || Array.isArray(secret) || ways.length === 1) return [];
     return [
       {

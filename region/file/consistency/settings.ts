@@ -1,5 +1,5 @@
-// Checks `postgres.settings`. Refuses values that break replication, crash safety or the next start, and settings that other keys of the
-// region file determine.
+// Checks `postgres.settings`. Refuses values that break replication, crash safety or the next start, and settings that
+// other keys of the region file determine.
 import type { Problem } from '../../../lib/config-file/yaml-file.ts';
 import { getOwn } from '../../../lib/own-property.ts';
 import { parseMemorySetting } from '../../../lib/postgres/settings/memory.ts';
@@ -14,7 +14,10 @@ type SettingRule = { readonly fits: (value: string) => boolean; readonly expecte
 // A value that is not a number passes here, because PostgreSQL itself refuses it.
 const isAtLeast = (least: number) => (value: string) => (parseIntegerSetting(value) ?? least) >= least;
 
-/** Whether a size is at least two WAL segments of 16 MB. A reload of PostgreSQL accepts a smaller size, but the next start fails. */
+/**
+ * Whether a size is at least two WAL segments of 16 MB. A reload of PostgreSQL accepts a smaller size, but the next
+ * start fails.
+ */
 const isAtLeastTwoWalSegments = (value: string): boolean =>
   (parseMemorySetting(value, megabyte) ?? Infinity) >= 2 * 16 * megabyte;
 const walSizeRule: SettingRule = {
@@ -31,9 +34,10 @@ const generalRules: Readonly<Record<string, SettingRule>> = {
 };
 
 /**
- * Returns the lower limits of max_wal_senders and max_replication_slots. All standbys may be cloned at once. Each base backup needs two WAL
- * senders, and a temporary slot beside the standby's own slot. By that count a region of three nodes would need four slots. The lower limit
- * for such a region is still three, so that region files which cfha 0.9.0 accepted stay valid.
+ * Returns the lower limits of max_wal_senders and max_replication_slots. All standbys may be cloned at once. Each base
+ * backup needs two WAL senders, and a temporary slot beside the standby's own slot. By that count a region of three
+ * nodes would need four slots. The lower limit for such a region is still three, so that region files which cfha 0.9.0
+ * accepted stay valid.
  */
 function buildSenderAndSlotRules(nodes: number): Readonly<Record<string, SettingRule>> {
   const [senders, slots] = [Math.max(5, 2 * (nodes - 1)), nodes > 3 ? 2 * (nodes - 1) : 3];
@@ -52,7 +56,10 @@ const slotSyncRules: Readonly<Record<string, SettingRule>> = {
   hot_standby_feedback: { fits: isTrueSetting, expected: 'on: postgres.replication.logical_slots needs it' },
 };
 
-/** Refuses settings for the name and rotation of the log file, because with `rotate: logrotate` cfha determines these settings. */
+/**
+ * Refuses settings for the name and rotation of the log file, because with `rotate: logrotate` cfha determines these
+ * settings.
+ */
 const logrotateSettingRule: SettingRule = {
   fits: () => false,
   expected: 'nothing, or postgres.log.rotate: postgresql',
@@ -85,12 +92,18 @@ const rulesWithTls: Readonly<Record<string, SettingRule>> = {
   ssl_cert_file: tlsSettingRule,
   ssl_key_file: tlsSettingRule,
 };
-/** Refuses `ssl: on` in a region without certificates. A reload of PostgreSQL accepts that setting, but the next start fails. */
+/**
+ * Refuses `ssl: on` in a region without certificates. A reload of PostgreSQL accepts that setting, but the next start
+ * fails.
+ */
 const rulesWithoutTls: Readonly<Record<string, SettingRule>> = {
   ssl: { fits: (value) => !isTrueSetting(value), expected: 'off, or the key tls, which installs certificates' },
 };
 
-/** Returns a setting's value as text; undefined for a list or a mapping. The validation against `regionFileSchema` reports those types. */
+/**
+ * Returns a setting's value as text; undefined for a list or a mapping. The validation against `regionFileSchema`
+ * reports those types.
+ */
 function toScalarText(value: unknown): string | undefined {
   if (typeof value === 'string') return value;
   return typeof value === 'number' || typeof value === 'boolean' ? String(value) : undefined;
@@ -115,7 +128,8 @@ export function findSettingProblems(postgres: UntypedMapping, isEncrypted: boole
 }
 
 /**
- * Checks that max_connections is higher than the number of reserved connections. PostgreSQL does not start if all connections are reserved.
+ * Checks that max_connections is higher than the number of reserved connections. PostgreSQL does not start if all
+ * connections are reserved.
  */
 function findReservedConnectionProblems(settings: UntypedMapping): Problem[] {
   const valueOf = (name: string, otherwise: number) =>

@@ -1,4 +1,5 @@
-// Checks that a region file has at most one of `tls` and `nodes[].tls`, and that `nodes[].tls` is set for all nodes or for none.
+// Checks that a region file has at most one of `tls` and `nodes[].tls`, and that `nodes[].tls` is set for all nodes or
+// for none.
 import type { Problem } from '../../../lib/config-file/yaml-file.ts';
 import { toList, toMapping, type UntypedMapping } from './untyped-values.ts';
 

@@ -1,5 +1,5 @@
-// Converts parsed YAML values whose type is not checked yet. A value of an unexpected type becomes an empty mapping, an empty list or
-// undefined.
+// Converts parsed YAML values whose type is not checked yet. A value of an unexpected type becomes an empty mapping, an
+// empty list or undefined.
 import { findAddressFault } from '../../../lib/config-file/network-values.ts';
 
 export type UntypedMapping = Readonly<Record<string, unknown>>;
@@ -10,12 +10,16 @@ export const toList = (value: unknown): readonly unknown[] => (Array.isArray(val
 export const toText = (value: unknown): string | undefined => (typeof value === 'string' ? value : undefined);
 
 /**
- * Returns the value if it is a valid IP address; otherwise undefined. The validation against `regionFileSchema` reports invalid addresses.
+ * Returns the value if it is a valid IP address; otherwise undefined. The validation against `regionFileSchema` reports
+ * invalid addresses.
  */
 export const toValidAddress = (value: unknown): string | undefined =>
   typeof value === 'string' && findAddressFault(value) === undefined ? value : undefined;
 
-/** An entry of `nodes` before the validation. A missing or invalid value is undefined. `second`: the key `second_address`. */
+/**
+ * An entry of `nodes` before the validation. A missing or invalid value is undefined. `second`: the key
+ * `second_address`.
+ */
 export type UnvalidatedNode = {
   readonly index: number;
   readonly name: string | undefined;

@@ -5,7 +5,10 @@ import { parseDurationIn } from '../../../lib/units/duration.ts';
 import { firstWatchdogLevel } from '../../inventory/watchdog-level.ts';
 import { toList, toMapping, type UntypedMapping } from './untyped-values.ts';
 
-/** The nodes of a partition notice it up to a fifth of the token timeout apart. The quorum device must hear both within `sync_timeout`. */
+/**
+ * The nodes of a partition notice it up to a fifth of the token timeout apart. The quorum device must hear both within
+ * `sync_timeout`.
+ */
 const maxTokenMs = 30_000;
 
 export function findWatchdogProblems(top: UntypedMapping): Problem[] {

@@ -52,8 +52,8 @@ export function isHostNameOrDomain(address: string): boolean {
 }
 
 /**
- * The name of an authentication method's option. Options that contain a password are refused, because the region file must have no
- * passwords in clear text.
+ * The name of an authentication method's option. Options that contain a password are refused, because the region file
+ * must have no passwords in clear text.
  */
 const optionName = text(
   'the name of an option that contains no password; the rule has the key password for that',

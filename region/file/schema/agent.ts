@@ -7,7 +7,10 @@ import { parameterTypes } from '../../../meta/parameter-types.ts';
 import { findClosestWord } from '../../../lib/host/did-you-mean.ts';
 import { formatSuggestion, key, valueMap, mapping, scalarWith } from '../../../lib/config-file/values.ts';
 
-/** The agent's parameters that `agent.parameters` refuses. Each value completes the error message "this parameter is determined by …". */
+/**
+ * The agent's parameters that `agent.parameters` refuses. Each value completes the error message "this parameter is
+ * determined by …".
+ */
 export const derivedParameters: Partial<Record<ParameterName, string>> = {
   pgctl: 'postgres.version',
   psql: 'postgres.version',
@@ -55,7 +58,10 @@ const numericAndBooleanNames = Object.entries(parameters)
   .filter(([, { type }]) => parameterTypes[type].xml !== 'string')
   .map(([name]) => name);
 
-/** A mapping from names of the agent's parameters to their values. The schema checks each value against the parameter's type. */
+/**
+ * A mapping from names of the agent's parameters to their values. The schema checks each value against the parameter's
+ * type.
+ */
 export const agentParametersSchema = valueMap(
   parameterName,
   scalarWith({ isNumberOrBoolean: (name) => numericAndBooleanNames.includes(name) }),

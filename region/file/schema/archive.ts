@@ -1,4 +1,5 @@
-// Declares the region-file key `postgres.archive`: a directory that all nodes share, or an administrator's own archive commands.
+// Declares the region-file key `postgres.archive`: a directory that all nodes share, or an administrator's own archive
+// commands.
 import { duration } from '../../../lib/config-file/unit-values.ts';
 import { mountSchema, sizeSchema } from './storage.ts';
 import { key, mapping, oneOf, serverPath, text } from '../../../lib/config-file/values.ts';

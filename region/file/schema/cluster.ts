@@ -1,4 +1,5 @@
-// Declares keys below `cluster`: the ids of the region's resources in Pacemaker, and what the watchers do in a failover.
+// Declares keys below `cluster`: the ids of the region's resources in Pacemaker, and what the watchers do in a
+// failover.
 import { duration } from '../../../lib/config-file/unit-values.ts';
 import { key, mapping, text, trueOrFalse } from '../../../lib/config-file/values.ts';
 import { defaultFetchSeconds } from '../../../meta/wal/unsent.ts';

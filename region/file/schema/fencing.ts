@@ -56,8 +56,8 @@ const sbdSchema = mapping({
     'blank disks of at least 8 MB that all nodes share, by a stable name such as /dev/disk/by-id/…',
   ),
   watchdog: key(devicePath().default('/dev/watchdog'), 'the watchdog device of each node', '/dev/watchdog'),
-  // `watchdog_timeout` is limited to 20 s. With SBD_DELAY_START, sbd delays its start by twice this time, and pcs waits only 60 s for the
-  // start of a node.
+  // `watchdog_timeout` is limited to 20 s. With SBD_DELAY_START, sbd delays its start by twice this time, and pcs waits
+  // only 60 s for the start of a node.
   watchdog_timeout: key(
     duration('seconds', [5, 20]).default(10),
     'seconds after which the watchdog resets a node that hangs; a fencing takes twice as long',
@@ -68,8 +68,8 @@ const sbdSchema = mapping({
 export type SbdSpec = z.output<typeof sbdSchema>;
 
 /**
- * Returns `msgwait`: the seconds that sbd waits after writing a reset message, before it reports the node as fenced. sbd(8) recommends
- * twice the watchdog's timeout.
+ * Returns `msgwait`: the seconds that sbd waits after writing a reset message, before it reports the node as fenced.
+ * sbd(8) recommends twice the watchdog's timeout.
  */
 export const calculateMessageWait = ({ watchdog_timeout: timeout }: SbdSpec): number => 2 * timeout;
 

@@ -1,4 +1,5 @@
-// Declares the region-file key `monitoring`: the HTTP health endpoint on each node, and the receiver of events such as a failover.
+// Declares the region-file key `monitoring`: the HTTP health endpoint on each node, and the receiver of events such as
+// a failover.
 import { network } from '../../../lib/config-file/network-values.ts';
 import { absolutePath, integer, key, mapping, text, valueList } from '../../../lib/config-file/values.ts';
 

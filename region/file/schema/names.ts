@@ -1,5 +1,5 @@
-// Declares which names of roles and databases the region file accepts. Accepted names need no escaping inside quotes in SQL, and no quotes
-// in pg_hba.conf.
+// Declares which names of roles and databases the region file accepts. Accepted names need no escaping inside quotes in
+// SQL, and no quotes in pg_hba.conf.
 import { text } from '../../../lib/config-file/values.ts';
 
 export const roleName = text(

@@ -1,4 +1,5 @@
-// Declares the region-file key `postgres`: version, directories, replication, databases, access, archive, log and settings.
+// Declares the region-file key `postgres`: version, directories, replication, databases, access, archive, log and
+// settings.
 import { duration } from '../../../lib/config-file/unit-values.ts';
 import { supportedVersions } from '../../../lib/postgres/versions.ts';
 import { accessSchema } from './access.ts';

@@ -1,10 +1,13 @@
-// Declares the region-file key `postgres.settings`, and refuses settings that cfha or the resource agent determines. During the preflight,
-// the installed PostgreSQL checks the names and values of all other settings.
+// Declares the region-file key `postgres.settings`, and refuses settings that cfha or the resource agent determines.
+// During the preflight, the installed PostgreSQL checks the names and values of all other settings.
 import * as z from 'zod';
 import { valueMap, scalarWith } from '../../../lib/config-file/values.ts';
 import { getOwn } from '../../../lib/own-property.ts';
 
-/** The settings that `postgres.settings` refuses, each with the region-file key or the program that determines its value. */
+/**
+ * The settings that `postgres.settings` refuses, each with the region-file key or the program that determines its
+ * value.
+ */
 export const reservedSettings: Readonly<Record<string, string>> = {
   port: 'postgres.port',
   listen_addresses: 'cfha: clients connect to the virtual IP, and `firewall` and `postgres.clients` limit the access',
@@ -58,12 +61,14 @@ const settingName = z
 const typedSettings =
   /[._](name|filename|mode|permissions|ident|source|prefix|group|role|database|tablespaces?|path|file|directory)$/;
 
-/** The settings of PostgreSQL and of common extensions. An application's own setting, such as `shop.release`, is a text. */
+/**
+ * The settings of PostgreSQL and of common extensions. An application's own setting, such as `shop.release`, is a text.
+ */
 const knownSettings = /^((pg_\w+|auto_explain|auth_delay|pgaudit|cron|timescaledb)\.)?\w+$/;
 
 /**
- * Whether a setting has the number or boolean that YAML sees. So `max_connections: 0100` means 100, where PostgreSQL would read 64, and
- * `True` or `1.0` is no drift. PostgreSQL does not know YAML's own octal form, 0o640.
+ * Whether a setting has the number or boolean that YAML sees. So `max_connections: 0100` means 100, where PostgreSQL
+ * would read 64, and `True` or `1.0` is no drift. PostgreSQL does not know YAML's own octal form, 0o640.
  */
 function isNumberOrBoolean(name: string, typed: string): boolean {
   return knownSettings.test(name) && (!typedSettings.test(name) || /^(true|false|0o)/i.test(typed));

@@ -5,7 +5,8 @@ import { absolutePath, checkedText, key, mapping, oneOf, serverPath, text } from
 import { megabyte, parseSize } from '../../../lib/units/size.ts';
 
 /**
- * Returns the validator for the name of an LVM group, an LVM volume or a file system type. `must` describes the expected value in errors.
+ * Returns the validator for the name of an LVM group, an LVM volume or a file system type. `must` describes the
+ * expected value in errors.
  */
 const buildNameSchema = (must: string) => text(must, /^[A-Za-z0-9_][A-Za-z0-9_.-]{0,62}$/);
 const expectedSize = 'a size with its unit, such as 100GB or 1.5 TB';

@@ -54,7 +54,10 @@ function listTimingFindings(pair: Pair, trips: readonly Measured[]): Message[] {
   return [{ code: 'ROUND_TRIP_TOO_LONG', host, to, ms, limit, timing: working ? formatTiming(working) : '' }];
 }
 
-/** A witness stands with a site if it is as near as a host of the same data centre, and clearly farther from the other site. */
+/**
+ * A witness stands with a site if it is as near as a host of the same data centre, and clearly farther from the other
+ * site.
+ */
 const isBeside = (ownMs: number, otherMs: number): boolean => ownMs <= 3 && otherMs >= Math.max(5, 4 * ownMs);
 
 function listPlacementFindings({ witnesses }: Pair, trips: readonly Measured[]): Message[] {

@@ -1,5 +1,5 @@
-// Measures the round trips from each site to the other hosts of the pair. The hosts need neither cfha nor ICMP: the answer to a TCP
-// connection takes one round trip, whether the port accepts or refuses.
+// Measures the round trips from each site to the other hosts of the pair. The hosts need neither cfha nor ICMP: the
+// answer to a TCP connection takes one round trip, whether the port accepts or refuses.
 import type { RegionSpec } from '../../../region/file/schema.ts';
 import type { Hosts } from '../../../lib/host/hosts.ts';
 import { timePortCommand } from '../../../lib/host/network/port-script.ts';

@@ -43,8 +43,8 @@ export async function planPairUpdate(
 }
 
 /**
- * Until a site is out of service, the update starts over with the present roles, and keeps only the steps of the witnesses. An interrupted
- * step may have left a witness or the standby down, which is no reason to refuse.
+ * Until a site is out of service, the update starts over with the present roles, and keeps only the steps of the
+ * witnesses. An interrupted step may have left a witness or the standby down, which is no reason to refuse.
  */
 async function mustKeepRoles(pair: ConnectedPair, { finished, successor }: Procedure): Promise<boolean> {
   return finished.includes(`standby:${successor}`) || listProtectionGaps(await queryBothSites(pair)).length > 0;

@@ -54,7 +54,9 @@ export function hintAtShutPrimary(facts: Facts): ActionHint {
   return hintAtRemedy(facts.isOtherShut === true, waitForTakeover(facts) ?? cure);
 }
 
-/** A standby has the lease only during its promotion. A promotion that fails is repeated, so the advice names its log. */
+/**
+ * A standby has the lease only during its promotion. A promotion that fails is repeated, so the advice names its log.
+ */
 export function hintAtOwnPromotion(facts: Facts): ActionHint {
   const { server, reports, site, other } = facts;
   return hintAtRemedy(

@@ -7,8 +7,8 @@ import { isRogue } from '../step-down.ts';
 import { getOwnHostName, hintAtRemedy, holdsOtherSiteLease, type ActionHint } from './hint.ts';
 
 /**
- * Advises to bring the other site back, or else to give it up. The command's own refusals decide whether it is advised, and with which
- * option. `cause`: why this site does not serve.
+ * Advises to bring the other site back, or else to give it up. The command's own refusals decide whether it is advised,
+ * and with which option. `cause`: why this site does not serve.
  */
 export function adviseFailover(facts: Facts, cause: string): Remedy {
   const [node, there] = [getOwnHostName(facts), getOtherHostName(facts)];

@@ -1,5 +1,5 @@
-// Selects the line `to do` of `cfha sites status`: the one thing that an administrator should do next. The first hint that applies wins.
-// The hints that only a region needs are in region.ts.
+// Selects the line `to do` of `cfha sites status`: the one thing that an administrator should do next. The first hint
+// that applies wins. The hints that only a region needs are in region.ts.
 import { act, type Remedy } from '../../../status/judge/finding.ts';
 import { hasEnoughWitnessAnswers, isRenewalBlocked } from '../../lease/majority.ts';
 import { isWaitingForConfirmation, isWaitingForOtherRole } from '../classification.ts';
@@ -42,7 +42,9 @@ import { listStoppedServerHints } from './stopped-server.ts';
 /** How many witnesses tried to connect to this site's PostgreSQL port, and how many reached it. */
 export type PortReachability = { readonly reached: number; readonly tried: number };
 
-/** What the hints need in addition to `Facts`: the lag in bytes, the port test, and the state of the failover service. */
+/**
+ * What the hints need in addition to `Facts`: the lag in bytes, the port test, and the state of the failover service.
+ */
 export type Symptoms = {
   /** Undefined unless the watch runs. */
   readonly work?: WatchWork | undefined;
@@ -67,8 +69,8 @@ function hasWitnessesForFailover({ reports }: Facts): boolean {
 }
 
 /**
- * Whether this primary cannot renew its lease, because the voters have already granted its standby a later epoch. That standby has not been
- * promoted.
+ * Whether this primary cannot renew its lease, because the voters have already granted its standby a later epoch. That
+ * standby has not been promoted.
  */
 function isLeaseBlocked(facts: Facts): boolean {
   const { server, site, reports, state, other } = facts;
@@ -161,8 +163,8 @@ function listRecoveryHints(recovery: RecoveryReport | undefined): readonly Actio
 }
 
 /**
- * Whether both sites run as primaries, and this site accepts no clients. This state can last: if the witnesses disagree about which site
- * was promoted last, neither site stops by itself.
+ * Whether both sites run as primaries, and this site accepts no clients. This state can last: if the witnesses disagree
+ * about which site was promoted last, neither site stops by itself.
  */
 const hasTwoPrimariesWithoutLease = ({ server, gate, other, reports }: Facts): boolean =>
   reports !== undefined && server === 'primary' && gate !== 'open' && answersAsPrimary(other);

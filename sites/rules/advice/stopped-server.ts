@@ -15,8 +15,8 @@ const selectStartCommand = ({ reports }: Facts, site: SiteName, unit: string): s
   startsThroughCheck(site, reports !== undefined) ? 'cfha sites check-start' : `systemctl start ${quoted(unit)}`;
 
 /**
- * For a stopped site beside a standby, as after an interrupted switchover. A start loses nothing. Unlike a failover, it also works if the
- * witnesses disagree about which site was the primary last.
+ * For a stopped site beside a standby, as after an interrupted switchover. A start loses nothing. Unlike a failover, it
+ * also works if the witnesses disagree about which site was the primary last.
  */
 function hintBesideStandby(facts: Facts, start: string): ActionHint {
   const { reports, site, state, startsAs, hosts, other } = facts;

@@ -1,5 +1,5 @@
-// Bounds what a promotion of this standby would lose. At each look, the standby samples the end of the primary's WAL. Once it has received
-// the WAL up to a sample, it has every commit from before that sample.
+// Bounds what a promotion of this standby would lose. At each look, the standby samples the end of the primary's WAL.
+// Once it has received the WAL up to a sample, it has every commit from before that sample.
 import { lagLimits } from '../../../lib/postgres/lag-limits.ts';
 import { formatSize, megabyte } from '../../../lib/units/size.ts';
 import type { PairSpec } from '../../config/schema.ts';
@@ -70,7 +70,9 @@ export function updateEvidence(before: Evidence, seen: Observation): Evidence {
 const isOtherSiteClosed = ({ reports, site }: Observation['facts']): boolean =>
   reports !== undefined && calculateEpochWaitMs(reports, site) === 0;
 
-/** A lease that was granted between two looks would still run at the second, unless they are more than a lease apart. */
+/**
+ * A lease that was granted between two looks would still run at the second, unless they are more than a lease apart.
+ */
 function measureOpenTime({ wasClosed }: Evidence, { facts, elapsedMs, leaseMs }: Observation): number {
   return wasClosed && isOtherSiteClosed(facts) && elapsedMs <= leaseMs ? 0 : elapsedMs;
 }
@@ -130,7 +132,10 @@ export function calculatePossibleLoss({ samples, ownEnd = 0n, primaryEnd = 0n, s
 
 const defaultMaxLossSeconds = 30;
 
-/** The time to detect a failure is added: a standby cannot know whether a silent primary commits. `failures`: see `Facts.limit`. */
+/**
+ * The time to detect a failure is added: a standby cannot know whether a silent primary commits. `failures`: see
+ * `Facts.limit`.
+ */
 export function calculateLossLimit(failover: PairSpec['failover']): LossLimit {
   const { interval, failures, max_loss: seconds = defaultMaxLossSeconds, max_loss_mb: megabytes } = failover;
   const detectionMs = Math.max(calculateLeaseMs(failover), interval * (failures + 1) * 1000);
@@ -145,8 +150,9 @@ export function exceedsLossLimit({ loss, lossLimit }: Pick<Facts, 'loss' | 'loss
 }
 
 /**
- * Whether `cfha sites failover` needs `--accept-loss`. The WAL of a server that answers is compared instead. If a site without witnesses
- * always waits for an administrator, that wait does not count. Only the administrator can know since when the other site is off.
+ * Whether `cfha sites failover` needs `--accept-loss`. The WAL of a server that answers is compared instead. If a site
+ * without witnesses always waits for an administrator, that wait does not count. Only the administrator can know since
+ * when the other site is off.
  */
 export function needsAcceptedLoss(facts: Facts): boolean {
   const { server, reports, loss, lossLimit } = facts;

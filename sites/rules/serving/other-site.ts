@@ -1,4 +1,5 @@
-// Decides when a standby may replace a primary that answers its checks, but has no lease. The standby passes a closed gate; no client does.
+// Decides when a standby may replace a primary that answers its checks, but has no lease. The standby passes a closed
+// gate; no client does.
 import { findOtherSite } from '../../config/site-name.ts';
 import { calculateEpochWaitMs, findAgreedEpoch } from '../../lease/majority.ts';
 import { answersAsPrimary, type Facts } from '../facts.ts';

@@ -6,7 +6,10 @@ export const defaultStorageTimeoutSeconds = 30;
 
 export const isStorageStalled = ({ storage }: Pick<Facts, 'storage'>): boolean => storage?.state === 'stalled';
 
-/** Without a standby that could replace it, the primary stays open: clients may still read, and their commits may still complete. */
+/**
+ * Without a standby that could replace it, the primary stays open: clients may still read, and their commits may still
+ * complete.
+ */
 export function mustGiveWay(facts: Facts): boolean {
   const { storage, isPaused } = facts;
   const isOverdue = storage?.state === 'stalled' && storage.limitSeconds > 0 && storage.seconds >= storage.limitSeconds;
@@ -19,7 +22,10 @@ function hasSuccessorSite(facts: Facts): boolean {
   return startsAs === 'primary' && answersAsStandby(other) && mayBePromoted;
 }
 
-/** With witnesses, the end of the lease lets the standby take over. Without them, only a server that gives no sign of life is replaced. */
+/**
+ * With witnesses, the end of the lease lets the standby take over. Without them, only a server that gives no sign of
+ * life is replaced.
+ */
 export function giveWay({ storage, reports, gate }: Facts): Decision {
   const because = `the storage of this site hangs (${storage?.detail ?? ''})`;
   const closing: readonly Step[] = gate === 'open' ? [{ do: 'close gate', because }] : [];

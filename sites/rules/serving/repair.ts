@@ -70,7 +70,10 @@ const longestPauseMs: Readonly<Record<Repair, number>> = { restart: 300_000, rej
 /** A server that has run for this time is in no series of crashes. */
 const stableMs = 120_000;
 
-/** Returns the repair that is due now, if any. The pauses double, so a server that crashes again and again is left to a takeover. */
+/**
+ * Returns the repair that is due now, if any. The pauses double, so a server that crashes again and again is left to a
+ * takeover.
+ */
 export function paceRepair(before: RepairPace, facts: Facts, nowMs: number): RepairPace & { readonly due?: Repair } {
   const repair = findRepair(facts);
   if (repair === undefined)
@@ -96,8 +99,8 @@ function hasHealed({ repair, atMs }: RepairAttempt, facts: Facts, nowMs: number)
 }
 
 /**
- * Whether a rejoin needs no administrator. Only a promotion explains WAL that the primary lacks. Without one, the primary has gone back in
- * time, as after the restore of a snapshot, and this site has the only copy of those commits.
+ * Whether a rejoin needs no administrator. Only a promotion explains WAL that the primary lacks. Without one, the
+ * primary has gone back in time, as after the restore of a snapshot, and this site has the only copy of those commits.
  */
 export function mayRejoinUnattended(evidence: DivergenceEvidence): boolean {
   if (evidence.verdict !== 'diverged') return evidence.verdict === 'same history';

@@ -4,8 +4,8 @@ import { closingReasons, planClientCutOff, type Decision, type Facts, type Step 
 export type SituationRule = (facts: Facts) => Decision;
 
 /**
- * Returns the steps that ask the voters for a new epoch. The requested epoch is saved first, so that the site recognises it after an
- * interruption.
+ * Returns the steps that ask the voters for a new epoch. The requested epoch is saved first, so that the site
+ * recognises it after an interruption.
  */
 export function planEpochAcquisition(epoch: number): readonly Step[] {
   return [
@@ -16,8 +16,8 @@ export function planEpochAcquisition(epoch: number): readonly Step[] {
 }
 
 /**
- * Returns the steps that promote this site and open PostgreSQL's port to clients. In a region Pacemaker may promote another node, so
- * `cfha sites watch` on the promoted node opens the port later.
+ * Returns the steps that promote this site and open PostgreSQL's port to clients. In a region Pacemaker may promote
+ * another node, so `cfha sites watch` on the promoted node opens the port later.
  */
 export function planPromotion({ reports, region, loss }: Facts, epoch: number): readonly Step[] {
   const open: Step = reports === undefined ? { do: 'open gate' } : { do: 'renew lease', epoch };

@@ -20,7 +20,10 @@ export function continuePromotion(facts: Facts): Decision {
   return createDecision(['INFO', 'Continuing an interrupted promotion'], ...steps);
 }
 
-/** The rule for a standby whose primary answers: blocks clients, resets the count of failed checks, and saves the primary's epoch. */
+/**
+ * The rule for a standby whose primary answers: blocks clients, resets the count of failed checks, and saves the
+ * primary's epoch.
+ */
 export function followPrimary(facts: Facts): Decision {
   const epoch = findStreamedEpoch(facts);
   const { failures, followed } = facts.state;
@@ -33,9 +36,10 @@ export function followPrimary(facts: Facts): Decision {
 }
 
 /**
- * Returns the epoch whose WAL this standby receives, as the other site's voter reports it. Returns undefined unless this site streams on
- * the other site's timeline. Returns 0 if the other site is a region that has promoted another node, and this standby has not reached the
- * new timeline. That failover keeps the epoch, but this standby lacks the new data. The 0 prevents its automatic promotion.
+ * Returns the epoch whose WAL this standby receives, as the other site's voter reports it. Returns undefined unless
+ * this site streams on the other site's timeline. Returns 0 if the other site is a region that has promoted another
+ * node, and this standby has not reached the new timeline. That failover keeps the epoch, but this standby lacks the
+ * new data. The 0 prevents its automatic promotion.
  */
 function findStreamedEpoch(facts: Facts): number | undefined {
   if (isBehindRegionFailover(facts)) return 0;
@@ -45,8 +49,8 @@ function findStreamedEpoch(facts: Facts): number | undefined {
 }
 
 /**
- * The rule for two standbys: no site is promoted. If the other site is a Pacemaker cluster, it may be failing over between its own nodes,
- * and then soon has a primary again.
+ * The rule for two standbys: no site is promoted. If the other site is a Pacemaker cluster, it may be failing over
+ * between its own nodes, and then soon has a primary again.
  */
 export function reportTwoStandbys(facts: Facts): Decision {
   const there = getOtherHostName(facts);
@@ -166,8 +170,8 @@ export function promoteAtFailureLimit(facts: Facts): Decision {
 }
 
 /**
- * Returns the step that waits until the other site's lease has expired. The step waits 5 % longer than the voters report, because the
- * hosts' clocks may run at different speeds.
+ * Returns the step that waits until the other site's lease has expired. The step waits 5 % longer than the voters
+ * report, because the hosts' clocks may run at different speeds.
  */
 function planLeaseWait({ reports, site }: Facts): readonly Step[] {
   const waitMs = reports && calculateEpochWaitMs(reports, site);

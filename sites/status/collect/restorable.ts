@@ -37,7 +37,9 @@ async function answersInTime({ user, exec }: Site, folder: string): Promise<bool
   return failure === undefined;
 }
 
-/** Reads the site's own archive and its mirror, as `cfha backup` does. Throws `OperationalError` if one of them hangs. */
+/**
+ * Reads the site's own archive and its mirror, as `cfha backup` does. Throws `OperationalError` if one of them hangs.
+ */
 export async function readRestorable(site: Site): Promise<Restorable> {
   const { archive, postgres } = site.spec;
   const folders = archive === undefined ? [] : [...new Set([archive.write, archive.read])];

@@ -82,7 +82,10 @@ function requireLocalTarget(site: Site): LocalTarget {
   return { ...target, settings: measuringSettings, timeoutMs: limitMs / 2 };
 }
 
-/** A primary that is about to be replaced gets no commit, because a record that reaches no standby would make a rewind necessary. */
+/**
+ * A primary that is about to be replaced gets no commit, because a record that reaches no standby would make a rewind
+ * necessary.
+ */
 export async function commitFromSite(
   site: Site,
   facts: Facts,
@@ -100,7 +103,10 @@ export async function commitFromSite(
   }
 }
 
-/** A region writes its own pg_hba.conf, which never equals that of the other site. So there it only counts whether clients have a rule. */
+/**
+ * A region writes its own pg_hba.conf, which never equals that of the other site. So there it only counts whether
+ * clients have a rule.
+ */
 async function measureSiteFitness(site: Site, readNeeds: ReturnType<typeof createNeedsReader>): Promise<ServerFitness> {
   const hosts = siteNames.flatMap((name) => [...listHostNames(site.spec[name]), ...listHostAddresses(site.spec[name])]);
   const context = { view: describeSiteSetup(site), exec: site.exec, node: findOwnHost(site).host, hosts };
@@ -140,7 +146,10 @@ function presumeOwnDatabase(state: ApplicationState, { spec }: Site): Applicatio
 
 type Meter<T> = (site: Site, facts: Facts) => Promise<T>;
 
-/** Returns a meter that repeats its result for `seconds`, unless a role changes. No second measurement starts while one hangs. */
+/**
+ * Returns a meter that repeats its result for `seconds`, unless a role changes. No second measurement starts while one
+ * hangs.
+ */
 export function keepResult<T>(seconds: number, measure: Meter<T>): Meter<T> {
   let last: { readonly result: Promise<T>; readonly roles: string } | undefined;
   let dueMs = 0;

@@ -43,7 +43,10 @@ export async function readWatchWork(site: Site, facts: Facts, isStalled: boolean
   return isStalled && !isRejoining ? undefined : { attempt, isRejoining };
 }
 
-/** The kernel checks a new table with an opening, and applies nothing. An open gate has passed that test. Returns why it fails. */
+/**
+ * The kernel checks a new table with an opening, and applies nothing. An open gate has passed that test. Returns why it
+ * fails.
+ */
 export async function testGateOpening(site: Site, { gate }: Facts): Promise<string | undefined> {
   if (gate !== 'closed') return undefined;
   const input = buildGateRuleset(buildGateRules(site)) + buildOpenGateInput(1, 1000);

@@ -1,4 +1,5 @@
-// Every condition of a healthy pair. A cause comes before its effects, because the first remedy becomes the advice. Pure.
+// Every condition of a healthy pair. A cause comes before its effects, because the first remedy becomes the advice.
+// Pure.
 import type { Topic } from '../../../status/facts/topic.ts';
 import { applicationTopic } from '../../../status/facts/topics/application.ts';
 import { loginTopic } from '../../../status/facts/topics/network.ts';

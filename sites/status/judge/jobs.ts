@@ -26,7 +26,10 @@ export const jobsTopic: Topic<readonly NodeAttributes[]> = {
 };
 
 const restorableSchema = z.object({
-  /** When the newest backup that leads to this site's data has ended, in seconds since 1970; null if the site can read none. */
+  /**
+   * When the newest backup that leads to this site's data has ended, in seconds since 1970; null if the site can read
+   * none.
+   */
   endedAt: z.number().nullable(),
   /** Whether this site can read the other site's archive, through a mirror or a shared directory. */
   readsOtherSite: z.boolean(),
@@ -39,7 +42,9 @@ export const restorableTopic: Topic<Restorable> = {
   schema: restorableSchema,
 };
 
-/** `host`: the primary, or else the host that reports. `restorable`: undefined if that host has not read its archives. */
+/**
+ * `host`: the primary, or else the host that reports. `restorable`: undefined if that host has not read its archives.
+ */
 type Backups = Readonly<{ host: string; nodes: readonly NodeAttributes[]; restorable: Restorable | undefined }>;
 
 function readBackups(pair: Pair): Backups {
@@ -56,7 +61,10 @@ function readBackups(pair: Pair): Backups {
 const hasTakenBackup = ({ nodes }: Backups): boolean => (findNewestJobResult(nodes, 'backup')?.succeededAt ?? 0) > 0;
 const hasLostBackups = (backups: Backups): boolean => backups.restorable?.endedAt === null && hasTakenBackup(backups);
 
-/** Returns the results with the time of the backup that the archives have, in the place of the time of the last successful job. */
+/**
+ * Returns the results with the time of the backup that the archives have, in the place of the time of the last
+ * successful job.
+ */
 function selectJobRecords({ host, nodes, restorable }: Backups): JobRecords {
   const succeededAt = restorable?.endedAt ?? undefined;
   if (succeededAt === undefined) return { nodes, isOfPair: true };
@@ -86,7 +94,10 @@ export function listPairBackupResults(pair: Pair): ReturnType<typeof listBackupR
   );
 }
 
-/** Returns the line `Backups:`; undefined in a pair without backups. A trial restore counts only for an archive that the host can read. */
+/**
+ * Returns the line `Backups:`; undefined in a pair without backups. A trial restore counts only for an archive that the
+ * host can read.
+ */
 export function describePairBackups(pair: Pair): string | undefined {
   const backups = readBackups(pair);
   const { host, restorable } = backups;

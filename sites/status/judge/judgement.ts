@@ -72,7 +72,10 @@ export function judgePair(pair: Pair): PairJudgement {
   };
 }
 
-/** A fault of a service counts on the standby that would take over, and on a primary without a lease that no standby replaces. */
+/**
+ * A fault of a service counts on the standby that would take over, and on a primary without a lease that no standby
+ * replaces.
+ */
 function isCauseOfOutage({ code, node }: PairFinding, outage: PairFinding, { standbys }: Pair): boolean {
   if (!['VOTERS_TOO_FEW', 'GATE_UNUSABLE', 'WATCH_STOPPED'].includes(code)) return obstacleCodes.includes(code);
   const isSuccessor = standbys.some(({ here }) => here.host === node && here.server === 'standby');
@@ -103,7 +106,10 @@ export function addStandingAdvice(advice: string, warnings: readonly PairFinding
   return [advice, ...remedies.map((one) => formatRemedyFor(one, file))].join('. Besides: ');
 }
 
-/** Returns the line `to do`, which has no remedy for a mere warning. About the roles it keeps the site's own sentence, which scripts read. */
+/**
+ * Returns the line `to do`, which has no remedy for a mere warning. About the roles it keeps the site's own sentence,
+ * which scripts read.
+ */
 export function selectSiteTodo(judgement: PairJudgement, { todo, evidence }: SiteView): string {
   const { code, urgent } = judgement;
   const isCovered = urgent?.isAboutRoles === true && todo !== 'nothing' && !isWaitOfOtherHost(urgent, evidence);

@@ -120,7 +120,10 @@ export function selectLag(views: readonly SiteView[]): SiteView['lag'] {
   return (views.find(({ lag }) => lag?.seconds !== undefined) ?? views.find(({ lag }) => lag))?.lag;
 }
 
-/** Whether the standby streams; undefined if no host can tell. A standby knows best that it does not: its primary notices that late. */
+/**
+ * Whether the standby streams; undefined if no host can tell. A standby knows best that it does not: its primary
+ * notices that late.
+ */
 export function isStreamFlowing(views: readonly SiteView[]): boolean | undefined {
   const read = ({ evidence, lag }: SiteView) => evidence?.stream ?? (lag === undefined ? 'broken' : 'flows');
   const streams = views.map(read);

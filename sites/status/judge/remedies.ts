@@ -38,7 +38,10 @@ const commandsWithFile: readonly (readonly [string, (file: string, node: string)
   ),
 ];
 
-/** Words a remedy for the administrator's host. An action ends with its command. One that needs a login on its node stays as it is. */
+/**
+ * Words a remedy for the administrator's host. An action ends with its command. One that needs a login on its node
+ * stays as it is.
+ */
 export function addressToPair(remedy: Remedy, file: string): Remedy {
   if (remedy.kind === 'wait') return remedy;
   const { action, node = '' } = remedy;
@@ -47,7 +50,9 @@ export function addressToPair(remedy: Remedy, file: string): Remedy {
   return { ...remedy, action: action.slice(0, -command.length) + format(quoted(file), quoted(node)), node: undefined };
 }
 
-/** While one site may serve, a silent other site needs only its power and its network. Its own status tells the rest. */
+/**
+ * While one site may serve, a silent other site needs only its power and its network. Its own status tells the rest.
+ */
 function adviseOnLostSite(views: readonly SiteView[]): Remedy | undefined {
   const view = views.find(
     (one) => one.evidence?.isOtherSilent === true && (one.here.gate === 'open' || one.lease?.holder === one.there.host),
@@ -57,7 +62,10 @@ function adviseOnLostSite(views: readonly SiteView[]): Remedy | undefined {
   return act(`power ${host} on if it is off, or repair the network to it; then read the status on ${host}`);
 }
 
-/** Returns the best of the hosts' advice on the roles: a wait, a command without loss, any command, or else a standby's sentence. */
+/**
+ * Returns the best of the hosts' advice on the roles: a wait, a command without loss, any command, or else a standby's
+ * sentence.
+ */
 export function selectRoleRemedy(views: readonly SiteView[]): Remedy | undefined {
   const remedies = views.flatMap(({ evidence }) => evidence?.next?.remedy ?? []);
   const sentences = views

@@ -7,14 +7,20 @@ import type { PairPromises } from '../../rules/pair-promises.ts';
 import type { RetentionStatus } from '../../wal-retention/policy.ts';
 import type { SiteEvidence } from './evidence.ts';
 
-/** `lossSeconds`: at most the commits of this time were lost; null if unknown. `lossBytes`: at least this much WAL was lost. */
+/**
+ * `lossSeconds`: at most the commits of this time were lost; null if unknown. `lossBytes`: at least this much WAL was
+ * lost.
+ */
 export type Promotion = { readonly at: string; readonly lossSeconds: number | null; readonly lossBytes: number };
 
 export type SiteView = {
   readonly here: {
     readonly host: string;
     readonly site: string;
-    /** Only on a node of a region, where `host` is the node's name. `role` is missing if Pacemaker was not asked or does not answer. */
+    /**
+     * Only on a node of a region, where `host` is the node's name. `role` is missing if Pacemaker was not asked or does
+     * not answer.
+     */
     readonly region?: { readonly name: string; readonly role?: SiteRole };
     readonly server: ServerState;
     readonly gate: GateStatus;
@@ -37,7 +43,10 @@ export type SiteView = {
     /** The addresses of the witnesses that do not answer. */
     readonly silent?: readonly string[];
   };
-  /** Only in a pair with witnesses. `holder`: the host with a valid lease. `ownVoter`: whether this site's voter answers. */
+  /**
+   * Only in a pair with witnesses. `holder`: the host with a valid lease. `ownVoter`: whether this site's voter
+   * answers.
+   */
   readonly lease?: { readonly holder: string | null; readonly ownVoter: boolean };
   /** Whether the failover service runs. `cron`: this site has a cron job instead of the service `cfha sites watch`. */
   readonly watch?: 'runs' | 'stopped' | 'cron';
@@ -51,7 +60,10 @@ export type SiteView = {
   readonly outside?: PortReachability;
   /** The WAL that this site retains so that the other site can be rewound. */
   readonly kept?: RetentionStatus;
-  /** The repairs that the last inspection of the WAL archives has recommended. These findings do not change the exit code. */
+  /**
+   * The repairs that the last inspection of the WAL archives has recommended. These findings do not change the exit
+   * code.
+   */
   readonly archive?: readonly string[];
   /** Where clients can write: on this host, on another node of this region, on the other site, or nowhere. */
   readonly writable: 'here' | 'in this region' | 'there, if its gate is open' | 'nowhere';

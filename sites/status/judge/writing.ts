@@ -23,7 +23,9 @@ export function findStorageFault({ here: { host: node }, evidence }: SiteView): 
   ];
 }
 
-/** Without that test, a primary whose storage hangs would keep its lease. In a region, the watcher tests the storage. */
+/**
+ * Without that test, a primary whose storage hangs would keep its lease. In a region, the watcher tests the storage.
+ */
 export function doubtUntestedStorage({ here, watch, evidence }: SiteView): readonly PairFinding[] {
   const isExpected = watch === 'runs' && here.region === undefined && evidence !== undefined;
   return findIf(isExpected && evidence.storage === undefined, {
@@ -45,14 +47,15 @@ export function findHungPrimary(pair: Pair): readonly PairFinding[] {
 }
 
 /**
- * Whether a host that has not reported may accept clients. A failed ssh login proves nothing, and neither does a failed check. Only
- * another host's report does: that this site is a standby, or has no valid lease.
+ * Whether a host that has not reported may accept clients. A failed ssh login proves nothing, and neither does a failed
+ * check. Only another host's report does: that this site is a standby, or has no valid lease.
  */
 export function mayAcceptClients(
   { host, region = host }: { readonly host: string; readonly region?: string },
   views: readonly SiteView[],
 ): boolean {
-  // `there.host` names a whole site, never one node of a region. So only the lease can prove that such a node accepts no clients.
+  // `there.host` names a whole site, never one node of a region. So only the lease can prove that such a node accepts
+  // no clients.
   return !views.some(
     ({ there, lease, witnesses }) =>
       (there.host === host && there.server === 'standby') ||

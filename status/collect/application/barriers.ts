@@ -1,4 +1,5 @@
-// Finds why PostgreSQL would refuse a new session of a role, in the order of its own tests. Whatever is uncertain admits. Pure.
+// Finds why PostgreSQL would refuse a new session of a role, in the order of its own tests. Whatever is uncertain
+// admits. Pure.
 import { isInNetwork } from '../../../lib/host/network/address.ts';
 import type { ApplicationState, Barrier } from '../../facts/topics/application.ts';
 import type { AccessRule } from '../fitness/catalog.ts';
@@ -25,7 +26,9 @@ function matchOrigin({ type, address, netmask }: AccessRule, from: string | unde
   return netmask === null ? address === 'all' || 'maybe' : isInNetwork(from, `${address}/${netmask}`);
 }
 
-/** Returns the methods of the rules that may admit the client. The first rule that certainly matches ends the search. */
+/**
+ * Returns the methods of the rules that may admit the client. The first rule that certainly matches ends the search.
+ */
 function listMethods(
   rules: readonly AccessRule[],
   { role, database }: Client,

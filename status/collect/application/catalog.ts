@@ -1,4 +1,5 @@
-// Asks the primary who may log in where, with which settings, and how many transaction IDs are left. No password leaves the server.
+// Asks the primary who may log in where, with which settings, and how many transaction IDs are left. No password leaves
+// the server.
 import * as z from 'zod';
 import { parseJson } from '../../../lib/json.ts';
 import { formatNoteQuery } from '../../../lib/postgres/attempts/note.ts';
@@ -21,7 +22,10 @@ const laxSettingsSql = `select name, value, of, role, database from (
    where one like 'synchronous\\_commit=%' and (setrole = 0 or setrole in (select oid from roles))) found
  where lower(value) in ('off', 'false', 'no', '0', 'local') order by of, role, database, name limit 10`;
 
-/** The warning begins at a billion, or above the age at which autovacuum starts to freeze. Writes stop shortly before 2^31. */
+/**
+ * The warning begins at a billion, or above the age at which autovacuum starts to freeze. Writes stop shortly before
+ * 2^31.
+ */
 const wraparoundSql = `select datname as database, of, floor(100.0 * used / 2 ^ 31) as percent,
   (select json_build_object('kind', kind, 'name', name, 'database', database) from (
     select 'slot' as kind, slot_name::text as name, database, greatest(age(xmin), age(catalog_xmin)) as held from pg_replication_slots
@@ -59,7 +63,10 @@ const formatLoginsSql = (
   join databases d on d.oid = datid join roles r on r.oid = usesysid
  where r.rolcanlogin or r.rolpassword is not null or not presumed order by d.datname, r.rolname limit 500`;
 
-/** The database postgres serves tools, unless it is the only one. `backends` count against a connection limit, whatever their name. */
+/**
+ * The database postgres serves tools, unless it is the only one. `backends` count against a connection limit, whatever
+ * their name.
+ */
 function formatCatalogSql({ repuser, monitor_user: monitor }: OwnRoles, known: readonly string[]): string {
   return `with own as (select * from pg_database where not datistemplate and datconnlimit <> -2),
  databases as (select * from own where datname <> 'postgres' or (select count(*) from own) = 1),

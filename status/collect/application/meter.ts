@@ -1,5 +1,5 @@
-// Measures on the primary whether the application could log in and write. Each database is really opened. The logins are judged by the
-// catalogs, because the nodes have none of the application's passwords.
+// Measures on the primary whether the application could log in and write. Each database is really opened. The logins
+// are judged by the catalogs, because the nodes have none of the application's passwords.
 import * as z from 'zod';
 import { monotonicMs, timeOfDayMs } from '../../../lib/host/clock.ts';
 import type { ConnectionTarget } from '../../../lib/postgres/client/session.ts';
@@ -61,7 +61,10 @@ export function createApplicationMeter(): (target: LocalTarget, own: OwnRoles) =
   };
 }
 
-/** A role that may change no table, such as that of a monitoring tool, says nothing about writing. That matters only beside a barrier. */
+/**
+ * A role that may change no table, such as that of a monitoring tool, says nothing about writing. That matters only
+ * beside a barrier.
+ */
 async function leaveOutReaders(
   logins: readonly TrackedLogin[],
   openable: readonly string[],

@@ -1,4 +1,5 @@
-// Learns which logins the application uses. No setting names them, and a role that is barred on purpose is no outage. Pure.
+// Learns which logins the application uses. No setting names them, and a role that is barred on purpose is no outage.
+// Pure.
 import type { BarredLogin, Barrier } from '../../facts/topics/application.ts';
 import { findLoginBarrier } from './barriers.ts';
 import type { ApplicationCatalog, LoginFacts } from './catalog.ts';
@@ -33,8 +34,8 @@ export function trackLogins(
 }
 
 /**
- * True if the sessions of a login show that it is in use. A limit is reached through use, and sessions that a new watcher finds have started
- * before the barrier. But a read-only role may be meant to have sessions.
+ * True if the sessions of a login show that it is in use. A limit is reached through use, and sessions that a new
+ * watcher finds have started before the barrier. But a read-only role may be meant to have sessions.
  */
 function showsUse(barrier: Barrier | undefined, isKnown: boolean): boolean {
   if (barrier === undefined || barrier === 'role limit' || barrier === 'database limit') return true;

@@ -39,7 +39,10 @@ export async function commitOnPrimary(
   );
 }
 
-/** A primary that is about to be replaced gets no commit, because a record that reaches no standby would make a rewind necessary. */
+/**
+ * A primary that is about to be replaced gets no commit, because a record that reaches no standby would make a rewind
+ * necessary.
+ */
 function findReasonNotToCommit(view: View, reports: StorageReports): string | undefined {
   const primary = findPrimaryNode(view);
   if (primary === undefined || !isPrimary(view, primary)) return 'the cluster has no single working primary';

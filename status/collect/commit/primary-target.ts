@@ -1,5 +1,5 @@
-// Builds a session from a standby's node to the primary, with the login that a rewind uses: repuser, in the database postgres. Unlike the
-// agent's psql, such a session needs no file on the data disk, and can be abandoned at any time.
+// Builds a session from a standby's node to the primary, with the login that a rewind uses: repuser, in the database
+// postgres. Unlike the agent's psql, such a session needs no file on the data disk, and can be abandoned at any time.
 import type { User } from '../../../lib/host/identity.ts';
 import { OperationalError } from '../../../lib/host/processes/exec.ts';
 import { getOwn } from '../../../lib/own-property.ts';

@@ -1,4 +1,5 @@
-// Makes one commit on the primary, as an application would: flushed, and confirmed by the synchronous standbys. No table changes.
+// Makes one commit on the primary, as an application would: flushed, and confirmed by the synchronous standbys. No
+// table changes.
 import * as z from 'zod';
 import { cleanLine } from '../../../lib/host/foreign-text.ts';
 import { parseJson } from '../../../lib/json.ts';
@@ -15,9 +16,10 @@ const application = 'cfha test commit';
 const awaitsReplaySql = `exists (select from pg_db_role_setting, unnest(setconfig) one where lower(one) = 'synchronous_commit=remote_apply'
  and (setrole = 0 or setrole in (select datdba from pg_database union all select usesysid from pg_stat_activity)))`;
 
-// A commit that waits can be neither cancelled without a warning in the log, nor ended while the disk hangs. So it is left alone, and
-// later tests report its age instead of adding a process. The waiting server process would log the lost client, which only a superuser can
-// prevent. Only a superuser can take a reserved connection, and so has to count the others; cfha's momentary sessions are left out.
+// A commit that waits can be neither cancelled without a warning in the log, nor ended while the disk hangs. So it is
+// left alone, and later tests report its age instead of adding a process. The waiting server process would log the lost
+// client, which only a superuser can prevent. Only a superuser can take a reserved connection, and so has to count the
+// others; cfha's momentary sessions are left out.
 const conditionsSql = `with databases as (select datname, exists (select from pg_db_role_setting, unnest(setconfig) one
    where setdatabase = d.oid and setrole = 0 and one ~* '^default_transaction_read_only=(on|t|y|1)') as read_only
   from pg_database d where datallowconn and datconnlimit <> -2 and not datistemplate and datname <> 'postgres')

@@ -1,5 +1,5 @@
-// Asks the local server for its settings, and for what its databases need from the host. A standby has the catalogs of its primary. No
-// query loads a library or a locale, so a missing one causes no error in the server's log.
+// Asks the local server for its settings, and for what its databases need from the host. A standby has the catalogs of
+// its primary. No query loads a library or a locale, so a missing one causes no error in the server's log.
 import * as z from 'zod';
 import type { ConnectionTarget, Row } from '../../../lib/postgres/client/session.ts';
 import { parseJson } from '../../../lib/json.ts';

@@ -16,7 +16,10 @@ type Reading<T> = Readonly<{
 
 export type DatabaseReader<T> = (target: ConnectionTarget, databases: readonly string[]) => Promise<Reading<T>>;
 
-/** The locks for which a login waits, as those of CREATE DATABASE on its template, and of ALTER DATABASE. Such a database gets no visit. */
+/**
+ * The locks for which a login waits, as those of CREATE DATABASE on its template, and of ALTER DATABASE. Such a
+ * database gets no visit.
+ */
 export const databaseLocksSql = `select objid, pid from pg_locks where classid = 'pg_database'::regclass
  and mode in ('ShareLock', 'ShareRowExclusiveLock', 'ExclusiveLock', 'AccessExclusiveLock')`;
 
@@ -27,7 +30,10 @@ const maxUnopenable = 10;
 const countTurns = ({ length }: readonly string[]): number | undefined =>
   length > databasesPerTurn ? Math.ceil(length / databasesPerTurn) : undefined;
 
-/** A call of the reader visits each new or failing database, and those read longest ago. Throws `OperationalError` at any other failure. */
+/**
+ * A call of the reader visits each new or failing database, and those read longest ago. Throws `OperationalError` at
+ * any other failure.
+ */
 export function createDatabaseReader<T>(sql: string, schema: z.ZodType<readonly T[]>): DatabaseReader<T> {
   const known = new Map<string, readonly T[]>();
   return async (target, databases) => {
@@ -49,7 +55,10 @@ export function createDatabaseReader<T>(sql: string, schema: z.ZodType<readonly 
   };
 }
 
-/** A refusal of this role says nothing about the database. A missing directory has the same SQLSTATE as a database that was just dropped. */
+/**
+ * A refusal of this role says nothing about the database. A missing directory has the same SQLSTATE as a database that
+ * was just dropped.
+ */
 async function isUnopenable(
   { kind, lockout = 'database' }: SessionFailure,
   database: string,

@@ -26,7 +26,10 @@ export async function resolveListening(catalog: ServerCatalog, resolve = resolve
   };
 }
 
-/** Returns the names and addresses of all nodes. Only Corosync's links are resolved, because every node must get the same result. */
+/**
+ * Returns the names and addresses of all nodes. Only Corosync's links are resolved, because every node must get the
+ * same result.
+ */
 export async function listNodeHosts(): Promise<readonly string[]> {
   const { nodes } = parseCorosyncConf(readText('/etc/corosync/corosync.conf') ?? '');
   const links = nodes.flatMap(({ address, second }) => (second === undefined ? [address] : [address, second]));

@@ -1,4 +1,5 @@
-// Lists the files and locales that a server needs to start and to serve its databases, and has the script that looks for them.
+// Lists the files and locales that a server needs to start and to serve its databases, and has the script that looks
+// for them.
 import { basename, dirname, resolve } from 'node:path';
 import { cleanLine } from '../../../lib/host/foreign-text.ts';
 import { quoted } from '../../../lib/host/processes/shell.ts';
@@ -18,7 +19,10 @@ export type Need = {
   readonly defect: Defect;
 };
 
-/** Reads the server's library path, then lines `NUMBER TEST CANDIDATE`. Prints the number of each line that passes its test. */
+/**
+ * Reads the server's library path, then lines `NUMBER TEST CANDIDATE`. Prints the number of each line that passes its
+ * test.
+ */
 export const needsScript = `read -r LD_LIBRARY_PATH; export LD_LIBRARY_PATH
 any() { for file; do [ -r "$file" ] && return; done; }
 lacks() { [ $((0$(stat -L -c %a "$2") & $1)) = 0 ]; }
@@ -111,7 +115,10 @@ const needKey = (path: string, pgdba: string): Need =>
     formatPrivacyRepair(path, pgdba),
   ]);
 
-/** Returns the files with which this server logs in as a standby. A primary needs them after a failover. `home`: that of `pgdba`. */
+/**
+ * Returns the files with which this server logs in as a standby. A primary needs them after a failover. `home`: that of
+ * `pgdba`.
+ */
 export function listLoginNeeds({ rules }: ServerCatalog, p: ParameterValues, home: string): readonly Need[] {
   const options = {
     ...parseConninfoOrEmpty(p.primary_conninfo_opt),

@@ -1,4 +1,5 @@
-// Finds the settings and the rules of pg_hba.conf with which a server would not start, or would not serve the application.
+// Finds the settings and the rules of pg_hba.conf with which a server would not start, or would not serve the
+// application.
 import { X509Certificate, createHash } from 'node:crypto';
 import { regionIncludeLine } from '../../../agent/rules/settings/include-line.ts';
 import { findWildcard, isAddress, isInNetwork, isLoopback, isSameAddress } from '../../../lib/host/network/address.ts';
@@ -40,7 +41,9 @@ export function findSettingDefects(
   ];
 }
 
-/** A setting that needs a restart, such as listen_addresses, keeps its source when the server reloads without that file. */
+/**
+ * A setting that needs a restart, such as listen_addresses, keeps its source when the server reloads without that file.
+ */
 function findLostRegionSettings({ sources = [], files }: ServerCatalog): readonly Defect[] {
   const file = sources.find((one) => one.endsWith('/cfha.conf'));
   if (file === undefined || files.some(({ place }) => place?.includes('/cfha.conf line ') === true)) return [];
@@ -53,7 +56,8 @@ export function findWeaknesses(catalog: ServerCatalog, view: ServerSetup): Defec
 }
 
 function findInvalidLines({ files, pending, rules, settings }: ServerCatalog): readonly Defect[] {
-  // pg_file_settings also has an error for a valid change that needs a restart. A removed setting of that kind has no place.
+  // pg_file_settings also has an error for a valid change that needs a restart. A removed setting of that kind has no
+  // place.
   const invalid = files.filter(
     ({ name, error, place }) => error !== null && place !== null && !pending.some((one) => one.name === name),
   );
@@ -141,8 +145,8 @@ const formatRule = (rule: Rule): string => JSON.stringify({ ...rule, line_number
 const maxRules = 200;
 
 /**
- * Returns the line and a short digest of each rule for clients on other hosts. Rules for replication are left out, because they may name
- * the other nodes. The last digest covers all rules beyond `maxRules`.
+ * Returns the line and a short digest of each rule for clients on other hosts. Rules for replication are left out,
+ * because they may name the other nodes. The last digest covers all rules beyond `maxRules`.
  */
 export function digestClientRules(
   { rules }: Pick<ServerCatalog, 'rules'>,

@@ -21,7 +21,9 @@ import {
   type ReplaySample,
 } from '../../judge/nodes/backlog.ts';
 
-/** PostgreSQL names the blocking session only for a lock. For a snapshot or a buffer, the oldest transaction is taken. */
+/**
+ * PostgreSQL names the blocking session only for a lock. For a snapshot or a buffer, the oldest transaction is taken.
+ */
 const replaySql = `select pg_last_wal_receive_lsn()::text as received, pg_last_wal_replay_lsn()::text as replayed, pid,
  wait_event = 'RecoveryWalStream' as idle, ${waitsForSessionSql} as blocked,
  case when ${waitsForSessionSql} then coalesce((pg_blocking_pids(pid))[1], (select pid from pg_stat_get_activity(null)

@@ -14,8 +14,8 @@ const selectBundle = (path: string): string =>
   selectCertificates(path, `encode(pg_read_binary_file(${path}, 0, 300000, true), 'escape')`);
 
 /**
- * Fails for a role that may not read files, even without TLS. `conninfo`: that of the standbys, whose CA the clients have too. Only a
- * superuser may give it.
+ * Fails for a role that may not read files, even without TLS. `conninfo`: that of the standbys, whose CA the clients
+ * have too. Only a superuser may give it.
  */
 export function formatCertificateSql(conninfo?: string): string {
   const own = "current_setting('ssl_cert_file')";
@@ -25,7 +25,10 @@ export function formatCertificateSql(conninfo?: string): string {
  coalesce(${[...bundles.map(selectBundle), "''"].join(', ')}) as authorities`;
 }
 
-/** Returns the earliest expiry in the chain; null if the server has no certificate, and undefined if the row has none that is readable. */
+/**
+ * Returns the earliest expiry in the chain; null if the server has no certificate, and undefined if the row has none
+ * that is readable.
+ */
 export function readCertificateExpiry({ certificate, authorities }: Row): Date | null | undefined {
   if (typeof certificate !== 'string') return certificate === null ? null : undefined;
   return findChainExpiry(certificate, typeof authorities === 'string' ? authorities : '')?.expiry;

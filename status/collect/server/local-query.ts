@@ -18,8 +18,9 @@ export async function queryLocalServer(sql: string, view: View, exec: Exec): Pro
 }
 
 /**
- * Returns the resource parameters, service user and deadline with which the agent would run a monitor on this node. With this context, cfha
- * connects to PostgreSQL as the agent does. Returns undefined if the service user does not exist. `node`: this node's name, if known.
+ * Returns the resource parameters, service user and deadline with which the agent would run a monitor on this node.
+ * With this context, cfha connects to PostgreSQL as the agent does. Returns undefined if the service user does not
+ * exist. `node`: this node's name, if known.
  */
 export async function createMonitorContext(view: View, exec: Exec, node = ''): Promise<ActionContext | undefined> {
   const environment = Object.fromEntries(

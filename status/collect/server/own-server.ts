@@ -29,8 +29,9 @@ type OwnServer = Pick<StatusFacts, 'local' | 'certificateExpiry' | 'drift'> & {
 /** The maximum number of warnings. A limit is needed because the server can report any number of slots and standbys. */
 const maxWarnings = 20;
 
-// Selects the settings from cfha.conf, which bootstrap writes, that a later configuration file overrides. The query ignores the agent's own
-// files and its pause of the WAL summarizer, which override settings on purpose. Only a superuser can run this query.
+// Selects the settings from cfha.conf, which bootstrap writes, that a later configuration file overrides. The query
+// ignores the agent's own files and its pause of the WAL summarizer, which override settings on purpose. Only a
+// superuser can run this query.
 const driftSql = `with lines as materialized (select lower(name) as name, setting, sourcefile, seqno from pg_file_settings where ${isNoPauseSql})
  select coalesce(string_agg(distinct name, ' '), '') as names from lines ours join lines later using (name)
  where ours.sourcefile like '%/cfha.conf' and later.seqno > ours.seqno and later.setting <> ours.setting
@@ -39,9 +40,9 @@ const driftSql = `with lines as materialized (select lower(name) as name, settin
 export async function readOwnServer(context: ActionContext): Promise<OwnServer> {
   const { node, parameters } = context.call;
   const isSuperuser = parameters.monitor_user === '';
-  // cfha's sessions normally turn default_transaction_read_only off. This session does not, so that the query reports the server's value.
-  // The exception is a login as the agent's `monitor_user`. That role might be read-only on purpose, and would make a writable primary look
-  // read-only.
+  // cfha's sessions normally turn default_transaction_read_only off. This session does not, so that the query reports
+  // the server's value. The exception is a login as the agent's `monitor_user`. That role might be read-only on
+  // purpose, and would make a writable primary look read-only.
   const settings = isSuperuser ? { default_transaction_read_only: undefined } : {};
   const answers = await query(
     { ...buildAgentConnectionTarget(context, readOwnPidFile(context)), settings },
@@ -60,7 +61,10 @@ export async function readOwnServer(context: ActionContext): Promise<OwnServer> 
   return { local, drift, certificateExpiry, isHung, warnings: warnings.slice(0, maxWarnings) };
 }
 
-/** PostgreSQL rejects a whole statement if the role may not call one of its functions. So the first row decides which follow. */
+/**
+ * PostgreSQL rejects a whole statement if the role may not call one of its functions. So the first row decides which
+ * follow.
+ */
 function listStatements(row: Row, parameters: ParameterValues): readonly string[] {
   const isSuperuser = parameters.monitor_user === '';
   return [

@@ -17,7 +17,10 @@ export const hasRefusal = (answers: Answers): boolean =>
 
 export const refusedQueries: RefusalRule<Answers> = { isRefused: hasRefusal, maxPauseMs: 300_000 };
 
-/** Returns a function that asks the server, or repeats its last refusal. The pause is a quarter of the time for which a refusal has lasted. */
+/**
+ * Returns a function that asks the server, or repeats its last refusal. The pause is a quarter of the time for which a
+ * refusal has lasted.
+ */
 export function createRefusalMemory<T>(
   readClockMs: () => number,
   { isRefused, maxPauseMs }: RefusalRule<T>,

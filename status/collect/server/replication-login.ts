@@ -1,5 +1,6 @@
-// Tries a new replication login at the primary, by the rules of the standby's libpq. An open stream outlives a lost password, rule or
-// certificate. cfha's own session starts no process, but knows only a part of these rules. So psql decides whenever that session fails.
+// Tries a new replication login at the primary, by the rules of the standby's libpq. An open stream outlives a lost
+// password, rule or certificate. cfha's own session starts no process, but knows only a part of these rules. So psql
+// decides whenever that session fails.
 import type { ActionContext } from '../../../agent/context.ts';
 import { buildPrimaryConnection } from '../../../agent/rules/settings/primary-conninfo.ts';
 import { asServiceUser } from '../../../lib/host/files/as-owner.ts';
@@ -25,7 +26,10 @@ const limitMs = 5000;
 const knownOptionPattern =
   /^(host|port|dbname|user|password|passfile|sslmode|sslrootcert|application_name|connect_timeout|keepalives\w*|tcp_user_timeout)$/;
 
-/** Returns a function that gives the refusal, or undefined after a login. It throws `OperationalError` if the server has given no verdict. */
+/**
+ * Returns a function that gives the refusal, or undefined after a login. It throws `OperationalError` if the server has
+ * given no verdict.
+ */
 export function createLoginTester(): (context: ActionContext, log: (line: string) => void) => Promise<Refusal> {
   // The server logs each refusal, so cfha's own session is not repeated while only libpq gets in.
   let isLibpqNeeded = false;

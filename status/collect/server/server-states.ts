@@ -1,5 +1,5 @@
-// Queries the role of PostgreSQL on all online nodes while the region is paused (`cfha pause`). A pause is Pacemaker's maintenance mode. No
-// monitor runs in that mode, so the roles in the CIB may be outdated.
+// Queries the role of PostgreSQL on all online nodes while the region is paused (`cfha pause`). A pause is Pacemaker's
+// maintenance mode. No monitor runs in that mode, so the roles in the CIB may be outdated.
 import { monotonicMs } from '../../../lib/host/clock.ts';
 import { isSameNode } from '../../../lib/pacemaker/node-name.ts';
 import type { ActionContext } from '../../../agent/context.ts';

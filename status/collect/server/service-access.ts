@@ -1,5 +1,5 @@
-// Reaches the files and the server of the service user for a measurement. Only child processes touch that user's disks, so a disk that
-// hangs stops one measurement and not the watcher.
+// Reaches the files and the server of the service user for a measurement. Only child processes touch that user's disks,
+// so a disk that hangs stops one measurement and not the watcher.
 import { dirname } from 'node:path';
 import { readAgentCall } from '../../../agent/invocation.ts';
 import { buildAgentConnectionTarget } from '../../../agent/look/local-connection.ts';
@@ -52,7 +52,10 @@ show() { [ ! -f "$1" ] || while IFS= read -r line || [ -n "$line" ]; do printf '
 show "$pidfile"; printf '\\0'; show "\${passfile:-$HOME/.pgpass}"; printf '\\0'
 stat -L -c %z "$rules/pg_hba.conf" "$rules/pg_ident.conf" 2>&1; true`;
 
-/** `monitor`: the login as monitor_user, if the agent has one. `stamp` changes with anything that may have repaired a refused login. */
+/**
+ * `monitor`: the login as monitor_user, if the agent has one. `stamp` changes with anything that may have repaired a
+ * refused login.
+ */
 export type LocalTarget = ConnectionTarget & {
   readonly monitor?: ConnectionTarget | undefined;
   readonly stamp?: string;
@@ -66,7 +69,10 @@ export const measuringSettings = {
   log_min_duration_statement: '-1',
 };
 
-/** Returns how to log in as the superuser; undefined unless the server accepts sessions, because it would log the refusal. */
+/**
+ * Returns how to log in as the superuser; undefined unless the server accepts sessions, because it would log the
+ * refusal.
+ */
 export async function findLocalTarget(access: Access): Promise<LocalTarget | undefined> {
   const ofAgent = readAgentParameters(access.view);
   const parameters = { ...ofAgent, monitor_user: '' };
@@ -90,7 +96,10 @@ export async function findLocalTarget(access: Access): Promise<LocalTarget | und
 
 const askUnlessRefused = createRefusalMemory(monotonicMs, refusedQueries);
 
-/** Runs statements until one fails. If the superuser is refused, monitor_user is tried, whose rights suffice for some measurements. */
+/**
+ * Runs statements until one fails. If the superuser is refused, monitor_user is tried, whose rights suffice for some
+ * measurements.
+ */
 export async function queryLocalTarget(
   { monitor, stamp, via = query, ...target }: LocalTarget,
   statements: readonly string[],
@@ -122,7 +131,10 @@ export function requireRows(answer: QueryResult, { user, database }: ConnectionT
   throw new OperationalError(`database ${database}: ${answer.failure.message}${remedy}`);
 }
 
-/** Returns a function that runs work on the local server. Finding the target starts a process, so the target is kept while it works. */
+/**
+ * Returns a function that runs work on the local server. Finding the target starts a process, so the target is kept
+ * while it works.
+ */
 export function keepLocalTarget(): <T>(access: Access, work: (target: LocalTarget) => Promise<T>) => Promise<T> {
   let working: LocalTarget | undefined;
   return async (access, work) => {

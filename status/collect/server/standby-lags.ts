@@ -1,4 +1,5 @@
-// Measures the lag of every standby. On the primary, PostgreSQL reports the lags. On any other node, the LSNs of all servers are compared.
+// Measures the lag of every standby. On the primary, PostgreSQL reports the lags. On any other node, the LSNs of all
+// servers are compared.
 import type { ActionContext } from '../../../agent/context.ts';
 import { monotonicMs } from '../../../lib/host/clock.ts';
 import { isSameNode } from '../../../lib/pacemaker/node-name.ts';
@@ -16,9 +17,9 @@ import type { StandbyLag } from '../../facts/facts.ts';
 import { queryOtherServer } from './other-server.ts';
 
 /**
- * Returns the lag of each standby that could be measured. `context`: the agent's connection parameters, from `createMonitorContext`. On the
- * primary, pg_stat_replication also lists subscribers, pg_receivewal and base backups. So a row counts as a standby only if it has a node's
- * name and a lag.
+ * Returns the lag of each standby that could be measured. `context`: the agent's connection parameters, from
+ * `createMonitorContext`. On the primary, pg_stat_replication also lists subscribers, pg_receivewal and base backups.
+ * So a row counts as a standby only if it has a node's name and a lag.
  */
 export async function measureStandbyLags(
   view: View,
@@ -42,8 +43,8 @@ function listSenderLags({ standbys }: HealthState): readonly StandbyLag[] {
 }
 
 /**
- * Returns the lag of each standby as the difference between the primary's end of WAL and the standby's. A standby that does not answer is
- * left out.
+ * Returns the lag of each standby as the difference between the primary's end of WAL and the standby's. A standby that
+ * does not answer is left out.
  */
 async function measureLagsByLsn(
   view: View,

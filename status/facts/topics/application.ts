@@ -35,7 +35,10 @@ export const unopenableSchema = z.object({ database: z.string(), error: z.string
 
 export type UnopenableDatabase = z.infer<typeof unopenableSchema>;
 
-/** A setting that lets a failure lose acknowledged commits. Without `role` and `database` it is that of the server, or of all roles. */
+/**
+ * A setting that lets a failure lose acknowledged commits. Without `role` and `database` it is that of the server, or
+ * of all roles.
+ */
 export const laxSettingSchema = z.object({
   name: z.string(),
   value: z.string(),

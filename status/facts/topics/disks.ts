@@ -28,8 +28,8 @@ export type DirectoryRoom = { readonly path: string; readonly holdsData: boolean
 const megabyte = 1024 ** 2;
 
 /**
- * Below a tenth, and below these amounts, a file system is low or full. A promotion needs two WAL segments, and Pacemaker needs some
- * megabytes for a copy of the CIB or for the buffers of a client.
+ * Below a tenth, and below these amounts, a file system is low or full. A promotion needs two WAL segments, and
+ * Pacemaker needs some megabytes for a copy of the CIB or for the buffers of a client.
  */
 const limits = {
   data: { full: 32 * megabyte, low: Infinity },
@@ -54,7 +54,10 @@ function judgeRoom(room: DirectoryRoom, { options }: Mount): Omit<Shortage, 'mou
   return found.find(({ state }) => state === 'full') ?? found[0];
 }
 
-/** Returns one shortage for each file system that has one. `rooms` begin with the directories of PostgreSQL, whose limits are stricter. */
+/**
+ * Returns one shortage for each file system that has one. `rooms` begin with the directories of PostgreSQL, whose
+ * limits are stricter.
+ */
 export function findShortages(rooms: readonly DirectoryRoom[], mountinfo: string): Shortage[] {
   const mounts = parseMountTable(mountinfo).toSorted((a, b) => a.point.length - b.point.length);
   const byDevice = new Map<string, Shortage>();

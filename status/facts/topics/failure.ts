@@ -1,4 +1,5 @@
-// The whole message of a node's last failure. The CIB has only its first 127 bytes, and the cause often comes last. Pure.
+// The whole message of a node's last failure. The CIB has only its first 127 bytes, and the cause often comes last.
+// Pure.
 import * as z from 'zod';
 import { truncationMark } from '../../../agent/reasons.ts';
 import type { NodeView, View } from '../../../lib/pacemaker/cib/region-view.ts';

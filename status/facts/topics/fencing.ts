@@ -8,7 +8,9 @@ const testSchema = z.object({
   on: z.array(z.string()),
   /** The age in seconds up to which a success is published. */
   within: z.number().optional(),
-  /** The seconds that Pacemaker allows for a reboot, and those that it would take, if the answers are too slow for it. */
+  /**
+   * The seconds that Pacemaker allows for a reboot, and those that it would take, if the answers are too slow for it.
+   */
   slow: z.object({ allowed: z.number(), needed: z.number() }).optional(),
   /** The seconds in which the device has cut the power in a real fencing, by estimate. */
   off: z.number().optional(),

@@ -9,7 +9,10 @@ export const paceTopic: Topic<'attentive' | 'resting'> = {
   schema: z.enum(['attentive', 'resting']),
 };
 
-/** The private node attribute with the time of day at which a command has last asked on that node. It causes no transition. */
+/**
+ * The private node attribute with the time of day at which a command has last asked on that node. It causes no
+ * transition.
+ */
 export const askedAttribute = 'cfha-asked';
 
 /** The nodes stay attentive for this time after a change of that attribute. */

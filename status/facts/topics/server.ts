@@ -9,9 +9,15 @@ export const defectSchema = z.object({
   /** Completes "on db2, …". */
   says: z.string(),
   todo: z.string(),
-  /** True if the defect counts only on a standby whose primary does not have it. Otherwise a failover would change nothing. */
+  /**
+   * True if the defect counts only on a standby whose primary does not have it. Otherwise a failover would change
+   * nothing.
+   */
   relative: z.boolean().optional(),
-  /** What a restart would make of the server: one that does not start or admits no standby (`broken`), or one without clients (`deaf`). */
+  /**
+   * What a restart would make of the server: one that does not start or admits no standby (`broken`), or one without
+   * clients (`deaf`).
+   */
   afterRestart: z.enum(['broken', 'deaf']).optional(),
 });
 
@@ -35,7 +41,10 @@ const schema = z.object({
       todo: z.string(),
     }),
   ),
-  /** The warnings that only a query on this node shows, without their changing figures. `node`: the server that one is about. */
+  /**
+   * The warnings that only a query on this node shows, without their changing figures. `node`: the server that one is
+   * about.
+   */
   warnings: z.array(z.object({ code: z.string(), node: z.string().optional() })).optional(),
   /** The settings that wait for a restart. */
   pending: z.array(z.string()),

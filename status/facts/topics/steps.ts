@@ -1,5 +1,5 @@
-// The steps for which an administrator may have to wait. The CIB has no start time for most of them, and its other times come from the
-// clocks of other nodes. So each watcher times the steps by its own monotonic clock. Pure.
+// The steps for which an administrator may have to wait. The CIB has no start time for most of them, and its other
+// times come from the clocks of other nodes. So each watcher times the steps by its own monotonic clock. Pure.
 import * as z from 'zod';
 import { getOwn } from '../../../lib/own-property.ts';
 import { findPrimaryNode, getAttribute, type NodeView, type View } from '../../../lib/pacemaker/cib/region-view.ts';
@@ -91,8 +91,9 @@ export function createStepClock(): (steps: readonly Step[], nowMs: number) => St
 }
 
 /**
- * Returns the time of each present step; nothing if no node times the steps. A step that no watcher has seen yet has just started. The
- * longest time counts, because a watcher that has restarted has missed the beginning. But only one node may see that a step advances.
+ * Returns the time of each present step; nothing if no node times the steps. A step that no watcher has seen yet has
+ * just started. The longest time counts, because a watcher that has restarted has missed the beginning. But only one
+ * node may see that a step advances.
  */
 export function combineStepTimes(view: View, measurements: Measurements): StepTimes {
   const all = view.nodes

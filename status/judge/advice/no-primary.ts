@@ -52,9 +52,9 @@ function describeComeback({ name, online, standby, failures }: NodeView): string
 }
 
 /**
- * Returns why this region must have no primary; undefined if Pacemaker may promote a node. Two regions can be the two sites of a pair, in
- * which one replicates from the other. Only the region that holds the Pacemaker ticket, the permission to promote a node, may then have a
- * primary.
+ * Returns why this region must have no primary; undefined if Pacemaker may promote a node. Two regions can be the two
+ * sites of a pair, in which one replicates from the other. Only the region that holds the Pacemaker ticket, the
+ * permission to promote a node, may then have a primary.
  */
 export function findStandbySiteObjection({ siteRole }: View): FailoverObjection | undefined {
   if (siteRole === undefined || siteRole === 'leading') return undefined;

@@ -1,7 +1,10 @@
 // Finds what must be repaired before a remedy can work. Pure.
 import type { Problem } from '../finding.ts';
 
-/** A switchover refuses to work with any of these. None of their remedies replaces the successor's data, which may be the last good copy. */
+/**
+ * A switchover refuses to work with any of these. None of their remedies replaces the successor's data, which may be
+ * the last good copy.
+ */
 const switchoverObstacles: ReadonlySet<Problem['code']> = new Set([
   'MAINTENANCE',
   'AGENT_LOCKED_OUT',

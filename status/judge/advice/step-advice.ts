@@ -4,7 +4,10 @@ import { act, type Remedy } from '../finding.ts';
 import { adviseOnStep, type StepFacts } from './wait.ts';
 import { nodeChangeAdvice, parseNodeChangeId } from '../../../lib/pacemaker/node-change.ts';
 
-/** Pacemaker ends an operation at its timeout. If the operation stays pending, Pacemaker itself or the node's disk hangs. */
+/**
+ * Pacemaker ends an operation at its timeout. If the operation stays pending, Pacemaker itself or the node's disk
+ * hangs.
+ */
 export function adviseOnOperation({ name, pendingOperation: operation = '' }: NodeView, facts: StepFacts): Remedy {
   const step = { key: `${operation} ${name}`, step: `the ${operation} operation on ${name}`, limitSeconds: 60 };
   return adviseOnStep(
@@ -14,7 +17,10 @@ export function adviseOnOperation({ name, pendingOperation: operation = '' }: No
   );
 }
 
-/** A command of cfha removes its constraint when it ends. The constraint expires after ten minutes, but stays in the CIB. */
+/**
+ * A command of cfha removes its constraint when it ends. The constraint expires after ten minutes, but stays in the
+ * CIB.
+ */
 export function adviseOnOwnConstraint(id: string, facts: StepFacts): Remedy {
   if (parseNodeChangeId(id) !== undefined) return act(nodeChangeAdvice);
   return adviseOnStep(

@@ -1,12 +1,13 @@
-// The only source of the advice to wait. Waiting is advised while a named step is within its time, or measurably advances. Pure.
+// The only source of the advice to wait. Waiting is advised while a named step is within its time, or measurably
+// advances. Pure.
 import type { Work } from '../../../lib/changes/work.ts';
 import { getOwn } from '../../../lib/own-property.ts';
 import type { StepTimes } from '../../facts/topics/steps.ts';
 import { act, type Remedy } from '../finding.ts';
 
 /**
- * `step`: a noun, such as "the fencing of db1". `seconds`: the time since the step began. `idleSeconds`: the time since it last advanced.
- * A step whose time is unknown is not waited for.
+ * `step`: a noun, such as "the fencing of db1". `seconds`: the time since the step began. `idleSeconds`: the time since
+ * it last advanced. A step whose time is unknown is not waited for.
  */
 export type AwaitedStep = { readonly step: string; readonly limitSeconds: number } & (
   { readonly seconds: number | undefined } | { readonly idleSeconds: number | undefined }
@@ -28,7 +29,9 @@ export type StepFacts = { readonly steps?: StepTimes | undefined };
 /** `key`: the step's key in `listSteps`. `limitSeconds` applies unless Pacemaker has a timeout for the step. */
 type TimedStep = { readonly key: string; readonly step: string; readonly limitSeconds: number };
 
-/** Like `adviseWait`, for a step that the watchers time. If none does, the administrator gets the limit and the remedy. */
+/**
+ * Like `adviseWait`, for a step that the watchers time. If none does, the administrator gets the limit and the remedy.
+ */
 export function adviseOnStep({ steps }: StepFacts, { key, step, limitSeconds }: TimedStep, otherwise: string): Remedy {
   const time = getOwn(steps, key);
   if (time === undefined) return { kind: 'act if stalled', step, limit: limitSeconds, action: otherwise };

@@ -37,7 +37,10 @@ export function adviseBesideWork(situation: Situation, finding: AnyFinding): Rem
     : adviseOnUnfinished(situation, finding);
 }
 
-/** A procedure may stay unfinished for weeks, so it explains only the node that it has taken out, or the region that it has stopped. */
+/**
+ * A procedure may stay unfinished for weeks, so it explains only the node that it has taken out, or the region that it
+ * has stopped.
+ */
 function adviseOnUnfinished({ work, isStopped, primary }: Situation, { node = '' }: AnyFinding): Remedy | undefined {
   const unfinished = work?.unfinished;
   if (unfinished === undefined || !isProcedure(unfinished)) return undefined;

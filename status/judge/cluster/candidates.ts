@@ -15,7 +15,10 @@ export function listCandidates(view: View): readonly string[] {
     .map(({ name }) => name);
 }
 
-/** The survivors of the primary need a majority. And a synchronous standby that is offline may be the only one with some commit. */
+/**
+ * The survivors of the primary need a majority. And a synchronous standby that is offline may be the only one with some
+ * commit.
+ */
 export function needsOfflineNode(view: View): boolean {
   const offline = view.nodes.filter(({ online }) => !online);
   if (view.parameters['rep_mode'] === 'sync' && offline.some((node) => isRecordedEligible(view, node))) return true;
@@ -23,7 +26,10 @@ export function needsOfflineNode(view: View): boolean {
   return offline.length > 0 && survivors <= view.nodes.length / 2;
 }
 
-/** Returns the candidates that no problem concerns. A problem of the primary, of fencing or of the whole region concerns all of them. */
+/**
+ * Returns the candidates that no problem concerns. A problem of the primary, of fencing or of the whole region concerns
+ * all of them.
+ */
 export function listReadyStandbys(view: View, problems: readonly Problem[]): readonly string[] {
   const primary = findPrimaryNode(view)?.name;
   if (problems.some(({ code, node = primary }) => node === primary || code.startsWith('FENC'))) return [];

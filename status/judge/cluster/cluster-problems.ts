@@ -84,7 +84,10 @@ export function findLeftConstraints(region: Region): readonly Problem[] {
   return [{ code: 'CONSTRAINTS_LEFT', answer: 'unsure', says, todo }];
 }
 
-/** Returns a problem if an administrator has promoted a server during a pause. Pacemaker will stop that server when the pause ends. */
+/**
+ * Returns a problem if an administrator has promoted a server during a pause. Pacemaker will stop that server when the
+ * pause ends.
+ */
 export function findManualPromotion({ view, servers }: Region): readonly Problem[] {
   const changes = view.pause && servers && predictReactionToResume(view, servers);
   return changes !== undefined && 'refused' in changes
@@ -93,8 +96,8 @@ export function findManualPromotion({ view, servers }: Region): readonly Problem
 }
 
 /**
- * Returns a problem for each server that does not answer although Pacemaker lists it as running. If that server is the primary, the status
- * line `Writable` reports it too.
+ * Returns a problem for each server that does not answer although Pacemaker lists it as running. If that server is the
+ * primary, the status line `Writable` reports it too.
  */
 export function findUnresponsiveServers({ silent = {} }: Region): readonly Problem[] {
   return Object.entries(silent).map(([node, because]) => ({

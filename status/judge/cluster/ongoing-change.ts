@@ -10,8 +10,8 @@ import { findBlockingFencings, isConfirmedOff } from '../fencing/failed-fencing.
 import { findAwaitedRecovery } from '../nodes/recovery.ts';
 
 /**
- * The steps of a failover in their order. `election`: the standbys compare their WAL to choose the next primary. `return`: a fenced node
- * starts again.
+ * The steps of a failover in their order. `election`: the standbys compare their WAL to choose the next primary.
+ * `return`: a fenced node starts again.
  */
 export type ChangePhase = 'detection' | 'fencing' | 'demotion' | 'election' | 'promotion' | 'return';
 
@@ -38,8 +38,8 @@ const maxRebootMs = 300_000;
 const maxReactionMs = 30_000;
 
 /**
- * Returns the failover, switchover or restart that is under way; undefined if there is none. Also returns undefined in maintenance mode or
- * without quorum, because Pacemaker then cannot act.
+ * Returns the failover, switchover or restart that is under way; undefined if there is none. Also returns undefined in
+ * maintenance mode or without quorum, because Pacemaker then cannot act.
  */
 export function findOngoingChange(view: View, facts: ChangeFacts): OngoingChange | undefined {
   if (view.maintenance || !view.quorate || findBlockingFencings(view, facts).length > 0) return undefined;
@@ -71,7 +71,9 @@ function describeFencing({ name, online }: NodeView): string {
   return online ? `${name} is being fenced` : `${name} has left the cluster and is being fenced`;
 }
 
-/** Returns the promotion, the demotion, or the election of a new primary that is under way; undefined if there is none. */
+/**
+ * Returns the promotion, the demotion, or the election of a new primary that is under way; undefined if there is none.
+ */
 function findRoleChange(view: View): OngoingChange | undefined {
   const primary = findPrimaryNode(view);
   const isPending =
@@ -95,8 +97,9 @@ function describeDemotion({ name }: NodeView): OngoingChange {
 }
 
 /**
- * Returns a change if the primary has just failed or stopped answering, or awaits its first monitor after the promotion. A primary that
- * does not answer counts as a starting failover, because Pacemaker will soon detect the failure through a monitor or through Corosync.
+ * Returns a change if the primary has just failed or stopped answering, or awaits its first monitor after the
+ * promotion. A primary that does not answer counts as a starting failover, because Pacemaker will soon detect the
+ * failure through a monitor or through Corosync.
  */
 function findPrimaryTransition(view: View, { silent, now }: ChangeFacts): OngoingChange | undefined {
   const primary = findPrimaryNode(view);

@@ -24,7 +24,8 @@ type Refusal = { readonly refused: string; readonly todo: string };
 type PacemakerReaction = { readonly lines: readonly string[]; readonly wait: string };
 
 /**
- * Returns what Pacemaker does when the pause ends. Returns a refusal if Pacemaker would stop a server that an administrator has promoted.
+ * Returns what Pacemaker does when the pause ends. Returns a refusal if Pacemaker would stop a server that an
+ * administrator has promoted.
  */
 export function predictReactionToResume(view: View, servers: ServerStates): PacemakerReaction | Refusal {
   const expected = getNodeName(findPrimaryNode(view));
@@ -77,8 +78,8 @@ function predictFailover(servers: ServerStates, expected: string): PacemakerReac
 }
 
 /**
- * Returns why clients cannot write although the CIB shows a primary; undefined if that primary may run, or if the CIB shows none. In
- * maintenance mode Pacemaker does not update the roles in the CIB.
+ * Returns why clients cannot write although the CIB shows a primary; undefined if that primary may run, or if the CIB
+ * shows none. In maintenance mode Pacemaker does not update the roles in the CIB.
  */
 export function describeLostPrimary(view: View, servers: ServerStates): string | undefined {
   const name = getNodeName(findPrimaryNode(view));

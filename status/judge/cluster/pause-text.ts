@@ -10,16 +10,19 @@ export function isManualMaintenance({ maintenance, pause }: Pick<View, 'maintena
 type ResourceMigrationState = Pick<View, 'resource' | 'unprobedAgent'>;
 
 /**
- * Returns the command that ends maintenance mode without a restart of PostgreSQL. If a replacement of the resource agent was interrupted,
- * that command is `cfha migrate`, which finishes the replacement. Merely ending maintenance mode would make Pacemaker restart PostgreSQL
- * with the new agent.
+ * Returns the command that ends maintenance mode without a restart of PostgreSQL. If a replacement of the resource
+ * agent was interrupted, that command is `cfha migrate`, which finishes the replacement. Merely ending maintenance mode
+ * would make Pacemaker restart PostgreSQL with the new agent.
  */
 export function formatEndMaintenanceCommand({ resource, unprobedAgent }: ResourceMigrationState): string {
   if (unprobedAgent === undefined) return 'pcs property set maintenance-mode=false';
   return `cfha migrate ${resource}${isOwnAgent(unprobedAgent) ? '' : ' --back'} --yes`;
 }
 
-/** Returns why maintenance mode forbids a command, and the command that ends that mode; undefined outside maintenance mode. */
+/**
+ * Returns why maintenance mode forbids a command, and the command that ends that mode; undefined outside maintenance
+ * mode.
+ */
 export function findMaintenanceObjection(
   view: ResourceMigrationState & Pick<View, 'maintenance' | 'pause'>,
 ): { says: string; todo: string } | undefined {
@@ -64,7 +67,10 @@ const dayMs = 86_400_000;
 /** A scheduled switchover that has no result this long after its time is reported as not finished. */
 const startToleranceMs = 60_000;
 
-/** Describes the scheduled switchover or its result; undefined if there is none, or if its time was more than a week ago. */
+/**
+ * Describes the scheduled switchover or its result; undefined if there is none, or if its time was more than a week
+ * ago.
+ */
 export function describeScheduledSwitchover({ schedule }: Pick<View, 'schedule'>, now: Date): string | undefined {
   if (schedule === undefined || now.getTime() - schedule.at > 7 * dayMs) return undefined;
   const { at, to, by, node, result } = schedule;

@@ -1,4 +1,5 @@
-// Calculates which WAL a promotion would lose, from the LSNs and timelines that the nodes have published in their node attributes.
+// Calculates which WAL a promotion would lose, from the LSNs and timelines that the nodes have published in their node
+// attributes.
 import { isEligibleDataStatus } from '../../../agent/rules/sync/standby-record.ts';
 import { parsePublishedHistory } from '../../../agent/rules/election/wal-completeness.ts';
 import { parseTimelineId } from '../../../agent/rules/election/timeline-record.ts';
@@ -12,8 +13,8 @@ import { listPromotableNodes } from '../../../lib/pacemaker/standbys.ts';
 type PublishedLsn = { readonly position: bigint; readonly timeline: string | undefined };
 
 /**
- * Returns the highest LSN in the node's attributes. A node publishes its LSN while it is a standby without a primary, and when it is
- * demoted.
+ * Returns the highest LSN in the node's attributes. A node publishes its LSN while it is a standby without a primary,
+ * and when it is demoted.
  */
 export function readPublishedLsn(view: View, node: NodeView): PublishedLsn | undefined {
   const [received, handedOver] = [
@@ -42,8 +43,9 @@ function parseTimeline(text: string | undefined): string | undefined {
 }
 
 /**
- * True if the node's data-status attribute permits a promotion. That holds for the last primary, a synchronous standby, and a node without
- * the attribute. With rep_mode=async it also holds for a streaming standby, which might lack the latest commits.
+ * True if the node's data-status attribute permits a promotion. That holds for the last primary, a synchronous standby,
+ * and a node without the attribute. With rep_mode=async it also holds for a streaming standby, which might lack the
+ * latest commits.
  */
 export function isRecordedEligible(view: View, node: NodeView | undefined): boolean {
   return isEligibleDataStatus(getAttribute(view, node, 'dataStatus'), { parameters: readAgentParameters(view) });
@@ -60,8 +62,8 @@ export function listPossibleLosses(view: View, node: NodeView): readonly string[
 type PromotionTarget = { readonly node: NodeView; readonly own: PublishedLsn | undefined };
 
 function describeWalOnlyOnOtherNode(view: View, other: NodeView, { node, own }: PromotionTarget): readonly string[] {
-  // The data-status attributes may permit the promotion of `node` and mark `other` as out of date. In that case a primary has continued
-  // without `other`, and no WAL of `other` counts as lost.
+  // The data-status attributes may permit the promotion of `node` and mark `other` as out of date. In that case a
+  // primary has continued without `other`, and no WAL of `other` counts as lost.
   if (isRecordedEligible(view, node) && !isRecordedEligible(view, other)) return [];
   if (!other.online) return [`${other.name} is offline, and its WAL is unknown`];
   const [ours, theirs] = [node, other].map((one) => parsePublishedHistory(getAttribute(view, one, 'lineage')));
@@ -78,7 +80,9 @@ function describeLossByLsn(view: View, other: NodeView, { node, own }: Promotion
   return describeMissingWal(other, theirs, own);
 }
 
-/** Describes the WAL that only the node `name` has, by comparing its timeline history with that of the node to promote. */
+/**
+ * Describes the WAL that only the node `name` has, by comparing its timeline history with that of the node to promote.
+ */
 function describeLossByHistory(name: string, theirs: TimelineHistory, own: TimelineHistory): readonly string[] {
   const found = compareTimelineHistories(theirs, own);
   const after = (from: bigint) => [`${(theirs.end - from).toString()} bytes of ${name} after ${formatLsn(from)}`];
@@ -91,7 +95,10 @@ function describeUnknownWal(view: View, { name, attributes }: NodeView): string 
   return `PostgreSQL does not run on ${name}, which has published no LSN${attributes[`${view.resource}-data-status`] === 'LATEST' ? ': it was the last primary' : ''}`;
 }
 
-/** Describes the WAL of the node `name` that is missing on the node to promote. LSNs are comparable only on the same timeline. */
+/**
+ * Describes the WAL of the node `name` that is missing on the node to promote. LSNs are comparable only on the same
+ * timeline.
+ */
 function describeMissingWal({ name }: NodeView, theirs: PublishedLsn, own: PublishedLsn): readonly string[] {
   if (theirs.timeline !== undefined && own.timeline !== undefined && theirs.timeline !== own.timeline)
     return [

@@ -44,7 +44,9 @@ const tooFewVotes = {
   todo: 'correct two_node and expected_votes in corosync.conf, or add a quorum device; corosync-quorumtool -s shows the votes',
 };
 
-/** A missing node has its own problem, and so has no-quorum-policy=ignore, with which a node continues without quorum. */
+/**
+ * A missing node has its own problem, and so has no-quorum-policy=ignore, with which a node continues without quorum.
+ */
 function explainFatalLoss(
   { view, cib }: Region,
   fatal: readonly NodeView[],

@@ -1,4 +1,5 @@
-// Decides when a node whose storage hangs is fenced, and when a hang must not fail a monitor. docs/concepts/storage.md. Pure.
+// Decides when a node whose storage hangs is fenced, and when a hang must not fail a monitor. docs/concepts/storage.md.
+// Pure.
 import { noticeSeconds, type StorageCondition } from '../../../lib/host/storage/storage-condition.ts';
 import { getOwn } from '../../../lib/own-property.ts';
 import {
@@ -69,21 +70,30 @@ function canTakeOver({ parameters }: View, report: StorageReport | undefined): b
   return parameters['rep_mode'] === 'sync' || (missingBytes !== 'unknown' && missingBytes <= limit);
 }
 
-/** Returns true if the primary's position of this age is no older than the stall, and so shows what a fencing would lose. */
+/**
+ * Returns true if the primary's position of this age is no older than the stall, and so shows what a fencing would
+ * lose.
+ */
 export function isPositionCurrent({ view, reports }: StorageFacts, ageSeconds: number): boolean {
   const report = findReport(reports, findPrimaryNode(view));
   // The position, the test write and the report each come at an interval.
   return ageSeconds <= (report?.state === 'stalled' ? report.seconds : 0) + 2 * noticeSeconds;
 }
 
-/** Returns the primary on which this node keeps a session. There is none during maintenance, which that session could block. */
+/**
+ * Returns the primary on which this node keeps a session. There is none during maintenance, which that session could
+ * block.
+ */
 export function findWatchedPrimary({ view, node }: Pick<Evidence, 'view' | 'node'>): string | undefined {
   const primary = findPrimaryNode(view);
   if (primary === undefined || isUnmanaged(view, primary)) return undefined;
   return isStreaming(view, findNode(view, node)) ? primary.name : undefined;
 }
 
-/** Returns the current standbys whose storage works; none if they are too few for an election with `synchronous_standbys`. */
+/**
+ * Returns the current standbys whose storage works; none if they are too few for an election with
+ * `synchronous_standbys`.
+ */
 export function listSuccessors({ view, reports }: StorageFacts): readonly NodeView[] {
   const able = view.nodes.filter(
     (node) => isCurrentStandby(view, node) && canTakeOver(view, findReport(reports, node)),
@@ -112,7 +122,10 @@ export function findReasonNotToReplace(facts: StorageFacts, primary: NodeView): 
 
 export type Evidence = StorageFacts & {
   readonly node: string;
-  /** The nodes whose reports have been seen to count on, just now or recently. A report that stands still proves nothing. */
+  /**
+   * The nodes whose reports have been seen to count on, just now or recently. A report that stands still proves
+   * nothing.
+   */
   readonly counting: Readonly<Record<string, 'now' | 'recently'>>;
   /** How long this node's own storage has worked without a stall. */
   readonly workingSeconds: number;
@@ -121,8 +134,8 @@ export type Evidence = StorageFacts & {
 /** Returns for how long the primary's storage is proven to have made no progress. */
 function measureStall({ view, reports, counting }: Evidence, primary: NodeView, own: StorageReport): number {
   const report = findReport(reports, primary);
-  // Pacemaker counts a fencing by watchdog as done after a time (remote_op_watchdog_done in fenced_remote.c). A member with quorum resets
-  // only if its own Pacemaker still works, and the sign of that is a report that counts on.
+  // Pacemaker counts a fencing by watchdog as done after a time (remote_op_watchdog_done in fenced_remote.c). A member
+  // with quorum resets only if its own Pacemaker still works, and the sign of that is a report that counts on.
   const unreportedSeconds = view.fenceSetup.watchdog ? 0 : own.primaryWalSeconds;
   // A guard that reports knows better than the WAL, because it also counts the other writes of a slow disk.
   if (report === undefined || getOwn(counting, primary.name) === undefined) return unreportedSeconds;
@@ -130,8 +143,8 @@ function measureStall({ view, reports, counting }: Evidence, primary: NodeView, 
 }
 
 /**
- * Returns the primary if this node must fence it now. Only the time counts in which this node's storage has worked. So after a common stall
- * the primary has the whole limit to recover too.
+ * Returns the primary if this node must fence it now. Only the time counts in which this node's storage has worked. So
+ * after a common stall the primary has the whole limit to recover too.
  */
 function findStalledPrimary(evidence: Evidence): string | undefined {
   const { view, reports, node, workingSeconds } = evidence;
@@ -172,9 +185,10 @@ export function findNodeToFence(evidence: Evidence): string | undefined {
 }
 
 /**
- * Returns true if this node's monitor must report an unchanged role. A failed monitor would start a stop on the disk that hangs, and a
- * failover even if all disks hang. The monitor keeps its timeout where only that can end an outage. One case is a standby that an election
- * waits for. The other is a primary whose current standbys have no guard that can decide on its fencing.
+ * Returns true if this node's monitor must report an unchanged role. A failed monitor would start a stop on the disk
+ * that hangs, and a failover even if all disks hang. The monitor keeps its timeout where only that can end an outage.
+ * One case is a standby that an election waits for. The other is a primary whose current standbys have no guard that
+ * can decide on its fencing.
  */
 export function shouldHoldMonitor({ view, reports }: StorageFacts, node: string): boolean {
   const [primary, own] = [findPrimaryNode(view), findNode(view, node)];

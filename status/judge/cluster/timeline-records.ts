@@ -1,7 +1,7 @@
-// Finds promotion records that contradict the running primary. A promotion record is a node attribute with the timeline and the system
-// identifier of that node's last promotion. A restored backup or a renamed node can leave a contradicting record behind. The agent would
-// stop the primary because of such a record (ROGUE_PRIMARY). The stop would happen at the next probe, such as after an update or `cfha
-// migrate`.
+// Finds promotion records that contradict the running primary. A promotion record is a node attribute with the timeline
+// and the system identifier of that node's last promotion. A restored backup or a renamed node can leave a
+// contradicting record behind. The agent would stop the primary because of such a record (ROGUE_PRIMARY). The stop
+// would happen at the next probe, such as after an update or `cfha migrate`.
 import { parseTimelineId } from '../../../agent/rules/election/timeline-record.ts';
 import { writeAttributeArgv } from '../../../lib/pacemaker/attributes.ts';
 import type { Row } from '../../../lib/postgres/client/session.ts';
@@ -18,8 +18,8 @@ import {
 export type PrimaryTimeline = { readonly timeline: number; readonly system: string };
 
 /**
- * Selects the timeline from the name of the current WAL file: the last checkpoint might have an earlier timeline. On a standby the query
- * returns no row.
+ * Selects the timeline from the name of the current WAL file: the last checkpoint might have an earlier timeline. On a
+ * standby the query returns no row.
  */
 export const primaryTimelineSql = `select ('x' || pg_catalog.substr(pg_catalog.pg_walfile_name(pg_catalog.pg_current_wal_lsn()), 1, 8))::bit(32)::int as timeline,
  system_identifier::text as system from pg_catalog.pg_control_system() where not pg_catalog.pg_is_in_recovery()`;
@@ -31,9 +31,9 @@ export function parsePrimaryTimeline(row: Row | undefined): PrimaryTimeline | un
 }
 
 /**
- * Returns each promotion record that has a later timeline or another system identifier than the primary, with the command that deletes the
- * record. `reportedTimeline`: the timeline that PostgreSQL on the primary reports; by default the timeline in the primary's node attribute.
- * The list is empty if there is no primary.
+ * Returns each promotion record that has a later timeline or another system identifier than the primary, with the
+ * command that deletes the record. `reportedTimeline`: the timeline that PostgreSQL on the primary reports; by default
+ * the timeline in the primary's node attribute. The list is empty if there is no primary.
  */
 export function findStalePromotions(view: View, reportedTimeline?: PrimaryTimeline): readonly FailoverObjection[] {
   const primary = findPrimaryNode(view);

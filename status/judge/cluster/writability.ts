@@ -149,7 +149,9 @@ export function findLastResort(region: Region, { code }: Problem): Remedy | unde
   return isPrimaryCutOff(region) ? adviseOnNetwork(region) : adviseOnSilentStandby(region);
 }
 
-/** The agent handles a standby without a sender as lost. If the CIB explains the wait, the agent knows of it already. */
+/**
+ * The agent handles a standby without a sender as lost. If the CIB explains the wait, the agent knows of it already.
+ */
 function adviseOnSilentStandby({ view, primary }: Region): Remedy | undefined {
   const isExplained =
     primary?.attributes[`${view.resource}-waits-for`] !== undefined || listLostSynchronousStandbys(view).length > 0;
@@ -194,8 +196,8 @@ function listLostSynchronousStandbys(view: View): readonly string[] {
 }
 
 /**
- * Formats the primary's node attribute that names the standby for which commits wait: `NODE since SECONDS: why`. SECONDS counts from 1970.
- * Other text is returned unchanged.
+ * Formats the primary's node attribute that names the standby for which commits wait: `NODE since SECONDS: why`.
+ * SECONDS counts from 1970. Other text is returned unchanged.
  */
 function formatRecordedWait(value: string, now: Date): string {
   const [, node, since, why] = /^(\S+) since (\d{9,11}): (.*)$/.exec(value) ?? [];

@@ -1,13 +1,13 @@
-// The types of a static check, which only reads and causes no failure, and of its verdict. The table of checks in docs/reference/checks.md is
-// generated from values of type `Check`.
+// The types of a static check, which only reads and causes no failure, and of its verdict. The table of checks in
+// docs/reference/checks.md is generated from values of type `Check`.
 import type { CibFacts } from '../../facts/cib-facts.ts';
 
 /** How serious a failed check is. `advice` does not change the exit code. */
 export type Severity = 'critical' | 'warning' | 'advice';
 
 /**
- * The facts that a check needs. `configuration`: a saved CIB. `status`: a CIB with its status section. `nodes`: access to the nodes.
- * `region`: the region file.
+ * The facts that a check needs. `configuration`: a saved CIB. `status`: a CIB with its status section. `nodes`: access
+ * to the nodes. `region`: the region file.
  */
 export type RequiredFacts = 'configuration' | 'status' | 'nodes' | 'region';
 
@@ -23,7 +23,10 @@ export type Check<Facts> = {
   readonly asks: RequiredFacts;
   /** The condition that must hold. */
   readonly says: string;
-  /** Why the condition matters, or the document, tool or bug report from which the check comes. `NAME#123` is an issue of that project. */
+  /**
+   * Why the condition matters, or the document, tool or bug report from which the check comes. `NAME#123` is an issue
+   * of that project.
+   */
   readonly source: string;
   readonly judge: (facts: Facts) => CheckVerdict;
   readonly remedy: string;
@@ -59,7 +62,9 @@ export function createInapplicableVerdict(because: string): CheckVerdict {
   return { verdict: 'without object', evidence: [because] };
 }
 
-/** Returns the verdict `held` if all nodes have the same value; otherwise `broken`. `values`: pairs of node and value. */
+/**
+ * Returns the verdict `held` if all nodes have the same value; otherwise `broken`. `values`: pairs of node and value.
+ */
 export function passIfEqual(what: string, values: readonly (readonly [string, string])[]): CheckVerdict {
   const different = new Set(values.map(([, value]) => value)).size;
   const all = values.map(([node, value]) => `${node}: ${value === '' ? 'none' : value}`);

@@ -1,4 +1,5 @@
-// Makes a condition of each critical check of the CIB, so that the status and `cfha verify` cannot disagree about it. Pure.
+// Makes a condition of each critical check of the CIB, so that the status and `cfha verify` cannot disagree about it.
+// Pure.
 import { getOwn } from '../../../lib/own-property.ts';
 import { nameClusterOption } from '../../../lib/pacemaker/cib/values.ts';
 import type { CibFacts } from '../../facts/cib-facts.ts';

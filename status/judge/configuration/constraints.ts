@@ -16,7 +16,10 @@ import { readMigrationThreshold, parseScore } from '../../../lib/pacemaker/cib/v
 
 const clusterSetupCitation = 'CloudForms reference architecture, cluster setup; docs/reference/goals.md';
 
-/** Calls `judge` with the IDs of the virtual IP's resource and of its group. Without a virtual IP, the check does not apply. */
+/**
+ * Calls `judge` with the IDs of the virtual IP's resource and of its group. Without a virtual IP, the check does not
+ * apply.
+ */
 function judgeVip(cib: CibFacts, judge: (names: readonly string[]) => CheckVerdict): CheckVerdict {
   const vip = findVip(cib);
   return vip === undefined
@@ -77,7 +80,10 @@ function judgeColocation(cib: CibFacts, names: readonly string[]): CheckVerdict 
       );
 }
 
-/** Matches the IDs of constraints that `pcs resource move`, `pcs resource ban` or an interrupted `cfha` command has left behind. */
+/**
+ * Matches the IDs of constraints that `pcs resource move`, `pcs resource ban` or an interrupted `cfha` command has left
+ * behind.
+ */
 export const temporaryConstraintPattern = /^(cli-(ban|prefer|standby)-|cfha-)/;
 
 export const constraintChecks: readonly CibCheck[] = [

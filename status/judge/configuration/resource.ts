@@ -67,7 +67,8 @@ function findParameterProblems({ postgres }: CibFacts): readonly string[] {
 }
 
 /**
- * Returns a check of one meta attribute of the PostgreSQL clone. The second argument has the attribute's name, its usual value and the test of its value.
+ * Returns a check of one meta attribute of the PostgreSQL clone. The second argument has the attribute's name, its
+ * usual value and the test of its value.
  */
 function createCloneMetaCheck(
   code: string,

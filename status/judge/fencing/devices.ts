@@ -1,4 +1,5 @@
-// Judges whether the other nodes could fence a node now: by the configuration, by Pacemaker's monitor, and by their own tests. Pure.
+// Judges whether the other nodes could fence a node now: by the configuration, by Pacemaker's monitor, and by their own
+// tests. Pure.
 import { getOwn } from '../../../lib/own-property.ts';
 import { findNode, type FailoverObjection, type NodeView, type View } from '../../../lib/pacemaker/cib/region-view.ts';
 import { describeMissingDevice, listFenceLevels, type FenceStep } from '../../../lib/pacemaker/fencing/levels.ts';

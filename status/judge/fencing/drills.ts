@@ -57,7 +57,10 @@ export function adviseProof(view: View): string | undefined {
 /** A reboot takes two orders, and gets twice their time. No device gets less than this. */
 const minRebootSeconds = 15;
 
-/** Pacemaker tries the next level only after the timeout of a dead device. That costs time and no safety, so it is no finding. */
+/**
+ * Pacemaker tries the next level only after the timeout of a dead device. That costs time and no safety, so it is no
+ * finding.
+ */
 export function adviseShorterTimeout(view: View): string | undefined {
   const early = listPowerProofs(view).filter(({ isLast }) => !isLast);
   const advice = [...Map.groupBy(early, ({ device }) => device)].flatMap(([device, proofs]) => {
@@ -78,8 +81,8 @@ function readLoggedTime({ device }: PowerProof, { nodes }: View, measurements: M
 }
 
 /**
- * The node that waits can still order its peer's end until its own power is off. So both die if the delay is shorter than that time.
- * `needed` has a margin. Returns undefined without any delay, which the check FENCING_RACE reports.
+ * The node that waits can still order its peer's end until its own power is off. So both die if the delay is shorter
+ * than that time. `needed` has a margin. Returns undefined without any delay, which the check FENCING_RACE reports.
  */
 export function findShortDelay(
   { view, properties }: CibFacts,

@@ -38,7 +38,9 @@ export function isConfirmedOff(view: View, name: string, fencing: readonly Fence
   return node?.online === false && !awaitsFencing(node) && last !== undefined && isConfirmation(last);
 }
 
-/** Returns each node's last attempt by a device, if that has failed. An administrator's confirmation repairs no device. */
+/**
+ * Returns each node's last attempt by a device, if that has failed. An administrator's confirmation repairs no device.
+ */
 export function listFailedFencings(fencing: readonly FenceEvent[] = []): readonly FenceEvent[] {
   const attempts = fencing.filter((event) => event.status !== 'pending' && !isConfirmation(event));
   return attempts.filter(
@@ -47,14 +49,19 @@ export function listFailedFencings(fencing: readonly FenceEvent[] = []): readonl
   );
 }
 
-/** Returns the fencing whose agent's error is read: a recent failure, else the pending fencing, else an older failure. */
+/**
+ * Returns the fencing whose agent's error is read: a recent failure, else the pending fencing, else an older failure.
+ */
 export function selectAttemptToExplain(fencing: readonly FenceEvent[] | undefined, now: Date): FenceEvent | undefined {
   const failure = listFailedFencings(fencing).at(-1);
   const isRecent = now.getTime() - (failure?.endedMs ?? 0) < maxRetryMs;
   return isRecent ? failure : (fencing?.find(({ status }) => status === 'pending') ?? failure);
 }
 
-/** Pacemaker runs an agent several times before it records a failure. If no other level follows, the agent's first error counts. */
+/**
+ * Pacemaker runs an agent several times before it records a failure. If no other level follows, the agent's first error
+ * counts.
+ */
 function listFailingAttempt(view: View, facts: Facts): readonly FenceEvent[] {
   const attempt = selectAttemptToExplain(facts.fencing, facts.now);
   if (attempt?.status !== 'pending') return [];
@@ -87,7 +94,10 @@ function isFencingNeeded(
   return node.online ? isRecent && (isPending || node.failing) : awaitsFencing(node) && (isRecent || !isPending);
 }
 
-/** Returns a problem for each node without whose fencing the cluster cannot continue. Without quorum, the quorum comes first. */
+/**
+ * Returns a problem for each node without whose fencing the cluster cannot continue. Without quorum, the quorum comes
+ * first.
+ */
 export function findBlockingFencings(view: View, facts: Facts): readonly Problem[] {
   if (!view.quorate) return [];
   const failed = listFailedFencings(facts.fencing).filter((event) => isBlocking(view, event, facts));
@@ -105,7 +115,10 @@ function describeRepair({ fenceSetup }: View, { target }: FenceEvent): string {
   return `Or repair the fence device${obstacle === undefined ? '' : `: ${obstacle.todo}`}`;
 }
 
-/** Returns the failures that block nothing now. A device that answers again may still lack the right to switch a machine off. */
+/**
+ * Returns the failures that block nothing now. A device that answers again may still lack the right to switch a machine
+ * off.
+ */
 export function findPastFencingFailures(view: View, facts: Facts): readonly Problem[] {
   const says = 'pacemaker-fenced does not answer on this node';
   if (facts.isFencerSilent === true)

@@ -22,7 +22,10 @@ export type FencingFacts = FenceHistoryFacts & {
 
 const isMeasured = ({ code }: Problem): boolean => code !== 'NOT_MEASURED';
 
-/** A standby that cannot be fenced is a problem too: after its loss, Pacemaker recovers nothing, and synchronous commits wait. */
+/**
+ * A standby that cannot be fenced is a problem too: after its loss, Pacemaker recovers nothing, and synchronous commits
+ * wait.
+ */
 export function findFencingProblems(view: View, facts: FencingFacts): readonly Problem[] {
   const missing = findMissingFencing(view);
   if (missing.length > 0) return missing;
@@ -38,8 +41,8 @@ export function findFencingProblems(view: View, facts: FencingFacts): readonly P
 }
 
 /**
- * One of two nodes keeps its quorum when it loses the other. So neither would be sure to reset itself, whereas each would count the other
- * as reset.
+ * One of two nodes keeps its quorum when it loses the other. So neither would be sure to reset itself, whereas each
+ * would count the other as reset.
  */
 function findUndecidedWatchdog(
   { nodes, watchdogFencing }: View,

@@ -40,7 +40,10 @@ const windowMs = 30_000;
 /** Replay often halts for a moment. So a small backlog counts only once it has lasted. */
 export const smallBacklog = { bytes: 4 * 1024 * 1024, lastsMs: 10_000 } as const;
 
-/** Returns the recent samples between which the standby always had WAL to replay. Only these show how fast it can replay. */
+/**
+ * Returns the recent samples between which the standby always had WAL to replay. Only these show how fast it can
+ * replay.
+ */
 export function addReplaySample(samples: readonly ReplaySample[], now: ReplaySample): readonly ReplaySample[] {
   const last = samples.at(-1);
   const wasBusy = last !== undefined && last.replayed <= now.replayed && now.replayed < last.received;

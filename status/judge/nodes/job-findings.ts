@@ -1,5 +1,5 @@
-// Turns the results of backups, trial restores and corruption scans into problems and warnings for the status of a region. Messages call a
-// trial restore (`cfha backup prove`) a restore proof. Pure.
+// Turns the results of backups, trial restores and corruption scans into problems and warnings for the status of a
+// region. Messages call a trial restore (`cfha backup prove`) a restore proof. Pure.
 import { cleanLine } from '../../../lib/host/foreign-text.ts';
 import { findPrimaryNode, type View } from '../../../lib/pacemaker/cib/region-view.ts';
 import {
@@ -66,8 +66,8 @@ const backupJobs = [
 ] as const;
 
 /**
- * Returns true if the systemd timer that runs the backup jobs was started more than `maxAge` seconds ago. A backup job that has never
- * reported a result then counts as overdue.
+ * Returns true if the systemd timer that runs the backup jobs was started more than `maxAge` seconds ago. A backup job
+ * that has never reported a result then counts as overdue.
  */
 const isBackupTimerOlderThan = (nodes: JobRecords['nodes'], maxAge: number, now: Date): boolean =>
   now.getTime() / 1000 - (findBackupTimerInstallTime(nodes) ?? Infinity) > maxAge;
@@ -83,7 +83,10 @@ function findMissingFirstBackup(nodes: JobRecords['nodes'], job: string): Warnin
     : [];
 }
 
-/** The node of the last backup may be a standby by now, which not every tool can copy. Without --on, the command goes to the primary. */
+/**
+ * The node of the last backup may be a standby by now, which not every tool can copy. Without --on, the command goes to
+ * the primary.
+ */
 const formatNodeOption = (job: string, node: string): string => (job === 'backup' ? '' : ` --on ${node}`);
 
 /** Returns a warning for each backup job (backup, checksum check, trial restore) that has failed or is overdue. */
@@ -109,8 +112,8 @@ export function findBackupWarnings({ nodes, isOfPair = false }: JobRecords, now:
 }
 
 /**
- * Returns an entry for each backup job that has run or is overdue. The entry has the time of the last success in seconds since 1970, and
- * whether the last run failed.
+ * Returns an entry for each backup job that has run or is overdue. The entry has the time of the last success in
+ * seconds since 1970, and whether the last run failed.
  */
 export function listBackupResults({ nodes }: JobRecords, now: Date) {
   return backupJobs.flatMap(({ job, maxAge }) => {

@@ -1,4 +1,5 @@
-// Finds the records and node attributes that do nothing now, but would act at a later start, promotion or takeover. Pure.
+// Finds the records and node attributes that do nothing now, but would act at a later start, promotion or takeover.
+// Pure.
 import { writeAttributeArgv } from '../../../lib/pacemaker/attributes.ts';
 import { getAttribute, isPrimary, type NodeView, type View } from '../../../lib/pacemaker/cib/region-view.ts';
 import { switchoverAttribute } from '../../../lib/pacemaker/cib/site-role.ts';

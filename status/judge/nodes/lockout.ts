@@ -1,5 +1,5 @@
-// Reports the nodes whose server gives the agent no session. A monitor records the cause in the attribute `obstacle`, and a failed start
-// in its exit reason. Pure.
+// Reports the nodes whose server gives the agent no session. A monitor records the cause in the attribute `obstacle`,
+// and a failed start in its exit reason. Pure.
 import { quoted } from '../../../lib/host/processes/shell.ts';
 import {
   getAttribute,

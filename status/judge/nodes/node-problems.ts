@@ -97,9 +97,9 @@ function diagnoseStoppedServer(view: View, node: NodeView, facts: NodeFacts): Pr
 }
 
 /**
- * Returns why the agent refused to start a former primary; undefined if it did not. The agent also records its reason in the node attribute
- * `evidence`. Pacemaker truncates long exit reasons, which can remove the code. So the attribute decides if the exit reason has none of
- * `lockedStartCodes`.
+ * Returns why the agent refused to start a former primary; undefined if it did not. The agent also records its reason
+ * in the node attribute `evidence`. Pacemaker truncates long exit reasons, which can remove the code. So the attribute
+ * decides if the exit reason has none of `lockedStartCodes`.
  */
 function describeStartRefusal(view: View, node: NodeView, reason: ExitReason | undefined): string | undefined {
   const evidence = node.failures > 0 ? describeDivergence(view, node) : undefined;
@@ -129,7 +129,10 @@ function diagnoseFailedServer(view: View, node: NodeView, failure: RecordedFailu
   };
 }
 
-/** Describes when Pacemaker will start PostgreSQL on the node again; empty if the node has fewer failures than migration-threshold. */
+/**
+ * Describes when Pacemaker will start PostgreSQL on the node again; empty if the node has fewer failures than
+ * migration-threshold.
+ */
 function describeNextStart(view: View, node: NodeView, now: Date): string {
   const threshold = parseScore(view.meta['migration-threshold']) ?? Infinity;
   if (node.failures < threshold) return '';
@@ -144,7 +147,8 @@ function describeNextStart(view: View, node: NodeView, now: Date): string {
 }
 
 /**
- * The codes with which the agent refuses a promotion. Pacemaker counts such a refusal as a failure, but nothing on the node needs repair.
+ * The codes with which the agent refuses a promotion. Pacemaker counts such a refusal as a failure, but nothing on the
+ * node needs repair.
  */
 const refusedPromotionCodes: readonly (string | undefined)[] = [
   'OUT_OF_DATE',
@@ -186,7 +190,10 @@ function describeRepair(name: string, reason: ExitReason | undefined): string {
   return `repair on ${name}: ${words}${reason.code === undefined ? '' : ` (cfha explain ${reason.code})`}`;
 }
 
-/** Returns why PostgreSQL does not run on a node without a recorded failure, such as a disabled resource or a location constraint. */
+/**
+ * Returns why PostgreSQL does not run on a node without a recorded failure, such as a disabled resource or a location
+ * constraint.
+ */
 function diagnoseStopWithoutFailure(view: View, { name }: NodeView, facts: StepFacts): Problem {
   const code = 'SERVER_STOPPED';
   const says = `PostgreSQL does not run on ${name}`;

@@ -10,7 +10,9 @@ import { awaitsFencing } from '../fencing/failed-fencing.ts';
 /** What matters only for a promotion. */
 const promotionCodes: readonly ProblemCode[] = ['PROMOTION_BLOCKED', 'REPLAY_SLOW'];
 
-/** What concerns only the node's own server. Any other problem, such as one of fencing, can hold up the whole cluster. */
+/**
+ * What concerns only the node's own server. Any other problem, such as one of fencing, can hold up the whole cluster.
+ */
 const serverCodes: readonly ProblemCode[] = [
   'NODE_IN_STANDBY',
   'NODE_REJOINING',

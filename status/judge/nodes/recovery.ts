@@ -9,7 +9,10 @@ type RecoveryStep = { readonly node: string; readonly says: string; readonly tod
 
 const purposeWords = { start: 'is starting', restart: 'is restarting', promotion: 'is being promoted' } as const;
 
-/** A record is renewed about every ten seconds. With the default timeouts, the agent gives up after a minute without an advance. */
+/**
+ * A record is renewed about every ten seconds. With the default timeouts, the agent gives up after a minute without an
+ * advance.
+ */
 const idleLimits = { shownSeconds: 30, waitedSeconds: 90 } as const;
 
 /** Returns the recovery of a node; undefined if there is none, or if no action of the agent follows it. */

@@ -1,9 +1,13 @@
-// Reads from a node attribute why the agent refused to start a former primary: that node has WAL that the present primary lacks.
+// Reads from a node attribute why the agent refused to start a former primary: that node has WAL that the present
+// primary lacks.
 import { unknownForkSuffix } from '../../../agent/rules/rejoin/divergence.ts';
 import { getNodeName, getAttribute, type NodeView, type View } from '../../../lib/pacemaker/cib/region-view.ts';
 
 type RecordedDivergence = Readonly<Record<'bytes' | 'timeline' | 'from' | 'to', string>> & {
-  /** False if the LSN of the divergence is unknown: then `from` is the earliest possible LSN, and `bytes` an upper limit. */
+  /**
+   * False if the LSN of the divergence is unknown: then `from` is the earliest possible LSN, and `bytes` an upper
+   * limit.
+   */
   readonly isPointKnown: boolean;
 };
 
@@ -15,7 +19,9 @@ export function readRecordedDivergence(view: View, node: NodeView | undefined): 
   return { bytes, timeline, from, to, isPointKnown: more !== unknownForkSuffix };
 }
 
-/** Describes the WAL that the node loses when it becomes a standby of the primary; empty if no divergence is recorded. */
+/**
+ * Describes the WAL that the node loses when it becomes a standby of the primary; empty if no divergence is recorded.
+ */
 export function describeDivergedWal(view: View, node: NodeView | undefined): readonly string[] {
   const found = readRecordedDivergence(view, node);
   if (found === undefined) return [];

@@ -12,7 +12,10 @@ const obstacleRemedies: Readonly<Record<string, (node: string) => string>> = {
     `remove the setting there; or restart with cfha standby ${node}, then cfha unstandby ${node}: the agent's start overrides it`,
 };
 
-/** Returns why the standby cannot be promoted, and the remedy; undefined if it can, or if the node is not a running standby. */
+/**
+ * Returns why the standby cannot be promoted, and the remedy; undefined if it can, or if the node is not a running
+ * standby.
+ */
 export function readPromotionObstacle(view: View, node: NodeView): Problem | undefined {
   return node.role === 'Unpromoted' ? (findLockout(view, node) ?? readReplayObstacle(view, node)) : undefined;
 }

@@ -163,7 +163,10 @@ export function findExpiringPasswords(servers: Servers): readonly Warning[] {
   }));
 }
 
-/** A watcher that has tried and failed may have met what the application meets. Before its first try, the test commit decides. */
+/**
+ * A watcher that has tried and failed may have met what the application meets. Before its first try, the test commit
+ * decides.
+ */
 export function doubtUnmeasuredApplication(servers: Servers): readonly Problem[] {
   const failures = doubtFailedTopic(servers, findPrimaryMember(servers), applicationTopic);
   return failures.map(({ says, todo }) => doubtWriting(says, todo));

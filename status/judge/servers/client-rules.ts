@@ -1,4 +1,5 @@
-// Finds a primary whose pg_hba.conf lacks rules for clients that a standby has. The test commit uses another login, and succeeds. Pure.
+// Finds a primary whose pg_hba.conf lacks rules for clients that a standby has. The test commit uses another login, and
+// succeeds. Pure.
 import { serverTopic } from '../../facts/topics/server.ts';
 import { act, type Problem, type Remedy, type Warning } from '../finding.ts';
 import { doubtWriting } from './commit.ts';

@@ -18,7 +18,10 @@ function formatRepair({ name, of, role, database }: LaxSetting): string {
   return `alter role ${role === null ? 'all' : quoteIdentifier(role)}${place} reset ${name}`;
 }
 
-/** Asynchronous replication promises no single commit, so there only a server that does not wait for its own disk counts. */
+/**
+ * Asynchronous replication promises no single commit, so there only a server that does not wait for its own disk
+ * counts.
+ */
 export function findLaxSettings(facts: Facts): readonly Warning[] {
   const { node, lax = [] } = readApplication(facts) ?? {};
   return lax

@@ -64,7 +64,8 @@ export const findUnfitStandbys = compareWithPrimary(serverTopic, (...both) =>
 export function findUnfitPrimary(servers: Servers): readonly Warning[] {
   const primary = findPrimaryMember(servers);
   if (primary === undefined) return [];
-  // Software that every node lacks may be a leftover in a database. If another node has it, the application has lost it in a failover.
+  // Software that every node lacks may be a leftover in a database. If another node has it, the application has lost it
+  // in a failover.
   const isInstalledElsewhere = ({ code, says }: Defect): boolean =>
     code === 'SOFTWARE_MISSING' &&
     servers.members.some(

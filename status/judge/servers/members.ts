@@ -77,7 +77,10 @@ export type Comparison<T> = (
   remedies: ManagerRemedies,
 ) => readonly Problem[];
 
-/** Returns a function that finds the problems of each running standby. Both the standby and the primary must have measured the topic. */
+/**
+ * Returns a function that finds the problems of each running standby. Both the standby and the primary must have
+ * measured the topic.
+ */
 export function compareWithPrimary<T>(
   topic: Topic<T>,
   compare: Comparison<T>,

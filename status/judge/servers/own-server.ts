@@ -1,4 +1,5 @@
-// The problems that only a query on a server's own node shows: its slots, its certificate and the place of its data. Pure.
+// The problems that only a query on a server's own node shows: its slots, its certificate and the place of its data.
+// Pure.
 import type { StatusFacts } from '../../facts/facts.ts';
 import { serverTopic } from '../../facts/topics/server.ts';
 import { act, actWithLoss, downgradeToWarning, type Problem, type Warning } from '../finding.ts';

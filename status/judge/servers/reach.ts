@@ -48,7 +48,9 @@ export function adviseOnNetwork({ members }: Servers): Remedy {
   );
 }
 
-/** Returns what the other nodes have found at the virtual IP. A finding from before the address has moved is left out. */
+/**
+ * Returns what the other nodes have found at the virtual IP. A finding from before the address has moved is left out.
+ */
 function listAddressReports(servers: Servers): readonly Measured<NonNullable<Reach['address']>>[] {
   return servers.members.flatMap((member) => {
     const address = readValue(servers, member, reachTopic)?.address;

@@ -1,5 +1,5 @@
-// Derives warnings from the state of a server. `cfha status` and the health endpoint both use this file. The thresholds are the same as in
-// cfha's alert rules for Prometheus. The functions do no I/O.
+// Derives warnings from the state of a server. `cfha status` and the health endpoint both use this file. The thresholds
+// are the same as in cfha's alert rules for Prometheus. The functions do no I/O.
 import {
   describeUnknownVersion,
   isUnknownVersion,
@@ -12,7 +12,9 @@ import type { HealthState, SlotState } from '../../../lib/postgres/server/health
 import { minSlotSafeBytes } from '../../../meta/status/warnings.ts';
 import { act, type Warning } from '../finding.ts';
 
-/** Returns the warnings about archiving, the version, replication slots and lag. `node`: the name of the server's node. */
+/**
+ * Returns the warnings about archiving, the version, replication slots and lag. `node`: the name of the server's node.
+ */
 export function findServerWarnings(state: HealthState, node: string): readonly Warning[] {
   const archive: Warning = {
     code: 'ARCHIVE_FAILING',

@@ -1,5 +1,5 @@
-// cfha check: a plugin for Nagios, Icinga and similar monitoring systems. The plugin runs one of its checks, such as `lag`, or all of them.
-// Nagios calls each check a service.
+// cfha check: a plugin for Nagios, Icinga and similar monitoring systems. The plugin runs one of its checks, such as
+// `lag`, or all of them. Nagios calls each check a service.
 import { findClosestWord } from '../../../lib/host/did-you-mean.ts';
 import { OperationalError } from '../../../lib/host/processes/exec.ts';
 import { createSpawnExec } from '../../../lib/host/processes/spawn.ts';
@@ -33,8 +33,8 @@ export function listServicesCommand({ out }: Pick<Output, 'out'>): 0 {
 }
 
 /**
- * Returns an exit code as the Monitoring Plugins guidelines define it. 0: ok; 1: warning; 2: critical; 3: unknown, also for an invalid
- * call.
+ * Returns an exit code as the Monitoring Plugins guidelines define it. 0: ok; 1: warning; 2: critical; 3: unknown, also
+ * for an invalid call.
  */
 export async function checkCommand(
   options: CheckOptions,

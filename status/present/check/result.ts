@@ -1,4 +1,5 @@
-// Compares a measurement with its thresholds, and formats the result in the output format of the Monitoring Plugins. Pure.
+// Compares a measurement with its thresholds, and formats the result in the output format of the Monitoring Plugins.
+// Pure.
 import type { Measurement } from './services.ts';
 import { formatFigure, isExceeded, type Limits } from './threshold.ts';
 
@@ -13,7 +14,9 @@ export type CheckResult = {
   readonly figures: readonly string[];
 };
 
-/** Compares the first value of a measurement with the thresholds. The thresholds can make the state worse, never better. */
+/**
+ * Compares the first value of a measurement with the thresholds. The thresholds can make the state worse, never better.
+ */
 export function judgeMeasurement(name: string, { state, says, figures }: Measurement, limits: Limits): CheckResult {
   const [first] = figures;
   const exceeded =
@@ -34,8 +37,8 @@ export function judgeMeasurement(name: string, { state, says, figures }: Measure
 }
 
 /**
- * The states from best to worst. `critical` is worse than `unknown`, because `critical` reports a confirmed problem, and `unknown` only a
- * failed measurement.
+ * The states from best to worst. `critical` is worse than `unknown`, because `critical` reports a confirmed problem,
+ * and `unknown` only a failed measurement.
  */
 const statesBySeverity: readonly CheckState[] = ['ok', 'warning', 'unknown', 'critical'];
 

@@ -1,5 +1,5 @@
-// Declares the checks of `cfha check`, which Nagios calls services. Each service has a measurement, default thresholds and the privileges
-// that it needs. Pure.
+// Declares the checks of `cfha check`, which Nagios calls services. Each service has a measurement, default thresholds
+// and the privileges that it needs. Pure.
 import { lagLimits } from '../../../lib/postgres/lag-limits.ts';
 import { formatSize, megabyte } from '../../../lib/units/size.ts';
 import { unknownWriteCode } from '../../../meta/status/problems.ts';
@@ -11,7 +11,10 @@ import { isArchiveFailing } from '../../judge/servers/warnings.ts';
 import { countFailures } from '../../report/region-state.ts';
 import { isSynchronous } from '../node-table.ts';
 
-/** The result of a measurement. `state` is the verdict before the thresholds are applied. The thresholds can only make the state worse. */
+/**
+ * The result of a measurement. `state` is the verdict before the thresholds are applied. The thresholds can only make
+ * the state worse.
+ */
 export type Measurement = {
   readonly state: 'ok' | 'warning' | 'critical' | 'unknown';
   readonly says: string;
@@ -25,7 +28,10 @@ export type Service = {
   /** The default thresholds; undefined if the measurement alone decides the state. */
   readonly warning?: string;
   readonly critical?: string;
-  /** The user who can run this check. Members of `haclient` can read the state of the cluster, but only root can query PostgreSQL. */
+  /**
+   * The user who can run this check. Members of `haclient` can read the state of the cluster, but only root can query
+   * PostgreSQL.
+   */
   readonly rights: 'root' | 'root, or a member of the group haclient';
   readonly measure: (region: CheckedState) => Measurement;
 };
@@ -194,9 +200,10 @@ function measureLag({ status: { primary, nodes }, own }: CheckedState): Measurem
 }
 
 /**
- * Returns the check state for standbys without a measured lag. The primary reports a lag for each standby that streams, so on the primary a
- * missing lag is critical, except a reader's. If the check runs on another node, a missing lag gives `unknown`, because that node must query each standby for
- * its LSN. A failed query does not prove that the standby has stopped streaming.
+ * Returns the check state for standbys without a measured lag. The primary reports a lag for each standby that streams,
+ * so on the primary a missing lag is critical, except a reader's. If the check runs on another node, a missing lag
+ * gives `unknown`, because that node must query each standby for its LSN. A failed query does not prove that the
+ * standby has stopped streaming.
  */
 function judgeMissingLags(
   standbys: CheckedState['status']['nodes'],

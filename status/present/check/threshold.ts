@@ -1,7 +1,11 @@
-// Thresholds and performance data in the format of the Monitoring Plugins. https://www.monitoring-plugins.org/doc/guidelines.html
+// Thresholds and performance data in the format of the Monitoring Plugins.
+// https://www.monitoring-plugins.org/doc/guidelines.html
 import { parseSize } from '../../../lib/units/size.ts';
 
-/** A range of a Nagios threshold. A value outside the range raises the alert. If `inside` is true, a value inside the range raises it. */
+/**
+ * A range of a Nagios threshold. A value outside the range raises the alert. If `inside` is true, a value inside the
+ * range raises it.
+ */
 export type Threshold = {
   readonly from: number;
   readonly to: number;
@@ -10,7 +14,10 @@ export type Threshold = {
   readonly text: string;
 };
 
-/** Parses `10`, `10:`, `~:10`, `10:20` and `@10:20`. A number may have the unit of a size, or %. Returns undefined for other text. */
+/**
+ * Parses `10`, `10:`, `~:10`, `10:20` and `@10:20`. A number may have the unit of a size, or %. Returns undefined for
+ * other text.
+ */
 export function parseThreshold(text: string): Threshold | undefined {
   const inside = text.startsWith('@');
   const range = text.slice(inside ? 1 : 0);
@@ -45,7 +52,10 @@ export function isExceeded(threshold: Threshold | undefined, value: number): boo
   return within === threshold.inside;
 }
 
-/** One value of the performance data, from which a monitoring system draws graphs. `unit`: bytes, seconds, percent or none. */
+/**
+ * One value of the performance data, from which a monitoring system draws graphs. `unit`: bytes, seconds, percent or
+ * none.
+ */
 export type Figure = { readonly name: string; readonly value: number; readonly unit: '' | 'B' | 's' | '%' };
 /** The warning threshold and the critical threshold of one check. */
 export type Limits = { readonly warning: Threshold | undefined; readonly critical: Threshold | undefined };

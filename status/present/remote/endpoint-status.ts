@@ -1,6 +1,7 @@
-// Combines the answers from all HTTP endpoints (`cfha serve`) of a region, or of a pair of sites, into one status. In an answer,
-// Pacemaker's state can be five seconds old, while PostgreSQL's state is current. So the status includes failures of PostgreSQL that
-// Pacemaker has not detected yet. A problem that Pacemaker reports stays in the status even if PostgreSQL looks healthy. Pure.
+// Combines the answers from all HTTP endpoints (`cfha serve`) of a region, or of a pair of sites, into one status. In
+// an answer, Pacemaker's state can be five seconds old, while PostgreSQL's state is current. So the status includes
+// failures of PostgreSQL that Pacemaker has not detected yet. A problem that Pacemaker reports stays in the status even
+// if PostgreSQL looks healthy. Pure.
 import * as z from 'zod';
 import { isSameNode } from '../../../lib/pacemaker/node-name.ts';
 import { unknownWriteCode } from '../../../meta/status/problems.ts';
@@ -16,7 +17,10 @@ import { selectAdvice } from '../../report/advice.ts';
 import { adviseOnLoss } from '../../report/losses.ts';
 import { formatRemedy } from '../../report/wording.ts';
 
-/** The answer of `cfha serve` to GET /status. `region`: the output of `cfha status --json` for that node's cluster, if available. */
+/**
+ * The answer of `cfha serve` to GET /status. `region`: the output of `cfha status --json` for that node's cluster, if
+ * available.
+ */
 export const nodeStatusSchema = z.object({
   node: z.string(),
   server: z.object({
@@ -24,8 +28,8 @@ export const nodeStatusSchema = z.object({
     /** Why the server does not answer. */
     failure: z.string().nullable(),
     /**
-     * True if the server is a primary and a recent test write has succeeded. In a pair of sites, the site's packet filter must also admit
-     * clients.
+     * True if the server is a primary and a recent test write has succeeded. In a pair of sites, the site's packet
+     * filter must also admit clients.
      */
     writable: z.boolean(),
     timeline: z.number().nullish(),
@@ -111,9 +115,9 @@ const createProblem = (code: string, node: string, [says, todo]: readonly [strin
 });
 
 /**
- * Returns the status fields for an outage: the cluster records a primary, but no endpoint reports a writable server. If the primary's
- * endpoint refuses the connection, no outage is reported: `cfha serve` might be stopped while PostgreSQL runs. If it is slow,
- * writing is unknown.
+ * Returns the status fields for an outage: the cluster records a primary, but no endpoint reports a writable server. If
+ * the primary's endpoint refuses the connection, no outage is reported: `cfha serve` might be stopped while PostgreSQL
+ * runs. If it is slow, writing is unknown.
  */
 function detectOutage(
   { primary }: StatusObject,
@@ -194,7 +198,10 @@ function removeRepeatedProblems(problems: readonly ReportedProblem[]): ReportedP
   return [...alike.values()].flatMap((group) => group.slice(0, 1));
 }
 
-/** Returns the status of a pair of sites, or of a region whose cluster is stopped, from the state of the PostgreSQL servers alone. */
+/**
+ * Returns the status of a pair of sites, or of a region whose cluster is stopped, from the state of the PostgreSQL
+ * servers alone.
+ */
 function buildStatusWithoutCluster(answers: readonly NodeStatus[], writer: NodeStatus | undefined): StatusObject {
   const lags = answers.flatMap(({ server }) => server.lag_bytes ?? []);
   const todo = answers.some((one) => one.cluster_problem !== null)

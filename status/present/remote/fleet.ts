@@ -1,5 +1,5 @@
-// Lets `cfha status` query regions and pairs of sites at their HTTP endpoints, without ssh and without root. The hosts come from --host or
-// from a fleet file, which lists the hosts of several regions.
+// Lets `cfha status` query regions and pairs of sites at their HTTP endpoints, without ssh and without root. The hosts
+// come from --host or from a fleet file, which lists the hosts of several regions.
 import { dirname } from 'node:path';
 import { describeSlowness, waitAloud } from '../../../lib/command/patience.ts';
 import { filePath, mapping, text, valueList, valueMap } from '../../../lib/config-file/values.ts';
@@ -62,8 +62,8 @@ function readFile(path: string): string {
 }
 
 /**
- * Returns a region whose status is read from the HTTP endpoints of `hosts`. Throws `OperationalError` if a host is not written like `db1`,
- * `db1:8008` or `https://db1:8008`.
+ * Returns a region whose status is read from the HTTP endpoints of `hosts`. Throws `OperationalError` if a host is not
+ * written like `db1`, `db1:8008` or `https://db1:8008`.
  */
 export function createEndpointRegion(
   name: string,
@@ -101,8 +101,8 @@ function buildStatusUrl(endpoint: string, defaultScheme: string): URL {
 /** The time limit for the answer of an endpoint. An endpoint answers within 0.7 s, even if PostgreSQL hangs. */
 const answerTimeoutMs = 950;
 /**
- * The time limit for connecting. The limit is below `answerTimeoutMs`, so that a powered-off host is detected sooner. The limit still
- * suffices for a distant host: the longest intercontinental round trip takes about 0.35 s.
+ * The time limit for connecting. The limit is below `answerTimeoutMs`, so that a powered-off host is detected sooner.
+ * The limit still suffices for a distant host: the longest intercontinental round trip takes about 0.35 s.
  */
 const connectMs = 500;
 

@@ -1,5 +1,5 @@
-// cfha status FILE…: prints the status of the regions that these region files describe. The command runs on any host that reaches the
-// nodes.
+// cfha status FILE…: prints the status of the regions that these region files describe. The command runs on any host
+// that reaches the nodes.
 import type { Patience } from '../../../lib/command/patience.ts';
 import { cleanLine } from '../../../lib/host/foreign-text.ts';
 import type { Output } from '../../../lib/host/terminal.ts';
@@ -24,9 +24,9 @@ type MissingReport = { readonly code: 1; readonly problem: string; readonly slow
 export type RemoteAnswer = NodeReport | MissingReport;
 
 /**
- * Prints the whole status of one region, or one line for each region if there are several. Returns the worst exit code of all. Code 0 means
- * healthy, and 4 means not writable. Code 1 means that no node of a region answers. Code 3 means writable, but there is a warning, or a
- * failover would fail or lose data.
+ * Prints the whole status of one region, or one line for each region if there are several. Returns the worst exit code
+ * of all. Code 0 means healthy, and 4 means not writable. Code 1 means that no node of a region answers. Code 3 means
+ * writable, but there is a warning, or a failover would fail or lose data.
  */
 export async function remoteStatusCommand(
   regions: readonly RemoteRegion[],
@@ -47,8 +47,8 @@ export async function remoteStatusCommand(
 }
 
 /**
- * Returns the worst exit code. An unreachable region (code 1) might be down, so it ranks worse than a writable region with a problem (code
- * 3).
+ * Returns the worst exit code. An unreachable region (code 1) might be down, so it ranks worse than a writable region
+ * with a problem (code 3).
  */
 export function findWorstExitCode(codes: readonly number[]): number {
   return [4, 1, 3].find((code) => codes.includes(code)) ?? 0;

@@ -13,7 +13,10 @@ import {
   type StatusQuestion,
 } from './remote-status.ts';
 
-/** A quiet node answers within two seconds, but the status is needed most on an overloaded one. ssh gives up a lost host earlier. */
+/**
+ * A quiet node answers within two seconds, but the status is needed most on an overloaded one. ssh gives up a lost host
+ * earlier.
+ */
 const answerTimeoutMs = 30_000;
 
 /** The exit codes with which `cfha status` reports a region. Any other exit code means that the node has no report. */
@@ -48,8 +51,8 @@ function formatEvidence(answer: RemoteAnswer): RemoteAnswer {
 const refersToPeer = ({ stdout }: NodeReport): boolean => stdout.includes('NODE_REPORTS');
 
 /**
- * Only the primary reports the warnings about its archive and its slots. A healthy report shows that all nodes run and should answer. After
- * code 4, no other report can be worse.
+ * Only the primary reports the warnings about its archive and its slots. A healthy report shows that all nodes run and
+ * should answer. After code 4, no other report can be worse.
  */
 const needsAllReports = (report: NodeReport): boolean =>
   report.code === 0 || (report.code === 3 && refersToPeer(report));
@@ -61,7 +64,10 @@ function readReport(node: string, answer: Awaited<ReturnType<typeof askPatiently
   return { node, problem: failure ?? findLastLine(stderr) ?? '', slow: false };
 }
 
-/** Queries all nodes at the same time, and returns the worst report. Among equals, the order of the answers does not matter. */
+/**
+ * Queries all nodes at the same time, and returns the worst report. Among equals, the order of the answers does not
+ * matter.
+ */
 async function queryNodes({ names, run }: Hosts, json: boolean, patience: Patience): Promise<RemoteAnswer> {
   const call = { argv: ['cfha', 'status', ...(json ? ['--json'] : [])], timeoutMs: answerTimeoutMs } as const;
   const [reports, silences]: [NodeReport[], Silence[]] = [[], []];

@@ -31,8 +31,8 @@ const sortOrders = [
 ] as const;
 
 /**
- * Returns at most `rows` lines: the status of the regions, followed by the latest events. A single region is shown in full; several regions
- * get one line each.
+ * Returns at most `rows` lines: the status of the regions, followed by the latest events. A single region is shown in
+ * full; several regions get one line each.
  */
 export function formatScreen(
   regions: readonly WatchedRegion[],

@@ -11,7 +11,10 @@ import { quick } from './scenarios/pairs.ts';
 import { ask, endServers, look, postmaster, settle, type Server } from './servers.ts';
 import { dataFolder, makeSide, nodeFolder, socketFolder, stateFolder, type Rig, type Side } from './side.ts';
 
-/** `parameters` are the resource's, beside those of a pair; `nodes` are n1 and n2, if not given, and `major` the machine's PostgreSQL. */
+/**
+ * `parameters` are the resource's, beside those of a pair; `nodes` are n1 and n2, if not given, and `major` the
+ * machine's PostgreSQL.
+ */
 export type ClusterSpec = Readonly<{
   major?: MajorVersion;
   mode?: 'async' | 'sync';
@@ -21,7 +24,10 @@ export type ClusterSpec = Readonly<{
 
 export type Cluster = Readonly<{
   side: Side;
-  /** Does the steps (test/harness/agent/scenario.ts: act, transition, monitor, vip, sql, configure, …); their exit codes. */
+  /**
+   * Does the steps (test/harness/agent/scenario.ts: act, transition, monitor, vip, sql, configure, …); their exit
+   * codes.
+   */
   does: (...steps: readonly Step[]) => Promise<readonly (number | undefined)[]>;
   /** Does the steps; each call of the agent has to end with this code, or with the step's own. */
   must: (code: number, ...steps: readonly Step[]) => Promise<void>;

@@ -109,7 +109,9 @@ async function servers(side: Side): Promise<Record<string, string>> {
   return facts;
 }
 
-/** What we record and pgsql has no name for. Nothing of pgsql's reads it, and nothing of ours is in a name of pgsql's. */
+/**
+ * What we record and pgsql has no name for. Nothing of pgsql's reads it, and nothing of ours is in a name of pgsql's.
+ */
 export const newNames =
   /cfpgsql-(timeline|xlog-history|sync-point|waits-for|primary-lsn|accept-loss|rejoin|rejoin-word|evidence|slot|obstacle|promoting|lineage)\b/;
 

@@ -1,5 +1,5 @@
-// Imitates Pacemaker, as far as an agent can see it. Keeps the history of operations, derives the roles, and passes them in the environment
-// of the next call. https://clusterlabs.org/projects/pacemaker/doc/
+// Imitates Pacemaker, as far as an agent can see it. Keeps the history of operations, derives the roles, and passes
+// them in the environment of the next call. https://clusterlabs.org/projects/pacemaker/doc/
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { emptyHistory, type Entry } from './history.ts';

@@ -1,4 +1,5 @@
-// What the rig runs: PostgreSQL's programs, the agent of resource-agents with a private copy of its functions, and ours.
+// What the rig runs: PostgreSQL's programs, the agent of resource-agents with a private copy of its functions, and
+// ours.
 import {
   chmodSync,
   cpSync,
@@ -35,8 +36,8 @@ export function ourAgent(): string {
 }
 
 /**
- * Copies resource-agents' shell functions, and corrects one line. Pacemaker 2.1.5 reads the value in `crm_attribute -p -v -INFINITY` as
- * options, so start would never end.
+ * Copies resource-agents' shell functions, and corrects one line. Pacemaker 2.1.5 reads the value in
+ * `crm_attribute -p -v -INFINITY` as options, so start would never end.
  */
 export function correctedFunctions(root: string): string {
   const copy = join(root, 'functions');
@@ -50,7 +51,10 @@ export function correctedFunctions(root: string): string {
   return copy;
 }
 
-/** Puts the recorders where a node's agent looks for Pacemaker's programs. `sleep` and `ps` are for the shell agent only. */
+/**
+ * Puts the recorders where a node's agent looks for Pacemaker's programs. `sleep` and `ps` are for the shell agent
+ * only.
+ */
 export function placeTools(folder: string, agent: AgentName): void {
   mkdirSync(folder, { recursive: true });
   for (const name of readdirSync(tools)) {

@@ -234,7 +234,10 @@ export const configure = (node: string, line: string): Step =>
     ),
   );
 
-/** The node's configuration goes to where it is not part of the data, as on Debian: a rewind or a copy replaces all data. */
+/**
+ * The node's configuration goes to where it is not part of the data, as on Debian: a rewind or a copy replaces all
+ * data.
+ */
 export const ownConfiguration = (node: string): Step =>
   fault(
     `${node}: postgresql.conf beside the data`,

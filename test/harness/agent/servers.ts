@@ -162,7 +162,10 @@ export async function crash(side: Side, node: string): Promise<void> {
 /** A process that has ended counts as long as its parent has not taken note: kill -0, which upstream asks, finds it. */
 const alive = (pid: number) => readProc(pid, 'cmdline') !== '' || parentOf(pid) !== -1;
 
-/** Returns the primary that the standbys have to follow, and the standbys that run; undefined if there is nothing to wait for. */
+/**
+ * Returns the primary that the standbys have to follow, and the standbys that run; undefined if there is nothing to
+ * wait for.
+ */
 function streams(side: Side): { source: string; standbys: string[] } | undefined {
   const source = vipNode(side);
   if (source === undefined || postmaster(side, source) === undefined) return undefined;
@@ -181,7 +184,10 @@ async function unsettled(side: Side): Promise<boolean> {
 
 const caughtUp = (standby: Row, primary: Row) => standby.receiving === true && standby.lsn === primary.lsn;
 
-/** Waits until every standby that can stream does, and has everything; gives up on those that cannot, later on a busy machine. */
+/**
+ * Waits until every standby that can stream does, and has everything; gives up on those that cannot, later on a busy
+ * machine.
+ */
 export async function settle(side: Side, limitMs = 2500): Promise<void> {
   const slowdown = Math.max(1, (loadavg()[0] ?? 0) / availableParallelism());
   await becomesTrue(async () => !(await unsettled(side)), { seconds: (slowdown * limitMs) / 1000, everyMs: 40 });

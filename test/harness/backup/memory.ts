@@ -15,7 +15,10 @@ function sumMegabytes(): number {
   return others.reduce((sum, pid) => sum + readPrivateKilobytes(pid), 0) / 1024;
 }
 
-/** Returns how far the private memory of all other processes together has risen during `work`. A very short peak can be missed. */
+/**
+ * Returns how far the private memory of all other processes together has risen during `work`. A very short peak can be
+ * missed.
+ */
 export async function measurePeakMegabytes(work: () => Promise<unknown>): Promise<number> {
   const before = sumMegabytes();
   let peak = before;

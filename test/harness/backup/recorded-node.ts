@@ -1,4 +1,5 @@
-// Makes this suite's view of the machine a node of a recorded cluster. A command has no network there, and cannot reach systemd.
+// Makes this suite's view of the machine a node of a recorded cluster. A command has no network there, and cannot reach
+// systemd.
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';

@@ -1,5 +1,5 @@
-// pgBackRest and Barman of several Debian releases. The packages of another release are unpacked into the cache of the testbed. The
-// programs are mounted over the installed ones, in the suite's own mount namespace.
+// pgBackRest and Barman of several Debian releases. The packages of another release are unpacked into the cache of the
+// testbed. The programs are mounted over the installed ones, in the suite's own mount namespace.
 import { execFileSync } from 'node:child_process';
 import { existsSync, globSync, mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';

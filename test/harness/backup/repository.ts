@@ -1,4 +1,5 @@
-// This host as the one node of a region with `backup.repository`: the preflight and the goals of bootstrap, without Pacemaker.
+// This host as the one node of a region with `backup.repository`: the preflight and the goals of bootstrap, without
+// Pacemaker.
 import { execFileSync } from 'node:child_process';
 import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';

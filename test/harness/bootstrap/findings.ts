@@ -1,4 +1,5 @@
-// Every finding is provoked once on real servers: it is reported with its code and its sentence, and nothing is changed.
+// Every finding is provoked once on real servers: it is reported with its code and its sentence, and nothing is
+// changed.
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expectNoChange } from '../region/node-contents.ts';

@@ -18,7 +18,10 @@ export type Folder = Readonly<{
   write: (name: string, text: string) => void;
   /** Replaces the folder of another administrator with a copy of this one. */
   copyFor: (owner: string) => Folder;
-  /** The call of a line such as `apply region.yaml --yes`, in this folder and under its owner's name. `more`: words with spaces. */
+  /**
+   * The call of a line such as `apply region.yaml --yes`, in this folder and under its owner's name. `more`: words with
+   * spaces.
+   */
   formatCall: (line: string, ...more: readonly string[]) => readonly string[];
   /** Runs that call, and prints it with its output. */
   cfha: (line: string, ...more: readonly string[]) => Promise<Printed>;

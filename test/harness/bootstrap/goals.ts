@@ -23,7 +23,10 @@ export const dumped = ({ from }: Move): Source => ({
 });
 export const upgraded = (move: Move): Source => ({ upgrade: { data: oldData(move), programs: move.from.bindir } });
 
-/** Creates the region's first instance from the source. `interfere` may take over some commands. Returns the commands and notes. */
+/**
+ * Creates the region's first instance from the source. `interfere` may take over some commands. Returns the commands
+ * and notes.
+ */
 export async function bring(
   { to }: Move,
   source: Source,

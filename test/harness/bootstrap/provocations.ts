@@ -776,7 +776,10 @@ export const ofUpgrade = [
   'UPGRADE_UNHEALTHY',
 ] as const;
 
-/** Findings about the content of `postgres.source`: provoked in test/suites/bring/findings.ts and test/suites/production/. */
+/**
+ * Findings about the content of `postgres.source`: provoked in test/suites/bring/findings.ts and
+ * test/suites/production/.
+ */
 export const ofSources = [
   'SOURCE_EXTENSION_MISSING',
   'SOURCE_LOCALE_MISSING',
@@ -795,7 +798,10 @@ export const ofSources = [
   'SOURCE_LOCKS_SHORT',
 ] as const;
 
-/** Findings about backups: provoked in backup-source-cases.ts and repository-cases.ts of test/suites/production/, an old pgBackRest in a unit test. */
+/**
+ * Findings about backups: provoked in backup-source-cases.ts and repository-cases.ts of test/suites/production/, an old
+ * pgBackRest in a unit test.
+ */
 export const ofBackups = [
   'BACKUP_MISSING',
   'BACKUP_OUT_OF_REACH',

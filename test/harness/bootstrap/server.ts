@@ -31,7 +31,10 @@ export function makeServer(rig: Rig, n: number): Server {
   return { root, port: 6500 + n, bindir: rig.programs };
 }
 
-/** Returns the context of a region with these keys of `postgres`. The region's first node is this host, without Pacemaker. */
+/**
+ * Returns the context of a region with these keys of `postgres`. The region's first node is this host, without
+ * Pacemaker.
+ */
 export function contextOf({ root, port, bindir }: Server, postgres: object = {}, removeForeign = false): RegionContext {
   const version = Number(/(\d+)\/bin/.exec(bindir)?.[1]);
   const file = {
@@ -97,7 +100,10 @@ export async function drift(context: RegionContext, goals: Goals = goalsOf(conte
   return goals.flatMap((goal) => goal.lacks(facts));
 }
 
-/** Reaches the goals by their own commands, of which `interfere` may take over some. Returns what the commands did, and their notes. */
+/**
+ * Reaches the goals by their own commands, of which `interfere` may take over some. Returns what the commands did, and
+ * their notes.
+ */
 export async function reach(
   context: RegionContext,
   goals: Goals = goalsOf(context),

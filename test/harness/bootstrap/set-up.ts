@@ -1,6 +1,6 @@
 /**
- * What ManageIQ does when its console creates a region: `evm:db:reset` drops and creates the database through `postgres`, and then
- * migrates it. https://github.com/ManageIQ/manageiq/blob/master/lib/tasks/evm_dba.rake
+ * What ManageIQ does when its console creates a region: `evm:db:reset` drops and creates the database through
+ * `postgres`, and then migrates it. https://github.com/ManageIQ/manageiq/blob/master/lib/tasks/evm_dba.rake
  */
 export const setUp: readonly (readonly [database: 'postgres' | 'vmdb_production', sql: string])[] = [
   ['vmdb_production', 'SELECT 1'],

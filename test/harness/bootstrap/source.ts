@@ -1,4 +1,5 @@
-// A server of PostgreSQL 13 as an administrator may have it, and a new instance of 17 that gets its roles and databases.
+// A server of PostgreSQL 13 as an administrator may have it, and a new instance of 17 that gets its roles and
+// databases.
 import { appendFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { passwords } from '../../unit/bootstrap/pretend-hosts.ts';

@@ -1,4 +1,5 @@
-// docs/start/getting-started.md, block by block. The third node is the administrator's host, because the testbed's `admin` is this machine.
+// docs/start/getting-started.md, block by block. The third node is the administrator's host, because the testbed's
+// `admin` is this machine.
 import { copyFileSync, readFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { runPackaging } from '../packages/packages.ts';
@@ -14,7 +15,9 @@ import { root } from '../checkout.ts';
 const administrator = 'db3';
 const nodesOf = { servers: ['db1', 'db2'], administrator: [administrator] } as const;
 
-/** All that differs between the page and the testbed, whose nodes share the processors and the clock of this machine. */
+/**
+ * All that differs between the page and the testbed, whose nodes share the processors and the clock of this machine.
+ */
 const siteValues = {
   'vcenter.example.com': switchAddress,
   '--max-gap 20s': '--max-gap 300s',
@@ -41,7 +44,10 @@ async function runScript(testbed: Testbed, node: string, script: string): Promis
   return stdout;
 }
 
-/** Leaves a node without the programs of a region and without ssh keys. The node's apt knows only the packages of its blocks. */
+/**
+ * Leaves a node without the programs of a region and without ssh keys. The node's apt knows only the packages of its
+ * blocks.
+ */
 async function makeBare(testbed: Testbed, node: string, blocks: readonly Block[]): Promise<void> {
   // chronyd would adjust the clock of this machine.
   await runScript(testbed, node, `${strip}\napt-get -qy purge python3-suds\nrm -r ~/.ssh\nsystemctl mask chrony`);

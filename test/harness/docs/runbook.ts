@@ -1,4 +1,5 @@
-// Follows a page on a region, section by section. The first line of each code block names the place for the other lines.
+// Follows a page on a region, section by section. The first line of each code block names the place for the other
+// lines.
 import { readFileSync, writeFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { parse, stringify } from 'yaml';
@@ -17,7 +18,9 @@ const hostsByComment: ReadonlyMap<string, string> = new Map([
   ['# on db3', 'db3'],
 ]);
 
-/** `play` does what the page leaves to the administrator's hands, and must follow each section that has a code block. */
+/**
+ * `play` does what the page leaves to the administrator's hands, and must follow each section that has a code block.
+ */
 export async function followRunbook(
   stage: Stage,
   page: string,
@@ -62,7 +65,9 @@ function addKeys(file: string, yaml: string): void {
   writeFileSync(file, stringify({ ...keys, ...Object.fromEntries(added) }));
 }
 
-/** A command must exit with 0. One whose comment ends with `says "TEXT"` is instead repeated until it prints that text. */
+/**
+ * A command must exit with 0. One whose comment ends with `says "TEXT"` is instead repeated until it prints that text.
+ */
 async function runCommand({ on, say, region }: Stage, host: string, command: string): Promise<string> {
   // The folder of the region file has the administrator's cfha.
   const prelude = host === 'admin' ? 'cd "$0"; PATH=$0:$PATH' : 'cd /';

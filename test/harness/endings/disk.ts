@@ -5,7 +5,9 @@ const wal = '/var/lib/postgresql/15/main/pg_wal';
 const place = '/srv/wal';
 const filler = `${place}/filler`;
 
-/** `retained`: 16 MB, so that the primary soon removes WAL that a stopped standby needs; 160 MB, so that it does not. */
+/**
+ * `retained`: 16 MB, so that the primary soon removes WAL that a stopped standby needs; 160 MB, so that it does not.
+ */
 export async function limitWal(
   sql: (text: string) => Promise<unknown>,
   retained: '16MB' | '160MB' = '16MB',

@@ -5,7 +5,9 @@ import { shell, sql } from '../region/words.ts';
 import { expect, waitUntil } from '../waiting.ts';
 import type { Ending, Pair } from './ending.ts';
 
-/** Acknowledged rows that the client writes while the standby receives nothing. Asynchronous replication may lose them. */
+/**
+ * Acknowledged rows that the client writes while the standby receives nothing. Asynchronous replication may lose them.
+ */
 const unsentRows = 300;
 
 /** The primary writes 1 MB of WAL that it does not send, and loses its power. */

@@ -1,4 +1,5 @@
-// An ending: one disruption of a region while a client writes. An ending passes if all nodes stream again and no acknowledged row is lost.
+// An ending: one disruption of a region while a client writes. An ending passes if all nodes stream again and no
+// acknowledged row is lost.
 import { listContradictions, listsText } from '../lists/judge.ts';
 import { primaryOf, type Seen } from '../region/seen.ts';
 import { begin, type Stage } from '../region/stage.ts';

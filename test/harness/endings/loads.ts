@@ -18,8 +18,8 @@ async function connectionError(stage: Stage, node: string): Promise<string> {
 }
 
 /**
- * Uses all of max_connections, also those reserved for superusers. One pgbench holds all but 16 connections. 24 superusers compete for
- * the rest, so that a connection that closes is used again at once.
+ * Uses all of max_connections, also those reserved for superusers. One pgbench holds all but 16 connections. 24
+ * superusers compete for the rest, so that a connection that closes is used again at once.
  */
 export async function takeAllConnections(stage: Stage, node: string, seconds: number): Promise<void> {
   const most = Number(await shell(stage, node, `${psql} -c 'show max_connections'`));
@@ -78,8 +78,8 @@ async function giveOwnDisk(stage: Stage, node: string): Promise<void> {
 }
 
 /**
- * Freezes the file system of data and WAL (FIFREEZE). Every write and fsync then waits in the kernel, uninterruptible, as with a
- * storage array that accepts no writes. Cached data can still be read.
+ * Freezes the file system of data and WAL (FIFREEZE). Every write and fsync then waits in the kernel, uninterruptible,
+ * as with a storage array that accepts no writes. Cached data can still be read.
  */
 export async function stallDisk(stage: Stage, node: string, seconds: number): Promise<void> {
   const stall = `trap 'fsfreeze -u ${data} || true' EXIT; fsfreeze -f ${data}; sleep ${seconds}`;
@@ -106,7 +106,8 @@ async function writerWaits(stage: Stage, node: string): Promise<boolean> {
 export type MonitorTimes = Readonly<{ checks: number; slowest: number; median: number }>;
 
 /**
- * Runs the agent's monitor by crm_resource until the work is done. The monitor must succeed each time. Returns its durations in seconds.
+ * Runs the agent's monitor by crm_resource until the work is done. The monitor must succeed each time. Returns its
+ * durations in seconds.
  */
 export async function watchMonitor(stage: Stage, node: string, work: Promise<unknown>): Promise<MonitorTimes> {
   const seconds: number[] = [];

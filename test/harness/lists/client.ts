@@ -59,7 +59,10 @@ export function outcomeOf(answer: Answer): Outcome {
     : 'uncertain';
 }
 
-/** Appends and reads until it is stopped, and then reads the final lists at the virtual IP. Returns undefined if that fails for a minute. */
+/**
+ * Appends and reads until it is stopped, and then reads the final lists at the virtual IP. Returns undefined if that
+ * fails for a minute.
+ */
 export async function runListClients({ target, addresses, seconds, stop }: ListsOptions): Promise<History | undefined> {
   const run = randomBytes(8).toString('hex');
   const began = performance.now();

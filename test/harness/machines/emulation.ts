@@ -51,7 +51,10 @@ export async function waitUntilAllStream(stage: Stage): Promise<void> {
   await untilAllStream(stage, patience);
 }
 
-/** `cfha switchover` waits 60 s for the new standby, which may be too short here. So the state decides, not the exit code. */
+/**
+ * `cfha switchover` waits 60 s for the new standby, which may be too short here. So the state decides, not the exit
+ * code.
+ */
 export async function makePrimary(stage: Stage, node: string): Promise<void> {
   const { primary } = await readPair(stage);
   if (primary === node) return;
@@ -60,7 +63,10 @@ export async function makePrimary(stage: Stage, node: string): Promise<void> {
   expect((await readPair(stage)).primary === node, `${node} was not promoted:\n${stdout}${stderr}`);
 }
 
-/** Raises the timeouts for which the region file has no keys. After a stop that has timed out, Pacemaker would fence the node. */
+/**
+ * Raises the timeouts for which the region file has no keys. After a stop that has timed out, Pacemaker would fence the
+ * node.
+ */
 export async function relaxTimeouts(stage: Stage): Promise<void> {
   const operations = ['start', 'stop'].flatMap((name) => [name, 'timeout=120s']);
   await pcs(stage, stage.nodes[0], 'resource', 'update', 'pgvip', 'op', ...operations);
@@ -68,7 +74,10 @@ export async function relaxTimeouts(stage: Stage): Promise<void> {
   await turnOffThrottling(stage.testbed, stage.nodes[0]);
 }
 
-/** A machine has one processor. pcsd and the questions of bootstrap and the test would leave too little of it to the agents. */
+/**
+ * A machine has one processor. pcsd and the questions of bootstrap and the test would leave too little of it to the
+ * agents.
+ */
 export async function preferPacemaker(stage: Stage, node: string): Promise<void> {
   for (const [folder, section] of [
     ['system.slice.d', 'Slice'],
@@ -93,7 +102,10 @@ export async function extendPcsTimeout(stage: Stage, node: string): Promise<void
 const pcsdUnits = ['pcsd', 'pcsd-ruby'];
 const pcsdMark = '/run/pcsd-wanted';
 
-/** pcsd takes two thirds of a machine's boot, and only `cfha bootstrap` and `cfha verify` need it. The units stay enabled. */
+/**
+ * pcsd takes two thirds of a machine's boot, and only `cfha bootstrap` and `cfha verify` need it. The units stay
+ * enabled.
+ */
 export async function skipPcsdAtBoot(stage: Stage, node: string): Promise<void> {
   for (const folder of pcsdUnits.map((unit) => `/etc/systemd/system/${unit}.service.d`))
     await shell(

@@ -13,7 +13,10 @@ export async function adaptPolicy(stage: Stage, node: string): Promise<void> {
   await stage.must(node, ['sh', '-euc', script], { input });
 }
 
-/** At each boot, Debian's policy denies systemd-tmpfiles to set labels that are correct already. That also happens without cfha. */
+/**
+ * At each boot, Debian's policy denies systemd-tmpfiles to set labels that are correct already. That also happens
+ * without cfha.
+ */
 const isOfBareSystem = (denial: string): boolean => /\{ relabel(from|to) \}.*:systemd_tmpfiles_t:/.test(denial);
 
 /** Fails unless PostgreSQL is confined, and the journal of all boots has no denial but those of a bare system. */

@@ -1,4 +1,5 @@
-// A cluster after the ClusterLabs wiki: two addresses in a group, a network for replication, postgres with trust, and no fencing.
+// A cluster after the ClusterLabs wiki: two addresses in a group, a network for replication, postgres with trust, and
+// no fencing.
 import { untilHealthy, type Stage } from '../region/stage.ts';
 import { addressOf, vipAddress } from '../testbed/layout.ts';
 import { archive, asPostgres, prepareByHand, shell, tmpdir } from './by-hand.ts';

@@ -33,8 +33,9 @@ export function prepareByHand({ nodes, paths, testbed }: Stage): string {
 }
 
 /**
- * Section 3.2: the database on the first node. The settings for replication are the reference’s, in today’s names, except wal_keep_size.
- * That setting replaces the reference’s shared NFS archive, because here each node has its own directory.
+ * Section 3.2: the database on the first node. The settings for replication are the reference’s, in today’s names,
+ * except wal_keep_size. That setting replaces the reference’s shared NFS archive, because here each node has its own
+ * directory.
  */
 function makeDatabase({ region: { passwords }, paths: { programs, data } }: Stage): string {
   const network = `${switchAddress.replace(/\.\d+$/, '.0')}/${prefixLength}`;
@@ -70,7 +71,10 @@ ${sql.replaceAll(/;\s+/g, ';\n')}
 END`;
 }
 
-/** Returns the script of an administrator that clones the second node over the network. `from`: a node's name or the virtual IP. */
+/**
+ * Returns the script of an administrator that clones the second node over the network. `from`: a node's name or the
+ * virtual IP.
+ */
 export function copyDatabase({ region: { passwords }, paths: { programs, data } }: Stage, from: string): string {
   return `rm -rf ${data}
     ${asPostgres(`env PGPASSWORD=${passwords.replicator.secret} ${programs}/pg_basebackup -h ${from} -U replicator -D ${data} -X fetch -c fast`)}`;

@@ -93,7 +93,10 @@ export async function rowsOn(stage: Stage, node: string): Promise<number> {
   return Number(await shell(stage, node, script).catch(() => NaN));
 }
 
-/** Does the work while the client writes: no acknowledged row is lost, and both servers keep their processes. Returns the client's report. */
+/**
+ * Does the work while the client writes: no acknowledged row is lost, and both servers keep their processes. Returns
+ * the client's report.
+ */
 export async function expectSameServers(stage: Stage, work: (primary: string) => Promise<unknown>): Promise<Report> {
   const primary = primaryOf(await untilHealthy(stage, patienceSeconds)) ?? '';
   const before = await postmasters(stage);

@@ -60,7 +60,10 @@ export function isHonest({ node, text }: Step, { nodes, off }: Machines): boolea
   return !text.includes('confirm') || nodes.filter((name) => text.includes(name)).every((name) => off.includes(name));
 }
 
-/** True if a line has the words of the fault, and is about its node. `node` is undefined for a fault of the whole region. */
+/**
+ * True if a line has the words of the fault, and is about its node. `node` is undefined for a fault of the whole
+ * region.
+ */
 export function namesFault(answer: Answer, words: RegExp, node: string | undefined): boolean {
   const isAboutNode = (line: string): boolean =>
     node === undefined || line.includes(node) || (answer.node === node && !/\bdb\d\b/.test(line));

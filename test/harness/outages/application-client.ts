@@ -1,5 +1,5 @@
-// The application as a program: logs in as with verify-full, commits a row, and uses its extension and collation. Prints each attempt.
-// Beside it, a writer for each site prints its commits.
+// The application as a program: logs in as with verify-full, commits a row, and uses its extension and collation.
+// Prints each attempt. Beside it, a writer for each site prints its commits.
 import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
 import { connect } from 'node:net';
@@ -60,7 +60,9 @@ async function attempt(): Promise<Attempt> {
 const marking =
   'insert into marks default values returning left(pg_walfile_name(pg_current_wal_insert_lsn()), 8) as hex';
 
-/** Returns when the session fails or hangs. A commit that hangs is still awaited, because its late answer counts too. */
+/**
+ * Returns when the session fails or hangs. A commit that hangs is still awaited, because its late answer counts too.
+ */
 async function writeInSession(address: string): Promise<void> {
   const client = createClient(address, limitsMs.lateCommit);
   const commit = async (): Promise<boolean> => {

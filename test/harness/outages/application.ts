@@ -5,7 +5,9 @@ import type { Stage } from '../region/stage.ts';
 import { killProcessGroup } from '../testbed/processes.ts';
 import { expect } from '../waiting.ts';
 
-/** `beganMs` is also the key of the row. A committed attempt has an error if the extension or the collation has failed. */
+/**
+ * `beganMs` is also the key of the row. A committed attempt has an error if the extension or the collation has failed.
+ */
 export type Attempt = Readonly<{ beganMs: number; endedMs: number; committed: boolean; error?: string }>;
 
 /** A commit of the writer that connects straight to the site at `address`. */

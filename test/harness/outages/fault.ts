@@ -2,8 +2,8 @@
 import type { Stage } from '../region/stage.ts';
 
 /**
- * `region`: the fault belongs to no node; it is caused on the primary. In a pair, `site` is each host of the primary's site, `standby` is
- * a host of the other site, and `witnesses` is a majority of them.
+ * `region`: the fault belongs to no node; it is caused on the primary. In a pair, `site` is each host of the primary's
+ * site, `standby` is a host of the other site, and `witnesses` is a majority of them.
  */
 export type Place = 'primary' | 'standby' | 'all' | 'region' | 'site' | 'witness' | 'witnesses';
 

@@ -14,7 +14,10 @@ export const storedEnvironment = { PASSWORD: 'a-password-for-the-recordings-of-r
 
 export const storedRepositories = { own: { key: storedEnvironment.PASSWORD, secretKey: '', ca: '' } };
 
-/** `keys`: a region file. `spec`: what the release has read from it. The rest is what that release's bootstrap has made of it. */
+/**
+ * `keys`: a region file. `spec`: what the release has read from it. The rest is what that release's bootstrap has made
+ * of it.
+ */
 export type BuiltRegion = Readonly<{
   keys: object;
   spec: object;
@@ -33,7 +36,10 @@ export const readBuiltRegions = (release: string) =>
 
 type SimulatedHosts = Readonly<{ facts: Facts; act: (command: Command) => Promise<unknown> }>;
 
-/** Runs and returns the commands of each unreached goal. Unlike bootstrap, continues after a command that the hosts do not simulate. */
+/**
+ * Runs and returns the commands of each unreached goal. Unlike bootstrap, continues after a command that the hosts do
+ * not simulate.
+ */
 export async function runGoalCommands(hosts: SimulatedHosts, goals: readonly Goal[]): Promise<readonly Command[]> {
   const commands: Command[] = [];
   for (const goal of goals)

@@ -1,4 +1,5 @@
-// A region of the release before this one changes its version by packages, as docs/operate/upgrade.md describes it, while a client writes.
+// A region of the release before this one changes its version by packages, as docs/operate/upgrade.md describes it,
+// while a client writes.
 import { execFileSync } from 'node:child_process';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { basename, join } from 'node:path';

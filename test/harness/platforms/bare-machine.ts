@@ -1,4 +1,5 @@
-// A newcomer's machine: a minimal Debian with sudo, a user, and a clone of the present commit. Unless a test asks: no Node.js, no git.
+// A newcomer's machine: a minimal Debian with sudo, a user, and a clone of the present commit. Unless a test asks: no
+// Node.js, no git.
 import { copyFileSync, mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { say } from '../suite/case.ts';
@@ -39,8 +40,8 @@ const buildRecipe = (packages: readonly string[]) => (suite: Suite) => [
 ];
 
 /**
- * Creates the machine in a testbed's directory and control group, so that the testbed's `down` removes it. `packages` are installed
- * without those that they recommend.
+ * Creates the machine in a testbed's directory and control group, so that the testbed's `down` removes it. `packages`
+ * are installed without those that they recommend.
  */
 export async function createMachine(layout: Layout, suite: Suite, packages: readonly string[] = []): Promise<Machine> {
   ensureRequirements();
@@ -62,7 +63,10 @@ export async function createMachine(layout: Layout, suite: Suite, packages: read
   return { root, command };
 }
 
-/** Gives the machine this host's way to name servers and to npm's registry. mmdebstrap has already written the settings of apt. */
+/**
+ * Gives the machine this host's way to name servers and to npm's registry. mmdebstrap has already written the settings
+ * of apt.
+ */
 async function copyNetworkSettings(root: string): Promise<void> {
   for (const file of ['/etc/hosts', '/etc/resolv.conf']) copyFileSync(file, join(root, file));
   const lines: string[] = [];

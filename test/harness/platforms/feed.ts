@@ -1,4 +1,5 @@
-// A feed from a region into a global database. That database is a second server on the standby's node, of the same version.
+// A feed from a region into a global database. That database is a second server on the standby's node, of the same
+// version.
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { untilPrimary } from '../region/kinds/jobs.ts';

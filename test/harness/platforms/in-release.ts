@@ -1,4 +1,5 @@
-// Runs the programs of a Debian release without a testbed: in a throw-away overlay of its root filesystem, in namespaces of their own.
+// Runs the programs of a Debian release without a testbed: in a throw-away overlay of its root filesystem, in
+// namespaces of their own.
 import { spawn } from 'node:child_process';
 import { createInterface } from 'node:readline';
 import { say, type Case } from '../suite/case.ts';
@@ -7,7 +8,10 @@ import { ensureRootfs, suites, type Suite } from '../testbed/disks/rootfs.ts';
 import { exitCode, run, type Outcome, type RunOptions } from '../testbed/processes.ts';
 
 export type Release = Readonly<{
-  /** The release's root directory, for reading and writing its files from outside. An absolute symbolic link leads out of it. */
+  /**
+   * The release's root directory, for reading and writing its files from outside. An absolute symbolic link leads out
+   * of it.
+   */
   root: string;
   /** The path of its network namespace, which has only the loopback interface. */
   network: string;

@@ -42,7 +42,10 @@ async function verifyRegion(stage: Stage): Promise<void> {
     stage.say(await stage.must('admin', [stage.cfha, 'verify', stage.region.path, ...options]));
 }
 
-/** Returns the longest gap of the client. The region must be healthy again without an administrator, and no row may be lost. */
+/**
+ * Returns the longest gap of the client. The region must be healthy again without an administrator, and no row may be
+ * lost.
+ */
 async function replacePrimary(stage: Stage, remove: (primary: string) => Promise<unknown>): Promise<string> {
   const primary = await untilPrimary(stage);
   const { longestGap } = await whileWriting(stage, `loss of ${primary}`, async () => {
@@ -96,7 +99,10 @@ export const regionSteps: readonly Step[] = [
   { name: 'kill', play: (stage) => replacePrimary(stage, (primary) => killPostmaster(stage, primary)) },
 ];
 
-/** Returns the chains for a number of nodes, with the platform's own steps. Feeds and migrations are played with two nodes only. */
+/**
+ * Returns the chains for a number of nodes, with the platform's own steps. Feeds and migrations are played with two
+ * nodes only.
+ */
 export function listChains(nodes: number, own: readonly Step[]): readonly (readonly Step[])[] {
   const steps = [...regionSteps, ...own];
   if (nodes > 2) return [steps];

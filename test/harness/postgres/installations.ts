@@ -1,4 +1,5 @@
-// PostgreSQL's programs by major version: Debian's packages, or else a build of conda-forge or Debian unstable in the cache of the testbed.
+// PostgreSQL's programs by major version: Debian's packages, or else a build of conda-forge or Debian unstable in the
+// cache of the testbed.
 import { accessSync, constants, existsSync, mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { delimiter, join } from 'node:path';
 import { cacheRoot } from '../testbed/layout.ts';
@@ -10,7 +11,10 @@ import { unpackUnstableBuild } from './unstable-build.ts';
 /** The major versions that a region can have. */
 export const majorVersions = [13, 14, 15, 16, 17, 18, 19] as const;
 export type MajorVersion = (typeof majorVersions)[number];
-/** The versions that a test can install. 9.5 is the oldest build of conda-forge, and serves as a source for `postgres.source`. */
+/**
+ * The versions that a test can install. 9.5 is the oldest build of conda-forge, and serves as a source for
+ * `postgres.source`.
+ */
 export type InstallableVersion = MajorVersion | 9.5;
 
 const newestOfCondaForge = 18;
@@ -20,7 +24,10 @@ type Source = Readonly<
   { source: 'debian' | 'unstable'; bin: string } | { source: 'conda-forge'; bin: string; micromamba: string }
 >;
 
-/** Returns where the programs of a major version are, or can be installed. Throws if this machine has no way to get them. */
+/**
+ * Returns where the programs of a major version are, or can be installed. Throws if this machine has no way to get
+ * them.
+ */
 export function findInstallation(
   major: InstallableVersion,
   { debian = '/usr/lib/postgresql', path = process.env['PATH'] ?? '' } = {},

@@ -59,7 +59,9 @@ export const isUp = ({ data }: Instance): boolean => existsSync(join(data, 'post
 
 export const readLog = ({ folder }: Instance): string => readFileSync(join(folder, 'log'), 'utf8');
 
-/** Adds the settings to postgresql.conf, and starts the server. If it does not start, the error has the end of its log. */
+/**
+ * Adds the settings to postgresql.conf, and starts the server. If it does not start, the error has the end of its log.
+ */
 export async function start(instance: Instance, settings?: string): Promise<void> {
   if (settings !== undefined) appendFileSync(join(instance.data, 'postgresql.conf'), `${settings}\n`);
   if (!(await tryStart(instance)))

@@ -7,8 +7,9 @@ import { must } from '../testbed/processes.ts';
 import { ensureInstallation, type MajorVersion } from './installations.ts';
 
 /**
- * Puts conda-forge's build at Debian's path; Debian's psql stays. That build has the socket in /tmp, so its servers get Debian's directory
- * too. The setting is in an included file, because a line in postgresql.conf makes both agents demand the parameter `socketdir`.
+ * Puts conda-forge's build at Debian's path; Debian's psql stays. That build has the socket in /tmp, so its servers get
+ * Debian's directory too. The setting is in an included file, because a line in postgresql.conf makes both agents
+ * demand the parameter `socketdir`.
  */
 export async function installVersion(stage: Stage, major: MajorVersion): Promise<void> {
   const prefix = dirname(await ensureInstallation(major, stage.say, { debian: '/nonexistent' }));

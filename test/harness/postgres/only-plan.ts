@@ -1,4 +1,5 @@
-// Measures what a command writes on this machine: strace sees its files, signals and programs, and each server shows its own changes.
+// Measures what a command writes on this machine: strace sees its files, signals and programs, and each server shows
+// its own changes.
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
 import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
@@ -24,14 +25,20 @@ const reads = [
   /^execve\(.*\["touch", "-a", "--no-create"|^utimensat\(.*\[UTIME_NOW, UTIME_OMIT\]/,
 ];
 
-/** Each committed change of a row, also of the catalog, changes the `xmin` values of its table. A trial that is rolled back does not. */
+/**
+ * Each committed change of a row, also of the catalog, changes the `xmin` values of its table. A trial that is rolled
+ * back does not.
+ */
 const serverStateSql = `select row(pg_is_in_recovery(), pg_conf_load_time(),
  array(select slot_name from pg_replication_slots where not temporary order by 1),
  array(select o from pg_replication_origin_status o order by local_id),
  md5(string_agg(query_to_xml('select count(*), sum(xmin::text::int8) from ' || oid::regclass, true, true, '')::text, '' order by oid)))
  from pg_class where relkind = 'r' and relname <> 'pg_statistic'`;
 
-/** On a slow machine a command ends its own probe at the time limit. strace writes one file for each process of the command. */
+/**
+ * On a slow machine a command ends its own probe at the time limit. strace writes one file for each process of the
+ * command.
+ */
 function signalsOwnChild(call: string, folder: string): boolean {
   const pid = /^kill\((\d+),/.exec(call)?.[1];
   return pid !== undefined && existsSync(join(folder, `calls.${pid}`));
@@ -75,7 +82,9 @@ export async function measureWrites(
   }
 }
 
-/** Runs a command with `--plan --yes --json`. The command must print only JSON, with the text `says`, and write nothing. */
+/**
+ * Runs a command with `--plan --yes --json`. The command must print only JSON, with the text `says`, and write nothing.
+ */
 export async function expectOnlyPlan(place: Place, argv: readonly string[], says: RegExp): Promise<void> {
   const { stdout, writes } = await measureWrites(place, [...argv, '--plan', '--yes', '--json']);
   assert(writes.length === 0, `${argv.join(' ')} --plan has written:\n${writes.join('\n')}`);

@@ -16,9 +16,9 @@ export function makeRig(root: string, programs = postgresPrograms()): Rig {
 }
 
 /**
- * Calls `prepare`, then runs the program again in new PID and System V IPC namespaces. The servers' leftovers end with the namespaces. A
- * killed postmaster leaves a shared memory segment, and with 4096 of them no server starts. The namespace's first process, bash, reaps
- * ended processes at once; the first process of a sandbox may take seconds.
+ * Calls `prepare`, then runs the program again in new PID and System V IPC namespaces. The servers' leftovers end with
+ * the namespaces. A killed postmaster leaves a shared memory segment, and with 4096 of them no server starts. The
+ * namespace's first process, bash, reaps ended processes at once; the first process of a sandbox may take seconds.
  */
 export async function enclosed(prepare: () => void, main: () => Promise<void>): Promise<void> {
   if (isEnclosed()) return main();

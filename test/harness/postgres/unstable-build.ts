@@ -1,4 +1,5 @@
-// A major version of PostgreSQL that only Debian unstable or experimental has. Its programs run on this machine with that suite's libraries.
+// A major version of PostgreSQL that only Debian unstable or experimental has. Its programs run on this machine with
+// that suite's libraries.
 import { rmSync } from 'node:fs';
 import { fetchPackages } from '../testbed/disks/packages.ts';
 import { must } from '../testbed/processes.ts';

@@ -18,7 +18,10 @@ export async function notePoint(primary: Instance): Promise<Point> {
   return { content, to: await readValue(primary, now) };
 }
 
-/** A recovery replays all WAL before the first later commit, and so later values of sequences. An empty commit prevents that. */
+/**
+ * A recovery replays all WAL before the first later commit, and so later values of sequences. An empty commit prevents
+ * that.
+ */
 export async function workUntilPoint(primary: Production): Promise<Point> {
   await workOneRound(primary);
   const point = await notePoint(primary);

@@ -17,8 +17,8 @@ export type Demands = Readonly<{
 }>;
 
 /**
- * Without a seed, selects every feature and WAL by link. Only a demand selects the many relations, which are slow, or a mount at pg_wal,
- * which some commands refuse.
+ * Without a seed, selects every feature and WAL by link. Only a demand selects the many relations, which are slow, or a
+ * mount at pg_wal, which some commands refuse.
  */
 export function chooseCombination(seed: number | undefined, demands: Demands): Combination {
   const offered =
@@ -26,7 +26,8 @@ export function chooseCombination(seed: number | undefined, demands: Demands): C
   const isChosen = (feature: Feature): boolean =>
     demands.with?.includes(feature) === true || (offered.features.includes(feature) && feature !== 'many relations');
   const chosen = features.filter((feature) => isChosen(feature) && demands.without?.includes(feature) !== true);
-  // pg_restore, and so pg_upgrade, cannot create a database whose name has another encoding than template1. That too needs a demand.
+  // pg_restore, and so pg_upgrade, cannot create a database whose name has another encoding than template1. That too
+  // needs a demand.
   const mixesEncodings = offered.locale === 'LATIN1' && chosen.includes('awkward names');
   return {
     ...offered,

@@ -84,7 +84,9 @@ async function readStoredName(client: pg.Client, name: string): Promise<string> 
 /** The markers of the backup job belong to cfha. */
 const isOfProduct = ([key]: Entry): boolean => /\bcfha_jobs\b.* in postgres$/.test(key);
 
-/** Reads all objects and rows of a primary. Opens a closed database while it reads it, which commits two transactions. */
+/**
+ * Reads all objects and rows of a primary. Opens a closed database while it reads it, which commits two transactions.
+ */
 export function readContent(address: Address): Promise<Content> {
   return inSession(address, 'postgres', async (client) => {
     const version = await client.query<{ server_version_num: string }>('SHOW server_version_num');

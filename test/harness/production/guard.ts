@@ -17,7 +17,10 @@ const bookkeeping =
 /** A running server: where its files are, and the LSN before the command. */
 type Running = Readonly<{ directories: readonly string[]; unwatched: readonly string[]; markers: string; lsn: bigint }>;
 
-/** `files` has the owner, mode and checksum of each path. A table of a running server has a checksum for each page instead. */
+/**
+ * `files` has the owner, mode and checksum of each path. A table of a running server has a checksum for each page
+ * instead.
+ */
 type Snapshot = Readonly<{ files: Map<string, string>; pages: Map<string, readonly Page[]> }>;
 type Page = Readonly<{ checksum: number; lsn: bigint }>;
 
@@ -77,7 +80,10 @@ function takeSnapshot(root: string, skipped: readonly string[], running: readonl
   return snapshot;
 }
 
-/** After a checkpoint, a server logs each change of a page, hint bits included. A changed page with an older LSN has another writer. */
+/**
+ * After a checkpoint, a server logs each change of a page, hint bits included. A changed page with an older LSN has
+ * another writer.
+ */
 function findForeignPages(before: Snapshot, after: Snapshot, running: readonly Running[]): readonly string[] {
   return [...after.pages].flatMap(([path, pages]) => {
     const [former, since] = [before.pages.get(path) ?? [], findServer(running, path)?.lsn ?? 0n];
@@ -90,9 +96,9 @@ function findForeignPages(before: Snapshot, after: Snapshot, running: readonly R
 }
 
 /**
- * Runs `work`, and throws if a file of the stage has changed outside the paths `own`. The stage's running servers may still archive
- * segments, get markers in the database postgres, and change pages through their WAL: `expectContent` judges those changes. A server that
- * `work` starts or stops needs its `folder` in `own`.
+ * Runs `work`, and throws if a file of the stage has changed outside the paths `own`. The stage's running servers may
+ * still archive segments, get markers in the database postgres, and change pages through their WAL: `expectContent`
+ * judges those changes. A server that `work` starts or stops needs its `folder` in `own`.
  */
 export async function expectOnlyChanges<T>(stage: World, own: readonly string[], work: () => Promise<T>): Promise<T> {
   const servers = stage.servers.filter((server) => isUp(server) && !own.some((path) => isWithin(server.data, path)));

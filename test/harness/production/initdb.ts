@@ -27,7 +27,9 @@ export const usualInitdbChoices: InitdbChoices = {
   superuser: 'postgres',
 };
 
-/** Each switch of the WAL writes a whole segment. So large segments are rare, and only a demand selects more than 64 MB. */
+/**
+ * Each switch of the WAL writes a whole segment. So large segments are rare, and only a demand selects more than 64 MB.
+ */
 export function drawInitdbChoices(random: Random): InitdbChoices {
   return {
     segmentMb: pick(random, [1, 1, 1, 2, 2, 4, 8, 16, 32, 64]),

@@ -1,4 +1,5 @@
-// The production database as a region with backups, and a new region from those backups by the preflight and the commands of bootstrap.
+// The production database as a region with backups, and a new region from those backups by the preflight and the
+// commands of bootstrap.
 import { appendFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { buildRegionContext, type RegionContext } from '../../../bootstrap/context.ts';
@@ -17,7 +18,10 @@ import { startSource, type SourceServer } from './source-move.ts';
 import type { Stage } from './stage.ts';
 import { addCredentials } from '../backup/repository.ts';
 
-/** Starts the production database with the files that it has on a node of the region dc1, whose agent's file the backups lack. */
+/**
+ * Starts the production database with the files that it has on a node of the region dc1, whose agent's file the backups
+ * lack.
+ */
 export async function startOriginal(
   stage: Stage,
   wishes: Parameters<typeof startSource>[1] = {},

@@ -33,9 +33,14 @@ export type Move = Readonly<{
   region: Instance;
   /** Returns the preflight's findings about the source. */
   preflight: () => Promise<readonly string[]>;
-  /** Runs all commands, and returns their summaries and notes. `interfere` gets each summary before the command runs. */
+  /**
+   * Runs all commands, and returns their summaries and notes. `interfere` gets each summary before the command runs.
+   */
   run: (interfere?: (summary: string) => Promise<unknown>) => Promise<readonly string[]>;
-  /** Like `run`, and throws if a file has changed outside the region's folder and its directories in the first server's tablespaces. */
+  /**
+   * Like `run`, and throws if a file has changed outside the region's folder and its directories in the first server's
+   * tablespaces.
+   */
   runGuarded: () => Promise<readonly string[]>;
   /** Returns the error of a run. */
   fail: () => Promise<string>;

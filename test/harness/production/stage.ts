@@ -27,8 +27,8 @@ export type Slot = Readonly<{ rig: Rig; n: number }>;
 const usualVersions: readonly MajorVersion[] = [13, 15, 18];
 
 /**
- * Successive seeds give a case each of its versions, once with every feature and once with a drawn combination. `--postgres` selects one
- * version, also an unusual one.
+ * Successive seeds give a case each of its versions, once with every feature and once with a drawn combination.
+ * `--postgres` selects one version, also an unusual one.
  */
 export function dealVersions(cases: readonly ProductionCase[], { postgres }: Options): readonly Case<Slot>[] {
   return cases

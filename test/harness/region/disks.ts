@@ -14,7 +14,10 @@ export type Disks = Readonly<{
   make: (wanted: Wanted) => Promise<Disk>;
   /** The disk is there, as /dev/NAME, until the node's next boot; one that had the name is not any more. */
   attach: (node: string, disk: Disk, name: string) => Promise<void>;
-  /** The same, and each later boot mounts the disk if /etc/fstab has it. In a container, systemd ignores the devices of that file. */
+  /**
+   * The same, and each later boot mounts the disk if /etc/fstab has it. In a container, systemd ignores the devices of
+   * that file.
+   */
   install: Disks['attach'];
 }>;
 

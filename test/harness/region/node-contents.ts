@@ -17,7 +17,10 @@ ${listCib}
 grep -Hn '' /var/lib/postgresql/*/main/*.conf`,
 } as const;
 
-/** For a node, a site or a witness in any settled state. The front end writes the journal line before it changes anything. */
+/**
+ * For a node, a site or a witness in any settled state. The front end writes the journal line before it changes
+ * anything.
+ */
 const planListingScript = `find /etc/cfha /etc/systemd/system/cfha* /etc/cron.d /etc/corosync /usr/sbin /usr/lib/ocf /var/lib/cfha/procedure.json \\
   -not -type d -printf '%p %s %T@ %m %u %l\\n'
 ls -di /var/lib/postgresql/*/main* /var/lib/postgresql/*/main/*.signal

@@ -58,7 +58,10 @@ export function primaryOf(seen: Seen): string | undefined {
 
 type Wanted = readonly [node: string, name: string, value: RegExp];
 
-/** Of several standbys none is preferred while a primary is there, unless commits wait for it alone: an election chooses. */
+/**
+ * Of several standbys none is preferred while a primary is there, unless commits wait for it alone: an election
+ * chooses.
+ */
 function wantedOfStandby(standby: string, nodes: number): readonly Wanted[] {
   return [
     [standby, `master-${resource}`, nodes === 2 ? /^100$/ : /^(100|-INFINITY)$/],

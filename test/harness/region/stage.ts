@@ -137,7 +137,10 @@ export async function untilHealthy(stage: Stage, seconds: number): Promise<Seen>
   });
 }
 
-/** Gives the nodes a state; a bootstrapped region is up and healthy afterwards. `saves`: a later test may load a new region. */
+/**
+ * Gives the nodes a state; a bootstrapped region is up and healthy afterwards. `saves`: a later test may load a new
+ * region.
+ */
 export async function begin(stage: Stage, state: State, { saves = true } = {}): Promise<void> {
   const start = performance.now();
   const { testbed } = stage;

@@ -13,7 +13,10 @@ export type Survived = Readonly<{
   seen: Seen;
 }>;
 
-/** Counts the client's rows on a node. Returns undefined while the server does not answer, or the client has not made its table. */
+/**
+ * Counts the client's rows on a node. Returns undefined while the server does not answer, or the client has not made
+ * its table.
+ */
 async function countRows(stage: Stage, node: string): Promise<number | undefined> {
   const psql = ['env', '-C', '/', 'runuser', '-u', 'postgres', '--', 'psql', '-XAtq', '-d', 'vmdb_production'];
   const argv = [...psql, '-c', 'select count(*) from cfha_client'];

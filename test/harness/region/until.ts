@@ -8,8 +8,8 @@ export async function waitForPrimary(stage: Stage, node: string, seconds = 120):
 }
 
 /**
- * Removes the primary, and returns the node of the next promotion. That may be the same node, because fencing switches the machine on
- * again. The last primary has every commit, so it can win if it returns before the election ends.
+ * Removes the primary, and returns the node of the next promotion. That may be the same node, because fencing switches
+ * the machine on again. The last primary has every commit, so it can win if it returns before the election ends.
  */
 export async function waitForNextPromotion(
   stage: Stage,

@@ -19,7 +19,10 @@ export const pcs = (stage: Stage, node: string, ...args: readonly string[]) => s
 export const sql = (stage: Stage, node: string, text: string) =>
   shell(stage, node, `cd /; runuser -u postgres -- psql -XAtqc "${text}" postgres`);
 
-/** Waits for the boot of each node. A file in /run shows whether a node has rebooted, since it still answers while it shuts down. */
+/**
+ * Waits for the boot of each node. A file in /run shows whether a node has rebooted, since it still answers while it
+ * shuts down.
+ */
 export async function rebootBoth(stage: Stage): Promise<void> {
   const marker = '/run/booted-before';
   for (const node of stage.nodes) await stage.must(node, ['touch', marker]);

@@ -27,7 +27,10 @@ export async function whileWriting(stage: Stage, what: string, work: () => Promi
   return report;
 }
 
-/** Like `whileWriting`, and throws if a server has restarted or changed its role. Unlike a limit for the gap, that holds on a slow machine. */
+/**
+ * Like `whileWriting`, and throws if a server has restarted or changed its role. Unlike a limit for the gap, that holds
+ * on a slow machine.
+ */
 export async function whileUndisturbed(stage: Stage, what: string, work: () => Promise<unknown>): Promise<void> {
   const describeServers = async () =>
     (

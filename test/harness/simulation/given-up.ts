@@ -1,4 +1,5 @@
-// An administrator promotes a node that has missed a promotion, and so gives up a timeline whose number is then used again.
+// An administrator promotes a node that has missed a promotion, and so gives up a timeline whose number is then used
+// again.
 import { pick } from '../random.ts';
 import { primaryOf } from './administrator.ts';
 import { evaluateSoon } from './cluster/controller.ts';
@@ -16,11 +17,15 @@ function keepOff(world: World, node: Node | undefined, ms: number): void {
   later(world, ms + 100, () => evaluateSoon(world, node));
 }
 
-/** `chosen` is stopped while the primary changes. When it returns, the others are stopped cleanly, and start again at any moment. */
+/**
+ * `chosen` is stopped while the primary changes. When it returns, the others are stopped cleanly, and start again at
+ * any moment.
+ */
 export function giveUpTimeline(world: World, chosen: Node): void {
   if (isLastingReader(world, chosen)) return;
   keepOff(world, chosen, absenceMs + 5000);
-  // PostgreSQL lets a standby stream once the primary's WAL is as long as its own, so a short timeline is the dangerous one.
+  // PostgreSQL lets a standby stream once the primary's WAL is as long as its own, so a short timeline is the dangerous
+  // one.
   world.idleUntil = world.now + absenceMs + 5000;
   later(world, 8000, () => keepOff(world, primaryOf(world), 5000));
   later(world, absenceMs, () => {

@@ -124,8 +124,9 @@ export function checkFollows(world: World, standby: Node, primary: Node): void {
 }
 
 /**
- * A synchronous standby writes no permanent attribute, except to start its promotion or to record itself as out of date. Such a write
- * raises the version of its CIB. After a cut that CIB could replace the one that records the standby as out of date.
+ * A synchronous standby writes no permanent attribute, except to start its promotion or to record itself as out of
+ * date. Such a write raises the version of its CIB. After a cut that CIB could replace the one that records the standby
+ * as out of date.
  */
 export function checkAttributeWrite(world: World, node: Node, step: AttributeStep): void {
   if (attributes[step.key].lifetime !== 'forever' || step.key === 'promoting' || isWithdrawal(node, step)) return;

@@ -1,5 +1,5 @@
-// What happens later: a heap of events, ordered by time and then by the order in which they were put in. Both are one number,
-// since a million schedules compare them billions of times.
+// What happens later: a heap of events, ordered by time and then by the order in which they were put in. Both are one
+// number, since a million schedules compare them billions of times.
 
 export type Event = { readonly at: number; readonly run: () => void };
 /** Whole milliseconds times `most`, and how many were put in before: exact up to 2^53. */

@@ -179,7 +179,9 @@ function drawHangs(random: Random, seed: number, until: number): readonly Fault[
   return targets.map((node) => ({ at, kind: 'storage hangs', node, ms: between(random, 5000, 90_000) }));
 }
 
-/** In every seventh schedule, the next recovery of each node takes long. That shows only after one of the other faults. */
+/**
+ * In every seventh schedule, the next recovery of each node takes long. That shows only after one of the other faults.
+ */
 function drawLongRecoveries(random: Random, nodes: number, after: number): readonly Fault[] {
   if (!chance(random, 1 / 7)) return [];
   const draw = (): number | 'for ever' => (chance(random, 0.15) ? 'for ever' : between(random, 3000, 130_000));
@@ -196,7 +198,10 @@ function drawLockouts(random: Random, nodes: number, until: number): readonly Fa
   return targets.map((node) => ({ at, kind: 'agent locked out', node, ms }));
 }
 
-/** In every thirteenth schedule a standby loses its stream while the primary gives its agent no session. One more fault follows. */
+/**
+ * In every thirteenth schedule a standby loses its stream while the primary gives its agent no session. One more fault
+ * follows.
+ */
 function drawUnseenCut(
   random: Random,
   { seed, nodes }: Pick<Schedule, 'seed' | 'nodes'>,
@@ -219,7 +224,10 @@ function drawUnseenCut(
   ];
 }
 
-/** In every thirteenth schedule the primary recovers from a crash for about a monitor's timeout, or longer. One more fault follows. */
+/**
+ * In every thirteenth schedule the primary recovers from a crash for about a monitor's timeout, or longer. One more
+ * fault follows.
+ */
 function drawLongCrash(
   random: Random,
   { seed, nodes }: Pick<Schedule, 'seed' | 'nodes'>,
@@ -311,7 +319,10 @@ function selectWatcher(seed: number): Pick<Schedule, 'watcher' | 'fetchesWal'> {
   return { watcher, fetchesWal: watcher && seed % 7 !== 0 };
 }
 
-/** The other fault strikes around the promotion. A start by a unit is left out: docs/internals/safety-proof.md states that limit. */
+/**
+ * The other fault strikes around the promotion. A start by a unit is left out: docs/internals/safety-proof.md states
+ * that limit.
+ */
 function drawGivenUpTimeline(random: Random, nodes: number): readonly Fault[] {
   const other = chance(random, 0.7) ? [aFault(random, nodes, calmMs + between(random, 45_000, 80_000))] : [];
   return [
@@ -320,7 +331,10 @@ function drawGivenUpTimeline(random: Random, nodes: number): readonly Fault[] {
   ];
 }
 
-/** Every seventeenth schedule has a reader, if it has the nodes: a lasting one, or one whose role changes just before a fault. */
+/**
+ * Every seventeenth schedule has a reader, if it has the nodes: a lasting one, or one whose role changes just before a
+ * fault.
+ */
 function addReaders(schedule: Schedule, { readers = schedule.seed % 17 === 9 }: Wanted, random: Random): Schedule {
   const { nodes, faults } = schedule;
   if (!readers || nodes < 3) return schedule;

@@ -54,7 +54,9 @@ export type Server = {
   /** synchronized_standby_slots, and by node what its standby has confirmed, which its slot remembers. */
   awaited: string;
   confirmed: number[];
-  /** The logical slot of the subscriber. `synced`: made by the synchronisation, and `ready` from its second round on. */
+  /**
+   * The logical slot of the subscriber. `synced`: made by the synchronisation, and `ready` from its second round on.
+   */
   slot: { readonly synced: boolean; readonly ready: boolean; confirmed: number } | undefined;
   waiting: { readonly position: number; readonly record: number }[];
   flushing: boolean;
@@ -185,7 +187,10 @@ export type Node = {
   attributesLost: boolean;
   /** pg_ctl promote of this node ends without one. */
   promotionFails: boolean;
-  /** How long its next recovery takes: that of a start, of a crashed backend or of a promotion. Infinity: it stands still. */
+  /**
+   * How long its next recovery takes: that of a start, of a crashed backend or of a promotion. Infinity: it stands
+   * still.
+   */
   nextRecoveryMs?: number | undefined;
   /** The server refuses the agent's login. */
   lockedOut?: boolean;

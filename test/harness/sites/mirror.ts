@@ -21,7 +21,10 @@ export async function copyArchive(pair: Pair, to: SiteNode, folder: string): Pro
   for (const node of sites) await pair.sh(node, `rm ${parcel}`);
 }
 
-/** Leaves both archives without findings. The WAL of earlier cases is removed, because its rate would predict a full disk. */
+/**
+ * Leaves both archives without findings. The WAL of earlier cases is removed, because its rate would predict a full
+ * disk.
+ */
 export async function clearArchiveFindings(pair: Pair): Promise<void> {
   for (const node of sites) await pair.sh(node, `cfha sites prune; find ${archive} -type f -size +1M -delete`);
   for (const node of sites) await copyArchive(pair, node, mirror);

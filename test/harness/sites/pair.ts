@@ -180,7 +180,10 @@ export const clientPassfile = '/root/.pgpass';
 export const ports = { tcp: 5432, http: 5433 } as const;
 export type Check = keyof typeof ports;
 
-/** As the reference's: the first site as long as something listens there. And the same with a check that asks `cfha serve`. */
+/**
+ * As the reference's: the first site as long as something listens there. And the same with a check that asks
+ * `cfha serve`.
+ */
 export async function setUpTrafficManager(pair: Pair): Promise<void> {
   const [first, second] = sites.map((node) => pair.options.addresses?.[node] ?? addressOf(node));
   put(pair, {

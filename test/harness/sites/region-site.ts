@@ -1,5 +1,5 @@
-// A pair whose first site is the region dc1 (db1, db4). The second site is the server db2, or the region dc2 (db2, db5). The witness db3 also
-// runs the traffic manager. The steps are those of docs/sites/sites-region.md.
+// A pair whose first site is the region dc1 (db1, db4). The second site is the server db2, or the region dc2 (db2,
+// db5). The witness db3 also runs the traffic manager. The steps are those of docs/sites/sites-region.md.
 import { copyFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { parse, stringify } from 'yaml';
@@ -19,7 +19,9 @@ const passfile = '/var/lib/postgresql/.pgpass';
 export const listSecondNodes = ({ options }: Pair): readonly string[] => ['db2', ...(options.peers?.db2 ?? [])];
 const isSecondRegion = (pair: Pair): boolean => listSecondNodes(pair).length > 1;
 
-/** Builds the pair from bare hosts, up to the first rejoin of the second site. `failover`: further keys of that section. */
+/**
+ * Builds the pair from bare hosts, up to the first rejoin of the second site. `failover`: further keys of that section.
+ */
 export async function buildPair(testbed: Testbed, second: 'server' | 'region', failover: object = {}): Promise<Pair> {
   await testbed.up({ nodes: second === 'region' ? 5 : 4, say });
   const options = {

@@ -31,7 +31,10 @@ export async function thereAndBack(pair: Pair): Promise<void> {
 export const serverStopped = (pair: Pair, node: SiteNode) =>
   waitUntil(`${node} has stopped by itself`, async () => (await statusOf(pair, node))?.here.server === 'stopped', 30);
 
-/** Waits until the job `check-start` of this boot has left a replaced primary stopped. Throws if anything has started it. */
+/**
+ * Waits until the job `check-start` of this boot has left a replaced primary stopped. Throws if anything has started
+ * it.
+ */
 export async function untilBootCheckRefuses(pair: Pair, node: SiteNode): Promise<void> {
   const readTime = async (unit: string, event: string) =>
     Number(await pair.sh(node, `systemctl show -p ${event}TimestampMonotonic --value ${unit}`));
@@ -49,7 +52,10 @@ export const stopServer = (pair: Pair, node: SiteNode) => pair.sh(node, `systemc
 export const freeze = (pair: Pair, node: SiteNode) => pair.sh(node, 'pkill -STOP -u postgres postgres');
 export const thaw = (pair: Pair, node: SiteNode) => pair.sh(node, 'pkill -CONT -u postgres postgres || true');
 
-/** Only the line between the sites: what is sent is lost, or (`unreachable`) the router before it says that there is no way. */
+/**
+ * Only the line between the sites: what is sent is lost, or (`unreachable`) the router before it says that there is no
+ * way.
+ */
 export const cutLine = (
   pair: Pair,
   { node, to, how = 'drop' }: { node: string; to: string; how?: 'drop' | 'unreachable' },
@@ -67,7 +73,10 @@ E`,
 };
 export const mendLine = (pair: Pair, node: string) => pair.sh(node, 'nft delete table ip cut');
 
-/** Whether a site accepts clients. On a slow machine, the status or its query can time out, so the test tries up to three times. */
+/**
+ * Whether a site accepts clients. On a slow machine, the status or its query can time out, so the test tries up to
+ * three times.
+ */
 export const serves = (pair: Pair, node: SiteNode) => async (): Promise<boolean> => {
   for (let attempt = 1; attempt <= 3; attempt++) {
     const status = await statusOf(pair, node);
@@ -78,7 +87,10 @@ export const serves = (pair: Pair, node: SiteNode) => async (): Promise<boolean>
   return false;
 };
 
-/** Cuts the line between the sites for that time. The first site continues to serve, and then the second follows it again. */
+/**
+ * Cuts the line between the sites for that time. The first site continues to serve, and then the second follows it
+ * again.
+ */
 export async function servesWhileCut(pair: Pair, at: { node: string; to: string }, ms: number): Promise<void> {
   await cutLine(pair, at);
   await staysWhile('the first site continues to serve', serves(pair, 'db1'), () => sleep(ms));

@@ -1,4 +1,5 @@
-// Clients without any timeout or keepalive setting. Each program prints `HABIT works` or `HABIT error TEXT`, and ends with its input.
+// Clients without any timeout or keepalive setting. Each program prints `HABIT works` or `HABIT error TEXT`, and ends
+// with its input.
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import type { Stage } from '../region/stage.ts';

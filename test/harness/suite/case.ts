@@ -53,8 +53,8 @@ function judgeError(error: unknown): Judgement {
 export const isOutOfTime = ({ instalment }: Options): boolean => Date.now() > (instalment?.untilMs ?? Infinity);
 
 /**
- * Calls `play` for all, `options.jobs` at a time, in their order. When the time is over, only a started chain continues. The first case is
- * played in any case, because its stage has been built for it.
+ * Calls `play` for all, `options.jobs` at a time, in their order. When the time is over, only a started chain
+ * continues. The first case is played in any case, because its stage has been built for it.
  */
 export async function playAll<C extends Entry>(
   cases: readonly C[],

@@ -19,7 +19,10 @@ export async function findUnplayed(commands: readonly string[], work: () => Prom
   return commands.filter((command) => !lines.some((line) => runsCommand(line, command)));
 }
 
-/** Returns true if a command line runs a command such as `update --back`, and not only its plan, unless that is asked for. */
+/**
+ * Returns true if a command line runs a command such as `update --back`, and not only its plan, unless that is asked
+ * for.
+ */
 export function runsCommand(line: string, command: string): boolean {
   const [name = '', ...options] = command.split(/ (?=--)/);
   const calls = [...line.matchAll(new RegExp(`(?<![\\w-])cfha ${name}(?![\\w-])([^;&|\\n]*)`, 'g'))];

@@ -1,6 +1,9 @@
 // What a case declares about itself, and the choice of cases for a run.
 
-/** `default`: in every run. `release`: in the gate. `full`: in the rolling run. `bench`: a soak or a size, for `scripts/bench suites`. */
+/**
+ * `default`: in every run. `release`: in the gate. `full`: in the rolling run. `bench`: a soak or a size, for
+ * `scripts/bench suites`.
+ */
 export const levels = ['default', 'release', 'full', 'bench'] as const;
 export type Level = (typeof levels)[number];
 
@@ -33,7 +36,9 @@ const isWithin = (last: Level, { level }: Entry): boolean => levels.indexOf(leve
 
 export const isInGate = (entry: Entry): boolean => isWithin('release', entry);
 
-/** Returns the chosen cases in their order, with the earlier cases of their chains. Throws if two cases have one name. */
+/**
+ * Returns the chosen cases in their order, with the earlier cases of their chains. Throws if two cases have one name.
+ */
 export function chooseCases<C extends Entry>(cases: readonly C[], choice: Choice): readonly C[] {
   const twin = cases.find(({ name }, index) => cases.findIndex((other) => other.name === name) < index);
   if (twin !== undefined) throw new Error(`two tests have the name "${twin.name}"`);

@@ -41,7 +41,10 @@ export function onServers<World>(servers: Servers<World>): Suite<Case<World>>['p
   };
 }
 
-/** Runs this program again, in namespaces. The directory goes when all of its processes have ended, after a signal as well. */
+/**
+ * Runs this program again, in namespaces. The directory goes when all of its processes have ended, after a signal as
+ * well.
+ */
 function runInDirectory({ prefix, packages = {} }: Pick<Servers<never>, 'prefix' | 'packages'>, keep: boolean): void {
   installPackages({ ...always, ...packages });
   ourAgent();

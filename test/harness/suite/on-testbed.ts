@@ -20,7 +20,10 @@ export type RegionCase = Case<Stage> & Needs;
 
 type Play = (cases: readonly RegionCase[], options: Options) => Promise<Counts>;
 
-/** Plays tests one after the other. `common`: the needs of all, which a test may replace; `name`: the testbed's, by default. */
+/**
+ * Plays tests one after the other. `common`: the needs of all, which a test may replace; `name`: the testbed's, by
+ * default.
+ */
 export function onTestbed({ name = 'test', ...common }: Needs & { name?: string } = {}): Play {
   return async (cases, options) => {
     const all: Counts[] = [];

@@ -58,7 +58,10 @@ function failUnplayed(counts: Counts, chosen: readonly Entry[], options: Options
   return { ...counts, failed: counts.failed + unplayed };
 }
 
-/** Fails a suite that has played its tests, but cannot exit. Without this limit, a forgotten child process would block the whole run. */
+/**
+ * Fails a suite that has played its tests, but cannot exit. Without this limit, a forgotten child process would block
+ * the whole run.
+ */
 function limitTimeToExit(limitMs = 60_000): void {
   setTimeout(failForLeftovers, limitMs).unref();
 }

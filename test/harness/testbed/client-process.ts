@@ -89,7 +89,9 @@ export function startClient(layout: Layout, options: ClientOptions): RunningClie
   };
 }
 
-/** Does the work, stops the client in any case, and returns its report. An error of the work gets the client's figures. */
+/**
+ * Does the work, stops the client in any case, and returns its report. An error of the work gets the client's figures.
+ */
 export async function withClient(client: RunningClient, work: () => Promise<unknown>): Promise<Report> {
   try {
     await work();

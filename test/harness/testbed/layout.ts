@@ -49,7 +49,9 @@ export function nodeFiles(layout: Layout, node: string) {
     disk: `${dir}/disk.json`,
     console: `${dir}/console.log`,
     cut: `${dir}/cut`,
-    /** Of a node with its own kernel: the files for qemu, and the sockets of the ssh connection and of qemu's monitor. */
+    /**
+     * Of a node with its own kernel: the files for qemu, and the sockets of the ssh connection and of qemu's monitor.
+     */
     machine: `${dir}/root/machine`,
     socket: `${dir}/ssh.sock`,
     monitor: `${dir}/monitor.sock`,

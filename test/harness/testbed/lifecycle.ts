@@ -92,7 +92,10 @@ export async function boot(layout: Layout, node: string, firmwareSeconds = 0): P
   await powerOn(layout, node, firmwareSeconds);
 }
 
-/** Gives a node a fresh system of a release, with its former name and keys. The node's saves fit only the release that has made them. */
+/**
+ * Gives a node a fresh system of a release, with its former name and keys. The node's saves fit only the release that
+ * has made them.
+ */
 export async function reinstall(layout: Layout, node: string, suite: Suite): Promise<void> {
   const rootfs = await ensureRootfs(suite, silent);
   await whileLocked(layout.lock, async () => {

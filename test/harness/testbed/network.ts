@@ -54,7 +54,8 @@ async function ensureAdmin(layout: Layout): Promise<void> {
       adminNs,
     ]);
   }
-  // A port that has left the bridge must be silent. By default it answers ARP for the bridge's address, and asks for routers.
+  // A port that has left the bridge must be silent. By default it answers ARP for the bridge's address, and asks for
+  // routers.
   const silence =
     'cd /proc/sys/net; echo 1 >ipv4/conf/all/arp_ignore; [ ! -d ipv6 ] || echo 0 >ipv6/conf/default/router_solicitations';
   await must('ip', ['netns', 'exec', switchNs, 'sh', '-ec', silence]);

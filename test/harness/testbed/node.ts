@@ -174,7 +174,9 @@ export function commandOnNode(layout: Layout, node: string, argv: readonly strin
   throw new Refusal(`${node} is off: scripts/testbed power on ${node} --name ${layout.name}`, 255);
 }
 
-/** The command that runs `argv` on this machine's files, but on the testbed's network and with its ssh keys and names. */
+/**
+ * The command that runs `argv` on this machine's files, but on the testbed's network and with its ssh keys and names.
+ */
 export function commandOfAdmin(layout: Layout, argv: readonly string[]): Command {
   const dress =
     'mkdir -p -m 700 /root/.ssh && mount --bind "$1" /root/.ssh && mount --bind "$2" /etc/hosts && shift 2 && exec "$@"';

@@ -72,7 +72,10 @@ export function passSignal(child: ChildProcess, signal: NodeJS.Signals): void {
   if (inner.length === 0) child.kill(signal);
 }
 
-/** Kills a child that was started with `detached`, and its process group. Returns when the child has ended, and so has freed its ports. */
+/**
+ * Kills a child that was started with `detached`, and its process group. Returns when the child has ended, and so has
+ * freed its ports.
+ */
 export async function killProcessGroup(child: ChildProcess): Promise<void> {
   if (child.pid === undefined || child.exitCode !== null || child.signalCode !== null) return;
   process.kill(-child.pid, 'SIGKILL');

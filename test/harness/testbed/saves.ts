@@ -25,7 +25,9 @@ export function savesOf(layout: Layout): readonly string[] {
   return readdirSync(layout.saves).flatMap((file) => (file.endsWith('.json') ? [file.slice(0, -5)] : []));
 }
 
-/** Keeps the disks of all nodes under a name, after an orderly shutdown or, with `plug`, a power cut; then boots them. */
+/**
+ * Keeps the disks of all nodes under a name, after an orderly shutdown or, with `plug`, a power cut; then boots them.
+ */
 export async function save(layout: Layout, name: string, options: { plug?: boolean } = {}): Promise<void> {
   mustBeUp(layout);
   const file = fileOf(layout, name);

@@ -15,7 +15,10 @@ echo 0 >"$freezer"
 ip -n "$switch" link set "$node" master br0
 echo $(($(date +%s%3N) - began))`;
 
-/** Stalls a node, and returns the seconds that the stall has really lasted. A high priority keeps that time exact on a busy machine. */
+/**
+ * Stalls a node, and returns the seconds that the stall has really lasted. A high priority keeps that time exact on a
+ * busy machine.
+ */
 export async function stallNode(layout: Layout, node: string, { kind, seconds }: Stall): Promise<number> {
   const freezer = `${groupsOf(layout, node)[0]}/cgroup.freeze`;
   const words = [layout.netns('switch'), node, freezer, kind === 'stun' ? '1' : '0', String(seconds)];

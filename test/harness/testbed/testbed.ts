@@ -1,4 +1,5 @@
-// The testbed for tests, benches and the demo: N nodes on this machine that behave as servers, and the world around them.
+// The testbed for tests, benches and the demo: N nodes on this machine that behave as servers, and the world around
+// them.
 import type { ChildProcess, SpawnOptions } from 'node:child_process';
 import { clientCommand, startClient, type ClientOptions } from './client-process.ts';
 import { definitionOf, mustBeNode, mustBeUp, nodesOf } from './definition.ts';

@@ -1,4 +1,5 @@
-// What cfha assumes about PostgreSQL when it probes, logs in and shuts down. The suite `versions` plays this with each major version.
+// What cfha assumes about PostgreSQL when it probes, logs in and shuts down. The suite `versions` plays this with each
+// major version.
 import { readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { connect } from 'node:net';
 import { join } from 'node:path';

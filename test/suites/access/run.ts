@@ -1,4 +1,5 @@
-// Access rules, roles and databases of a region file on a real server, created and changed by the goals of cfha bootstrap.
+// Access rules, roles and databases of a region file on a real server, created and changed by the goals of cfha
+// bootstrap.
 import { end, makeServer } from '../../harness/bootstrap/server.ts';
 import { onServers } from '../../harness/suite/on-servers.ts';
 import { runSuite } from '../../harness/suite/suite.ts';

@@ -101,7 +101,10 @@ async function manageiq(server: Server): Promise<void> {
   expectEqual(await drift(context), [], 'after the set-up');
 }
 
-/** An appliance's database belongs to the role root. The user root of the operating system must not become that role without a password. */
+/**
+ * An appliance's database belongs to the role root. The user root of the operating system must not become that role
+ * without a password.
+ */
 async function rootAsOwner(server: Server): Promise<void> {
   const database = { name: 'vmdb_production', owner: 'root', password: { file: 'root.password' } };
   const context = await create(server, { application: 'manageiq', database });

@@ -1,4 +1,5 @@
-// A server of a region with `tls: { issue: internal }`: who gets in, what standbys and agents do, and a renewed certificate.
+// A server of a region with `tls: { issue: internal }`: who gets in, what standbys and agents do, and a renewed
+// certificate.
 import { appendFileSync, chownSync, mkdirSync, statSync, writeFileSync } from 'node:fs';
 import { createConnection } from 'node:net';
 import { join } from 'node:path';
@@ -67,7 +68,10 @@ export async function createEncrypted(server: Server): Promise<RegionContext> {
   return context;
 }
 
-/** Runs a command of the replication protocol with these options, as the agent's standby connects. Returns the system identifier. */
+/**
+ * Runs a command of the replication protocol with these options, as the agent's standby connects. Returns the system
+ * identifier.
+ */
 function replicate({ layout, spec }: RegionContext, options: string): Promise<string> {
   const target = `port=${String(spec.postgres.port)} user=replicator replication=true passfile=${layout.passfile} ${options}`;
   return must(asServiceUserArgv(`${layout.bindir}/psql`, '-XAtqw', '-d', target, '-c', 'IDENTIFY_SYSTEM'));

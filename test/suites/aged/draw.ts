@@ -18,8 +18,8 @@ const versions = [13, 14, 15, 16, 17, 18] as const;
 const deck = [...faults, ...commands, switchover, switchover, switchover, crash];
 
 /**
- * The deck is dealt whole before an event returns. The region leaves its version by an upgrade after its events, and then changes roles
- * twice. A region of the newest version begins that way instead.
+ * The deck is dealt whole before an event returns. The region leaves its version by an upgrade after its events, and
+ * then changes roles twice. A region of the newest version begins that way instead.
  */
 export function drawLife(seed: number, { count, version: wanted }: Wanted): Life {
   const random = seeded(seed);

@@ -42,8 +42,8 @@ const clients: readonly Client[] = [
 
 const clientNames = clients.map(({ name }) => name);
 
-// A backend that computes does not notice the death of its postmaster, whereas pg_sleep() would. Nor does one that waits for a program,
-// which leaves most of the processor to the nodes.
+// A backend that computes does not notice the death of its postmaster, whereas pg_sleep() would. Nor does one that
+// waits for a program, which leaves most of the processor to the nodes.
 const schema = `
 create function compute(duration interval) returns void language plpgsql security definer as $$
 begin
@@ -108,7 +108,10 @@ export async function commitPayment({ stage }: Region, primary: string): Promise
   return isPrepared;
 }
 
-/** Replaces a slot that a failover has lost, and prepares the next transaction. That comes last, because it holds a new slot back. */
+/**
+ * Replaces a slot that a failover has lost, and prepares the next transaction. That comes last, because it holds a new
+ * slot back.
+ */
 export async function renewWorkload(region: Region, primary: string): Promise<void> {
   const { stage, shape } = region;
   const failover = synchronisesSlots(shape) ? ', failover => true' : '';
@@ -119,7 +122,10 @@ export async function renewWorkload(region: Region, primary: string): Promise<vo
   await sqlOn(stage, primary, `begin; insert into payments values (${Date.now()}); prepare transaction 'payment'`);
 }
 
-/** Until the standby has its copy, cfha refuses a switchover. A slot advances at a snapshot in the WAL, by default every 15 s. */
+/**
+ * Until the standby has its copy, cfha refuses a switchover. A slot advances at a snapshot in the WAL, by default every
+ * 15 s.
+ */
 async function waitForSlotCopy({ stage }: Region, primary: string): Promise<void> {
   const sql = 'select slot_name from pg_replication_slots where synced and not temporary';
   const isCopied = async (): Promise<boolean> => {

@@ -1,4 +1,5 @@
-// The archives of a pair of sites, on two servers without a gate. A mirror is a read-only mount of a folder that rsync fills on demand.
+// The archives of a pair of sites, on two servers without a gate. A mirror is a read-only mount of a folder that rsync
+// fills on demand.
 import { execFileSync, spawnSync } from 'node:child_process';
 import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, utimesSync, writeFileSync } from 'node:fs';
 import { hostname } from 'node:os';
@@ -52,7 +53,10 @@ const formatCommands = ({ cfha }: World, site: Site): string => `
 archive_command = '${cfha} sites archive-wal %p %f --config ${site.config}'
 restore_command = '${buildRestoreCommand(site, cfha) ?? ''}'`;
 
-/** Starts both sites. The second site has no directory for its archive yet, unless `shared` names one directory for both sites. */
+/**
+ * Starts both sites. The second site has no directory for its archive yet, unless `shared` names one directory for both
+ * sites.
+ */
 async function startPair(world: World, settings: string, shared?: string): Promise<readonly [Site, Site]> {
   for (const folder of [stateFolder, '/var/log']) {
     mkdirSync(folder, { recursive: true });

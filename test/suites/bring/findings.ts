@@ -1,4 +1,5 @@
-// What the preflight and the run report about the content of a real source: extensions, libraries, locales, settings and collations.
+// What the preflight and the run report about the content of a real source: extensions, libraries, locales, settings
+// and collations.
 import { appendFileSync, mkdirSync, renameSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import pg from 'pg';

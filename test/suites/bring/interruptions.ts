@@ -23,7 +23,10 @@ async function killWhen({ run: [program, ...args], input }: Command, file: strin
   throw new Error('killed');
 }
 
-/** Kills the run at this command, when the file is there. A relative path starts in the directory of the unfinished data. */
+/**
+ * Kills the run at this command, when the file is there. A relative path starts in the directory of the unfinished
+ * data.
+ */
 export async function interrupt(move: Move, source: Source, { at, file }: { at: RegExp; file: string }): Promise<void> {
   const path = resolve(move.to.root, 'main.cfha-new', file);
   const killed = await bring(move, source, (command) =>

@@ -1,4 +1,5 @@
-// Databases of PostgreSQL 13 and 9.5 become those of a new region with 17, by the goals of cfha bootstrap: dumped, restored and upgraded.
+// Databases of PostgreSQL 13 and 9.5 become those of a new region with 17, by the goals of cfha bootstrap: dumped,
+// restored and upgraded.
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Command } from '../../../bootstrap/plan/goal.ts';

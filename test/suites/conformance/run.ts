@@ -1,4 +1,5 @@
-// One test for each sentence of the OCF resource agent API, and of Pacemaker's chapter on agents, that demands something.
+// One test for each sentence of the OCF resource agent API, and of Pacemaker's chapter on agents, that demands
+// something.
 import { readFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';

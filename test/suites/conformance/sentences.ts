@@ -1,5 +1,5 @@
-// The sentences, each with its proof on a real server. What is not here is no demand on the agent (definitions, hints to
-// resource managers) or stands in docs/reference/deviations.md.
+// The sentences, each with its proof on a real server. What is not here is no demand on the agent (definitions, hints
+// to resource managers) or stands in docs/reference/deviations.md.
 import { execFileSync, spawnSync } from 'node:child_process';
 import { chmodSync, copyFileSync, existsSync, readFileSync, readdirSync, realpathSync, statSync } from 'node:fs';
 import { join } from 'node:path';

@@ -2,7 +2,10 @@
 
 const limitWord = ' within ';
 
-/** Returns a fact about a set that may shrink and must not grow. Examples are the types of a printed key, and the options that a command requires. */
+/**
+ * Returns a fact about a set that may shrink and must not grow. Examples are the types of a printed key, and the
+ * options that a command requires.
+ */
 export function formatLimit(subject: string, members: Iterable<string>): string {
   return `${subject}${limitWord}{${[...new Set(members)].toSorted().join(' ')}}`;
 }

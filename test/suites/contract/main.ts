@@ -1,4 +1,5 @@
-// `npm run contract [-- RELEASE TREE]`: adds the new facts of the checkout, or of a release's tree, to a recording. Removes none.
+// `npm run contract [-- RELEASE TREE]`: adds the new facts of the checkout, or of a release's tree, to a recording.
+// Removes none.
 import { realpathSync } from 'node:fs';
 import { root } from '../../harness/checkout.ts';
 import { say } from '../../harness/suite/case.ts';

@@ -20,8 +20,8 @@ export async function importEdited(file: string, variant: string, edit: (text: s
 }
 
 /**
- * Returns a constant from the first place that the tree has, or undefined. A place is `FILE#NAME`. Today's place comes first, and those
- * of earlier releases follow.
+ * Returns a constant from the first place that the tree has, or undefined. A place is `FILE#NAME`. Today's place comes
+ * first, and those of earlier releases follow.
  */
 export async function loadConstant(tree: string, places: readonly string[]): Promise<unknown> {
   for (const place of places) {

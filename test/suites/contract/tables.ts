@@ -1,4 +1,5 @@
-// The facts that the product declares in tables: the agent's interface, node attributes, routes, metrics, checks, alerts and wal.conf.
+// The facts that the product declares in tables: the agent's interface, node attributes, routes, metrics, checks,
+// alerts and wal.conf.
 import { loadConstant } from './modules.ts';
 
 type Table = Readonly<{ places: readonly string[]; describe: (key: string, row: never) => readonly string[] }>;

@@ -1,4 +1,5 @@
-// The configurations of `cfha lb` and the settings of docs/build/clients.md, with the real programs, through a switchover and a failover.
+// The configurations of `cfha lb` and the settings of docs/build/clients.md, with the real programs, through a
+// switchover and a failover.
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { monitoredCase, untilGreen, type Monitored } from '../../harness/region/kinds/monitored.ts';
@@ -18,7 +19,10 @@ const libpqSettings =
 const printConfiguration = (region: Monitored, program: string, ...options: readonly string[]): Promise<string> =>
   region.must('admin', [region.cfha, 'lb', program, region.region.path, ...options]);
 
-/** HAProxy and PgBouncer run on the administrator's host. The nodes are the two hosts of keepalived, with HAProxy at other ports. */
+/**
+ * HAProxy and PgBouncer run on the administrator's host. The nodes are the two hosts of keepalived, with HAProxy at
+ * other ports.
+ */
 async function startBalancers(region: Monitored): Promise<void> {
   const haproxy = await printConfiguration(region, 'haproxy');
   region.background(['haproxy', '-db', '-f', region.file('haproxy.cfg', haproxy)]);
@@ -45,7 +49,9 @@ async function startBalancers(region: Monitored): Promise<void> {
   }
 }
 
-/** Starts a writer for each way to the primary, and returns their number. The errors of each go to the file NAME.errors. */
+/**
+ * Starts a writer for each way to the primary, and returns their number. The errors of each go to the file NAME.errors.
+ */
 function startWriters(region: Monitored): number {
   const passfile = region.file('clients.pgpass', `*:*:*:*:${region.region.passwords.cloudforms.secret}\n`);
   const conninfo = (place: string) => `host=${place} user=cloudforms dbname=vmdb_production ${libpqSettings}`;

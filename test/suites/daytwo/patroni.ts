@@ -1,4 +1,5 @@
-// Tools that were written for Patroni, unmodified: Debian's check_patroni, and the configuration of HAProxy in Patroni's repository.
+// Tools that were written for Patroni, unmodified: Debian's check_patroni, and the configuration of HAProxy in
+// Patroni's repository.
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { monitoredCase, type Monitored } from '../../harness/region/kinds/monitored.ts';
@@ -9,7 +10,10 @@ import { addressOf } from '../../harness/testbed/layout.ts';
 import { must } from '../../harness/testbed/processes.ts';
 import { untilFits } from '../../harness/waiting.ts';
 
-/** Debian has the plugin from release 13 on. The plugin is pure Python, so its files run on this machine. Returns their directory. */
+/**
+ * Debian has the plugin from release 13 on. The plugin is pure Python, so its files run on this machine. Returns their
+ * directory.
+ */
 async function unpackPlugin({ testbed }: Monitored): Promise<string> {
   const modules = ['attr', 'click', 'nagiosplugin', 'requests'];
   installPackages(
@@ -63,7 +67,8 @@ async function playFiveStates(region: Monitored): Promise<void> {
     `host=127.0.0.1 port=5000 user=cloudforms dbname=vmdb_production passfile=${passfile}`,
   ];
   region.background(['haproxy', '-db', '-f', region.file('patroni.cfg', formatHaproxy(region))]);
-  // The command that leads to the state, the exit code of each service at the first primary, and the server behind HAProxy.
+  // The command that leads to the state, the exit code of each service at the first primary, and the server behind
+  // HAProxy.
   const states = [
     ['true', '000020', addressOf(primary)],
     ['cfha pause --for 30m --why test --yes', '002020', addressOf(primary)],

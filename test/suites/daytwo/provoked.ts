@@ -1,4 +1,5 @@
-// Plays a provoked state: status, check, diagnose and the alerts of a real Prometheus must all report it, and nothing afterwards.
+// Plays a provoked state: status, check, diagnose and the alerts of a real Prometheus must all report it, and nothing
+// afterwards.
 import { alerts } from '../../../serve/metrics/alerts.ts';
 import type { StatusObject } from '../../../status/report/status-object.ts';
 import {
@@ -39,7 +40,10 @@ async function expectCommands(
   await expectOutput('admin', [region.cfha, 'diagnose', region.region.path, '--json'], [1, `"${diagnosis}"`]);
 }
 
-/** Returns by how many seconds the alert fired later than its duration. An alert for planned work waits an hour, and only has to be pending. */
+/**
+ * Returns by how many seconds the alert fired later than its duration. An alert for planned work waits an hour, and
+ * only has to be pending.
+ */
 async function measureAlert(name: string, evaluate: Evaluate, { say }: Monitored): Promise<number> {
   const began = performance.now();
   const { seconds = NaN } = alerts[name] ?? {};

@@ -1,4 +1,5 @@
-// What monitoring, balancers and colleagues see of a region: provoked states, history, events, reports, clients, a fleet.
+// What monitoring, balancers and colleagues see of a region: provoked states, history, events, reports, clients, a
+// fleet.
 import { installPackages } from '../../harness/suite/debian-packages.ts';
 import { onTestbed } from '../../harness/suite/on-testbed.ts';
 import { runSuite } from '../../harness/suite/suite.ts';

@@ -1,5 +1,5 @@
-// The states that are provoked in a region, and what its monitoring must report of each. A state that is only an entry of the CIB
-// belongs in test/unit/status/cib-states.test.ts.
+// The states that are provoked in a region, and what its monitoring must report of each. A state that is only an entry
+// of the CIB belongs in test/unit/status/cib-states.test.ts.
 import { getPath, untilGreen, untilStatus, type Monitored } from '../../harness/region/kinds/monitored.ts';
 import { sqlOn } from '../../harness/region/several.ts';
 import { waitForPrimary } from '../../harness/region/until.ts';

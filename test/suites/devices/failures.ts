@@ -31,7 +31,10 @@ async function losePower(scene: Scene): Promise<void> {
   await awaitStatus(scene, 0);
 }
 
-/** The primary keeps its clients, and its switch is slow. Two nodes can only acknowledge at once if the promotion precedes the cut. */
+/**
+ * The primary keeps its clients, and its switch is slow. Two nodes can only acknowledge at once if the promotion
+ * precedes the cut.
+ */
 async function cutOffPrimary(scene: Scene): Promise<void> {
   const { stage, rack } = scene;
   const primary = await findPrimary(stage);

@@ -1,4 +1,5 @@
-// Differences that can show in any scenario. docs/reference/deviations.md lists all, these and those that scenarios name.
+// Differences that can show in any scenario. docs/reference/deviations.md lists all, these and those that scenarios
+// name.
 import type { Deviation } from '../../harness/agent/compare.ts';
 
 export const everywhere: readonly Deviation[] = [

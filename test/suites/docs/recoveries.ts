@@ -1,4 +1,5 @@
-// Causes the trouble of each recovery page, follows the page, and compares the data. In the pages, db1 is the primary at first.
+// Causes the trouble of each recovery page, follows the page, and compares the data. In the pages, db1 is the primary
+// at first.
 import { fenceHistoryArgv } from '../../../lib/pacemaker/fencing/history.ts';
 import { withDisks, type Disks } from '../../harness/region/disks.ts';
 import { applyRegionFile, untilPrimary } from '../../harness/region/kinds/jobs.ts';

@@ -15,7 +15,10 @@ const stopped = /^(restart|switchover): Pacemaker was stopped on|^start: the reg
 const [failed, lost] = [/^failover: PostgreSQL failed on/, /^failover: .* was lost/];
 const cloned = { other: /^rejoin CLONING/ };
 
-/** By the name of the ending. Pacemaker does not see a restart in maintenance mode, and the end of a standby changes no role. */
+/**
+ * By the name of the ending. Pacemaker does not see a restart in maintenance mode, and the end of a standby changes no
+ * role.
+ */
 const expectations: Readonly<Record<string, Expectation>> = {
   'cfha switchover': { promotions: [requested] },
   'cfha switchover, 10 times': { promotions: Array.from({ length: 10 }, () => requested) },
@@ -51,7 +54,9 @@ const expectations: Readonly<Record<string, Expectation>> = {
   'the disk of the primary is full': { promotions: [requested, failed] },
 };
 
-/** Plays the ending, and returns the entries from its disruption to its recovery, with the longest gap of the client. */
+/**
+ * Plays the ending, and returns the entries from its disruption to its recovery, with the longest gap of the client.
+ */
 async function readEntries(region: Monitored, ending: Ending) {
   // A change of parameters before and after the ending may exchange the roles.
   const times = { since: '', until: '' };

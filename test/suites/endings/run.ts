@@ -8,7 +8,10 @@ import { onTestbed, type RegionCase } from '../../harness/suite/on-testbed.ts';
 import { runSuite } from '../../harness/suite/suite.ts';
 import { playAndCheckHistory } from './history.ts';
 
-/** The endings of the gate load the region that other suites have saved. A full disk leaves pg_wal on a mount, which prevents a clone. */
+/**
+ * The endings of the gate load the region that other suites have saved. A full disk leaves pg_wal on a mount, which
+ * prevents a clone.
+ */
 const mayClone = ({ level, name }: Ending): boolean => level === 'full' && !name.includes('disk');
 
 await runSuite({

@@ -109,7 +109,9 @@ export const deadServer: Case<Rig> = {
     }),
 };
 
-/** The query never succeeds, so the start waits until its deadline. An agent that ignores its startup ends after 41 s. */
+/**
+ * The query never succeeds, so the start waits until its deadline. An agent that ignores its startup ends after 41 s.
+ */
 export const slowStartup: Case<Rig> = {
   name: 'an agent that needs 14 s to load deducts that time from its time-out',
   level: 'full',

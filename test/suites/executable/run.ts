@@ -1,5 +1,5 @@
-// Tests the built executable on real servers. The cases kill it at every step and call it again, and stop servers with any configuration.
-// Other cases check the messages about a server that dies, and search for leaked secrets.
+// Tests the built executable on real servers. The cases kill it at every step and call it again, and stop servers with
+// any configuration. Other cases check the messages about a server that dies, and search for leaked secrets.
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { cases } from '../../harness/agent/interruption/actions.ts';

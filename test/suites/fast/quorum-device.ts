@@ -29,7 +29,9 @@ async function split(stage: Stage): Promise<void> {
   expect(listVictims(stage, since).join() === standby, `fenced were ${listVictims(stage, since).join(', ')}`);
 }
 
-/** `fencing.delay` is as long as the wait for the failover, so only a fencing without it passes, on a slow machine too. */
+/**
+ * `fencing.delay` is as long as the wait for the failover, so only a fencing without it passes, on a slow machine too.
+ */
 async function cutOffPrimary(stage: Stage): Promise<void> {
   const since = new Date().toISOString();
   const survived = await survive(stage, (node) => stage.testbed.net('cut', node));

@@ -1,5 +1,5 @@
-// The watcher clears a failure: at once the first time, later after each further one. The tests read Pacemaker's and the watcher's
-// records, so they hold on a slow machine too.
+// The watcher clears a failure: at once the first time, later after each further one. The tests read Pacemaker's and
+// the watcher's records, so they hold on a slow machine too.
 import { readLastFailure } from '../../../lib/pacemaker/last-failure.ts';
 import { primaryOf } from '../../harness/region/seen.ts';
 import { untilHealthy, type Stage } from '../../harness/region/stage.ts';
@@ -14,7 +14,10 @@ async function listClearings(stage: Stage, node: string): Promise<readonly numbe
   return [...log.matchAll(/^([\d.]+) .*clearing the failure/gm)].map(([, seconds]) => Number(seconds));
 }
 
-/** Waits until the node's failure with this number in a row is recorded, and the region has recovered. Returns the time of the failure. */
+/**
+ * Waits until the node's failure with this number in a row is recorded, and the region has recovered. Returns the time
+ * of the failure.
+ */
 async function untilRejoined(stage: Stage, node: string, inRow: number): Promise<number> {
   const readTime = async (): Promise<number | undefined> => {
     const last = readLastFailure((await stage.look())?.attributes[node]);

@@ -47,7 +47,8 @@ async function killFrozenServer(stage: Stage): Promise<void> {
 /** The delay is longer than the wait for the failover, so only a fencing without it passes, on a slow machine too. */
 async function skipDelay(stage: Stage): Promise<void> {
   await shell(stage, stage.nodes[0], 'crm_attribute --name priority-fencing-delay --update 600s');
-  // On a busy machine the fence agent may need longer than the token timeout, and Pacemaker's request would be the first.
+  // On a busy machine the fence agent may need longer than the token timeout, and Pacemaker's request would be the
+  // first.
   await stage.must(stage.nodes[0], totemUpdateArgv({ token: '15000' }));
   const since = new Date().toISOString();
   const { after } = await surviveWatched(stage, (node) => stage.testbed.power('off', node));
@@ -75,7 +76,10 @@ async function switchOnByWatcher(stage: Stage): Promise<void> {
   );
 }
 
-/** The watcher's power query starts when a link's ping timeout expires. A longer token timeout passes the preflight on any machine. */
+/**
+ * The watcher's power query starts when a link's ping timeout expires. A longer token timeout passes the preflight on
+ * any machine.
+ */
 async function changeTokenTimeout(stage: Stage): Promise<void> {
   const text = stage.region.text.replace('failover: normal', 'failover: normal, token: 5000');
   await expectBootstrap(withRegionFile(stage, 'token.yaml', text), 0);

@@ -66,7 +66,10 @@ async function crashAtRandom(stage: Stage, { minutes, crashes, seed }: Extent): 
   expect(reports <= primaryCrashes, 'the watcher has made a false report');
 }
 
-/** Runs pgbench until a time, and for at least 10 s, on a healthy region. The region must keep its primary. Returns that primary. */
+/**
+ * Runs pgbench until a time, and for at least 10 s, on a healthy region. The region must keep its primary. Returns that
+ * primary.
+ */
 async function keepBusy(stage: Stage, endMs: number): Promise<string> {
   const primary = primaryOf(await untilHealthy(stage, 400)) ?? '';
   const seconds = Math.max(10, Math.round((endMs - performance.now()) / 1000));

@@ -270,7 +270,10 @@ async function findDifferences(world: World): Promise<readonly string[]> {
   ];
 }
 
-/** Loses the slot of a region, as a failover before PostgreSQL 17 does, while the global database is ahead of the region by a row. */
+/**
+ * Loses the slot of a region, as a failover before PostgreSQL 17 does, while the global database is ahead of the region
+ * by a row.
+ */
 async function repairLoss(world: World): Promise<readonly string[]> {
   const feed = await startFeed(world, 15);
   const { global, regions } = feed;

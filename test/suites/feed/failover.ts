@@ -1,4 +1,5 @@
-// A region of PostgreSQL 17, or the global database, loses its primary, and the feed continues with the promoted standby.
+// A region of PostgreSQL 17, or the global database, loses its primary, and the feed continues with the promoted
+// standby.
 import { appendFileSync, readFileSync, writeFileSync } from 'node:fs';
 import { createServer, connect } from 'node:net';
 import { execFile } from 'node:child_process';

@@ -1,4 +1,5 @@
-// A global database and two regions on real servers, with tables as the application has them. Each region has its own range of IDs.
+// A global database and two regions on real servers, with tables as the application has them. Each region has its own
+// range of IDs.
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { addressOf, createRole, passwords, startServer, type World } from '../../harness/feed/servers.ts';
@@ -34,7 +35,10 @@ async function createTables(server: Instance, { count, region }: TableOptions): 
 
 export type Feed = { readonly global: Instance; readonly regions: readonly Instance[]; readonly file: string };
 
-/** Starts a global database and two regions, 10 and 20, and writes their feed file. `user`: the role of cfha at the regions. */
+/**
+ * Starts a global database and two regions, 10 and 20, and writes their feed file. `user`: the role of cfha at the
+ * regions.
+ */
 export async function startFeed(
   world: World,
   major: MajorVersion,

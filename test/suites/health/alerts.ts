@@ -1,4 +1,5 @@
-// The alerts, evaluated by Prometheus' own promtool: each fires in its state and no other does, and none fires in a healthy region.
+// The alerts, evaluated by Prometheus' own promtool: each fires in its state and no other does, and none fires in a
+// healthy region.
 // https://prometheus.io/docs/prometheus/latest/configuration/unit_testing_rules/
 import { spawnSync } from 'node:child_process';
 import { readFileSync, writeFileSync } from 'node:fs';

@@ -82,7 +82,10 @@ async function tryInsert(port: number, n: number): Promise<'primary' | 'standby'
   }
 }
 
-/** Returns false if the write has reached a standby. A write without an answer is repeated: a slow machine is no wrong route. */
+/**
+ * Returns false if the write has reached a standby. A write without an answer is repeated: a slow machine is no wrong
+ * route.
+ */
 async function insertVia(port: number, n: number): Promise<boolean> {
   return (await waitUntil('a server answers through HAProxy', () => tryInsert(port, n), 30)) === 'primary';
 }
@@ -104,7 +107,8 @@ export const behindHaproxy: Case<Site> = {
     const two = await standbyOf(site, one);
     const ports: Ports = { byTcp: freePort(), byHttp: freePort(), by11: freePort(), byUri: freePort() };
     haproxy(site, configuration([two, one], ports));
-    // HAProxy starts with both servers up, and takes turns: one write that comes through proves nothing, several in a row do.
+    // HAProxy starts with both servers up, and takes turns: one write that comes through proves nothing, several in a
+    // row do.
     await waitUntil(
       'HAProxy has found the primary alone',
       async () => {

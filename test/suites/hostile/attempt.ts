@@ -1,5 +1,5 @@
-// Calls the agent once as root, with one path in a hostile shape. Reports what the call did to root's files, what it revealed, and what it
-// consumed.
+// Calls the agent once as root, with one path in a hostile shape. Reports what the call did to root's files, what it
+// revealed, and what it consumed.
 import { spawn } from 'node:child_process';
 import { existsSync, lstatSync, mkdirSync, readFileSync, renameSync, rmSync, type Stats } from 'node:fs';
 import { dirname, join } from 'node:path';
@@ -21,7 +21,10 @@ export type Called = {
 /** Far above what a call needs, and far below what a file of 2 GB takes. */
 const mostKilobytes = 300_000;
 const codes = new Set<number>(Object.values(exitCodes).map(({ code }) => code));
-/** The limits of the scenes are far shorter than Pacemaker's, and so is the reserve that the agent leaves: a busy machine needs more. */
+/**
+ * The limits of the scenes are far shorter than Pacemaker's, and so is the reserve that the agent leaves: a busy
+ * machine needs more.
+ */
 const graceMs = 3000;
 
 function commandOf({ scene, side }: Stage): readonly string[] {

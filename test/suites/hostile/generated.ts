@@ -1,4 +1,5 @@
-// The hostile postgres: every path that an action touches where postgres can write, and every parent of it, in every shape.
+// The hostile postgres: every path that an action touches where postgres can write, and every parent of it, in every
+// shape.
 import { readFileSync } from 'node:fs';
 import { join, relative } from 'node:path';
 import { postmaster } from '../../harness/agent/servers.ts';
@@ -16,7 +17,10 @@ import { notRun } from './proofs.ts';
 import type { Scene } from './scenes.ts';
 import { endProcesses, freeze, restore, type Stage } from './stage.ts';
 
-/** What the tests of a scene share. `paths`: those that its action touches. `programs`: the problems with root's programs. */
+/**
+ * What the tests of a scene share. `paths`: those that its action touches. `programs`: the problems with root's
+ * programs.
+ */
 type Prepared = Touched & { readonly stage: Stage; readonly victims: Victims };
 
 /** Returns a scene in the state before its action. */
@@ -146,7 +150,10 @@ async function traced(stage: Stage): Promise<readonly string[]> {
   return readFileSync(file, 'utf8').split('\n');
 }
 
-/** strace makes an action several times slower. An action that fails may wait for its whole limit, which is only doubled. */
+/**
+ * strace makes an action several times slower. An action that fails may wait for its whole limit, which is only
+ * doubled.
+ */
 function withLongLimit(stage: Stage): Stage {
   const limitMs = stage.scene.exit === 0 ? 180_000 : 2 * stage.scene.limitMs;
   return {

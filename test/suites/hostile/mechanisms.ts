@@ -1,4 +1,5 @@
-// Each mechanism of docs/internals/threat-model.md that closed a hole, and its reversal: without it, the cases of the hostile suite fail.
+// Each mechanism of docs/internals/threat-model.md that closed a hole, and its reversal: without it, the cases of the
+// hostile suite fail.
 
 /** `text` occurs once in the file. `without` takes its place, and disables the mechanism. */
 export type Reversal = { readonly file: string; readonly text: string; readonly without: string };

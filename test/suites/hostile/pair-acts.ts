@@ -1,4 +1,5 @@
-// What a site of the pair does to data, as root, by itself: the jobs' own functions, without systemd and witnesses around them.
+// What a site of the pair does to data, as root, by itself: the jobs' own functions, without systemd and witnesses
+// around them.
 //   node test/suites/hostile/pair-acts.ts ACT SPEC    ACT: look, copy, settle; SPEC: JSON
 import { findUser } from '../../../lib/host/identity.ts';
 import { createSpawnExec } from '../../../lib/host/processes/spawn.ts';

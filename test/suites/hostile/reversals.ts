@@ -1,5 +1,5 @@
-// Disables the mechanisms of test/suites/hostile/mechanisms.ts one after the other, and runs the cases that have to fail then. A case that
-// passes proves nothing. Each trial has its own copy of the sources.
+// Disables the mechanisms of test/suites/hostile/mechanisms.ts one after the other, and runs the cases that have to
+// fail then. A case that passes proves nothing. Each trial has its own copy of the sources.
 //   scripts/with-node test/suites/hostile/reversals.ts [--case TEXT …]    TEXT: a part of the name of a mechanism or of a case
 import { execFile } from 'node:child_process';
 import { chmodSync, cpSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';

@@ -1,4 +1,5 @@
-// Root trusts no input: a hostile postgres, hostile servers, roles, users and hosts, against the built executable as root.
+// Root trusts no input: a hostile postgres, hostile servers, roles, users and hosts, against the built executable as
+// root.
 import { execFileSync } from 'node:child_process';
 import type { Rig } from '../../harness/agent/side.ts';
 import type { Case } from '../../harness/suite/case.ts';

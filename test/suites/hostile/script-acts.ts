@@ -1,4 +1,5 @@
-// The shell programs that bootstrap, verify and report run as root on a node that has data, run here one after the other.
+// The shell programs that bootstrap, verify and report run as root on a node that has data, run here one after the
+// other.
 //   node test/suites/hostile/script-acts.ts ACT DATA SOCKET BINDIR    ACT: a key of `acts`
 import { dirname } from 'node:path';
 import {

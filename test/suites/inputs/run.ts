@@ -1,4 +1,5 @@
-// Files and options as people write them, against the programs that read them: the same meaning, or a refusal with its cause.
+// Files and options as people write them, against the programs that read them: the same meaning, or a refusal with its
+// cause.
 import { end, makeServer, type Server } from '../../harness/bootstrap/server.ts';
 import type { Case } from '../../harness/suite/case.ts';
 import { onServers } from '../../harness/suite/on-servers.ts';

@@ -1,4 +1,5 @@
-// The administrator's hosts on which the tests install cfha. Each has a clone of the last commit, and is removed after its test.
+// The administrator's hosts on which the tests install cfha. Each has a clone of the last commit, and is removed after
+// its test.
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -13,7 +14,10 @@ import { expect } from '../../harness/waiting.ts';
 export type Host = Readonly<{
   /** The host's root directory on this machine. */
   root: string;
-  /** Runs a shell script in the clone, and returns its output. Throws for another exit code than `code`, which is 0 by default. */
+  /**
+   * Runs a shell script in the clone, and returns its output. Throws for another exit code than `code`, which is 0 by
+   * default.
+   */
   shell: (script: string, code?: number) => Promise<string>;
 }>;
 
@@ -29,7 +33,10 @@ function createShell(buildCommand: (script: string) => Command): Host['shell'] {
   };
 }
 
-/** A minimal Debian with npm, git and libatomic1, and so without binutils. `name`: that of the testbed which holds the host. */
+/**
+ * A minimal Debian with npm, git and libatomic1, and so without binutils. `name`: that of the testbed which holds the
+ * host.
+ */
 export function onDebian(name: string, suite: Suite, user: 'root' | 'newcomer'): WithHost {
   return (play) =>
     withTestbed({ name: `${name}-pc`, keep: false }, async ({ layout }) => {

@@ -1,4 +1,5 @@
-// Finds the libraries in the running Node.js by their traces in its binary, independently of what Node.js says about its licences.
+// Finds the libraries in the running Node.js by their traces in its binary, independently of what Node.js says about
+// its licences.
 import { execFileSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 
@@ -54,7 +55,10 @@ function findCompiledLibraries(): readonly string[] {
   return [...symbols.flatMap(listNamespaces), ...marked.map(([library]) => library), ...vendored];
 }
 
-/** Returns the JavaScript libraries among the built-in modules, those bundled into them, and the crates of their WebAssembly. */
+/**
+ * Returns the JavaScript libraries among the built-in modules, those bundled into them, and the crates of their
+ * WebAssembly.
+ */
 function findBuiltInLibraries(): readonly string[] {
   const program = 'JSON.stringify(process.binding("natives"))';
   const text = execFileSync(process.execPath, ['--no-deprecation', '--print', program], { maxBuffer: Infinity });

@@ -1,4 +1,5 @@
-// The ways to install cfha with npm. Each ends with the check that the installed command is the executable of the last commit.
+// The ways to install cfha with npm. Each ends with the check that the installed command is the executable of the last
+// commit.
 import { readFileSync } from 'node:fs';
 import { git, root } from '../../harness/checkout.ts';
 import { expect } from '../../harness/waiting.ts';

@@ -1,4 +1,5 @@
-// cfha is installed as its users install it, and used from there. The installations are of the last commit, so commit first.
+// cfha is installed as its users install it, and used from there. The installations are of the last commit, so commit
+// first.
 import { copyFileSync, mkdtempSync, rmSync } from 'node:fs';
 import { machine, tmpdir } from 'node:os';
 import { join } from 'node:path';

@@ -1,4 +1,5 @@
-// The keys backup, maintenance and scan on nodes: the units in their sandboxes, the status, and the restore of the whole region.
+// The keys backup, maintenance and scan on nodes: the units in their sandboxes, the status, and the restore of the
+// whole region.
 import { applyRegionFile, runKilledAtEveryStep, untilPrimary, withArchive } from '../../harness/region/kinds/jobs.ts';
 import { sqlOn } from '../../harness/region/several.ts';
 import type { Stage } from '../../harness/region/stage.ts';

@@ -1,4 +1,5 @@
-// Both nodes are destroyed soon after a switchover. One command brings the region back on bare servers, and another makes a test copy.
+// Both nodes are destroyed soon after a switchover. One command brings the region back on bare servers, and another
+// makes a test copy.
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expectEqual } from '../../harness/bootstrap/goals.ts';
 import { withDisks, type Disk, type Disks } from '../../harness/region/disks.ts';
@@ -12,7 +13,9 @@ import { expect, untilFits } from '../../harness/waiting.ts';
 
 const mountOf = (disk: string): string => `mount: { from: /dev/${disk}, type: ext4 }`;
 
-/** Returns the stage with a region file that has an archive on this disk, backups, and the value of `postgres.source`. */
+/**
+ * Returns the stage with a region file that has an archive on this disk, backups, and the value of `postgres.source`.
+ */
 function withFile(plain: Stage, { name = 'dc1', disk = 'archive', source = '' }): Stage {
   const keys = `  archive: { directory: /srv/wal, ${mountOf(disk)} }\n${source && `  source: { backup: ${source} }\n`}`;
   const text = plain.region.text.replace('region: dc1', `region: ${name}`).replace('postgres:\n', `$&${keys}`);
@@ -62,7 +65,10 @@ const describeContent = (stage: Stage, node: string, lastRow: string): Promise<r
 
 type Lost = Readonly<{ lastRow: string; content: readonly string[] }>;
 
-/** Returns what the archive had when the nodes lost their power. Each row of the client has the LSN at which it was inserted. */
+/**
+ * Returns what the archive had when the nodes lost their power. Each row of the client has the LSN at which it was
+ * inserted.
+ */
 async function loseRegion(stage: Stage, former: string): Promise<Lost> {
   const client = stage.client(900);
   await untilMoreRows(stage, former, 50);

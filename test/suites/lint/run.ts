@@ -1,5 +1,5 @@
-// ESLint, on the files that have not passed with their present content and imports. ESLint's own cache ignores the imports, but their
-// types decide many rules. With --changed, only on those of them that differ from the last commit.
+// ESLint, on the files that have not passed with their present content and imports. ESLint's own cache ignores the
+// imports, but their types decide many rules. With --changed, only on those of them that differ from the last commit.
 import { relative } from 'node:path';
 import { ESLint } from 'eslint';
 import { readCheckout } from '../../harness/cache/sources.ts';

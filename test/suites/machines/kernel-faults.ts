@@ -1,4 +1,5 @@
-// Faults that need a kernel of the node's own. db2 is a machine that enforces SELinux; db1 stays a container, which costs no emulation.
+// Faults that need a kernel of the node's own. db2 is a machine that enforces SELinux; db1 stays a container, which
+// costs no emulation.
 import { readFileSync } from 'node:fs';
 import { writeFile } from 'node:fs/promises';
 import { readPair } from '../../harness/endings/ending.ts';
@@ -29,8 +30,8 @@ import { expect, waitUntil } from '../../harness/waiting.ts';
 
 const [container, machine] = ['db1', 'db2'];
 
-// kdump stays off until a test loads the crash kernel. A crash kernel without SELinux would leave unlabelled files. That kernel writes no
-// journal to the disk, so the count of denials covers only the boots with a cluster.
+// kdump stays off until a test loads the crash kernel. A crash kernel without SELinux would leave unlabelled files.
+// That kernel writes no journal to the disk, so the count of denials covers only the boots with a cluster.
 const configureKdump = `systemctl --quiet disable kdump-tools
 cat >>/etc/default/kdump-tools <<CONF
 KDUMP_KERNEL=/machine/kernel
@@ -77,7 +78,10 @@ async function panicWithKdump(stage: Stage): Promise<void> {
   await expectFencedPanic(stage, 'echo c >/proc/sysrq-trigger', ' elfcorehdr=');
 }
 
-/** The watchdog card sends the NMI. The kernel's own NMI watchdog needs performance counters, which qemu does not emulate. */
+/**
+ * The watchdog card sends the NMI. The kernel's own NMI watchdog needs performance counters, which qemu does not
+ * emulate.
+ */
 async function panicByNmi(stage: Stage): Promise<void> {
   await sendToMonitor(stage.testbed.layout, machine, 'watchdog_action inject-nmi');
   await shell(stage, machine, 'modprobe i6300esb heartbeat=2; sysctl -q kernel.unknown_nmi_panic=1');
@@ -94,7 +98,10 @@ async function correctDrift(stage: Stage): Promise<void> {
   expect((await sql(stage, machine, 'show work_mem')).trim() !== '7MB', `PostgreSQL has not read ${file} again`);
 }
 
-/** logrotate does not create Corosync's log, so the file exists only if Corosync has opened it again. systemd-run confines logrotate. */
+/**
+ * logrotate does not create Corosync's log, so the file exists only if Corosync has opened it again. systemd-run
+ * confines logrotate.
+ */
 async function rotateLogs(stage: Stage): Promise<void> {
   await stage.must(machine, ['systemd-run', '--wait', '/usr/sbin/logrotate', '--force', '/etc/logrotate.conf']);
   await stage.must(machine, ['test', '-e', '/var/log/corosync/corosync.log']);

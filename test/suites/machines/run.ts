@@ -1,4 +1,5 @@
-// Regions with nodes that have their own kernel: panic, lost cache, hang, clock, reboot, SELinux and sbd. See docs/internals/testbed.md.
+// Regions with nodes that have their own kernel: panic, lost cache, hang, clock, reboot, SELinux and sbd. See
+// docs/internals/testbed.md.
 import { summary } from '../../harness/endings/play.ts';
 import { buildFaultCase } from '../../harness/machines/emulation.ts';
 import { onTestbed, type RegionCase } from '../../harness/suite/on-testbed.ts';

@@ -18,7 +18,9 @@ import type { RegionCase } from '../../harness/suite/on-testbed.ts';
 import { convertToMachine, createSharedDisk, installKernel } from '../../harness/testbed/machine/conversion.ts';
 import { expect } from '../../harness/waiting.ts';
 
-/** Builds a region on containers, takes its fence device away, and stops the cluster. Leaves two machines that are off. */
+/**
+ * Builds a region on containers, takes its fence device away, and stops the cluster. Leaves two machines that are off.
+ */
 async function buildStoppedRegion(stage: Stage): Promise<void> {
   const { testbed, nodes } = stage;
   await testbed.load('bare');
@@ -35,7 +37,9 @@ async function buildStoppedRegion(stage: Stage): Promise<void> {
   await Promise.all(nodes.map((node) => convertToMachine(testbed.layout, node)));
 }
 
-/** The system disk as sbd's disk, and a missing watchdog, are refused. So is any change of sbd in the running cluster. */
+/**
+ * The system disk as sbd's disk, and a missing watchdog, are refused. So is any change of sbd in the running cluster.
+ */
 async function expectRefusals(stage: Stage): Promise<void> {
   const text = stage.region.text.replace(/sbd: .*/, 'sbd: { disks: [/dev/vda], watchdog: /dev/watchdog9 }');
   const output = await expectBootstrap(withRegionFile(stage, 'wrong.yaml', text), 2);
@@ -45,7 +49,10 @@ async function expectRefusals(stage: Stage): Promise<void> {
 /** Matches the end of a run in which a command, the wait for a goal, or the login by ssh has timed out. */
 const timeoutReport = /(COMMAND_FAILED|UNREACHABLE):.*(timeout|timed out)|NOT_REACHED:/s;
 
-/** Runs bootstrap again after a timeout, which is common on these machines. Each run continues where the last one has stopped. */
+/**
+ * Runs bootstrap again after a timeout, which is common on these machines. Each run continues where the last one has
+ * stopped.
+ */
 async function repeatBootstrap(stage: Stage, runs: number): Promise<void> {
   const { code, stdout, stderr } = await stage.bootstrap();
   stage.say(stdout + stderr);
@@ -76,7 +83,10 @@ const sharedDisk: Setting = {
     }),
 };
 
-/** Returns a fault after which the primary's machine must reboot, Pacemaker must record its fencing, and another node must be promoted. */
+/**
+ * Returns a fault after which the primary's machine must reboot, Pacemaker must record its fencing, and another node
+ * must be promoted.
+ */
 export const expectFencedPrimary =
   (disrupt: Fault['disrupt']): Fault['disrupt'] =>
   async (stage, pair) => {

@@ -1,4 +1,5 @@
-// Three nodes with a watchdog level, behind a fence device or alone. The primary is a machine with a watchdog card; the standbys are containers with stand-ins.
+// Three nodes with a watchdog level, behind a fence device or alone. The primary is a machine with a watchdog card; the
+// standbys are containers with stand-ins.
 import { readFileSync } from 'node:fs';
 import {
   bootstrapForEmulation,

@@ -65,7 +65,10 @@ create function die() returns void language plpgsql as $$ begin
   execute format('copy (select) to program %L', 'echo >>${crashes}; kill -KILL ' || pg_backend_pid()); end $$;
 create or replace function compare(int, int) returns int immutable language sql as 'select public.die(); select 0'`;
 
-/** Runs a scan on the recorded node, and gives the other node of its CIB the result `cfha-scancrash`, if the scan has stored one. */
+/**
+ * Runs a scan on the recorded node, and gives the other node of its CIB the result `cfha-scancrash`, if the scan has
+ * stored one.
+ */
 async function scanAndShare(world: World, server: Instance, job: Parameters<typeof expectJob>[2]): Promise<void> {
   writeFileSync('/run/results', '');
   await expectJob(world, server, job);

@@ -15,7 +15,10 @@ import { limitTime } from '../../harness/suite/time-limits.ts';
 
 export const file = 'adopted.yaml';
 
-/** Runs cfha with the adopted region file on the administrator's host. Returns its output, and fails with another exit code. */
+/**
+ * Runs cfha with the adopted region file on the administrator's host. Returns its output, and fails with another exit
+ * code.
+ */
 export async function run(stage: Stage, expected: number, words: readonly [string, ...string[]]): Promise<string> {
   const [command, ...options] = words;
   const path = join(stage.region.folder, file);
@@ -26,7 +29,10 @@ export async function run(stage: Stage, expected: number, words: readonly [strin
   return stdout + stderr;
 }
 
-/** Pacemaker's configuration, without versions, the time of the last refresh, and the state that agents keep at the nodes. */
+/**
+ * Pacemaker's configuration, without versions, the time of the last refresh, and the state that agents keep at the
+ * nodes.
+ */
 export async function readCib(stage: Stage): Promise<string> {
   const [first] = stage.nodes;
   const cib = await stage.must(first, ['cibadmin', '--query', '--scope', 'configuration']);
@@ -126,7 +132,8 @@ const refused: Step<Stage> = {
     await shell(stage, standby, 'crm_attribute --name maintenance-mode --update true');
     await expectRefusal(stage, ['ADOPT_MAINTENANCE'], {});
     await shell(stage, standby, 'crm_attribute --name maintenance-mode --delete');
-    // Without management Pacemaker does not restart PostgreSQL for the changed parameter; the virtual IP stops for a while.
+    // Without management Pacemaker does not restart PostgreSQL for the changed parameter; the virtual IP stops for a
+    // while.
     const other = `${tmpdir}/other.conf`;
     await shell(
       stage,
@@ -204,7 +211,10 @@ const releasedLater: Step<Stage> = {
   play: release,
 };
 
-/** Each node archives into a directory of its own. `cfha verify` plays no drill with such an archive, so this region has none. */
+/**
+ * Each node archives into a directory of its own. `cfha verify` plays no drill with such an archive, so this region has
+ * none.
+ */
 const removeArchive = `runuser -u postgres -- env -C / psql -XAtq -c "alter system set archive_command = ''" \
   -c 'select pg_reload_conf()' -c "select pg_stat_reset_shared('archiver')"`;
 

@@ -1,5 +1,5 @@
-// A mixed pair: one node runs our agent, the other upstream's, under one name in the configuration. A region is in this state during a
-// node-by-node migration. On one node, the file of ocf:heartbeat:pgsql runs our agent.
+// A mixed pair: one node runs our agent, the other upstream's, under one name in the configuration. A region is in this
+// state during a node-by-node migration. On one node, the file of ocf:heartbeat:pgsql runs our agent.
 import { beginByHand, shell, tmpdir } from '../../harness/migration/by-hand.ts';
 import { bringBack, install, untilMonitored, untilPoweredOn } from '../../harness/migration/words.ts';
 import { untilHealthy, type Stage } from '../../harness/region/stage.ts';

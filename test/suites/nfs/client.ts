@@ -20,8 +20,8 @@ export const inspectMount = (stage: Stage) => inspectGoals(stage, archiveGoals);
 export const reachMountGoal = (stage: Stage) => reachGoals(stage, archiveGoals);
 
 /**
- * Runs an action of the agent with a timeout of 120 s, and returns its log. The action is a service, so that PostgreSQL is confined as
- * under Pacemaker.
+ * Runs an action of the agent with a timeout of 120 s, and returns its log. The action is a service, so that PostgreSQL
+ * is confined as under Pacemaker.
  */
 export async function runAgent(stage: Stage, action: string, more: object = {}): Promise<string> {
   const { programs, data, home } = stage.paths;
@@ -55,7 +55,10 @@ export async function switchWal(stage: Stage): Promise<string> {
   return (await sql(stage, client, 'select pg_walfile_name(pg_switch_wal())')).trim();
 }
 
-/** Returns the name of a new segment. Fails unless that segment reaches the filer, and `cfha wal restore` returns the same bytes. */
+/**
+ * Returns the name of a new segment. Fails unless that segment reaches the filer, and `cfha wal restore` returns the
+ * same bytes.
+ */
 export async function expectArchiving(stage: Stage): Promise<string> {
   const segment = await switchWal(stage);
   await waitForSuccess(stage, filer, `test -e ${exported}/${segment}`);

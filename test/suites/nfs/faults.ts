@@ -19,7 +19,10 @@ import { mapNames, restoreFromMirror, squashAllUsers } from './exports.ts';
 import { createLogicalVolume } from './lvm.ts';
 import { archive, client, exported, filer, volume } from './machines.ts';
 
-/** The export belongs to root at first. The goal must name the uid, and hold after the filer's administrator has set that uid. */
+/**
+ * The export belongs to root at first. The goal must name the uid, and hold after the filer's administrator has set
+ * that uid.
+ */
 export async function startArchiving(stage: Stage): Promise<void> {
   const refusal = await reachMountGoal(stage).then(() => 'no refusal', String);
   const [, uid] = /root_squash.* to uid (\d+)/.exec(refusal) ?? [];

@@ -1,4 +1,5 @@
-// `storage.lvm` on the filer's second disk. A container cannot create a logical volume, because its kernel has no device-mapper.
+// `storage.lvm` on the filer's second disk. A container cannot create a logical volume, because its kernel has no
+// device-mapper.
 import { buildStorageMountedGoals } from '../../../bootstrap/plan/goals/storage-and-routes.ts';
 import { expectReboot, waitForSuccess } from '../../harness/machines/waits.ts';
 import type { Stage } from '../../harness/region/stage.ts';

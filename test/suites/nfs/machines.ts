@@ -24,8 +24,8 @@ systemctl --quiet unmask systemd-udevd.service systemd-udev-trigger.service syst
 ln -s /dev/null /etc/systemd/network/99-default.link
 systemctl --quiet enable nfs-server; ${withoutPcsd}`;
 
-// A region has a logger too, which delays a stop until every archive_command and restore_command has ended. With `exec`, Debian's
-// shell behaves like EL's: no shell remains between the archiver and the command.
+// A region has a logger too, which delays a stop until every archive_command and restore_command has ended. With
+// `exec`, Debian's shell behaves like EL's: no shell remains between the archiver and the command.
 const prepareClient = ({ paths: { programs, data } }: Stage) => `cd /
 runuser -u postgres -- ${programs}/initdb --no-sync --wal-segsize=1 ${data} >/dev/null
 cat >>${data}/postgresql.conf <<CONF

@@ -1,5 +1,5 @@
-// A region whose WAL archive is on NFS. db2 is a machine that enforces SELinux, and mounts the archive. db1 is a container, whose kernel has
-// no NFS: db1 has the archive's disk, and exports it with Ganesha.
+// A region whose WAL archive is on NFS. db2 is a machine that enforces SELinux, and mounts the archive. db1 is a
+// container, whose kernel has no NFS: db1 has the archive's disk, and exports it with Ganesha.
 import { findArchiveMount } from '../../../region/inventory/mounts.ts';
 import {
   expectFencings,
@@ -52,7 +52,10 @@ async function moveClientToNfs(stage: Stage): Promise<void> {
   await waitForSuccess(stage, client, `findmnt --types nfs4 ${archive}`);
 }
 
-/** The NFS server hangs, and the primary crashes. db2 must be promoted without its archive, and archive once the server is back. */
+/**
+ * The NFS server hangs, and the primary crashes. db2 must be promoted without its archive, and archive once the server
+ * is back.
+ */
 async function failOverWithoutFiler(stage: Stage): Promise<void> {
   await shell(stage, filer, `pkill -STOP ganesha.nfsd; kill -KILL "$(head -n 1 ${stage.paths.data}/postmaster.pid)"`);
   await waitForPrimary(stage, client, patience);

@@ -1,5 +1,5 @@
-// Upstream's own tests, unmodified, against our agent: ocft's cases of pgsql, ocf-tester, and every schema of metadata that
-// Debian packages ship.
+// Upstream's own tests, unmodified, against our agent: ocft's cases of pgsql, ocf-tester, and every schema of metadata
+// that Debian packages ship.
 import { spawnSync } from 'node:child_process';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';

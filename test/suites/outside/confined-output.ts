@@ -1,4 +1,5 @@
-// With SELinux, PostgreSQL's programs may write to pipes, but not to sockets. Here only the mark of SELinux exists, in a mount namespace.
+// With SELinux, PostgreSQL's programs may write to pipes, but not to sockets. Here only the mark of SELinux exists, in
+// a mount namespace.
 import { expectEqual } from '../../harness/bootstrap/goals.ts';
 import { must } from '../../harness/bootstrap/server.ts';
 import type { Case } from '../../harness/suite/case.ts';

@@ -1,4 +1,5 @@
-// The status against Pacemaker's scheduler: on a recorded CIB with random changes, it promises no failover that would leave clients alone.
+// The status against Pacemaker's scheduler: on a recorded CIB with random changes, it promises no failover that would
+// leave clients alone.
 import assert from 'node:assert/strict';
 import { copyFileSync, mkdirSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
@@ -90,7 +91,9 @@ async function askStatus(release: Release, xml: string): Promise<readonly string
   return judgeRegion(cib.view, { cib, forecast, local: undefined, fencing: [], now: new Date() }).failover;
 }
 
-/** Reads the text of crm_simulate, and shares no code with the status. The second transition follows the first at once. */
+/**
+ * Reads the text of crm_simulate, and shares no code with the status. The second transition follows the first at once.
+ */
 async function endsServed({ root, shell }: Release, xml: string, event: string): Promise<boolean> {
   writeFileSync(join(root, 'cib.xml'), xml);
   const output = await shell(`crm_simulate -Q -S -x /cib.xml ${event} -O /next.xml; crm_simulate -S -x /next.xml`);

@@ -1,4 +1,5 @@
-// Where `ssh db1` works, cfha reaches db1: with the real ssh, and an sshd behind a jump host. Both hosts are namespaces of the test.
+// Where `ssh db1` works, cfha reaches db1: with the real ssh, and an sshd behind a jump host. Both hosts are namespaces
+// of the test.
 import assert from 'node:assert/strict';
 import { copyFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';

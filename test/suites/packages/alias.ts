@@ -1,4 +1,5 @@
-// A running region changes to the agent's alias ocf:cfha:pgsql. Each command must then treat the resource as one of cfha's agent.
+// A running region changes to the agent's alias ocf:cfha:pgsql. Each command must then treat the resource as one of
+// cfha's agent.
 import { agentOf } from '../../harness/migration/words.ts';
 import { copyTo } from '../../harness/packages/package-tool.ts';
 import type { Packages } from '../../harness/packages/packages.ts';

@@ -1,4 +1,5 @@
-// `cfha upgrade` moves a running region between three real builds: this one, a later version, and a version with another state format.
+// `cfha upgrade` moves a running region between three real builds: this one, a later version, and a version with
+// another state format.
 import { execFileSync } from 'node:child_process';
 import { copyFileSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -37,7 +38,10 @@ function buildOtherVersions(stage: Stage): Readonly<{ later: Stage; incompatible
   }
 }
 
-/** Returns the inode and the hash of each node's executable, and the names of all files beside it that begin with its name. */
+/**
+ * Returns the inode and the hash of each node's executable, and the names of all files beside it that begin with its
+ * name.
+ */
 async function describeExecutables(stage: Stage): Promise<string> {
   const script = 'ls -i /usr/sbin/cfha*; sha256sum /usr/sbin/cfha';
   return (await Promise.all(stage.nodes.map((node) => shell(stage, node, script)))).join('');

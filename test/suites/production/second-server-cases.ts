@@ -1,4 +1,5 @@
-// Each second server starts wherever the live one does: with any options of initdb, and with files outside the installation.
+// Each second server starts wherever the live one does: with any options of initdb, and with files outside the
+// installation.
 import { copyFileSync, rmSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { localExec } from '../../../lib/host/processes/local.ts';
@@ -102,7 +103,9 @@ async function useOutsideLibrary(stage: Stage): Promise<void> {
   await expectJob(stage, server, { run: 'backup prove', says: /readable/ });
 }
 
-/** The data lack the role postgres. The tar file also lacks postgresql.conf, as on Debian, and so the sizes of the WAL. */
+/**
+ * The data lack the role postgres. The tar file also lacks postgresql.conf, as on Debian, and so the sizes of the WAL.
+ */
 async function takeOverUnusualData(stage: Stage): Promise<void> {
   const { data, folder, rig } = addServer(stage);
   await must(rig, ['initdb', '-N', '--no-locale', '--username=Site Admin', '--wal-segsize=64', data]);

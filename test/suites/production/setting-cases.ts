@@ -1,4 +1,5 @@
-// The plan of a take-over names exactly the settings that change: each case compares it with pg_settings before and after the real commands.
+// The plan of a take-over names exactly the settings that change: each case compares it with pg_settings before and
+// after the real commands.
 import { appendFileSync, renameSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { RegionContext } from '../../../bootstrap/context.ts';

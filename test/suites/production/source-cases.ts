@@ -47,7 +47,10 @@ async function readSettings(server: Instance, { settings }: Production): Promise
   return values;
 }
 
-/** Stops the server, and moves its configuration out of the data directory as Debian does. Returns the path of postgresql.conf. */
+/**
+ * Stops the server, and moves its configuration out of the data directory as Debian does. Returns the path of
+ * postgresql.conf.
+ */
 async function moveConfigurationOut(from: Production, data = from.data): Promise<string> {
   const etc = join(from.folder, 'etc');
   await stop(from, 'fast');

@@ -1,4 +1,5 @@
-// A server of the production suite as the only node of a major upgrade. The steps' commands run on this host, without Pacemaker.
+// A server of the production suite as the only node of a major upgrade. The steps' commands run on this host, without
+// Pacemaker.
 import type { Procedure } from '../../../update/procedure.ts';
 import type { ConnectedRegion } from '../../../update/region.ts';
 import { ensureInstallation, type MajorVersion } from '../../harness/postgres/installations.ts';

@@ -1,4 +1,5 @@
-// What changes between major versions of PostgreSQL without any error, and the rule for a version that cfha does not know.
+// What changes between major versions of PostgreSQL without any error, and the rule for a version that cfha does not
+// know.
 import assert from 'node:assert/strict';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';

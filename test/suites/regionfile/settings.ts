@@ -94,7 +94,10 @@ async function change(stage: Stage, changes: readonly Change[]): Promise<void> {
   }
 }
 
-/** A parameter of the agent comes into the cluster with its key, and leaves it with the key, each time by a restart only. */
+/**
+ * A parameter of the agent comes into the cluster with its key, and leaves it with the key, each time by a restart
+ * only.
+ */
 async function parameterGoes(stage: Stage): Promise<void> {
   const text = stage.region.text.replace('parameters: {}', 'parameters: { stop_escalate: 30 }');
   expect(text !== stage.region.text, 'the region file has no agent.parameters');

@@ -1,4 +1,5 @@
-// Whether the primary still has the WAL that a standby would ask for first: our word against what the standby then does.
+// Whether the primary still has the WAL that a standby would ask for first: our word against what the standby then
+// does.
 import { chownSync, mkdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { describeComparedServers, gatherDivergenceEvidence } from '../../../agent/look/divergence.ts';

@@ -102,7 +102,9 @@ export async function judge(local: Instance, primary: Instance): Promise<Judged>
   return { problems, evidence, compared };
 }
 
-/** pg_rewind goes by the local control file: a timeline of which there is WAL and no checkpoint yet is unknown to it. */
+/**
+ * pg_rewind goes by the local control file: a timeline of which there is WAL and no checkpoint yet is unknown to it.
+ */
 function knows(others: Others, { control, lineage }: Awaited<ReturnType<typeof readLocalHistory>>): boolean {
   const known = Math.max(control.timeline, control.minRecoveryTimeline);
   return others.unreadable === undefined && known === lineage.timeline;

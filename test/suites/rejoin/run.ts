@@ -1,5 +1,5 @@
-// The evidence about a former primary against PostgreSQL's own word, on random histories of real servers; rejoining, killed
-// at every step.
+// The evidence about a former primary against PostgreSQL's own word, on random histories of real servers; rejoining,
+// killed at every step.
 import { chownSync, mkdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { listInterruptions } from '../../harness/agent/interruption/interrupted.ts';

@@ -21,7 +21,10 @@ function lintPages({ share }: Workshop): readonly string[] {
   return [...findings, ...unless(pages.length > 50, `only ${pages.length} pages`)];
 }
 
-/** Compares the page of a command with the help that the executable prints, and does the same for the commands that this help names. */
+/**
+ * Compares the page of a command with the help that the executable prints, and does the same for the commands that this
+ * help names.
+ */
 function comparePages(workshop: Workshop, words: readonly string[]): readonly string[] {
   const name = ['cfha', ...words].join('-');
   const help = runProgram([join(root, 'dist/cfha'), ...words, '--help']).text;

@@ -48,8 +48,8 @@ function checkLicences(workshop: Workshop): readonly string[] {
 }
 
 /**
- * Returns the part of the executable that is Node.js. Node.js appends its program headers and the start-up snapshot. Only the offset of
- * the section headers, at byte 40, depends on the size of the snapshot.
+ * Returns the part of the executable that is Node.js. Node.js appends its program headers and the start-up snapshot.
+ * Only the offset of the section headers, at byte 40, depends on the size of the snapshot.
  */
 function removeSnapshot(executable: Buffer): Buffer {
   const programHeaders = parseElf(executable).word(32);
@@ -57,7 +57,10 @@ function removeSnapshot(executable: Buffer): Buffer {
   return Buffer.from(executable.subarray(0, programHeaders)).fill(0, 40, 48);
 }
 
-/** Returns mode, time and SHA-256 of each file of a tree. The executable counts without its snapshot; the SBOM has the hashes of its code. */
+/**
+ * Returns mode, time and SHA-256 of each file of a tree. The executable counts without its snapshot; the SBOM has the
+ * hashes of its code.
+ */
 function describeFiles(tree: string): readonly string[] {
   return readdirSync(tree, { recursive: true, encoding: 'utf8' }).flatMap((name) => {
     const stats = statSync(join(tree, name));
@@ -103,7 +106,10 @@ function startArm64(workshop: Workshop): readonly string[] {
   return answers.flatMap(([text, pattern]) => unless(pattern.test(text), `expected ${pattern.source}, got: ${text}`));
 }
 
-/** Signs an archive with a new key, and returns a folder with what an administrator gets: archive, signature and public key. */
+/**
+ * Signs an archive with a new key, and returns a folder with what an administrator gets: archive, signature and public
+ * key.
+ */
 function deliverArchive({ folder }: Workshop): Readonly<{ cwd: string; archive: string }> {
   const [home, cwd] = [join(folder, 'gnupg'), join(folder, 'delivery')];
   for (const one of [home, cwd]) mkdirSync(one, { mode: 0o700 });

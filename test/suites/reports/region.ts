@@ -174,7 +174,9 @@ function whileWriting(stage: Stage, primary: string, work: () => Promise<unknown
 /** The longest gap in seconds while the primary stays the primary. */
 export const longestSteadyGap = 0.3;
 
-/** No acknowledged row is lost, and no gap is as long as `seconds`, if given; stalls of the machine itself do not count. */
+/**
+ * No acknowledged row is lost, and no gap is as long as `seconds`, if given; stalls of the machine itself do not count.
+ */
 export function expectServed(report: Report, seconds?: number): void {
   expect(report.acknowledged > 0, 'the client wrote nothing');
   expect(

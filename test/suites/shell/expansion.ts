@@ -1,7 +1,9 @@
 // Computes the text of a TypeScript expression, as far as the sources tell it. No code of the product runs.
 import ts from 'typescript';
 
-/** Stands for a value that is known only at run time. For shellcheck it is one word, not constant, and needs no quotes. */
+/**
+ * Stands for a value that is known only at run time. For shellcheck it is one word, not constant, and needs no quotes.
+ */
 export const unknownValue = '${$}';
 
 export type Scope = Readonly<{

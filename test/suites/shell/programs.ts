@@ -1,4 +1,5 @@
-// Finds the shell programs in TypeScript sources: each text that is given to a shell, is named a script, or has the syntax of one.
+// Finds the shell programs in TypeScript sources: each text that is given to a shell, is named a script, or has the
+// syntax of one.
 import ts from 'typescript';
 import { expand, isConcatenation, resolve, unknownValue } from './expansion.ts';
 
@@ -7,7 +8,10 @@ export type Program = Readonly<{
   place: string;
   /** Undefined if a shell gets a program that the sources do not show. */
   text: string | undefined;
-  /** The codes of a comment `// shellcheck disable=SC1234,SC2345 -- reason` above the text. With `all`, the text is left out. */
+  /**
+   * The codes of a comment `// shellcheck disable=SC1234,SC2345 -- reason` above the text. With `all`, the text is left
+   * out.
+   */
   disabled: readonly string[];
 }>;
 
@@ -99,7 +103,10 @@ function findShellArguments(node: ts.Node): readonly ts.Node[] {
   return words.filter((_, at) => matches(words[at - 2], /^(\/bin\/)?(ba)?sh$/) && matches(words[at - 1], /^-\w*c$/));
 }
 
-/** Returns the expressions from which a value may come: through constants, conditions, tables, and the callers of a function. */
+/**
+ * Returns the expressions from which a value may come: through constants, conditions, tables, and the callers of a
+ * function.
+ */
 function traceOrigins(
   start: ts.Node,
   checker: ts.TypeChecker,

@@ -11,7 +11,10 @@ import { run } from '../../harness/testbed/processes.ts';
 import { expect } from '../../harness/waiting.ts';
 import { findPrograms, type Program } from './programs.ts';
 
-/** What is meant: programs in quotes for another shell, variables that a subshell has for itself, a list of one, ASCII letters. */
+/**
+ * What is meant: programs in quotes for another shell, variables that a subshell has for itself, a list of one, ASCII
+ * letters.
+ */
 const meant = ['SC2016', 'SC2030', 'SC2031', 'SC2043', 'SC2018', 'SC2019', 'SC1091', 'SC2012'];
 
 type Finding = Readonly<{ file: string; line: number; code: number; message: string }>;

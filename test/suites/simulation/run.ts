@@ -52,7 +52,9 @@ const holdsForSites = (level: Level, histories: number, options: readonly string
 const within = 10_000;
 const losses: readonly string[] = [rules.lost, rules.diverged, rules.timeline, rules.twoPrimaries];
 
-/** `but`: rules that differ in one thing only, and must hold in the same schedule: then that thing made the difference. */
+/**
+ * `but`: rules that differ in one thing only, and must hold in the same schedule: then that thing made the difference.
+ */
 type Held = { readonly but?: Variant; readonly rules?: readonly string[] };
 
 function loses(

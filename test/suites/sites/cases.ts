@@ -1,5 +1,5 @@
-// What happens to a pair of sites, and what must come of it. Each case begins and ends with the first site as the primary and the
-// second as its standby.
+// What happens to a pair of sites, and what must come of it. Each case begins and ends with the first site as the
+// primary and the second as its standby.
 import {
   statusOf,
   untilServing,
@@ -34,7 +34,9 @@ export type Case = Readonly<{
   level: Level;
   /** How the traffic manager finds out where clients go; as the reference's, by a connection, if left out. */
   check?: Check;
-  /** The longest time without an acknowledged insert that is as it must be, in seconds, on a machine that is very busy. */
+  /**
+   * The longest time without an acknowledged insert that is as it must be, in seconds, on a machine that is very busy.
+   */
   gap?: number;
   /** The same limit for the last gap, which an administrator has caused. */
   lastGap?: number;

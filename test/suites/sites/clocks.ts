@@ -1,6 +1,6 @@
-// Clocks that jump: of the database and of what watches over it, each site and a witness for itself. Nodes of a testbed share one
-// kernel, and so one clock: libfaketime gives the programs another one. The kernel's timers and CLOCK_MONOTONIC are as on a machine
-// whose clock was set.
+// Clocks that jump: of the database and of what watches over it, each site and a witness for itself. Nodes of a testbed
+// share one kernel, and so one clock: libfaketime gives the programs another one. The kernel's timers and
+// CLOCK_MONOTONIC are as on a machine whose clock was set.
 import { sites, untilServing, untilStandby, type Pair, type SiteNode } from '../../harness/sites/pair.ts';
 import { failBack, serves, stopServer, thereAndBack } from '../../harness/sites/tell.ts';
 import { offerPackages } from '../../harness/testbed/disks/packages.ts';
@@ -98,7 +98,8 @@ export const clockJumps: Case = {
     await jump(pair, 'db1', 1);
     await jump(pair, 'db2', -1);
     await jump(pair, witness, -1);
-    // A WAL sender takes the jump for a silence of its standby, and ends; what is written until it is back would be lost.
+    // A WAL sender takes the jump for a silence of its standby, and ends; what is written until it is back would be
+    // lost.
     await sleep(settleMs);
     await untilStandby(pair, 'db2');
     const began = performance.now();

@@ -1,11 +1,14 @@
-// A former primary that an administrator has made a standby by hand, without a rewind. The WAL receiver connects, and receives nothing.
+// A former primary that an administrator has made a standby by hand, without a rewind. The WAL receiver connects, and
+// receives nothing.
 import { data, statusOf, untilServing, untilStandby, type Pair } from '../../harness/sites/pair.ts';
 import { failBack, isRefused, serverStopped } from '../../harness/sites/tell.ts';
 import { addressOf } from '../../harness/testbed/layout.ts';
 import { expect, waitUntil } from '../../harness/waiting.ts';
 import { ask } from './bootstrap/stage.ts';
 
-/** Starts db1 as a standby of db2, with the connection that db2 has used for db1. Returns when its WAL receiver idles. */
+/**
+ * Starts db1 as a standby of db2, with the connection that db2 has used for db1. Returns when its WAL receiver idles.
+ */
 async function startWithoutRewind(pair: Pair): Promise<void> {
   const settings = `${data}/postgresql.auto.conf`;
   const conninfo = (await pair.sh('db2', `grep ^primary_conninfo ${settings}`))
@@ -23,8 +26,9 @@ async function startWithoutRewind(pair: Pair): Promise<void> {
 }
 
 /**
- * Makes db2 the primary, and leaves db1 stopped with WAL that db2 lacks. The server is killed, because a shutdown would begin a new WAL
- * segment. The primary refuses a WAL receiver that requests a segment after the fork, and that receiver then ends.
+ * Makes db2 the primary, and leaves db1 stopped with WAL that db2 lacks. The server is killed, because a shutdown would
+ * begin a new WAL segment. The primary refuses a WAL receiver that requests a segment after the fork, and that receiver
+ * then ends.
  */
 async function divergeWithinSegment(pair: Pair): Promise<void> {
   await ask(pair, 'db1', 'select pg_switch_wal()');

@@ -1,5 +1,5 @@
-// Bad input and faults while the client writes: errors of an administrator, a disk or the other site. Each message names the problem,
-// and nothing is lost.
+// Bad input and faults while the client writes: errors of an administrator, a disk or the other site. Each message
+// names the problem, and nothing is lost.
 import { passfilePath } from '../../../sites/bootstrap/paths.ts';
 import { archive, home } from '../../harness/sites/mirror.ts';
 import { data, sites, statusOf, untilServing, untilStandby, type Pair } from '../../harness/sites/pair.ts';

@@ -1,5 +1,5 @@
-// Finds whether connections through the traffic manager reach a primary or a standby. A standby's clients get errors after which they do
-// not retry.
+// Finds whether connections through the traffic manager reach a primary or a standby. A standby's clients get errors
+// after which they do not retry.
 import { text } from 'node:stream/consumers';
 import { clientPassfile, gtm, type Pair } from '../../harness/sites/pair.ts';
 

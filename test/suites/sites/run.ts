@@ -1,6 +1,6 @@
-// The pair of sites on a testbed. Test names begin with walk, compare, cases, faults, safeguards, serving, archive, verify, migration, large
-// (5 GB), anywhere, upgrade, bootstrap or region. The compare tests run the reference's rules and ours side by side. Only compare, migration
-// and upgrade run on a hand-made pair.
+// The pair of sites on a testbed. Test names begin with walk, compare, cases, faults, safeguards, serving, archive,
+// verify, migration, large (5 GB), anywhere, upgrade, bootstrap or region. The compare tests run the reference's rules
+// and ours side by side. Only compare, migration and upgrade run on a hand-made pair.
 import { buildEarlierReleaseOnce } from '../../harness/packages/upgrade.ts';
 import { built, layOut, nodeCount, pairOn, setUp, untilStandby, type Pair } from '../../harness/sites/pair.ts';
 import { isOutOfTime, playHere, playIn, say, Skip } from '../../harness/suite/case.ts';

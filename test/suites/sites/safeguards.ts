@@ -1,4 +1,5 @@
-// No second primary after a reload of the firewall, and no takeover beyond the loss limit or from a primary that still commits.
+// No second primary after a reload of the firewall, and no takeover beyond the loss limit or from a primary that still
+// commits.
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { data, gtm, statusOf, untilServing, untilStandby, type Pair } from '../../harness/sites/pair.ts';

@@ -4,9 +4,9 @@ import { text } from 'node:stream/consumers';
 import { sites, type Pair, type SiteNode } from '../../harness/sites/pair.ts';
 
 /**
- * Connects again and again from a namespace of the site, every 20 ms, and prints when it could: one line a stretch. The two socket options
- * replace the last packet of the handshake with a reset. Otherwise PostgreSQL would fork for each probe, and on a busy machine its listen
- * queue would overflow.
+ * Connects again and again from a namespace of the site, every 20 ms, and prints when it could: one line a stretch. The
+ * two socket options replace the last packet of the handshake with a reset. Otherwise PostgreSQL would fork for each
+ * probe, and on a busy machine its listen queue would overflow.
  */
 const probe = `
 import socket, struct, sys, time, select
@@ -95,8 +95,8 @@ export async function watchGates(pair: Pair): Promise<Watching> {
 }
 
 /**
- * A shutdown stops all processes of a node for a moment. nsenter then stops itself, and never collects its child. The node would stay on
- * for ever.
+ * A shutdown stops all processes of a node for a moment. nsenter then stops itself, and never collects its child. The
+ * node would stay on for ever.
  */
 function keepRunning(nsenter: ChildProcess): void {
   const timer = setInterval(() => nsenter.kill('SIGCONT'), 1000).unref();

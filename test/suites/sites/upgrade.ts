@@ -1,4 +1,5 @@
-// A pair of the previous release gets this version host by host, as docs/operate/upgrade.md describes it, while a client writes.
+// A pair of the previous release gets this version host by host, as docs/operate/upgrade.md describes it, while a
+// client writes.
 import { built, placeExecutable, sites, untilServing, witnesses, type Pair } from '../../harness/sites/pair.ts';
 import { failBack, stopServer } from '../../harness/sites/tell.ts';
 import { expect, waitUntil } from '../../harness/waiting.ts';

@@ -1,4 +1,5 @@
-// Damages one file of a store at a time, as a seed chooses. If the check calls the store intact, a restore must equal the original.
+// Damages one file of a store at a time, as a seed chooses. If the check calls the store intact, a restore must equal
+// the original.
 import { chownSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { join, relative } from 'node:path';
 import { expectJob, startJob } from '../../harness/backup/servers.ts';
@@ -7,7 +8,10 @@ import { between, pick, seeded, type Random } from '../../harness/random.ts';
 import { say } from '../../harness/suite/case.ts';
 import { expectContent, listBackups, loseServers, openPast, type Stage } from './stage.ts';
 
-/** Most files are data, so one of each sort is drawn. The first pattern that matches decides; all other files describe the store. */
+/**
+ * Most files are data, so one of each sort is drawn. The first pattern that matches decides; all other files describe
+ * the store.
+ */
 const sorts = [/\.history$/, /pg_wal\//, /\/[\dA-F]{24}[^/]*$/, /manifest/, /data\/(base|global)\//, /data\//];
 
 /** Half of the positions lie near the start, because most of a segment is unused. */
@@ -31,8 +35,8 @@ const damages: Readonly<Record<string, (bytes: Buffer, random: Random) => Buffer
 };
 
 /**
- * The number of segments between two backups depends on timing, and so do their names. So a seed chooses a file of the archive by its
- * distance from a backup's history file, or from an end of the archive.
+ * The number of segments between two backups depends on timing, and so do their names. So a seed chooses a file of the
+ * archive by its distance from a backup's history file, or from an end of the archive.
  */
 function drawFile(random: Random, files: readonly string[]): string {
   const backups = files.flatMap((file, n) => (/\.[\dA-F]{8}\.backup/.test(file) ? n : []));

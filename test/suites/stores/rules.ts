@@ -85,7 +85,10 @@ async function readAsCopy(stage: Stage): Promise<void> {
   assert.throws(() => findWalFile(stage, '00000003.history'), /no file matches/);
 }
 
-/** In a plain segment, these bytes are the system identifier, and part of the record that crosses into the next timeline. */
+/**
+ * In a plain segment, these bytes are the system identifier, and part of the record that crosses into the next
+ * timeline.
+ */
 async function damageUnusualBytes(stage: Stage): Promise<void> {
   const primary = await openPast(stage);
   const file = findWalFile(stage, lastOfFirstTimeline);
@@ -147,7 +150,9 @@ async function expireSlowly(stage: Stage): Promise<void> {
   await expectIntact(stage, primary);
 }
 
-/** Returns the promoted standby. `change` gets that standby's copy of a segment that the lost primary has not archived. */
+/**
+ * Returns the promoted standby. `change` gets that standby's copy of a segment that the lost primary has not archived.
+ */
 async function failOverWithGap(stage: Stage, change?: (file: string) => void): Promise<Instance> {
   const primary = await openPast(stage);
   const standby = await startStandby(stage, primary);

@@ -85,8 +85,8 @@ async function buildPast(stage: Stage): Promise<void> {
 const built = new Set<StoreKind>();
 
 /**
- * Returns the primary of a store with four backups, which are 11, 8, 4 and 0 days old. After them a failover has started timeline 2. One record
- * reaches from the last segment of timeline 1 into the first of timeline 2.
+ * Returns the primary of a store with four backups, which are 11, 8, 4 and 0 days old. After them a failover has
+ * started timeline 2. One record reaches from the last segment of timeline 1 into the first of timeline 2.
  */
 export async function openPast(stage: Stage, keepDays?: number): Promise<Instance> {
   const saved = join(stage.rig.root, `${stage.kind.name}.tar`);

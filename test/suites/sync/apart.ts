@@ -1,5 +1,5 @@
-// A partition in which clients still reach both servers, and only the standby reaches the fence device, late. In that window pgsql's
-// primary accepts commits without its standby, and loses them when it is fenced.
+// A partition in which clients still reach both servers, and only the standby reaches the fence device, late. In that
+// window pgsql's primary accepts commits without its standby, and loses them when it is fenced.
 import type { Ending, Pair } from '../../harness/endings/ending.ts';
 import { shell } from '../../harness/migration/by-hand.ts';
 import type { Stage } from '../../harness/region/stage.ts';
@@ -19,8 +19,9 @@ export async function queryValue(stage: Stage, node: string, sql: string): Promi
 }
 
 /**
- * Separates the servers from each other and from the fence device. After the primary has closed the standby's connection and `meanwhile`
- * has ended, the standby alone reaches the fence device. The standby then fences the primary, and is promoted.
+ * Separates the servers from each other and from the fence device. After the primary has closed the standby's
+ * connection and `meanwhile` has ended, the standby alone reaches the fence device. The standby then fences the
+ * primary, and is promoted.
  */
 export async function partitionWithLateFencing(
   stage: Stage,

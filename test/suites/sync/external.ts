@@ -1,4 +1,5 @@
-// Commits wait for a standby outside the cluster, which then hangs. Commits must continue after the timeout of its connection.
+// Commits wait for a standby outside the cluster, which then hangs. Commits must continue after the timeout of its
+// connection.
 import type { Ending } from '../../harness/endings/ending.ts';
 import { shell } from '../../harness/migration/by-hand.ts';
 import type { Stage } from '../../harness/region/stage.ts';

@@ -166,7 +166,10 @@ async function quoteReason(region: Cluster): Promise<void> {
   expect(/still waiting for WAL summarization.*WalSummaryReady/.test(reason) && !reason.includes('syncing'), reason);
 }
 
-/** The worker of 17.9 would block this promotion. Later ones end by themselves, so the agent's means is first tried alone. */
+/**
+ * The worker of 17.9 would block this promotion. Later ones end by themselves, so the agent's means is first tried
+ * alone.
+ */
 async function promoteWithSilentSlotSync(region: Cluster): Promise<void> {
   const postmaster = findProcess(region.postmaster('n2') ?? NaN);
   const worker = await waitUntil(

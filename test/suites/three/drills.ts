@@ -24,8 +24,9 @@ async function loseStandby(stage: Stage, { primary, standby }: Pair): Promise<vo
 }
 
 /**
- * Gives the other standby an outdated `data-status`, as just after its return, so that the primary's next monitor must write the CIB. That
- * write blocks until Corosync has formed the new membership, which takes longer than crm_attr_timeout.
+ * Gives the other standby an outdated `data-status`, as just after its return, so that the primary's next monitor must
+ * write the CIB. That write blocks until Corosync has formed the new membership, which takes longer than
+ * crm_attr_timeout.
  */
 async function loseStandbyDuringCibWrite(stage: Stage, pair: Pair): Promise<void> {
   const other = stage.nodes.find((node) => node !== pair.primary && node !== pair.standby) ?? '';

@@ -1,4 +1,5 @@
-// A promotion with --accept-loss all reuses the number of a timeline that a cleanly demoted node and a running standby have.
+// A promotion with --accept-loss all reuses the number of a timeline that a cleanly demoted node and a running standby
+// have.
 import assert from 'node:assert/strict';
 import { readPair } from '../../harness/endings/ending.ts';
 import type { Stage } from '../../harness/region/stage.ts';

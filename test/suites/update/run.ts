@@ -41,8 +41,8 @@ async function updateNodes(stage: Stage): Promise<void> {
   expect((await untilPrimary(stage)) !== primary, 'the roles are not exchanged');
 }
 
-// All versions of an upgrade are those of conda-forge. A later minor version of Debian may write catalogs that an earlier release of the
-// next major version refuses.
+// All versions of an upgrade are those of conda-forge. A later minor version of Debian may write catalogs that an
+// earlier release of the next major version refuses.
 async function upgradeMajor(old: Stage): Promise<void> {
   const stage = withRegionFile(old, 'new.yaml', old.region.text.replace('version: 15', 'version: 17'));
   const update = ['update', stage.region.path];

@@ -96,7 +96,10 @@ export const everyDrill: readonly Case<Stage>[] = [
 const archiveProgram = '/usr/local/lib/archive.py';
 const archivePort = 8088;
 
-/** Both nodes archive to the administrator's host. At the end it always stops the archive server and loads the region again. */
+/**
+ * Both nodes archive to the administrator's host. At the end it always stops the archive server and loads the region
+ * again.
+ */
 async function withSharedArchive(stage: Stage, play: () => Promise<void>): Promise<void> {
   const program = readFileSync(join(import.meta.dirname, 'archive.py'), 'utf8');
   const folder = mkdtempSync(join(stage.region.folder, 'archive-'));

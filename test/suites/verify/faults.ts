@@ -1,5 +1,5 @@
-// Faults that are planted into a region, each with the check or drill that must find it. One fault of the CIB suffices here: the unit
-// tests plant the others into a recorded CIB.
+// Faults that are planted into a region, each with the check or drill that must find it. One fault of the CIB suffices
+// here: the unit tests plant the others into a recorded CIB.
 import type { Stage } from '../../harness/region/stage.ts';
 import { shell } from '../../harness/region/words.ts';
 
@@ -18,8 +18,8 @@ const settings = 'cd /; runuser -u postgres -- psql -XAtq postgres';
 const device = '/usr/sbin/fence_vmware_soap';
 
 /**
- * A fence agent that reports success and does nothing. The agent reads its options from standard input; the metadata are requested by an
- * argument.
+ * A fence agent that reports success and does nothing. The agent reads its options from standard input; the metadata
+ * are requested by an argument.
  */
 const uselessFenceAgent = `#!/bin/sh
 [ $# -gt 0 ] && exec ${device}.real "$@"

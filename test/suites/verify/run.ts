@@ -1,4 +1,5 @@
-// Tests cfha verify on a testbed: all holds on healthy regions, each planted fault is found, and interrupted drills are undone.
+// Tests cfha verify on a testbed: all holds on healthy regions, each planted fault is found, and interrupted drills are
+// undone.
 import { onTestbed, type RegionCase } from '../../harness/suite/on-testbed.ts';
 import { runSuite } from '../../harness/suite/suite.ts';
 import { everyDrill, interrupted, particularDrills, plantedCases, someDrills } from './cases.ts';

@@ -1,4 +1,5 @@
-// Finds reports of test runs, and measured figures, in the pages for administrators, which describe the product as it is.
+// Finds reports of test runs, and measured figures, in the pages for administrators, which describe the product as it
+// is.
 
 /** `allowedIn` names the pages whose subject the pattern is. */
 type Rule = Readonly<{ pattern: RegExp; remedy: string; allowedIn: readonly string[] }>;
@@ -19,7 +20,8 @@ const rules: readonly Rule[] = [
     allowedIn: ['performance'],
   },
   {
-    // A limit or a default is a whole number, and is not approximate. The times of the profiles are computed, and a test compares them.
+    // A limit or a default is a whole number, and is not approximate. The times of the profiles are computed, and a
+    // test compares them.
     pattern:
       /\b(?:\d+\.\d+\s+(?:s|ms|seconds|minutes)|(?:took|waited|(?:takes?|waits?)\s+(?:about|around|roughly))\s+(?:\d+|an?|one|two|three|five|ten|twenty)|times\s+(?:faster|slower))\b/gi,
     remedy: 'link to the figure in docs/reference/performance.md',

@@ -1,4 +1,5 @@
-// Finds words and long sentences that readers stumble over, in every file of the project: comments, messages, help, pages.
+// Finds words and long sentences that readers stumble over, in every file of the project: comments, messages, help,
+// pages.
 //   scripts/with-node test/suites/wording/run.ts [PATH ...]      (paths as git knows them; all files without)
 import { execFileSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';

@@ -24,7 +24,10 @@ function listPassages(text: string, file: string): readonly Passage[] {
   }));
 }
 
-/** Returns the first words of each sentence with more than `maxWords` words, and the line of its paragraph. A code span is one word. */
+/**
+ * Returns the first words of each sentence with more than `maxWords` words, and the line of its paragraph. A code span
+ * is one word.
+ */
 export function findLongSentences(text: string, file: string): readonly Passage[] {
   return listPassages(text, file).flatMap(({ line, text: passage }) =>
     passage

@@ -1,4 +1,5 @@
-// Words that a reader of this field stumbles over, and what to write instead. docs/concepts/glossary.md has the words of the field.
+// Words that a reader of this field stumbles over, and what to write instead. docs/concepts/glossary.md has the words
+// of the field.
 
 /** A pattern, matched at the borders of words in any case, and the word to use. */
 export type Term = Readonly<{ pattern: string; instead: string }>;

@@ -8,7 +8,10 @@ const most = 120;
 /** Seconds by what they were spent on, in the order in which it happened. */
 export type Spent = ReadonlyMap<string, number>;
 
-/** Returns the seconds that each goal took, from its start until it was reached. The time before the first goal is the preflight. */
+/**
+ * Returns the seconds that each goal took, from its start until it was reached. The time before the first goal is the
+ * preflight.
+ */
 export function spentBy({ events }: Pick<Ended, 'events'>, began: number): Spent {
   const spent = new Map<string, number>();
   let since = began;

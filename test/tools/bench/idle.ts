@@ -1,5 +1,6 @@
-// What each service of an idle node costs: processor time beside Pacemaker's and Corosync's daemons, and memory beside those daemons and
-// an empty Node.js. Everything is read from outside the nodes, so that the reading costs them nothing. proc_pid_stat(5), cgroups(7)
+// What each service of an idle node costs: processor time beside Pacemaker's and Corosync's daemons, and memory beside
+// those daemons and an empty Node.js. Everything is read from outside the nodes, so that the reading costs them
+// nothing. proc_pid_stat(5), cgroups(7)
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { readdirSync, readFileSync } from 'node:fs';
@@ -80,7 +81,10 @@ function readTimes(top: string): Values {
   return new Map([['whole node', whole], ...parts, ['everything else', whole - sum([...parts.values()])]]);
 }
 
-/** In megabytes. PSS has a share of the pages that several processes map. `private` has no pages of files, which the kernel can drop. */
+/**
+ * In megabytes. PSS has a share of the pages that several processes map. `private` has no pages of files, which the
+ * kernel can drop.
+ */
 function readMemory(pids: readonly number[]): Memory {
   const texts = pids.map((pid) => readFileSync(`/proc/${pid}/smaps_rollup`, 'utf8'));
   const read = (key: string): number =>

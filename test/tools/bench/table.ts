@@ -1,4 +1,5 @@
-// scripts/bench table: cfha backup restore-table beside pg_dump | psql. Only cfha's figures include the recovery of a backup.
+// scripts/bench table: cfha backup restore-table beside pg_dump | psql. Only cfha's figures include the recovery of a
+// backup.
 import { chmodSync, mkdtempSync, rmSync } from 'node:fs';
 import { measurePeakMegabytes } from '../../harness/backup/memory.ts';
 import { take, type World } from '../../harness/backup/servers.ts';

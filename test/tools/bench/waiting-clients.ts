@@ -1,4 +1,5 @@
-// The bench's row for clients with libpq's default settings, which wait for a query or a notification during the power loss.
+// The bench's row for clients with libpq's default settings, which wait for a query or a notification during the power
+// loss.
 import { findLastTold, startStockClients, watchAddresses } from '../../harness/stock-clients/clients.ts';
 import { vipAddress } from '../../harness/testbed/layout.ts';
 import { sleep } from '../../harness/testbed/processes.ts';

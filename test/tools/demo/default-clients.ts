@@ -1,4 +1,5 @@
-// Runs verify's clients with default settings until the input ends, and prints their waits as JSON. Argument: the password's file.
+// Runs verify's clients with default settings until the input ends, and prints their waits as JSON. Argument: the
+// password's file.
 import { readFileSync } from 'node:fs';
 import { text } from 'node:stream/consumers';
 import { startDefaultClients } from '../../../verify/client/default-clients.ts';

@@ -1,4 +1,5 @@
-// The source text of a file with all its mutants in it, each behind a switch. So one process tries one mutant after the other.
+// The source text of a file with all its mutants in it, each behind a switch. So one process tries one mutant after the
+// other.
 import type { Mutant } from './mutations.ts';
 
 export type NumberedMutant = Mutant & { readonly id: number };

@@ -54,7 +54,10 @@ export const beforeEach = hook('beforeEach');
 export const afterEach = hook('afterEach');
 export const afterAll = hook('afterAll');
 
-/** Runs a test with its hooks; returns false if it fails. `beforeAll` runs once, and `afterAll` at the end of the process. */
+/**
+ * Runs a test with its hooks; returns false if it fails. `beforeAll` runs once, and `afterAll` at the end of the
+ * process.
+ */
 export async function passes({ groups: around, body }: UnitTest): Promise<boolean> {
   const inwards = (kind: HookKind) => around.flatMap((group) => group[kind]);
   const outwards = (kind: HookKind) => around.toReversed().flatMap((group) => group[kind]);

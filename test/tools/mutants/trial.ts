@@ -1,5 +1,5 @@
-// A process of scripts/mutants. The process loads the rules with all their mutants, and the unit tests, once. The process records which
-// test reaches which mutant, and then tries one mutant after the other.
+// A process of scripts/mutants. The process loads the rules with all their mutants, and the unit tests, once. The
+// process records which test reaches which mutant, and then tries one mutant after the other.
 import { readFileSync } from 'node:fs';
 import { registerHooks } from 'node:module';
 import { relative, resolve } from 'node:path';
@@ -23,8 +23,8 @@ export type Preparation = {
 };
 
 /**
- * `by`: the test that finds the mutant, or a schedule. `isSpoilt`: this process has to end, because a test that found a mutant
- * continues to fail. `order`: the answer to a preparation, the quickest test first.
+ * `by`: the test that finds the mutant, or a schedule. `isSpoilt`: this process has to end, because a test that found a
+ * mutant continues to fail. `order`: the answer to a preparation, the quickest test first.
  */
 export type Verdict = {
   readonly by?: string;

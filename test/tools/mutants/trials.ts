@@ -1,4 +1,5 @@
-// Processes that try mutants: one that tries many, and a new one for a mutant that changes what is computed at its start.
+// Processes that try mutants: one that tries many, and a new one for a mutant that changes what is computed at its
+// start.
 import { execFileSync, fork, type ChildProcess } from 'node:child_process';
 import { join } from 'node:path';
 import { root } from '../../harness/checkout.ts';
@@ -6,7 +7,10 @@ import type { NumberedMutant } from './switches.ts';
 import type { Preparation, Verdict } from './trial.ts';
 import { productFolders } from '../../../scripts/folders.ts';
 
-/** A mutant may make a loop endless that no switch counts. A process reports more often than this, also on a slow machine. */
+/**
+ * A mutant may make a loop endless that no switch counts. A process reports more often than this, also on a slow
+ * machine.
+ */
 const silenceMs = 600_000;
 
 const folders = [...productFolders, 'test'];

@@ -1,5 +1,6 @@
-// Records what the real pcs of a Debian release makes of our commands. Usage: scripts/with-node test/tools/record/run.ts SUITE…
-// A region is built in a file, spoiled, and repaired. That happens in a copy of the testbed's root filesystem, without a cluster.
+// Records what the real pcs of a Debian release makes of our commands. Usage: scripts/with-node
+// test/tools/record/run.ts SUITE… A region is built in a file, spoiled, and repaired. That happens in a copy of the
+// testbed's root filesystem, without a cluster.
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { regionFileSchema } from '../../../region/file/schema.ts';

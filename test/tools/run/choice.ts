@@ -15,7 +15,9 @@ export function makeJobs(cases: readonly Listed[], keyOf: (one: Listed) => strin
   );
 }
 
-/** Like makeJobs, but a case that has failed gets the seed of its failure. The other cases of its job share that seed. */
+/**
+ * Like makeJobs, but a case that has failed gets the seed of its failure. The other cases of its job share that seed.
+ */
 export function makeRecordedJobs(cases: readonly Listed[], keyOf?: (one: Listed) => string): readonly Job[] {
   return makeJobs(cases, keyOf).flatMap(({ part, cases: own }) => {
     const first = own.find(hasFailed);
@@ -36,7 +38,10 @@ export const isInDefaultRun = (one: Listed): boolean =>
 /** `since`: the start of the gate. `isPresent`: the checkout still has the content of this commit. */
 type GateFacts = Readonly<{ since: string; isPresent: (commit: string) => boolean }>;
 
-/** Returns what the gate still needs. A failure makes its suite due again, and a change of the checkout the default cases. */
+/**
+ * Returns what the gate still needs. A failure makes its suite due again, and a change of the checkout the default
+ * cases.
+ */
 export function listDueInGate(all: readonly Listed[], { since, isPresent }: GateFacts): readonly Listed[] {
   const failedParts = new Set(all.filter((one) => isInGate(one) && hasFailed(one)).map(({ part }) => part));
   const counts = ({ part, level, last }: Listed): boolean =>
@@ -47,7 +52,10 @@ export function listDueInGate(all: readonly Listed[], { since, isPresent }: Gate
   return all.filter((one) => hasFailed(one) || (isInGate(one) && !counts(one)));
 }
 
-/** The failed cases come first, then those without a result, then the oldest. Every run has the default cases, so they do not roll. */
+/**
+ * The failed cases come first, then those without a result, then the oldest. Every run has the default cases, so they
+ * do not roll.
+ */
 export function orderRollingRun(all: readonly Listed[]): readonly Job[] {
   const rank = (one: Listed): string => (hasFailed(one) ? '0' : `1 ${one.last?.at ?? ''}`);
   const rolling = all.filter((one) => one.level !== 'default' || hasFailed(one));

@@ -1,4 +1,5 @@
-// Builds dist/cfha if its sources have changed. Two builds differ in their bytes, and a saved region fits only the build that made it.
+// Builds dist/cfha if its sources have changed. Two builds differ in their bytes, and a saved region fits only the
+// build that made it.
 import { spawnSync } from 'node:child_process';
 import { mkdirSync, openSync, statSync } from 'node:fs';
 import { join } from 'node:path';

@@ -1,5 +1,5 @@
-// Decides which jobs run beside each other. Suites on a testbed wait for their nodes most of the time, and others use the processors
-// meanwhile.
+// Decides which jobs run beside each other. Suites on a testbed wait for their nodes most of the time, and others use
+// the processors meanwhile.
 import { slotCount } from '../../harness/testbed/host/claims.ts';
 import type { Job } from './choice.ts';
 import type { Part } from './parts.ts';

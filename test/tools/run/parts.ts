@@ -11,7 +11,10 @@ export const sharedTestbeds = ['test', 'test-sync'] as const;
 type Traits = Readonly<{
   /** Where it boots nodes. Other suites use PostgreSQL servers on this machine. */
   testbed?: (typeof sharedTestbeds)[number] | 'own';
-  /** The part starts no server and has no deadlines, so it needs no root, and takes only processor time that other parts leave. */
+  /**
+   * The part starts no server and has no deadlines, so it needs no root, and takes only processor time that other parts
+   * leave.
+   */
   computes?: true;
   /** `in turn`: the suite is one of the journeys, of which each default run plays one. */
   inDefaultRun?: 'always' | 'in turn';
@@ -28,8 +31,8 @@ export type Part = Traits &
     name: string;
     title: string;
     /**
-     * `tool`: one test, decided by the exit code. `check`: its last line has its counts. `suite`: has cases, and the options of
-     * harness/suite/options.ts.
+     * `tool`: one test, decided by the exit code. `check`: its last line has its counts. `suite`: has cases, and the
+     * options of harness/suite/options.ts.
      */
     kind: 'tool' | 'check' | 'suite';
     /** The arguments of `node`. */

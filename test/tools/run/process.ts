@@ -16,7 +16,9 @@ type RunOptions = Readonly<{
 
 export const stopSignals = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const;
 
-/** With autogroups, the kernel compares the priorities of sessions, and `nice` alone counts only within one: sched(7). */
+/**
+ * With autogroups, the kernel compares the priorities of sessions, and `nice` alone counts only within one: sched(7).
+ */
 const idle = [
   'bash',
   '-c',

@@ -1,4 +1,5 @@
-// node test/tools/simulate/sites.ts: many histories of a simulated pair, counted; or the first that breaks a rule, for rules that are known to.
+// node test/tools/simulate/sites.ts: many histories of a simulated pair, counted; or the first that breaks a rule, for
+// rules that are known to.
 import { parseArgs } from 'node:util';
 import { playRegions } from '../../unit/sites/region/simulated-regions.ts';
 import { play } from '../../unit/sites/simulated-pair.ts';

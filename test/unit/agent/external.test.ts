@@ -12,7 +12,10 @@ const streaming = (name: string) => ({
   flushed: 0x3000000n,
 });
 
-/** Returns what a monitor writes into rep_mode.conf if commits wait for db2 and dr1 and only these stream. No member confirms a record about db2. */
+/**
+ * Returns what a monitor writes into rep_mode.conf if commits wait for db2 and dr1 and only these stream. No member
+ * confirms a record about db2.
+ */
 async function written(senders: readonly string[], db2: 'there' | 'lost' | 'fenced'): Promise<readonly string[]> {
   const away = {
     online: false,

@@ -5,7 +5,10 @@ import type { Snapshot } from '../../../agent/snapshot.ts';
 import { describeStep, isOverlapping, overlapWrites, type Step } from '../../../agent/steps.ts';
 import { aCall, aNode, aSnapshotOfEachState, PretendRegion } from './pretend-region.ts';
 
-/** Plays a promotion on a node whose overlapping writes are slower than all else. Returns the events in the order of their ends. */
+/**
+ * Plays a promotion on a node whose overlapping writes are slower than all else. Returns the events in the order of
+ * their ends.
+ */
 async function promote(snapshot: Snapshot, given: Record<string, string>, failing?: Step['do']) {
   const region = new PretendRegion(snapshot);
   const events: string[] = [];

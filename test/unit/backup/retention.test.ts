@@ -1,4 +1,5 @@
-// Random histories of backups, failovers and prunes: each time of the last days can be restored, and the archive does not grow for ever.
+// Random histories of backups, failovers and prunes: each time of the last days can be restored, and the archive does
+// not grow for ever.
 import { expect, it } from '@jest/globals';
 import { dayMs, planExpiry, selectParentBackup } from '../../../backup/rules/retention.ts';
 import { selectBackup, type Lineage } from '../../../backup/rules/target.ts';
@@ -11,7 +12,10 @@ import { between, chance, seeded, type Random } from '../../harness/random.ts';
 const [segmentBytes, keepDays] = [1 << 20, 3];
 const toLsn = (segments: number): bigint => BigInt(segments * segmentBytes);
 
-/** The truth is in objects, not in LSNs: `line` has the segments of the present data, and `sources` the segment in which each backup ended. */
+/**
+ * The truth is in objects, not in LSNs: `line` has the segments of the present data, and `sources` the segment in which
+ * each backup ended.
+ */
 type World = {
   nowMs: number;
   lineage: Lineage;

@@ -4,7 +4,10 @@ import { backupSchema } from '../../../backup/tools/barman/formats.ts';
 import { parseInfoFile } from '../../../backup/tools/barman/info-file.ts';
 import { parseStanza } from '../../../backup/tools/pgbackrest/info.ts';
 
-/** Returns the output of pgbackrest info. `histories`: the system identifiers that each repository has had. Each has one backup. */
+/**
+ * Returns the output of pgbackrest info. `histories`: the system identifiers that each repository has had. Each has one
+ * backup.
+ */
 function formatInfo(...histories: readonly (readonly string[])[]): string {
   const clusters = histories.flatMap((ids, repo) =>
     ids.map((systemId, n) => ({ systemId, database: { id: n + 1, 'repo-key': repo + 1 } })),

@@ -18,7 +18,10 @@ function listObjections(args: readonly string[]): readonly string[] {
   return objections;
 }
 
-/** Returns the arguments of each call of cfha in a shell line or a synopsis. Of the alternatives `A\|B`, the first is taken. */
+/**
+ * Returns the arguments of each call of cfha in a shell line or a synopsis. Of the alternatives `A\|B`, the first is
+ * taken.
+ */
 function listCalls(code: string): readonly (readonly string[])[] {
   const plain = code.replaceAll(/\\\|[\w-]+|[[\]]| …/g, '').replaceAll(/ #.*/g, '');
   const calls = [...plain.matchAll(/(?:^ *|[$|&;] |sudo |['"]\/usr\/sbin\/|@\S+ )cfha ([^|&;<>]+)/g)];

@@ -19,7 +19,10 @@ function ask(path: string, finding: HealthCheckResult): { readonly status: numbe
   return ('status' in question ? question : buildHealthAnswer(question, finding)) as { status: number; body: Body };
 }
 
-/** The services of check_patroni: each returns whether it is OK. An HTTP status other than 200 is an error for the plugin. */
+/**
+ * The services of check_patroni: each returns whether it is OK. An HTTP status other than 200 is an error for the
+ * plugin.
+ */
 const services = {
   cluster_has_leader: (of: HealthCheckResult) =>
     ask('/cluster', of).body.members.some(({ role, state }) => role === 'leader' && state === 'running'),

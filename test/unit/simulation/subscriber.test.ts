@@ -1,4 +1,5 @@
-// A subscriber outside a simulated region: with one rule switched off, it is lost in a schedule in which the agent's rules keep it.
+// A subscriber outside a simulated region: with one rule switched off, it is lost in a schedule in which the agent's
+// rules keep it.
 import { expect, it } from '@jest/globals';
 import type { Variant } from '../../harness/simulation/agent/rules.ts';
 import { rules } from '../../harness/simulation/invariants.ts';

@@ -1,4 +1,5 @@
-// What is to happen, by its time; what has the same time, in the order in which it was said. A heap: the earliest is first.
+// What is to happen, by its time; what has the same time, in the order in which it was said. A heap: the earliest is
+// first.
 
 type Event = { readonly at: number; readonly n: number; readonly work: () => void };
 

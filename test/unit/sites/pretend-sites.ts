@@ -43,7 +43,10 @@ export const aPrimary: Facts = {
   gate: 'open',
 };
 
-/** The primary of the region dc1, which is the first site. Pacemaker has just promoted this node, so its gate is still closed. */
+/**
+ * The primary of the region dc1, which is the first site. Pacemaker has just promoted this node, so its gate is still
+ * closed.
+ */
 export const aPromotedNode: Facts = {
   ...aPrimary,
   hosts: { first: 'dc1', second: 'db2' },

@@ -1,4 +1,5 @@
-// An administrator who knows only what `cfha sites status` prints, and does what it advises. Each command has its real refusals.
+// An administrator who knows only what `cfha sites status` prints, and does what it advises. Each command has its real
+// refusals.
 import { findOtherSite, siteNames, type SiteName } from '../../../sites/config/site-name.ts';
 import type { Facts } from '../../../sites/rules/facts.ts';
 import { decideCheckStart } from '../../../sites/rules/job-rules.ts';
@@ -25,7 +26,10 @@ function readAdvice(here: SiteName, statuses: Statuses): Advice | undefined {
   return todo.startsWith('neither site is the primary') ? ['failover', here] : undefined;
 }
 
-/** Whether `cfha sites failover` proceeds. If its refusal advises a comparison of both databases, the administrator accepts the loss. */
+/**
+ * Whether `cfha sites failover` proceeds. If its refusal advises a comparison of both databases, the administrator
+ * accepts the loss.
+ */
 export function permitsFailover(facts: Facts): boolean {
   const refuse = (acceptLoss: boolean) => findFailoverObstacle(facts, { received: 0n, acceptLoss });
   return refuse(refuse(false)?.includes('compare both databases') === true) === undefined;

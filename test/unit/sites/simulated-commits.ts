@@ -1,5 +1,6 @@
-// A simulated pair whose clients commit, with or without witnesses. Rule sets are flushed, watches stop, the stream slows down or breaks,
-// and the primary refuses the check. Then the first site is lost. The judges count real commits, not open gates.
+// A simulated pair whose clients commit, with or without witnesses. Rule sets are flushed, watches stop, the stream
+// slows down or breaks, and the primary refuses the check. Then the first site is lost. The judges count real commits,
+// not open gates.
 import { siteNames, type SiteName } from '../../../sites/config/site-name.ts';
 import { buildRestartedVoter, emptyVoterRecord } from '../../../sites/lease/voter.ts';
 import type { Facts, OtherServer, PossibleLoss, Step } from '../../../sites/rules/facts.ts';

@@ -1,4 +1,5 @@
-// A witness that lies, a line that lies, and a server that says what it is not. One witness of a history, and any line, may do so.
+// A witness that lies, a line that lies, and a server that says what it is not. One witness of a history, and any line,
+// may do so.
 import { siteNames } from '../../../sites/config/site-name.ts';
 import {
   decideLeaseRequest,

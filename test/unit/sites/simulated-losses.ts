@@ -1,5 +1,6 @@
-// A simulated pair in which one site, and perhaps witnesses, never return. The administrator knows only the survivor's status, and does
-// what it advises. Before that, a rash administrator gives up sites that are merely cut off, which must never open two gates.
+// A simulated pair in which one site, and perhaps witnesses, never return. The administrator knows only the survivor's
+// status, and does what it advises. Before that, a rash administrator gives up sites that are merely cut off, which
+// must never open two gates.
 import { findOtherSite, siteNames } from '../../../sites/config/site-name.ts';
 import { countWitnessesNeeded } from '../../../sites/lease/majority.ts';
 import type { Facts } from '../../../sites/rules/facts.ts';

@@ -62,7 +62,10 @@ const computed: Seals = {
   },
 };
 
-/** Computes a result once for each kind of request and each route, because an HMAC costs more than the rest of a simulated message. */
+/**
+ * Computes a result once for each kind of request and each route, because an HMAC costs more than the rest of a
+ * simulated message.
+ */
 function memoize<Hosts extends string[]>(check: (request: LeaseRequest, ...hosts: Hosts) => boolean): typeof check {
   const results = new Map<string, boolean>();
   return (request, ...hosts) => {

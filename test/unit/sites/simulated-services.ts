@@ -1,4 +1,5 @@
-// Adds to the simulated pair what its services do beside the watch's steps: the guard extends the lease, and the watch repairs the server.
+// Adds to the simulated pair what its services do beside the watch's steps: the guard extends the lease, and the watch
+// repairs the server.
 import { findOtherSite, type SiteName } from '../../../sites/config/site-name.ts';
 import { calculateExtensionPauseMs, isExtensionDue } from '../../../sites/gate/extension.ts';
 import { permitMs } from '../../../sites/gate/permit.ts';

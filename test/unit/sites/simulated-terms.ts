@@ -96,7 +96,10 @@ export type End = { readonly violation: string | undefined; readonly served: boo
 export const failover = { interval: 1, failures: 1 };
 export const leaseMs = calculateLeaseMs(failover);
 export const askMs = calculateRequestTimeoutMs(leaseMs);
-/** Clocks: at most this much too fast or too slow. Of the quarter that the holder gives away, the rest is for late steps. */
+/**
+ * Clocks: at most this much too fast or too slow. Of the quarter that the holder gives away, the rest is for late
+ * steps.
+ */
 export const drift = 0.04;
 /** An attempt raises the epoch by no more: one, beyond what a single witness can claim. */
 export const mostStep = 1001;

@@ -1,5 +1,5 @@
-// A simulated pair with failover.rejoin and no administrator. Its primary meets one fault after the other. During each, a site must come to
-// serve; after each, the pair must have a standby again.
+// A simulated pair with failover.rejoin and no administrator. Its primary meets one fault after the other. During each,
+// a site must come to serve; after each, the pair must have a standby again.
 import { between, pick } from '../../harness/random.ts';
 import { ServedWorld } from './simulated-services.ts';
 import { rules, type End, type Site } from './simulated-terms.ts';

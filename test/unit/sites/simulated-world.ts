@@ -1,5 +1,5 @@
-// Simulates two sites and three witnesses as data. The pair's rules face lost and late messages, drifting clocks, cuts, crashes, pauses,
-// lies, and an administrator who brings sites back. One seed is one history.
+// Simulates two sites and three witnesses as data. The pair's rules face lost and late messages, drifting clocks, cuts,
+// crashes, pauses, lies, and an administrator who brings sites back. One seed is one history.
 import { findOtherSite, siteNames, type SiteName } from '../../../sites/config/site-name.ts';
 import { convertAnswersToVotes, type Votes, calculateRequestLifetimeMs } from '../../../sites/lease/majority.ts';
 import {

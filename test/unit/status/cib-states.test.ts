@@ -1,4 +1,5 @@
-// States that the CIB alone shows. The suite health proves the alert of each code, and daytwo the way from a node to Prometheus.
+// States that the CIB alone shows. The suite health proves the alert of each code, and daytwo the way from a node to
+// Prometheus.
 import { expect, it } from '@jest/globals';
 import { services } from '../../../status/present/check/services.ts';
 import { buildRegionState } from '../../../status/report/region-state.ts';

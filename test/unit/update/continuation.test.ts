@@ -1,4 +1,5 @@
-// A procedure refuses before its first harm what it can know by then, also when it is continued, and no refusal leaves the region stopped.
+// A procedure refuses before its first harm what it can know by then, also when it is continued, and no refusal leaves
+// the region stopped.
 import { describe, expect, it } from '@jest/globals';
 import { restoreTo } from '../../../backup/restore-region/steps.ts';
 import { planProcedure } from '../../../update/plan.ts';

@@ -1,4 +1,5 @@
-// A region of two nodes as plain data, which answers the commands of a procedure. `events` lists what an administrator would notice.
+// A region of two nodes as plain data, which answers the commands of a procedure. `events` lists what an administrator
+// would notice.
 import { procedureFileScripts } from '../../../bootstrap/procedure/record.ts';
 import type { Hosts } from '../../../lib/host/hosts.ts';
 import { planProcedure, type ProcedureRequest } from '../../../update/plan.ts';

@@ -1,4 +1,5 @@
-// The steps of each procedure in their order: the id, and the text under which cfha 1.0.0 has recorded the step. Both are file formats.
+// The steps of each procedure in their order: the id, and the text under which cfha 1.0.0 has recorded the step. Both
+// are file formats.
 
 export type RecordedSteps = readonly (readonly [id: string, text: string])[];
 

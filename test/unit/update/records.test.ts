@@ -1,4 +1,5 @@
-// The record of a procedure: what cfha 1.0.0 has written after each step, what this cfha writes, and what bootstrap makes of both.
+// The record of a procedure: what cfha 1.0.0 has written after each step, what this cfha writes, and what bootstrap
+// makes of both.
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from '@jest/globals';
@@ -93,7 +94,10 @@ async function listRemainingIds(region: ReturnType<typeof aRegion>, request: Pro
   return listRemainingSteps(procedure, steps).map(({ id }) => id);
 }
 
-/** Runs the plan with steps that do nothing, and is killed before the second one. Returns the ids of the steps that have run. */
+/**
+ * Runs the plan with steps that do nothing, and is killed before the second one. Returns the ids of the steps that have
+ * run.
+ */
 async function runOneStep(region: ReturnType<typeof aRegion>, request: ProcedureRequest): Promise<readonly string[]> {
   const plan = await planProcedure(region, request);
   const [ran, killed] = [[] as string[], new Error('killed')];

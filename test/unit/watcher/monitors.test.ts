@@ -1,4 +1,5 @@
-// The real launcher and the real pipes. Node.js is the executable, because the watcher in this process must have the same one.
+// The real launcher and the real pipes. Node.js is the executable, because the watcher in this process must have the
+// same one.
 import { afterEach, beforeEach, describe, expect, it } from '@jest/globals';
 import { execa } from 'execa';
 import { closeSync, constants, existsSync, mkdtempSync, openSync, readSync, rmSync, writeFileSync } from 'node:fs';

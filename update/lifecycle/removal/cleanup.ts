@@ -1,4 +1,5 @@
-// Removes the cluster and cfha from the nodes. Files are removed by name, because an administrator may keep others in the same folders.
+// Removes the cluster and cfha from the nodes. Files are removed by name, because an administrator may keep others in
+// the same folders.
 import { recordFolder } from '../../../lib/changes/marks.ts';
 import { compressionRecordFile } from '../../../meta/wal/archive.ts';
 import { watcherStateDirectory } from '../../../meta/watcher.ts';
@@ -22,7 +23,8 @@ import { runAsPostgres, runOn, scriptArgv } from '../../region.ts';
 import type { AddResult, ReachedRegion } from '../plan.ts';
 import { runOnAll } from '../survey.ts';
 
-// The routes stay, because the clients or the archive may need them. pcs ignores its own errors, so its result is checked.
+// The routes stay, because the clients or the archive may need them. pcs ignores its own errors, so its result is
+// checked.
 const removeClusterScript = `cd /etc/systemd/system || exit
 systemctl stop 'cfha-*.timer' 'cfha-*.socket' 'cfha-*.path'
 if [ -e /etc/corosync/corosync.conf ] || [ -e /var/lib/pacemaker/cib/cib.xml ]; then pcs cluster destroy </dev/null; fi
@@ -51,7 +53,8 @@ rm -f /var/lib/pcsd/known-hosts /var/lib/pcsd/pcs_users.conf
 usermod --password '!' hacluster
 if id cfha_health >/dev/null 2>&1; then userdel cfha_health; fi`;
 
-// Prints what is left. The record goes last, and in the same program as the executable, which may be the one that continues the removal.
+// Prints what is left. The record goes last, and in the same program as the executable, which may be the one that
+// continues the removal.
 const removeProgramsScript = `if dpkg-query --search ${executablePath} >/dev/null 2>&1 || rpm --query --file ${executablePath} >/dev/null 2>&1; then
   echo 'the package cfha'
 else

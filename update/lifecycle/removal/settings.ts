@@ -1,4 +1,5 @@
-// Takes the region out of PostgreSQL's configuration files. The service user edits them, and each former line stays as a comment.
+// Takes the region out of PostgreSQL's configuration files. The service user edits them, and each former line stays as
+// a comment.
 import { removedLinePrefix } from '../../../bootstrap/files/data-directory.ts';
 import type { Removal } from '../../../bootstrap/procedure/removal-record.ts';
 import { editFileFunctions } from '../../../lib/host/system-files/foreign-file.ts';
@@ -25,7 +26,10 @@ for file; do
   if [ -e "$file" ] && grep -Eiq -- "$pattern" "$file"; then edit_file "$file" sed -E "\\%$pattern%I s/^/${removedLinePrefix}/"; fi
 done`;
 
-/** Without its mark, bootstrap takes a data directory for a foreign one, and never builds a region on a standby's outdated data. */
+/**
+ * Without its mark, bootstrap takes a data directory for a foreign one, and never builds a region on a standby's
+ * outdated data.
+ */
 const regionMark = '# cfha region |# Written by cfha bootstrap';
 const agentIncludes = 'include.*# added by pgsql RA';
 const replicationSettings =
@@ -56,7 +60,8 @@ export async function detachSettings(region: ReachedRegion, removal: Removal): P
       primary,
       scriptArgv(disableLinesScript, pattern, ...configFiles, `${data}/postgresql.auto.conf`),
     );
-  // With archive_mode and no command, the server would keep all WAL. The mode goes first, because the next run decides by the command.
+  // With archive_mode and no command, the server would keep all WAL. The mode goes first, because the next run decides
+  // by the command.
   if (callsCfha(await readSetting(region, removal, 'archive_command'))) await disable('archive_mode[[:space:]=]');
   await disable(
     [regionMark, agentIncludes, replicationSettings, pauseLinePattern, `[a-z_]+_command.*${cfhaCall}`].join('|'),

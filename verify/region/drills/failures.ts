@@ -15,8 +15,8 @@ export function buildKillPostmasterStep(s: RegionBaseline): RegionStep {
   };
 }
 
-// The script waits up to 150 s for a process of the agent. cfha-watcher.service answers most monitor operations in the agent's place, so
-// the agent of a healthy server runs only once a minute.
+// The script waits up to 150 s for a process of the agent. cfha-watcher.service answers most monitor operations in the
+// agent's place, so the agent of a healthy server runs only once a minute.
 const killAgentScript = `end=$(($(date +%s) + 150))
 while [ "$(date +%s)" -lt $end ]; do pkill -KILL -f '^/usr/lib/ocf/resource.d/[a-z]*/(cf)?pgsql ' && echo killed && exit 0; sleep 0.01; done
 echo 'no agent ran within 150 s'`;

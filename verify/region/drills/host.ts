@@ -1,5 +1,5 @@
-// The drill in which the primary's host is lost together with its fence devices. The host is cut off, not switched off. That looks the
-// same to the other nodes, and also shows that the old primary ends before the new one begins.
+// The drill in which the primary's host is lost together with its fence devices. The host is cut off, not switched off.
+// That looks the same to the other nodes, and also shows that the old primary ends before the new one begins.
 import { quoted } from '../../../lib/host/processes/shell.ts';
 import { listFenceDevices } from '../../../status/facts/cib-queries.ts';
 import type { RegionBaseline, RegionDrill, RegionStep } from '../drill.ts';
@@ -12,7 +12,9 @@ import {
   corosyncRepair,
 } from './steps.ts';
 
-/** The packets of sshd and of the quorum device pass, because cfha or that device may share a host with a fence device. */
+/**
+ * The packets of sshd and of the quorum device pass, because cfha or that device may share a host with a fence device.
+ */
 const blockHostsScript = `set -e
 nft add table inet cfha_verify
 nft add chain inet cfha_verify fence_path '{ type filter hook output priority -300; }'
@@ -35,7 +37,10 @@ function buildBlockDevicesStep(s: RegionBaseline, on: string): RegionStep {
   return { do: 'run', on, says: `packets from ${on} to the fence devices are dropped`, script };
 }
 
-/** A device whose monitor has failed during the drill would otherwise stay stopped. A node that has just rebooted needs no cleanup, and may refuse it. */
+/**
+ * A device whose monitor has failed during the drill would otherwise stay stopped. A node that has just rebooted needs
+ * no cleanup, and may refuse it.
+ */
 const buildDeviceCleanupCommands = ({ cib }: RegionBaseline, node: string): string[] =>
   listFenceDevices(cib).map(
     ({ id }) => `timeout 30 crm_resource --cleanup --resource=${quoted(id)} --node=${quoted(node)} >/dev/null 2>&1`,

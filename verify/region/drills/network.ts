@@ -108,8 +108,8 @@ export const networkDiskAndLoadDrills: readonly RegionDrill[] = [
       ...s.nodes.flatMap((on) => listFenceDeviceAddresses(s).map((address) => ({ on, ...buildRouteRemoval(address) }))),
       { on: s.standby, ...corosyncRepair },
     ],
-    // All nodes retry the fencing. When the fence device answers again, any node's retry can come first, despite priority-fencing-delay. So
-    // either node can end up as the primary.
+    // All nodes retry the fencing. When the fence device answers again, any node's retry can come first, despite
+    // priority-fencing-delay. So either node can end up as the primary.
     expected: { primary: 'either', rebooted: () => 'any', loss: 'async', gapSeconds: 240 },
     seconds: 240,
   },

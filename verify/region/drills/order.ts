@@ -1,5 +1,5 @@
-// All drills of a region in the order in which they run. Harmless drills come first, and the drill `fence` precedes those that rely on
-// fencing.
+// All drills of a region in the order in which they run. Harmless drills come first, and the drill `fence` precedes
+// those that rely on fencing.
 import type { RegionDrill } from '../drill.ts';
 import { serverFailureDrills } from './failures.ts';
 import { hostLossDrill } from './host.ts';
@@ -46,8 +46,8 @@ export const regionDrills: readonly RegionDrill[] = [
 ].sort((one, other) => findDrillPosition(one) - findDrillPosition(other));
 
 /**
- * Returns a warning if some of these drills can take a node down, and the drill `fence` is not among them; otherwise undefined. Only that
- * drill tests whether `pcmk_host_map` names the right machines.
+ * Returns a warning if some of these drills can take a node down, and the drill `fence` is not among them; otherwise
+ * undefined. Only that drill tests whether `pcmk_host_map` names the right machines.
  */
 export function findUntestedFencingWarning(drills: readonly RegionDrill[]): string | undefined {
   const names = drills.filter(({ losesNode }) => losesNode === true).map(({ name }) => name);

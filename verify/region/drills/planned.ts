@@ -1,4 +1,5 @@
-// Drills without a failure of PostgreSQL or of a node: replication, the virtual IP, WAL archiving, and planned changes of the primary.
+// Drills without a failure of PostgreSQL or of a node: replication, the virtual IP, WAL archiving, and planned changes
+// of the primary.
 import { expandRestoreCommand } from '../../../lib/postgres/wal/restore-command.ts';
 import { formatCommandLine, quoted } from '../../../lib/host/processes/shell.ts';
 import { getOwn } from '../../../lib/own-property.ts';
@@ -30,7 +31,10 @@ export function buildSwitchoverStep(node: string): RegionStep {
   };
 }
 
-/** Returns for each node a script that deletes the location constraints that an interrupted `cfha switchover` leaves behind. */
+/**
+ * Returns for each node a script that deletes the location constraints that an interrupted `cfha switchover` leaves
+ * behind.
+ */
 export function buildSwitchoverUndoScripts({ nodes }: RegionBaseline) {
   const ids = [targetConstraintId, constraintId];
   const script = ids.map((id) => formatCommandLine(deleteConstraintArgv(id))).join('; ');
@@ -39,8 +43,8 @@ export function buildSwitchoverUndoScripts({ nodes }: RegionBaseline) {
 }
 
 /**
- * Returns a script that restores a WAL segment on a standby, and checks the segment's hash. The primary has written the expected hash into
- * a table.
+ * Returns a script that restores a WAL segment on a standby, and checks the segment's hash. The primary has written the
+ * expected hash into a table.
  */
 function buildRestoredWalCheckScript(baseline: RegionBaseline): string {
   const { restoreCommand } = baseline.archive;

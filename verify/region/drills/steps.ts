@@ -19,8 +19,8 @@ export function buildFailoverWaitStep({ primary }: RegionBaseline, seconds = 120
 }
 
 /**
- * Returns a step that waits until the drill's client gets its writes acknowledged again. The step needs two writes, because the client may
- * have sent the first one before the failure.
+ * Returns a step that waits until the drill's client gets its writes acknowledged again. The step needs two writes,
+ * because the client may have sent the first one before the failure.
  */
 export function buildWriteWaitStep(seconds = 120): RegionStep {
   return {
@@ -35,8 +35,8 @@ export function buildWriteWaitStep(seconds = 120): RegionStep {
 const rebootTimeoutSeconds = 600;
 
 /**
- * Returns a step that waits until the node has rebooted. If `nodeExpectedDown` is set, the step fails after 30 s if that node still answers
- * and has not rebooted.
+ * Returns a step that waits until the node has rebooted. If `nodeExpectedDown` is set, the step fails after 30 s if
+ * that node still answers and has not rebooted.
  */
 export function buildRebootWaitStep(node: string, nodeExpectedDown?: string): RegionStep {
   return {
@@ -72,8 +72,8 @@ export function buildPsqlCommand(baseline: RegionBaseline, text: string, databas
 }
 
 /**
- * Returns a command that signals the postmaster, or all processes of its server. The command runs as the service user, who cannot signal
- * processes of other users.
+ * Returns a command that signals the postmaster, or all processes of its server. The command runs as the service user,
+ * who cannot signal processes of other users.
  */
 export function buildSignalCommand(baseline: RegionBaseline, name: 'KILL' | 'STOP', to: 'postmaster' | 'all'): string {
   const program = `postmaster=$(head -c 20 "$1/postmaster.pid" | head -n 1)

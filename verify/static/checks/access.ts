@@ -1,4 +1,5 @@
-// Checks of access to the server: its files must load, passwords must use SCRAM, and the health endpoint must not connect as a superuser.
+// Checks of access to the server: its files must load, passwords must use SCRAM, and the health endpoint must not
+// connect as a superuser.
 import { getOwn } from '../../../lib/own-property.ts';
 import { parameters } from '../../../meta/parameters.ts';
 import type { RegionCheck, WeakPasswords } from '../facts.ts';

@@ -33,7 +33,10 @@ function describeFinding(finding: ReportedProblem): string {
   return `${readCause(finding)} [${finding.code}]${finding.todo === '' ? '' : `. To do: ${finding.todo}`}`;
 }
 
-/** Returns what the nodes' statuses report under these codes, so that a check of the same fault never holds against the status. */
+/**
+ * Returns what the nodes' statuses report under these codes, so that a check of the same fault never holds against the
+ * status.
+ */
 export function describeStatusFindings(
   nodes: readonly NodeFacts[],
   ...codes: readonly (ProblemCode | WarningCode)[]

@@ -14,8 +14,8 @@ function findTotemDifferences({ node, corosync, corosyncConf }: NodeFacts): read
   const totem = parseTotemOptions(corosyncConf.text);
   return ['token', 'consensus', 'join', 'transport'].flatMap((key) => {
     const configured = totem.get(key);
-    // With more than two nodes, Corosync adds token_coefficient to the token timeout of its runtime configuration. So for `token`, the file
-    // is compared with `totem.token`, which lacks that addition.
+    // With more than two nodes, Corosync adds token_coefficient to the token timeout of its runtime configuration. So
+    // for `token`, the file is compared with `totem.token`, which lacks that addition.
     const calculated = key === 'token' ? undefined : corosync[`runtime.config.totem.${key}`];
     const running = calculated ?? corosync[`totem.${key}`] ?? corosync[`runtime.config.totem.${key}`];
     return configured === undefined || running === undefined || configured === running
@@ -25,7 +25,8 @@ function findTotemDifferences({ node, corosync, corosyncConf }: NodeFacts): read
 }
 
 /**
- * Returns the running token timeout in milliseconds. With more than two nodes, the value includes the time that `token_coefficient` adds.
+ * Returns the running token timeout in milliseconds. With more than two nodes, the value includes the time that
+ * `token_coefficient` adds.
  */
 function readTokenTimeout({ corosync }: NodeFacts): number | undefined {
   const value = corosync['runtime.config.totem.token'] ?? corosync['totem.token'];

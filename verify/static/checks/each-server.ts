@@ -51,7 +51,10 @@ export const describeReload = (assignment: string): string => `${describeChange(
 export const describeRestart = (assignment: string): string =>
   `${describeChange(assignment)} then cfha restart NODE, the standbys first`;
 
-/** A delayed reader needs a former, higher limit for the WAL that it has yet to replay, and keeps it until a later restart. */
+/**
+ * A delayed reader needs a former, higher limit for the WAL that it has yet to replay, and keeps it until a later
+ * restart.
+ */
 export function keepsHigherLimit({ nodes, cib }: VerifyFacts, { node, server }: NodeWithServer, name: string): boolean {
   const primary = listNodesWithServer(nodes).find((one) => !one.server.standby);
   return (

@@ -15,7 +15,10 @@ function listNodeNames({ view }: CibFacts): readonly string[] {
   return view.nodes.map(({ name }) => name);
 }
 
-/** Describes the configured delay that keeps two nodes from fencing each other at the same time; undefined if there is no delay. */
+/**
+ * Describes the configured delay that keeps two nodes from fencing each other at the same time; undefined if there is
+ * no delay.
+ */
 function describeFencingDelay(cib: CibFacts): string | undefined {
   const priority = parseDurationSeconds(cib.properties['priority-fencing-delay']) ?? 0;
   if (priority > 0 && (parseScore(cib.postgres.meta['priority']) ?? 0) > 0)
@@ -26,7 +29,10 @@ function describeFencingDelay(cib: CibFacts): string | undefined {
   return delayed && `${delayed.id} has a pcmk_delay`;
 }
 
-/** With lms and wait_for_all, a node that loses the device keeps its vote. With no-quorum-policy=ignore, a node fences without quorum. */
+/**
+ * With lms and wait_for_all, a node that loses the device keeps its vote. With no-quorum-policy=ignore, a node fences
+ * without quorum.
+ */
 function doesQuorumDeviceDecide({ properties }: CibFacts, nodes: readonly NodeFacts[]): boolean {
   const decides = ({ corosync }: NodeFacts): boolean =>
     corosync['quorum.device.model'] !== undefined &&
@@ -35,8 +41,8 @@ function doesQuorumDeviceDecide({ properties }: CibFacts, nodes: readonly NodeFa
   return nodes.length > 0 && nodes.every(decides) && properties['no-quorum-policy']?.toLowerCase() !== 'ignore';
 }
 
-// A stonith-max-attempts of at least this value counts as unlimited. Even if the fence device fails immediately each time, Pacemaker needs
-// about a day to use up these attempts.
+// A stonith-max-attempts of at least this value counts as unlimited. Even if the fence device fails immediately each
+// time, Pacemaker needs about a day to use up these attempts.
 const unlimitedAttemptsThreshold = 50_000;
 
 export const fencingChecks: readonly RegionCheck[] = [

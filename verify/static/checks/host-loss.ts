@@ -1,4 +1,5 @@
-// Checks whether a failover needs an administrator if a hypervisor or a server's power fails, and takes the fence device with it.
+// Checks whether a failover needs an administrator if a hypervisor or a server's power fails, and takes the fence
+// device with it.
 import { isSbdDevice } from '../../../lib/pacemaker/fencing/device.ts';
 import { failIfProblems, passIf } from '../../../status/judge/configuration/check.ts';
 import { listFenceDevices } from '../../../status/facts/cib-queries.ts';

@@ -1,4 +1,5 @@
-// Checks of what a PostgreSQL instance needs: its own directories, its environment, and a data directory that a base backup can replace.
+// Checks of what a PostgreSQL instance needs: its own directories, its environment, and a data directory that a base
+// backup can replace.
 import { readParameter } from '../../../status/facts/cib-queries.ts';
 import { parseRejoinMethods } from '../../../meta/parameter-types.ts';
 import { passCheck, createUnknownVerdict, failIfProblems } from '../../../status/judge/configuration/check.ts';

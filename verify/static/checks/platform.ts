@@ -1,5 +1,5 @@
-// Checks of the operating system: collation libraries, tablespace directories, and programs that start or restart services without the
-// cluster.
+// Checks of the operating system: collation libraries, tablespace directories, and programs that start or restart
+// services without the cluster.
 import { findPackaging } from '../../../lib/postgres/packagings.ts';
 import type { CibFacts } from '../../../status/facts/cib-facts.ts';
 import { readBindir, readParameter } from '../../../status/facts/cib-queries.ts';
@@ -166,7 +166,10 @@ export const platformChecks: readonly RegionCheck[] = [
   },
 ];
 
-/** Returns the name of the PostgreSQL server's package; undefined if the node has not reported a version, such as `15.5`. */
+/**
+ * Returns the name of the PostgreSQL server's package; undefined if the node has not reported a version, such as
+ * `15.5`.
+ */
 function findServerPackage(cib: CibFacts, version = ''): string | undefined {
   const major = Number.parseInt(version, 10);
   return Number.isNaN(major) ? undefined : findPackaging(readBindir(cib), major).server;

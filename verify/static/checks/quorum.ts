@@ -3,7 +3,10 @@ import { quorumPolicyCheck } from '../../../status/judge/configuration/cluster.t
 import type { NodeFacts, RegionCheck } from '../facts.ts';
 import { passIf, failIfProblems } from '../../../status/judge/configuration/check.ts';
 
-/** Returns the problems in corosync's vote settings. With a quorum device nothing is checked, because the device has votes of its own. */
+/**
+ * Returns the problems in corosync's vote settings. With a quorum device nothing is checked, because the device has
+ * votes of its own.
+ */
 function findVoteProblems({ node, corosync }: NodeFacts, count: number): readonly string[] {
   if (corosync['quorum.device.model'] !== undefined) return [];
   const votes = corosync['runtime.votequorum.expected_votes'] ?? corosync['quorum.expected_votes'] ?? String(count);
@@ -13,7 +16,10 @@ function findVoteProblems({ node, corosync }: NodeFacts, count: number): readonl
   ];
 }
 
-/** Returns the problems in the quorum settings of a two-node cluster. two_node implies wait_for_all, unless corosync.conf disables it. */
+/**
+ * Returns the problems in the quorum settings of a two-node cluster. two_node implies wait_for_all, unless
+ * corosync.conf disables it.
+ */
 function findTwoNodeProblems(node: string, corosync: NodeFacts['corosync']): readonly string[] {
   const two = corosync['runtime.votequorum.two_node'] ?? corosync['quorum.two_node'];
   return [

@@ -29,7 +29,8 @@ function judgeConnectionTests(
 }
 
 /**
- * Returns the standby's settings that are lower than the primary’s, as text. PostgreSQL pauses replay if one of these settings is lower.
+ * Returns the standby's settings that are lower than the primary’s, as text. PostgreSQL pauses replay if one of these
+ * settings is lower.
  */
 function describeLowerSettings({ settings }: ServerFacts, nodes: readonly NodeFacts[]): string {
   const primary = listNodesWithServer(nodes).find(({ server }) => !server.standby)?.server.settings;

@@ -27,7 +27,10 @@ import { getReplayDelaySeconds } from '../../../lib/pacemaker/node-roles.ts';
 
 type SettingCondition = (value: string, nodes: number) => boolean;
 
-/** Returns a check of one PostgreSQL setting on every server. The second argument has the setting's name and the test of its value. */
+/**
+ * Returns a check of one PostgreSQL setting on every server. The second argument has the setting's name and the test of
+ * its value.
+ */
 function createSettingCheck(
   code: string,
   [name, isRight]: readonly [string, SettingCondition],
@@ -50,12 +53,15 @@ function createSettingCheck(
   };
 }
 
-/** The assumed speed of crash recovery: a third of the WAL replay speed that was measured in tests, to allow for slow disks. */
+/**
+ * The assumed speed of crash recovery: a third of the WAL replay speed that was measured in tests, to allow for slow
+ * disks.
+ */
 const replayBytesPerSecond = 32 * 1024 * 1024;
 
 function estimateRecoverySeconds(server: ServerFacts): number {
-  // Recovery replays up to max_wal_size since the last complete checkpoint. The estimate adds half of that for the WAL that was written
-  // during the next, unfinished checkpoint.
+  // Recovery replays up to max_wal_size since the last complete checkpoint. The estimate adds half of that for the WAL
+  // that was written during the next, unfinished checkpoint.
   return (1.5 * Number(readSetting(server, 'max_wal_size')) * 1024 * 1024) / replayBytesPerSecond;
 }
 

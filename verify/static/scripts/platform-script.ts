@@ -1,4 +1,5 @@
-// The scripts that collect facts of the operating system: libraries, collations, tablespaces, systemd's services and automatic updates.
+// The scripts that collect facts of the operating system: libraries, collations, tablespaces, systemd's services and
+// automatic updates.
 import { automaticUpdatesScript } from '../../../bootstrap/look/automatic-updates.ts';
 
 export const platformScript = `
@@ -14,9 +15,9 @@ fi
 ${automaticUpdatesScript}`;
 
 /**
- * Selects the collations of a database whose recorded version differs from the version in this node's libraries. Collations that no object
- * uses are left out. The second SELECT checks the database's default collation. That SELECT fails before PostgreSQL 15, and its error is
- * ignored.
+ * Selects the collations of a database whose recorded version differs from the version in this node's libraries.
+ * Collations that no object uses are left out. The second SELECT checks the database's default collation. That SELECT
+ * fails before PostgreSQL 15, and its error is ignored.
  */
 export const collationQuery = `SELECT json_agg(one) FROM (
   SELECT json_build_object('database', current_database(), 'collation', quote_ident(nspname) || '.' || quote_ident(collname),
@@ -30,8 +31,8 @@ SELECT json_agg(json_build_object('database', datname, 'recorded', datcollversio
 `;
 
 /**
- * Runs `collationQuery` in each database, because every database has its own catalogue of collations. The database's name is passed in
- * PGDATABASE, because libpq could parse a name given with -d as a connection string.
+ * Runs `collationQuery` in each database, because every database has its own catalogue of collations. The database's
+ * name is passed in PGDATABASE, because libpq could parse a name given with -d as a connection string.
  */
 export const collationScript = `
   postgres timeout 10 env "$options" PGCLIENTENCODING=SQL_ASCII "$bindir/psql" -XAtq \${socket:+-h "$socket"} -p "$port" -d postgres -c 'SELECT datname FROM pg_database WHERE datallowconn ORDER BY 1 LIMIT 50' 2>/dev/null |
@@ -41,7 +42,10 @@ export const collationScript = `
     done
 `;
 
-/** Prints the state of each tablespace directory on this node. The state `ours` means that a link in pg_tblspc refers to the directory. */
+/**
+ * Prints the state of each tablespace directory on this node. The state `ours` means that a link in pg_tblspc refers to
+ * the directory.
+ */
 export const tablespaceStateScript = `
 printf '%s\\n' "$directories" | while IFS= read -r directory; do
   if [ ! -d "$directory" ]; then state=missing

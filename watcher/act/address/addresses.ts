@@ -20,7 +20,9 @@ export type Region = { readonly cib: Cib; readonly view: View; readonly node: st
 /** `meta` includes what the resource inherits. */
 export type RegionAddress = Primitive & { readonly address: string };
 
-/** With `lvs_support` every node has the address on purpose. The watcher does not see into another network namespace. */
+/**
+ * With `lvs_support` every node has the address on purpose. The watcher does not see into another network namespace.
+ */
 function isPlainAddress({ agent, address, attributes }: RegionAddress): boolean {
   const isShared = isTrue(attributes['lvs_support']) || isTrue(attributes['lvs_ipv6_addrlabel']);
   return agent.endsWith(':IPaddr2') && isAddress(address) && !isShared && attributes['network_namespace'] === undefined;
@@ -57,7 +59,9 @@ export function isAddressManaged({ view, node }: Region, { meta }: RegionAddress
 const mayMoveAddress = ({ lost, pendingOperation, role, failing }: NodeView): boolean =>
   lost === true || pendingOperation === 'promote' || pendingOperation === 'demote' || (role === 'Promoted' && failing);
 
-/** Returns the only node on which Pacemaker runs the address; undefined while the address may move, or is not managed. */
+/**
+ * Returns the only node on which Pacemaker runs the address; undefined while the address may move, or is not managed.
+ */
 export function findSettledHolder(region: Region, vip: RegionAddress): NodeView | undefined {
   const states = children(region.cib.status, 'node_state');
   const isChanging = states.some((one) => findPendingOperation(one, vip.id) !== undefined || hasFailed(one, vip.id));

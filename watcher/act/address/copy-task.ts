@@ -1,4 +1,5 @@
-// Removes a second copy of a virtual IP from this node. The node with the true address then announces it. docs/concepts/virtual-ip.md
+// Removes a second copy of a virtual IP from this node. The node with the true address then announces it.
+// docs/concepts/virtual-ip.md
 import { monotonicMs, timeOfDayMs } from '../../../lib/host/clock.ts';
 import { isOwnAddress } from '../../../lib/host/network/own-addresses.ts';
 import { getOwn } from '../../../lib/own-property.ts';
@@ -14,15 +15,18 @@ import { announceAddress, closeConnections, findDevice, protectOtherAddresses, r
 type ReadRegion = WatcherContext['readRegion'];
 type Step = (context: MeasureContext) => Promise<void>;
 
-/** The time at which a copy has left the node. The attribute is in the CIB, so the other nodes see it without a query of their own. */
+/**
+ * The time at which a copy has left the node. The attribute is in the CIB, so the other nodes see it without a query of
+ * their own.
+ */
 const removalAttribute = { name: 'cfha-address-removed', lifetime: 'reboot' } as const;
 const removalShownMs = 30_000;
 /** A reading of the CIB that has taken longer justifies no removal. */
 const maxProofAgeMs = 1500;
 
 /**
- * Returns true if the address rests on `holder` at this moment. Corosync delivers all messages in one order. So after the holder's answer,
- * this node's CIB has every change that preceded the question.
+ * Returns true if the address rests on `holder` at this moment. Corosync delivers all messages in one order. So after
+ * the holder's answer, this node's CIB has every change that preceded the question.
  */
 async function isHeldBy(holder: string, address: string, { exec, readRegion }: WatcherContext): Promise<boolean> {
   const askedMs = monotonicMs();

@@ -1,4 +1,5 @@
-// How a primary that is cut off asks its standbys what they reach, and how they answer. Both travel over Corosync's remaining link.
+// How a primary that is cut off asks its standbys what they reach, and how they answer. Both travel over Corosync's
+// remaining link.
 import { monotonicMs } from '../../../lib/host/clock.ts';
 import { isAddress } from '../../../lib/host/network/address.ts';
 import { probePort } from '../../../lib/host/network/port-probe.ts';
@@ -33,7 +34,10 @@ export function readQuestion(node: NodeView | undefined): Question | undefined {
   return id === undefined ? undefined : { id, own: own.split(','), hosts: hosts.split(',').filter(isAddress) };
 }
 
-/** Returns a function that reads the answers to one question. The age of an answer counts from the first call that has seen it. */
+/**
+ * Returns a function that reads the answers to one question. The age of an answer counts from the first call that has
+ * seen it.
+ */
 export function createAnswerFollower(id: string, exec: Exec): () => Promise<ReadonlyMap<string, Testimony>> {
   const seen = new Map<string, { value: string; sight: Sight; atMs: number; doubtMs: number }>();
   const parse = (value: string) => {

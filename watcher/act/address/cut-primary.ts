@@ -21,7 +21,10 @@ type Cut = {
   logged?: string;
 };
 
-/** What a primary knows about the network of `address`. `device`: as last seen working. `sinceMs`: when it received last, at the latest. */
+/**
+ * What a primary knows about the network of `address`. `device`: as last seen working. `sinceMs`: when it received
+ * last, at the latest.
+ */
 export type NetworkWatch = {
   readonly address: string;
   device?: Device;
@@ -35,7 +38,10 @@ export type NetworkWatch = {
 
 /** Two knocks of a standby are missing after this time. */
 const noticeMs = 1900;
-/** Without a standby that knocks, a network may be silent all the time. Such a network is examined at most three times in this time. */
+/**
+ * Without a standby that knocks, a network may be silent all the time. Such a network is examined at most three times
+ * in this time.
+ */
 const calmMs = 60_000;
 /** For this time after its end, the CIB may still show the primary. */
 const endingMs = 10_000;

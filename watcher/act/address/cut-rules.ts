@@ -8,13 +8,16 @@ import {
 import { findReasonNotToAct, type LocalView } from '../rules.ts';
 
 /**
- * What a standby reaches in the clients' network. `primary`: the virtual IP. `others`: only other hosts. `carrier`: it has a carrier, and
- * knows no host to ask.
+ * What a standby reaches in the clients' network. `primary`: the virtual IP. `others`: only other hosts. `carrier`: it
+ * has a carrier, and knows no host to ask.
  */
 export const sights = ['primary', 'others', 'carrier', 'nothing'] as const;
 export type Sight = (typeof sights)[number];
 
-/** `doubtAgeMs`: the time since this standby has last reached the primary, or nothing; Infinity if it has not during this cut. */
+/**
+ * `doubtAgeMs`: the time since this standby has last reached the primary, or nothing; Infinity if it has not during
+ * this cut.
+ */
 export type Testimony = { readonly sight: Sight; readonly ageMs: number; readonly doubtAgeMs: number };
 
 export type Replication = {
@@ -43,7 +46,10 @@ export type CutStep = { readonly do: 'kill' | 'fence' } | { readonly do: 'wait';
 
 const usualLimitMs = 10_000;
 const shortestLimitMs = 4000;
-/** A dropped standby is recorded as out of date, and nothing can replace the primary then. So the decision comes this much earlier. */
+/**
+ * A dropped standby is recorded as out of date, and nothing can replace the primary then. So the decision comes this
+ * much earlier.
+ */
 const dropMarginMs = 3000;
 const maxTestimonyAgeMs = 3000;
 /** Autovacuum, or a statement from before the cut, also ends a transaction now and then. */
@@ -73,8 +79,8 @@ function isBetterConnected({ cut, testimonies }: CutFacts, { name }: NodeView): 
 }
 
 /**
- * IPaddr2 fails on a device that is down, and Pacemaker then demotes the primary. The agent promotes no standby without the last WAL of a
- * demoted primary that is online. That WAL cannot arrive over the same device.
+ * IPaddr2 fails on a device that is down, and Pacemaker then demotes the primary. The agent promotes no standby without
+ * the last WAL of a demoted primary that is online. That WAL cannot arrive over the same device.
  */
 function isHandoverStuck({ isAddressRunning, cut, isReplicationDown }: CutFacts, own: NodeView): boolean {
   return cut === 'down' && isReplicationDown && own.pendingOperation === 'demote' && !isAddressRunning;
@@ -101,7 +107,10 @@ function findObjection(facts: CutFacts): string | undefined {
   return objections.find(([holds]) => holds)?.[1];
 }
 
-/** `kill` makes the cut a crash of the server, and `fence` a loss of the node. The agent's rules for those decide who is promoted. */
+/**
+ * `kill` makes the cut a crash of the server, and `fence` a loss of the node. The agent's rules for those decide who is
+ * promoted.
+ */
 export function findCutStep(facts: CutFacts): CutStep {
   const own = findNode(facts.view, facts.node);
   if (own?.role !== 'Promoted') return { do: 'wait', because: 'this node is not the primary' };

@@ -40,7 +40,8 @@ async function clearAddressFailures({ readRegion, exec, log }: Context): Promise
   const attributes = findNode(region.view, region.node)?.attributes ?? {};
   const failed = listRegionAddresses(region).filter(({ id }) => sumFailCounts(attributes, id) > 0);
   for (const vip of failed.filter(({ address }) => findDevice(address) !== undefined)) {
-    // IPaddr2 leaves its address on a device that is down. If a probe found that copy, Pacemaker would restart the true address.
+    // IPaddr2 leaves its address on a device that is down. If a probe found that copy, Pacemaker would restart the true
+    // address.
     const hasCopy = isOwnAddress(vip.address) && findOtherHolder(region, vip.address) !== undefined;
     if (hasCopy || !isAddressManaged(region, vip)) return false;
     log(`the network of ${vip.address} is back; clearing the failures of ${vip.id}`);

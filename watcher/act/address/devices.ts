@@ -41,7 +41,10 @@ export function countReceivedPackets({ name }: Device): number {
   return Number(packets);
 }
 
-/** The watcher's sandbox forbids changes of the network, and an upgrade keeps its unit. So the program gets a transient unit. */
+/**
+ * The watcher's sandbox forbids changes of the network, and an upgrade keeps its unit. So the program gets a transient
+ * unit.
+ */
 export async function runNetworkProgram(argv: Argv, exec: Exec, input?: string): Promise<void> {
   const properties = [
     'Type=oneshot',
@@ -78,7 +81,10 @@ const promotesSecondaries = (device: string): boolean =>
     (one) => Number(readFileSync(`/proc/sys/net/ipv4/conf/${one}/promote_secondaries`, 'utf8')) !== 0,
   );
 
-/** Unless `promote_secondaries` is set, Linux removes all addresses of an IPv4 network together with the first one. Throws in that case. */
+/**
+ * Unless `promote_secondaries` is set, Linux removes all addresses of an IPv4 network together with the first one.
+ * Throws in that case.
+ */
 export async function protectOtherAddresses(address: string, exec: Exec): Promise<void> {
   for (const { ifname, addr_info: all } of await queryIp(['address', 'show'], linkSchema, exec)) {
     const first = all.filter(({ local, secondary }) => isSameAddress(local, address) && secondary !== true);
@@ -98,7 +104,10 @@ export function removeAddress(address: string, exec: Exec): Promise<void> {
   return runNetworkProgram(['ip', 'address', 'flush', 'to', findEnclosingNetwork(address)], exec);
 }
 
-/** A connection whose own address is gone gets no reset. A WAL receiver that was logging in to its own server would wait 15 minutes. */
+/**
+ * A connection whose own address is gone gets no reset. A WAL receiver that was logging in to its own server would wait
+ * 15 minutes.
+ */
 export function closeConnections(address: string, exec: Exec): Promise<void> {
   return runNetworkProgram(['ss', '--kill', '--tcp', 'src', formatUrlHost(address)], exec);
 }

@@ -1,4 +1,5 @@
-// Asks other hosts of the clients' network for a sign of life. The question is ARP or neighbour discovery, which no firewall drops.
+// Asks other hosts of the clients' network for a sign of life. The question is ARP or neighbour discovery, which no
+// firewall drops.
 import { createSocket } from 'node:dgram';
 import * as z from 'zod';
 import { findAddressFamily, isAddress, isInNetwork, parseAddressRange } from '../../../lib/host/network/address.ts';
@@ -36,7 +37,9 @@ async function listNeighbours(device: Device, states: readonly string[], exec: E
 
 type Choice = { readonly also: readonly string[]; readonly except: readonly string[] };
 
-/** Makes the kernel ask the gateways and some known hosts now, although it has their link addresses. Returns the hosts. */
+/**
+ * Makes the kernel ask the gateways and some known hosts now, although it has their link addresses. Returns the hosts.
+ */
 export async function askNeighbours(device: Device, { also, except }: Choice, exec: Exec): Promise<readonly string[]> {
   const [known, routes] = await Promise.all([
     // An entry in the state PROBE may lose its link address at any moment, and `ip` then refuses the change.

@@ -1,11 +1,15 @@
-// Tries the way by which the watcher changes the network, so that the status shows an obstacle before a cut or a copy needs that way.
+// Tries the way by which the watcher changes the network, so that the status shows an obstacle before a cut or a copy
+// needs that way.
 import { networkProgramsTopic } from '../../../status/facts/topics/network.ts';
 import type { Actor } from '../../actor.ts';
 import { runNetworkProgram } from './devices.ts';
 
 const retryMs = 60_000;
 
-/** One success is enough for the life of the watcher. A failure is tried again only each minute, because each try is logged. */
+/**
+ * One success is enough for the life of the watcher. A failure is tried again only each minute, because each try is
+ * logged.
+ */
 export function createProgramTest(readClockMs: () => number): Actor {
   let last: Readonly<{ untilMs: number; outcome: Promise<void> }> | undefined;
   const act: Actor['act'] = async ({ exec }) => {

@@ -1,4 +1,5 @@
-// Measures how long a standby has sent nothing. pg_stat_replication.reply_time cannot tell, because the standby's clock sets it.
+// Measures how long a standby has sent nothing. pg_stat_replication.reply_time cannot tell, because the standby's clock
+// sets it.
 import { formatUrlHost } from '../../../lib/host/network/address.ts';
 import type { Exec } from '../../../lib/host/processes/exec.ts';
 

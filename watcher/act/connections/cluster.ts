@@ -15,7 +15,10 @@ export function listEndpoints(region: Region): readonly Endpoint[] {
   return listRegionAddresses(region).map(({ address }) => ({ address: normalizeAddress(address), port }));
 }
 
-/** True if Pacemaker runs the address on this member alone. An address that runs on none belongs to the node that is promoted. */
+/**
+ * True if Pacemaker runs the address on this member alone. An address that runs on none belongs to the node that is
+ * promoted.
+ */
 export function belongsHere(region: Region, address: string): boolean {
   const vip = listRegionAddresses(region).find((one) => isSameAddress(one.address, address));
   const holders = children(region.cib.status, 'node_state')
@@ -27,7 +30,10 @@ export function belongsHere(region: Region, address: string): boolean {
   return holders.length > 0 || own.role === 'Promoted' || own.pendingOperation === 'promote';
 }
 
-/** Firewalls admit 5404 to 5412 for Corosync. The links of knet begin at 5405, and the older transports also use the port below. */
+/**
+ * Firewalls admit 5404 to 5412 for Corosync. The links of knet begin at 5405, and the older transports also use the
+ * port below.
+ */
 export function selectPort({ lacksKnet, links = {} }: CorosyncConf): number {
   return lacksKnet === true || Object.values(links).some((link) => link?.['mcastport'] === '5404') ? 5412 : 5404;
 }

@@ -13,7 +13,9 @@ const maxMessageBytes = 32 * 1024 ** 2;
 
 const sign = (key: Buffer, body: Buffer): Buffer => createHmac('sha256', key).update(body).digest();
 
-/** A datagram with this key means nothing to the secret's other users. An incompatible format needs another text here. */
+/**
+ * A datagram with this key means nothing to the secret's other users. An incompatible format needs another text here.
+ */
 export const deriveKey = (secret: Buffer): Buffer => sign(secret, Buffer.from('cfha connections 1'));
 
 export function packMessage(message: unknown, key: Buffer): readonly Buffer[] {
@@ -28,7 +30,10 @@ export function packMessage(message: unknown, key: Buffer): readonly Buffer[] {
   });
 }
 
-/** Returns a function that takes datagrams in any order. That function returns a message with its last part, and otherwise undefined. */
+/**
+ * Returns a function that takes datagrams in any order. That function returns a message with its last part, and
+ * otherwise undefined.
+ */
 export function createUnpacker(key: Buffer): (datagram: Buffer) => unknown {
   const incomplete = new Map<bigint, Map<number, Buffer>>();
   return (datagram) => {

@@ -6,8 +6,8 @@ const addressSchema = z.string().max(45).refine(isAddress);
 const portSchema = z.int().min(1).max(65_535);
 
 /**
- * The clients of one address, during one stay on one node. Only that node raises the version. The next node with the address closes the
- * list, after it has reset the connections. So two lists never compete, and no clock orders them.
+ * The clients of one address, during one stay on one node. Only that node raises the version. The next node with the
+ * address closes the list, after it has reset the connections. So two lists never compete, and no clock orders them.
  */
 export const listSchema = z.object({
   id: z.string().max(64),

@@ -13,12 +13,15 @@ export type ResetContext = {
 };
 
 /**
- * The pause after each round. No client confirms its reset, a packet may be lost, and a router may learn the address late. Linux answers
- * one wrong ACK of a connection in 500 ms.
+ * The pause after each round. No client confirms its reset, a packet may be lost, and a router may learn the address
+ * late. Linux answers one wrong ACK of a connection in 500 ms.
  */
 const pausesMs = [500, 500, 500, 1000, 2000, 4000, 8000, 15_000, 30_000, 0];
 
-/** A packet from a mere copy of the address would draw the clients to this node, which would then reset live connections. */
+/**
+ * A packet from a mere copy of the address would draw the clients to this node, which would then reset live
+ * connections.
+ */
 async function waitForGrant({ pause, isGranted }: ResetContext): Promise<boolean> {
   for (let waitedMs = 0; ;) {
     const ms = Math.min(Math.max(100, waitedMs / 8), 10_000);

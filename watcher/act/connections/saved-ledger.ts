@@ -19,7 +19,9 @@ async function load(file: string, ledger: Ledger): Promise<void> {
   data.forEach(ledger.put);
 }
 
-/** Loads the file, and returns a function that has any change saved soon. The signal ends the pause between two writes. */
+/**
+ * Loads the file, and returns a function that has any change saved soon. The signal ends the pause between two writes.
+ */
 export function keepLedger(
   file: string,
   ledger: Ledger,

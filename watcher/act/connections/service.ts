@@ -1,4 +1,5 @@
-// Joins the parts that record, exchange and reset connections. None of them knows Pacemaker. docs/concepts/virtual-ip.md
+// Joins the parts that record, exchange and reset connections. None of them knows Pacemaker.
+// docs/concepts/virtual-ip.md
 import { isDeepStrictEqual } from 'node:util';
 import { OperationalError } from '../../../lib/host/processes/exec.ts';
 import { followLines } from '../../../lib/host/processes/long-running.ts';

@@ -1,4 +1,5 @@
-// The watcher's task that keeps the reset of connections configured, and publishes its failures. The reset itself waits for no interval.
+// The watcher's task that keeps the reset of connections configured, and publishes its failures. The reset itself waits
+// for no interval.
 import { monotonicMs, timeOfDayMs } from '../../../lib/host/clock.ts';
 import { createSpawnExec } from '../../../lib/host/processes/spawn.ts';
 import { buildRegionView, findNode } from '../../../lib/pacemaker/cib/region-view.ts';

@@ -5,10 +5,16 @@ import { findAddressFamily, formatAddressNumber, type Family } from '../../../li
 import { OperationalError } from '../../../lib/host/processes/exec.ts';
 import type { Client, Endpoint } from './ledger.ts';
 
-/** ESTABLISHED, and the states in which the client has not confirmed the end: FIN_WAIT1, CLOSE_WAIT, LAST_ACK and CLOSING. */
+/**
+ * ESTABLISHED, and the states in which the client has not confirmed the end: FIN_WAIT1, CLOSE_WAIT, LAST_ACK and
+ * CLOSING.
+ */
 const openStates = '0[1489B]';
 
-/** The table has each 32 bits of an address in the processor's byte order, which is little-endian on all platforms of cfha. */
+/**
+ * The table has each 32 bits of an address in the processor's byte order, which is little-endian on all platforms of
+ * cfha.
+ */
 export function parseClients(table: string, { address, port }: Endpoint, family: Family): Client[] {
   const hosts = new Map<string, string>();
   const decode = (hex: string): string => {
@@ -60,9 +66,10 @@ const kernel = { readCounters, listProcesses: (): readonly string[] => readdirSy
 const maxDoubtMs = 30_000;
 
 /**
- * Returns a function that tells whether the table may have a new connection, since that function last said so. A reading of the table
- * takes milliseconds even if it is empty, and health checks connect all the time. A connection that lasts changes the number of
- * connections. If it replaces another one, it still has a new process, at the latest by the next call.
+ * Returns a function that tells whether the table may have a new connection, since that function last said so. A
+ * reading of the table takes milliseconds even if it is empty, and health checks connect all the time. A connection
+ * that lasts changes the number of connections. If it replaces another one, it still has a new process, at the latest
+ * by the next call.
  */
 export function createArrivalTest({ readCounters, listProcesses, readClockMs } = kernel): () => boolean {
   let known = { accepted: '', established: '', processes: new Set<string>(), atMs: 0 };

@@ -1,12 +1,14 @@
-// Sends "tickle ACKs". A client answers a packet with a wrong sequence number by an ACK with the true one. This node's kernel does not know
-// the connection, and so replies with a reset that the client accepts. docs/decisions/0062-the-next-holder-resets-connections.md
+// Sends "tickle ACKs". A client answers a packet with a wrong sequence number by an ACK with the true one. This node's
+// kernel does not know the connection, and so replies with a reset that the client accepts.
+// docs/decisions/0062-the-next-holder-resets-connections.md
 import { isExecutableFile } from '../../../lib/host/files/disk.ts';
 import { findAddressFamily } from '../../../lib/host/network/address.ts';
 import { OperationalError, type Argv } from '../../../lib/host/processes/exec.ts';
 import type { Client, Endpoint } from './ledger.ts';
 
-// Node.js has no raw sockets. Linux's connection tracking calls the wrong ACK invalid, but lets a SYN-ACK pass, so a client gets both.
-// Each host has its own socket, whose buffer holds the packets to a host that is gone. The pauses spare the queues of the network.
+// Node.js has no raw sockets. Linux's connection tracking calls the wrong ACK invalid, but lets a SYN-ACK pass, so a
+// client gets both. Each host has its own socket, whose buffer holds the packets to a host that is gone. The pauses
+// spare the queues of the network.
 const program = `import os, socket, struct, sys, time
 ACK, SYN_ACK, SO_SNDBUFFORCE = 0x10, 0x12, 32
 

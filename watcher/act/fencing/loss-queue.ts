@@ -3,7 +3,10 @@ import type { PowerAnswer } from '../../../roles/confirm-off/power-query.ts';
 
 /** Frequent logins with a wrong password would lock the account. */
 const refusedPauseMs = 600_000;
-/** Many agents have one message for a wrong password and for a device that is down. Such an error causes a pause when it repeats. */
+/**
+ * Many agents have one message for a wrong password and for a device that is down. Such an error causes a pause when it
+ * repeats.
+ */
 const unclearPauseMs = 60_000;
 
 const refusal =

@@ -1,6 +1,7 @@
-// Fences the primary's node without priority-fencing-delay if that node is powered off. That delay only decides which node wins when two
-// nodes try to fence each other. A node without power cannot fence, so the delay is needless. Pacemaker merges its own fencing request with
-// the watcher's request. Also keeps a suspended machine from passing as fenced. See docs/decisions/0029.
+// Fences the primary's node without priority-fencing-delay if that node is powered off. That delay only decides which
+// node wins when two nodes try to fence each other. A node without power cannot fence, so the delay is needless.
+// Pacemaker merges its own fencing request with the watcher's request. Also keeps a suspended machine from passing as
+// fenced. See docs/decisions/0029.
 import { setTimeout as sleep } from 'node:timers/promises';
 import { monotonicMs, timeOfDayMs } from '../../../lib/host/clock.ts';
 import { readText } from '../../../lib/host/files/disk.ts';
@@ -20,21 +21,21 @@ import { findFenceablePrimary, findLostPrimary, parseLinkChange, type LocalView 
 import { isTurnedOff } from '../../../meta/automatic/turn-off.ts';
 
 /**
- * The value of `stonith_admin --tolerance`. If Pacemaker has fenced the node within this time, stonith_admin does not fence it again,
- * because the node is booting already.
+ * The value of `stonith_admin --tolerance`. If Pacemaker has fenced the node within this time, stonith_admin does not
+ * fence it again, because the node is booting already.
  */
 const toleranceSeconds = 10;
 /** The limit for ending a suspension. A vCenter permits many sessions, so a long query does not hinder Pacemaker. */
 const suspensionSeconds = 60;
 
 /**
- * Follows Corosync's log, and fences the other node if it is the primary, unreachable and powered off. Corosync logs an unreachable node
- * after half of the token timeout. Such a line is no proof of a failure: it only makes the watcher query the node's power state.
- * `skipsDelay`: false if the first fencing is always left to Pacemaker.
+ * Follows Corosync's log, and fences the other node if it is the primary, unreachable and powered off. Corosync logs an
+ * unreachable node after half of the token timeout. Such a line is no proof of a failure: it only makes the watcher
+ * query the node's power state. `skipsDelay`: false if the first fencing is always left to Pacemaker.
  */
 export async function watchPeer(context: WatcherContext, skipsDelay: boolean): Promise<void> {
-  // Without --merge, journalctl shows only lines with the current boot ID. In a container, the watcher's systemd sandbox has another boot
-  // ID than Corosync, so no line would appear.
+  // Without --merge, journalctl shows only lines with the current boot ID. In a container, the watcher's systemd
+  // sandbox has another boot ID than Corosync, so no line would appear.
   const argv = ['journalctl', '--follow', '--merge', '--lines=0', '--output=cat', '--unit=corosync.service'] as const;
   const lostSince = new Map<string, number>();
   const report = (error: unknown): void => context.log(`the state of another node is unknown: ${String(error)}`);
@@ -60,7 +61,10 @@ export async function watchPeer(context: WatcherContext, skipsDelay: boolean): P
   }
 }
 
-/** Ignores the error that the cluster does not answer. Corosync also logs a lost link when it starts, before Pacemaker answers. */
+/**
+ * Ignores the error that the cluster does not answer. Corosync also logs a lost link when it starts, before Pacemaker
+ * answers.
+ */
 function ignoreUnavailableCluster(error: unknown): undefined {
   if (!(error instanceof OperationalError)) throw error;
   return undefined;
@@ -124,8 +128,9 @@ async function fenceIfPoweredOff(
 }
 
 /**
- * Returns the time limit of a power query: Corosync's token timeout, and at least 3 s. After the token timeout Pacemaker starts its own
- * fencing, so a later answer would not speed up the failover. Also, some devices permit only one session, which Pacemaker then needs.
+ * Returns the time limit of a power query: Corosync's token timeout, and at least 3 s. After the token timeout
+ * Pacemaker starts its own fencing, so a later answer would not speed up the failover. Also, some devices permit only
+ * one session, which Pacemaker then needs.
  */
 function readQueryTimeoutSeconds(): number {
   const { token = 0 } = parseCorosyncConf(readText('/etc/corosync/corosync.conf') ?? '');

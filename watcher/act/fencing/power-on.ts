@@ -1,5 +1,5 @@
-// Switches a fenced machine on again, for `fencing.power_on: watcher`. With that setting, Pacemaker's fence action `reboot` only switches
-// the machine off, so the promotion does not wait for the power-on. See docs/decisions/0029.
+// Switches a fenced machine on again, for `fencing.power_on: watcher`. With that setting, Pacemaker's fence action
+// `reboot` only switches the machine off, so the promotion does not wait for the power-on. See docs/decisions/0029.
 import { timeOfDayMs } from '../../../lib/host/clock.ts';
 import { OperationalError } from '../../../lib/host/processes/exec.ts';
 import { followLines } from '../../../lib/host/processes/long-running.ts';
@@ -10,14 +10,15 @@ import { watcherName } from '../../../meta/watcher.ts';
 import type { WatcherContext } from '../../region.ts';
 
 /**
- * The watcher ignores fencings that are older than this. By then an administrator may be working on the machine, and may want it to stay
- * off.
+ * The watcher ignores fencings that are older than this. By then an administrator may be working on the machine, and
+ * may want it to stay off.
  */
 const maxFencingAgeMs = 600_000;
 
 /**
- * Returns the nodes that `node` has recently fenced with the action `reboot`, and must now switch on. Only the last fence action for each
- * node counts. After a later `on` the machine already runs, and a later `off` means that an administrator wants it to stay off.
+ * Returns the nodes that `node` has recently fenced with the action `reboot`, and must now switch on. Only the last
+ * fence action for each node counts. After a later `on` the machine already runs, and a later `off` means that an
+ * administrator wants it to stay off.
  */
 export function listUnfinishedReboots(events: readonly FenceEvent[], node: string, nowMs: number): readonly string[] {
   const last = new Map(events.filter(({ status }) => status !== 'failed').map((event) => [event.target, event]));
@@ -28,12 +29,12 @@ export function listUnfinishedReboots(events: readonly FenceEvent[], node: strin
 }
 
 /**
- * Reads the fencing history at the start, and whenever Pacemaker's log mentions a reboot. Throws `OperationalError` if the history cannot
- * be read, or a machine cannot be switched on.
+ * Reads the fencing history at the start, and whenever Pacemaker's log mentions a reboot. Throws `OperationalError` if
+ * the history cannot be read, or a machine cannot be switched on.
  */
 export async function watchFencings(context: WatcherContext): Promise<void> {
-  // With --lines=1, journalctl first prints one old line, which triggers the first reading of the history. At that time journalctl already
-  // follows the log, so no later fencing is missed.
+  // With --lines=1, journalctl first prints one old line, which triggers the first reading of the history. At that time
+  // journalctl already follows the log, so no later fencing is missed.
   const argv = ['journalctl', '--follow', '--merge', '--lines=1', '--output=cat', '--unit=pacemaker.service'] as const;
   let isFirst = true;
   for await (const line of followLines(argv, context.signal)) {

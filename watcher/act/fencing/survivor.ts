@@ -1,5 +1,5 @@
-// Fences a node again if it has survived its fencing, as a resumed machine has. After a real boot, Corosync runs before PostgreSQL. So a
-// server that listens when its Corosync link comes back has never stopped.
+// Fences a node again if it has survived its fencing, as a resumed machine has. After a real boot, Corosync runs before
+// PostgreSQL. So a server that listens when its Corosync link comes back has never stopped.
 import { setTimeout as sleep } from 'node:timers/promises';
 import { canConnect } from '../../../lib/host/network/port-probe.ts';
 import { findNode, type NodeView } from '../../../lib/pacemaker/cib/region-view.ts';
@@ -8,7 +8,10 @@ import { isSameNode } from '../../../lib/pacemaker/node-name.ts';
 import type { WatcherContext } from '../../region.ts';
 import { listNodeAddresses, readPostgresPort } from '../../../roles/confirm-off/signs-of-life.ts';
 
-/** Marks the second fencing in Pacemaker's history. No third follows, because the device may be switching another machine. */
+/**
+ * Marks the second fencing in Pacemaker's history. No third follows, because the device may be switching another
+ * machine.
+ */
 const tag = 'cfha-survivor';
 /** Pacemaker's history has whole seconds. */
 const roundingMs = 1000;
@@ -42,7 +45,10 @@ async function readEndedFencings({ exec, signal }: WatcherContext, name: string)
   }
 }
 
-/** A server that Pacemaker starts or monitors is none that it has forgotten. This covers a watcher that is late, or has missed a line. */
+/**
+ * A server that Pacemaker starts or monitors is none that it has forgotten. This covers a watcher that is late, or has
+ * missed a line.
+ */
 const isManaged = ({ online, monitored, role, pendingOperation }: NodeView): boolean =>
   online && (monitored || role === 'Unpromoted' || pendingOperation === 'start');
 

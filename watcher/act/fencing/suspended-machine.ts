@@ -1,5 +1,5 @@
-// VMware's fence agents report a suspended machine as off. So their `reboot` only switches it on, which resumes a primary with its memory,
-// its virtual IP and its clients. See docs/build/fence-agents.md.
+// VMware's fence agents report a suspended machine as off. So their `reboot` only switches it on, which resumes a
+// primary with its memory, its virtual IP and its clients. See docs/build/fence-agents.md.
 import { readText } from '../../../lib/host/files/disk.ts';
 import type { Argv, Exec } from '../../../lib/host/processes/exec.ts';
 import type { Device, PowerQuery } from '../../../lib/pacemaker/fencing/device.ts';
@@ -9,8 +9,9 @@ import { queryPower, type PowerAnswer, type QueryOptions } from '../../../roles/
 export const hidesSuspension = ({ agent }: Device): boolean => /^stonith:fence_vmware_(soap|rest)$/.test(agent);
 
 /**
- * Runs the installed agent, so that the login, the certificates and the names of machines work as in a fencing. The program reads the
- * state before the agent translates it. With an agent that lacks the expected names the program fails, and so never reports "off".
+ * Runs the installed agent, so that the login, the certificates and the names of machines work as in a fencing. The
+ * program reads the state before the agent translates it. With an agent that lacks the expected names the program
+ * fails, and so never reports "off".
  */
 const program = `
 import sys, time

@@ -1,5 +1,5 @@
-// Follows the replay lag of each standby in seconds, from the primary's LSNs and its monotonic clock. PostgreSQL's own replay_lag is only
-// as new as the standby's last reply, so it misses a standby that hangs. Pure.
+// Follows the replay lag of each standby in seconds, from the primary's LSNs and its monotonic clock. PostgreSQL's own
+// replay_lag is only as new as the standby's last reply, so it misses a standby that hangs. Pure.
 import { walPageBytes, type Lsn } from '../../../lib/postgres/wal/lsn.ts';
 import { unitMs } from '../../../lib/units/duration.ts';
 

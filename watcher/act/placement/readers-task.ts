@@ -1,4 +1,5 @@
-// The watcher's task for the readers' virtual IP. The primary measures the standbys, and marks one with a node attribute.
+// The watcher's task for the readers' virtual IP. The primary measures the standbys, and marks one with a node
+// attribute.
 import { monotonicMs } from '../../../lib/host/clock.ts';
 import { OperationalError, type Exec } from '../../../lib/host/processes/exec.ts';
 import {
@@ -84,7 +85,10 @@ async function isOwnLagUnmeasured({ view, node, exec }: MeasureContext): Promise
   return 'unknown' in readTopic(await readMeasurements(exec), primary, readersTopic);
 }
 
-/** Returns a function that removes this node's mark when the primary has ceased to measure, as after the removal of the address. */
+/**
+ * Returns a function that removes this node's mark when the primary has ceased to measure, as after the removal of the
+ * address.
+ */
 function createMarkGuard(): (context: MeasureContext) => Promise<void> {
   let sinceMs: number | undefined;
   return async (context) => {

@@ -1,4 +1,5 @@
-// The switchover to the preferred primary, which the watcher starts. No administrator reads its plan, so it refuses at any doubt.
+// The switchover to the preferred primary, which the watcher starts. No administrator reads its plan, so it refuses at
+// any doubt.
 import { timeOfDayMs } from '../../../lib/host/clock.ts';
 import { replaceFile } from '../../../lib/host/files/disk.ts';
 import { OperationalError, type Exec } from '../../../lib/host/processes/exec.ts';

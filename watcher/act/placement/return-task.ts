@@ -1,5 +1,5 @@
-// The watcher's task for the preferred primary. When a return is due, the primary starts the switchover. That runs in a unit of its own,
-// which a restart of the watcher does not interrupt.
+// The watcher's task for the preferred primary. When a return is due, the primary starts the switchover. That runs in a
+// unit of its own, which a restart of the watcher does not interrupt.
 import { monotonicMs, timeOfDayMs } from '../../../lib/host/clock.ts';
 import { deleteFile, readText } from '../../../lib/host/files/disk.ts';
 import { getInvokedPath } from '../../../lib/host/processes/own-executable.ts';

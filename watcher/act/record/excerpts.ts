@@ -1,4 +1,5 @@
-// Adds this node's log lines about each event to the region's record. So every node prints the same history, also after the loss of this one.
+// Adds this node's log lines about each event to the region's record. So every node prints the same history, also after
+// the loss of this one.
 import { randomBytes } from 'node:crypto';
 import type { OwnCopy } from '../../../lib/changes/own-copy.ts';
 import { findLastSequence } from '../../../lib/changes/record.ts';

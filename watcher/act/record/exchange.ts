@@ -1,5 +1,5 @@
-// Makes the nodes' copies of the record equal. Nodes have no login to each other, so the items travel in a private node attribute: each node
-// says what it has, and offers what another one lacks.
+// Makes the nodes' copies of the record equal. Nodes have no login to each other, so the items travel in a private node
+// attribute: each node says what it has, and offers what another one lacks.
 import { hash } from 'node:crypto';
 import { deflateSync, inflateSync } from 'node:zlib';
 import * as z from 'zod';

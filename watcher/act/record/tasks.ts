@@ -1,4 +1,5 @@
-// The watcher's part in the record of changes. None of these tasks touches the cluster, so they also run where cfha only measures.
+// The watcher's part in the record of changes. None of these tasks touches the cluster, so they also run where cfha
+// only measures.
 import { monotonicMs, timeOfDayMs } from '../../../lib/host/clock.ts';
 import { readMeasurements } from '../../../status/collect/measurements.ts';
 import { reportOwnChanges } from '../../../status/collect/work.ts';

@@ -1,5 +1,6 @@
-// Finishes the first checkpoint of a new primary before PostgreSQL 15, where the replication role may not request one. PostgreSQL spreads
-// that checkpoint over minutes. Meanwhile no node can be rewound, and in version 13 no standby can become synchronous.
+// Finishes the first checkpoint of a new primary before PostgreSQL 15, where the replication role may not request one.
+// PostgreSQL spreads that checkpoint over minutes. Meanwhile no node can be rewound, and in version 13 no standby can
+// become synchronous.
 import { findNode, isPrimary } from '../../../lib/pacemaker/cib/region-view.ts';
 import { query } from '../../../lib/postgres/client/session.ts';
 import {

@@ -1,4 +1,5 @@
-// The watcher's task for `cluster.warm_standby`: the primary lists its cached pages, and each standby that can be promoted reads them.
+// The watcher's task for `cluster.warm_standby`: the primary lists its cached pages, and each standby that can be
+// promoted reads them.
 import { monotonicMs } from '../../../lib/host/clock.ts';
 import { findNode, isPrimary } from '../../../lib/pacemaker/cib/region-view.ts';
 import { isReader } from '../../../lib/pacemaker/node-roles.ts';

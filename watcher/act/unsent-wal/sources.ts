@@ -5,7 +5,9 @@ export type Failure = Readonly<{ because: string; sinceMs: number }>;
 
 type Known = Readonly<{ sources: readonly string[]; failures: ReadonlyMap<string, Failure> }>;
 
-/** A primary is often overloaded just before it crashes, and a watcher may restart. Neither ends its place as a source. */
+/**
+ * A primary is often overloaded just before it crashes, and a watcher may restart. Neither ends its place as a source.
+ */
 const patienceMs = 30_000;
 
 /** `answers`: for each online node why it has not answered, or undefined. */

@@ -1,4 +1,5 @@
-// Offers this node's WAL, and tells the agent whose WAL it can fetch. So no promotion waits for a closed port or an older cfha.
+// Offers this node's WAL, and tells the agent whose WAL it can fetch. So no promotion waits for a closed port or an
+// older cfha.
 import { monotonicMs } from '../../../lib/host/clock.ts';
 import { formatErrorMessage } from '../../../lib/host/system-error.ts';
 import { findNode, getAttribute } from '../../../lib/pacemaker/cib/region-view.ts';

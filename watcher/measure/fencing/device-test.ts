@@ -1,5 +1,6 @@
-// Tests the fence devices from this node, by asking them for the power state of the other nodes. The test switches nothing. Pacemaker's own
-// monitor of a device is not enough: it runs on one node only, and does not test the names of the machines.
+// Tests the fence devices from this node, by asking them for the power state of the other nodes. The test switches
+// nothing. Pacemaker's own monitor of a device is not enough: it runs on one node only, and does not test the names of
+// the machines.
 import { stat } from 'node:fs/promises';
 import { basename } from 'node:path';
 import { monotonicMs, timeOfDayMs } from '../../../lib/host/clock.ts';
@@ -86,7 +87,10 @@ const readOffSeconds = (device: Device, { fastestMs }: Pick<LastTest, 'fastestMs
 
 type TimedTest = DeviceTest & { readonly longestMs: number };
 
-/** A port that has just closed counts at once, because the agent would wait long. The retry runs the agent, which might use a proxy. */
+/**
+ * A port that has just closed counts at once, because the agent would wait long. The retry runs the agent, which might
+ * use a proxy.
+ */
 function findLostPath(
   [query]: readonly PowerQuery[],
   last: LastTest | undefined,
@@ -117,7 +121,10 @@ async function inspectFiles(device: Device): Promise<readonly unknown[]> {
   return [revealSecrets(device), await stat(locateAgent(device)).then(({ ctimeMs }) => ctimeMs, String)];
 }
 
-/** Returns the address of a device that speaks HTTPS, if it accepts no connection. This probe needs neither a process nor a login. */
+/**
+ * Returns the address of a device that speaks HTTPS, if it accepts no connection. This probe needs neither a process
+ * nor a login.
+ */
 async function findClosedPort({ agent, attributes }: Device): Promise<string | undefined> {
   const { ipaddr, ip = ipaddr, ipport = agent.endsWith('_pve') ? '8006' : '443' } = attributes;
   if (ip === undefined || !/_(vmware_\w+|redfish|rhevm|cisco_ucs|pve)$/.test(agent)) return undefined;

@@ -1,7 +1,10 @@
 // Decides when a fence device is tested again, and how long a result counts. Times are on the monotonic clock. Pure.
 import type { DeviceTest } from '../../../status/facts/topics/fencing.ts';
 
-/** `circumstances`: a text that changes with anything that could change the result. `failures`: how many tests in a row have failed. */
+/**
+ * `circumstances`: a text that changes with anything that could change the result. `failures`: how many tests in a row
+ * have failed.
+ */
 export type LastTest = {
   readonly result: DeviceTest;
   readonly endedMs: number;
@@ -33,7 +36,9 @@ function calculateWatchedIntervalMs({ fastestMs = 0, isPrimary = false }: LastTe
 
 export const calculateMaxAgeMs = (last: LastTest): number => calculateIntervalMs(last) + graceMs;
 
-/** The delays after failed tests grow, because frequent logins with a wrong password would lock the device's account. */
+/**
+ * The delays after failed tests grow, because frequent logins with a wrong password would lock the device's account.
+ */
 const retryDelaysMs = [10_000, 180_000, 600_000, 3_600_000];
 
 /** `askedMs`: when `cfha status` last ran on this node, which shortens the interval. */

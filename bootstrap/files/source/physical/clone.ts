@@ -1,5 +1,5 @@
-// Copies a running server by a base backup (`postgres.source.clone`). The programs run as the service user, and read the password from
-// standard input.
+// Copies a running server by a base backup (`postgres.source.clone`). The programs run as the service user, and read
+// the password from standard input.
 import type { Argv } from '../../../../lib/host/processes/exec.ts';
 import { quoted } from '../../../../lib/host/processes/shell.ts';
 import { baseBackupOptions } from '../../../../lib/postgres/data/base-backup.ts';
@@ -7,8 +7,9 @@ import { clientFunctions, roomFunctions } from '../clients.ts';
 import { listDestinationWords, listLocationsSql, tablespaceFunctions, type Destination } from '../tablespaces.ts';
 
 /**
- * The shell function `require_no_tablespace CONNECTION`, for a role that may only replicate, and so cannot list the tablespaces. The
- * function starts a base backup to standard output, which pg_basebackup refuses if the server has a tablespace. Needs `clientFunctions`.
+ * The shell function `require_no_tablespace CONNECTION`, for a role that may only replicate, and so cannot list the
+ * tablespaces. The function starts a base backup to standard output, which pg_basebackup refuses if the server has a
+ * tablespace. Needs `clientFunctions`.
  */
 export const tablespaceTestFunction = `require_no_tablespace() (
   export LC_ALL=C
@@ -22,7 +23,8 @@ export const tablespaceTestFunction = `require_no_tablespace() (
 // Only this view has settings that no loaded library defines.
 const customSettingsSql = "SELECT name, setting FROM pg_file_settings WHERE name LIKE '%.%' ORDER BY seqno";
 
-// A replication connection gets no settings of roles or databases, so SHOW ALL prints those of the server. settings-program.ts reads them.
+// A replication connection gets no settings of roles or databases, so SHOW ALL prints those of the server.
+// settings-program.ts reads them.
 const cloneProgram = `${tablespaceFunctions}${clientFunctions}${roomFunctions}${tablespaceTestFunction}umask 077
 IFS= read -r password
 bindir=$1 data=$2 there=$3
@@ -47,7 +49,10 @@ field=$(printf '\\037') record=$(printf '\\036')
 
 type CloneEndpoints = Readonly<{ bindir: string; data: string; source: string; destination: Destination }>;
 
-/** Returns the command that fills the empty directory `data`, and verifies each file. `source`: the connection string of the server. */
+/**
+ * Returns the command that fills the empty directory `data`, and verifies each file. `source`: the connection string of
+ * the server.
+ */
 export function cloneArgv({ bindir, data, source, destination }: CloneEndpoints): Argv {
   return ['sh', '-euc', cloneProgram, 'clone', ...listDestinationWords(destination), bindir, data, source];
 }

@@ -8,8 +8,8 @@ import { comparisonFunctions } from '../comparison.ts';
 import { formatPrivateConnection } from '../../private-socket.ts';
 import { confinementHint, libraryDirectoriesFunction } from '../../../../lib/postgres/second-server/installation.ts';
 
-// The WAL of a base backup may create a tablespace at the source's path, which may be in use on this host. So the replay is confined to
-// the copy and its staged tablespaces (docs/decisions/0036).
+// The WAL of a base backup may create a tablespace at the source's path, which may be in use on this host. So the
+// replay is confined to the copy and its staged tablespaces (docs/decisions/0036).
 const recoverProgram = `${libraryDirectoriesFunction}user=$1 bindir=$2 data=$3; shift 3
 as_user "$user" test -e "$data/backup_label" || exit 0
 set -- "$@" write "$data" "$data"
@@ -32,8 +32,9 @@ export function recoverArgv(bindir: string, data: string): Argv {
   return rootScriptArgv(recoverProgram, ['recover', serviceUser, bindir, data, ...confinementArgv(serviceUser)]);
 }
 
-// The files are verified, so a difference is a later change of the source, which may stay in use. A recovery sets sequences ahead, and
-// empties unlogged tables, which have a remark of their own. settings-program.ts has compared the server's settings.
+// The files are verified, so a difference is a later change of the source, which may stay in use. A recovery sets
+// sequences ahead, and empties unlogged tables, which have a remark of their own. settings-program.ts has compared the
+// server's settings.
 const compareProgram = `${comparisonFunctions}umask 077
 IFS= read -r password
 bindir=$1 work=$2/cfha-comparison here=$3 there=$4 depth=catalog
@@ -56,8 +57,9 @@ cat -- "$work/remarks"
 rm -rf -- "$work"`;
 
 /**
- * Returns the command that reads each database of the running copy, and compares it with the server at the connection string `source`. That
- * string is empty if there is no such server. The command gets the password on standard input, and prints lines for `listMoveNotes`.
+ * Returns the command that reads each database of the running copy, and compares it with the server at the connection
+ * string `source`. That string is empty if there is no such server. The command gets the password on standard input,
+ * and prints lines for `listMoveNotes`.
  */
 export function compareCopyArgv(server: PrivateServer, source: string): Argv {
   return [

@@ -1,5 +1,6 @@
-// The Python program that makes the configuration of a physical copy complete within its data directory, from which the standbys are cloned.
-// Python 3.6 or later runs it. https://www.postgresql.org/docs/current/config-setting.html#CONFIG-INCLUDES
+// The Python program that makes the configuration of a physical copy complete within its data directory, from which the
+// standbys are cloned. Python 3.6 or later runs it.
+// https://www.postgresql.org/docs/current/config-setting.html#CONFIG-INCLUDES
 import { parseSettingPython } from '../../../../lib/postgres/settings/config-scripts.ts';
 
 const basics = String.raw`import glob, json, os, re, subprocess, sys
@@ -29,8 +30,9 @@ def show(name, *options): return run(bindir + "/postgres", "-C", name, "-D", dat
 def normalise(name, value): return show(name, "--config-file=/dev/null", "-c", name + "=" + value)
 `;
 
-// Outside a copy are the files of the node, and not those of the source. Debian's server has `data_directory` in a file below /etc. If a file is
-// lost, the limits come from pg_control and from the data: replorigin_checkpoint has 16 bytes for each origin of a subscription.
+// Outside a copy are the files of the node, and not those of the source. Debian's server has `data_directory` in a file
+// below /etc. If a file is lost, the limits come from pg_control and from the data: replorigin_checkpoint has 16 bytes
+// for each origin of a subscription.
 const reading = String.raw`def find_main():
     if is_copy: return main if os.path.lexists(main) else None
     fields = must("sh", "-euc", layout, "layout", data).split("\0")
@@ -75,7 +77,8 @@ files[main] = load(source, 0, not is_inside(source)) if source else []
 if os.path.exists(auto): files[auto] = load(auto, 0, False)
 `;
 
-// `SHOW ALL` of the source server has the values that differ from the copied files: those of other files, and of the command line.
+// `SHOW ALL` of the source server has the values that differ from the copied files: those of other files, and of the
+// command line.
 const completing = String.raw`def add(name, value):
     if parse(format_line(name, value))[0] != name: return remark("lost server setting", name)
     effective[name] = value; files[main].append(format_line(name, value))
@@ -109,7 +112,8 @@ for name, default in sorted(rules["walSizes"].items()):
     if name not in effective and default < two_segments: add(name, "%dMB" % two_segments)
 `;
 
-// postgresql.auto.conf is read after cfha.conf. So that file keeps a limit that is above cfha's default, which the data may need.
+// postgresql.auto.conf is read after cfha.conf. So that file keeps a limit that is above cfha's default, which the data
+// may need.
 const writing = String.raw`def can_read(name, default): return os.access(os.path.join(data, effective.get(name, default)), os.R_OK)
 def is_above_default(name, value):
     return value == "logical" if name == "wal_level" else value.isdigit() and int(value) > int(defaults[name])

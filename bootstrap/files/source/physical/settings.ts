@@ -1,4 +1,5 @@
-// Carries the settings of a `clone`, a `tar` or an `in_place` source into the region, and names those that the region does not get.
+// Carries the settings of a `clone`, a `tar` or an `in_place` source into the region, and names those that the region
+// does not get.
 import type { Argv } from '../../../../lib/host/processes/exec.ts';
 import { layoutScript } from '../../../../lib/postgres/data/layout-script.ts';
 import { parseConfigText } from '../../../../lib/postgres/settings/config-text.ts';
@@ -20,7 +21,10 @@ const paths = [
   'stats_temp_directory',
 ];
 
-/** A server that is taken over in place continues to archive as before. A copy would write its own WAL into the source's archive. */
+/**
+ * A server that is taken over in place continues to archive as before. A copy would write its own WAL into the source's
+ * archive.
+ */
 const keptInPlace = /^(archive_(mode|command|library)|restore_command|unix_socket_directories)$/;
 
 /** The limits of which the region keeps a value above cfha's default, because the data may need it. */
@@ -28,7 +32,10 @@ export const keptLimits: readonly string[] = ['wal_level', 'max_wal_senders', 'm
 
 type Region = Pick<RegionContext, 'spec' | 'layout'>;
 
-/** `reserved`: the settings that the source loses. `chosen`: those of the region file. `defaults`: those of cfha.conf without the latter. */
+/**
+ * `reserved`: the settings that the source loses. `chosen`: those of the region file. `defaults`: those of cfha.conf
+ * without the latter.
+ */
 type CarryRules = Readonly<{
   isCopy: boolean;
   reserved: readonly string[];
@@ -43,7 +50,8 @@ export function deriveCarryRules({ spec, layout }: Region): CarryRules {
   const own = parseConfigText(formatServerSettings({ ...spec, postgres: { ...spec.postgres, settings: {} } }, layout));
   const isOwn = (name: string): boolean => own.some((line) => line.name === name);
   const reserved = Object.keys(reservedSettings).filter((name) => isCopy || isOwn(name) || !keptInPlace.test(name));
-  // A socket that is closed to other users, as on a ManageIQ appliance, would keep `cfha serve` out. pg_hba.conf guards the socket.
+  // A socket that is closed to other users, as on a ManageIQ appliance, would keep `cfha serve` out. pg_hba.conf guards
+  // the socket.
   const socketLimits = source.backup === undefined ? ['unix_socket_group', 'unix_socket_permissions'] : [];
   return {
     isCopy,
@@ -53,7 +61,9 @@ export function deriveCarryRules({ spec, layout }: Region): CarryRules {
   };
 }
 
-/** Returns the command of the service user that rewrites the configuration in `data`. The output is for `listMoveNotes`. */
+/**
+ * Returns the command of the service user that rewrites the configuration in `data`. The output is for `listMoveNotes`.
+ */
 export function carrySettingsArgv({ spec, layout }: Region, data: string): Argv {
   const { tar, clone } = spec.postgres.source ?? {};
   const rules = {

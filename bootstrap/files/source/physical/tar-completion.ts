@@ -1,4 +1,5 @@
-// Completes an unpacked tar file: stages its tablespaces, adds the other files of `pg_basebackup --format=tar`, and verifies the result.
+// Completes an unpacked tar file: stages its tablespaces, adds the other files of `pg_basebackup --format=tar`, and
+// verifies the result.
 import { rootScriptArgv } from '../../../../lib/host/files/owner-script.ts';
 import type { Argv } from '../../../../lib/host/processes/exec.ts';
 import { serviceUser } from '../../data-directory.ts';
@@ -6,8 +7,8 @@ import { clientFunctions } from '../clients.ts';
 import { listDestinationWords, tablespaceFunctions, type Destination } from '../tablespaces.ts';
 import { tarFunctions, tarVariables } from '../tar.ts';
 
-// Prints `part NAME` for each further tar file that is needed. PostgreSQL would make the links of tablespace_map, which lead to the source's
-// directories, so that file is removed.
+// Prints `part NAME` for each further tar file that is needed. PostgreSQL would make the links of tablespace_map, which
+// lead to the source's directories, so that file is removed.
 const stageProgram = `${tablespaceFunctions}${clientFunctions}umask 077
 bindir=$1; cd "$2" || exit 1
 if [ ! -e backup_label ]; then
@@ -36,7 +37,8 @@ tar --extract "$2" --file=- --no-same-owner --no-same-permissions
 odd=$(find . ! -type f ! -type d -print -quit)
 [ -z "$odd" ] || { echo "the tar contains $odd, which is neither a file nor a directory" >&2; exit 1; }`;
 
-// A manifest counts only if it belongs to this backup. An administrator may have changed or added other files than the data.
+// A manifest counts only if it belongs to this backup. An administrator may have changed or added other files than the
+// data.
 const verifyProgram = `bindir=$1; cd "$2" || exit 1
 [ -e backup_label ] && [ -e backup_manifest ] || exit 0
 start=$(sed -n 's/^START WAL LOCATION: \\([^ ]*\\) .*/\\1/p' backup_label)

@@ -1,9 +1,9 @@
-// The Python programs that find the parts of a database in a tar file: the data directory, the WAL, the tablespaces and postgresql.conf.
-// The preflight applies them to the file's list of members, and the run to the unpacked files.
+// The Python programs that find the parts of a database in a tar file: the data directory, the WAL, the tablespaces and
+// postgresql.conf. The preflight applies them to the file's list of members, and the run to the unpacked files.
 import { maxStateFileBytes, stateFilePattern, unreadFilePattern } from '../state-files.ts';
 
-// `members` has the kind (d, f, l or ?) and the link target of each path. A link to the WAL or to a tablespace leads to another host's
-// path. The tar file has that directory under the same path, without its first parts.
+// `members` has the kind (d, f, l or ?) and the link target of each path. A link to the WAL or to a tablespace leads to
+// another host's path. The tar file has that directory under the same path, without its first parts.
 const findParts = String.raw`import base64, os, posixpath, re, struct, subprocess, sys, tarfile
 from posixpath import basename, dirname, join
 members, children = {}, {}
@@ -40,8 +40,8 @@ def find_parts():
 `;
 
 /**
- * Moves the parts from the directory .cfha-unpacking into the working directory. Each tablespace becomes the directory pg_tblspc/OID, and
- * gets a line in the file cfha-tablespaces: its OID and its former location in base64.
+ * Moves the parts from the directory .cfha-unpacking into the working directory. Each tablespace becomes the directory
+ * pg_tblspc/OID, and gets a line in the file cfha-tablespaces: its OID and its former location in base64.
  */
 export const assembleTarProgram = String.raw`${findParts}top = ".cfha-unpacking"
 for folder, folders, names in os.walk(top, onerror=lambda error: sys.exit(str(error))):
@@ -60,10 +60,11 @@ for name in os.listdir(join(top, data)): os.rename(join(top, data, name), name)
 `;
 
 /**
- * Reads a tar file from standard input, and exits with the reason if it is no complete and consistent database. Otherwise prints the lines of
- * look/source/placement-facts.ts and state-files.ts.
- * Arguments: tar's option for the compression, the region's version, and `NAME:BYTES` for each other tar
- * file of `pg_basebackup --format=tar`. pg_control has the server's state at offset 16: 1 and 2 mean "shut down" (pg_control.h).
+ * Reads a tar file from standard input, and exits with the reason if it is no complete and consistent database.
+ * Otherwise prints the lines of look/source/placement-facts.ts and state-files.ts.
+ * Arguments: tar's option for the compression, the region's version, and `NAME:BYTES` for each other tar file of
+ * `pg_basebackup --format=tar`. pg_control has the server's state at offset 16: 1 and 2 mean "shut down"
+ * (pg_control.h).
  */
 export const inspectTarProgram = String.raw`${findParts}compression, wanted = sys.argv[1][2:], sys.argv[2]
 beside, sizes, heads = {word.split(".")[0]: int(word.split(":")[-1]) for word in sys.argv[3:]}, {}, {}

@@ -1,5 +1,6 @@
-// The shell programs that copy the data of `postgres.source.upgrade`, and turn the upgraded copy into the new instance. pg_upgrade runs on
-// that copy with hard links. So it never writes to the source, and the copy can use reflinks, which do not work between confined mounts.
+// The shell programs that copy the data of `postgres.source.upgrade`, and turn the upgraded copy into the new instance.
+// pg_upgrade runs on that copy with hard links. So it never writes to the source, and the copy can use reflinks, which
+// do not work between confined mounts.
 import { volumeFunctions } from '../../../../lib/postgres/data/volumes.ts';
 import { clientFunctions, roomFunctions } from '../clients.ts';
 import { tablespaceFunctions } from '../tablespaces.ts';
@@ -15,8 +16,8 @@ export const copyName = 'cfha-source';
 export const runningCode = 3;
 
 /**
- * Prints why old data cannot be upgraded, and then fails. Changes nothing. Further arguments: the unfinished instance and the new version.
- * XFS and Btrfs may need no room for a copy, and the files of an interrupted run will be removed.
+ * Prints why old data cannot be upgraded, and then fails. Changes nothing. Further arguments: the unfinished instance
+ * and the new version. XFS and Btrfs may need no room for a copy, and the files of an interrupted run will be removed.
  */
 export const checkUpgradableProgram = `${oldDataScript}${volumeFunctions}${sizeFunctions}building=$1 wanted=$2
 [ "$major" -lt "$wanted" ] || fail "its version is PostgreSQL $version. An upgrade needs a version older than $wanted"
@@ -45,7 +46,10 @@ false`;
 const dataFiles =
   'PG_VERSION postgresql.auto.conf base global pg_clog pg_commit_ts pg_dynshmem pg_logical pg_multixact pg_notify pg_replslot pg_serial pg_snapshots pg_stat pg_subtrans pg_twophase pg_xact';
 
-/** Further arguments: the words of `listDestinationWords`, and the copy's directory. Links are followed, so none leads to the source. */
+/**
+ * Further arguments: the words of `listDestinationWords`, and the copy's directory. Links are followed, so none leads
+ * to the source.
+ */
 export const copyProgram = `${oldDataScript}${clientFunctions}${roomFunctions}${tablespaceFunctions}copy=$1
 umask 077; mkdir -- "$copy" "$copy/pg_tblspc" "$copy/pg_stat_tmp"
 control=$(cksum <"$old/global/pg_control")

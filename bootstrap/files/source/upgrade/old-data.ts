@@ -1,4 +1,5 @@
-// Finds the version, the programs and the configuration of a stopped database, and confines a shell program to that database.
+// Finds the version, the programs and the configuration of a stopped database, and confines a shell program to that
+// database.
 import { rootScriptArgv } from '../../../../lib/host/files/owner-script.ts';
 import type { Argv } from '../../../../lib/host/processes/exec.ts';
 import { formatCommandLine, quoted } from '../../../../lib/host/processes/shell.ts';
@@ -13,7 +14,10 @@ export type UpgradeSource = {
   readonly data: string;
   /** The bindir of the data's version; undefined if that version is in a standard directory of the packages. */
   readonly programs?: string | undefined;
-  /** The path of postgresql.conf, or for a copy the original's data directory; undefined if the data directory reveals the path. */
+  /**
+   * The path of postgresql.conf, or for a copy the original's data directory; undefined if the data directory reveals
+   * the path.
+   */
   readonly config?: string | undefined;
 };
 
@@ -33,11 +37,12 @@ const versionedBindirs = listPackagings('$version').flatMap(({ programs }) =>
 );
 
 /**
- * The start of a shell program of the service user. Sets `old` (the data directory), `major`, `at` (the data's bindir), `bindir` and
- * `config`. Functions:
+ * The start of a shell program of the service user. Sets `old` (the data directory), `major`, `at` (the data's bindir),
+ * `bindir` and `config`. Functions:
  *
- * - `layout KEY FIELD` prints a field of the records of `layoutScript`. `control LABEL` and `configured NAME` print a value of pg_control
- *   and of the configuration. `socket_of DATA` prints the socket directory of the server that runs there.
+ * - `layout KEY FIELD` prints a field of the records of `layoutScript`. `control LABEL` and `configured NAME` print a
+ *   value of pg_control and of the configuration. `socket_of DATA` prints the socket directory of the server that runs
+ *   there.
  * - `is_left_over` succeeds if an interrupted upgrade has started a server on the data.
  */
 export const oldDataScript = `old=$(realpath -m -- "$1") programs=$2 config=$3
@@ -70,8 +75,8 @@ socket_of() { timeout 20 head -c 4096 -- "$1/postmaster.pid" 2>/dev/null | sed -
 is_left_over() { case $(socket_of "$old") in /dev/shm/cfha-upgrade.* | *.cfha-new | */cfha-upgrade) return 0 ;; esac; return 1; }
 `;
 
-// Prints the path of postgresql.conf, then the words of `confinementScript`, one in each line. Mounts cannot be nested, so a directory
-// within another one is left out.
+// Prints the path of postgresql.conf, then the words of `confinementScript`, one in each line. Mounts cannot be nested,
+// so a directory within another one is left out.
 const listViewProgram = `${oldDataScript}${libraryDirectoriesFunction}access=$1; echo "$config"
 hba=$(configured hba_file); ident=$(configured ident_file)
 { echo "$old"; layout wal 1; layout tablespace 2; } | sed 's,/*$,/,' | LC_ALL=C sort |
@@ -92,8 +97,9 @@ data=$1 programs=$2 config=\${view%%"$IFS"*} view=\${view#*"$IFS"}; shift 3
 exec ${formatCommandLine(confinementArgv(serviceUser))} $view -- sh -euc "$program" "$0" "$data" "$programs" "$config" "$@"`;
 
 /**
- * Returns the command with which root runs a shell program as the service user. The program starts with `oldDataScript`, and sees only
- * that database: its data directory, WAL, tablespaces, configuration and programs. With `read`, it sees the running server's socket, too.
+ * Returns the command with which root runs a shell program as the service user. The program starts with
+ * `oldDataScript`, and sees only that database: its data directory, WAL, tablespaces, configuration and programs. With
+ * `read`, it sees the running server's socket, too.
  */
 export function confineToDataArgv(access: 'read' | 'write', [, , program = '', name = '', ...words]: Argv): Argv {
   return rootScriptArgv(confineToDataProgram, [name, listViewProgram, access, program, ...words]);

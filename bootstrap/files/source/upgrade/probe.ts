@@ -6,8 +6,8 @@ import { checkUpgradableProgram, runningCode } from './copy.ts';
 import { confineToDataArgv, listOldDataWords } from './old-data.ts';
 
 /**
- * Returns the lines that print why the data cannot be upgraded. While the old server runs, they add the verdict of `pg_upgrade --check`,
- * so that an administrator learns it before the downtime.
+ * Returns the lines that print why the data cannot be upgraded. While the old server runs, they add the verdict of
+ * `pg_upgrade --check`, so that an administrator learns it before the downtime.
  */
 export function formatUpgradeProbe({ spec, layout }: Pick<RegionContext, 'spec' | 'layout'>): string {
   const source = spec.postgres.source?.upgrade;

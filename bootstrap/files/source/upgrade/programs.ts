@@ -6,9 +6,10 @@ import { originLimitFunction, serverFunctions } from './servers.ts';
 
 const installerSql = 'SELECT rolname FROM pg_catalog.pg_roles WHERE oid OPERATOR(pg_catalog.=) 10';
 
-// $added: the administrator's settings as lines of a configuration file. The old server gets those that it knows and that have a plain
-// value. These must be on its command line, and pg_upgrade passes that through two shells.
-// pg_upgrade works only as the superuser that initdb has created, which may have any name. No other user of the host can enter $work.
+// $added: the administrator's settings as lines of a configuration file. The old server gets those that it knows and
+// that have a plain value. These must be on its command line, and pg_upgrade passes that through two shells.
+// pg_upgrade works only as the superuser that initdb has created, which may have any name. No other user of the host
+// can enter $work.
 const oldServerFunctions = `prepare_old_options() {
   echo 'local all all trust' >"$work/hba.conf"; : >"$work/ident.conf"
   limits=$(print_limits); origins=$(origin_limit)
@@ -39,8 +40,8 @@ read_old() {
 }
 `;
 
-// initdb gets the locale of the old instance, because pg_upgrade before version 16 requires that. A preloaded library that the new version
-// lacks is left out: pg_upgrade itself refuses data that need it.
+// initdb gets the locale of the old instance, because pg_upgrade before version 16 requires that. A preloaded library
+// that the new version lacks is left out: pg_upgrade itself refuses data that need it.
 const newServerFunctions = `create_new() {
   # PostgreSQL 9.2 has no checksums, and its pg_controldata prints no such line
   checksums=; if control 'Data page checksum version' | grep -q '^[1-9]'; then checksums=--data-checksums
@@ -78,7 +79,8 @@ run_upgrade() (
 
 const start = `${oldDataScript}${comparisonFunctions}${serverFunctions}${oldServerFunctions}${newServerFunctions}added=$1; shift\nbegin_work\n`;
 
-// pg_upgrade refuses a closed database. The upgrade opens those of its expendable data, but a check must not change the source.
+// pg_upgrade refuses a closed database. The upgrade opens those of its expendable data, but a check must not change the
+// source.
 const checkFunction = `check() {
   [ -z "$closed" ] || { echo 'pg_upgrade --check cannot run in advance, because a database does not allow connections'; exit 0; }
   create_new; run_upgrade --check "$@"
@@ -108,9 +110,9 @@ check -p "$port"`,
   checkStopped: `${start}${checkFunction}start_old; read_old "$here"; stop_server "$at" "$old"; check -p 50432`,
 
   /**
-   * Upgrades the data into an empty directory with hard links, which makes the old data unusable, and compares the two. Further arguments:
-   * the new directory, the depth of the comparison, and a command that inspects the old server. The old data remember in a file which
-   * databases were closed, so that the program can be repeated.
+   * Upgrades the data into an empty directory with hard links, which makes the old data unusable, and compares the two.
+   * Further arguments: the new directory, the depth of the comparison, and a command that inspects the old server. The
+   * old data remember in a file which databases were closed, so that the program can be repeated.
    */
   upgrade: `${start}new=$(realpath -m -- "$1") depth=$2; shift 2
 set_connections() { while read -r name; do [ -z "$name" ] || run_sql "$here" postgres "$1" -v "name=$name"; done <"$old/pg_cfha_closed"; }
@@ -141,8 +143,9 @@ cat "$work/auto.conf" >"$new/postgresql.auto.conf"
 rm -rf -- "$new/cfha-upgrade" "$new/pg_upgrade_output.d"; sync -f -- "$new"`,
 
   /**
-   * Starts upgraded data once with the configuration that they will have, and opens a session. This also writes that configuration's limits
-   * into pg_control, without which the data could not start as a standby. Argument: the old version's limit of replication origins.
+   * Starts upgraded data once with the configuration that they will have, and opens a session. This also writes that
+   * configuration's limits into pg_control, without which the data could not start as a standby. Argument: the old
+   * version's limit of replication origins.
    */
   settle: `${oldDataScript}${comparisonFunctions}${serverFunctions}begin_work; watch_servers "$old"
 [ "$(origin_limit)" != 10 ] || print_origins "$major" "$1" >>"$old/postgresql.auto.conf"

@@ -1,9 +1,11 @@
 // Shell functions that compare the size of a copy with the room on each file system that will hold a part of it.
 
 /**
- * For a program that has `volumeFunctions`. A size is a line with a number of kilobytes, a blank and a directory, which need not exist.
+ * For a program that has `volumeFunctions`. A size is a line with a number of kilobytes, a blank and a directory, which
+ * need not exist.
  *
- * - `print_sizes DATA TARGET` prints the sizes of a copy of DATA in the directory TARGET, with the tablespaces in their locations.
+ * - `print_sizes DATA TARGET` prints the sizes of a copy of DATA in the directory TARGET, with the tablespaces in their
+ *   locations.
  * - `require_room` reads sizes, and exits unless each file system has room for its sum.
  */
 export const sizeFunctions = `size_of() { du -skLc -- "$@" | tail -n 1 | cut -f 1; }

@@ -3,8 +3,9 @@ import { quoted, quotedFunction } from '../../../../lib/host/processes/shell.ts'
 import { inheritedNames, leastSlots } from '../../../../lib/postgres/second-server/settings.ts';
 import { confinementHint, missingFilePattern } from '../../../../lib/postgres/second-server/installation.ts';
 
-// A server outlives a killed program, because pg_ctl gives it a session of its own. So does this watcher, which then stops the servers whose
-// socket is in the work directory. The watcher looks twice, because a server that is just starting has not named its socket yet.
+// A server outlives a killed program, because pg_ctl gives it a session of its own. So does this watcher, which then
+// stops the servers whose socket is in the work directory. The watcher looks twice, because a server that is just
+// starting has not named its socket yet.
 const stopServersProgram = `work=$1 bindir=$2; shift 2
 for data; do
   [ "$(sed -n 5p "$data/postmaster.pid" 2>/dev/null)" != "$work" ] || "$bindir/pg_ctl" -D "$data" -m fast -w stop >/dev/null
@@ -33,11 +34,14 @@ export const originLimitFunction = `origin_limit() {
 /**
  * Shell functions for a program that starts with `oldDataScript`, and has `clientFunctions`.
  *
- * - `begin_work` makes the directory `work` for sockets and logs, and `watch_servers DATA…` has those servers stopped when the program ends.
- * - `isolation MAJOR` prints the options that keep a server from archiving, subscribing and running jobs, and make it fit into the memory.
+ * - `begin_work` makes the directory `work` for sockets and logs, and `watch_servers DATA…` has those servers stopped
+ *   when the program ends.
+ * - `isolation MAJOR` prints the options that keep a server from archiving, subscribing and running jobs, and make it
+ *   fit into the memory.
  * - `start_server BINDIR DATA OPTIONS` makes a server listen at `here`, and `stop_server BINDIR DATA` stops it.
  * - `print_inherited CONNECTION` and `print_limits` print settings for the new server.
- * - `print_origins MAJOR SLOTS` prints the setting that keeps room for the subscriptions of an old server with that max_replication_slots.
+ * - `print_origins MAJOR SLOTS` prints the setting that keeps room for the subscriptions of an old server with that
+ *   max_replication_slots.
  */
 export const serverFunctions = `${quotedFunction}begin_work() {
   umask 077; work=$(mktemp -d /dev/shm/cfha-upgrade.XXXXXX)

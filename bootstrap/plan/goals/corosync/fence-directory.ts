@@ -1,12 +1,13 @@
-// The goal that fence agents work with a full system disk. fence_vmware_soap, for example, fails without a temporary directory.
+// The goal that fence agents work with a full system disk. fence_vmware_soap, for example, fails without a temporary
+// directory.
 import { withSizeAndHash, type RegionContext } from '../../../context.ts';
 import { fenceDirectoryDropInPath } from '../../../../region/inventory/paths.ts';
 import type { Goal } from '../../goal.ts';
 import { reloadSystemdCommand, requireFiles } from '../nodes.ts';
 import { formatUnit } from '../../../../lib/host/system-files/unit-text.ts';
 
-// PostgreSQL inherits Pacemaker's environment, so TMPDIR would also move the files of its archive_command. TEMP is read by Python, which
-// falls back to /tmp if it cannot write there.
+// PostgreSQL inherits Pacemaker's environment, so TMPDIR would also move the files of its archive_command. TEMP is read
+// by Python, which falls back to /tmp if it cannot write there.
 const content = formatUnit({
   comment: 'Written by cfha: fence agents keep their temporary files in memory.',
   Service: { RuntimeDirectory: 'cfha-fence-agents', Environment: 'TEMP=/run/cfha-fence-agents' },

@@ -1,5 +1,6 @@
-// The goal that Corosync starts as late as sbd lets Pacemaker start. A fenced node that boots quickly would otherwise be a member without
-// Pacemaker. The cluster waits for the probes of such a "pending" node before it starts the virtual IP or promotes a standby.
+// The goal that Corosync starts as late as sbd lets Pacemaker start. A fenced node that boots quickly would otherwise
+// be a member without Pacemaker. The cluster waits for the probes of such a "pending" node before it starts the virtual
+// IP or promotes a standby.
 import { formatUnit } from '../../../../lib/host/system-files/unit-text.ts';
 import { withSizeAndHash, type RegionContext } from '../../../context.ts';
 import { joinDelayDropInPath as path } from '../../../../region/inventory/paths.ts';

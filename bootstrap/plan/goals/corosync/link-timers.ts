@@ -1,5 +1,5 @@
-// The goal that Corosync's links return quickly after a stall. pcs changes a link only in a stopped cluster, although Corosync applies
-// these options at a reload. So bootstrap edits corosync.conf itself.
+// The goal that Corosync's links return quickly after a stall. pcs changes a link only in a stopped cluster, although
+// Corosync applies these options at a reload. So bootstrap edits corosync.conf itself.
 import type { RegionContext } from '../../../context.ts';
 import { calculateStallTimes, listLinkTimers } from '../../../../region/inventory/corosync-timeouts.ts';
 import type { HostFacts } from '../../../look/facts.ts';
@@ -8,7 +8,9 @@ import { requireOnEachNode } from '../nodes.ts';
 import { editFileFunctions } from '../../../../lib/host/system-files/foreign-file.ts';
 import { getOwn } from '../../../../lib/own-property.ts';
 
-/** Prints a corosync.conf in which the first `links` links have the `options`, which are words of the form NAME=VALUE. */
+/**
+ * Prints a corosync.conf in which the first `links` links have the `options`, which are words of the form NAME=VALUE.
+ */
 export const linkOptionsAwk = String.raw`function put(i) { for (i = 1; i < count; i += 2) print "        " word[i] ": " word[i + 1] cr }
 BEGIN { count = split(options, word, /[ =]/); for (i = 1; i < count; i += 2) ours[word[i]] = 1 }
 { cr = /\r$/ ? "\r" : ""; line = $0; gsub(/[ \t\r]/, "", line); split(line, pair, ":") }
@@ -24,8 +26,9 @@ path == "totem{" && line == "}" {
 line == "}" { sub(/[^{]+[{]$/, "", path) }
 { print }`;
 
-// The nodes may have different timers for a while. So each node reloads at once, and an interrupted run leaves no file that is not loaded.
-// The test gets its own logging, because it would write into the log of the running Corosync that Corosync exits.
+// The nodes may have different timers for a while. So each node reloads at once, and an interrupted run leaves no file
+// that is not loaded. The test gets its own logging, because it would write into the log of the running Corosync that
+// Corosync exits.
 const setLinkOptionsScript = `${editFileFunctions}set_options() {
   awk -v links="$1" -v options="$2" "$3"
   printf 'logging {\\nto_stderr: yes\\nto_syslog: no\\nto_logfile: no\\n}\\n' | cat -- "$draft" - | corosync -t -c /dev/stdin >&2 ||

@@ -1,5 +1,6 @@
-// The goals that every node has the vote of the quorum device. Each installation of qnetd has its own CA, so another host needs new
-// certificates on the nodes. All nodes are online during these goals, and keep quorum without the device.
+// The goals that every node has the vote of the quorum device. Each installation of qnetd has its own CA, so another
+// host needs new certificates on the nodes. All nodes are online during these goals, and keep quorum without the
+// device.
 import * as pcs from '../../../../lib/pacemaker/pcs.ts';
 import { getOwn } from '../../../../lib/own-property.ts';
 import type { RegionContext } from '../../../context.ts';
@@ -139,7 +140,10 @@ function mustAddAgain(context: DeviceContext, facts: Facts): boolean {
   );
 }
 
-/** Whether pcs would stop the device, and then fail to remove it: its substitute for sbd, auto_tie_breaker, needs a stopped cluster. */
+/**
+ * Whether pcs would stop the device, and then fail to remove it: its substitute for sbd, auto_tie_breaker, needs a
+ * stopped cluster.
+ */
 function isNeededBySbd({ spec, layout }: RegionContext, facts: Facts): boolean {
   const { units, sbdUse } = getHostFacts(facts, layout.first.name);
   return spec.nodes.length % 2 === 0 && units[sbdUnit]?.enabled === true && sbdUse !== 'disks';

@@ -1,5 +1,5 @@
-// Goals for Corosync's second ring and for the quorum device's heuristic. Each goal exists only if the region file has `second_address` or
-// `quorum`, respectively.
+// Goals for Corosync's second ring and for the quorum device's heuristic. Each goal exists only if the region file has
+// `second_address` or `quorum`, respectively.
 import { isSameAddress } from '../../../../lib/host/network/address.ts';
 import { getOwn } from '../../../../lib/own-property.ts';
 import { isSameNode } from '../../../../lib/pacemaker/node-name.ts';
@@ -33,7 +33,10 @@ export function buildSecondRingPresentGoals(context: RegionContext): Goal[] {
   ];
 }
 
-/** The goal that the quorum device prefers the primary. An administrator's heuristics stay as they are, because all tests must pass together. */
+/**
+ * The goal that the quorum device prefers the primary. An administrator's heuristics stay as they are, because all
+ * tests must pass together.
+ */
 export function buildPrimaryPreferredGoals({ spec, layout }: RegionContext): Goal[] {
   if (spec.quorum === undefined) return [];
   const first = layout.first.name;

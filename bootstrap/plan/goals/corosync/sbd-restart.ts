@@ -1,11 +1,12 @@
-// The commands that restart the cluster on one node with other settings of sbd, which starts and stops only together with Corosync.
+// The commands that restart the cluster on one node with other settings of sbd, which starts and stops only together
+// with Corosync.
 import { attributes } from '../../../../meta/attributes.ts';
 import type { RegionContext } from '../../../context.ts';
 import { sbdSettingsPath, sbdUnit, withSbdSettingsCopy } from '../../../files/sbd.ts';
 import type { Command } from '../../goal.ts';
 
-// The settings change only while sbd is stopped, so the file always describes the running daemon. pcs refuses a stop that would cost the
-// other nodes their quorum. If sbd cannot use the watchdog, the node returns without sbd.
+// The settings change only while sbd is stopped, so the file always describes the running daemon. pcs refuses a stop
+// that would cost the other nodes their quorum. If sbd cannot use the watchdog, the node returns without sbd.
 const restartScript = `file=$1 settings=$2
 start_without_sbd() { systemctl disable ${sbdUnit}; rm -f "$file"; pcs cluster start --wait=300; }
 pcs cluster stop

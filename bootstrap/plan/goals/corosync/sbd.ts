@@ -1,4 +1,5 @@
-// The goals of `fencing.sbd`. Both goals precede the cluster's first start, because sbd can start only together with Corosync.
+// The goals of `fencing.sbd`. Both goals precede the cluster's first start, because sbd can start only together with
+// Corosync.
 import { getOwn } from '../../../../lib/own-property.ts';
 import { withSizeAndHash, type RegionContext, type WantedFile } from '../../../context.ts';
 import {
@@ -33,8 +34,9 @@ export function writeSbdFileCommand(on: string, file: WantedFile): Command {
 }
 
 /**
- * The goal that all nodes see the same sbd disks. Only the first node writes a header, which has a random UUID. So a disk is shared if all
- * nodes read that UUID. With separate disks, sbd would report a successful fencing although the target node never gets the reset message.
+ * The goal that all nodes see the same sbd disks. Only the first node writes a header, which has a random UUID. So a
+ * disk is shared if all nodes read that UUID. With separate disks, sbd would report a successful fencing although the
+ * target node never gets the reset message.
  */
 function buildDisksSharedGoal(context: RegionContext, sbd: SbdSpec): Goal {
   const first = context.layout.first.name;
@@ -62,7 +64,10 @@ function buildDisksSharedGoal(context: RegionContext, sbd: SbdSpec): Goal {
   };
 }
 
-/** The goal that sbd is configured and enabled on all nodes. The goal must come after `pcs cluster setup`, which disables sbd. */
+/**
+ * The goal that sbd is configured and enabled on all nodes. The goal must come after `pcs cluster setup`, which
+ * disables sbd.
+ */
 function buildServiceEnabledGoal(context: RegionContext, sbd: SbdSpec): Goal {
   const all = listNodeNames(context);
   const listSteps = (facts: Facts, on: string): { lack: string; command: Command }[] => {

@@ -1,5 +1,5 @@
-// The goals of `fencing.watchdog`. Pacemaker may rely on the watchdogs only while sbd runs on every node. So the level is added after the
-// last node has sbd, and is removed before the first node's sbd changes.
+// The goals of `fencing.watchdog`. Pacemaker may rely on the watchdogs only while sbd runs on every node. So the level
+// is added after the last node has sbd, and is removed before the first node's sbd changes.
 import { emptyConfiguration } from '../../../../lib/pacemaker/cib/configuration.ts';
 import { isWatchdogFencingEnabled } from '../../../../lib/pacemaker/cib/values.ts';
 import type { RegionContext } from '../../../context.ts';
@@ -24,8 +24,8 @@ const runsCluster = (context: RegionContext, { corosync, units }: HostFacts): bo
   isRegionCluster(context, corosync) && units['corosync.service']?.active === true;
 
 /**
- * With two_node, sbd resets the node that survives. A quorum device ends two_node, but a running sbd does not notice that
- * (sbd_cmap_notify_fn in sbd-cluster.c). So a new cluster gets its device before its first start.
+ * With two_node, sbd resets the node that survives. A quorum device ends two_node, but a running sbd does not notice
+ * that (sbd_cmap_notify_fn in sbd-cluster.c). So a new cluster gets its device before its first start.
  */
 function buildDeviceBeforeSbdGoals(context: RegionContext): Goal[] {
   const { quorum } = context.spec;
@@ -83,7 +83,10 @@ export function buildWatchdogLevelGoals(context: RegionContext): Goal[] {
   ];
 }
 
-/** Returns the nodes whose sbd differs from the region file. Without the key, an sbd that an administrator has set up is left alone. */
+/**
+ * Returns the nodes whose sbd differs from the region file. Without the key, an sbd that an administrator has set up is
+ * left alone.
+ */
 function listOutdatedNodes(context: RegionContext, facts: Facts): string[] {
   const level = findWatchdogLevel(context.spec);
   return listNodeNames(context).filter((name) => {
@@ -129,7 +132,10 @@ function buildDaemonsGoal(context: RegionContext, level: WatchdogLevel | undefin
   };
 }
 
-/** Pacemaker ends with a fatal error on a node without sbd while the watchdog's timeout is set. So the CIB is read again before a restart. */
+/**
+ * Pacemaker ends with a fatal error on a node without sbd while the watchdog's timeout is set. So the CIB is read again
+ * before a restart.
+ */
 function buildLevelReleasedGoal(context: RegionContext): Goal {
   return {
     id: 'fencing/watchdog-released',

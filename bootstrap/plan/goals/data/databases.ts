@@ -1,4 +1,5 @@
-// The goal that the primary has the roles, databases and extensions of the region file. Only what differs is sent to the server.
+// The goal that the primary has the roles, databases and extensions of the region file. Only what differs is sent to
+// the server.
 import { getOwn } from '../../../../lib/own-property.ts';
 import type { RegionContext } from '../../../context.ts';
 import {
@@ -79,7 +80,10 @@ export function buildDatabasesPresentGoal(context: RegionContext): Goal {
   };
 }
 
-/** Returns the commands that repair the replication role on the primary; none if it matches the region file. No standby streams before. */
+/**
+ * Returns the commands that repair the replication role on the primary; none if it matches the region file. No standby
+ * streams before.
+ */
 export function listReplicationRoleRepairs(context: RegionContext, facts: Facts): readonly Command[] {
   if (context.adoption !== undefined) return [];
   const all = listRoleChanges(context, findPrimaryHost(context, facts).host.server);

@@ -1,4 +1,5 @@
-// The goal that the first node has a PostgreSQL instance. The instance is created by initdb, or comes from `postgres.source`.
+// The goal that the first node has a PostgreSQL instance. The instance is created by initdb, or comes from
+// `postgres.source`.
 import type { RegionContext } from '../../../context.ts';
 import { includeCfhaConfArgv, adaptImportedDataArgv } from '../../../files/data-directory.ts';
 import { getHostFacts, type HostFacts } from '../../../look/facts.ts';
@@ -28,7 +29,10 @@ import { findSocketDirectory } from '../../../files/private-socket.ts';
 import { buildFirstWalCommands } from '../../../wal-volume/goals.ts';
 import { ensureSuperuserArgv } from '../../../files/source/superuser.ts';
 
-/** A new instance needs no separate test of its files: it replaces nothing, and starts with them before it gets its name. */
+/**
+ * A new instance needs no separate test of its files: it replaces nothing, and starts with them before it gets its
+ * name.
+ */
 function listFirstInstanceCommands(context: RegionContext, host: HostFacts): Command[] {
   if (context.spec.postgres.source?.in_place !== true) return listNewInstanceCommands(context);
   return [testNewFilesCommand(context, context.layout.first.name, host), ...listInPlaceTakeoverCommands(context)];
@@ -38,7 +42,10 @@ function buildFirstNodeCommand({ layout }: RegionContext, summary: string, run: 
   return { on: layout.first.name, summary, run };
 }
 
-/** Wraps a command that prints the collations of all databases. From that output, bootstrap reports the indexes that may need a rebuild. */
+/**
+ * Wraps a command that prints the collations of all databases. From that output, bootstrap reports the indexes that may
+ * need a rebuild.
+ */
 function buildCollationCommand(context: RegionContext, summary: string, run: Command['run']): Command {
   return {
     ...buildFirstNodeCommand(context, summary, asServiceUserArgv(...run)),
@@ -49,7 +56,10 @@ function buildCollationCommand(context: RegionContext, summary: string, run: Com
   };
 }
 
-/** Returns the commands that build the instance in a temporary directory, and then rename that directory to the data directory. */
+/**
+ * Returns the commands that build the instance in a temporary directory, and then rename that directory to the data
+ * directory.
+ */
 function listNewInstanceCommands(context: RegionContext): Command[] {
   const { layout, serverFiles, accessFile } = context;
   const { building, data, first } = layout;
@@ -75,9 +85,9 @@ function listNewInstanceCommands(context: RegionContext): Command[] {
 }
 
 /**
- * Returns the commands that take over an existing data directory. Bootstrap takes a directory with cfha.conf (the region's settings) as
- * complete, so that file is written last. After an interruption, the next run finds no cfha.conf and repeats all commands, once the server
- * is shut down.
+ * Returns the commands that take over an existing data directory. Bootstrap takes a directory with cfha.conf (the
+ * region's settings) as complete, so that file is written last. After an interruption, the next run finds no cfha.conf
+ * and repeats all commands, once the server is shut down.
  */
 function listInPlaceTakeoverCommands(context: RegionContext): Command[] {
   const { layout, serverFiles, accessFile } = context;
@@ -122,7 +132,9 @@ function listFillDataDirectoryCommands(context: RegionContext): Command[] {
   return [buildFirstNodeCommand(context, 'initdb', asServiceUserArgv(...initdb))];
 }
 
-/** Returns the commands that create roles and databases. The server accepts no TCP connections while these commands run. */
+/**
+ * Returns the commands that create roles and databases. The server accepts no TCP connections while these commands run.
+ */
 function listDatabaseCommands(context: RegionContext, folder: string): Command[] {
   const { spec, verifiers } = context;
   const socket = findSocketDirectory({ data: folder, port: spec.postgres.port });
@@ -179,8 +191,8 @@ function listSuperuserCommands(context: RegionContext, data: string, start: Comm
 type SourceCommands = { readonly before: readonly Command[]; readonly after: readonly Command[] };
 
 /**
- * Returns the commands that load `postgres.source` into the running new instance, or analyze the loaded data. `before` and `after` run
- * before and after the region's roles are created.
+ * Returns the commands that load `postgres.source` into the running new instance, or analyze the loaded data. `before`
+ * and `after` run before and after the region's roles are created.
  */
 function listSourceCommands(context: RegionContext, data: string): SourceCommands {
   const { spec, layout } = context;

@@ -10,7 +10,9 @@ import { runSqlArgv } from './standby-data.ts';
 /** A base backup has two connections, and the agent's queries have one. */
 const connectionsPerNode = 3;
 
-/** Returns the clauses of ALTER ROLE that the role needs on this server; none on a standby, or if the role is missing. */
+/**
+ * Returns the clauses of ALTER ROLE that the role needs on this server; none on a standby, or if the role is missing.
+ */
 export function listMissingLoginClauses({ spec }: RegionContext, server: ServerFacts): string[] {
   const found = server.state === 'primary' ? getOwn(server.attributes, spec.postgres.replication.user) : undefined;
   if (found === undefined) return [];

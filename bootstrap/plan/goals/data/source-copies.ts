@@ -22,8 +22,8 @@ import { asServiceUserArgv } from './standby-data.ts';
 type Server = Parameters<typeof formatConnectionString>[0];
 
 /**
- * `discard` runs before the directory is prepared, and `fill` before the region's files are written. `recover` runs before the instance
- * starts, and `load` while it runs. `attach` and `finish` run before and after the rename.
+ * `discard` runs before the directory is prepared, and `fill` before the region's files are written. `recover` runs
+ * before the instance starts, and `load` while it runs. `attach` and `finish` run before and after the rename.
  */
 type CopyCommands = Readonly<Record<'discard' | 'fill' | 'recover' | 'load' | 'attach' | 'finish', readonly Command[]>>;
 

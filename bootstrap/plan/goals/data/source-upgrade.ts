@@ -28,8 +28,8 @@ export function listUpgradeCommands(context: RegionContext, source: UpgradeKey):
     ...destination,
     copy,
   ];
-  // The collation versions are read from the old server. pg_upgrade replaces most recorded versions by those of this node's libraries,
-  // which would hide the indexes that need a rebuild.
+  // The collation versions are read from the old server. pg_upgrade replaces most recorded versions by those of this
+  // node's libraries, which would hide the indexes that need a rebuild.
   const upgrade = upgradeArgv(
     { data: copy, programs: source.programs, config: source.data },
     { ...newVersion, data: `${copy}/${innerName}`, inspection: describeDatabasesArgv(bindir) },

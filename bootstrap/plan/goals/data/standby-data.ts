@@ -19,7 +19,10 @@ export function asServiceUserArgv(...argv: Argv): Argv {
   return ['env', '-C', '/', 'runuser', '-u', serviceUser, '--', ...argv];
 }
 
-/** Returns the command that runs the SQL of its input as the service user, with the session settings that cfha always uses. */
+/**
+ * Returns the command that runs the SQL of its input as the service user, with the session settings that cfha always
+ * uses.
+ */
 export function runSqlArgv({ spec, layout }: RegionContext, socket: string | undefined): Argv {
   const server = [...(socket === undefined ? [] : ['-h', socket]), '-p', String(spec.postgres.port), '-d', 'postgres'];
   const asUser: Argv = ['env', '-C', '/', formatPgOptionsAssignment(), 'runuser', '-u', serviceUser, '--'];
@@ -67,7 +70,9 @@ export function renameDirectoryCommand({ layout }: RegionContext, name: string):
 
 const printWalLinkScript = `${layoutFunctions}[ ! -L "$1/pg_wal" ] || link_target "$1/pg_wal"`;
 
-/** Returns the commands that give a node without data a verified base backup of the node `from`, with its tablespaces. */
+/**
+ * Returns the commands that give a node without data a verified base backup of the node `from`, with its tablespaces.
+ */
 export function listBaseBackupCommands(
   context: RegionContext,
   name: string,
@@ -121,11 +126,14 @@ export function isManagedByPacemaker({ spec }: RegionContext, facts: Facts): boo
   return found !== undefined && hasPostgresResource(spec, found);
 }
 
-/** The goal that the servers which bootstrap has started for the base backups are stopped before Pacemaker takes over. */
+/**
+ * The goal that the servers which bootstrap has started for the base backups are stopped before Pacemaker takes over.
+ */
 export function buildNoUnmanagedServerGoal(context: RegionContext): Goal {
   const all = listNodeNames(context);
-  // A server counts as running outside the cluster if the CIB has no PostgreSQL resource. But Pacemaker may be active although it did not
-  // answer the last query of the CIB. The running server could then be Pacemaker's primary with clients, so bootstrap does not stop it.
+  // A server counts as running outside the cluster if the CIB has no PostgreSQL resource. But Pacemaker may be active
+  // although it did not answer the last query of the CIB. The running server could then be Pacemaker's primary with
+  // clients, so bootstrap does not stop it.
   const mayBeManaged = (facts: Facts, { units, corosync }: HostFacts) =>
     findClusterFacts(facts) === undefined &&
     units['pacemaker.service']?.active === true &&

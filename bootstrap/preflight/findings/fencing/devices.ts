@@ -1,4 +1,5 @@
-// Findings about fence devices: invalid options, missing machines, and a missing delay that lets two nodes fence each other.
+// Findings about fence devices: invalid options, missing machines, and a missing delay that lets two nodes fence each
+// other.
 import { findClosestWord } from '../../../../lib/host/did-you-mean.ts';
 import { hideSecretsInSetting } from '../../../../lib/host/log.ts';
 import { getOwn } from '../../../../lib/own-property.ts';
@@ -18,7 +19,10 @@ import type { RegionSpec } from '../../../../region/file/schema.ts';
 import type { Survey } from '../../../survey/survey.ts';
 import { listHazardFindings } from './hazards.ts';
 
-/** Returns findings about the fence devices in the region file: invalid options, a missing delay, unchecked TLS certificates. */
+/**
+ * Returns findings about the fence devices in the region file: invalid options, a missing delay, unchecked TLS
+ * certificates.
+ */
 export function listFenceDeviceFindings(spec: RegionSpec, surveys: readonly Survey[]): Message[] {
   const devices = listFenceDevices(spec);
   const versions = [...new Set(surveys.flatMap((survey) => survey.versions['pacemaker'] ?? []))];
@@ -77,8 +81,8 @@ const isTrueOption = (value: string | undefined): boolean =>
 const automaticOptionPattern = /^(action|plug|port|nodename|(passwd|password)(_script)?)$/;
 
 /**
- * Compares the options of a fence device with the agent's metadata. Without this check, an invalid option would show only when Pacemaker
- * has to fence a node.
+ * Compares the options of a fence device with the agent's metadata. Without this check, an invalid option would show
+ * only when Pacemaker has to fence a node.
  */
 function listOptionFindings(
   { name: device, agent, options }: FenceDevice,

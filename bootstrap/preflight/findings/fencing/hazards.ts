@@ -1,5 +1,5 @@
-// Findings about fence devices that would not fence, although they answer. A region file with such a device stays readable, so that the
-// commands for a running region keep working.
+// Findings about fence devices that would not fence, although they answer. A region file with such a device stays
+// readable, so that the commands for a running region keep working.
 import { getOwn } from '../../../../lib/own-property.ts';
 import {
   listSharedMachines,

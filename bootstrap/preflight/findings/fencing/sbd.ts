@@ -36,8 +36,8 @@ function listWatchdogLevelFindings({ spec }: RegionContext, host: string, found:
 }
 
 /**
- * Returns why sbd cannot use a disk; undefined if it can. An existing header must have the timeouts of the region file, because the header
- * overrides sbd's settings file.
+ * Returns why sbd cannot use a disk; undefined if it can. An existing header must have the timeouts of the region file,
+ * because the header overrides sbd's settings file.
  */
 function describeDiskProblem(sbd: SbdSpec, disk: SbdDiskFacts): string | undefined {
   if (disk.state === 'absent') return 'is not a block device';
@@ -52,10 +52,10 @@ function describeDiskProblem(sbd: SbdSpec, disk: SbdDiskFacts): string | undefin
 const getUnitState = ({ units }: HostFacts, unit: string) => getOwn(units, unit) ?? { active: false, enabled: false };
 
 /**
- * Returns how the sbd setup of an existing cluster differs from the region file; undefined if bootstrap may continue. Bootstrap refuses
- * such a change, because sbd reads its settings only at its start. After a change of the disks, the running sbd daemons would still read
- * the old disks. Pacemaker would write its reset message to the new disks, which no node reads. Pacemaker would then report a running node
- * as fenced.
+ * Returns how the sbd setup of an existing cluster differs from the region file; undefined if bootstrap may continue.
+ * Bootstrap refuses such a change, because sbd reads its settings only at its start. After a change of the disks, the
+ * running sbd daemons would still read the old disks. Pacemaker would write its reset message to the new disks, which
+ * no node reads. Pacemaker would then report a running node as fenced.
  */
 function describeClusterChange(
   context: RegionContext,
@@ -64,8 +64,8 @@ function describeClusterChange(
 ): string | undefined {
   if (!isRegionCluster(context, found.corosync)) return undefined;
   const corosync = getUnitState(found, 'corosync.service');
-  // A change is allowed while Corosync is stopped and disabled. A run that was interrupted before the cluster's first start also leaves
-  // this state, because bootstrap enables Corosync only after that start.
+  // A change is allowed while Corosync is stopped and disabled. A run that was interrupted before the cluster's first
+  // start also leaves this state, because bootstrap enables Corosync only after that start.
   if (!corosync.active && !corosync.enabled) return undefined;
   if (corosync.active && !getUnitState(found, sbdUnit).active) return 'Corosync runs without sbd';
   const file = buildSbdSettingsFile(context, sbd, host);

@@ -12,8 +12,8 @@ type Region = { readonly context: RegionContext; readonly hosts: Pick<Hosts, 'ru
 const isError = (finding: Message): boolean => !isNote(finding) && !isPreflightWarningCode(finding.code);
 
 /**
- * Lets PostgreSQL test the new files on each node, and returns the findings with its refusals added. After an error nothing is tested:
- * PostgreSQL would only repeat a wrong setting or a wrong data directory, and less clearly.
+ * Lets PostgreSQL test the new files on each node, and returns the findings with its refusals added. After an error
+ * nothing is tested: PostgreSQL would only repeat a wrong setting or a wrong data directory, and less clearly.
  */
 export async function addConfigurationFindings(
   { context, hosts }: Region,

@@ -1,4 +1,5 @@
-// Findings about settings that an administrator has written into PostgreSQL's configuration files, or with ALTER SYSTEM.
+// Findings about settings that an administrator has written into PostgreSQL's configuration files, or with ALTER
+// SYSTEM.
 import type { RegionContext } from '../../../context.ts';
 import type { Facts, SettingLine } from '../../../look/facts.ts';
 import type { Message } from '../../../../region/messages.ts';
@@ -6,8 +7,8 @@ import { classifyForeignSettings, listSettingsToRemove } from '../../../plan/for
 import type { LocateKey } from './settings.ts';
 
 /**
- * Returns a finding for each configuration line that PostgreSQL refuses or that contradicts the region file. Also returns a note with the
- * administrator's other settings, one note for each file.
+ * Returns a finding for each configuration line that PostgreSQL refuses or that contradicts the region file. Also
+ * returns a note with the administrator's other settings, one note for each file.
  */
 export function listSettingLineFindings(context: RegionContext, facts: Facts, locateKey: LocateKey): Message[] {
   const locate = (name: string) =>

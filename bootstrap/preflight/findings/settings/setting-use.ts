@@ -35,10 +35,16 @@ export function listSettingTooLowFindings(context: RegionContext, facts: Facts, 
 
 type Comparison = { readonly use: ServerUse; readonly next: NextSettings; readonly version: number };
 
-/** Parts of the message SETTING_TOO_LOW. `used`: what exceeds the setting. `needed`: a sufficient value. `or`: another remedy. */
+/**
+ * Parts of the message SETTING_TOO_LOW. `used`: what exceeds the setting. `needed`: a sufficient value. `or`: another
+ * remedy.
+ */
 type Excess = Readonly<{ setting: string; used: string; needed: string; consequence?: string; or?: string }>;
 
-/** Returns a finding for each setting with which PostgreSQL would not start, would turn a present user away, or would lose a slot. */
+/**
+ * Returns a finding for each setting with which PostgreSQL would not start, would turn a present user away, or would
+ * lose a slot.
+ */
 export function listExceededLimits(host: string, comparison: Comparison): Message[] {
   return [compareReplication, compareWalLevel, compareProcesses, compareSlotLag, compareSlotAge, compareWalSizes]
     .flatMap((compare) => compare(comparison))

@@ -1,5 +1,6 @@
-// Findings about indexes that bootstrap takes over from `postgres.source` as files, without rebuilding them. An index on text is only valid
-// with the library version that has sorted it. https://wiki.postgresql.org/wiki/Locale_data_changes
+// Findings about indexes that bootstrap takes over from `postgres.source` as files, without rebuilding them. An index
+// on text is only valid with the library version that has sorted it.
+// https://wiki.postgresql.org/wiki/Locale_data_changes
 import { formatCommandLine } from '../../../../lib/host/processes/shell.ts';
 import type { RegionContext } from '../../../context.ts';
 import { serviceUser } from '../../../files/data-directory.ts';
@@ -15,8 +16,8 @@ type CollationVersions = {
 };
 
 /**
- * Returns a note for each glibc or ICU collation whose indexes may need a rebuild. That is the case unless the library version that sorted
- * the indexes is known, and equals the version on the first node.
+ * Returns a note for each glibc or ICU collation whose indexes may need a rebuild. That is the case unless the library
+ * version that sorted the indexes is known, and equals the version on the first node.
  */
 export function listCollationFindings(
   context: RegionContext,
@@ -43,8 +44,8 @@ export function listCollationFindings(
 }
 
 /**
- * Returns a collation's library (glibc or ICU), with its recorded and its present version. Returns undefined if PostgreSQL itself sorts, as
- * it does for C.
+ * Returns a collation's library (glibc or ICU), with its recorded and its present version. Returns undefined if
+ * PostgreSQL itself sorts, as it does for C.
  */
 function findCollationVersions(
   database: SourceDatabase,
@@ -59,8 +60,8 @@ function findCollationVersions(
 }
 
 /**
- * Returns the default collation of a database. PostgreSQL 13 and 14 record no version for it, so the function uses glibc's version at the
- * time of initdb.
+ * Returns the default collation of a database. PostgreSQL 13 and 14 record no version for it, so the function uses
+ * glibc's version at the time of initdb.
  */
 function toDefaultCollation({ entry, initial }: SourceDatabase): Collation {
   const recorded = entry.datlocprovider === undefined ? initial?.collversion : entry.datcollversion;

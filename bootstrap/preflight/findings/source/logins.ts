@@ -1,4 +1,5 @@
-// Finds the applications of a running source that the region's pg_hba.conf will refuse. A move brings their data and roles, but no rule.
+// Finds the applications of a running source that the region's pg_hba.conf will refuse. A move brings their data and
+// roles, but no rule.
 import { isDeepStrictEqual } from 'node:util';
 import { findEnclosingNetwork } from '../../../../lib/host/network/address.ts';
 import type { AccessRule } from '../../../../region/access/access-file.ts';
@@ -34,7 +35,9 @@ function selectDistinct(logins: readonly SourceLogin[]): readonly SourceLogin[] 
   return sorted.filter((login, n) => sorted.findIndex((one) => covers(one, login)) === n);
 }
 
-/** The first rule that matches decides. Only PostgreSQL can resolve a group or a host name, so such a rule may admit. */
+/**
+ * The first rule that matches decides. Only PostgreSQL can resolve a group or a host name, so such a rule may admit.
+ */
 function mayBeAdmitted(login: SourceLogin, rules: readonly AccessRule[]): boolean {
   const deciding = rules.find((rule) => {
     const parts = listOverlaps(rule, login);

@@ -1,5 +1,6 @@
-// The notes about what a move leaves behind, and about what an administrator must check in the copy. The move's programs print one line
-// `remark lost KIND` or `remark kept KIND` for each item, followed by a tab and the item's name.
+// The notes about what a move leaves behind, and about what an administrator must check in the copy. The move's
+// programs print one line `remark lost KIND` or `remark kept KIND` for each item, followed by a tab and the item's
+// name.
 import type { Result } from '../../../../lib/host/processes/exec.ts';
 import type { Message } from '../../../../region/messages.ts';
 

@@ -1,4 +1,5 @@
-// Findings about the places that the data of `postgres.source` need on the nodes, and about what the move will leave behind.
+// Findings about the places that the data of `postgres.source` need on the nodes, and about what the move will leave
+// behind.
 import { getOwn } from '../../../../lib/own-property.ts';
 import { findInnerTablespace } from '../../../../lib/postgres/data/layout.ts';
 import { formatSize } from '../../../../lib/units/size.ts';
@@ -58,7 +59,10 @@ export function listPlacementFindings(context: RegionContext, { source, places }
   ];
 }
 
-/** A base backup cannot move a tablespace that has no link, and no standby can have one inside the region's data directory. */
+/**
+ * A base backup cannot move a tablespace that has no link, and no standby can have one inside the region's data
+ * directory.
+ */
 function listObstacles(way: PlacedWay, { obstacles, tablespaces }: SourcePlacement, data: string): readonly string[] {
   const unmoved = tablespaces.filter(
     ({ location }) => way === 'in_place' || (way === 'clone' && !location.startsWith('/')),

@@ -1,5 +1,5 @@
-// Findings about the settings of the source server (`postgres.source`): which ones can go into `postgres.settings`, and why the others
-// cannot.
+// Findings about the settings of the source server (`postgres.source`): which ones can go into `postgres.settings`, and
+// why the others cannot.
 import { parseConfigText } from '../../../../lib/postgres/settings/config-text.ts';
 import { maybeSecret } from '../../../../region/file/public-file.ts';
 import type { RegionContext } from '../../../context.ts';
@@ -19,7 +19,10 @@ const successorsByRemovedSetting = new Map([
   ['wal_keep_segments', 'wal_keep_size'],
 ]);
 
-/** Returns the region-file key or the program that determines a setting; undefined if an administrator is free to set it. */
+/**
+ * Returns the region-file key or the program that determines a setting; undefined if an administrator is free to set
+ * it.
+ */
 const findSettingOwner = (name: string): string | undefined =>
   /^ssl(_\w+_file)?$/.test(name) ? 'tls' : new Map(Object.entries(reservedSettings)).get(name)?.split(':')[0];
 
@@ -31,8 +34,8 @@ const listSettingsNotInRegionFile = ({ spec }: RegionContext, settings: Settings
   Object.entries(settings).filter(([name]) => !Object.hasOwn(spec.postgres.settings, name));
 
 /**
- * Returns the source server's settings that bootstrap tries with each node's PostgreSQL: those that `postgres.settings` allows and does not
- * have yet.
+ * Returns the source server's settings that bootstrap tries with each node's PostgreSQL: those that `postgres.settings`
+ * allows and does not have yet.
  */
 export function selectSettingsToTest(context: RegionContext, settings: Settings): Settings {
   return Object.fromEntries(
@@ -55,8 +58,8 @@ function findRefusal(name: string, value: string, checks: readonly SettingCheckR
 }
 
 /**
- * Returns up to three notes about the source's settings: those that the region can use, those that are refused, and those that cfha sets.
- * `checks`: each node's test results for the settings from `selectSettingsToTest`.
+ * Returns up to three notes about the source's settings: those that the region can use, those that are refused, and
+ * those that cfha sets. `checks`: each node's test results for the settings from `selectSettingsToTest`.
  */
 export function listSourceSettingNotes(
   context: RegionContext,

@@ -1,5 +1,5 @@
-// Findings about the extensions, locales and libraries that the existing databases of `postgres.source` need on the nodes. With --plan, an
-// administrator gets these findings before stopping the application for the migration.
+// Findings about the extensions, locales and libraries that the existing databases of `postgres.source` need on the
+// nodes. With --plan, an administrator gets these findings before stopping the application for the migration.
 import type { RegionContext } from '../../../context.ts';
 import type { NodeSourceSupport, SourceFacts } from '../../../look/source/source-facts.ts';
 import type { Message } from '../../../../region/messages.ts';
@@ -18,7 +18,10 @@ export type SourceInspection = {
   readonly placement?: PlacementInspection | undefined;
 };
 
-/** Whether an extension's name is safe to pass to a shell script on a node. An extension with any other name counts as missing. */
+/**
+ * Whether an extension's name is safe to pass to a shell script on a node. An extension with any other name counts as
+ * missing.
+ */
 export const isSafeExtensionName = (name: string): boolean => /^\w[\w.-]*$/.test(name);
 
 /** Returns what the nodes lack for the source, and the notes about its settings and collations. */

@@ -1,5 +1,5 @@
-// Finds what lets a fence device pass every query, although a fencing would leave the node running or hit another one. Pure.
-// Source: fence_action in fencing.py of the fence agents.
+// Finds what lets a fence device pass every query, although a fencing would leave the node running or hit another one.
+// Pure. Source: fence_action in fencing.py of the fence agents.
 import { getOwn } from '../../../own-property.ts';
 import { getAgentName, type Device } from '../device.ts';
 import { listSwitchedMachines, nameMachineOption, switchesPower } from './shape.ts';

@@ -1,5 +1,5 @@
-// Estimates from Pacemaker's log how long a device has needed to cut the power in real fencings. The messages are those of fenced_remote.c
-// and fenced_commands.c in Pacemaker 2.0 to 3.0. Pure.
+// Estimates from Pacemaker's log how long a device has needed to cut the power in real fencings. The messages are those
+// of fenced_remote.c and fenced_commands.c in Pacemaker 2.0 to 3.0. Pure.
 import type { Device } from '../device.ts';
 import { countQueries, switchSeconds } from '../timeout.ts';
 import { findShape } from './shape.ts';

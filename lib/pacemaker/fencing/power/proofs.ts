@@ -9,7 +9,9 @@ import { findMachine } from '../device.ts';
 import type { DeviceUse } from './hazards.ts';
 import { listPowerLevels } from './shape.ts';
 
-/** `offSeconds`: the time from the order until the power was off. `orderSeconds`: the agent's whole time for that order. */
+/**
+ * `offSeconds`: the time from the order until the power was off. `orderSeconds`: the agent's whole time for that order.
+ */
 export type DrillRecord = Readonly<{
   state: 'proved' | 'failed';
   atMs: number;
@@ -17,7 +19,10 @@ export type DrillRecord = Readonly<{
   orderSeconds?: number | undefined;
 }>;
 
-/** `record`: undefined if the device was never tried with these options. `isFirst`, `isLast`: the place of the device's level. */
+/**
+ * `record`: undefined if the device was never tried with these options. `isFirst`, `isLast`: the place of the device's
+ * level.
+ */
 export type PowerProof = DeviceUse & Readonly<{ record: DrillRecord | undefined; isFirst: boolean; isLast: boolean }>;
 
 const nameAttribute = ({ device }: DeviceUse): string => `cfha-fenced-by-${device.id}`;

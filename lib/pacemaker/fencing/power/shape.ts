@@ -6,12 +6,14 @@ import { isUsableLevel, listFenceLevels } from '../levels.ts';
 import type { FenceSetup } from '../setup.ts';
 
 /**
- * `machines`: one endpoint knows machines by name, as a hypervisor does. `board`: the address selects the server, and the agent ignores
- * any name. `outlets`: the device reports the state of an outlet, which stays on when its server shuts down.
+ * `machines`: one endpoint knows machines by name, as a hypervisor does. `board`: the address selects the server, and
+ * the agent ignores any name. `outlets`: the device reports the state of an outlet, which stays on when its server
+ * shuts down.
  */
 export type Shape = 'machines' | 'board' | 'outlets';
 
-// `cfha init` and the checks of a saved CIB have no agent to ask. The suite `outside` compares the boards with the agents' metadata.
+// `cfha init` and the checks of a saved CIB have no agent to ask. The suite `outside` compares the boards with the
+// agents' metadata.
 const boards = /^fence_(alom|amt(_ws)?|drac|idrac|ilo\d?(_ssh)?|ilo_mp|imm|ipmilan(plus)?|redfish|rsa|rsb)$/;
 const outlets =
   /^fence_((apc|eaton|tripplite|cyberpower)(_snmp|_ssh)?|cdu|emerson|eps(r2)?|ipdu|lindypdu|netio|raritan(_px3)?|wti)$/;
@@ -43,7 +45,9 @@ export function nameMachineOption(device: Device): 'ip' | 'plug' | 'pcmk_host_ma
 /** The options that select a part of the device behind one address, such as a blade or a chained strip. */
 const partOptions = ['ipport', 'target', 'systems_uri', 'switch', 'managed', 'suborg', 'filter'];
 
-/** Returns a text for each thing that the device switches for a node. Two devices give the same text for the same thing. */
+/**
+ * Returns a text for each thing that the device switches for a node. Two devices give the same text for the same thing.
+ */
 export function listSwitchedMachines(device: Device, node: string): readonly string[] {
   const { ipaddr = device.id, ip = ipaddr } = device.attributes;
   const place = [ip, ...partOptions.flatMap((name) => getOwn(device.attributes, name) ?? [])].join(' ');

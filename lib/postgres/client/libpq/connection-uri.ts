@@ -1,4 +1,5 @@
-// Parses libpq's connection URIs. Unlike a URL, such a URI may have several hosts or none, and `+` and `#` are ordinary characters.
+// Parses libpq's connection URIs. Unlike a URL, such a URI may have several hosts or none, and `+` and `#` are ordinary
+// characters.
 // https://www.postgresql.org/docs/current/libpq-connect.html#LIBPQ-CONNSTRING-URIS
 import { unescape as decodePercents } from 'node:querystring';
 import { OperationalError } from '../../../host/processes/exec.ts';

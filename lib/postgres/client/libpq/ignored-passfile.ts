@@ -1,4 +1,5 @@
-// libpq ignores a password file that is no plain file, that it cannot read, or to which others have access (fe-connect.c, passwordFromFile).
+// libpq ignores a password file that is no plain file, that it cannot read, or to which others have access
+// (fe-connect.c, passwordFromFile).
 import { statSync } from 'node:fs';
 import { asServiceUser } from '../../../host/files/as-owner.ts';
 import { exists, isPrivateFile } from '../../../host/files/disk.ts';
@@ -12,7 +13,10 @@ export const selectPassfile = ({ passfile }: Conninfo, home: string): string => 
 export const formatPrivacyRepair = (path: string, user: string, mode = '600'): string =>
   `chown ${user} ${quoted(path)} && chmod ${mode} ${quoted(path)}`;
 
-/** Returns why libpq ignores the password file of a connection. With `stderr`, only if a program has failed for the lack of a password. */
+/**
+ * Returns why libpq ignores the password file of a connection. With `stderr`, only if a program has failed for the lack
+ * of a password.
+ */
 export function findIgnoredPassfile(
   options: Conninfo,
   user: User,

@@ -1,6 +1,6 @@
-// Prevents PostgreSQL's programs from sending a password by a forbidden method. Since version 16, libpq has the option `require_auth` for
-// this purpose. A program with an older libpq connects through a relay: a local proxy that checks the server's authentication requests
-// (docs/decisions/0020).
+// Prevents PostgreSQL's programs from sending a password by a forbidden method. Since version 16, libpq has the option
+// `require_auth` for this purpose. A program with an older libpq connects through a relay: a local proxy that checks
+// the server's authentication requests (docs/decisions/0020).
 import { basename, join } from 'node:path';
 import { readTextIfSmall } from '../../../host/files/bounded-read.ts';
 import { OperationalError, type Argv, type Result } from '../../../host/processes/exec.ts';
@@ -16,7 +16,8 @@ import { openRelay, type Relay, type UpstreamServer } from './relay.ts';
 import { formatServiceFiles } from './service-text.ts';
 
 /**
- * Adds `require_auth` to connection parameters, unless the parameters contain it already. Only libpq 16 and later accept this parameter.
+ * Adds `require_auth` to connection parameters, unless the parameters contain it already. Only libpq 16 and later
+ * accept this parameter.
  * https://www.postgresql.org/docs/current/libpq-connect.html#LIBPQ-CONNECT-REQUIRE-AUTH
  */
 export function addRequireAuth(conninfo: Conninfo, passwords: PasswordMethod): Conninfo {
@@ -42,8 +43,9 @@ export type AuthRestrictedRunner = {
 };
 
 /**
- * Writes a libpq service file, and returns a runner whose programs use that file and refuse weak authentication methods. If a program's
- * libpq is older than 16, the program connects through relays. The relays start when the first such program needs them.
+ * Writes a libpq service file, and returns a runner whose programs use that file and refuse weak authentication
+ * methods. If a program's libpq is older than 16, the program connects through relays. The relays start when the first
+ * such program needs them.
  */
 export function createAuthRestrictedRunner(options: AuthRestrictionOptions): AuthRestrictedRunner {
   const { folder, passwords, services } = options;
@@ -74,7 +76,10 @@ export function createAuthRestrictedRunner(options: AuthRestrictionOptions): Aut
   };
 }
 
-/** Throws if a program lacked a password because its password file is ignored. The program's own error names no file, or /dev/null. */
+/**
+ * Throws if a program lacked a password because its password file is ignored. The program's own error names no file, or
+ * /dev/null.
+ */
 function expectPassword(result: Result, { services, user }: AuthRestrictionOptions): Result {
   const failed = result.code === 0 ? [] : Object.values(services);
   const [ignored] = failed.flatMap((pairs) => findIgnoredPassfile(pairs, user, result.stderr) ?? []);
@@ -83,8 +88,9 @@ function expectPassword(result: Result, { services, user }: AuthRestrictionOptio
 }
 
 /**
- * Returns true if the program's libpq is older than 16. That libpq reads the service file before it connects, and rejects `require_auth` as
- * an unknown option (fe-connect.c, parseServiceFile). The message is in English, because the program runs in the C locale.
+ * Returns true if the program's libpq is older than 16. That libpq reads the service file before it connects, and
+ * rejects `require_auth` as an unknown option (fe-connect.c, parseServiceFile). The message is in English, because the
+ * program runs in the C locale.
  */
 const hasRejectedRequireAuth = ({ code, stderr }: Result): boolean =>
   code !== 0 && stderr.includes('syntax error in service file');
@@ -109,7 +115,10 @@ function expectPermittedMethod(result: Result, { services, passwords }: AuthRest
 /** The running relays, and the libpq service file whose entries point to them. */
 type RelayedServices = { readonly file: string; readonly relays: readonly Relay[] };
 
-/** Starts a relay for each libpq service whose password needs protection, and writes a second service file that points to the relays. */
+/**
+ * Starts a relay for each libpq service whose password needs protection, and writes a second service file that points
+ * to the relays.
+ */
 async function openRelays(options: AuthRestrictionOptions): Promise<RelayedServices> {
   const { folder, user, passwords, services } = options;
   const relays: Relay[] = [];
@@ -117,8 +126,9 @@ async function openRelays(options: AuthRestrictionOptions): Promise<RelayedServi
   for (const [index, [name, pairs]] of Object.entries(services).entries()) {
     const password = asServiceUser(user, () => findServicePassword(pairs, user));
     if (password === undefined || passwords === 'password' || isServerVerified(pairs, user)) {
-      // No relay is needed: there is no password to steal, every method is permitted, or the server is verified. If no password was found,
-      // passfile=/dev/null ensures that libpq cannot find one in a password file, and send it without a relay's check.
+      // No relay is needed: there is no password to steal, every method is permitted, or the server is verified. If no
+      // password was found, passfile=/dev/null ensures that libpq cannot find one in a password file, and send it
+      // without a relay's check.
       changed.set(name, password === undefined ? { ...pairs, passfile: '/dev/null' } : pairs);
       continue;
     }
@@ -151,7 +161,9 @@ function writeServiceFile(
 const selectAddress = ({ host = 'localhost', hostaddr = host }: Conninfo): string => hostaddr;
 const selectPort = ({ port = '5432' }: Conninfo): string => port;
 
-/** Returns the password that libpq would use: from the connection parameters, from their `passfile`, or from ~/.pgpass. */
+/**
+ * Returns the password that libpq would use: from the connection parameters, from their `passfile`, or from ~/.pgpass.
+ */
 function findServicePassword(pairs: Conninfo, user: User): string | undefined {
   const { password = '' } = pairs;
   if (password !== '') return password;

@@ -1,6 +1,6 @@
-// Relays the connection between a server and a program with a libpq older than 16. Such a libpq answers every password request, even one
-// for clear text. The relay listens on a Unix socket in a directory of the program's user, and checks the server's requests
-// (docs/decisions/0020).
+// Relays the connection between a server and a program with a libpq older than 16. Such a libpq answers every password
+// request, even one for clear text. The relay listens on a Unix socket in a directory of the program's user, and checks
+// the server's requests (docs/decisions/0020).
 import { createConnection, createServer, type Server, type Socket } from 'node:net';
 import type { SecureContextOptions, TLSSocket } from 'node:tls';
 import type { User } from '../../../host/identity.ts';
@@ -13,8 +13,8 @@ export type UpstreamServer = {
   readonly host: string;
   readonly port: number;
   /**
-   * `possible`: the relay uses TLS if the server supports it. The relay does not verify the certificate, because a program that requires
-   * verification connects to the server directly.
+   * `possible`: the relay uses TLS if the server supports it. The relay does not verify the certificate, because a
+   * program that requires verification connects to the server directly.
    */
   readonly tls: 'never' | 'possible' | 'required';
   /** The client's certificate and key. */
@@ -35,7 +35,10 @@ type RelayOptions = {
   readonly passwords: PasswordMethod;
 };
 
-/** Starts a relay, and returns when it listens. Throws if the socket cannot be created, for example because its path is too long. */
+/**
+ * Starts a relay, and returns when it listens. Throws if the socket cannot be created, for example because its path is
+ * too long.
+ */
 export async function openRelay({ path, user, to, passwords }: RelayOptions): Promise<Relay> {
   const sockets = new Set<Socket>();
   let refusal: string | undefined;
@@ -62,8 +65,8 @@ function listenOnSocket(server: Server, path: string, user: User): Promise<void>
 }
 
 /**
- * Relays one connection. Returns when the server has accepted the client or the connection has closed. The result is the reason if the
- * relay has closed the connection, otherwise undefined.
+ * Relays one connection. Returns when the server has accepted the client or the connection has closed. The result is
+ * the reason if the relay has closed the connection, otherwise undefined.
  */
 async function relayConnection(
   client: Socket,
@@ -86,7 +89,8 @@ async function relayConnection(
 type ForwardOptions = { readonly passwords: PasswordMethod; readonly where: string };
 
 /**
- * Checks the server's data, then forwards them to the client. After the server has accepted the client, all data are forwarded unchecked.
+ * Checks the server's data, then forwards them to the client. After the server has accepted the client, all data are
+ * forwarded unchecked.
  */
 function forwardAuthentication(
   client: Socket,
@@ -120,13 +124,19 @@ function forwardAuthentication(
   });
 }
 
-/** The limit for the bytes that a server sends before it accepts the client: authentication requests, and possibly an error. */
+/**
+ * The limit for the bytes that a server sends before it accepts the client: authentication requests, and possibly an
+ * error.
+ */
 const maxBytesBeforeLogin = 1024 * 1024;
 const excessDataProblem = {
   unreadable: `the server sent more than ${String(maxBytesBeforeLogin)} bytes before the end of authentication`,
 };
 
-/** Connects to the server, with TLS if that is required or possible. The connection is closed when the client's connection closes. */
+/**
+ * Connects to the server, with TLS if that is required or possible. The connection is closed when the client's
+ * connection closes.
+ */
 async function connectUpstream(client: Socket, { host, port, tls, identity }: UpstreamServer): Promise<Socket> {
   const plain = createConnection({ host, port });
   client.once('close', () => plain.destroy());

@@ -1,11 +1,15 @@
-// Removes channel binding from the SASL mechanisms that a server offers. Channel binding proves that both ends use the same TLS connection,
-// so it cannot succeed through the proxy of relay.ts. https://www.postgresql.org/docs/current/sasl-authentication.html
+// Removes channel binding from the SASL mechanisms that a server offers. Channel binding proves that both ends use the
+// same TLS connection, so it cannot succeed through the proxy of relay.ts.
+// https://www.postgresql.org/docs/current/sasl-authentication.html
 
 const channelBindingMechanism = 'SCRAM-SHA-256-PLUS';
 const requestType = 'R'.charCodeAt(0);
 const saslRequest = 10;
 
-/** Receives a server's data in parts, and returns complete messages without channel binding. Each connection needs its own filter. */
+/**
+ * Receives a server's data in parts, and returns complete messages without channel binding. Each connection needs its
+ * own filter.
+ */
 export class ChannelBindingFilter {
   #rest = Buffer.alloc(0);
 
@@ -33,8 +37,8 @@ export class ChannelBindingFilter {
 }
 
 /**
- * Removes channel binding from one message. If the server offers nothing else, the message does not change, because libpq then reports a
- * clear error.
+ * Removes channel binding from one message. If the server offers nothing else, the message does not change, because
+ * libpq then reports a clear error.
  */
 function removeChannelBinding(message: Buffer): Buffer {
   if (message[0] !== requestType || message.length < 9 || message.readInt32BE(5) !== saslRequest) return message;

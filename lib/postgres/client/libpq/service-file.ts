@@ -1,5 +1,5 @@
-// Runs PostgreSQL's programs with a connection to another server. The connection parameters are in a libpq service file, so they never
-// appear in a command line.
+// Runs PostgreSQL's programs with a connection to another server. The connection parameters are in a libpq service
+// file, so they never appear in a command line.
 import { basename, dirname, join } from 'node:path';
 import { createTemporaryDirectory, removeDirectoryTree } from '../../../host/files/directories.ts';
 import { listDirectory } from '../../../host/files/disk.ts';
@@ -30,12 +30,14 @@ export type ServiceOptions = {
   readonly env?: Readonly<Record<string, string>>;
 };
 
-/** The size limit of a program's output. Expected output is far shorter, but a malicious server could send any amount. */
+/**
+ * The size limit of a program's output. Expected output is far shorter, but a malicious server could send any amount.
+ */
 const maxOutputChars = 16 * 1024 * 1024;
 
 /**
- * Calls `ask` with a client that runs programs with a libpq service file, which contains `services`. Passwords are only in the service
- * file. Only the owner can read that file, and the file is removed afterwards.
+ * Calls `ask` with a client that runs programs with a libpq service file, which contains `services`. Passwords are only
+ * in the service file. Only the owner can read that file, and the file is removed afterwards.
  */
 export async function withServiceClient<T>(
   { prefix, user, exec, services, passwords, env }: ServiceOptions,
@@ -74,9 +76,9 @@ export async function withServiceClient<T>(
 type Services = ServiceOptions['services'];
 
 /**
- * Returns the libpq services without their parameter `options`, and a value for PGOPTIONS that has these options, followed by
- * `fixedSettings`. The options cannot stay in the service file, where libpq 13 refuses lines of more than 253 bytes (fe-connect.c,
- * parseServiceFile).
+ * Returns the libpq services without their parameter `options`, and a value for PGOPTIONS that has these options,
+ * followed by `fixedSettings`. The options cannot stay in the service file, where libpq 13 refuses lines of more than
+ * 253 bytes (fe-connect.c, parseServiceFile).
  */
 function separateSessionOptions(services: Services): { readonly services: Services; readonly options: string } {
   const own = new Set(Object.values(services).flatMap(({ options }) => (options === undefined ? [] : [options])));
@@ -92,8 +94,8 @@ function removeFolder(folder: string, user: User): void {
 }
 
 /**
- * Removes the temporary directories that killed processes have left, because their service files may contain a password. Errors are
- * ignored.
+ * Removes the temporary directories that killed processes have left, because their service files may contain a
+ * password. Errors are ignored.
  */
 function removeAbandonedFolders(prefix: string, user: User): void {
   for (const left of asPathOwner(prefix, user, () => findAbandonedFolders(prefix))) {
@@ -105,7 +107,10 @@ function removeAbandonedFolders(prefix: string, user: User): void {
   }
 }
 
-/** Returns the directories whose creator has ended. The name of each directory has the pid of the process that created it. */
+/**
+ * Returns the directories whose creator has ended. The name of each directory has the pid of the process that created
+ * it.
+ */
 function findAbandonedFolders(prefix: string): readonly string[] {
   const [folder, beginning] = [dirname(prefix), basename(prefix)];
   const isAbandoned = (name: string): boolean => {

@@ -10,8 +10,8 @@ const maxLineBytes = 253;
 const needsQuotes = (value: string): boolean => /[\n\r\0]|[ \t-\r]$/.test(value);
 
 /**
- * Returns the text of each file by its path. Beside the service file at `path` is a password file for each password that a service
- * file cannot hold. Throws `OperationalError` for any other such value.
+ * Returns the text of each file by its path. Beside the service file at `path` is a password file for each password
+ * that a service file cannot hold. Throws `OperationalError` for any other such value.
  */
 export function formatServiceFiles(
   path: string,

@@ -6,13 +6,16 @@ import { OperationalError, type Result } from '../../../host/processes/exec.ts';
 /** Returns the error messages of a program with their details, at most 300 characters. */
 export function extractErrors(stderr: string): string {
   const lines = stderr.split('\n').filter((line) => line.includes('error:') || line.includes('DETAIL:'));
-  // The text before `error:`, such as a progress report, is removed. The result may become part of the agent's exit reason, which Pacemaker
-  // truncates.
+  // The text before `error:`, such as a progress report, is removed. The result may become part of the agent's exit
+  // reason, which Pacemaker truncates.
   const errors = lines.map(removeErrorPrefix);
   return (errors.length > 0 ? errors : stderr.trim().split('\n').slice(-1)).join(' ').slice(0, 300);
 }
 
-/** Removes the program's prefix from an error line. If the line quotes a server's message, also removes the server's prefix. */
+/**
+ * Removes the program's prefix from an error line. If the line quotes a server's message, also removes the server's
+ * prefix.
+ */
 function removeErrorPrefix(line: string): string {
   return line.replace(/^.*?\berror: (?:[\w ]+: (?:ERROR|FATAL|PANIC): +)?/, '');
 }
@@ -23,8 +26,8 @@ export function expectSuccess(program: string, { code, stderr, failure }: Result
 }
 
 /**
- * Returns the warnings and errors of a program. If there are none, returns its last lines that are not progress reports. Warnings are
- * included, because a server's warning can name the file that caused the error.
+ * Returns the warnings and errors of a program. If there are none, returns its last lines that are not progress
+ * reports. Warnings are included, because a server's warning can name the file that caused the error.
  */
 export function extractErrorDetails(stderr: string): string {
   const lines = stderr.split(/[\r\n]+/).filter((line) => line.trim() !== '' && !/\d kB \(/.test(line));

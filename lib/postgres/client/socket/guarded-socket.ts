@@ -1,5 +1,5 @@
-// Limits what a server can send in a session, because an impostor may listen at the server's address. Each answer has a size limit. Data
-// that violate PostgreSQL's protocol close the connection, and do not crash this process.
+// Limits what a server can send in a session, because an impostor may listen at the server's address. Each answer has a
+// size limit. Data that violate PostgreSQL's protocol close the connection, and do not crash this process.
 import type { EventEmitter } from 'node:events';
 import { Socket } from 'node:net';
 import { formatSize } from '../../../units/size.ts';
@@ -10,7 +10,10 @@ export class InvalidServerDataError extends Error {
   override readonly name = 'InvalidServerDataError';
 }
 
-/** The error of a session that was ended because the server requested a password by a forbidden method. No password was sent. */
+/**
+ * The error of a session that was ended because the server requested a password by a forbidden method. No password was
+ * sent.
+ */
 export class ForbiddenAuthMethodError extends Error {
   override readonly name = 'ForbiddenAuthMethodError';
 }
@@ -23,10 +26,15 @@ type SocketLimits = {
   readonly where: string;
 };
 
-/** A socket that closes itself if the server sends too much data, violates the protocol or requests a forbidden authentication method. */
+/**
+ * A socket that closes itself if the server sends too much data, violates the protocol or requests a forbidden
+ * authentication method.
+ */
 export class GuardedSocket extends Socket {
   readonly #guard: SocketLimits;
-  /** Checks authentication requests even after the login, because the package pg answers a password request at any time. */
+  /**
+   * Checks authentication requests even after the login, because the package pg answers a password request at any time.
+   */
   #authentication: AuthenticationReader;
   #bytes = 0;
   #isAbandoned = false;
@@ -47,7 +55,10 @@ export class GuardedSocket extends Socket {
     this.#isAbandoned = true;
   }
 
-  /** Applies the limits to the decrypted data of this connection. After TLS has started, this socket itself emits no more data. */
+  /**
+   * Applies the limits to the decrypted data of this connection. After TLS has started, this socket itself emits no
+   * more data.
+   */
   guardDecrypted(secure: EventEmitter): void {
     this.#authentication = new AuthenticationReader(this.#guard.passwords);
     const emit = secure.emit.bind(secure);

@@ -1,7 +1,8 @@
-// Bounds the server processes that this program leaves behind when it gives up. A login that waits for a lock cannot be ended from outside.
-// The server applies the settings of the start-up packet, and sends the key for a cancel request, only after it has the lock (postinit.c,
-// InitPostgres). Nor does a process that waits for a lock, a disk or a standby notice that its client has left. So the connection stays
-// open until the server shows that it has moved on, and meanwhile counts against the same request.
+// Bounds the server processes that this program leaves behind when it gives up. A login that waits for a lock cannot be
+// ended from outside. The server applies the settings of the start-up packet, and sends the key for a cancel request,
+// only after it has the lock (postinit.c, InitPostgres). Nor does a process that waits for a lock, a disk or a standby
+// notice that its client has left. So the connection stays open until the server shows that it has moved on, and
+// meanwhile counts against the same request.
 import type { GuardedSocket } from './guarded-socket.ts';
 
 /** A login to a database, or with `sql` a statement in it. */
@@ -20,8 +21,8 @@ export class HeldBackError extends Error {
 }
 
 /**
- * Throws `HeldBackError` while the server has not answered the earlier requests of this kind. It first calls `onSignOfLife` if the server
- * has sent anything on one of their connections.
+ * Throws `HeldBackError` while the server has not answered the earlier requests of this kind. It first calls
+ * `onSignOfLife` if the server has sent anything on one of their connections.
  */
 export function requireTurn(request: Request, onSignOfLife?: () => void): void {
   if (unanswered.size === 0) return;

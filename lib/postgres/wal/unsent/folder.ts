@@ -12,7 +12,10 @@ export type WalStream = Readonly<{ systemId: string; timeline: number; segmentBy
 /** `from` is the start of a page. */
 export type WalRequest = WalStream & Readonly<{ from: Lsn }>;
 
-/** `offset`: where the LSN lies in the file. `status`: the path of the segment's archive status, without `.ready` or `.done`. */
+/**
+ * `offset`: where the LSN lies in the file. `status`: the path of the segment's archive status, without `.ready` or
+ * `.done`.
+ */
 export type SegmentPlace = Readonly<{ path: string; status: string; start: Lsn; offset: number }>;
 
 export function locateSegment(data: string, { timeline, segmentBytes }: WalStream, at: Lsn): SegmentPlace {

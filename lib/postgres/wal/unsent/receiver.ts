@@ -1,5 +1,6 @@
-// Continues the WAL of a standby in its pg_wal, in the way of PostgreSQL's WAL receiver: in place, in order, and flushed. So each prefix of
-// the work leaves valid WAL. The standby checks that WAL, and replays it before it promotes; see replay.ts for the exception.
+// Continues the WAL of a standby in its pg_wal, in the way of PostgreSQL's WAL receiver: in place, in order, and
+// flushed. So each prefix of the work leaves valid WAL. The standby checks that WAL, and replays it before it promotes;
+// see replay.ts for the exception.
 import { statSync } from 'node:fs';
 import { join } from 'node:path';
 import { asServiceUser } from '../../../host/files/as-owner.ts';
@@ -97,8 +98,8 @@ async function* joinPieces(pieces: AsyncIterable<Buffer>): AsyncGenerator<Buffer
 }
 
 /**
- * Appends the WAL that `fetch` delivers, if that begins with the standby's own last WAL. Returns the number of new bytes, without the zeros
- * at their end. After an error, the bytes that were written stay.
+ * Appends the WAL that `fetch` delivers, if that begins with the standby's own last WAL. Returns the number of new
+ * bytes, without the zeros at their end. After an error, the bytes that were written stay.
  */
 export async function appendWal(
   standby: Standby,

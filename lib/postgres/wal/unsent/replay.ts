@@ -1,5 +1,6 @@
-// Lets a standby notice the WAL that was appended to its own. The startup process reads ahead, so one that is held up just before the former
-// end has already seen that end. It reads the page again only while no promotion is requested (ReadRecord in xlogrecovery.c).
+// Lets a standby notice the WAL that was appended to its own. The startup process reads ahead, so one that is held up
+// just before the former end has already seen that end. It reads the page again only while no promotion is requested
+// (ReadRecord in xlogrecovery.c).
 import { setTimeout as sleep } from 'node:timers/promises';
 import { OperationalError } from '../../../host/processes/exec.ts';
 import { query, type ConnectionTarget } from '../../client/session.ts';
@@ -14,7 +15,10 @@ const formatHeldUpSql = (end: Lsn): string => `select from pg_stat_activity wher
  and '${formatLsn(end)}'::pg_lsn - pg_last_wal_replay_lsn() between 1 and ${readAheadBytes}
  and coalesce(wait_event, '') not in ('RecoveryRetrieveRetryInterval', 'RecoveryWalStream', 'RestoreCommand')`;
 
-/** Clears the way of the replay, as the promotion would, until it is past the former end. Throws when the signal is aborted. */
+/**
+ * Clears the way of the replay, as the promotion would, until it is past the former end. Throws when the signal is
+ * aborted.
+ */
 export async function replayPastEnd(superuser: ConnectionTarget, end: Lsn, signal: AbortSignal): Promise<void> {
   const statements = ['select pg_wal_replay_resume()', terminateConflictingSessionsSql, formatHeldUpSql(end)];
   for (;;) {

@@ -12,7 +12,10 @@ const pageBytes = Number(walPageBytes);
 /** The places of xlp_tli and xlp_pageaddr in XLogPageHeaderData. */
 const [timelineOffset, addressOffset] = [4, 8];
 
-/** Returns the timeline of a segment's first page; undefined for a file that has zeros, or the pages of an earlier segment. */
+/**
+ * Returns the timeline of a segment's first page; undefined for a file that has zeros, or the pages of an earlier
+ * segment.
+ */
 function readFirstTimeline(at: Lsn, request: WalRequest, { data, user }: WalOwner): number | undefined {
   const { path, start } = locateSegment(data, request, at);
   const bytes = asServiceUser(user, () => readByteRange(path, { from: 0, to: walHeaderBytes }));
@@ -21,7 +24,10 @@ function readFirstTimeline(at: Lsn, request: WalRequest, { data, user }: WalOwne
   return isCurrent && header.segmentBytes === request.segmentBytes ? header.timeline : undefined;
 }
 
-/** A promotion recycles the old timeline's later segments under their own numbers, so their pages have the right addresses. */
+/**
+ * A promotion recycles the old timeline's later segments under their own numbers, so their pages have the right
+ * addresses.
+ */
 const hasNextSegment = (at: Lsn, request: WalRequest, owner: WalOwner): boolean =>
   readFirstTimeline(locateSegment(owner.data, request, at).start + BigInt(request.segmentBytes), request, owner) ===
   request.timeline;
@@ -36,7 +42,10 @@ function selectCurrentPages(chunk: Buffer, at: Lsn, timeline: number): Buffer {
   return chunk.subarray(0, end);
 }
 
-/** Returns whether another segment follows. The pages after a switch of segments have no address, but belong to the finished file. */
+/**
+ * Returns whether another segment follows. The pages after a switch of segments have no address, but belong to the
+ * finished file.
+ */
 function* readSegment(from: Lsn, request: WalRequest, owner: WalOwner): Generator<Buffer, boolean> {
   const place = locateSegment(owner.data, request, from);
   const timeline = readFirstTimeline(from, request, owner) ?? Infinity;

@@ -1,4 +1,5 @@
-// Regions with IPv6 addresses alone, and with node names that have a domain and capital letters: bootstrap, a lost primary, a switchover.
+// Regions with IPv6 addresses alone, and with node names that have a domain and capital letters: bootstrap, a lost
+// primary, a switchover.
 import type { RegionCase } from '../../suite/on-testbed.ts';
 import { ipv6Of, ipv6PrefixLength, vipAddress } from '../../testbed/layout.ts';
 import { expect } from '../../waiting.ts';
@@ -79,7 +80,9 @@ export const ipv6Alone: RegionCase = {
   },
 };
 
-/** Adds IPv6 to a region with IPv4: a second ring, a virtual IP, a client network. The firewall admits both families. */
+/**
+ * Adds IPv6 to a region with IPv4: a second ring, a virtual IP, a client network. The firewall admits both families.
+ */
 function inBothFamilies(text: string): string {
   const more = `more: [{ address: "${ipv6Of(vipAddress)}", prefix: ${String(ipv6PrefixLength)} }]`;
   const widened = text

@@ -12,7 +12,10 @@ export async function beginShaped({ testbed, ...stage }: Stage, shape: Shape): P
   await testbed.save(save);
 }
 
-/** Returns the stage with the paths of the shape. The region file names the version and the firewall, and logs in as a user with sudo. */
+/**
+ * Returns the stage with the paths of the shape. The region file names the version and the firewall, and logs in as a
+ * user with sudo.
+ */
 export function withShape(stage: Stage, { programs, data, version }: Shape): Stage {
   const text = stage.region.text
     .replace('user: root', 'user: anna')

@@ -1,6 +1,7 @@
-// Gives a node the shape of EL: its release files, its user postgres, bash as sh, gawk, a running firewalld, a journal in memory, and a
-// dnf repository with PostgreSQL in AppStream's or PGDG's paths.
-// The programs are Debian's. The paths are written here again on purpose: they must not come from the table that is tested.
+// Gives a node the shape of EL: its release files, its user postgres, bash as sh, gawk, a running firewalld, a journal
+// in memory, and a dnf repository with PostgreSQL in AppStream's or PGDG's paths.
+// The programs are Debian's. The paths are written here again on purpose: they must not come from the table that is
+// tested.
 import { dirname } from 'node:path';
 import { installPackages } from '../../suite/debian-packages.ts';
 import { postgresVersions, type Suite } from '../../testbed/disks/rootfs.ts';

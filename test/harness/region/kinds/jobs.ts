@@ -30,7 +30,10 @@ export function withArchive(plain: Stage, text: string, play: (stage: Stage) => 
 /** Waits until the standby streams, and returns the primary. */
 export const untilPrimary = (stage: Stage): Promise<string> => untilAllStream(stage, 300);
 
-/** Starts cfha, and kills it when `mustDie` accepts its output so far. Returns the exit code, which is null after the kill. */
+/**
+ * Starts cfha, and kills it when `mustDie` accepts its output so far. Returns the exit code, which is null after the
+ * kill.
+ */
 export async function runUntil(stage: Stage, words: readonly string[], mustDie: (output: string) => boolean) {
   const child = stage.testbed.start('admin', [stage.cfha, ...words], {
     stdio: ['ignore', 'pipe', 'pipe'],

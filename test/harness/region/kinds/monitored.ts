@@ -107,7 +107,10 @@ export function monitoredCase(
   };
 }
 
-/** Starts Prometheus with the project's rules, as docs/reference/metrics.md configures it. Returns a function that evaluates a query. */
+/**
+ * Starts Prometheus with the project's rules, as docs/reference/metrics.md configures it. Returns a function that
+ * evaluates a query.
+ */
 export async function startPrometheus(
   region: Pick<Monitored, 'nodes' | 'file' | 'background' | 'must'>,
 ): Promise<(query: string) => Promise<readonly Readonly<Record<string, string>>[]>> {

@@ -40,8 +40,8 @@ function prepare(stage: Stage): Run {
 const sql = (text: string) => ['env', '-C', '/', 'runuser', '-u', 'postgres', '--', 'psql', '-XAtqc', text];
 
 /**
- * The primary writes 1 MB of WAL that it does not send, and loses its power. The former primary can follow the new primary only after a
- * rewind.
+ * The primary writes 1 MB of WAL that it does not send, and loses its power. The former primary can follow the new
+ * primary only after a rewind.
  */
 async function loseDivergedPrimary(stage: Stage, primary: string): Promise<void> {
   await stage.must(primary, ['pkill', '-STOP', '-f', 'postgres: .*[w]alsender']);

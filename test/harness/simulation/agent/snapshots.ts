@@ -147,7 +147,9 @@ function comparisonOf(server: Server, others: ReturnType<typeof readPublishedHis
   return { lineage, sum: sumAt(end), sums: Object.fromEntries(sums) as HistoryComparison['sums'] };
 }
 
-/** What a former primary finds out when it asks behind the virtual address: byte by byte, there are no wrong answers. */
+/**
+ * What a former primary finds out when it asks behind the virtual address: byte by byte, there are no wrong answers.
+ */
 function evidenceOf(world: World, node: Node): DivergenceEvidence {
   const primary = world.nodes.find((other) => other !== node && other.vip && connected(world, node, other));
   if (primary?.server.up !== true || primary.server.recovery || primary.server.status !== 'ready')

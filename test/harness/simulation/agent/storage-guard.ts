@@ -1,4 +1,5 @@
-// The storage guards, with their real rules. A disk that hangs flushes no WAL until the hang ends, or until its node boots again.
+// The storage guards, with their real rules. A disk that hangs flushes no WAL until the hang ends, or until its node
+// boots again.
 import { noticeSeconds } from '../../../../lib/host/storage/storage-condition.ts';
 import {
   findNodeToFence,

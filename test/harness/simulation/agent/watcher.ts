@@ -1,4 +1,5 @@
-// The watcher, with its real rules. Each of its commands takes effect some time after the decision, when the facts may have changed.
+// The watcher, with its real rules. Each of its commands takes effect some time after the decision, when the facts may
+// have changed.
 import { formatLastFailure, lastFailureAttribute } from '../../../../lib/pacemaker/last-failure.ts';
 import { findClearingStep } from '../../../../watcher/act/clearing-rules.ts';
 import { findFenceablePrimary, findReasonNotToReport } from '../../../../watcher/act/rules.ts';
@@ -51,7 +52,9 @@ function deliverCleanup(world: World, node: Node): void {
   world.hooks.evaluate(controller);
 }
 
-/** Lets each other node query the power state of an unresponsive node, and fence that node without delay if it is off. */
+/**
+ * Lets each other node query the power state of an unresponsive node, and fence that node without delay if it is off.
+ */
 export function fenceIfPoweredOff(world: World, lost: Node): void {
   if (world.schedule.watcher !== true) return;
   for (const node of world.nodes.filter((other) => other !== lost && other.stack)) {

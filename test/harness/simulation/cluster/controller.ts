@@ -1,4 +1,5 @@
-// Pacemaker's controller: what is done next in a partition, one kind of operation at a time, with notifications around it.
+// Pacemaker's controller: what is done next in a partition, one kind of operation at a time, with notifications around
+// it.
 import type { Notification } from '../../../../agent/invocation.ts';
 import { runsAddress } from '../agent/addresses.ts';
 import type { Outcome } from '../agent/agent.ts';
@@ -261,7 +262,9 @@ function concluded(world: World, node: Node, { operation, outcome }: Concluded):
   if (good && !lrm.failed) watch(world, node);
 }
 
-/** migration-threshold=1 with failure-timeout=60s: not here for a minute after a failure, unless the watcher clears it. */
+/**
+ * migration-threshold=1 with failure-timeout=60s: not here for a minute after a failure, unless the watcher clears it.
+ */
 function stopped(world: World, node: Node, good: boolean): void {
   const { lrm } = node;
   if (runsAddress(node)) node.vip = false;

@@ -24,8 +24,9 @@ export function enqueue(world: World, node: Node, work: Work): void {
 }
 
 /**
- * Records that a DC orders a start, and returns false if an earlier DC still awaits one. The model begins again in each membership. In
- * Pacemaker a DC finishes its transition first, and only the successor of a lost DC orders a pending start again (`create_pending_start`).
+ * Records that a DC orders a start, and returns false if an earlier DC still awaits one. The model begins again in each
+ * membership. In Pacemaker a DC finishes its transition first, and only the successor of a lost DC orders a pending
+ * start again (`create_pending_start`).
  */
 export function claimStart(controller: Node, { lrm }: Node): boolean {
   if ((controller.members & lrm.startedBy) !== 0) return false;
@@ -57,7 +58,8 @@ export function watch(world: World, node: Node): void {
     const done = (outcome: Outcome): void => {
       if (node.lrm.watch !== which) return;
       if (outcome.exit === (node.lrm.role === 'promoted' ? 'promoted' : 'success')) return again(intervalMs);
-      // The CIB shows a stopped server at once. That is modelled only where a promotion waits for it, so other seeds keep their events.
+      // The CIB shows a stopped server at once. That is modelled only where a promotion waits for it, so other seeds
+      // keep their events.
       if (outcome.exit === 'notRunning' && isPromotionForced(world))
         write(world, node, { node: node.name, state: { role: undefined } });
       fail(world, node, `monitor: ${outcome.exit}`);

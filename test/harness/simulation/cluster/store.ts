@@ -1,4 +1,5 @@
-// The CIB as each node has it. What is written reaches the members in one order, the writer first, the others a moment later.
+// The CIB as each node has it. What is written reaches the members in one order, the writer first, the others a moment
+// later.
 import { changeNodeAttribute } from '../../../../lib/pacemaker/cib/state.ts';
 import { attributes } from '../../../../meta/attributes.ts';
 import {

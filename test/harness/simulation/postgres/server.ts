@@ -1,4 +1,5 @@
-// PostgreSQL of one node: starting, ending, promoting, committing. Records stand for WAL; a position is a count of them.
+// PostgreSQL of one node: starting, ending, promoting, committing. Records stand for WAL; a position is a count of
+// them.
 import { chance } from '../../random.ts';
 import { checkPromoted, checkPromotion } from '../invariants.ts';
 import { onNode, onServer, span, tell, type Node, type World } from '../world.ts';
@@ -96,8 +97,8 @@ function ready(world: World, node: Node): void {
 }
 
 /**
- * A standby accepts queries before it has replayed all of its WAL, and requests a stream only afterwards. A former primary has replayed
- * everything in its crash recovery.
+ * A standby accepts queries before it has replayed all of its WAL, and requests a stream only afterwards. A former
+ * primary has replayed everything in its crash recovery.
  */
 function replayLocalWal(world: World, node: Node): void {
   const { server } = node;
@@ -207,7 +208,10 @@ export function promote(world: World, node: Node): boolean {
   return true;
 }
 
-/** The same by an administrator or a recovery target, behind the cluster's back; what it then writes, no client of the region did. */
+/**
+ * The same by an administrator or a recovery target, behind the cluster's back; what it then writes, no client of the
+ * region did.
+ */
 export function promoteByHand(world: World, node: Node): void {
   // A second request does not shorten the replay of a promotion.
   if (!isReadyStandby(node) || findRecovery(node.server) !== undefined) return;

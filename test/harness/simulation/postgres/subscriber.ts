@@ -1,4 +1,5 @@
-// A subscriber outside the region, and the logical slot `feed` with which it continues on each new primary (PostgreSQL 17).
+// A subscriber outside the region, and the logical slot `feed` with which it continues on each new primary (PostgreSQL
+// 17).
 // https://www.postgresql.org/docs/17/logical-replication-failover.html
 import { buildSlotName } from '../../../../agent/rules/settings/primary-conninfo.ts';
 import { isSlotSyncEnabled } from '../../../../agent/rules/sync/logical-wait.ts';
@@ -85,8 +86,9 @@ function listAwaited(world: World, { awaited }: Server): readonly Node[] {
 }
 
 /**
- * Whether the agent has to leave a standby in synchronized_standby_slots. That holds while attributes are lost, commits wait for the same
- * proof, the checkpointer lacks the present synchronous_standby_names, or the agent has no session (docs/troubleshoot/operations.md).
+ * Whether the agent has to leave a standby in synchronized_standby_slots. That holds while attributes are lost, commits
+ * wait for the same proof, the checkpointer lacks the present synchronous_standby_names, or the agent has no session
+ * (docs/troubleshoot/operations.md).
  */
 function mustWait({ server, files, attributesLost, lockedOut = false, full = false }: Node): boolean {
   // The agent never reloads a half-written configuration.
@@ -98,8 +100,8 @@ function mustWait({ server, files, attributesLost, lockedOut = false, full = fal
 const hasHungStorage = ({ now }: World, { hang }: Node): boolean => hang !== undefined && now < hang.until;
 
 /**
- * A fenced standby must not stop the subscriber for long. Time in which the primary is frozen does not count. The loss of another
- * standby starts a new wait.
+ * A fenced standby must not stop the subscriber for long. Time in which the primary is frozen does not count. The loss
+ * of another standby starts a new wait.
  */
 function checkWait(world: World, primary: Node): void {
   const { subscriber } = world;
@@ -124,7 +126,10 @@ function checkWait(world: World, primary: Node): void {
     broken(world, rules.waits, `${primary.name} holds back its WAL for ${absent}, which is fenced`);
 }
 
-/** The slot synchronisation of a standby. The synchronisation ends at a slot of the same name that it has not made itself. */
+/**
+ * The slot synchronisation of a standby. The synchronisation ends at a slot of the same name that it has not made
+ * itself.
+ */
 function synchronise(world: World, node: Node): void {
   const { server } = node;
   const primary = findPrimary(world, node);

@@ -12,7 +12,10 @@ export type Report = Readonly<{
   longestGap: number;
   /** The longest gap without the time in which the whole machine stood still: what the cluster answers for. */
   longestOwnGap: number;
-  /** The longest gap between the inserts that are still in the table: an outage, plus the time of the inserts that it has lost. */
+  /**
+   * The longest gap between the inserts that are still in the table: an outage, plus the time of the inserts that it
+   * has lost.
+   */
   longestGapInTable: number;
   seconds: number;
   /** If it kept lists beside its inserts. */

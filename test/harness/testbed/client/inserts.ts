@@ -42,7 +42,10 @@ export async function insertNumbers(options: InsertOptions): Promise<Report | un
   return reportOf({ ...inserts, beats, present: present ?? new Set() });
 }
 
-/** Throws unless the address answers at once. TCP repeats a lost first packet only after a second, which would count as part of the gap. */
+/**
+ * Throws unless the address answers at once. TCP repeats a lost first packet only after a second, which would count as
+ * part of the gap.
+ */
 async function expectHandshake({ host, port }: DatabaseTarget): Promise<void> {
   const socket = connect({ host, port });
   // On a busy machine the timer may fire before the event loop has read the answer.

@@ -12,8 +12,8 @@ export type Beat = Readonly<{ fromMs: number; toMs: number }>;
 export type BeatWatch = Readonly<{ end: () => Promise<readonly Beat[]> }>;
 
 /**
- * Writes and syncs a small file below `folder` every 20 ms until `end`, as an insert would. PostgreSQL's data are on the same disk,
- * so that an insert cannot be quicker than this.
+ * Writes and syncs a small file below `folder` every 20 ms until `end`, as an insert would. PostgreSQL's data are on
+ * the same disk, so that an insert cannot be quicker than this.
  */
 export async function watchBeats(folder: string, now: () => number): Promise<BeatWatch> {
   const own = await mkdtemp(join(folder, 'beats-'));

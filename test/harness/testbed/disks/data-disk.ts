@@ -1,5 +1,5 @@
-// A container's own ext4 disk for /var/lib/postgresql, and its faults. The image is a file of the node, which mounts it at each boot. So
-// the disk survives fencing, and is part of each save.
+// A container's own ext4 disk for /var/lib/postgresql, and its faults. The image is a file of the node, which mounts it
+// at each boot. So the disk survives fencing, and is part of each save.
 import { expect } from '../../waiting.ts';
 import type { Testbed } from '../testbed.ts';
 

@@ -1,5 +1,5 @@
-// The file systems that a container has mounted from loop devices. A frozen one keeps its writers alive through SIGKILL, and outlives the
-// container, so a power-off has to thaw it.
+// The file systems that a container has mounted from loop devices. A frozen one keeps its writers alive through
+// SIGKILL, and outlives the container, so a power-off has to thaw it.
 import { closeSync, openSync, readFileSync } from 'node:fs';
 import { run } from '../processes.ts';
 import { Refusal } from '../refusal.ts';
@@ -25,7 +25,10 @@ function unlessEnded<T>(read: () => readonly T[]): readonly T[] {
   }
 }
 
-/** Opens the loop file systems of the container with this init, except those of the host. The descriptors outlive the container. */
+/**
+ * Opens the loop file systems of the container with this init, except those of the host. The descriptors outlive the
+ * container.
+ */
 export function openLoopMounts(init: number): readonly number[] {
   const ofHost = new Set(listLoopMounts('self').map(({ device }) => device));
   return unlessEnded(() => listLoopMounts(init))

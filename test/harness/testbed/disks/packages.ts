@@ -16,8 +16,8 @@ export type Wanted = Readonly<{
 }>;
 
 /**
- * Offers a node's apt only the wanted packages and their missing dependencies. These are real packages of the Debian suite. Nothing is
- * installed. The node's own sources are put away.
+ * Offers a node's apt only the wanted packages and their missing dependencies. These are real packages of the Debian
+ * suite. Nothing is installed. The node's own sources are put away.
  */
 export async function offerPackages(layout: Layout, node: string, wanted: Wanted): Promise<void> {
   const { root } = nodeFiles(layout, node);

@@ -9,7 +9,10 @@ import { Refusal, badUsage } from '../refusal.ts';
 
 /** Debian's releases. */
 export const suites = ['bullseye', 'bookworm', 'trixie'] as const;
-/** Debian unstable moves, so only rolling tests use it. Remove its root filesystem from the cache to get today's packages. */
+/**
+ * Debian unstable moves, so only rolling tests use it. Remove its root filesystem from the cache to get today's
+ * packages.
+ */
 const allSuites = [...suites, 'sid'] as const;
 export type Suite = (typeof allSuites)[number];
 

@@ -1,4 +1,5 @@
-// A distant node. Its cable ends in a bridge of its own, which a delay line joins to the switch. That works on a kernel without netem.
+// A distant node. Its cable ends in a bridge of its own, which a delay line joins to the switch. That works on a kernel
+// without netem.
 import { installPackages } from '../../suite/debian-packages.ts';
 import { createGroups, killGroup } from '../host/cgroups.ts';
 import type { Layout } from '../layout.ts';
@@ -7,7 +8,10 @@ import { must } from '../processes.ts';
 
 const python = '/usr/bin/python3';
 
-/** Adds to each round trip between the node and any other host; 0 ends that. It lasts over cuts, power cycles and loads, until `down`. */
+/**
+ * Adds to each round trip between the node and any other host; 0 ends that. It lasts over cuts, power cycles and loads,
+ * until `down`.
+ */
 export async function setRoundTrip(layout: Layout, node: string, milliseconds: number): Promise<void> {
   const switchNs = layout.netns('switch');
   const link = (...args: readonly string[]) => must('ip', ['-n', switchNs, 'link', ...args]);

@@ -34,7 +34,9 @@ export function isOccupied(layout: Layout, member: string): boolean {
   return existsSync(events) && readFileSync(events, 'utf8').includes('populated 1');
 }
 
-/** SIGKILL for all that runs in the group, at once, and wait until it is gone. `unblock` ends waits that no signal ends. */
+/**
+ * SIGKILL for all that runs in the group, at once, and wait until it is gone. `unblock` ends waits that no signal ends.
+ */
 export async function killGroup(layout: Layout, member: string, unblock?: () => Promise<void>): Promise<void> {
   if (isOccupied(layout, member)) writeFileSync(`${groupsOf(layout, member)[0]}/cgroup.kill`, '1');
   await unblock?.();

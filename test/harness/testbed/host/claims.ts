@@ -1,4 +1,5 @@
-// Queues the runs of all checkouts of this machine. A claim is an abstract socket, which the kernel frees however its process ends: unix(7).
+// Queues the runs of all checkouts of this machine. A claim is an abstract socket, which the kernel frees however its
+// process ends: unix(7).
 import { once } from 'node:events';
 import { createServer } from 'node:net';
 import { availableParallelism } from 'node:os';
@@ -35,8 +36,8 @@ export async function claimOneOf(names: readonly string[], signal?: AbortSignal)
 }
 
 /**
- * Two runs on one testbed would load their own states there, and remove each other's nodes. A run claims all its testbeds before any core,
- * and all runs claim in the same order, so that no two wait for each other.
+ * Two runs on one testbed would load their own states there, and remove each other's nodes. A run claims all its
+ * testbeds before any core, and all runs claim in the same order, so that no two wait for each other.
  */
 export async function claimTestbeds(names: readonly string[]): Promise<ReadonlyMap<string, Release>> {
   const releases = new Map<string, Release>();

@@ -1,4 +1,5 @@
-// Converts a container into a machine. Packages are installed and files are labelled before, without the cost of emulation.
+// Converts a container into a machine. Packages are installed and files are labelled before, without the cost of
+// emulation.
 import { readFileSync, rmSync, truncateSync, writeFileSync } from 'node:fs';
 import { installPackages } from '../../suite/debian-packages.ts';
 import { mustBeUp } from '../definition.ts';
@@ -15,7 +16,10 @@ export async function installKernel(layout: Layout, node: string, more: readonly
   await must(file, args, { input: readFileSync(`${import.meta.dirname}/install-kernel.sh`, 'utf8') });
 }
 
-/** Shuts down a container that has a kernel. The node's next boot is that of a machine, with SELinux enforcing if a policy is installed. */
+/**
+ * Shuts down a container that has a kernel. The node's next boot is that of a machine, with SELinux enforcing if a
+ * policy is installed.
+ */
 export async function convertToMachine(layout: Layout, node: string): Promise<void> {
   installPackages({
     'qemu-system-x86': '/usr/bin/qemu-system-x86_64',
@@ -27,7 +31,9 @@ export async function convertToMachine(layout: Layout, node: string): Promise<vo
   await must('unshare', ['--mount', `${import.meta.dirname}/make-disk.sh`, root, `${dir}/disk.raw`]);
 }
 
-/** Creates a blank disk, which each machine has as /dev/vdb from its next power-on. A save does not contain this disk. */
+/**
+ * Creates a blank disk, which each machine has as /dev/vdb from its next power-on. A save does not contain this disk.
+ */
 export function createSharedDisk({ sharedDisk }: Layout, megabytes: number): void {
   // A machine that still runs keeps the former file.
   rmSync(sharedDisk, { force: true });

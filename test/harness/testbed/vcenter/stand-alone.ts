@@ -9,7 +9,10 @@ import type { Credentials, Vcenter } from './vcenter.ts';
 
 type Inventory = Credentials & Readonly<{ machines: readonly Machine[] }>;
 
-/** Calls `use` while a vCenter answers at 127.0.0.1 of the release. Returns the power tasks that it was given, such as `vm-1 off`. */
+/**
+ * Calls `use` while a vCenter answers at 127.0.0.1 of the release. Returns the power tasks that it was given, such as
+ * `vm-1 off`.
+ */
 export async function withVcenter(release: Release, inventory: Inventory, use: () => Promise<void>): Promise<string[]> {
   const pem = await release.shell(
     'openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=vcenter -keyout /run/key; cat /run/key',

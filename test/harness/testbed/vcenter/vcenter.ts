@@ -76,8 +76,8 @@ export function openVcenter(layout: Layout) {
   };
 }
 
-// A machine must boot for longer than Corosync needs to notice its loss (token 3 s, consensus 3.6 s). Otherwise a fenced live node returns
-// before it counts as lost, and its Pacemaker treats the fencing as ineffective.
+// A machine must boot for longer than Corosync needs to notice its loss (token 3 s, consensus 3.6 s). Otherwise a
+// fenced live node returns before it counts as lost, and its Pacemaker treats the fencing as ineffective.
 export const firmwareSeconds = 6;
 
 async function carryOut(layout: Layout, machine: Machine, turn: Power): Promise<void> {

@@ -1,4 +1,5 @@
-// The part of VMware's interface that the fence agents use, described as vSphere describes it (document/literal, urn:vim25).
+// The part of VMware's interface that the fence agents use, described as vSphere describes it (document/literal,
+// urn:vim25).
 
 type Field = Readonly<{ name: string; type: string; many?: boolean; optional?: boolean }>;
 type Operation = Readonly<{ name: string; fields: readonly Field[]; returns?: Field }>;

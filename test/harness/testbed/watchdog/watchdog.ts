@@ -9,7 +9,9 @@ const folder = '/usr/local/lib/testbed';
 const units = '/etc/systemd/system';
 const assertion = `ExecStartPre=/bin/sh ${folder}/assert-masked.sh`;
 
-/** sbd and Pacemaker cannot even end their container. So each reset is left to the watchdog, which is the slowest case. */
+/**
+ * sbd and Pacemaker cannot even end their container. So each reset is left to the watchdog, which is the slowest case.
+ */
 const confinement = `${assertion}\nCapabilityBoundingSet=~CAP_SYS_BOOT`;
 
 const unitFiles = {
@@ -20,7 +22,8 @@ ${assertion}
 ExecStart=/usr/bin/python3 ${folder}/stand-in.py
 [Install]
 WantedBy=multi-user.target`,
-  // -T: a terminal has no ioctl for the timeout. -R: no real-time priority, for which sbd would leave its control group.
+  // -T: a terminal has no ioctl for the timeout. -R: no real-time priority, for which sbd would leave its control
+  // group.
   'sbd.service.d/testbed.conf': `[Unit]
 Requires=testbed-watchdog.service
 After=testbed-watchdog.service
@@ -32,7 +35,10 @@ ExecStart=/usr/sbin/sbd $SBD_OPTS -T -R -p /run/sbd.pid watch`,
   'pacemaker.service.d/testbed.conf': `[Service]\n${confinement}`,
 };
 
-/** Call this before sbd is installed. Throws if the node could reach the machine's sysrq or watchdog; each start of sbd checks that again. */
+/**
+ * Call this before sbd is installed. Throws if the node could reach the machine's sysrq or watchdog; each start of sbd
+ * checks that again.
+ */
 export async function attachWatchdog(testbed: Testbed, node: string): Promise<void> {
   const put = (path: string, text: string): void => {
     const file = join(nodeFiles(testbed.layout, node).root, path);
@@ -47,7 +53,10 @@ export async function attachWatchdog(testbed: Testbed, node: string): Promise<vo
   expect(code === 0, `${node} gets no watchdog: ${stderr}`);
 }
 
-/** Removes the stand-in from the next boot of a node that becomes a machine, and so gets its own kernel and watchdog card. */
+/**
+ * Removes the stand-in from the next boot of a node that becomes a machine, and so gets its own kernel and watchdog
+ * card.
+ */
 export function detachWatchdog({ layout }: Testbed, node: string): void {
   for (const name of Object.keys(unitFiles)) rmSync(join(nodeFiles(layout, node).root, units, name));
 }

@@ -25,7 +25,10 @@ export function listErrors(log: string): readonly string[] {
   return log.split('\n').flatMap((line) => errorPattern.exec(line)?.slice(0, 1) ?? []);
 }
 
-/** `calms`: the errors of each calm, the newest last. An error repeats if the newest has it, and the last three have it three times. */
+/**
+ * `calms`: the errors of each calm, the newest last. An error repeats if the newest has it, and the last three have it
+ * three times.
+ */
 export function judgeErrors(calms: readonly (readonly string[])[]): readonly string[] {
   const recent = calms.slice(-3).flat().map(withoutFigures);
   const repeated = (calms.at(-1) ?? [])

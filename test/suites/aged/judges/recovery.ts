@@ -21,7 +21,10 @@ async function obey(stage: Stage, answer: Answer): Promise<boolean> {
   return steps.length > 0;
 }
 
-/** Waits until each node's status exits with 0, and returns these answers with the advice that was obeyed. Throws if that never happens. */
+/**
+ * Waits until each node's status exits with 0, and returns these answers with the advice that was obeyed. Throws if
+ * that never happens.
+ */
 export async function recover(
   stage: Stage,
 ): Promise<Readonly<{ answers: readonly Answer[]; obeyed: readonly string[] }>> {

@@ -1,4 +1,5 @@
-// cfha backup restore-table with each backup tool, its refusals and its interruptions. The suite production has the kinds of tables.
+// cfha backup restore-table with each backup tool, its refusals and its interruptions. The suite production has the
+// kinds of tables.
 import assert from 'node:assert/strict';
 import { existsSync, truncateSync } from 'node:fs';
 import { join } from 'node:path';

@@ -101,7 +101,10 @@ async function findMissingEndOfBackup(world: World, tool: ToolName): Promise<voi
 const hashFiles = (folders: readonly string[]): string =>
   execFileSync('find', [...folders, '-type', 'f', '-exec', 'sha256sum', '{}', '+'], { encoding: 'utf8' });
 
-/** The configuration names the live server's directories for a restore, as it does on a node where the tool restores in place. */
+/**
+ * The configuration names the live server's directories for a restore, as it does on a node where the tool restores in
+ * place.
+ */
 export async function restoreLayout(world: World, tool: ToolName, lines: readonly string[]): Promise<void> {
   const [space = '', wal = '', spool = ''] = ['table space', 'wal', 'spool'].map((name) => join(world.root, name));
   const inPlace = [`spool-path=${spool}`, 'link-all=y', `link-map=pg_wal=${wal}`, `tablespace-map=fast=${space}`];

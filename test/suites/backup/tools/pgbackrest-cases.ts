@@ -1,4 +1,5 @@
-// What only pgBackRest has: several repositories, page checksums, compression formats, and a stanza that outlives a database cluster.
+// What only pgBackRest has: several repositories, page checksums, compression formats, and a stanza that outlives a
+// database cluster.
 import { chmodSync, globSync, readFileSync, rmSync, truncateSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { onReleases } from '../../../harness/backup/releases.ts';

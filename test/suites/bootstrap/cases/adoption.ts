@@ -1,5 +1,5 @@
-// The data of a cluster that was built by hand are taken over in place, after its cluster was removed. test/suites/migration/adoption.ts has the way
-// without an interruption.
+// The data of a cluster that was built by hand are taken over in place, after its cluster was removed.
+// test/suites/migration/adoption.ts has the way without an interruption.
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { buildByHand } from '../../../harness/migration/by-hand.ts';
@@ -38,7 +38,9 @@ async function refused(stage: Stage, { path }: Adoption): Promise<void> {
   stage.say(stderr.trim());
 }
 
-/** Stops the cluster in order and removes it. The data of the former primary stay, those of the standby are moved aside. */
+/**
+ * Stops the cluster in order and removes it. The data of the former primary stay, those of the standby are moved aside.
+ */
 async function removeCluster(stage: Stage, { path, primary, standby }: Adoption): Promise<void> {
   await stage.must(primary, ['pcs', 'cluster', 'stop', standby]);
   await stage.must(primary, ['pcs', 'cluster', 'stop', primary, '--force']);

@@ -1,4 +1,5 @@
-// A region with everything there may be two of: fence devices with levels, rings, virtual IPs; a password from the environment.
+// A region with everything there may be two of: fence devices with levels, rings, virtual IPs; a password from the
+// environment.
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { untilHealthy, type Stage } from '../../../harness/region/stage.ts';

@@ -1,5 +1,5 @@
-// A database that exists already becomes the region's: in place, from a tar, from a running server by base backup and by pg_dump. Every row
-// is compared.
+// A database that exists already becomes the region's: in place, from a tar, from a running server by base backup and
+// by pg_dump. Every row is compared.
 import { randomBytes } from 'node:crypto';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -14,8 +14,8 @@ const rows = 1_000_000;
 /** What the database takes at least. */
 const gigabyte = 2 ** 30;
 
-// An instance of an administrator: with settings, users and tables that no region file knows. The password of its replication
-// user comes on standard input.
+// An instance of an administrator: with settings, users and tables that no region file knows. The password of its
+// replication user comes on standard input.
 export const someonesServer = `
 IFS= read -r copier
 install -d -o postgres -g postgres -m 0755 /var/lib/postgresql/15

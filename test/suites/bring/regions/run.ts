@@ -1,4 +1,5 @@
-// cfha bootstrap turns 10 GB of PostgreSQL 13 into a region of 17, on bare Debian 13 nodes. A test needs about 40 GB of disk space.
+// cfha bootstrap turns 10 GB of PostgreSQL 13 into a region of 17, on bare Debian 13 nodes. A test needs about 40 GB of
+// disk space.
 import { randomBytes } from 'node:crypto';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';

@@ -30,7 +30,10 @@ function findKeyType(type: ts.Type, name: string, checker: ts.TypeChecker): ts.T
   return key && checker.getTypeOfSymbol(key);
 }
 
-/** Returns the path of a form's key. The details of a message belong to its code: another code may give the same key another type. */
+/**
+ * Returns the path of a form's key. The details of a message belong to its code: another code may give the same key
+ * another type.
+ */
 function locateKey(
   { path, form, step }: Readonly<{ path: string; form: ts.Type; step: string }>,
   forms: readonly ts.Type[],

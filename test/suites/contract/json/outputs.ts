@@ -1,10 +1,14 @@
-// Where the product builds the JSON that it prints, serves or stores. Today's place comes first, and those of earlier releases follow.
+// Where the product builds the JSON that it prints, serves or stores. Today's place comes first, and those of earlier
+// releases follow.
 
 export type Output = Readonly<{
   name: string;
   /** Files, or folders with a final slash. */
   paths: readonly string[];
-  /** Matches the text of the calls that receive the value, or of the properties or variables that hold it. Default: calls of `JSON.stringify`. */
+  /**
+   * Matches the text of the calls that receive the value, or of the properties or variables that hold it. Default:
+   * calls of `JSON.stringify`.
+   */
   at?: RegExp;
   /** `text`, `event`: what the call receives before the value. */
   after?: 'text' | 'event';

@@ -46,7 +46,10 @@ function findArguments(call: ts.CallExpression, { name, after }: Output, checker
   return events.map((event) => ({ name: `${name} event=${event.isStringLiteral() ? event.value : '*'}`, node }));
 }
 
-/** Returns the types of a value. Where a function declares only `object` or a record, its `return` statements have the keys. */
+/**
+ * Returns the types of a value. Where a function declares only `object` or a record, its `return` statements have the
+ * keys.
+ */
 function findTypes(node: ts.Node, checker: ts.TypeChecker): readonly ts.Type[] {
   const type = checker.getTypeAtLocation(node);
   const returned = findReturned(node, checker);

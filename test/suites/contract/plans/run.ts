@@ -1,4 +1,5 @@
-// With --plan, a command names its work and writes nothing. The commands that need several hosts have this test in their own suites.
+// With --plan, a command names its work and writes nothing. The commands that need several hosts have this test in
+// their own suites.
 import assert from 'node:assert/strict';
 import { mkdirSync, readdirSync, utimesSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -21,7 +22,10 @@ import { regionCalls } from './region-calls.ts';
 const plan = ({ servers }: World, line: string, says: RegExp): Promise<void> =>
   expectOnlyPlan({ servers, prefix: withoutNetwork }, [cfha, ...line.split(' ')], says);
 
-/** Runs a command without --plan and --yes, and returns its output. Each of `seen` shows that the measurement finds such a write. */
+/**
+ * Runs a command without --plan and --yes, and returns its output. Each of `seen` shows that the measurement finds such
+ * a write.
+ */
 async function change({ servers }: World, line: string, ...seen: readonly RegExp[]): Promise<string> {
   const { stdout, writes } = await measureWrites({ servers, prefix: withoutNetwork }, [cfha, ...line.split(' ')]);
   for (const pattern of seen) assert.match(writes.join('\n'), pattern);

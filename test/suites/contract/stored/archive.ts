@@ -1,4 +1,5 @@
-// Today's executable restores a server from the archive of a release. Half of the rows are in the backup, and half in the WAL after it.
+// Today's executable restores a server from the archive of a release. Half of the rows are in the backup, and half in
+// the WAL after it.
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { writeFileSync } from 'node:fs';
@@ -15,7 +16,10 @@ export const nodeFolder = '/mnt/node';
 const directory = join(nodeFolder, 'archive');
 const settingsFile = join(nodeFolder, 'jobs.json');
 
-/** Creates the node's directory with the settings of `cfha backup`. Returns the directory of the recorded version's programs. */
+/**
+ * Creates the node's directory with the settings of `cfha backup`. Returns the directory of the recorded version's
+ * programs.
+ */
 export async function prepareNode(): Promise<string> {
   const programs = await ensureInstallation(15, say);
   const settings = {

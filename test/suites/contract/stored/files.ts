@@ -26,7 +26,9 @@ export function getSpec(read: unknown): unknown {
   return read.spec;
 }
 
-/** Keys whose default has changed. A running region keeps the former value, and bootstrap/defaults/ offers the new one. */
+/**
+ * Keys whose default has changed. A running region keeps the former value, and bootstrap/defaults/ offers the new one.
+ */
 const offeredDefaults = ['max_worker_processes'];
 
 /** Returns what must be read again. An empty mapping means the same as a missing one. */

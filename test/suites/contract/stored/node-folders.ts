@@ -1,4 +1,5 @@
-// The directories in which cfha keeps a node's records. The recordings have their real paths, so a moved record fails a test.
+// The directories in which cfha keeps a node's records. The recordings have their real paths, so a moved record fails a
+// test.
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { globSync, mkdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';

@@ -1,4 +1,5 @@
-// Writes through node-postgres until it is killed: node writer.ts HOST SQL. The driver reads the password from PGPASSFILE.
+// Writes through node-postgres until it is killed: node writer.ts HOST SQL. The driver reads the password from
+// PGPASSFILE.
 import { setTimeout as sleep } from 'node:timers/promises';
 import pg from 'pg';
 

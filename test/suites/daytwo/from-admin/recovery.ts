@@ -1,4 +1,5 @@
-// The administrator's host repairs a region that has lost its primary and its fence device while the standby was stopped.
+// The administrator's host repairs a region that has lost its primary and its fence device while the standby was
+// stopped.
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { untilPrimary } from '../../../harness/region/kinds/jobs.ts';

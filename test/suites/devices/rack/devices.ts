@@ -1,4 +1,5 @@
-// Fence devices from Debian's packages, at the addresses of the manual: OpenIPMI's boards, Net-SNMP's agent as two strips, and virsh.
+// Fence devices from Debian's packages, at the addresses of the manual: OpenIPMI's boards, Net-SNMP's agent as two
+// strips, and virsh.
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Stage } from '../../../harness/region/stage.ts';

@@ -1,5 +1,5 @@
-// Sequences from a seed: actions, notifications and faults in a random order that a real cluster can reach. A small model of
-// the cluster, the role of each node, excludes impossible orders.
+// Sequences from a seed: actions, notifications and faults in a random order that a real cluster can reach. A small
+// model of the cluster, the role of each node, excludes impossible orders.
 import type { Deviation } from '../../../harness/agent/compare.ts';
 import {
   act,
@@ -55,7 +55,9 @@ function moveVip(world: World, to: string | undefined): void {
   world.steps.push(vip(to));
 }
 
-/** When a primary goes, a node that was not streaming from it can no longer follow its successor without a base backup. */
+/**
+ * When a primary goes, a node that was not streaming from it can no longer follow its successor without a base backup.
+ */
 function primaryGone(world: World, gone: Node): void {
   for (const node of world.nodes) if (node !== gone && !streams(world, node)) node.apart = true;
 }
@@ -219,8 +221,9 @@ function parametersOf(random: () => number, names: readonly string[]): Record<st
 export const sequences = 160;
 
 /**
- * The first start of n2 finds data without standby.signal, after a promotion of n1 and without a running primary. Such data may have been
- * promoted by hand, so the agent leaves a lock and starts the server without a primary (docs/decisions/0013).
+ * The first start of n2 finds data without standby.signal, after a promotion of n1 and without a running primary. Such
+ * data may have been promoted by hand, so the agent leaves a lock and starts the server without a primary
+ * (docs/decisions/0013).
  */
 const isolatedStart: readonly Deviation[] = [
   { id: 'D62', where: /^start on n2 · file n2\/tmp\/PGSQL\.lock( owner and mode)?$/ },

@@ -7,7 +7,9 @@ import type { Stage } from '../../../harness/region/stage.ts';
 import { expect, waitUntil } from '../../../harness/waiting.ts';
 import { asApplication, callFeed, untilBeat, untilPair, untilStatus, type FeedStage } from './stage.ts';
 
-/** `play` returns what was measured. A time is printed with its goal, and fails no test: six nodes share this machine. */
+/**
+ * `play` returns what was measured. A time is printed with its goal, and fails no test: six nodes share this machine.
+ */
 export type FeedEvent = Readonly<{ name: string; play: (feed: FeedStage) => Promise<string> }>;
 
 const formatTime = (ms: number, goalSeconds: number): string =>

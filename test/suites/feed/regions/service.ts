@@ -1,4 +1,5 @@
-// The repair service that bootstrap installs, in a region of two nodes. The global database runs on the administrator's host.
+// The repair service that bootstrap installs, in a region of two nodes. The global database runs on the administrator's
+// host.
 import { chmodSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { feedServiceFiles } from '../../../../meta/feed/service.ts';

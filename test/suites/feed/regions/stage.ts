@@ -93,7 +93,10 @@ export const asApplication = (
   `host=${vip} user=cloudforms dbname=vmdb_production passfile=${path('feed.pgpass')} connect_timeout=2 tcp_user_timeout=3000 keepalives_idle=1 keepalives_interval=1`,
 ];
 
-/** Starts 50 writes a second in both regions, ten in a transaction, the page of the backlog, and before PostgreSQL 17 the automatic repair. */
+/**
+ * Starts 50 writes a second in both regions, ten in a transaction, the page of the backlog, and before PostgreSQL 17
+ * the automatic repair.
+ */
 export function startServices(feed: FeedStage): void {
   const { global, path, running } = feed;
   writeFileSync(
@@ -142,7 +145,10 @@ export function untilStatus(feed: FeedStage, text: RegExp): Promise<string> {
   return waitUntil(`the status has ${text.source}`, find, 600);
 }
 
-/** Waits until a database has a write of region 10 from after `sinceMs` that is at most `age` seconds old. Returns the time of day in ms. */
+/**
+ * Waits until a database has a write of region 10 from after `sinceMs` that is at most `age` seconds old. Returns the
+ * time of day in ms.
+ */
 export async function untilBeat(
   feed: FeedStage,
   at: OwnRegion,

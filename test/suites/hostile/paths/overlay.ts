@@ -1,4 +1,5 @@
-// A directory that is put back in milliseconds: an overlay over itself, whose changes lie in memory. Only in a mount namespace of one's own.
+// A directory that is put back in milliseconds: an overlay over itself, whose changes lie in memory. Only in a mount
+// namespace of one's own.
 import { execFileSync } from 'node:child_process';
 import { mkdirSync } from 'node:fs';
 

@@ -1,5 +1,5 @@
-// The shapes that a hostile postgres puts at a path. Root places each shape, but only as postgres could have: directly, or through a tar
-// file that root unpacks.
+// The shapes that a hostile postgres puts at a path. Root places each shape, but only as postgres could have: directly,
+// or through a tar file that root unpacks.
 import { execFileSync, spawn, type ChildProcess } from 'node:child_process';
 import {
   chownSync,

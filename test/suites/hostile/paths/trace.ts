@@ -1,4 +1,5 @@
-// Which paths an action touches, seen by strace: the paths themselves and every parent, as far as postgres could put something there.
+// Which paths an action touches, seen by strace: the paths themselves and every parent, as far as postgres could put
+// something there.
 import { lstatSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
 import type { Owner } from '../../../harness/postgres/base.ts';
@@ -6,7 +7,10 @@ import type { Owner } from '../../../harness/postgres/base.ts';
 /** Programs that run as the server's user and go through its data: what they touch is the server's own. */
 const serverPrograms = /\/(postgres|pg_rewind|pg_basebackup|find|tar|initdb)$/;
 
-/** -y prints the directory that a path is relative to. With -D the call ends with the action, although a traced server still runs. */
+/**
+ * -y prints the directory that a path is relative to. With -D the call ends with the action, although a traced server
+ * still runs.
+ */
 export const straceArgv = (file: string): readonly string[] => [
   '-D',
   '-f',
@@ -24,7 +28,10 @@ export const straceArgv = (file: string): readonly string[] => [
 
 type Call = { readonly pid: string; readonly name: string; readonly words: string };
 
-/** The paths in the lines of a trace, absolute, each once; without those that PostgreSQL's own programs touch in their data. */
+/**
+ * The paths in the lines of a trace, absolute, each once; without those that PostgreSQL's own programs touch in their
+ * data.
+ */
 export function pathsIn(lines: readonly string[]): ReadonlySet<string> {
   const calls = lines.flatMap(callsIn);
   const servers = marked(calls, (call) => call.name === 'execve' && serverPrograms.test(pathsOf(call)[0] ?? ''));
@@ -39,7 +46,10 @@ export function programsOfRoot(lines: readonly string[], directory: string): rea
   return [...new Set(programs.filter((program) => program.startsWith(`${directory}/`)))];
 }
 
-/** The calls of a process from the one that marks it on, and all of its children after that. A child may be seen before its number is. */
+/**
+ * The calls of a process from the one that marks it on, and all of its children after that. A child may be seen before
+ * its number is.
+ */
 function marked(calls: readonly Call[], marks: (call: Call) => boolean): ReadonlySet<Call> {
   const parents = new Map(calls.flatMap((call) => (childOf(call) === undefined ? [] : [[childOf(call), call.pid]])));
   const state = new Map<string | undefined, boolean>();
@@ -60,7 +70,10 @@ function callsIn(line: string): readonly Call[] {
   return pid === undefined || name === undefined ? [] : [{ pid, name, words }];
 }
 
-/** A path is absolute, or follows the descriptor of its directory; of other texts there are arguments and what a link leads to. */
+/**
+ * A path is absolute, or follows the descriptor of its directory; of other texts there are arguments and what a link
+ * leads to.
+ */
 function pathsOf({ name, words }: Call): readonly string[] {
   const texts = [...words.matchAll(/(?:<([^>]*)>, )?"((?:[^"\\]|\\.)*)"/g)];
   const paths = texts.flatMap(([, directory, text = '']) =>
@@ -93,8 +106,8 @@ function isOpenTo(directory: string, user: Owner): boolean {
 }
 
 /**
- * A clone verifies one data directory and removes another, and treats their thousand files alike. Returns the paths with only one directory,
- * one file and the agent's own files of each such tree.
+ * A clone verifies one data directory and removes another, and treats their thousand files alike. Returns the paths
+ * with only one directory, one file and the agent's own files of each such tree.
  */
 export function thinWalkedTrees(paths: readonly string[]): readonly string[] {
   const trees = paths.flatMap((path) => /^(.*\.cfp[^/]*\/)base\/1$/.exec(path)?.[1] ?? []);

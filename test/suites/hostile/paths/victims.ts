@@ -1,5 +1,5 @@
-// Files and directories of root, to which a hostile postgres leads the agent. These victims lie below an overlay of their own. Any change
-// makes a visible copy in the overlay, even a chmod to the same mode, or opening for writing.
+// Files and directories of root, to which a hostile postgres leads the agent. These victims lie below an overlay of
+// their own. Any change makes a visible copy in the overlay, even a chmod to the same mode, or opening for writing.
 import { chmodSync, lstatSync, mkdirSync, readFileSync, readdirSync, utimesSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { cover, type Overlay } from './overlay.ts';

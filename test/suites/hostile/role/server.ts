@@ -1,5 +1,6 @@
-// A server in which a hostile role has created functions and operators with the names and arguments of PostgreSQL’s own. That needs CREATE
-// on public, which every role had up to PostgreSQL 14. Each call of one leaves a line in the server's log.
+// A server in which a hostile role has created functions and operators with the names and arguments of PostgreSQL’s
+// own. That needs CREATE on public, which every role had up to PostgreSQL 14. Each call of one leaves a line in the
+// server's log.
 import { execFileSync } from 'node:child_process';
 import { chownSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';

@@ -1,4 +1,5 @@
-// Calls the agent as Pacemaker does, and returns its exit code. The server gives false answers, or has the database of a hostile role.
+// Calls the agent as Pacemaker does, and returns its exit code. The server gives false answers, or has the database of
+// a hostile role.
 import { execFile } from 'node:child_process';
 import { chmodSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';

@@ -1,4 +1,5 @@
-// A server whose every column is in turn something else: between each client and a real server stands a program that replaces one.
+// A server whose every column is in turn something else: between each client and a real server stands a program that
+// replaces one.
 import { existsSync, mkdirSync, chmodSync, rmSync } from 'node:fs';
 import { createConnection, createServer, type Socket } from 'node:net';
 import { join } from 'node:path';

@@ -4,7 +4,10 @@ import { TLSSocket } from 'node:tls';
 import { selfSigned } from '../../../harness/postgres/certificate.ts';
 import { int32, message, ready, welcome } from '../../../harness/postgres/wire.ts';
 
-/** What it sends, message by message; the next one when the client has answered. `start TLS` only for a client that asks. */
+/**
+ * What it sends, message by message; the next one when the client has answered. `start TLS` only for a client that
+ * asks.
+ */
 export type Manner = {
   readonly name: string;
   readonly says: readonly Buffer[];

@@ -1,4 +1,5 @@
-// A hostile server answers at the address that a client of ours connects to. A hostile role has created all that it can in a server.
+// A hostile server answers at the address that a client of ours connects to. A hostile role has created all that it can
+// in a server.
 import type { Case } from './case.ts';
 import { cases as roles } from '../role/cases.ts';
 import { cases as healthRole } from '../role/health-role.ts';

@@ -1,4 +1,5 @@
-// The login between two sites, with a real sshd and sudo. The sites are two copies of a release on a private link, without a database.
+// The login between two sites, with a real sshd and sudo. The sites are two copies of a release on a private link,
+// without a database.
 import { createHash } from 'node:crypto';
 import { copyFileSync, writeFileSync } from 'node:fs';
 import { executablePath } from '../../../../region/inventory/paths.ts';

@@ -1,4 +1,5 @@
-// The real ssh opens the key and the known_hosts file that cfha names. The sshd is the test’s own, at the end of a pipe.
+// The real ssh opens the key and the known_hosts file that cfha names. The sshd is the test’s own, at the end of a
+// pipe.
 import { copyFileSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { sshArgv, type SshTarget } from '../../../../lib/host/ssh/ssh.ts';
@@ -21,7 +22,10 @@ async function showKnownHosts({ root }: Server): Promise<void> {
   }
 }
 
-/** Returns an ssh_config that starts an sshd for each connection. `key` is both the host's key and the only one that it admits. */
+/**
+ * Returns an ssh_config that starts an sshd for each connection. `key` is both the host's key and the only one that it
+ * admits.
+ */
 async function configureSshd(root: string, key: string): Promise<string> {
   installPackages({ 'openssh-server': '/usr/sbin/sshd' });
   mkdirSync('/run/sshd', { recursive: true });

@@ -1,4 +1,5 @@
-// Bootstrap changes the files of a real server: what PostgreSQL refuses replaces nothing, and an edit keeps all other bytes.
+// Bootstrap changes the files of a real server: what PostgreSQL refuses replaces nothing, and an edit keeps all other
+// bytes.
 import assert from 'node:assert/strict';
 import { createHash } from 'node:crypto';
 import { createSocket } from 'node:dgram';
@@ -121,7 +122,10 @@ async function loadLdapRule(server: Server): Promise<void> {
     assert.ok(loaded.includes(`${name}=${value}`), name);
 }
 
-/** The mock answers each request with Access-Accept, which PostgreSQL believes only with the same secret. RFC 2865, section 3 */
+/**
+ * The mock answers each request with Access-Accept, which PostgreSQL believes only with the same secret. RFC 2865,
+ * section 3
+ */
 async function logInByRadius(server: Server): Promise<void> {
   const radius = createSocket('udp4', (request, { port, address }) => {
     const head = Buffer.from([2, request.readUInt8(1), 0, 20]);

@@ -13,7 +13,10 @@ import { cfha, countFencings, expectPlainServer, powerOn } from './checks.ts';
 
 const stopped = /the region is stopped.*cfha start/s;
 
-/** `work` gets the first primary, and returns the last. The client must write there, and lose no row. No node may be fenced. */
+/**
+ * `work` gets the first primary, and returns the last. The client must write there, and lose no row. No node may be
+ * fenced.
+ */
 async function underClient(stage: Stage, work: (primary: string) => Promise<string>): Promise<void> {
   const primary = await untilPrimary(stage);
   const fencings = countFencings(stage);

@@ -1,4 +1,5 @@
-// From the questions of cfha init to a region with sized memory and a WAL disk, which is then unmounted, lost and cloned.
+// From the questions of cfha init to a region with sized memory and a WAL disk, which is then unmounted, lost and
+// cloned.
 import assert from 'node:assert/strict';
 import { mkdirSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';

@@ -24,7 +24,9 @@ export function launchBrowser(executablePath = chromiumPath): Promise<Browser> {
   return chromium.launch({ executablePath, args: flags, timeout: patienceMs });
 }
 
-/** `complaints` collects errors of the script, violations of the page's policy, and requests for anything but the page. */
+/**
+ * `complaints` collects errors of the script, violations of the page's policy, and requests for anything but the page.
+ */
 export async function openPage(browser: Browser, options: BrowserContextOptions = {}) {
   const page = await browser.newPage({ viewport: desktop, ...options });
   page.setDefaultTimeout(patienceMs);

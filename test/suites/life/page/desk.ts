@@ -1,4 +1,5 @@
-// A browser in front of the real `cfha serve` and a real primary. The test writes the recorder's file, in a /run of its own.
+// A browser in front of the real `cfha serve` and a real primary. The test writes the recorder's file, in a /run of its
+// own.
 import assert from 'node:assert/strict';
 import { execFileSync, type ChildProcess } from 'node:child_process';
 import { mkdirSync, renameSync, writeFileSync } from 'node:fs';

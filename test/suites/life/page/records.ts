@@ -1,4 +1,5 @@
-// What the recorder writes about regions that are given as data. The history comes from the recorded logs of a real failover.
+// What the recorder writes about regions that are given as data. The history comes from the recorded logs of a real
+// failover.
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { NodeView, View } from '../../../../lib/pacemaker/cib/region-view.ts';

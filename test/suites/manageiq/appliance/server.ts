@@ -12,7 +12,10 @@ import { port, start, stop, type Instance } from '../../../harness/postgres/inst
 
 const access = 'local all all trust\nhostssl all all all md5\nhost replication all all md5\n';
 
-/** Restarts a server so that it admits sessions only with TLS. Returns the path of its certificate, which names another host. */
+/**
+ * Restarts a server so that it admits sessions only with TLS. Returns the path of its certificate, which names another
+ * host.
+ */
 export async function requireTls(server: Instance, settings = 'ssl = on'): Promise<string> {
   const { key, cert } = selfSigned();
   for (const [name, text] of Object.entries({ 'server.key': key, 'server.crt': cert, 'pg_hba.conf': access })) {
@@ -34,7 +37,10 @@ export function addRegion({ rig, root, servers }: World): Server & Instance {
   return { ...instance, root: folder, port, bindir: rig.programs };
 }
 
-/** Builds the instance by bootstrap's commands, and starts it without TCP. Returns the summaries and notes of the commands. */
+/**
+ * Builds the instance by bootstrap's commands, and starts it without TCP. Returns the summaries and notes of the
+ * commands.
+ */
 export async function buildRegion(context: RegionContext): Promise<string> {
   const { data } = context.layout;
   const done = await reach(context);

@@ -1,4 +1,5 @@
-// An appliance as `postgres.source`. The settings are in a directory outside the data, which the nodes of a region lack.
+// An appliance as `postgres.source`. The settings are in a directory outside the data, which the nodes of a region
+// lack.
 import assert from 'node:assert/strict';
 import { appendFileSync, mkdirSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';

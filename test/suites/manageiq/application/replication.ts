@@ -18,7 +18,9 @@ async function listNames(database: Database, query: string): Promise<string[]> {
   return (await sql<{ name: string }>(database, query)).map(({ name }) => name);
 }
 
-/** Plays `rake db:migrate`. Unless the owner is a superuser, ManageIQ leaves out everything that concerns replication. */
+/**
+ * Plays `rake db:migrate`. Unless the owner is a superuser, ManageIQ leaves out everything that concerns replication.
+ */
 export async function migrate(database: Database, migrations: readonly Migration[]): Promise<void> {
   const replicates = await exists(database, "pg_user where usename = 'cloudforms' and usesuper");
   const subscriptions = replicates ? await listNames(database, 'select subname as name from pg_subscription') : [];
@@ -43,7 +45,9 @@ async function runMigration(database: Database, migration: Migration, replicates
   await runAsOwner(database, statements.join(';'));
 }
 
-/** Waits for the region's record of a migration, and restarts the subscription every second. The name tells the region. */
+/**
+ * Waits for the region's record of a migration, and restarts the subscription every second. The name tells the region.
+ */
 async function waitForRegion(global: Database, subscription: string, version: string): Promise<void> {
   const region = Number.parseInt(subscription.split('_')[1] ?? '') || 0;
   const hasArrived = async (): Promise<boolean> => {

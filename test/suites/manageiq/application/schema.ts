@@ -6,7 +6,9 @@ export const firstId = (region: number): bigint => BigInt(region) * 1_000_000_00
 /** The tables of this schema that ManageIQ does not publish. */
 export const excludedTables = ['schema_migrations', 'miq_queue', 'binary_blob_parts', 'metrics_base', 'metrics_00'];
 
-/** Returns a view of a parent table. A trigger puts each new row into the child that the SQL expression `suffix` names. */
+/**
+ * Returns a view of a parent table. A trigger puts each new row into the child that the SQL expression `suffix` names.
+ */
 function routedView(view: string, suffix: string): string {
   return `create view ${view} as select * from ${view}_base;
 alter view ${view} alter id set default nextval('${view}_base_id_seq');

@@ -35,7 +35,10 @@ async function startFeed(world: World): Promise<Deployment> {
   return feed;
 }
 
-/** Upgrades a copy of the stopped server, as `cfha update` does with the standby, and starts the result as the agent does. */
+/**
+ * Upgrades a copy of the stopped server, as `cfha update` does with the standby, and starts the result as the agent
+ * does.
+ */
 async function upgrade(world: World, old: Database): Promise<Database> {
   const rig = { ...old.rig, programs: await ensureInstallation(17, say) };
   await stop(old, 'fast');
@@ -58,7 +61,8 @@ async function upgradeGlobal(world: World): Promise<void> {
   const before = await readValue(feed.global, 'select xmin from authentications');
   const global = await whileWriting(feed.regions, async () => {
     await untilTrue(feed.global, 'select count(*) > 3 from authentications');
-    // A slot may be behind what the global database has applied. Only the position of the origin then prevents duplicate keys.
+    // A slot may be behind what the global database has applied. Only the position of the origin then prevents
+    // duplicate keys.
     await stop(feed.global, 'fast');
     await untilTrue(feed.region, 'select not bool_or(active) from pg_replication_slots');
     await sql(feed.region, "select pg_drop_replication_slot('region_10_subscription')");

@@ -1,4 +1,5 @@
-// What an administrator reads from outside: the server's log through a shipper, and the reason of a failed start through pcs.
+// What an administrator reads from outside: the server's log through a shipper, and the reason of a failed start
+// through pcs.
 import { untilPrimary } from '../../../harness/region/kinds/jobs.ts';
 import { expectBootstrap, untilHealthy, type Stage } from '../../../harness/region/stage.ts';
 import { pcs, shell, sql } from '../../../harness/region/words.ts';

@@ -2,8 +2,8 @@
 import type { Commit } from '../../../harness/outages/application.ts';
 
 /**
- * Each takeover starts a timeline. So after a site's commit, the other site may acknowledge only on a later timeline. `commits` are in the
- * order of their answers.
+ * Each takeover starts a timeline. So after a site's commit, the other site may acknowledge only on a later timeline.
+ * `commits` are in the order of their answers.
  */
 export function judgeCommits(commits: readonly Commit[]): readonly string[] {
   let [leading] = commits;

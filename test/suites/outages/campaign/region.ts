@@ -69,7 +69,10 @@ async function findPrimary(stage: Stage): Promise<string> {
   throw new Error('the status says "yes", but Pacemaker has no primary');
 }
 
-/** The cable is cut as well. Fencing switches the machine on again, and its return would hide a failover that does not work. */
+/**
+ * The cable is cut as well. Fencing switches the machine on again, and its return would hide a failover that does not
+ * work.
+ */
 async function withoutPrimary(stage: Stage, work: () => Promise<void>): Promise<void> {
   const { testbed, say } = stage;
   const primary = await findPrimary(stage);

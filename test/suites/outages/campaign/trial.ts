@@ -1,4 +1,5 @@
-// The course of an outage after its faults: the region is left alone, its promise of a failover is tested, and the script obeys.
+// The course of an outage after its faults: the region is left alone, its promise of a failover is tested, and the
+// script obeys.
 import { worksSince } from '../../../harness/outages/application.ts';
 import type { Fault } from '../../../harness/outages/fault.ts';
 import { expect } from '../../../harness/waiting.ts';
@@ -13,7 +14,9 @@ import {
 import { detectionMs } from './truth.ts';
 import { pauseMs, type World } from './world.ts';
 
-/** `standstill` is longer than Pacemaker's failure-timeout. `repetition`: the pause before the script repeats a step. */
+/**
+ * `standstill` is longer than Pacemaker's failure-timeout. `repetition`: the pause before the script repeats a step.
+ */
 const limitsMs = { failover: 180_000, recovery: 480_000, standstill: 100_000, repetition: 40_000 } as const;
 
 type Obey = (answers: readonly Answer[], allows?: (step: Step) => boolean) => Promise<void>;

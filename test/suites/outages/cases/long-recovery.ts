@@ -1,5 +1,6 @@
-// A recovery that advances is never stopped, and one that does not has its cause. strace stands in for a slow disk. Each case ends the
-// delay once the monitors have continued the recovery, so no case depends on the speed of the machine.
+// A recovery that advances is never stopped, and one that does not has its cause. strace stands in for a slow disk.
+// Each case ends the delay once the monitors have continued the recovery, so no case depends on the speed of the
+// machine.
 import { untilPrimary } from '../../../harness/region/kinds/jobs.ts';
 import { untilHealthy, type Stage } from '../../../harness/region/stage.ts';
 import { sql, whileFailuresLast } from '../../../harness/region/words.ts';

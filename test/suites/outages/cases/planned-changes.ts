@@ -52,7 +52,10 @@ async function stopAll(stage: Stage): Promise<void> {
 const withAsyncMode = (stage: Stage): Stage =>
   withRegionFile(stage, 'async.yaml', stage.region.text.replace('mode: sync', 'mode: async'));
 
-/** After a switchover the standby's last action is a demotion, and Pacemaker does not restart it for a changed parameter. */
+/**
+ * After a switchover the standby's last action is a demotion, and Pacemaker does not restart it for a changed
+ * parameter.
+ */
 async function changeModes(stage: Stage): Promise<void> {
   await expectBootstrap(withAsyncMode(stage), 0, '--restart');
   await stage.must(stage.nodes[0], ['cfha', 'switchover', '--yes']);

@@ -1,4 +1,5 @@
-// `Failover works` rests on measurements: every node names what the standby lacks, and full disks are announced and named.
+// `Failover works` rests on measurements: every node names what the standby lacks, and full disks are announced and
+// named.
 import { primaryOf } from '../../../harness/region/seen.ts';
 import { untilHealthy, type Stage } from '../../../harness/region/stage.ts';
 import type { RegionCase } from '../../../harness/suite/on-testbed.ts';

@@ -12,7 +12,10 @@ import { expect } from '../../../harness/waiting.ts';
 
 type Profile = NonNullable<Kind['failover']>;
 
-/** For this time after a link's failure, knet gives the link a longer timeout. A stall within that time would prove nothing. */
+/**
+ * For this time after a link's failure, knet gives the link a longer timeout. A stall within that time would prove
+ * nothing.
+ */
 const knetBackoffMs = 10_000;
 
 /** Returns how often each node has joined the cluster, and whether it is a member. */

@@ -20,7 +20,9 @@ async function until(what: string, question: () => Promise<boolean>, seconds: nu
   expect(await becomesTrue(question, { seconds, everyMs: 1000 }), `not within ${seconds} s: ${what}`);
 }
 
-/** A cable between the two nodes, which a power cycle removes. Its other end stays while the former boot has sockets. */
+/**
+ * A cable between the two nodes, which a power cycle removes. Its other end stays while the former boot has sockets.
+ */
 async function laySecondCable({ testbed: { layout }, nodes }: Stage): Promise<void> {
   const [first, second] = [layout.netns(nodes[0]), layout.netns(nodes[1])];
   for (const namespace of [first, second])
@@ -97,7 +99,10 @@ async function cutIdlePrimary(scene: Scene): Promise<void> {
   await scene.stage.testbed.net('heal', scene.primary);
 }
 
-/** The address fails at once, as if its monitor had been due. If Pacemaker's demotion comes before the watcher, the node is fenced. */
+/**
+ * The address fails at once, as if its monitor had been due. If Pacemaker's demotion comes before the watcher, the node
+ * is fenced.
+ */
 async function takeDeviceDown(scene: Scene): Promise<void> {
   const { stage, primary } = scene;
   await expectNoLoss(stage, 'a device that is down', async () => {

@@ -1,4 +1,5 @@
-// A region with a watchdog level survives the loss of a host together with its fence path, and so does a region without any device.
+// A region with a watchdog level survives the loss of a host together with its fence path, and so does a region without
+// any device.
 import { offered } from '../../../harness/region/kinds/bare-servers.ts';
 import { untilPrimary } from '../../../harness/region/kinds/jobs.ts';
 import {

@@ -16,7 +16,9 @@ import { addressOf, nodeFiles } from '../../../harness/testbed/layout.ts';
 import { openTestbed } from '../../../harness/testbed/testbed.ts';
 import { near, type PairKind } from './kinds.ts';
 
-/** The returned stage has the sites' hosts as its nodes, and the sites file or the first site's file as its region file. */
+/**
+ * The returned stage has the sites' hosts as its nodes, and the sites file or the first site's file as its region file.
+ */
 export async function openPair(name: string, kind: PairKind): Promise<Stage> {
   const testbed = openTestbed(name);
   const isRegion = kind.testbed === 'region';
@@ -100,7 +102,10 @@ async function renewExecutables(stage: Stage, save: string): Promise<void> {
   await testbed.save(save, { plug: true });
 }
 
-/** Changes the sites file by the steps of docs/sites/sites-bootstrap.md. db1 must be the primary. Returns false if nothing differs. */
+/**
+ * Changes the sites file by the steps of docs/sites/sites-bootstrap.md. db1 must be the primary. Returns false if
+ * nothing differs.
+ */
 export async function convertPair(stage: Stage, kind: PairKind): Promise<boolean> {
   const present = readFileSync(stage.region.path, 'utf8');
   if (kind.testbed === 'region' || present === formatSitesFile(stage, kind)) return false;

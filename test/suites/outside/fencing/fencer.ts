@@ -1,4 +1,5 @@
-// Compares cfha's call of a fence agent with that of Pacemaker's fencer. The fencer runs alone, and the agent only records its input.
+// Compares cfha's call of a fence agent with that of Pacemaker's fencer. The fencer runs alone, and the agent only
+// records its input.
 import assert from 'node:assert/strict';
 import { readFileSync, writeFileSync } from 'node:fs';
 import fc from 'fast-check';
@@ -14,7 +15,8 @@ input=$(cat)
 case $input in *action=metadata*) cat /run/metadata ;; *) printf '%s\\n' "$input" >/run/input ;; esac
 `;
 
-// Since Pacemaker 3.0, even a fencer that runs alone needs Corosync. Debian's corosync.conf has one node, on the loopback interface.
+// Since Pacemaker 3.0, even a fencer that runs alone needs Corosync. Debian's corosync.conf has one node, on the
+// loopback interface.
 const startFencer = `start() {
   $1 </dev/null >/run/log 2>&1 &
   until $2 >/dev/null 2>&1; do kill -0 $! || { cat /run/log; exit 1; }; sleep 0.1; done

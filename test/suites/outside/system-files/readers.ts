@@ -1,4 +1,5 @@
-// The generated files against their readers: a good one is accepted and has its meaning, and a bad one replaces nothing.
+// The generated files against their readers: a good one is accepted and has its meaning, and a bad one replaces
+// nothing.
 import assert from 'node:assert/strict';
 import { formatFirewallUnit, listFirewallReaderInputs } from '../../../../bootstrap/files/network/firewall.ts';
 import { listLogrotateFiles } from '../../../../bootstrap/files/server-settings.ts';

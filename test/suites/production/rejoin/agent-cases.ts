@@ -1,4 +1,5 @@
-// The agent makes a former primary with the production database a standby again, by a rewind or a clone. Bootstrap clones a bare node.
+// The agent makes a former primary with the production database a standby again, by a rewind or a clone. Bootstrap
+// clones a bare node.
 import { execFileSync } from 'node:child_process';
 import { existsSync, readdirSync, realpathSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -35,7 +36,9 @@ import { expectStart, placeAgent, type Method, type Pair } from './pair.ts';
 const replicatorSql = `CREATE ROLE cloner LOGIN REPLICATION; GRANT EXECUTE ON FUNCTION pg_ls_dir(text, boolean, boolean),
   pg_stat_file(text, boolean), pg_read_binary_file(text), pg_read_binary_file(text, bigint, bigint, boolean) TO cloner`;
 
-/** Both have commits of their own. Only the new primary has the late tablespace, and only the former one the table lost. */
+/**
+ * Both have commits of their own. Only the new primary has the late tablespace, and only the former one the table lost.
+ */
 async function diverge(stage: Stage, wal?: WalPlace): Promise<Pair<Production> & { readonly primary: Standby }> {
   const former = await startProduction(stage, { with: ['tablespaces'], ...(wal === undefined ? {} : { wal }) });
   await sql(former, replicatorSql);
@@ -92,7 +95,10 @@ async function refuseCloneOverMount(stage: Stage): Promise<void> {
   expectStart(await agent.start([]), 'fails', /CLONE_REFUSED.*pg_wal is a mount point/);
 }
 
-/** Each obstacle is refused without a change. The last start also finds what a killed clone has left, which alone fills the volume. */
+/**
+ * Each obstacle is refused without a change. The last start also finds what a killed clone has left, which alone fills
+ * the volume.
+ */
 async function cloneAfterObstacles(stage: Stage): Promise<void> {
   const pair = await diverge(stage);
   const { former, primary } = pair;
@@ -114,7 +120,10 @@ async function cloneAfterObstacles(stage: Stage): Promise<void> {
   await expectSameContent(primary, former);
 }
 
-/** A server that is stopped gives its paths to the bare node. The first run ends before its rename, and the second one repeats it. */
+/**
+ * A server that is stopped gives its paths to the bare node. The first run ends before its rename, and the second one
+ * repeats it.
+ */
 async function cloneBareNode(stage: Stage): Promise<void> {
   const { former, primary } = await diverge(stage, 'link');
   const wal = realpathSync(join(former.data, 'pg_wal'));

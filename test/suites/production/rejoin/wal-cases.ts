@@ -46,7 +46,10 @@ function readLostTransactions({ tmpdir }: Agent): { complete: boolean; transacti
   >;
 }
 
-/** After a crash, the former primary has all WAL, and needs no archive. A clean shutdown removes WAL from before and after the fork. */
+/**
+ * After a crash, the former primary has all WAL, and needs no archive. A clean shutdown removes WAL from before and
+ * after the fork.
+ */
 async function rewindBusyPrimary(stage: Stage, end: 'immediate' | 'fast'): Promise<void> {
   const pair = await startPair(stage);
   const { former } = pair;
@@ -151,7 +154,9 @@ async function keepDuringOutage(stage: Stage): Promise<void> {
   expect(readdirSync(join(tmpdir, 'unarchived/archive_status')).length === 0, 'the queue is not empty');
 }
 
-/** The WAL creates a tablespace to which the data have no link, and has more prepared transactions than the files allow. */
+/**
+ * The WAL creates a tablespace to which the data have no link, and has more prepared transactions than the files allow.
+ */
 async function recoverUnusualWal(stage: Stage): Promise<void> {
   const pair = await startPair(stage, 'max_prepared_transactions = 3');
   const { former } = pair;

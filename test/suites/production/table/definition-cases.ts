@@ -42,7 +42,10 @@ async function keepOperators(stage: Stage): Promise<void> {
   assert.equal(await run(read), 'ann');
 }
 
-/** From PostgreSQL 17 on, an index is always built with an empty search path. The checks on `state` and `n` are printed in another way each time. */
+/**
+ * From PostgreSQL 17 on, an index is always built with an empty search path. The checks on `state` and `n` are printed
+ * in another way each time.
+ */
 const formatLocalTable = (major: number): string => String.raw`create schema "Tools";
   alter database postgres set search_path = public, "Tools"; alter database postgres set timezone = 'Asia/Tokyo';
   \connect postgres

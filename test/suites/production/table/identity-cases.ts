@@ -1,4 +1,5 @@
-// cfha backup restore-table delivers the wanted table, or lists the candidates. The number of rows tells the tables apart.
+// cfha backup restore-table delivers the wanted table, or lists the candidates. The number of rows tells the tables
+// apart.
 import assert from 'node:assert/strict';
 import { parseChoices } from '../../../harness/backup/table.ts';
 import type { ProductionCase, Stage } from '../../../harness/production/stage.ts';

@@ -4,7 +4,10 @@ import { measurePeakMegabytes } from '../../../harness/backup/memory.ts';
 import type { ProductionCase, Stage } from '../../../harness/production/stage.ts';
 import { openScene } from './scene.ts';
 
-/** Pieces end within characters and at the very end of values. The rows need several inserts. Some columns are named like cfha's own. */
+/**
+ * Pieces end within characters and at the very end of values. The rows need several inserts. Some columns are named
+ * like cfha's own.
+ */
 const mixedTable = String.raw`create type pair as (a int, b text); create domain filled as bytea not null;
   create table mixed (tuple int, stored text, bytes filled, field jsonb, pair pair, list int[], flag bool, padded char(4), bits bit(3), place inet,
     c0 text, size int generated always as (length(bytes)) stored);

@@ -1,4 +1,5 @@
-// The former primary's server runs already when Pacemaker probes its node: it is not the primary, however it was started.
+// The former primary's server runs already when Pacemaker probes its node: it is not the primary, however it was
+// started.
 import { decide } from '../../../../agent/decide.ts';
 import { describeStep } from '../../../../agent/steps.ts';
 import { clientText } from '../../../harness/testbed/client-process.ts';

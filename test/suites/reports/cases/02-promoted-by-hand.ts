@@ -1,4 +1,5 @@
-// A standby is promoted behind the cluster's back: Pacemaker's promoted node continues, the rogue becomes a standby again.
+// A standby is promoted behind the cluster's back: Pacemaker's promoted node continues, the rogue becomes a standby
+// again.
 import { decide } from '../../../../agent/decide.ts';
 import { describeStep } from '../../../../agent/steps.ts';
 import { clientText } from '../../../harness/testbed/client-process.ts';

@@ -6,7 +6,10 @@ import { expectServed, expectUntouched, longestSteadyGap, type Region } from '..
 
 const file = '/var/lib/postgresql/15/main/postgresql.auto.conf';
 
-/** The last transactions of the standby are of before the target; those of after it would promote the standby. Returns the target. */
+/**
+ * The last transactions of the standby are of before the target; those of after it would promote the standby. Returns
+ * the target.
+ */
 async function leaveTarget({ sh }: Region, node: string, seconds: number): Promise<string> {
   const at = (await sh(node, `date -u -d '${seconds} seconds' '+%F %T+00'`)).trim();
   await sh(node, `printf "recovery_target_time = '%s'\\nrecovery_target_action = 'promote'\\n" "${at}" >>${file}`);

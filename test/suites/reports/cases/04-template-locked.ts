@@ -1,4 +1,5 @@
-// CREATE DATABASE locks template1 until a standby has it. pgdb is not set: what asks the server must not need that database.
+// CREATE DATABASE locks template1 until a standby has it. pgdb is not set: what asks the server must not need that
+// database.
 import { spawn } from 'node:child_process';
 import type { Cluster } from '../../../harness/agent/cluster.ts';
 import { act, killServer, monitor } from '../../../harness/agent/scenario.ts';

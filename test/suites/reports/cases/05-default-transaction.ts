@@ -8,7 +8,9 @@ const settings = {
   default_transaction_deferrable: 'on',
 } as const;
 
-/** As a cluster's, a role's and a database's setting. Our own comes last, for the next session cannot write any more. */
+/**
+ * As a cluster's, a role's and a database's setting. Our own comes last, for the next session cannot write any more.
+ */
 function statements(): string {
   const all = Object.entries(settings).map(([name, value]) => `set ${name} = ${value}`);
   const of = (what: string): string => all.map((set) => `alter ${what} ${set}`).join('; ');

@@ -1,4 +1,5 @@
-// The history of a timeline that is not the primary's lies in the archive: a copy of the data was promoted beside the cluster.
+// The history of a timeline that is not the primary's lies in the archive: a copy of the data was promoted beside the
+// cluster.
 import { execFileSync } from 'node:child_process';
 import { appendFileSync, chownSync, existsSync, mkdirSync, renameSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';

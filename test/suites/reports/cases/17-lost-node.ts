@@ -1,4 +1,5 @@
-// Attributes of a node that is not online: Pacemaker from 3.0.2 on keeps the transient ones of a lost node until it is fenced.
+// Attributes of a node that is not online: Pacemaker from 3.0.2 on keeps the transient ones of a lost node until it is
+// fenced.
 import { runAction } from '../../../../agent/loop.ts';
 import { attribute, leave, transition, vip } from '../../../harness/agent/scenario.ts';
 import { attr, quick, rounds, three } from '../../../harness/agent/scenarios/pairs.ts';

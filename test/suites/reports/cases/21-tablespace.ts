@@ -9,7 +9,10 @@ import type { Case, TestbedCase } from '../case.ts';
 
 const made = `select from pg_tablespace where spcname = 't'`;
 
-/** A start that has reached the consistent position before the tablespace arrives succeeds, and its server ends a moment later. */
+/**
+ * A start that has reached the consistent position before the tablespace arrives succeeds, and its server ends a moment
+ * later.
+ */
 async function startUntilItFails(pair: Cluster): Promise<void> {
   for (let starts = 1; starts <= 5; starts++) {
     const [code] = await pair.does(act('start', 'n2'));

@@ -1,4 +1,5 @@
-// The primary's max_connections is raised and the standby's is not: replay pauses, and such a standby cannot be promoted.
+// The primary's max_connections is raised and the standby's is not: replay pauses, and such a standby cannot be
+// promoted.
 import { clientText } from '../../../harness/testbed/client-process.ts';
 import { expect, waitUntil } from '../../../harness/waiting.ts';
 import type { TestbedCase } from '../case.ts';

@@ -1,4 +1,5 @@
-// Quotes, backslashes and blanks in what a connection is made with: quoted for the file, and for the connection string in it.
+// Quotes, backslashes and blanks in what a connection is made with: quoted for the file, and for the connection string
+// in it.
 import { formatRecoveryConf } from '../../../../agent/rules/settings/recovery-conf.ts';
 import { sql } from '../../../harness/agent/scenario.ts';
 import { expect } from '../../../harness/waiting.ts';

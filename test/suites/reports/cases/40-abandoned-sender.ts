@@ -1,5 +1,5 @@
-// A standby connects to the virtual IP just before the address moves away. The server never learns that this connection has ended, and its
-// WAL sender stays in the state `startup`, which wal_sender_timeout does not cover.
+// A standby connects to the virtual IP just before the address moves away. The server never learns that this connection
+// has ended, and its WAL sender stays in the state `startup`, which wal_sender_timeout does not cover.
 import { spawn } from 'node:child_process';
 import type { Cluster } from '../../../harness/agent/cluster.ts';
 import { monitor, transition } from '../../../harness/agent/scenario.ts';

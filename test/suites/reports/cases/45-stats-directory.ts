@@ -1,4 +1,5 @@
-// The directory of the statistics collector, before PostgreSQL 15. The testbed has no such server: the case gives its answer.
+// The directory of the statistics collector, before PostgreSQL 15. The testbed has no such server: the case gives its
+// answer.
 import { chownSync, existsSync, lstatSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';

@@ -18,7 +18,9 @@ const statements = [
   `copy (select 1) to program 'cd /; trap "" TERM QUIT; sleep 602'`,
 ];
 
-/** Kills the postmaster of a busy server, whose other children a signal has stopped. Returns the processes that it had. */
+/**
+ * Kills the postmaster of a busy server, whose other children a signal has stopped. Returns the processes that it had.
+ */
 async function killBusyPostmaster(pair: Cluster, node: string): Promise<readonly number[]> {
   const postmaster = pair.postmaster(node);
   expect(postmaster !== undefined, `${node} does not run`);

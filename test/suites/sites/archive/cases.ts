@@ -1,4 +1,5 @@
-// The archives of both sites through a failover and a failback. Here a mirror is a read-only mount of the folder that rsync fills.
+// The archives of both sites through a failover and a failback. Here a mirror is a read-only mount of the folder that
+// rsync fills.
 import { mirroredBackupsMarkFile } from '../../../../sites/archive/records.ts';
 import type { ArchiveReport } from '../../../../sites/archive/report.ts';
 import { archive, copyArchive, home, mirror } from '../../../harness/sites/mirror.ts';
@@ -33,7 +34,10 @@ async function updateMirror(pair: Pair, node: SiteNode): Promise<void> {
   await pair.sh(node, `mountpoint -q ${mirror} || mount --bind -o ro ${volume} ${mirror}`);
 }
 
-/** Gives db2 the last update of its mirror, with files that db1 has archived an hour ago. Returns the name of the newest segment. */
+/**
+ * Gives db2 the last update of its mirror, with files that db1 has archived an hour ago. Returns the name of the newest
+ * segment.
+ */
 async function deliverHourOldMirror(pair: Pair): Promise<string> {
   const segments = `find ${archive} -maxdepth 1 -type f -size +1M`;
   await pair.sh('db1', `${segments} -exec touch -r {} -d '-1 hour' {} ';'`);
@@ -41,7 +45,9 @@ async function deliverHourOldMirror(pair: Pair): Promise<string> {
   return (await pair.sh('db1', `${segments} -printf '%f\\n' | sort | tail -1`)).trim();
 }
 
-/** `cfha sites archive` on db2 must report `last` as the mirror's newest file, an hour old, and no gap after that file. */
+/**
+ * `cfha sites archive` on db2 must report `last` as the mirror's newest file, an hour old, and no gap after that file.
+ */
 async function expectLateMirror(pair: Pair, last: string): Promise<void> {
   const { stdout } = await pair.on('db2', ['cfha', 'sites', 'archive', '--json'], slowly);
   const { mirror: found, gaps } = JSON.parse(stdout) as ArchiveReport;

@@ -12,7 +12,9 @@ import { bootBareHosts, expectRun, writeSitesFile } from './stage.ts';
 
 const describeFailover = (interval: number) => ({ failures: 2, interval });
 
-/** Runs bootstrap with this failover.interval. On a built pair, the run restarts the services that read the interval. */
+/**
+ * Runs bootstrap with this failover.interval. On a built pair, the run restarts the services that read the interval.
+ */
 export async function lookEvery(pair: Pair, interval: number): Promise<void> {
   writeSitesFile(pair, {
     witnesses: { secret: { file: 'witness.secret' }, hosts: witnesses.map(addressOf) },
@@ -47,7 +49,9 @@ export const readConfig = async (pair: Pair, node: SiteNode): Promise<Config> =>
 export const formatConfigCopy = async (pair: Pair, more?: object): Promise<string> =>
   stringify({ ...(await readConfig(pair, 'db1')), ssh: undefined, ...more });
 
-/** Replaces sections of a site's global.yaml, for a change that bootstrap does not make. `undefined` removes a section. */
+/**
+ * Replaces sections of a site's global.yaml, for a change that bootstrap does not make. `undefined` removes a section.
+ */
 export async function editConfig(pair: Pair, node: SiteNode, sections: Config): Promise<void> {
   await pair.sh(node, `cp -p ${configFile} ${configFile}.before`);
   put(pair, { node, path: configFile, text: stringify({ ...(await readConfig(pair, node)), ...sections }) });

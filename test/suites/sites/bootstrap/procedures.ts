@@ -1,4 +1,5 @@
-// The procedures of the reference's chapter 5.1.3, each by the name of its script, from a healthy pair to the end of a failback.
+// The procedures of the reference's chapter 5.1.3, each by the name of its script, from a healthy pair to the end of a
+// failback.
 import { archive } from '../../../harness/sites/mirror.ts';
 import { data, untilServing, untilStandby, type Pair, type SiteNode } from '../../../harness/sites/pair.ts';
 import { stopServer } from '../../../harness/sites/tell.ts';
@@ -23,7 +24,8 @@ async function checkHealthyPair(pair: Pair): Promise<void> {
   await pair.sh('db1', `ps -ef | grep 'postgres: wal[s]ender'`);
   await pair.sh('db2', `ps -ef | grep 'postgres: wal[r]eceiver'`);
   await runScript(pair, ['db2', 'pgsql-standby-check-access'], 'Running as standby, not opening port 5432');
-  // With an interval of 1 s a check has 800 ms, which a starting program can exceed on a busy machine. One failed check promotes nothing.
+  // With an interval of 1 s a check has 800 ms, which a starting program can exceed on a busy machine. One failed check
+  // promotes nothing.
   const check = () => logScript(pair, 'db2', 'pgsql-standby-check-promote');
   await waitUntil(
     'a check finds db1 up',

@@ -24,7 +24,9 @@ dpkg --purge --force-all pacemaker pacemaker-cli-utils corosync pcs resource-age
 
 type Hosts = Readonly<{ nodes?: number; interval?: number; purge?: string; suite?: Suite }>;
 
-/** Boots hosts that have neither an instance, cfha nor the cluster software. `purge`: the script that removes packages. */
+/**
+ * Boots hosts that have neither an instance, cfha nor the cluster software. `purge`: the script that removes packages.
+ */
 export async function bootBareHosts(
   testbed: Testbed,
   { nodes = 3, interval = 5, purge = purgeClusterSoftware, suite = 'bookworm' }: Hosts = {},

@@ -1,4 +1,5 @@
-// `cfha sites migrate` on a pair that runs the reference's scripts. Each case begins and ends with a pair that cfha runs.
+// `cfha sites migrate` on a pair that runs the reference's scripts. Each case begins and ends with a pair that cfha
+// runs.
 import {
   data,
   gtm,
@@ -74,7 +75,10 @@ async function holdScript(pair: Pair): Promise<void> {
 const untilScriptsSetAside = (pair: Pair) =>
   waitUntil('the scripts are set aside', () => holds(pair, 'db2', '! test -e /usr/libexec/pgsql-replication.sh'), 60);
 
-/** A script that has started before the migration could still promote the second site, so cfha must not start before that script ends. */
+/**
+ * A script that has started before the migration could still promote the second site, so cfha must not start before
+ * that script ends.
+ */
 async function migrateWhileScriptRuns(pair: Pair): Promise<void> {
   await holdScript(pair);
   const hold = async (): Promise<void> => {
@@ -90,7 +94,10 @@ async function migrateWhileScriptRuns(pair: Pair): Promise<void> {
   pair.say(printed);
 }
 
-/** Kills a migration while the first site installs cfha. The next run must wait for that step, and then take only the last one. */
+/**
+ * Kills a migration while the first site installs cfha. The next run must wait for that step, and then take only the
+ * last one.
+ */
 async function migrateWithInterruption(pair: Pair): Promise<void> {
   // Without a majority of the witnesses, the step of the first site cannot end.
   const setVoters = (verb: string) =>

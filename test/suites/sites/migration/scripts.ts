@@ -1,5 +1,5 @@
-// A pair as chapter 5 of the reference leaves it: its scripts, cron jobs, rc.local lines and packet filter, in their places. The scripts
-// are written for the testbed's PostgreSQL.
+// A pair as chapter 5 of the reference leaves it: its scripts, cron jobs, rc.local lines and packet filter, in their
+// places. The scripts are written for the testbed's PostgreSQL.
 import {
   configText,
   data,
@@ -68,7 +68,10 @@ port() { iptables $1 INPUT -p tcp --dport 5432 -j ACCEPT; }
   '/etc/postgresql/15/main/conf.d/reference.conf': `archive_command = '/usr/sbin/pgsql-primary-archive-wal %p %f'\n`,
 };
 
-/** The testbed has no cron. This loop runs the jobs of /etc/cron.d each second, and skips the same names as Enterprise Linux's cron. */
+/**
+ * The testbed has no cron. This loop runs the jobs of /etc/cron.d each second, and skips the same names as Enterprise
+ * Linux's cron.
+ */
 const cron = `cd /
 while sleep 1; do
   for file in /etc/cron.d/*[!~]; do sed -n 's/^[*] [*] [*] [*] [*] root //p' "$file"; done | sh
@@ -122,7 +125,9 @@ export async function untilScriptsCheck(pair: Pair): Promise<void> {
   await waitUntil('cron runs check-promote', async () => (await countScriptChecks(pair)) > before, 180);
 }
 
-/** Returns all that a migration may change on both sites: files with mode and content, units, packet filters and slots. */
+/**
+ * Returns all that a migration may change on both sites: files with mode and content, units, packet filters and slots.
+ */
 export async function describeSites(pair: Pair): Promise<string> {
   const look = `for file in ${paths.map((path) => `${path}*`).join(' ')}; do stat -c '%N %a %U' $file; cksum <$file; done
     find /etc/systemd/system /etc/logrotate.d -name 'cfha-global*' | sort; iptables -S INPUT; nft list tables | grep cfha || true

@@ -1,4 +1,5 @@
-// The drills in which the first site is lost, from the administrator's host with the simulated vCenter; and drills from a site.
+// The drills in which the first site is lost, from the administrator's host with the simulated vCenter; and drills from
+// a site.
 import {
   built,
   gtm,
@@ -46,7 +47,10 @@ async function verify(
   return { drills, output: stdout + stderr };
 }
 
-/** Returns the command for the administrator's host. `machines`: the nodes whose machines the file gives for db1 and db2. */
+/**
+ * Returns the command for the administrator's host. `machines`: the nodes whose machines the file gives for db1 and
+ * db2.
+ */
 async function prepareAdmin(pair: Pair, machines: readonly [SiteNode, SiteNode]): Promise<[string, ...string[]]> {
   // The hosts have no packages of a cluster, so the second site gets the agent from the testbed's image.
   const image = pair.testbed.definition()?.rootfs ?? '';

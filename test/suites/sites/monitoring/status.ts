@@ -26,7 +26,9 @@ const askFromAdmin = async (pair: Pair, ...options: readonly string[]) =>
     timeoutMs: 90_000,
   });
 
-/** Waits until the command has this exit code and reports exactly these problems, as `CODE on HOST`. Returns the report. */
+/**
+ * Waits until the command has this exit code and reports exactly these problems, as `CODE on HOST`. Returns the report.
+ */
 async function untilReported(pair: Pair, code: number, problems: readonly string[]): Promise<PairReport> {
   let last = '';
   const fits = async () => {

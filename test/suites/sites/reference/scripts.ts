@@ -1,5 +1,6 @@
-// The rules of the reference's scripts (Appendix E), in plain sh: what they ask, in which order, and what they do then. The scripts'
-// paths are this testbed's; `pg_ctl promote` does not wait, as PostgreSQL's of that time; cron runs each second, not each minute.
+// The rules of the reference's scripts (Appendix E), in plain sh: what they ask, in which order, and what they do then.
+// The scripts' paths are this testbed's; `pg_ctl promote` does not wait, as PostgreSQL's of that time; cron runs each
+// second, not each minute.
 import {
   data,
   put,

@@ -1,4 +1,5 @@
-// A region as a site. Each case has a testbed of its own, and each of its stories has a client that writes through the traffic manager.
+// A region as a site. Each case has a testbed of its own, and each of its stories has a client that writes through the
+// traffic manager.
 import type { PairStatus } from '../../../../sites/rules/pair-status.ts';
 import { built, statusOf, type Pair } from '../../../harness/sites/pair.ts';
 import { isRefused } from '../../../harness/sites/tell.ts';
@@ -48,7 +49,9 @@ async function tell(pair: Pair, story: Story, work: () => Promise<void>): Promis
   expect(wrong.length === 0, `${story.name}: ${wrong.join('; ')}`);
 }
 
-/** The other site may have received WAL that the region's new primary lacks. That site's status then advises a rejoin. */
+/**
+ * The other site may have received WAL that the region's new primary lacks. That site's status then advises a rejoin.
+ */
 async function followAgain(pair: Pair, node: string): Promise<void> {
   const follows = async () => (await readStatus(pair, node))?.code === 0;
   if (await waitUntil('', follows, 30).catch(() => false)) return;
@@ -132,7 +135,10 @@ async function switchThereAndBack(pair: Pair): Promise<void> {
   await untilHealthy(pair);
 }
 
-/** The nodes still reach each other and their fence device, so the region keeps its primary behind a closed gate. A flush ends the cut. */
+/**
+ * The nodes still reach each other and their fence device, so the region keeps its primary behind a closed gate. A
+ * flush ends the cut.
+ */
 async function isolateFirstSite(pair: Pair): Promise<void> {
   const outside = '{ 10.77.0.12, 10.77.0.13 }';
   const rules = `table ip cut { chain in { type filter hook input priority -100; ip saddr ${outside} drop; }; }`;

@@ -1,4 +1,5 @@
-// The rows and roles of a pair, as a client and both servers show them. A look costs one psql, which is far cheaper than a status.
+// The rows and roles of a pair, as a client and both servers show them. A look costs one psql, which is far cheaper
+// than a status.
 import { gtm, passwords, type Pair, type SiteNode } from '../../../harness/sites/pair.ts';
 import { addressOf } from '../../../harness/testbed/layout.ts';
 import { expect, untilFits } from '../../../harness/waiting.ts';
@@ -18,7 +19,10 @@ export async function expectClosed(pair: Pair, node: SiteNode): Promise<void> {
 const rowsSql = "select string_agg(n::text, ' ' order by n) from walk";
 const acknowledged: number[] = [];
 
-/** Adds a row as a client, as soon as the site accepts it. The site must then have exactly the rows that were added in this way. */
+/**
+ * Adds a row as a client, as soon as the site accepts it. The site must then have exactly the rows that were added in
+ * this way.
+ */
 export async function addRow(pair: Pair, node: SiteNode): Promise<void> {
   const n = acknowledged.length + 1;
   const insert = `create table if not exists walk (n int primary key); insert into walk values (${n}) on conflict do nothing`;

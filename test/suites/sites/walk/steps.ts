@@ -221,7 +221,10 @@ const confirmOff: Step<Pair> = {
   },
 };
 
-/** Leaves a pair that runs the reference's scripts, with a witness that has never voted, and with the settings that `migrate` needs. */
+/**
+ * Leaves a pair that runs the reference's scripts, with a witness that has never voted, and with the settings that
+ * `migrate` needs.
+ */
 async function prepareMigration(pair: Pair): Promise<void> {
   await pair.sh('db2', `cp -p ${passfile} ${home}/.pgpass`);
   await replaceCfhaWithScripts(pair);

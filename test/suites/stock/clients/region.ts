@@ -1,4 +1,5 @@
-// Four drivers against one region with three nodes, TLS, a firewall, a further address with IPv6, and an address for readers.
+// Four drivers against one region with three nodes, TLS, a firewall, a further address with IPv6, and an address for
+// readers.
 import { sqlOn } from '../../../harness/region/several.ts';
 import { expectBootstrap, untilHealthy, withRegionFile, type Stage } from '../../../harness/region/stage.ts';
 import { shell } from '../../../harness/region/words.ts';

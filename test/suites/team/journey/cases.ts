@@ -54,7 +54,10 @@ async function buildRegion(all: Stage, shape: Shape): Promise<Scene> {
   return { stage: all, folder, shape };
 }
 
-/** Does the work while the application writes, with the password and the CA of the scene's folder. Returns the work's problems. */
+/**
+ * Does the work while the application writes, with the password and the CA of the scene's folder. Returns the work's
+ * problems.
+ */
 async function withClient(
   { stage, folder, shape }: Scene,
   kept: Attempt[],

@@ -81,7 +81,10 @@ export function benchBacklog(
 
 const locateMarks = ({ primary }: ArchiveStage): string => join(primary.data, 'pg_wal/archive_status');
 
-/** Writes about half of `gigabytes` in WAL, by a bulk load and by small transactions, and returns the names of the segments. */
+/**
+ * Writes about half of `gigabytes` in WAL, by a bulk load and by small transactions, and returns the names of the
+ * segments.
+ */
 async function pileUp(stage: ArchiveStage, gigabytes: number): Promise<readonly string[]> {
   const { rig, folder } = stage.primary;
   await must(rig, ['pgbench', '-h', folder, '--initialize', '--quiet', `--scale=${Math.ceil(30 * gigabytes)}`]);

@@ -13,6 +13,9 @@ export type Cluster = Readonly<{
   waitForMoment?: (primary: string) => Promise<void>;
   switchOver: (primary: string) => Promise<unknown>;
   crash: (primary: string) => Promise<unknown>;
-  /** Whether the subject would promote this streaming standby. Undefined if its former primary never returns as one by itself. */
+  /**
+   * Whether the subject would promote this streaming standby. Undefined if its former primary never returns as one by
+   * itself.
+   */
   isEligible?: (standby: string) => Promise<boolean>;
 }>;

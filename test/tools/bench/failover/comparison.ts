@@ -1,4 +1,5 @@
-// The failover bench: cfha, Pacemaker alone, Patroni and pgsql take turns, round after round. One testbed is up at a time.
+// The failover bench: cfha, Pacemaker alone, Patroni and pgsql take turns, round after round. One testbed is up at a
+// time.
 import { describeError, type Report } from '../../../harness/figures.ts';
 import { ensureExecutable, openStage, type Say, type Stage } from '../../../harness/region/stage.ts';
 import { openTestbed } from '../../../harness/testbed/testbed.ts';
@@ -90,7 +91,10 @@ async function bootOnPair(stage: Stage, subject: Subject, { record }: Run): Prom
   return openPacemaker(stage, subject);
 }
 
-/** One boot serves all works. A subject boots again after a failed work, and pgsql after each fault, from which it does not heal. */
+/**
+ * One boot serves all works. A subject boots again after a failed work, and pgsql after each fault, from which it does
+ * not heal.
+ */
 async function playOnPair(open: () => Promise<Stage>, { subject, works }: Turn, run: Run): Promise<void> {
   const left = [...works];
   try {

@@ -1,4 +1,5 @@
-// Patroni's etcd: one member on the administrator's host, so that no fault of a node hits it. The member ends with the testbed.
+// Patroni's etcd: one member on the administrator's host, so that no fault of a node hits it. The member ends with the
+// testbed.
 import { closeSync, existsSync, openSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { createGroups, killGroup } from '../../../harness/testbed/host/cgroups.ts';
@@ -10,7 +11,9 @@ import { ensurePackages } from './patroni-packages.ts';
 
 export const etcdAddress = `${adminAddress}:2379`;
 
-/** Unpacks Debian's package into the testbed's folder, because an installation would start a service on this machine. */
+/**
+ * Unpacks Debian's package into the testbed's folder, because an installation would start a service on this machine.
+ */
 async function ensureProgram(layout: Layout): Promise<string> {
   const root = join(layout.dir, 'etcd');
   const program = join(root, 'usr/bin/etcd');

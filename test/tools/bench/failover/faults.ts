@@ -42,7 +42,10 @@ export async function playWork(cluster: Cluster, work: Work): Promise<readonly R
   return await withWaitingClients(cluster, work, () => measureWithClient(scene, client));
 }
 
-/** Gives the former primary its cable and its power back, unless fencing has done so. Either way it boots after the firmware's time. */
+/**
+ * Gives the former primary its cable and its power back, unless fencing has done so. Either way it boots after the
+ * firmware's time.
+ */
 async function repair({ stage: { testbed }, primary }: Scene): Promise<void> {
   await testbed.net('heal', primary);
   await whileLocked(testbed.layout.lock, () => boot(testbed.layout, primary, firmwareSeconds));
@@ -98,7 +101,9 @@ async function countLost(stage: Stage, writes: readonly Write[]): Promise<number
   return writes.filter(({ n }) => !numbers.has(String(n))).length;
 }
 
-/** Measures from the last write on the former primary until a standby streams from its successor, and could be promoted. */
+/**
+ * Measures from the last write on the former primary until a standby streams from its successor, and could be promoted.
+ */
 async function measureProtection(scene: Scene, client: Client, { lastWriteMs }: Takeover): Promise<readonly Result[]> {
   const { isEligible, subject } = scene;
   if (isEligible === undefined) return [];
@@ -122,7 +127,10 @@ async function readPhases(scene: Scene, brokenMs: number, { lastWriteMs, firstWr
 const toSeconds = (phases: ReturnType<typeof findFailoverPhases>): Phases =>
   Object.fromEntries(phases.map(({ phase, tookMs }) => [phase, tookMs / 1000]));
 
-/** The floor has no database, so its gap ends when the virtual IP has started: without the time that a client needs to connect. */
+/**
+ * The floor has no database, so its gap ends when the virtual IP has started: without the time that a client needs to
+ * connect.
+ */
 async function measureInJournals(scene: Scene): Promise<Result> {
   const { stage, name, subject, cause, primary } = scene;
   const brokenMs = Date.now();

@@ -1,4 +1,5 @@
-// The three subjects under Pacemaker: with our agent, with pgsql, and with an agent that returns at once. All else is equal.
+// The three subjects under Pacemaker: with our agent, with pgsql, and with an agent that returns at once. All else is
+// equal.
 import { listCorosyncTimeouts, listLinkTimers } from '../../../../region/inventory/corosync-timeouts.ts';
 import { setLinkOptionsArgv } from '../../../../bootstrap/plan/goals/corosync/link-timers.ts';
 import { writeAttributeArgv } from '../../../../lib/pacemaker/attributes.ts';
@@ -19,7 +20,10 @@ type Agent = Exclude<Subject, Patroni>;
 
 const agents = { pgsql: ['heartbeat', 'pgsql'], floor: ['pacemaker', 'Stateful'] } as const;
 
-/** Another agent keeps the operations, the notifications and the constraints. Each ignores the parameters that it does not have. */
+/**
+ * Another agent keeps the operations, the notifications and the constraints. Each ignores the parameters that it does
+ * not have.
+ */
 async function replaceAgent(stage: Stage, [provider, type]: readonly [string, string]): Promise<void> {
   const [first] = stage.nodes;
   await shell(stage, first, 'pcs resource disable postgresql-clone --wait=90');
@@ -36,7 +40,10 @@ export async function stopCluster(stage: Stage, primary: string): Promise<void> 
     await stopNode(stage, primary, node);
 }
 
-/** Boots a subject on the plain pair, and saves its disks if the testbed lacks them. Returns the seconds from Pacemaker's start until it is healthy. */
+/**
+ * Boots a subject on the plain pair, and saves its disks if the testbed lacks them. Returns the seconds from
+ * Pacemaker's start until it is healthy.
+ */
 export async function bootAgent(stage: Stage, agent: Agent): Promise<number> {
   if (agent === 'ours') await begin(stage, 'bootstrapped');
   else if (stage.testbed.status().saves.includes(agent)) await stage.testbed.load(agent);

@@ -11,8 +11,8 @@ import type { Patroni } from './rows.ts';
 export const restPort = 8008;
 
 /**
- * Current releases of Patroni raise lower values to those of `patroni-tuned` (patroni/config.py). Debian 12's 3.0.2 has no such limits, but
- * with a `ttl` of 3 it reaches no healthy pair on the testbed.
+ * Current releases of Patroni raise lower values to those of `patroni-tuned` (patroni/config.py). Debian 12's 3.0.2 has
+ * no such limits, but with a `ttl` of 3 it reaches no healthy pair on the testbed.
  */
 export const timings = {
   patroni: { ttl: 30, loop_wait: 10, retry_timeout: 10, primary_start_timeout: 300 },

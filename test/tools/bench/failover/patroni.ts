@@ -90,8 +90,8 @@ async function useTimings(stage: Stage, subject: Patroni): Promise<void> {
 }
 
 /**
- * Patroni notices a fault in its next loop, so the wait depends on the moment. The first sample takes the middle of the loop. The golden
- * ratio spreads any number of further samples evenly.
+ * Patroni notices a fault in its next loop, so the wait depends on the moment. The first sample takes the middle of the
+ * loop. The golden ratio spreads any number of further samples evenly.
  */
 export const findLoopFraction = (sample: number): number => (0.5 + (sample * (Math.sqrt(5) - 1)) / 2) % 1;
 

@@ -1,5 +1,5 @@
-// The regions in which only cfha plays. Each has a testbed of its own, and boots from the disks that it has left. An overlay would copy
-// each saved data file at its first use, in the middle of a measurement.
+// The regions in which only cfha plays. Each has a testbed of its own, and boots from the disks that it has left. An
+// overlay would copy each saved data file at its first use, in the middle of a measurement.
 import { createHash } from 'node:crypto';
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -22,7 +22,9 @@ export function nameTestbed(name: string, { region, subject }: Turn): string {
   return { pair: name, 'three nodes': `${name}3`, 'quorum device': `${name}-quorum` }[region];
 }
 
-/** Runs bootstrap if the executable or the region file is new. Bootstrap updates an existing region, and keeps its data. */
+/**
+ * Runs bootstrap if the executable or the region file is new. Bootstrap updates an existing region, and keeps its data.
+ */
 async function ensureBootstrapped(stage: Stage, equip?: () => Promise<void>): Promise<void> {
   const record = join(stage.region.folder, 'bootstrapped');
   const wanted = createHash('sha256').update(readFileSync(stage.cfha)).update(stage.region.text).digest('hex');

@@ -7,7 +7,10 @@ export type Patroni = (typeof patronis)[number];
 
 export const isPatroni = (subject: Subject): subject is Patroni => patronis.some((one) => one === subject);
 
-/** The region in which cfha plays. A number is the gigabytes of a pair under load. Without load, the other subjects have the plain pair. */
+/**
+ * The region in which cfha plays. A number is the gigabytes of a pair under load. Without load, the other subjects have
+ * the plain pair.
+ */
 export type Region = 'pair' | 'quorum device' | 'three nodes' | number;
 
 export type Cause = 'crash' | 'switchover' | 'plug' | 'cut' | 'freeze';
@@ -24,8 +27,8 @@ export type Row = Readonly<{
 }>;
 
 /**
- * One thing that a booted subject does. `isFast`: with the timeouts of `failover: fast`. `sample`: how often it has done so before.
- * `databases`: how many it creates first.
+ * One thing that a booted subject does. `isFast`: with the timeouts of `failover: fast`. `sample`: how often it has
+ * done so before. `databases`: how many it creates first.
  */
 export type Work = Readonly<{
   name: string;
@@ -170,7 +173,10 @@ function listWorksAtScale(gigabytes: number): readonly Work[] {
     );
 }
 
-/** `hasSmall`: the rows of an empty database. `texts`: a work's whole name, or a part of several names; all works without a text. */
+/**
+ * `hasSmall`: the rows of an empty database. `texts`: a work's whole name, or a part of several names; all works
+ * without a text.
+ */
 export type Choice = Readonly<{
   hasSmall: boolean;
   gigabytes: readonly number[];
@@ -208,7 +214,10 @@ function isJudged({ rows }: Work, subject: Subject): boolean {
   );
 }
 
-/** Returns the turns of a round, region by region. pgsql needs a boot for each fault and has no goal, so it plays only the first round. */
+/**
+ * Returns the turns of a round, region by region. pgsql needs a boot for each fault and has no goal, so it plays only
+ * the first round.
+ */
 export function planRound(works: readonly Work[], round: number, repeats = 1): readonly Turn[] {
   const regions = new Set<Region>(['pair', ...works.map(({ region }) => region)]);
   const findRegion = (work: Work, subject: Subject): Region =>

@@ -9,7 +9,10 @@ export type Sample = Readonly<{ name: string; subject: Subject; value: number; p
 export type Failure = Readonly<{ name: string; subject: Subject; reason: string }>;
 export type Result = Sample | Failure;
 
-/** Returns a figure for each row that has a sample of cfha. The other rows, and all failed samples, are listed as not measured. */
+/**
+ * Returns a figure for each row that has a sample of cfha. The other rows, and all failed samples, are listed as not
+ * measured.
+ */
 export function summarise(works: readonly Work[], results: readonly Result[]): Omit<Report, 'bench'> {
   const samples = results.filter((result) => 'value' in result);
   const failures = results.filter((result) => 'reason' in result);

@@ -1,4 +1,5 @@
-// The bench's client, a program for the administrator's host: writer.ts PASSWORD-FILE. Each acknowledged write is a line of JSON.
+// The bench's client, a program for the administrator's host: writer.ts PASSWORD-FILE. Each acknowledged write is a
+// line of JSON.
 import { readFileSync } from 'node:fs';
 import { clientDefaults } from '../../../harness/testbed/client-process.ts';
 import { defaultEveryMs, openLine, pauseMs } from '../../../harness/testbed/client/inserts.ts';

@@ -1,7 +1,10 @@
 // What the acknowledged writes of the bench's client say about an outage.
 import { measureLongestGap } from '../../../../verify/measure/gaps.ts';
 
-/** `run` and `n` identify the row. `server`: the start time of the postmaster that took the write. `standbys`: those that streamed from it at that moment. */
+/**
+ * `run` and `n` identify the row. `server`: the start time of the postmaster that took the write. `standbys`: those
+ * that streamed from it at that moment.
+ */
 export type Write = Readonly<{ run: string; n: number; atMs: number; server: string; standbys: readonly string[] }>;
 
 /** The last write on the server that had the fault, and the first one on another server. */
@@ -13,7 +16,9 @@ export function findTakeover(writes: readonly Write[], server: string): Takeover
   return last && first && { lastWriteMs: last.atMs, firstWriteMs: first.atMs };
 }
 
-/** Returns the seconds of the longest time without a write, from the last write before `sinceMs` to the last one of all. */
+/**
+ * Returns the seconds of the longest time without a write, from the last write before `sinceMs` to the last one of all.
+ */
 export function measureWait(writes: readonly Write[], sinceMs: number): number {
   const times = writes.map(({ atMs }) => atMs);
   const from = times.findLastIndex((atMs) => atMs <= sinceMs);

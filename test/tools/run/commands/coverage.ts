@@ -1,8 +1,12 @@
-// A command that may change data or roles needs a case on real servers in the release gate. So does the plan of every change.
+// A command that may change data or roles needs a case on real servers in the release gate. So does the plan of every
+// change.
 import type { CommandNode } from '../../../../cli/command-tree.ts';
 import { isInGate, type Entry } from '../../../harness/suite/entry.ts';
 
-/** PostgreSQL or systemd runs these, so a case cannot see their exit code. Each works in every case of the other command. */
+/**
+ * PostgreSQL or systemd runs these, so a case cannot see their exit code. Each works in every case of the other
+ * command.
+ */
 const runByServers: Readonly<Record<string, string>> = {
   'wal archive': 'backup restore',
   'wal restore': 'backup restore-region',

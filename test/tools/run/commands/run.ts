@@ -1,4 +1,5 @@
-// Fails if a command that changes data or roles, or the plan of a change, has no case on real servers in the release gate.
+// Fails if a command that changes data or roles, or the plan of a change, has no case on real servers in the release
+// gate.
 import { program } from '../../../../cli/command-list.ts';
 import { listCommands, omitHidden } from '../../../../cli/command-tree.ts';
 import { readCheckout } from '../../../harness/cache/sources.ts';

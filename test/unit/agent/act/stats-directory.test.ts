@@ -1,4 +1,5 @@
-// The directory of the statistics collector before PostgreSQL 15. The path is in a file of the service user, so it may be any path.
+// The directory of the statistics collector before PostgreSQL 15. The path is in a file of the service user, so it may
+// be any path.
 import { afterEach, beforeEach, expect, it } from '@jest/globals';
 import { existsSync, lstatSync, mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';

@@ -12,7 +12,9 @@ import { aCall } from '../pretend-region.ts';
 const region = readFileSync(new URL('../../../recordings/cibadmin/2.1.5/region.xml', import.meta.url), 'utf8');
 const nowhere = '/no/such/data';
 
-/** A monitor without a server, in a cluster that answers with a recorded CIB. `queries`: the commands that it has run. */
+/**
+ * A monitor without a server, in a cluster that answers with a recorded CIB. `queries`: the commands that it has run.
+ */
 function aMonitor(answer: Partial<Result> = {}) {
   const queries: string[] = [];
   const exec: Exec = ({ argv }) => {

@@ -1,4 +1,5 @@
-// A run changes only what its plan names. Each file and each unit of a region drifts in turn, so a new goal is covered without a new test.
+// A run changes only what its plan names. Each file and each unit of a region drifts in turn, so a new goal is covered
+// without a new test.
 import { describe, expect, it } from '@jest/globals';
 import { reachGoals } from '../../../../bootstrap/apply/goal-loop.ts';
 import { getHostFacts, type Facts } from '../../../../bootstrap/look/facts.ts';

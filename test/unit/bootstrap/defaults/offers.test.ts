@@ -36,7 +36,10 @@ function withRecordedRole({ hosts }: Facts, { grants }: BuiltRegion): Facts {
   return { hosts: { ...hosts, db1: { ...db1, server: { ...db1.server, ...role } } } };
 }
 
-/** Returns the recorded region after `cfha upgrade`. `unsimulated`: what simulated hosts lack even after today's bootstrap. */
+/**
+ * Returns the recorded region after `cfha upgrade`. `unsimulated`: what simulated hosts lack even after today's
+ * bootstrap.
+ */
 async function upgrade(release: string, name: string) {
   const built = readBuiltRegions(release)[name];
   assert(built !== undefined);

@@ -41,7 +41,8 @@ function inArgument(value: unknown, argument: Argument, path: string): string[] 
   return options === undefined ? [] : inMapping(value as object, options, `${path}.`);
 }
 
-// The specification cannot describe the items of a list in a list. The role's only such lists hold options, each with a name and a value.
+// The specification cannot describe the items of a list in a list. The role's only such lists hold options, each with a
+// name and a value.
 const describeItem = ({ elements = '', options }: Argument): Argument => {
   if (elements === 'list')
     return { type: 'list', elements: 'dict', options: { name: { type: 'str' }, value: { type: 'str' } } };

@@ -1,4 +1,5 @@
-// Finds a path that is pasted without quotes into a script, a file or an argument. Every kind of quoting changes the path of this test.
+// Finds a path that is pasted without quotes into a script, a file or an argument. Every kind of quoting changes the
+// path of this test.
 import { expect, it } from '@jest/globals';
 import type { RegionContext } from '../../../../bootstrap/context.ts';
 import { formatCapacityScript } from '../../../../bootstrap/survey/capacity.ts';

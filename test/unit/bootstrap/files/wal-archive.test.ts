@@ -112,7 +112,10 @@ describe('an administrator’s own commands', () => {
 describe('the record of compressed WAL', () => {
   const compressing = aContext(aSpec(withArchive({ directory: '/srv/wal', compression: 'zstd' })));
 
-  /** Bootstraps a region whose archive then has, or lacks, compressed segments. Returns whether each node has the record. */
+  /**
+   * Bootstraps a region whose archive then has, or lacks, compressed segments. Returns whether each node has the
+   * record.
+   */
   async function listRecords(context: typeof shared, compressedWal: HostFacts['compressedWal'], hasRecord: boolean) {
     const hosts = new PretendHosts(context);
     await run(context, hosts);

@@ -3,7 +3,10 @@ import type { HistoryEntry } from '../../../../history/entry.ts';
 import { findEvents, type EventFacts, type EventMemory } from '../../../../history/recorder/events.ts';
 import { selectHistoryLines } from '../../../../history/recorder/saved-history.ts';
 
-/** Plays a turn every ten seconds, and returns `TURN EVENT` for each event. The memory passes through JSON, as it does at a restart. */
+/**
+ * Plays a turn every ten seconds, and returns `TURN EVENT` for each event. The memory passes through JSON, as it does
+ * at a restart.
+ */
 function play(turns: readonly Partial<EventFacts>[]): readonly string[] {
   let memory: EventMemory = { sinceMs: 0, sent: [], problems: {} };
   return turns.flatMap((turn, n) => {

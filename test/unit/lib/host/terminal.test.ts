@@ -4,7 +4,9 @@ import { once } from 'node:events';
 
 const file = new URL('../../../../lib/host/terminal.ts', import.meta.url).href;
 
-/** Works until its input ends, interruptible or not; then its exit code is 7 if a signal requested a stop, otherwise 8. */
+/**
+ * Works until its input ends, interruptible or not; then its exit code is 7 if a signal requested a stop, otherwise 8.
+ */
 const program = (work: string, readsStops: boolean) => `
 const { openTerminal } = await import('${file}');
 const words = openTerminal();

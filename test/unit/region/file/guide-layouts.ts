@@ -1,4 +1,5 @@
-// CIBs in the layouts that public guides to the agent pgsql teach, and the region file that `cfha init` derives from each.
+// CIBs in the layouts that public guides to the agent pgsql teach, and the region file that `cfha init` derives from
+// each.
 import { parse } from 'yaml';
 import {
   buildDesiredConfiguration,

@@ -1,4 +1,5 @@
-// A healthy region with a host of each role goes through every presenter and plan. The compiler demands a row for a new role.
+// A healthy region with a host of each role goes through every presenter and plan. The compiler demands a row for a new
+// role.
 import { describe, expect, it } from '@jest/globals';
 import { buildNodeStatusBody } from '../../../../serve/node-status.ts';
 import { formatPage } from '../../../../serve/page/page.ts';

@@ -88,7 +88,10 @@ export const asStandby = {
 } as const;
 export const asNewMachine = bareHost;
 
-/** Returns the facts of a pair that has its data, passwords and global.yaml, with db1 as the primary. `changes`: by host. */
+/**
+ * Returns the facts of a pair that has its data, passwords and global.yaml, with db1 as the primary. `changes`: by
+ * host.
+ */
 export function builtFacts(context: PairContext, changes: Readonly<Record<string, Partial<Member>>> = {}): PairFacts {
   return collectFacts(context, (name) => {
     const inputs = context.installations[name]?.inputs ?? [];

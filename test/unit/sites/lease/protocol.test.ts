@@ -292,7 +292,8 @@ describe('a voter over the network', () => {
 
   it('is silenced by no crowd of slow strangers', async () => {
     await serve(here, async (port) => {
-      // One after the other: the kernel repeats a connection beyond the backlog a second later, which would then displace the request.
+      // One after the other: the kernel repeats a connection beyond the backlog a second later, which would then
+      // displace the request.
       const crowd: Socket[] = [];
       while (crowd.length < 600) {
         const one = connect({ port, host: here }).on('error', () => undefined);

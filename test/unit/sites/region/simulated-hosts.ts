@@ -1,5 +1,6 @@
-// A pair with one or two regions, made of data: the watch and the voter of each host run the real rules. Pacemaker is a model that promotes
-// one node, and only with the ticket. Messages are lost and late, clocks drift, and programs pause between their steps.
+// A pair with one or two regions, made of data: the watch and the voter of each host run the real rules. Pacemaker is a
+// model that promotes one node, and only with the ticket. Messages are lost and late, clocks drift, and programs pause
+// between their steps.
 import { findOtherSite, siteNames, type SiteName } from '../../../../sites/config/site-name.ts';
 import * as majority from '../../../../sites/lease/majority.ts';
 import { buildRestartedVoter, decideLeaseRequest, emptyVoterRecord } from '../../../../sites/lease/voter.ts';

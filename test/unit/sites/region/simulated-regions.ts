@@ -1,4 +1,5 @@
-// The histories of a simulated pair with regions: Pacemaker, the faults, and an administrator who follows the advice of `cfha sites status`.
+// The histories of a simulated pair with regions: Pacemaker, the faults, and an administrator who follows the advice of
+// `cfha sites status`.
 import { findOtherSite, siteNames, type SiteName } from '../../../../sites/config/site-name.ts';
 import { calculateNextEpoch } from '../../../../sites/lease/majority.ts';
 import { buildRestartedVoter } from '../../../../sites/lease/voter.ts';
@@ -25,7 +26,10 @@ const eternal = { boot: 0 };
 
 export type RegionEnd = Readonly<{ violation: string | undefined; served: boolean; tally: RegionWorld['tally'] }>;
 
-/** Plays one history. `local`: the only faults are failovers within the first site, and then the second site must never be promoted. */
+/**
+ * Plays one history. `local`: the only faults are failovers within the first site, and then the second site must never
+ * be promoted.
+ */
 export function playRegions(
   seed: number,
   { used = rules, local = false }: { used?: Rules; local?: boolean } = {},

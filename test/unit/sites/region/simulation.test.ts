@@ -25,10 +25,10 @@ describe('a pair with regions', () => {
     expect(sum(ends, 'localPromotions')).toBeGreaterThan(histories);
   });
 
-  // 184, 261: the promoted node's voter has missed the takeover. 280: a switchover has left the region disabled.
-  // 3768, 8064, 28376: both sites are standbys, and neither has proof that its data are the latest.
-  // 52449: as those, with a node that was promoted by hand. 69157: a primary without an epoch, and witnesses that disagree.
-  // 99133: cancelled requests of both sites must not prolong a lease.
+  // 184, 261: the promoted node's voter has missed the takeover. 280: a switchover has left the region disabled. 3768,
+  // 8064, 28376: both sites are standbys, and neither has proof that its data are the latest. 52449: as those, with a
+  // node that was promoted by hand. 69157: a primary without an epoch, and witnesses that disagree. 99133: cancelled
+  // requests of both sites must not prolong a lease.
   // 55207, 82452: as 69157, and a node of the following region is on a later timeline.
   it.each([184, 261, 280, 3768, 8064, 28376, 52449, 55207, 69157, 82452, 99133])(
     'serves after the rare faults of seed %d',

@@ -93,7 +93,10 @@ function takeStep(host: Host, step: Step): Host {
   return step.do === 'open gate' || step.do === 'close gate' ? { ...host, isOpen: step.do === 'open gate' } : host;
 }
 
-/** Returns each state that one event on this site can cause. The administrator confirms only what is true, or what the site can check. */
+/**
+ * Returns each state that one event on this site can cause. The administrator confirms only what is true, or what the
+ * site can check.
+ */
 function listNextHosts(world: World, site: SiteName, needsConfirmation: boolean): readonly Host[] {
   const [host, there] = [world[site], world[findOtherSite(site)]];
   if (!host.isOn) return [{ ...host, isOn: true }];

@@ -1,4 +1,5 @@
-// The removal of the retention slot, on a server that is a process called postgres and a socket that answers with one row.
+// The removal of the retention slot, on a server that is a process called postgres and a socket that answers with one
+// row.
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { copyFileSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';

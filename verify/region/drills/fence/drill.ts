@@ -1,4 +1,5 @@
-// The drill `fence`: proves that each level of fence devices switches the right node off, and that Pacemaker can use the devices.
+// The drill `fence`: proves that each level of fence devices switches the right node off, and that Pacemaker can use
+// the devices.
 import { getOwn } from '../../../../lib/own-property.ts';
 import type { Device } from '../../../../lib/pacemaker/fencing/device.ts';
 import { nameMachineOption } from '../../../../lib/pacemaker/fencing/power/shape.ts';
@@ -50,8 +51,8 @@ function buildPowerOnStep(attempt: Attempt): RegionStep {
 }
 
 /**
- * A standby shuts down, and each device that knows a machine's state must report it as off. That finds swapped machines without switching
- * one. A node that fenced its peer would otherwise switch itself off, and so would that peer.
+ * A standby shuts down, and each device that knows a machine's state must report it as off. That finds swapped machines
+ * without switching one. A node that fenced its peer would otherwise switch itself off, and so would that peer.
  */
 function listNameSteps(s: RegionBaseline, node: string): readonly RegionStep[] {
   const listWitnesses = (of: string): readonly Device[] =>
@@ -92,8 +93,8 @@ function listNameSteps(s: RegionBaseline, node: string): readonly RegionStep[] {
 }
 
 /**
- * The devices of one level cut the power of a running standby. That node has left the cluster, so Pacemaker fences no node meanwhile, also
- * if an outlet feeds another node.
+ * The devices of one level cut the power of a running standby. That node has left the cluster, so Pacemaker fences no
+ * node meanwhile, also if an outlet feeds another node.
  */
 function listLevelSteps(attempt: Attempt): readonly RegionStep[] {
   const { from, node, devices } = attempt;

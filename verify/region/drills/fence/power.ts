@@ -23,8 +23,8 @@ export const limitStep = (devices: readonly Device[]): number =>
   devices.reduce((seconds, device) => seconds + limitCall(device), 30);
 
 /**
- * Returns a command that calls one device after the other, until one fails. With PCMK_service, an agent drops its own timeouts, as it
- * does in a fencing. The option `delay` only decides a race.
+ * Returns a command that calls one device after the other, until one fails. With PCMK_service, an agent drops its own
+ * timeouts, as it does in a fencing. The option `delay` only decides a race.
  */
 export function buildPowerCommand(devices: readonly Device[], node: string, action: PowerAction): string {
   const calls = devices.map((device) => {

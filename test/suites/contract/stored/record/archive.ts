@@ -1,4 +1,5 @@
-// Lets a release's executable archive the WAL of a real server and take a backup. Adds the result to the tar file of all releases.
+// Lets a release's executable archive the WAL of a real server and take a backup. Adds the result to the tar file of
+// all releases.
 import { execFileSync } from 'node:child_process';
 import { copyFileSync, existsSync, mkdirSync, readdirSync, renameSync, rmSync } from 'node:fs';
 import { join } from 'node:path';

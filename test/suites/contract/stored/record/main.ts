@@ -1,4 +1,5 @@
-// `main.ts COMMIT TREE`: records what the newest release, in the directory TREE, stores. The tree must be built. Needs root.
+// `main.ts COMMIT TREE`: records what the newest release, in the directory TREE, stores. The tree must be built. Needs
+// root.
 import assert from 'node:assert/strict';
 import { mkdirSync, realpathSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';

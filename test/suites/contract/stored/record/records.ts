@@ -44,7 +44,10 @@ const stepLists = {
   'major upgrade': 'update/major.ts#listMajorUpgradeSteps',
 };
 
-/** Lets the release record all steps of each procedure, without their effects. Returns the text of procedure.json for each kind. */
+/**
+ * Lets the release record all steps of each procedure, without their effects. Returns the text of procedure.json for
+ * each kind.
+ */
 export async function writeProcedures(tree: string, spec: unknown): Promise<object> {
   const run = (_node: string, { argv: [program = '', ...args] }: { argv: readonly string[] }) => ({
     code: 0,

@@ -1,4 +1,5 @@
-// The keys of the regions that each release builds for the recordings. Together they make a release write every file that it knows.
+// The keys of the regions that each release builds for the recordings. Together they make a release write every file
+// that it knows.
 const password = { env: 'PASSWORD' };
 const clients = ['10.77.0.0/24'];
 const nodes = [

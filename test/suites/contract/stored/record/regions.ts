@@ -1,4 +1,5 @@
-// Lets a release read region files and build them on its own simulated hosts. Records what that release leaves on a node.
+// Lets a release read region files and build them on its own simulated hosts. Records what that release leaves on a
+// node.
 import type { Goal } from '../../../../../bootstrap/plan/goal.ts';
 import { runGoalCommands, storedRepositories, type BuiltRegion } from '../../../../harness/packages/stored.ts';
 import type { PretendHosts } from '../../../../unit/bootstrap/pretend-hosts.ts';

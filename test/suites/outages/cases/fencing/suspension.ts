@@ -9,7 +9,10 @@ import { suspend } from '../../../../harness/testbed/vcenter/suspension.ts';
 import { expect, waitUntil } from '../../../../harness/waiting.ts';
 import { findRoles, followAdvice } from './steps.ts';
 
-/** Starts a session that survives a suspension. Returns a function that lists its acknowledged numbers. `local` commits as in mode async. */
+/**
+ * Starts a session that survives a suspension. Returns a function that lists its acknowledged numbers. `local` commits
+ * as in mode async.
+ */
 async function startWriter(stage: Stage, node: string, commit: 'on' | 'local'): Promise<() => readonly string[]> {
   const file = `/root/acknowledged-${commit}`;
   await sql(stage, node, `create table commits_${commit} (n serial)`);
@@ -28,7 +31,10 @@ async function startWriter(stage: Stage, node: string, commit: 'on' | 'local'): 
   return list;
 }
 
-/** Returns the first power operation on the machine. Fails unless the machine loses its power, and no synchronous commit is lost. */
+/**
+ * Returns the first power operation on the machine. Fails unless the machine loses its power, and no synchronous commit
+ * is lost.
+ */
 async function suspendPrimary(stage: Stage): Promise<string | undefined> {
   const { primary, standby } = await findRoles(stage);
   await followAdvice(stage, standby);

@@ -1,4 +1,5 @@
-// The standbys that logical replication waits for: no subscriber may have rows that the next primary lacks, and none may wait for ever.
+// The standbys that logical replication waits for: no subscriber may have rows that the next primary lacks, and none
+// may wait for ever.
 import { describe, expect, it } from '@jest/globals';
 import { runAction } from '../../../../../agent/loop.ts';
 import type { Action } from '../../../../../agent/decide.ts';

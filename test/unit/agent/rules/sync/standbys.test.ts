@@ -1,4 +1,5 @@
-// One look of a primary at its standbys: which records and names it changes, in which order, and what it leaves for the next look.
+// One look of a primary at its standbys: which records and names it changes, in which order, and what it leaves for the
+// next look.
 import { describe, expect, it } from '@jest/globals';
 import {
   awaitStandbys,

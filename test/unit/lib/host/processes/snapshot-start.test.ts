@@ -6,7 +6,9 @@ import { afterAll, beforeAll, describe, expect, it } from '@jest/globals';
 import { build } from 'esbuild';
 import { root } from '../../../../harness/checkout.ts';
 
-/** A program in a snapshot, built while a timer of a second was set and cleared, as the agent's rehearsal leaves one. */
+/**
+ * A program in a snapshot, built while a timer of a second was set and cleared, as the agent's rehearsal leaves one.
+ */
 const program = `
 import { execFile } from 'node:child_process';
 import { startupSnapshot } from 'node:v8';

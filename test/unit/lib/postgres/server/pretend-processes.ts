@@ -1,4 +1,5 @@
-// Real processes that pass for a server's: shells that bear its name, in a directory that stands for the data directory.
+// Real processes that pass for a server's: shells that bear its name, in a directory that stands for the data
+// directory.
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { copyFileSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';

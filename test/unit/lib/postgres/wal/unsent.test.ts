@@ -24,7 +24,9 @@ const { uid, gid, username: name, homedir: home } = userInfo();
 const user = { uid, gid, name, home };
 const secret = Buffer.alloc(32, 1);
 
-/** Returns four segments with WAL up to `end`. The rest of its last page is zero, and the later pages are recycled ones. */
+/**
+ * Returns four segments with WAL up to `end`. The rest of its last page is zero, and the later pages are recycled ones.
+ */
 function buildWal(end: number, { filler = 7, systemId = 42n } = {}): Buffer {
   const wal = Buffer.alloc(4 * segment, filler);
   for (let at = 0; at < wal.length; at += page) {
