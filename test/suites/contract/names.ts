@@ -6,7 +6,7 @@ const codePattern = /^[A-Z][A-Z0-9_]+$/;
 
 /** The files whose tables have codes as keys. */
 const catalogues =
-  /^(agent\/reasons|feed\/rules\/finding-codes|meta\/.*-problems|bootstrap\/(messages\/.*|doubts|texts|reports))\.ts$/;
+  /^(agent\/reasons|feed\/rules\/finding-codes|meta\/.*problems|region\/messages|bootstrap\/(messages\/.*|doubts|texts|reports))\.ts$/;
 
 export function listNameFacts({ checker, nodesByPath }: Sources): readonly string[] {
   return [...nodesByPath].flatMap(([path, nodes]) => {

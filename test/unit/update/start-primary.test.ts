@@ -62,15 +62,12 @@ it.each([
   ['takes no part', {}, 'db2', [false, true]],
   ['takes no part, but the winner lacked WAL at the stop', {}, '', [false, false]],
   ['still recovers', { 'pg-recovery': 'start' }, 'db2', [false, false]],
-])(
-  'whether the chosen node has lost, at once and after a minute, if it %s',
-  (_, attributes, complete, expected) => {
-    const winner = aNodeView('db2', { attributes: { 'master-pg': '1000', 'pg-xlog-loc': '05' } });
-    const view = aView({
-      nodes: [aNodeView('db1', { attributes }), winner],
-      meta: { 'cfha-stop': `-,- db1 ${complete}` },
-    });
-    const hasLost = watchElection(view, 'db1');
-    expect([hasLost(view, 0), hasLost(view, 60_000)]).toEqual(expected);
-  },
-);
+])('whether the chosen node has lost, at once and after a minute, if it %s', (_, attributes, complete, expected) => {
+  const winner = aNodeView('db2', { attributes: { 'master-pg': '1000', 'pg-xlog-loc': '05' } });
+  const view = aView({
+    nodes: [aNodeView('db1', { attributes }), winner],
+    meta: { 'cfha-stop': `-,- db1 ${complete}` },
+  });
+  const hasLost = watchElection(view, 'db1');
+  expect([hasLost(view, 0), hasLost(view, 60_000)]).toEqual(expected);
+});

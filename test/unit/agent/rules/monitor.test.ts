@@ -43,12 +43,11 @@ const summary = ({ steps, then, because }: Decision) => ({ steps: steps.map(inWo
 
 describe('the monitor of a primary', () => {
   const parameters = { ...checked, replication_slot_name: 'ha', maximum_lag_on_failover: '1' };
-  type World = readonly [given?: Record<string, string>, env?: object, changes?: Partial<Snapshot>];
   const watch = (
     nodes: readonly ClusterNode[],
-    given: Partial<Snapshot> = {},
-    env: Record<string, string> = {},
-    changes: object = {},
+    given: Record<string, string> = {},
+    env: object = {},
+    changes: Partial<Snapshot> = {},
   ) => summary(monitorPrimary(inRegion('primary', nodes, changes), aCall(given, { ...env })));
 
   it('writes nothing where all is recorded', () =>
@@ -176,7 +175,6 @@ describe('the monitor of a primary in sync mode', () => {
 });
 
 describe('the monitor of a standby', () => {
-  type World = readonly [changes?: Partial<Snapshot>, given?: Record<string, string>, env?: object];
   const watch = (
     nodes: readonly ClusterNode[],
     changes: Partial<Snapshot> = {},

@@ -15,8 +15,6 @@ import { aCall, aNode, anAnswer, aSnapshotOfEachState, history, sameHistory } fr
 
 const old = { score: '1000', baseline: 'old', xlogLoc: 'old', lineage: 'old', status: 'PRI' } as const;
 
-type RegionParts = readonly [changes?: Partial<Snapshot>, values?: Parameters<typeof aNode>[1], peer?: ClusterNode];
-
 function found(
   state: 'standby' | 'stopped',
   changes: Partial<Snapshot> = {},

@@ -20,7 +20,6 @@ import { parseGreeting, signLine, toWireRequest } from '../../../../sites/lease/
 import { OperationalError } from '../../../../lib/host/processes/exec.ts';
 
 const leaseMs = 3000;
-type Asked = [operation: LeaseRequest['operation'], site: LeaseRequest['site'], epoch: number, attempt?: string];
 const request = (
   operation: LeaseRequest['operation'],
   site: LeaseRequest['site'],
