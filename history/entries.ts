@@ -189,7 +189,7 @@ function findRoleLossCause({ from = '', during }: EventsAroundPromotion): Trigge
   const request = describeRoleLoss(own, from).isPlanned ? findConfirmedPlan(during, own.atMs) : undefined;
   if (request !== undefined) return request;
   const silence = during.find((event) => event.kind === 'silence' && own.atMs - event.atMs < maxMembershipDelayMs);
-  const isSilent = own.kind === 'lost' && silence !== undefined && silence.atMs < own.atMs;
+  const isSilent = ['lost', 'fenced'].includes(own.kind) && silence !== undefined && silence.atMs < own.atMs;
   return { beganMs: isSilent ? silence.atMs : own.atMs, ...attributeRoleLoss(own, from) };
 }
 

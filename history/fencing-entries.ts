@@ -14,7 +14,9 @@ export function findStandaloneFencings(
   return fencings.flatMap((event, n) => {
     if (event.by === humanDelegate) return [buildConfirmationEntry(event)];
     if (phases.has(event.atMs) || isFencingRetry(event, fencings[n - 1])) return [];
-    const { node, atMs, client, by: executor, ok } = event;
+    const { node, atMs, by: executor, ok } = event;
+    // Pacemaker 2.1 prints this for the program of a client that has a tag.
+    const client = event.client.replace('(null).', '');
     const isAutomatic = /^pacemaker-controld\b/.test(client);
     const because = (isAutomatic ? findFencingReason(events, event) : undefined) ?? `requested by ${client}`;
     const by = isAutomatic ? automaticInitiator : client;

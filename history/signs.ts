@@ -215,13 +215,14 @@ function parsePostgresOperationResult({ operation, node, result, atMs }: Operati
 }
 
 /**
- * Returns the events parsed from `lines` together with the events in `others`, in order of time. An event that several
- * nodes have logged at the same time is returned once.
+ * Returns the events parsed from `lines` in order of time. An event that several nodes have logged at the same time is
+ * returned once. `remembered`: Pacemaker's history of fencings. Its times differ between the nodes, so it only adds
+ * the fencings that the lines lack.
  */
 export function parseLoggedEvents(
   lines: readonly EventLine[],
   resources: RegionResources,
-  others: readonly LoggedEvent[] = [],
+  remembered: readonly LoggedEvent[] = [],
 ): readonly LoggedEvent[] {
   const read = lines.flatMap((line) => {
     for (const [pattern, parseMatch] of eventParsers) {
@@ -233,7 +234,12 @@ export function parseLoggedEvents(
   const explained = read.filter((event) => event.kind === 'failed' && event.because !== undefined);
   const isExplainedElsewhere = (event: LoggedEvent): boolean =>
     event.kind === 'failed' && event.because === undefined && explained.some((other) => isSameEvent(other, event));
-  const sorted = [...others, ...read]
+  const isLogged = (event: LoggedEvent): boolean =>
+    read.some(
+      (other) =>
+        Math.abs(other.atMs - event.atMs) <= sameOperationWindowMs && buildEventKey(other) === buildEventKey(event),
+    );
+  const sorted = [...remembered.filter((event) => !isLogged(event)), ...read]
     .filter((event) => !isExplainedElsewhere(event))
     .toSorted((a, b) => a.atMs - b.atMs);
   return sorted.filter((event, n) => !isRepetition(event, sorted.slice(Math.max(0, n - 20), n)));
@@ -252,19 +258,20 @@ function isRepetition(event: LoggedEvent, earlier: readonly LoggedEvent[]): bool
 /** Equal events that are logged at most this far apart, for example by two nodes, count as one event. */
 const sameEventWindowMs = 1500;
 /**
- * Two log lines about a node's promotion count as one promotion if they are at most this far apart. Each promotion is
- * logged twice: when the agent sets the status attribute to PRI, and when Pacemaker's promote operation ends.
+ * The same for a promotion and a successful fencing. Each promotion is logged twice: when the agent sets the status
+ * attribute to PRI, and when Pacemaker's promote operation ends. A fencing is logged for each node that requested it.
  */
-const samePromotionWindowMs = 20_000;
+const sameOperationWindowMs = 20_000;
 
 function isSameEvent(a: LoggedEvent, b: LoggedEvent): boolean {
-  const limitMs = a.kind === 'promoted' ? samePromotionWindowMs : sameEventWindowMs;
+  const limitMs = a.kind === 'promoted' || (a.kind === 'fenced' && a.ok) ? sameOperationWindowMs : sameEventWindowMs;
   return Math.abs(b.atMs - a.atMs) <= limitMs && buildEventKey(a) === buildEventKey(b);
 }
 
 function buildEventKey(event: LoggedEvent): string {
   const node = 'node' in event ? event.node.toLowerCase() : '';
-  return `${event.kind} ${node} ${event.kind === 'message' ? event.code : ''}`;
+  const detail = event.kind === 'fenced' ? String(event.ok) : '';
+  return `${event.kind} ${node} ${event.kind === 'message' ? event.code : detail}`;
 }
 
 export type Message = Extract<LoggedEvent, { readonly kind: 'message' }>;
