@@ -8,8 +8,8 @@ export type Machines = Readonly<{ nodes: readonly string[]; off: readonly string
 
 export const filePattern = /(REGION|SITES)\.yaml/;
 
-/** No site of the campaign is lost for good, and a drill repairs nothing. */
-const needless = /^if .*, run cfha sites failover|^if \S+ is lost|^prove the fencing/i;
+/** No site is lost for good, a drill repairs nothing, and a loss must stay until story.ts has counted it. */
+const needless = /^if .*, run cfha sites failover|^if \S+ is lost|^prove the fencing|cfha confirm-loss/i;
 
 const commandPattern =
   /(?<![\w/-])(?:cfha|pcs|pkill|systemctl|crm_\w+|stonith_admin|(select|alter)) .*?(?=[,:] | \(| on db\d| or | shows |$)/;
