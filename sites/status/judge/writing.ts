@@ -63,13 +63,18 @@ export function mayAcceptClients(
   );
 }
 
-export function findMissingPrimary(pair: Pair): readonly PairFinding[] {
-  const { leader, views, silent } = pair;
-  if (leader !== undefined) return [];
+/** Returns a host that may serve clients, although no reporting host sees that. */
+function findUnseenHost({ views, silent }: Pair): { readonly host: string } | undefined {
   const unasked = views
     .map(({ there }) => there)
     .filter(({ host, timeline }) => timeline === undefined && !views.some((one) => getSiteHostName(one) === host));
-  const unseen = [...silent, ...unasked].find((one) => mayAcceptClients(one, views));
+  return [...silent, ...unasked].find((one) => mayAcceptClients(one, views));
+}
+
+export function findMissingPrimary(pair: Pair): readonly PairFinding[] {
+  const { leader, views } = pair;
+  if (leader !== undefined) return [];
+  const unseen = findUnseenHost(pair);
   const found = { code: 'PRIMARY_MISSING', ...aboutRoles(pair) } as const;
   if (unseen === undefined)
     return findIf(true, {
@@ -83,17 +88,22 @@ export function findMissingPrimary(pair: Pair): readonly PairFinding[] {
   return [{ ...found, answer: 'unknown', says }];
 }
 
+const describeMissingLease = ({ views }: Pair): string =>
+  views.some(({ lease }) => lease?.holder === null) ? ', because it has no lease' : '';
+
 export function findShutPrimary(pair: Pair): readonly PairFinding[] {
   const { primary, leader, standbys } = pair;
   if (leader === undefined) return [];
   const isShut = primary ? !isServing(primary) : standbys.some(({ evidence }) => evidence?.isOtherShut === true);
-  const cause = pair.views.some(({ lease }) => lease?.holder === null) ? ', because it has no lease' : '';
+  const cause = describeMissingLease(pair);
+  const unseen = standbys.length === 0 ? findUnseenHost(pair) : undefined;
+  const successor = unseen === undefined ? '' : `; ${unseen.host} does not answer, and may have taken over`;
   // Without its table, a site still has its barrier, which the status does not read.
-  const doubt = primary?.here.gate === 'absent' && ({ answer: 'unknown' } as const);
+  const doubt = (unseen !== undefined || primary?.here.gate === 'absent') && ({ answer: 'unknown' } as const);
   return findIf(isShut, {
     code: 'GATE_CLOSED',
     node: leader.name,
-    says: `${leader.name} is a primary, but blocks clients${cause}`,
+    says: `${leader.name} is a primary, but blocks clients${cause}${successor}`,
     ...aboutRoles(pair),
     ...doubt,
   });

@@ -253,6 +253,18 @@ describe('a pair', () => {
     expect(statusOf(aStandby, shut)).toMatchObject({ code: 4, writable: 'nowhere', not_writable: 'GATE_CLOSED' });
   });
 
+  it('says "no" on a primary without a lease only if the witnesses prove that the other site has none', () => {
+    const answer = (heard: NonNullable<Facts['reports']>) =>
+      statusOf(aPrimary, { facts: { other: silent, gate: 'closed', reports: heard } });
+    expect(answer(reports)).toMatchObject({ code: 4, write_answer: 'no' });
+    const isolated = answer({ ...reports, other: undefined, witnesses: reports.witnesses.map(() => undefined) });
+    expect(isolated).toMatchObject({
+      code: 4,
+      write_answer: 'unknown',
+      write: expect.stringContaining('db2 does not answer, and may have taken over'),
+    });
+  });
+
   it('gives the endpoint no "writable" with a frozen or full disk', () => {
     expect(summarizeSite(statusOf(aPrimary, stalled), [])).toMatchObject({ writable: false, isFailoverReady: false });
     expect(summarizeSite(statusOf(aPrimary, full), [])).toMatchObject({ writable: null, isFailoverReady: false });
