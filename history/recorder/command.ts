@@ -2,6 +2,7 @@
 // a file for the HTTP endpoint, saves the history and notifies a monitoring system. Each task has a loop of its own, so
 // a slow task delays no other task. Pacemaker waits for none of these tasks. See docs/decisions/0025.
 import { hostname } from 'node:os';
+import { openOwnCopy } from '../../lib/changes/own-copy.ts';
 import { monotonicMs, timeOfDayMs } from '../../lib/host/clock.ts';
 import { isDirectory, replaceFile } from '../../lib/host/files/disk.ts';
 import { cleanLine } from '../../lib/host/foreign-text.ts';
@@ -61,12 +62,13 @@ type Observation = HistorySource & {
 };
 
 /**
- * The state that the tasks of the recorder share. `present`: the last poll of the region, or why it failed. `entries`:
- * the history.
+ * The state that the tasks of the recorder share. `present`: the last poll of the region, or why it failed. `entries`
+ * and `shared`: as in `OwnHistory`.
  */
 type RecorderState = {
   present: Observation | { readonly problem: string };
   entries: readonly HistoryEntry[];
+  shared: readonly HistoryEntry[];
   timelines: readonly TimelineEnd[];
 };
 
@@ -81,7 +83,7 @@ export async function recordStatusCommand(resource: string | undefined, { out, e
   }
   out(`cfha status: writing the status of the region to ${statusRecordFile} every ${intervalMs / 1000} s\n`);
   const exec = createSpawnExec();
-  const recorderState: RecorderState = { present: { problem: 'not read yet' }, entries: [], timelines: [] };
+  const recorderState: RecorderState = { present: { problem: 'not read yet' }, entries: [], shared: [], timelines: [] };
   const outbox = openOutbox(exec, out);
   const recordStatus = async (): Promise<void> => {
     const at = monotonicMs();
@@ -126,8 +128,8 @@ async function observeRegion(
   }
 }
 
-function writeStatusRecord({ present, entries, timelines }: RecorderState, at: number): void {
-  const events = entries.slice(-maxRecordedEvents).map(buildEntryJson);
+function writeStatusRecord({ present, shared, timelines }: RecorderState, at: number): void {
+  const events = shared.slice(-maxRecordedEvents).map(buildEntryJson);
   const record = { at, events, timelines, ...('region' in present ? { region: present.region } : present) };
   replaceFile(statusRecordFile, formatStatusRecord(record), { uid: 0, gid: 0, mode: 0o644 });
 }
@@ -161,9 +163,10 @@ function buildEventFacts({ present, entries }: RecorderState): EventFacts {
 
 /**
  * Returns the task that updates the saved history from this node's logs. The task runs each hour, and after each change
- * of the nodes' state. Shortly after such a change the task runs again, to read lines that were logged late.
+ * of the nodes' state or the record. Shortly after such a change the task runs again, to read lines that were logged late.
  */
 function createHistoryTask(recorderState: RecorderState, exec: Exec): () => Promise<void> {
+  const copy = openOwnCopy();
   let last = { state: '', readMs: timeOfDayMs() - retentionMs, dueMs: 0 };
   return async () => {
     const { present } = recorderState;
@@ -173,11 +176,13 @@ function createHistoryTask(recorderState: RecorderState, exec: Exec): () => Prom
       present.view.vip,
       present.region.fencing.last,
       present.state?.server.timeline,
+      copy.summarize().digest,
     ]);
     if (state === last.state && monotonicMs() < last.dueMs) return;
     const readMs = timeOfDayMs();
-    const { entries, save } = await readOwnHistory(present, last.readMs - hourMs, exec);
+    const { entries, shared, save } = await readOwnHistory(present, last.readMs - hourMs, exec);
     recorderState.entries = entries;
+    recorderState.shared = shared;
     last = { ...last, state, dueMs: monotonicMs() + (state === last.state ? hourMs : 4 * intervalMs) };
     save();
     last.readMs = readMs;

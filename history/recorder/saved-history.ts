@@ -18,12 +18,14 @@ import { historyMessageCodes, buildMessageKey } from '../message-entries.ts';
 import type { HistoryEntry } from '../entry.ts';
 import {
   buildHistoryScript,
+  listRecordedLines,
   parseNodeRecords,
   removeRepeatedLines,
   savedLinesFile,
   type NodeRecords,
 } from '../node-script.ts';
 import { createLastWriteLine, createPrimaryLine, parseLoggedEvents, type RegionResources } from '../signs.ts';
+import { isSameNode } from '../../lib/pacemaker/node-name.ts';
 import { queryLocalServer } from '../../status/collect/server/local-query.ts';
 import { writeJsonIfChanged } from '../../lib/host/files/json-files.ts';
 
@@ -37,7 +39,13 @@ const repetitionWindowMs = 300_000;
 
 export type HistorySource = { readonly view: View; readonly node: string; readonly state: HealthState | undefined };
 
-export type OwnHistory = { readonly entries: readonly HistoryEntry[]; readonly save: () => void };
+export type OwnHistory = {
+  /** What this node has seen. It sends only these as events, because the others have sent theirs. */
+  readonly entries: readonly HistoryEntry[];
+  /** With the other nodes' lines, so that every node's page tells the same. */
+  readonly shared: readonly HistoryEntry[];
+  readonly save: () => void;
+};
 
 async function readOwnRecords(sinceMs: number, exec: Exec): Promise<NodeRecords> {
   const result = await exec({
@@ -73,18 +81,24 @@ export async function readOwnHistory(source: HistorySource, sinceMs: number, exe
   const records = await readOwnRecords(sinceMs, exec);
   const resources = { resource: view.resource, vip: view.vip?.id };
   const lines = selectHistoryLines([...records.lines, ...listLastCommitLines(source)], resources, timeOfDayMs());
-  const events = parseLoggedEvents(
-    lines.map((line) => ({ ...line, node })),
-    resources,
-  );
+  const own = lines.map((line) => ({ ...line, node }));
+  const events = parseLoggedEvents(own, resources);
   // The promotion of the present primary might be older than the logs. In that case a line with the primary's name is
   // saved, because the history entry of the next failover needs that name.
   const primary = events.some(({ kind }) => kind === 'promoted' || kind === 'found primary')
     ? undefined
     : findPrimaryNode(view);
   const added = primary === undefined ? [] : [createPrimaryLine(primary.name, timeOfDayMs())];
-  const entries = attributeEntries(findHistoryEntries(events), listChanges(readOwnItems()));
-  return { entries, save: () => writeJsonIfChanged(savedLinesFile, [...lines, ...added]) };
+  const items = readOwnItems();
+  const foreign = listRecordedLines(items).flatMap((excerpt) =>
+    isSameNode(excerpt.node, node) ? [] : excerpt.lines.map((line) => ({ ...line, node: excerpt.node })),
+  );
+  const changes = listChanges(items);
+  return {
+    entries: attributeEntries(findHistoryEntries(events), changes),
+    shared: attributeEntries(findHistoryEntries(parseLoggedEvents([...own, ...foreign], resources)), changes),
+    save: () => writeJsonIfChanged(savedLinesFile, [...lines, ...added]),
+  };
 }
 
 /**

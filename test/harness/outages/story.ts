@@ -1,4 +1,5 @@
 // After an incident, all nodes tell one story, and that story has every commit that a client has lost.
+import { statusRecordFile } from '../../../lib/pacemaker/status-record.ts';
 import type { Stage } from '../region/stage.ts';
 import { becomesTrue } from '../waiting.ts';
 import { askNode, takeStep } from './administrator.ts';
@@ -29,6 +30,12 @@ function describeDifference(what: string, answers: readonly Answer[], read: (ans
   return lines.length === 0 ? [] : [`the nodes differ in their ${what}:\n${lines.join('\n')}`];
 }
 
+/** The events of the status page, one on each line; none without a recorder. */
+function readPageEvents({ code, text }: Answer): string {
+  const { events = [] } = code === 0 ? (JSON.parse(text) as { events?: readonly object[] }) : {};
+  return events.map((event) => JSON.stringify(event)).join('\n');
+}
+
 /** Call this on a healthy region or pair. Returns the problems, and confirms the losses for the next incident. */
 export async function judgeStory(
   stage: Stage,
@@ -47,6 +54,7 @@ export async function judgeStory(
       ...(told < lostRows ? [`${lostRows} acknowledged rows are lost, but the status tells ${told} commits`] : []),
       ...describeDifference('status', statuses, summarize),
       ...describeDifference('history', await ask(peers, ['cfha', 'history', '--json']), ({ text }) => text),
+      ...describeDifference('page', await ask(peers, ['cat', statusRecordFile]), readPageEvents),
     ];
     return problems.length === 0;
   }, patience);
