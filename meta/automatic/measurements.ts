@@ -22,8 +22,8 @@ export const measurements = {
   },
   measure_server: {
     ...common,
-    topics: ['server', 'warnings', 'jobs'],
-    does: 'reads each server’s software, settings and rules, and what its databases need',
+    topics: ['server', 'warnings', 'jobs', 'restorable'],
+    does: 'reads each server’s software, settings and rules, and what its databases need; in a pair also which backup the primary can restore',
     page: 'concepts/readiness.md',
     trigger: 'every 20 s, on an idle node every five minutes; in a pair each minute',
     guard: 'no change of roles; a locked database is left out',

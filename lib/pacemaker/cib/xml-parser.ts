@@ -1,5 +1,5 @@
 // Parses XML into plain elements, with xml2js.
-import { Parser } from 'xml2js';
+import { Parser } from 'xml2js/lib/parser.js';
 import { OperationalError } from '../../host/processes/exec.ts';
 import { formatLimit, limits } from '../../limits.ts';
 import type { Element } from './element.ts';

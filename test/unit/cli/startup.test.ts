@@ -35,9 +35,9 @@ async function metafile(): Promise<Metafile> {
 }
 
 describe('what a start loads', () => {
-  it('as the agent: our own files alone; every package when it is needed', async () => {
+  it('as the agent: our own files and the XML parser; every other package when it is needed', async () => {
     const packages = [...loadedBy('agent/main.ts', await metafile())].filter((path) =>
-      path.startsWith('node_modules/'),
+      /^node_modules\/(?!xml2js\/|sax\/)/.test(path),
     );
     expect(packages).toEqual([]);
   });
@@ -45,7 +45,7 @@ describe('what a start loads', () => {
   it('into the snapshot: nothing that only cfha needs', async () => {
     const { inputs } = await metafile();
     const all = Object.keys(inputs).filter((path) =>
-      /^(cli|bootstrap)\/|node_modules\/(?!pg|postgres-|xtend|split2)/.test(path),
+      /^(cli|bootstrap|region)\/|node_modules\/(?!pg|postgres-|xtend|split2|xml2js|sax)/.test(path),
     );
     expect(all).toEqual(['cli/entry.ts']);
   });

@@ -134,7 +134,9 @@ describe('the region in a CIB', () => {
     const view = parseRegionView(answer(changed), 'postgresql');
     expect(view).toMatchObject({ maintenance: true, bans: [{ id: 'b', node: 'db1' }] });
     expect(view.nodes[1]).toMatchObject({ failures: Infinity, standby: true, reason: undefined });
-    const failed = recorded.replaceAll('rc-code="0"', 'rc-code="1" exit-reason="[LOCKED] locked"');
+    const failed = recorded
+      .replaceAll('rc-code="0"', 'rc-code="1"')
+      .replaceAll('exit-reason=""', 'exit-reason="[LOCKED] locked"');
     expect(parseRegionView(answer(failed), 'postgresql').nodes[1]?.reason).toBe('[LOCKED] locked');
   });
 

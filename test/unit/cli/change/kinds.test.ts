@@ -47,8 +47,8 @@ it('a file that changes other hosts adds them to the change, and none has a lock
     find(/\bperform(Change|Unattended)\(/).filter((file) => remote.includes(file) && !added.includes(file)),
   ).toEqual([]);
   expect(find(/regionLockFile|cfha-region\.lock/)).toEqual([
-    'lib/changes/marks.ts',
     'lib/changes/holder.ts',
+    'lib/changes/marks.ts',
     'watcher/measure/work.ts',
   ]);
 });

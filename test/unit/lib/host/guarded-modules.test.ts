@@ -19,9 +19,9 @@ function listUnguarded(use: RegExp, guard: RegExp): readonly string[] {
 it('only programs that keep the caller’s user share its terminal', () => {
   expect(listUnguarded(/'(node:child_process|execa)'/, /detached: true|startWithoutTerminal/)).toEqual([
     'lib/host/processes/own-executable.ts', // cfha itself
+    'lib/host/secrets/secret-input.ts', // stty
     'lib/host/ssh/ssh-paths.ts', // ssh -V
     'lib/host/ssh/ssh.ts', // ssh -G
-    'lib/host/secrets/secret-input.ts', // stty
     'lib/host/system-files/foreign-file.ts', // edits root's files as root
   ]);
 });

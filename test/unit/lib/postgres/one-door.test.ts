@@ -13,6 +13,7 @@ const known: Readonly<Record<string, string>> = {
   'lib/postgres/data/rewind.ts': 'its service has them (service-file.ts)',
   'lib/postgres/data/clone-script.ts': 'listBaseBackupCommands() has them',
   'lib/postgres/server/promotion-checkpoint.ts': 'its service has them (service-file.ts)',
+  'lib/postgres/server/unlogged.ts': 'the caller of its script sets them',
   'bootstrap/files/source/clients.ts': 'become_client() has them',
   'bootstrap/files/source/physical/clone.ts': 'it reads the server’s own settings, which ours would hide',
   'bootstrap/setting-changes/server-reader.ts': 'it reads the server’s own settings, and sets the search path itself',
