@@ -19,7 +19,6 @@ export type Fault = {
 const drill = (name: string): FaultCoverage => ({ drill: name });
 const check = (code: string): FaultCoverage => ({ check: code });
 const test = (file: string, says: string): FaultCoverage => ({ test: `test/${file}`, says });
-type CoverageArguments = readonly [answers: readonly FaultCoverage[], without?: string];
 const fault = (n: number, title: string, answers: readonly FaultCoverage[], without?: string): Fault => ({
   n,
   fault: title,

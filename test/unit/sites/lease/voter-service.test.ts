@@ -24,7 +24,7 @@ const request = (
   operation: LeaseRequest['operation'],
   site: LeaseRequest['site'],
   epoch: number,
-  attempt: string = 'a',
+  attempt = 'a',
 ): LeaseRequest => ({
   operation,
   site,

@@ -39,7 +39,7 @@ const ask = (
   operation: LeaseRequest['operation'],
   site: LeaseRequest['site'],
   epoch: number,
-  attempt: string = 'b',
+  attempt = 'b',
 ): LeaseRequest => ({ operation, site, epoch, attempt, leaseMs });
 const isGranted = (request: LeaseRequest, at = 1000, changes: Partial<VoterRecord> = {}) =>
   decideLeaseRequest(voter(changes), request, at).answer.granted;

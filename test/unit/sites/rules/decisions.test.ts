@@ -27,7 +27,7 @@ import { rejoinWarning } from '../../../../sites/rules/loss/rejoin-warning.ts';
 
 const free = allSay({ epoch: 1, holder: 'first', waitMs: 0 });
 const promoted = { answers: true, inRecovery: false, timeline: 2, systemId: '7', position: 100n } as const;
-const state = (epoch: number, requested: number = epoch, followed: number = 0, failures: number = 0) => ({ epoch, requested, followed, failures }); // prettier-ignore
+const state = (epoch: number, requested: number = epoch, followed = 0, failures = 0) => ({ epoch, requested, followed, failures }); // prettier-ignore
 const down: Facts = { ...aStandby, other: silent, streams: false, state: state(0, 0, 1, 1), reports: free };
 const save = (changes: Partial<Facts['state']>): Step => ({ do: 'save state', state: changes });
 const closing: readonly Step[] = [
