@@ -215,7 +215,6 @@ const confirmOff: Step<Pair> = {
     await addRow(pair, 'db1');
     await pair.testbed.power('on', 'db2');
     await untilBootCheckRefuses(pair, 'db2');
-    await untilStopped(pair, 'db2');
     await rewind(pair, 'db2');
     await expectPrimary(pair, 'db1');
   },
