@@ -125,6 +125,8 @@ const restartedUnits: Case = {
   play: async (pair) => {
     const commits = await openSession(pair);
     await pair.sh('db1', `: >${log}; systemctl restart cfha-global-guard`);
+    // A guard that is stopped before its first round cannot tell a restart from its end.
+    await untilSucceeds(pair, 'db1', 'test -e /run/cfha-global/guard');
     await pair.sh('db1', 'systemctl restart cfha-global-guard cfha-global-keeper cfha-global-watch cfha-site-status');
     await pair.sh('db1', '! systemctl restart cfha-global-gate');
     await untilSucceeds(pair, 'db1', 'cfha sites status');
