@@ -215,7 +215,7 @@ const confirmOff: Step<Pair> = {
     await addRow(pair, 'db1');
     await pair.testbed.power('on', 'db2');
     await untilBootCheckRefuses(pair, 'db2');
-    await rewind(pair, 'db2');
+    await run(pair, 'db2', 'rejoin --yes');
     await expectPrimary(pair, 'db1');
   },
 };
