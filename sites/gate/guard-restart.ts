@@ -12,11 +12,21 @@ import { permitMs, readPermit } from './permit.ts';
 /** Well within the time that systemd gives the guard to stop. */
 const longestWaitMs = 6000;
 
+const watchStartArgv = [
+  'systemctl',
+  'show',
+  '--property=ExecMainStartTimestampMonotonic',
+  '--value',
+  watchUnitName,
+] as const;
+
 export type RestartSigns = {
   readonly readJobs: () => Promise<ReadonlyMap<string, string>>;
   /** Whether clients depend on renewals of the lease. */
   readonly isLeased: () => boolean;
-  readonly hasWatchRenewedSince: (sinceMs: number) => boolean;
+  /** When a watch has last renewed the lease, and when the present watch was started (monotonic clock). */
+  readonly readRenewalMs: () => number;
+  readonly readWatchStartMs: () => Promise<number>;
   readonly nowMs: () => number;
   readonly pause: () => Promise<unknown>;
 };
@@ -24,10 +34,11 @@ export type RestartSigns = {
 export const buildRestartSigns = (site: Site, isLeased: () => boolean): RestartSigns => ({
   readJobs: async () => parseUnitJobs(await runProgram(site, listJobsArgv, 2)),
   isLeased,
-  hasWatchRenewedSince: (sinceMs) => {
+  readRenewalMs: () => {
     const permit = readPermit();
-    return 'untilMs' in permit && permit.untilMs - permitMs > sinceMs;
+    return 'untilMs' in permit ? permit.untilMs - permitMs : -Infinity;
   },
+  readWatchStartMs: async () => Number(await runProgram(site, watchStartArgv, 2)) / 1000,
   nowMs: monotonicMs,
   pause: () => sleep(100),
 });
@@ -38,11 +49,13 @@ export const buildRestartSigns = (site: Site, isLeased: () => boolean): RestartS
  */
 export async function awaitSafeRestart(signs: RestartSigns): Promise<boolean> {
   const beganMs = signs.nowMs();
-  for (let sinceMs = beganMs; ; await signs.pause()) {
+  for (;;) {
+    const renewedMs = signs.readRenewalMs();
     const jobs = await signs.readJobs();
     if (jobs.get(guardUnitName) !== 'restart') return false;
-    if (jobs.has(watchUnitName)) sinceMs = signs.nowMs();
-    if (!signs.isLeased() || signs.hasWatchRenewedSince(sinceMs) || signs.nowMs() - beganMs > longestWaitMs)
-      return true;
+    if (!signs.isLeased() || signs.nowMs() - beganMs > longestWaitMs) return true;
+    // The job of the watch's restart may have come and gone between two listings.
+    if (renewedMs > beganMs && !jobs.has(watchUnitName) && renewedMs > (await signs.readWatchStartMs())) return true;
+    await signs.pause();
   }
 }
