@@ -104,7 +104,10 @@ async function expectBrought(move: Move, source: Source, before: string): Promis
 
 export async function byDumpOfOldServer(given: Move): Promise<void> {
   const move = await createOldSource(given);
-  expectMessages(await inspect(move, dumped(move)), settingNotes);
+  expectMessages(await inspect(move, dumped(move)), [
+    'SOURCE_LEFT_BEHIND: …will refuse them: root to vmdb_production. …',
+    ...settingNotes,
+  ]);
   expectMessages(await expectBrought(move, dumped(move), await describe(move.from)), [
     'SOURCE_LEFT_BEHIND: the region does not get the source’s values of these settings: …work_mem. …',
   ]);
