@@ -85,8 +85,8 @@ export const reasons = {
     `rewind or clone this node: ${r.only}; the primary is on ${r.primary}`,
   REWINDING: (r: { only: string; folder: string; primary: string }) =>
     `${r.only}: preserved in kept/${r.folder}, then rewound to the primary on ${r.primary}`,
-  WAL_PRESERVED: (r: { commits: string; file: string }) =>
-    `commits in the WAL that only this node had: ${r.commits}, listed in ${r.file}`,
+  WAL_PRESERVED: (r: { commits: string; file: string; wasAlone?: boolean }) =>
+    `commits in the WAL that only this node had${r.wasAlone === true ? ', and that waited for no standby' : ''}: ${r.commits}, listed in ${r.file}`,
   REWIND_UNFINISHED: (r: { folder: string }) =>
     `clone this node, or set rejoin=rewind: a rewind (kept/${r.folder}) was started and did not finish`,
   REJOIN_FAILED: (r: { step: string; message: string }) => `${r.step} failed: ${r.message}. The next start tries again`,

@@ -88,8 +88,26 @@ function buildPromotionEntry(
   const by = findManualFailoverInitiator(around.during, beganMs) ?? trigger.by;
   const common = { atMs: beganMs, node, from: around.from, cause, by, isPlanned, phases };
   if (isSameNode(around.from, node)) return { kind: 'restart', ...common };
-  const loss = findLoss(node, around.from, { ...around, isPlanned, protection: findProtection(all, beganMs, atMs) });
+  const loss = findLoss(node, around.from, {
+    ...around,
+    untilReturn: listUntilReturn(all, around, atMs),
+    isPlanned,
+    protection: findProtection(all, beganMs, atMs),
+  });
   return { ...common, loss, ...(isPlanned ? classifyPlannedChange(node, around) : { kind: 'failover' }) };
+}
+
+/** Returns the events after a promotion, beyond further promotions if the former primary has not returned by then. */
+function listUntilReturn(
+  all: readonly LoggedEvent[],
+  { from = '', later }: EventsAroundPromotion,
+  promotedMs: number,
+): readonly LoggedEvent[] {
+  const after = all.filter(({ atMs }) => atMs > promotedMs);
+  const end = after.findIndex(
+    (one) => (one.kind === 'streaming' || one.kind === 'promoted') && isSameNode(one.node, from),
+  );
+  return end < 0 ? after : after.slice(0, Math.max(end, later.length));
 }
 
 /** A node that was shut down, and has not streamed since, has taken the role from no running primary. */

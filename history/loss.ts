@@ -26,7 +26,7 @@ export function findProtection(
   return since.find(({ kind }) => kind === 'commits unprotected') ?? inForce;
 }
 
-type Circumstances = Readonly<Record<'during' | 'later', readonly LoggedEvent[]>> & {
+type Circumstances = Readonly<Record<'during' | 'later' | 'untilReturn', readonly LoggedEvent[]>> & {
   readonly isPlanned: boolean;
   readonly protection: Protection | undefined;
 };
@@ -38,7 +38,7 @@ type Circumstances = Readonly<Record<'during' | 'later', readonly LoggedEvent[]>
 type Holding = 'all' | 'synchronous' | 'unknown';
 
 /** What the former primary has found at its return. `hasCommits`: undefined until that WAL has been saved and read. */
-type Comparison = Loss & { readonly hasCommits?: boolean };
+type Comparison = Loss & { readonly hasCommits?: boolean; readonly wasAlone?: boolean };
 
 /**
  * Returns how much WAL the promotion lost. The best evidence comes from the former primary's rejoin, which compares its
@@ -46,9 +46,10 @@ type Comparison = Loss & { readonly hasCommits?: boolean };
  * promotion.
  */
 export function findLoss(node: string, from: string, circumstances: Circumstances): Loss | undefined {
-  const { during, later, protection } = circumstances;
-  const compared = findComparison(listMessages(later, from), from);
-  const holding = findHolding(listMessages([...during, ...later], node));
+  const { during, later, untilReturn, protection } = circumstances;
+  const compared = findComparison(listMessages(untilReturn, from), from);
+  // A primary that waited for no standby has acknowledged its commits, whatever its successor's records said.
+  const holding = compared?.wasAlone === true ? 'unknown' : findHolding(listMessages([...during, ...later], node));
   if (protection?.kind === 'commits unprotected' && !isCleanHandover(holding, compared, circumstances))
     return describeUnprotectedLoss(protection.because, compared);
   const isProtected = holding === 'all' || protection !== undefined;
@@ -103,7 +104,8 @@ function findComparison(messages: readonly Message[], from: string): Comparison 
   const found = preserved && /: (\d+(?: or more)?), listed in (.*)$/.exec(preserved.text);
   if (!found) return compared;
   const { bytes, says } = compared ?? { bytes: undefined, says: `WAL that only ${from} had` };
-  return { bytes, says: `${says}, ${describeCommits(found)}`, hasCommits: found[1] !== '0' };
+  const wasAlone = preserved.text.includes('waited for no standby');
+  return { bytes, says: `${says}, ${describeCommits(found)}`, hasCommits: found[1] !== '0', wasAlone };
 }
 
 const describeCommits = ([, count = '', file = '']: readonly string[]): string =>

@@ -25,6 +25,11 @@ async function proposeConfirmation(copies: Copies, by: string): Promise<Proposal
   const unread = missing.map(({ node, problem }) => `the record of ${node} cannot be read: ${problem}`);
   const names = copies.names.filter((name) => !missing.some(({ node }) => node === name));
   if (names.length === 0) return { refused: unread.join('; '), todo: 'run the command as root, on a node that works' };
+  if (items.length === 0)
+    return {
+      refused: `no record of a region or a pair is on ${names.join(', ')}`,
+      todo: 'run the command on a node, or with the region file',
+    };
   const all = listLossItems(mergeItems(items));
   const open = all.filter((item) => !isSettled(item));
   const notes = [...describeSettledFolders(all), ...unread];

@@ -20,6 +20,7 @@ import { endSessions, killOwnOrphans, executeSlotStep, runCheckpoint, resumeRepl
 import { tidyPreparedFiles } from './recovery/prepared-files.ts';
 import { executeSummarizerStep, pauseSummarizerBeforeStart } from './recovery/summarizer.ts';
 import { executeFetchStep } from './recovery/unsent-wal.ts';
+import { recordCommitWait } from '../records/commit-wait.ts';
 import type { ActionCache } from '../look/look.ts';
 import { timeLeftMs, type ActionContext } from '../context.ts';
 import { describeProgramExit, convertExitToOutcome, type StepOutcome, type NamedStep } from './outcome.ts';
@@ -49,6 +50,7 @@ export async function executeStep(step: Step, context: ActionContext, cache: Act
         }
       );
     case 'promote server':
+      return { preparations: [recordCommitWait(context.call, false)], ...(await promoteServer(step, context, cache)) };
     case 'continue promotion':
       return promoteServer(step, context, cache);
     case 'fetch unsent WAL':

@@ -10,6 +10,8 @@ import type { ActionContext } from '../context.ts';
 import { resumeArchiving } from './rewind/unarchived-wal.ts';
 import { makeStatsDirectory, runDirectory } from './stats-directory.ts';
 import { describeStep, type AgentFileName } from '../steps.ts';
+import { recordCommitWait } from '../records/commit-wait.ts';
+import { formatRepModeConf } from '../rules/sync/sync-names.ts';
 import { makeTmpdir } from '../records/tmpdir.ts';
 import { recordTmpdirOwner } from '../records/tmpdir-owner.ts';
 import { formatErrorMessage } from '../../lib/host/system-error.ts';
@@ -27,10 +29,17 @@ export type FileStep = NamedStep<'write file' | 'remove file' | 'make directorie
 export function executeFileStep(step: FileStep, context: ActionContext): StepOutcome {
   try {
     applyFileStep(step, context);
-    return {};
+    return changesCommitWait(step, context)
+      ? recordCommitWait(context.call, step.content !== formatRepModeConf([]))
+      : {};
   } catch (error) {
     return buildFileFailure(step, formatErrorMessage(error));
   }
+}
+
+/** The other actions only reset the file of a server that does not serve. */
+function changesCommitWait(step: FileStep, { action }: ActionContext): step is NamedStep<'write file'> {
+  return step.do === 'write file' && step.file === 'rep_mode.conf' && !['start', 'stop', 'demote'].includes(action);
 }
 
 function buildFileFailure(step: FileStep, message: string): StepOutcome {

@@ -1,6 +1,7 @@
 // Executes the steps that make a former primary a standby again, by pg_rewind or a base backup. docs/decisions/0008.
 import { basename, dirname, join } from 'node:path';
 import { recordFolder } from '../../lib/changes/marks.ts';
+import { haveCommitsWaited } from '../records/commit-wait.ts';
 import { recordKeptWal, summarizeKeptWal } from '../../lib/loss/kept-wal.ts';
 import { hasSameBytes } from '../../lib/host/files/bounded-read.ts';
 import { copyFile, makeDirectory, listDirectory, deleteFile, replaceFile } from '../../lib/host/files/disk.ts';
@@ -190,11 +191,12 @@ async function preserveDivergedWal(
   const gap = incomplete === undefined ? '' : `${file} does not list all lost transactions (${incomplete})`;
   const commits = `${transactions.length}${gap === '' ? '' : ' or more'}`;
   const unrecorded = recordLoss(folder, commitList, context);
-  return { ...joinNotes([unarchived, gap, unrecorded]), info: { code: 'WAL_PRESERVED', commits, file } };
+  const info = { code: 'WAL_PRESERVED', commits, file, wasAlone: !haveCommitsWaited(context.call) } as const;
+  return { ...joinNotes([unarchived, gap, unrecorded]), info };
 }
 
 function recordLoss(folder: string, list: CommitList, { call, user }: ActionContext): string {
-  const isSynchronous = call.parameters.rep_mode === 'sync';
+  const isSynchronous = haveCommitsWaited(call);
   const record = join(dirname(call.stateFolder), basename(recordFolder));
   return recordKeptWal(summarizeKeptWal({ node: call.node, folder, isSynchronous, list }), user, record);
 }

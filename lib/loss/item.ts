@@ -13,7 +13,7 @@ export const discardedWalSchema = z.object({
   /** The times of the first and the last commit, as pg_waldump has printed them. */
   first: z.string().optional(),
   last: z.string().optional(),
-  /** True in mode sync, where a commit without the standby's answer is not acknowledged. */
+  /** True if the commits waited for a standby: without its answer, they were not acknowledged. */
   isSynchronous: z.boolean(),
   savedMs: timeSchema,
 });

@@ -13,14 +13,16 @@ export function isSettled({ discarded: { commits, isComplete }, confirmed }: Los
 /** A commit's time is in the zone of its node, and no zone is further from UTC. */
 const maxZoneOffsetMs = 14 * 3_600_000;
 
-/** `cfha failover` can promote a standby that lacks acknowledged commits, also in mode sync. */
+/** These can promote a standby other than the one for which the commits have waited. */
+const forcingCommands = ['cfha failover', 'cfha start'];
+
 export function mayBeAcknowledged(
   { isSynchronous, last, savedMs }: DiscardedWal,
   changes: readonly Pick<ChangeEntry, 'command' | 'beganMs'>[],
 ): boolean {
   const fromMs = last === undefined ? 0 : Date.parse(`${last.slice(0, 19)}Z`) - maxZoneOffsetMs;
   const isForced = changes.some(
-    ({ command, beganMs }) => command === 'cfha failover' && beganMs >= fromMs && beganMs <= savedMs,
+    ({ command, beganMs }) => forcingCommands.includes(command) && beganMs >= fromMs && beganMs <= savedMs,
   );
   return !isSynchronous || isForced;
 }

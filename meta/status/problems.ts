@@ -376,4 +376,4 @@ export const unknownWriteCode = 'WRITE_UNTESTED' satisfies ProblemCode;
 export type ProblemCode = keyof typeof statusProblems;
 
 export const quorumRemedy =
-  'start the missing nodes: power them on, check the network and its firewalls, or run pcs cluster start --all. Only if you have made sure that all of them are off: pcs quorum unblock';
+  'start the missing nodes: power them on, check the network and its firewalls, or run pcs cluster start --all. Only if you have made sure that all of them are off, and give up the commits that only they have: pcs quorum unblock';

@@ -3,7 +3,7 @@ import { onTestbed, type RegionCase } from '../../harness/suite/on-testbed.ts';
 import { runSuite } from '../../harness/suite/suite.ts';
 import { cutHandover, loseNothing } from './crashes.ts';
 import { inRegion } from './region.ts';
-import { tellLoss } from './told-loss.ts';
+import { tellLoss, tellSynchronousLoss } from './told-loss.ts';
 
 const cases = ([13, 18] as const).flatMap((version): RegionCase[] => [
   {
@@ -25,8 +25,14 @@ const toldLoss: RegionCase = {
   play: inRegion(15, tellLoss),
 };
 
+const synchronousLoss: RegionCase = {
+  name: 'mode sync: commits are reported as discarded only if the primary had continued alone',
+  level: 'full',
+  play: inRegion(15, tellSynchronousLoss),
+};
+
 await runSuite({
-  cases: [...cases, toldLoss],
+  cases: [...cases, toldLoss, synchronousLoss],
   labels: ['data-safety'],
   play: onTestbed({ name: 'tail', from: 'bare' }),
 });

@@ -53,3 +53,59 @@ export async function tellLoss({ stage }: Scene): Promise<void> {
   await awaitTold(stage, []);
   await awaitOneHistory(stage);
 }
+
+/** The records of the standby still call it synchronous, so nothing but the former primary knows of the loss. */
+export async function tellSynchronousLoss({ stage, folder }: Scene): Promise<void> {
+  const { testbed } = stage;
+  folder.set({ 'postgres.replication.mode': 'sync' });
+  await folder.expectExit(0, 'apply region.yaml --yes --restart');
+  const first = await findPrimary(stage);
+  const second = stage.otherThan(first);
+  const loseNode = async (node: string) => {
+    await testbed.net('cut', node);
+    await testbed.power('off', node);
+  };
+  const bringBack = async (node: string) => {
+    await testbed.net('heal', node);
+    await testbed.power('on', node);
+  };
+  const ask = (node: string, sql: string) => () => sqlOn(stage, node, sql);
+  await untilHealthy(stage, 120);
+  await shell(stage, first, `kill -STOP ${await sqlOn(stage, first, 'select pid from pg_stat_replication')}`);
+  await shell(
+    stage,
+    first,
+    `cd /; runuser -u postgres -- timeout 2 psql vmdb_production -c 'insert into marks default values' || :`,
+  );
+  await testbed.power('off', first);
+  await waitForPrimary(stage, second);
+  await waitForPower(stage);
+  await testbed.power('on', first);
+  await untilHealthy(stage, 400);
+  assert.match(await stage.must(first, ['cfha', 'confirm-loss', '--plan']), /confirm the loss of \d+ commit/);
+  await awaitTold(stage, []);
+  await stage.must(first, ['cfha', 'confirm-loss', '--yes']);
+
+  await loseNode(first);
+  await untilFits(
+    'the primary continues alone',
+    ask(second, 'show synchronous_standby_names'),
+    (names) => names === '',
+  );
+  await testbed.power('off', first);
+  for (let n = 0; n < 5; n++) await sqlOn(stage, second, 'insert into marks default values');
+  await loseNode(second);
+  await bringBack(first);
+  const unblock = () => stage.on(first, ['pcs', 'quorum', 'unblock', '--force']);
+  await untilFits('the lone node has quorum', unblock, ({ code }) => code === 0);
+  await waitForPrimary(stage, first);
+  await bringBack(second);
+  await untilHealthy(stage, 400);
+  assert.equal(await sqlOn(stage, first, 'select count(*) from marks'), '0');
+  const read =
+    (...call: readonly string[]) =>
+    async () =>
+      (await stage.on(first, ['cfha', ...call])).stdout;
+  const pattern = new RegExp(`^Discarded: +([5-9]|\\d\\d+) commits that only ${second} had`, 'm');
+  await untilFits('the status reports the loss', read('status'), (text) => pattern.test(text));
+}

@@ -16,9 +16,9 @@ const on = (at: number): Line => [at, 'db2', 'cfha watcher: commits are protecte
 const promoting = (loss: string): Line => [999, 'db2', ofAgent({ code: 'PROMOTING', position: '1', loss })];
 const sync = promoting('with every commit that was acknowledged');
 const unlocked: Line = [1100, 'db1', ofAgent({ code: 'UNLOCKED', evidence: sameHistoryPrefix })];
-const rewound = (commits: string): Line[] => [
+const rewound = (commits: string, wasAlone = false): Line[] => [
   [1100, 'db1', ofAgent({ code: 'REWINDING', only: '496 bytes of WAL exist only here', folder: 'a', primary: 'db2' })],
-  [1101, 'db1', `INFO: ${formatReason({ code: 'WAL_PRESERVED', commits, file: '/a/record.json' })}`],
+  [1101, 'db1', `INFO: ${formatReason({ code: 'WAL_PRESERVED', commits, file: '/a/record.json', wasAlone })}`],
 ];
 const failover: readonly Line[] = [
   [10, 'db1', 'Result of promote operation for pg on db1: ok'],
@@ -42,6 +42,19 @@ it.each<[string, readonly Line[], number | undefined, RegExp]>([
   ['off at other times', [off(20), on(500), sync, off(2000)], 0, /^none: /],
   ['not measured', [sync], 0, /^none, unless/],
   ['on, with a saved commit', [on(20), sync, ...rewound('1')], 496, /^496 .*with 1 commit .*record.json.*unless/],
+  ['on, but the primary was alone', [on(20), sync, ...rewound('200', true)], 496, /^496 .*with 200 commits \S+$/],
+  [
+    'on, and the new primary restarted before the rejoin',
+    [
+      on(20),
+      sync,
+      [1040, 'db2', 'Result of demote operation for pg on db2: ok'],
+      [1050, 'db2', 'Result of promote operation for pg on db2: ok'],
+      ...rewound('3'),
+    ],
+    496,
+    /^496 .*with 3 commits/,
+  ],
   ['on, with unreadable WAL', [on(20), sync, ...rewound('0 or more')], 496, /^496 .*unless/],
   ['on, without a saved commit', [on(20), sync, ...rewound('0')], 496, /^no acknowledged commit; 496/],
 ])('the loss if synchronous_commit was %s', (_, more, bytes, says) => {

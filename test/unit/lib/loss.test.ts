@@ -42,12 +42,13 @@ describe('discarded WAL', () => {
     expect(describeDiscardedWal(loss)).toMatch(/^1 or more commits that only db1 had, made at 2027/);
   });
 
-  it('counts in mode sync only after cfha failover', () => {
+  it('counts after a wait for the standby only if a command has forced the promotion', () => {
     const loss = aLoss({ isSynchronous: true, savedMs: Date.parse('2027-01-04T09:00Z') });
     const after = (command: string, time: string) => mayBeAcknowledged(loss, [{ command, beganMs: Date.parse(time) }]);
     expect(after('cfha failover', '2027-01-04T08:05Z')).toBe(true);
     expect(after('cfha failover', '2027-01-02T08:05Z')).toBe(false);
     expect(after('cfha failover', '2027-01-04T10:00Z')).toBe(false);
+    expect(after('cfha start', '2027-01-04T08:05Z')).toBe(true);
     expect(after('cfha cleanup', '2027-01-04T08:05Z')).toBe(false);
   });
 
@@ -110,6 +111,12 @@ describe('a node’s record of its kept WAL', () => {
     await confirm(false);
     expect(combineLosses([older, readReport()])).toEqual([]);
     expect(await confirm(false)).toMatch(/^no loss waits .*; db1 has saved earlier WAL in \S+\/kept\/1;/);
+  });
+
+  it('is needed for a confirmation, so a workstation gives no all-clear', async () => {
+    const terminal = { out: () => undefined, err: () => undefined } as unknown as Terminal;
+    const options = { plan: false, yes: true, json: false };
+    expect(await confirmLossCommand({ ...useThisHost('ws1'), record }, options, terminal)).toBe(2);
   });
 
   it('bounds the folders, but keeps the ten newest, the unconfirmed and the unknown', async () => {
