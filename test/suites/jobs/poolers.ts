@@ -55,6 +55,7 @@ async function switchBehindPooler(stage: Stage, start: (argv: readonly string[])
       file('write.sql', 'begin;\ninsert into writes values (:client_id);\ncommit;\n\\sleep 100 ms\n'),
     ),
   );
+  await stage.must('admin', clientOf('shop', 'psql', '-c', 'select'));
   const read = file('read.sql', 'begin;\nselect pg_sleep(0.3);\ncommit;\n');
   const second = start(clientOf('shop', 'pgbench', '-n', '-c2', '-T9000', '-f', read));
   // pgbench ends a client at its first error.
@@ -119,7 +120,7 @@ export const poolerCase: RegionCase = {
     installPackages({ pgbouncer: '/usr/sbin/pgbouncer' });
     const stage = await applyRegionFile(
       plain,
-      `${withTls(plain).region.text.replace('\npostgres:\n', '$&  databases: [{ name: shop, owner: cloudforms }]\n')}poolers: { addresses: [${adminAddress}], user: cfha, password: { file: ${plain.region.passwords.cloudforms.file} } }\n`,
+      `${withTls(plain).region.text.replace('\npostgres:\n', '$&  databases: [{ name: shop, owner: cloudforms }]\n  access: [{ database: shop, role: cloudforms, address: 10.77.0.0/24 }]\n')}poolers: { addresses: [${adminAddress}], user: cfha, password: { file: ${plain.region.passwords.cloudforms.file} } }\n`,
     );
     const children: ChildProcess[] = [];
     try {
