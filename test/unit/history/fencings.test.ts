@@ -34,7 +34,7 @@ it.each([48_000, 49_000, 55_000])('a node whose Pacemaker remembers that fencing
   expect(tell(failover, [remember(atMs)])).toEqual(tell(failover)),
 );
 
-it('a fencing that the logs lack is told', () =>
+it('a fencing that the logs lack is reported', () =>
   expect(tell(failover, [remember(500_000)])[1]).toMatchObject({ kind: 'fencing', atMs: 500_000 }));
 
 it('names the watcher that has fenced a standby', () =>
