@@ -14,6 +14,7 @@ const dataPaths = [
   'maintenance',
   'update',
   'lib/jobs',
+  'node/data',
   'bootstrap/files/source',
   'bootstrap/plan/goals/data',
   'lib/postgres/data',

@@ -6,12 +6,14 @@
 import { basename } from 'node:path';
 import { startupSnapshot } from 'node:v8';
 import { main as agent } from '../agent/main.ts';
+import { buildVariable, nodeCallWords } from '../lib/host/node-calls/protocol.ts';
 import { runToCompletion } from '../lib/host/processes/snapshot-start.ts';
 import { prefetchVariableName } from '../meta/launcher.ts';
 import { parseWalFileCommand } from '../wal/command-line.ts';
 import { runWalFileCommand } from '../wal/file-call.ts';
 import type * as cfha from './main.ts';
 import type { StartService } from './services/call.ts';
+import type * as nodeCall from './services/node-call.ts';
 
 startupSnapshot.setDeserializeMainFunction(() => {
   const args = process.argv.slice(2);
@@ -25,6 +27,11 @@ startupSnapshot.setDeserializeMainFunction(() => {
   else if (file !== undefined)
     runToCompletion(
       () => Promise.resolve(runWalFileCommand(file)),
+      (code) => process.exit(code),
+    );
+  else if (args[0] === nodeCallWords[1] && process.env[buildVariable] !== undefined)
+    runToCompletion(
+      () => (loadBundle('node-call') as typeof nodeCall).main(args.slice(1)),
       (code) => process.exit(code),
     );
   else

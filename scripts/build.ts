@@ -58,13 +58,14 @@ const lazyTlsPlugin: Plugin = {
   },
 };
 
-/** The sources of the bundles that cli/entry.ts loads on demand: all commands, and each service alone. */
+/** The sources of the bundles that cli/entry.ts loads on demand: all commands, each service alone, and the node calls. */
 const assetSources = {
   cfha: 'cli/main.ts',
   watcher: 'cli/services/watcher.ts',
   'storage-guard': 'cli/services/storage-guard.ts',
   recorder: 'cli/services/recorder.ts',
   endpoint: 'cli/services/endpoint.ts',
+  'node-call': 'cli/services/node-call.ts',
 };
 
 /** Bundles the sources into entry.cjs for the start-up snapshot, and one file for each asset. */

@@ -28,8 +28,9 @@ const features = {
 };
 
 export const allowedImports = new Map<string, readonly string[]>([
-  ['cli', [...Object.keys(features), 'lib', 'meta']],
-  ...Object.entries(features).map(([folder, others]) => [folder, [...others, 'lib', 'meta']] as const),
+  ['cli', [...Object.keys(features), 'node', 'lib', 'meta']],
+  ...Object.entries(features).map(([folder, others]) => [folder, [...others, 'node', 'lib', 'meta']] as const),
+  ['node', ['lib', 'meta']],
   ['lib', ['meta']],
   ['meta', []],
 ]);

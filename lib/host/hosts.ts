@@ -1,4 +1,5 @@
 // The hosts on which a command of cfha runs programs: the nodes of a region, the hosts of a pair, or this host alone.
+import { callWith, type CallOptions, type NodeCall } from './node-calls/call.ts';
 import type { Result } from './processes/exec.ts';
 import type { CommandWithInputFile } from './processes/local.ts';
 import { sshFailureCode } from './ssh/ssh.ts';
@@ -8,6 +9,16 @@ export type Hosts = {
   /** Runs a command on the host with this name. */
   readonly run: (name: string, command: CommandWithInputFile) => Promise<Result>;
 };
+
+/** Makes a node call on a host, and returns its answer. Throws `OperationalError` if the call or the connection fails. */
+export function callNode<Request, Answer>(
+  { run }: Pick<Hosts, 'run'>,
+  { on, ...options }: CallOptions & Readonly<{ on: string }>,
+  call: NodeCall<Request, Answer>,
+  request: NoInfer<Request>,
+): Promise<Answer> {
+  return callWith((command) => run(on, command), call, request, options);
+}
 
 /** Runs a shell script on a node. The script is passed on standard input, so it can be long and ps does not show it. */
 export function runScript({ run }: Hosts, node: string, { text, seconds = 120 }: ScriptInput): Promise<Result> {

@@ -1,4 +1,5 @@
 // Paths of the files that cfha bootstrap writes on the nodes.
+import { executablePath } from '../../meta/executable-path.ts';
 import { buildAdoptionCibPaths } from '../../lib/pacemaker/cib/migration.ts';
 import { listFenceDevices, listFenceSecretPaths } from './fence-devices.ts';
 import type { RegionSpec } from '../file/schema.ts';
@@ -9,7 +10,7 @@ export { compressionRecordFile } from '../../meta/wal/archive.ts';
 /** The paths that depend on the node's distribution. node-layout.ts finds them. */
 type NodePaths = Readonly<Record<'data' | 'home' | 'passfile', string>>;
 
-export const executablePath = '/usr/sbin/cfha';
+export { executablePath };
 /** The resource agent that Pacemaker calls: a script that starts cfha. */
 export const agentPath = '/usr/lib/ocf/resource.d/custom/cfpgsql';
 /** The agent's second name, ocf:cfha:pgsql: a script that starts the script at `agentPath`. */

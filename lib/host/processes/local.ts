@@ -4,6 +4,7 @@ import { Readable } from 'node:stream';
 import { execa } from 'execa';
 import { limits } from '../../limits.ts';
 import { describeOutputExcess, programPath, type Command, type Result } from './exec.ts';
+import { resolveOwnCall } from '../node-calls/own-program.ts';
 import { cleanOutputEnd } from '../foreign-text.ts';
 import { encodeLosslessly } from '../files/lossless-text.ts';
 
@@ -22,7 +23,8 @@ export type ExecWithInputFile = (command: CommandWithInputFile) => Promise<Resul
  * Runs a command on this host. The program has its own process group, so Ctrl-C at the terminal reaches only cfha. cfha
  * can then let the program finish before stopping.
  */
-export const localExec: ExecWithInputFile = async (command) => {
+export const localExec: ExecWithInputFile = async (given) => {
+  const command = resolveOwnCall(given);
   const [file, ...args] = command.argv;
   const maxBuffer = command.maxOutputChars ?? limits.programOutput.max;
   const running = execa(file, args, {

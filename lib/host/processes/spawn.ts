@@ -4,6 +4,7 @@ import { spawn, type ChildProcess } from 'node:child_process';
 import { limits } from '../../limits.ts';
 import { needsPipes, throughPipesArgv } from '../isolation/confined-output.ts';
 import { startWithoutTerminal } from '../isolation/own-session.ts';
+import { resolveOwnCall } from '../node-calls/own-program.ts';
 import { refuseServerProgramAsRoot } from './server-programs.ts';
 import { describeOutputExcess, programPath, type Command, type Exec, type Result } from './exec.ts';
 import { watchProgress } from './progress.ts';
@@ -49,7 +50,8 @@ export async function runTiedToProcess(command: Command, signal: AbortSignal, st
 /** Starts a program by `start`, and decides whether it gets its own session. */
 type Launcher = <Child extends ChildProcess>(start: (detached: boolean) => Child) => Child;
 
-function runCommand(command: Command, env: Readonly<Record<string, string>>, launch: Launcher): Promise<Result> {
+function runCommand(given: Command, env: Readonly<Record<string, string>>, launch: Launcher): Promise<Result> {
+  const command = resolveOwnCall(given);
   refuseServerProgramAsRoot(command);
   const isPiped = needsPipes(command.argv);
   const [program, ...args] = isPiped ? throughPipesArgv(command.argv) : command.argv;

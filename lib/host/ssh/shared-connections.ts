@@ -2,6 +2,7 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { addNodeCalls } from '../node-calls/remote-program.ts';
 import type { Argv, Invocation } from '../processes/exec.ts';
 import { localExec, type ExecWithInputFile } from '../processes/local.ts';
 import { startLockHolder, type LockHolderStartResult } from '../processes/long-running.ts';
@@ -39,11 +40,14 @@ export function openSshConnections(alive: KeepAlive): {
   const leave = (socket: string) =>
     localExec({ argv: ['ssh', '-F', '/dev/null', '-S', socket, '-O', 'exit', 'host'], env: readSshEnvironment() });
   return {
-    to: (target) =>
-      connect(
+    to: (target) => {
+      const { exec, hold } = connect(
         keepSuccess(() => chooseLogin({ ...alive, ...target }, { locateControl, signal: closed.signal })),
         (login, command) => sshCommand(login, locateControl(login), remoteArgv(login.user, command)),
-      ),
+      );
+      const holdUntilClosed = (argv: Argv): Promise<LockHolderStartResult> => hold(argv, closed.signal);
+      return { exec: addNodeCalls(target.name ?? target.address, { exec, hold: holdUntilClosed }), hold };
+    },
     close: async () => {
       closed.abort();
       await Promise.all([...sockets.values()].map(leave));

@@ -1,0 +1,6 @@
+// All node calls, by name. Only the module of the requested call is loaded.
+import type { AnyNodeCall, CallLoaders } from '../../lib/host/node-calls/node-end.ts';
+
+export const nodeCalls: CallLoaders = new Map<string, () => Promise<AnyNodeCall>>([
+  ['file-system', async () => (await import('../../node/facts/file-system.ts')).fileSystemCall],
+]);
