@@ -1,19 +1,9 @@
 // Finds programs that restart or update the cluster's services by themselves: needrestart, unattended-upgrades and
 // dnf-automatic.
 import type { ScriptOutput } from '../../lib/host/processes/script-output.ts';
+import type { AutomaticUpdates } from '../../node/facts/automatic-updates.ts';
 
-export type AutomaticUpdates = {
-  /**
-   * The units of the cluster that needrestart would restart, and its mode (a: automatic, i: interactive, l: list only);
-   * undefined without needrestart.
-   */
-  readonly needrestart?: { readonly mode: string; readonly units: readonly string[] } | undefined;
-  /**
-   * The package manager that installs updates automatically (apt or dnf), and the packages that it excludes; undefined
-   * without automatic updates.
-   */
-  readonly upgrades?: { readonly by: string; readonly except: readonly string[] } | undefined;
-};
+export type { AutomaticUpdates };
 
 export const automaticUpdatesScript = `if command -v needrestart >/dev/null; then
   echo "needrestart $(timeout 10 perl -e 'our %nrconf = (restart => "i", override_rc => {}); do "/etc/needrestart/needrestart.conf";

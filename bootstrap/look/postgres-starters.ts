@@ -1,15 +1,9 @@
 // Finds everything that starts PostgreSQL outside the cluster: systemd units, Debian's start.conf, cron and rc.local.
 import { decodeBase64, type ScriptOutput } from '../../lib/host/processes/script-output.ts';
 import { configValuesFunction } from '../../lib/postgres/settings/config-scripts.ts';
+import type { PostgresStarter } from '../../node/facts/starters.ts';
 
-/** A systemd unit or a file, such as a crontab, that starts PostgreSQL outside the cluster. */
-export type PostgresStarter = {
-  /** Name of the unit, or path of the file. */
-  readonly what: string;
-  readonly command: string;
-  /** The data directory of the server that is started; undefined if the command names no directory. */
-  readonly data: string | undefined;
-};
+export type { PostgresStarter };
 
 // Lists the PostgreSQL clusters of Debian's packages, with start mode and data directory. The program runs as the
 // service user, who owns the configuration files of these clusters. `head` limits the input of sed, which holds a whole

@@ -1,6 +1,5 @@
 // Units that start PostgreSQL beside the cluster, under whatever name.
-import { parseScriptOutput } from '../../../../lib/host/processes/script-output.ts';
-import { parseStarters } from '../../../../bootstrap/look/postgres-starters.ts';
+import { findUnitStarters } from '../../../../node/facts/starters.ts';
 import { judgeStaticChecks } from '../../../../verify/static/checks.ts';
 import { expect } from '../../../harness/waiting.ts';
 import { aNode, aPlatform, facts } from '../../../unit/verify/pretend-nodes.ts';
@@ -28,8 +27,7 @@ export const cases: readonly FunctionCase[] = [
     setup: 'function',
     title: 'units of any name that start PostgreSQL on the data are found by their command',
     play: () => {
-      const stdout = `starters ${Buffer.from(shown).toString('base64')}\nend\n`;
-      const starters = parseStarters(parseScriptOutput({ code: 0, stdout, stderr: '' }));
+      const starters = findUnitStarters(shown, []);
       const nodes = [aNode('db1', { platform: aPlatform({ starters }) }), aNode('db2')];
       const found = judgeStaticChecks(facts({ nodes })).find(({ code }) => code === 'OTHER_STARTERS');
       const told = found?.evidence.join('; ') ?? 'no such check';
