@@ -1,4 +1,4 @@
-// The part of the probe script that tests `postgres.source.upgrade`.
+// The part of the probe script that tests `postgres.source.upgrade`. obstacle.ts does the same for a node call.
 import { formatCommandLine } from '../../../../lib/host/processes/shell.ts';
 import type { RegionContext } from '../../../context.ts';
 import { checkUpgradeArgv } from '../upgrade.ts';
