@@ -20,7 +20,7 @@ const pureByHeader = globSync(`{${folders.join(',')},packaging}/**/*.ts`, { cwd:
 /** The modules through which the product reaches the clock, the terminal, files, processes, the network and PostgreSQL. */
 const doors = [
   '^lib/host/(clock|connections|screen|terminal)\\.ts$',
-  '^lib/host/files/(as-owner|bounded-read|directories|disk|file-lock|open-file)\\.ts$',
+  '^lib/host/files/(as-owner|bounded-read|directories|disk|file-lock|open-file|tree)\\.ts$',
   '^lib/host/processes/(local|processes|signals|spawn|ssh)\\.ts$',
   '^lib/host/relay/(caller-end|conversation|node-end|node-relay)\\.ts$',
   '^lib/host/ssh/',

@@ -211,6 +211,7 @@ export default tseslint.config(
       // The door itself, and those that open for reading alone.
       'lib/host/files/disk.ts',
       'lib/host/files/directories.ts',
+      'lib/host/files/tree.ts',
       'lib/host/files/named-pipe.ts',
       'lib/host/files/bounded-read.ts',
       'lib/host/storage/*.ts',

@@ -4,4 +4,5 @@ import type { AnyNodeCall, CallLoaders } from '../../lib/host/node-calls/node-en
 export const nodeCalls: CallLoaders = new Map<string, () => Promise<AnyNodeCall>>([
   ['file-system', async () => (await import('../../node/facts/file-system.ts')).fileSystemCall],
   ['debian-clusters', async () => (await import('../../node/facts/starters.ts')).debianClustersCall],
+  ['layout', async () => (await import('../../node/data/layout.ts')).layoutCall],
 ]);

@@ -1,5 +1,4 @@
 // Describes where a database lives: its data directory, its WAL, its tablespaces and its configuration files.
-// layout-script.ts reads the same description on another host.
 // https://www.postgresql.org/docs/current/storage-file-layout.html
 import { lstatSync, readdirSync, readFileSync, readlinkSync, realpathSync } from 'node:fs';
 import { join, resolve } from 'node:path';
@@ -77,15 +76,19 @@ function readLinkTarget(path: string): string | undefined {
  * cannot be renamed, and the rename of a directory takes along everything below it.
  */
 export function findSwapObstacle({ data, wal, tablespaces, mounts }: Storage): string | undefined {
-  const [mount] = mounts;
-  if (mount === data)
-    return `${data} is a file system of its own, so a rename cannot replace it. Move the data into a directory below the mount point`;
-  if (mount !== undefined)
-    return `${mount} is a mount point, which would move away with the former data. Mount the volume elsewhere, and link to a directory on it`;
+  if (mounts.length > 0) return findMountObstacle(data, mounts[0]);
   if (wal.kind === 'lost') return `${data}/pg_wal is a link to ${wal.path}, which is missing. Mount or create it`;
   if (wal.kind === 'link' && isWithin(wal.path, data))
     return `${data}/pg_wal is a link to ${wal.path}, inside the data directory. Move that directory out, and correct the link`;
   return findInnerTablespace(data, tablespaces);
+}
+
+/** Returns why a directory cannot be renamed or removed. `mount`: a mount point at or below it, if there is one. */
+export function findMountObstacle(directory: string, mount: string | undefined): string | undefined {
+  if (mount === undefined) return undefined;
+  return mount === directory
+    ? `${directory} is a file system of its own, so a rename cannot replace it. Move the data into a directory below the mount point`
+    : `${mount} is a mount point, which would move away with the former data. Mount the volume elsewhere, and link to a directory on it`;
 }
 
 /** Returns why one of the tablespaces cannot be kept beside the data directory `data`; undefined if all can. */

@@ -1,24 +1,19 @@
 import { afterAll, describe, expect, it } from '@jest/globals';
-import { spawnSync } from 'node:child_process';
 import { mkdirSync, mkdtempSync, rmSync, symlinkSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import type { Argv, Result } from '../../../../../lib/host/processes/exec.ts';
-import { layoutArgv, parseLayout } from '../../../../../lib/postgres/data/layout-script.ts';
-import { findSwapObstacle, readStorage } from '../../../../../lib/postgres/data/layout.ts';
-import { swapScripts } from '../../../../../lib/postgres/data/swap.ts';
-import { asRoot } from '../../../skipping.ts';
-import { makeData, write } from './pretend-data.ts';
+import { createSpawnExec } from '../../../../lib/host/processes/spawn.ts';
+import { buildCallCommand, parseCallAnswer } from '../../../../lib/host/node-calls/call.ts';
+import { findSwapObstacle, readStorage } from '../../../../lib/postgres/data/layout.ts';
+import { layoutCall, readLayout } from '../../../../node/data/layout.ts';
+import { swapSteps } from '../../../../node/data/swap.ts';
+import { makeData, write } from '../../lib/postgres/data/pretend-data.ts';
+import { asRoot } from '../../skipping.ts';
 
 const top = mkdtempSync(join(tmpdir(), 'cfha-layout-'));
 afterAll(() => rmSync(top, { recursive: true }));
 const makeFolder = (): string => mkdtempSync(join(top, 'a node '));
-const checkArgv = (data: string): Argv => ['sh', '-euc', swapScripts.check, 'check', data];
-
-function run([program, ...words]: Argv): Result {
-  const { status, stdout, stderr } = spawnSync(program, words, { encoding: 'utf8' });
-  return { code: status ?? undefined, stdout, stderr };
-}
+const check = (data: string): void => swapSteps.check({ from: data, to: data, stamp: '' });
 
 it('the layout has the links, and the configuration files outside with their includes', () => {
   const folder = makeFolder();
@@ -38,12 +33,13 @@ it('the layout has the links, and the configuration files outside with their inc
     mounts: [],
   };
   const configFiles = ['postgresql.conf', 'conf.d/a.conf', "it's.conf"].map((name) => `${folder}/etc/${name}`);
-  expect(parseLayout(run(layoutArgv(data)))).toEqual({ ...storage, configFiles });
+  expect(readLayout(data)).toEqual({ ...storage, configFiles });
   expect(readStorage(data)).toEqual(storage);
-  expect([findSwapObstacle(readStorage(data)), run(checkArgv(data)).code]).toEqual([undefined, 0]);
+  expect(findSwapObstacle(readStorage(data))).toBeUndefined();
+  check(data);
 });
 
-describe('a swap is refused in the same words on this host and on another', () => {
+describe('a swap is refused', () => {
   const relinkWal = (data: string, target: string): void => {
     rmSync(`${data}/pg_wal`, { recursive: true });
     symlinkSync(target, `${data}/pg_wal`);
@@ -58,10 +54,10 @@ describe('a swap is refused in the same words on this host and on another', () =
     makeData(data, 'one');
     change(data);
     expect(findSwapObstacle(readStorage(data))).toContain(words);
-    expect(run(checkArgv(data)).stderr.trim()).toBe(findSwapObstacle(readStorage(data)));
+    expect(() => check(data)).toThrow(findSwapObstacle(readStorage(data)));
   });
 
-  asRoot.it.each(['data', 'data/pg_wal', 'ssd/PG_15_1/5'])('a bind mount at %s', (path) => {
+  asRoot.it.each(['data', 'data/pg_wal', 'ssd/PG_15_1/5'])('a bind mount at %s', async (path) => {
     const folder = makeFolder();
     makeData(`${folder}/data`, 'one', { tablespace: `${folder}/ssd` });
     const mounted = [
@@ -72,8 +68,8 @@ describe('a swap is refused in the same words on this host and on another', () =
       'mount --bind "$0" "$0"; exec "$@"',
       `${folder}/${path}`,
     ] as const;
-    const obstacle = findSwapObstacle(parseLayout(run([...mounted, ...layoutArgv(`${folder}/data`)])));
-    expect(obstacle).toContain(`${folder}/${path} is a `);
-    expect(run([...mounted, ...checkArgv(`${folder}/data`)]).stderr.trim()).toBe(obstacle);
+    const { argv, input } = buildCallCommand(layoutCall, { data: `${folder}/data` });
+    const layout = parseCallAnswer(layoutCall, await createSpawnExec()({ argv: [...mounted, ...argv], input }));
+    expect(findSwapObstacle(layout)).toContain(`${folder}/${path} is a `);
   });
 });
