@@ -3,7 +3,7 @@ import { exists } from '../lib/host/files/disk.ts';
 import { getOwnIdentity } from '../lib/host/identity.ts';
 import { createSpawnExec } from '../lib/host/processes/spawn.ts';
 import { hasSystemd } from '../lib/host/processes/systemd.ts';
-import { testFilesArgv } from '../lib/host/system-files/readers.ts';
+import { findFileRefusal } from '../lib/host/system-files/reader-test.ts';
 import { formatHaproxyConfiguration } from './haproxy.ts';
 import { formatKeepalivedConfiguration, type KeepalivedOptions } from './keepalived.ts';
 import type { LoadBalancerRegion } from './region.ts';
@@ -28,9 +28,6 @@ export function findPgbouncerProblem({ databases }: LoadBalancerRegion): string 
     : undefined;
 }
 
-async function askReader(reader: 'haproxy' | 'keepalived', path: string, text: string): Promise<string | undefined> {
-  const argv = testFilesArgv([{ reader, path, text }]);
-  const { code, stderr, failure } = await createSpawnExec()({ argv, timeoutMs: 60_000 });
-  if (code === 0) return undefined;
-  return failure === undefined ? stderr.trim() : `the test with ${reader} has failed: ${failure}`;
+function askReader(reader: 'haproxy' | 'keepalived', path: string, text: string): Promise<string | undefined> {
+  return findFileRefusal([{ reader, path, text }], createSpawnExec());
 }

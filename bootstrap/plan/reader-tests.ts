@@ -1,6 +1,7 @@
 // Puts the tests of a goal's new files before its commands. So a file that one node refuses reaches no node, and stops
 // no service.
-import { testFilesArgv } from '../../lib/host/system-files/readers.ts';
+import { buildGoalCall } from '../../lib/host/node-calls/call.ts';
+import { testFilesCall } from '../../lib/host/system-files/reader-test.ts';
 import type { Command } from './goal.ts';
 
 /** Returns the commands, after one test for each node that gets files which a reader can test. */
@@ -10,7 +11,7 @@ export function withReaderTests(commands: readonly Command[]): readonly Command[
     const readers = [...new Set(inputs.map(({ reader }) => reader))].join(' and ');
     return inputs.length === 0
       ? []
-      : [{ on, summary: `test the new files with ${readers}`, run: testFilesArgv(inputs) }];
+      : [{ on, summary: `test the new files with ${readers}`, ...buildGoalCall(testFilesCall, inputs) }];
   });
   return [...tests, ...commands];
 }

@@ -5,4 +5,5 @@ export const nodeCalls: CallLoaders = new Map<string, () => Promise<AnyNodeCall>
   ['file-system', async () => (await import('../../node/facts/file-system.ts')).fileSystemCall],
   ['debian-clusters', async () => (await import('../../node/facts/starters.ts')).debianClustersCall],
   ['layout', async () => (await import('../../node/data/layout.ts')).layoutCall],
+  ['test-files', async () => (await import('../../lib/host/system-files/reader-test.ts')).testFilesCall],
 ]);

@@ -1,6 +1,7 @@
 // Installs systemd units, and the files that belong to them, on this host.
 import { OperationalError, type Argv, type Exec } from '../processes/exec.ts';
-import { listReaderArguments, testFilesArgv, testFilesFunction, withReader, type SystemFile } from './readers.ts';
+import { findFileRefusal } from './reader-test.ts';
+import { listReaderArguments, testFilesFunction, withReader, type SystemFile } from './readers.ts';
 
 /** The files, and the names of the units to enable, then to start, then to restart. */
 export type UnitInstallation = Readonly<{
@@ -44,8 +45,9 @@ export function installUnits(installation: UnitInstallation, exec: Exec): Promis
  * Throws `OperationalError` if a reader refuses a file. For a command that changes other things before it installs its
  * units.
  */
-export function testFiles(files: readonly SystemFile[], exec: Exec): Promise<void> {
-  return runScript(testFilesArgv(files.map(withReader)), exec);
+export async function testFiles(files: readonly SystemFile[], exec: Exec): Promise<void> {
+  const refusal = await findFileRefusal(files.map(withReader), exec);
+  if (refusal !== undefined) throw new OperationalError(`the installation of the units has failed: ${refusal}`);
 }
 
 async function runScript(argv: Argv, exec: Exec): Promise<void> {

@@ -1,14 +1,21 @@
-// Lets the program that will read a generated file test it first, on the host that gets the file. A test changes
-// nothing.
-import type { Argv } from '../processes/exec.ts';
+// Names the program that will read a generated file, and that tests it first (reader-test.ts).
 
 /** A generated file. The text is passed as an argument, so it must have no secret. */
 export type SystemFile = Readonly<{ path: string; text: string }>;
 
-type Reader =
-  'systemd' | 'logrotate' | 'nft' | 'iptables' | 'ip6tables' | 'firewalld' | 'haproxy' | 'keepalived' | 'none';
+export const readerNames = [
+  'systemd',
+  'logrotate',
+  'nft',
+  'iptables',
+  'ip6tables',
+  'firewalld',
+  'haproxy',
+  'keepalived',
+  'none',
+] as const;
 
-export type ReaderInput = SystemFile & Readonly<{ reader: Reader }>;
+export type ReaderInput = SystemFile & Readonly<{ reader: (typeof readerNames)[number] }>;
 
 /** Returns the file with the reader of its directory. */
 export function withReader({ path, text }: SystemFile): ReaderInput {
@@ -102,8 +109,4 @@ test_files() (
 /** Returns the arguments of `test_files`. */
 export function listReaderArguments(inputs: readonly ReaderInput[]): readonly string[] {
   return inputs.flatMap(({ reader, path, text }) => [reader, path, text]);
-}
-
-export function testFilesArgv(inputs: readonly ReaderInput[]): Argv {
-  return ['sh', '-euc', `${testFilesFunction}test_files "$@"`, 'test-files', ...listReaderArguments(inputs)];
 }

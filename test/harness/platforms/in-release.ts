@@ -1,7 +1,9 @@
 // Runs the programs of a Debian release without a testbed: in a throw-away overlay of its root filesystem, in
 // namespaces of their own.
 import { spawn } from 'node:child_process';
+import { dirname } from 'node:path';
 import { createInterface } from 'node:readline';
+import { root } from '../checkout.ts';
 import { say, type Case } from '../suite/case.ts';
 import type { Level } from '../suite/entry.ts';
 import { ensureRootfs, suites, type Suite } from '../testbed/disks/rootfs.ts';
@@ -36,6 +38,9 @@ mount -t tmpfs -o mode=755 dev dev
 mkdir -m 1777 dev/shm
 for device in null zero random urandom; do : >dev/$device; mount --bind /dev/$device dev/$device; done
 ln -s /proc/self/fd dev/fd; ln -s fd/0 dev/stdin; ln -s fd/1 dev/stdout; ln -s fd/2 dev/stderr
+shift
+for folder; do mkdir -p ".$folder"; mount --bind -o ro "$folder" ".$folder"; done
+cp -L /usr/lib/*/libatomic.so.1 usr/lib/
 exec chroot . sh -ec 'ip link set lo up; echo "$0"; cat; exit' "$pid"`;
 
 /** Calls `use` with a fresh copy of a release. Nothing of that copy remains afterwards. */
@@ -49,6 +54,9 @@ export async function inRelease<T>(suite: Suite, use: (release: Release) => Prom
     firstProcess,
     'sh',
     await ensureRootfs(suite, say),
+    // A node call runs from the sources, in a Node.js that needs libatomic.
+    root,
+    dirname(process.execPath),
   ];
   const first = spawn('unshare', args, { env: environment, stdio: ['pipe', 'pipe', 'inherit'] });
   const ended = exitCode(first);

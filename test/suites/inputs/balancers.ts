@@ -3,7 +3,8 @@ import assert from 'node:assert/strict';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { createParser, parseCommandLine } from '../../../cli/command-line.ts';
-import { testFilesArgv } from '../../../lib/host/system-files/readers.ts';
+import { buildCallCommand } from '../../../lib/host/node-calls/call.ts';
+import { testFilesCall } from '../../../lib/host/system-files/reader-test.ts';
 import { formatKeepalivedConfiguration } from '../../../lb/keepalived.ts';
 import { openTerminal } from '../../../lib/host/terminal.ts';
 import { must, type Server } from '../../harness/bootstrap/server.ts';
@@ -39,16 +40,13 @@ const refusals = [
 
 function testKeepalived(address: string): Promise<string> {
   const text = formatKeepalivedConfiguration({ region: 'dc1', address, device: 'eth0' });
-  const argv = testFilesArgv([{ reader: 'keepalived', path: '/etc/keepalived/keepalived.conf', text }]);
-  return must([
-    'unshare',
-    '--net',
-    'sh',
-    '-euc',
-    'ip link add eth0 type veth peer name other; exec "$@"',
-    'sh',
-    ...argv,
+  const { argv, input } = buildCallCommand(testFilesCall, [
+    { reader: 'keepalived', path: '/etc/keepalived/keepalived.conf', text },
   ]);
+  return must(
+    ['unshare', '--net', 'sh', '-euc', 'ip link add eth0 type veth peer name other; exec "$@"', 'sh', ...argv],
+    input,
+  );
 }
 
 export const balancerCases: readonly Case<Server>[] = [

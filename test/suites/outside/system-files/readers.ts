@@ -6,7 +6,8 @@ import { listLogrotateFiles } from '../../../../bootstrap/files/server-settings.
 import { formatCommandLine, quoted } from '../../../../lib/host/processes/shell.ts';
 import { unitFilePath } from '../../../../lib/host/processes/systemd.ts';
 import { installUnitsArgv } from '../../../../lib/host/system-files/installation.ts';
-import { testFilesArgv, withReader, type ReaderInput } from '../../../../lib/host/system-files/readers.ts';
+import { testFilesCall } from '../../../../lib/host/system-files/reader-test.ts';
+import { withReader, type ReaderInput } from '../../../../lib/host/system-files/readers.ts';
 import { formatUnit } from '../../../../lib/host/system-files/unit-text.ts';
 import { jobServiceTexts } from '../../../../bootstrap/files/jobs.ts';
 import { formatPruneService } from '../../../../bootstrap/files/wal-archive.ts';
@@ -16,13 +17,13 @@ import { buildSiteStatusUnit } from '../../../../serve/site-recorder.ts';
 import { buildServeUnit, buildStatusUnit } from '../../../../serve/systemd-unit.ts';
 import { buildWitnessUnit, listPossibleHostFiles } from '../../../../sites/rules/host-files.ts';
 import { aContext } from '../../../unit/bootstrap/pretend-hosts.ts';
-import { onEachDebian } from './debian.ts';
+import { formatCallLine, onEachDebian } from './debian.ts';
 
 const cfha = '/usr/sbin/cfha';
 const oddPath = String.raw`/srv/Team Drive, it's "5%" $a\b [ü]`;
 const { spec, layout } = aContext();
 const unit = (name: string, text: string): ReaderInput => withReader({ path: unitFilePath(name), text });
-const test = (inputs: readonly ReaderInput[]): string => formatCommandLine(testFilesArgv(inputs));
+const test = (inputs: readonly ReaderInput[]): string => formatCallLine(testFilesCall, inputs);
 
 const services = [
   ...Object.values(jobServiceTexts),
