@@ -1,6 +1,6 @@
 // Finds users of the operating system, and runs functions and programs as another user.
 import { readFileSync } from 'node:fs';
-import type { Argv, Exec } from './processes/exec.ts';
+import { OperationalError, type Argv, type Exec } from './processes/exec.ts';
 
 export type User = { readonly name: string; readonly uid: number; readonly gid: number; readonly home: string };
 
@@ -57,6 +57,17 @@ export function becomeUser(user: User): boolean {
     process.setuid?.(uid);
   }
   return process.geteuid?.() === uid;
+}
+
+/** Like `becomeUser`, with the groups of a directory service too. Throws `OperationalError` for an unknown user. */
+export async function continueAs(name: string, exec: Exec): Promise<void> {
+  const user = await findUser(name, exec);
+  if (user === undefined) throw new OperationalError(`the user ${name} does not exist`);
+  if (process.geteuid?.() !== 0) return; // such a process has no rights to give up
+  // initgroups(3) also finds the groups of a directory service, as runuser does. The types of Node.js lack it.
+  (process as unknown as { initgroups: (user: string, group: number) => void }).initgroups(name, user.gid);
+  process.setgid?.(user.gid);
+  process.setuid?.(user.uid);
 }
 
 /** Returns the user who has started this process, even while the process acts as another user. */

@@ -1,5 +1,6 @@
 // The small files of a data directory that tell its settings, and what it uses of their limits. A program that reads a
 // directory, a tar file or a backup prints a line `state-file PATH CONTENT` for each, with both parts in base64.
+import { z } from 'zod';
 
 /** Matches the end of such a file's path. For `grep -E` and Python. */
 export const stateFilePattern =
@@ -23,6 +24,23 @@ print_state_files() {
 `;
 
 export type StateFiles = ReadonlyMap<string, Buffer>;
+
+/** Returns how many bytes of a file are wanted; undefined if it is no state file. */
+export function findStateFileLimit(path: string): number | undefined {
+  if (!new RegExp(stateFilePattern).test(path)) return undefined;
+  return new RegExp(unreadFilePattern).test(path) ? 0 : maxStateFileBytes;
+}
+
+/** The files in the answer of a node call: the path and the content in base64. */
+export const encodedStateFilesSchema = z.array(z.tuple([z.string(), z.string()]).readonly()).readonly();
+
+export type EncodedStateFiles = z.infer<typeof encodedStateFilesSchema>;
+
+export const encodeStateFiles = (files: StateFiles): EncodedStateFiles =>
+  [...files].map(([path, content]) => [path, content.toString('base64')]);
+
+export const decodeStateFiles = (files: EncodedStateFiles): StateFiles =>
+  new Map(files.map(([path, content]) => [path, Buffer.from(content, 'base64')]));
 
 /** Returns the files in a program's output, by their paths within the data directory. */
 export function parseStateFiles(stdout: string): StateFiles {

@@ -1,27 +1,42 @@
 // Gives the role postgres to data whose superuser has another name (`initdb --username`). The agent and the jobs log in
 // as that role.
-import { rootScriptArgv } from '../../../lib/host/files/owner-script.ts';
-import type { Argv } from '../../../lib/host/processes/exec.ts';
+import { z } from 'zod';
+import { defineNodeCall } from '../../../lib/host/node-calls/call.ts';
+import { findUser, asUserArgv } from '../../../lib/host/identity.ts';
+import { OperationalError } from '../../../lib/host/processes/exec.ts';
 import { serviceUser } from '../data-directory.ts';
-import { formatPrivateConnection } from '../private-socket.ts';
-import { remarkFunction, type PrivateServer } from './clients.ts';
+import { privateServerSchema, toPrivateClient, tryClient } from './clients.ts';
+import { describeFailure, expectSuccess, runProgram, tryProgram } from './programs.ts';
+import { remarksSchema } from './remarks.ts';
 
-// Only a single-user server needs no login. If the login has failed for another reason, the role exists, and both
-// errors are printed.
-const ensureSuperuserProgram = `${remarkFunction}user=$1 bindir=$2 data=$3 here=$4; shift 4
-refusal=$(as_user "$user" "$bindir/psql" -Xqw -d "$here dbname=postgres" -c '' 2>&1) && exit
-as_user "$user" "$bindir/pg_ctl" -D "$data" -m fast -t 3600 stop >/dev/null
-echo "CREATE ROLE $user SUPERUSER CREATEDB CREATEROLE REPLICATION BYPASSRLS LOGIN" |
-  feed_user "$user" "$bindir/postgres" --single -D "$data" -c exit_on_error=on -c default_transaction_read_only=off \\
-    -c synchronous_standby_names= -c shared_preload_libraries= -c log_destination=stderr postgres >/dev/null || { echo "$refusal" >&2; exit 1; }
-remark 'kept added superuser' "$user"
-"$@"`;
+const singleUserOptions = [
+  'exit_on_error=on',
+  'default_transaction_read_only=off',
+  'synchronous_standby_names=',
+  'shared_preload_libraries=',
+  'log_destination=stderr',
+].flatMap((setting) => ['-c', setting]);
 
 /**
- * Returns root's command for the running new instance. `start`: the command that has started it. The output is for
- * `listMoveNotes`.
+ * Root's call for the running new instance. `start`: the command that has started it. Only a single-user server needs no
+ * login. If the login has failed for another reason, the role exists, and both errors are reported.
  */
-export function ensureSuperuserArgv(server: PrivateServer, start: Argv): Argv {
-  const words = [serviceUser, server.bindir, server.data, formatPrivateConnection(server), ...start];
-  return rootScriptArgv(ensureSuperuserProgram, ['ensure-superuser', ...words]);
-}
+export const ensureSuperuserCall = defineNodeCall({
+  name: 'ensure-superuser',
+  request: z.object({ server: privateServerSchema, start: z.tuple([z.string()], z.string()).readonly() }),
+  answer: remarksSchema,
+  run: async ({ server, start }, { exec }) => {
+    const user = await findUser(serviceUser, exec);
+    if (user === undefined) throw new OperationalError(`the user ${serviceUser} does not exist`);
+    const login = await tryClient({ ...toPrivateClient(server), user }, 'postgres', ['psql', '-Xq', '-c', '']);
+    if (login.code === 0) return [];
+    const { bindir, data } = server;
+    await runProgram(asUserArgv(user, [`${bindir}/pg_ctl`, '-D', data, '-m', 'fast', '-t', '3600', 'stop']));
+    const single = asUserArgv(user, [`${bindir}/postgres`, '--single', '-D', data, ...singleUserOptions, 'postgres']);
+    const input = `CREATE ROLE ${serviceUser} SUPERUSER CREATEDB CREATEROLE REPLICATION BYPASSRLS LOGIN\n`;
+    const created = await tryProgram(single, { input });
+    if (created.code !== 0) throw new OperationalError([created, login].map(describeFailure).join('\n'));
+    expectSuccess(await exec({ argv: start }));
+    return [{ kind: 'kept added superuser', name: serviceUser }];
+  },
+});

@@ -117,7 +117,8 @@ export function readFileSize(file: string): number | undefined {
   return readOrUndefined(() => withRegularFile(file, (_, { size }) => size));
 }
 
-function readAtPosition(handle: number, from: number, length: number): Buffer {
+/** Returns fewer bytes only at the end of the file. */
+export function readAtPosition(handle: number, from: number, length: number): Buffer {
   const bytes = Buffer.alloc(length);
   let done = 0;
   for (let read = -1; read !== 0 && done < length; done += read)

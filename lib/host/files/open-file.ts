@@ -10,6 +10,11 @@ export function openRegularFile(file: string): number {
   throw new Error(`${file} is not a regular file`);
 }
 
+/** Opens a file of any type for reading, also through a link. A named pipe does not block the call. */
+export function openForReading(file: string): number {
+  return openSync(file, constants.O_RDONLY | constants.O_NONBLOCK | constants.O_NOCTTY);
+}
+
 /** Returns the SHA-256 of the whole open file, in hexadecimal. Does not change the file position. */
 export async function hashOpenFile(handle: number): Promise<string> {
   const hash = createHash('sha256');

@@ -10,3 +10,8 @@ export function withUmask<T>(mask: number, work: () => T): T {
     process.umask(before);
   }
 }
+
+/** From here on, the files that this process and its programs create are closed to other users. */
+export function keepFilesPrivate(): void {
+  process.umask(0o077);
+}

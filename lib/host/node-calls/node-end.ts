@@ -1,7 +1,7 @@
 // Answers one node call, on the node.
 import { text } from 'node:stream/consumers';
 import { cleanLine, cleanLines } from '../foreign-text.ts';
-import { findUser } from '../identity.ts';
+import { continueAs } from '../identity.ts';
 import { stepVariable } from '../login/caller.ts';
 import { OperationalError, type Exec } from '../processes/exec.ts';
 import { createSpawnExec } from '../processes/spawn.ts';
@@ -27,7 +27,7 @@ export async function answerNodeCall(calls: CallLoaders, [name = '', user]: read
   const say = (line: string): void => standardOutput.err(`${cleanLine(line)}\n`);
   try {
     const { request } = JSON.parse(await text(process.stdin)) as { request?: unknown };
-    if (user !== undefined) await continueAs(user);
+    if (user !== undefined) await continueAs(user, exec);
     const answer = await call.run(call.request.parse(request) as never, { exec, say });
     // The escapes keep each character through the cleaning of the output.
     const json = JSON.stringify({ answer }).replaceAll(/[^ -~]/g, escapeCharacter);
@@ -47,13 +47,3 @@ const exec: Exec = createSpawnExec(() => {
   const step = process.env[stepVariable];
   return step === undefined ? {} : { [stepVariable]: step };
 });
-
-async function continueAs(name: string): Promise<void> {
-  const user = await findUser(name, exec);
-  if (user === undefined) throw new OperationalError(`the user ${name} does not exist`);
-  if (process.geteuid?.() !== 0) return; // such a process has no rights to give up
-  // initgroups(3) also finds the groups of a directory service, as runuser does. The types of Node.js lack it.
-  (process as unknown as { initgroups: (user: string, group: number) => void }).initgroups(name, user.gid);
-  process.setgid?.(user.gid);
-  process.setuid?.(user.uid);
-}

@@ -1,12 +1,14 @@
 // Runs programs on this host for the agent, with node:child_process alone. Loading execa would take 20 ms, which is as
 // much as all other work of a monitor action (docs/decisions/0003). cfha uses local.ts for most other programs.
-import { spawn, type ChildProcess } from 'node:child_process';
+import { spawn, type ChildProcess, type ChildProcessByStdio } from 'node:child_process';
+import type { Readable, Writable } from 'node:stream';
 import { limits } from '../../limits.ts';
 import { needsPipes, throughPipesArgv } from '../isolation/confined-output.ts';
 import { startWithoutTerminal } from '../isolation/own-session.ts';
 import { resolveOwnCall } from '../node-calls/own-program.ts';
 import { refuseServerProgramAsRoot } from './server-programs.ts';
 import { describeOutputExcess, programPath, type Command, type Exec, type Result } from './exec.ts';
+import { listChildren, sendSignal } from './processes.ts';
 import { watchProgress } from './progress.ts';
 import { cleanOutputEnd } from '../foreign-text.ts';
 import { describeSystemError, getErrorCode } from '../system-error.ts';
@@ -47,10 +49,38 @@ export async function runTiedToProcess(command: Command, signal: AbortSignal, st
   return stalled.signal.aborted ? { ...result, code: undefined, failure: 'timed out' } : result;
 }
 
-/** Starts a program by `start`, and decides whether it gets its own session. */
-type Launcher = <Child extends ChildProcess>(start: (detached: boolean) => Child) => Child;
+export type StreamedCommand = Command &
+  Readonly<{
+    /** An open file as the standard input, in place of `input`. */
+    inputHandle?: number;
+    /** Receives the bytes of the standard output, which the result then lacks. */
+    onOutput?: (chunk: Buffer) => void;
+    /** Sends SIGTERM to the program and its children. */
+    signal?: AbortSignal | undefined;
+  }>;
 
-function runCommand(given: Command, env: Readonly<Record<string, string>>, launch: Launcher): Promise<Result> {
+/** Runs a program on this host whose input or output is large, or no text. */
+export function runStreamed(command: StreamedCommand): Promise<Result> {
+  return runCommand(command, {}, (start) => {
+    const child = startWithoutTerminal(start);
+    const { pid } = child;
+    if (pid === undefined) return child;
+    const end = (): void => {
+      for (const one of listChildren({ pid })) sendSignal(one, 'SIGTERM');
+      child.kill();
+    };
+    if (command.signal?.aborted === true) end();
+    command.signal?.addEventListener('abort', end);
+    return child.on('exit', () => command.signal?.removeEventListener('abort', end));
+  });
+}
+
+type Child = ChildProcessByStdio<Writable | null, Readable, Readable>;
+
+/** Starts a program by `start`, and decides whether it gets its own session. */
+type Launcher = (start: (detached: boolean) => Child) => Child;
+
+function runCommand(given: StreamedCommand, env: Readonly<Record<string, string>>, launch: Launcher): Promise<Result> {
   const command = resolveOwnCall(given);
   refuseServerProgramAsRoot(command);
   const isPiped = needsPipes(command.argv);
@@ -62,11 +92,10 @@ function runCommand(given: Command, env: Readonly<Record<string, string>>, launc
   };
   return new Promise<Result>((resolve, reject) => {
     // If the command has no input, no pipe is created for stdin, which saves one millisecond in a monitor action.
-    const child = launch((detached) =>
-      command.input === undefined
-        ? spawn(program, args, { ...options, detached, stdio: ['ignore', 'pipe', 'pipe'] })
-        : spawn(program, args, { ...options, detached, stdio: ['pipe', 'pipe', 'pipe'] }),
-    );
+    const child = launch((detached) => {
+      const input = command.inputHandle ?? (command.input === undefined ? 'ignore' : 'pipe');
+      return spawn(program, args, { ...options, detached, stdio: [input, 'pipe', 'pipe'] }) as Child;
+    });
     child.on('error', reject);
     if (child.pid === undefined) return; // the error follows, and the pipes may be missing
     const out = { stdout: '', stderr: '' };
@@ -79,13 +108,15 @@ function runCommand(given: Command, env: Readonly<Record<string, string>>, launc
             timedOut = true;
             child.kill('SIGKILL');
           }, command.timeoutMs);
-    for (const name of ['stdout', 'stderr'] as const) {
+    const collect = (name: 'stdout' | 'stderr') =>
       child[name].setEncoding('utf8').on('data', (text: string) => {
         if (out[name].length < most) out[name] += text;
         else child.kill('SIGKILL');
         if (name === 'stderr') command.onErrorOutput?.(text);
       });
-    }
+    if (command.onOutput === undefined) collect('stdout');
+    else child.stdout.on('data', command.onOutput);
+    collect('stderr');
     // A program may end without reading its input. The resulting write error is ignored, because the exit code shows
     // whether the program failed.
     child.stdin?.on('error', () => undefined);
@@ -96,7 +127,7 @@ function runCommand(given: Command, env: Readonly<Record<string, string>>, launc
     };
     // The code waits for 'exit' and not for 'close', because a server that pg_ctl has started keeps the pipes open.
     child.on('exit', (code: number | null) => {
-      void waitForOutput(child, isPiped).then(() => {
+      void waitForOutput(child, isPiped || command.onOutput !== undefined).then(() => {
         child.stdout.destroy();
         child.stderr.destroy();
         end(

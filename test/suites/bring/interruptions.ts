@@ -4,13 +4,17 @@ import { once } from 'node:events';
 import { existsSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import type { Command } from '../../../bootstrap/plan/goal.ts';
+import { resolveOwnCall } from '../../../lib/host/node-calls/own-program.ts';
 import { bring, expectEqual, refusal, startRegion, type Source } from '../../harness/bootstrap/goals.ts';
 import { createSource, describeContent, startSource, stopSource, type Move } from '../../harness/bootstrap/source.ts';
 import { becomesTrue } from '../../harness/waiting.ts';
 
 /** Kills a command, with all processes of its group, as soon as the file is there. */
-async function killWhen({ run: [program, ...args], input }: Command, file: string): Promise<void> {
-  const child = spawn(program, args, { cwd: '/', detached: true, stdio: ['pipe', 'ignore', 'ignore'] });
+async function killWhen({ run, input }: Command, file: string): Promise<void> {
+  const { argv, env } = resolveOwnCall({ argv: run, env: {} });
+  const [program, ...args] = argv;
+  const options = { cwd: '/', detached: true, env: { ...process.env, ...env } };
+  const child = spawn(program, args, { ...options, stdio: ['pipe', 'ignore', 'ignore'] });
   child.stdin.end(input ?? '');
   const ended = once(child, 'close');
   if (

@@ -6,8 +6,8 @@ const needsNewServer: Effect = ({ host }) => (host.unfinished ? undefined : 'no 
 const needsSource: Effect = ({ host, sent }) => (host.unfinished && sent === 'source-secret\n' ? undefined : 'no');
 
 export const sourceEffects = {
-  restore: needsNewServer,
-  analyze: needsNewServer,
+  'restore-dump-file': needsNewServer,
+  'analyze-copy': needsNewServer,
   'dump-preload': needsSource,
   'dump-roles': needsSource,
   'dump-databases': needsSource,

@@ -3,8 +3,20 @@
 import type { Argv } from '../../../../lib/host/processes/exec.ts';
 import { quoted } from '../../../../lib/host/processes/shell.ts';
 import { baseBackupOptions } from '../../../../lib/postgres/data/base-backup.ts';
-import { clientFunctions, roomFunctions } from '../clients.ts';
+import { clientFunctions, roomFunctions, tryClient, type Client } from '../clients.ts';
 import { listDestinationWords, listLocationsSql, tablespaceFunctions, type Destination } from '../tablespaces.ts';
+
+/**
+ * For a role that may only replicate, and so cannot list the tablespaces. Starts a base backup to standard output, which
+ * pg_basebackup refuses if the server has a tablespace. Returns why the server cannot be copied then.
+ */
+export async function findTablespaceObstacle(source: Client): Promise<string | undefined> {
+  const argv = ['pg_basebackup', '-Ft', '-D', '-', ...baseBackupOptions.probe()] as const;
+  const { stderr } = await tryClient(source, '', argv, { maxOutputChars: 65_536 });
+  return stderr.includes('single table')
+    ? 'it has tablespaces, whose directories only a query can tell. Admit the user to the database postgres'
+    : undefined;
+}
 
 /**
  * The shell function `require_no_tablespace CONNECTION`, for a role that may only replicate, and so cannot list the

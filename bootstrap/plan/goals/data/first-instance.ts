@@ -1,14 +1,14 @@
 // The goal that the first node has a PostgreSQL instance. The instance is created by initdb, or comes from
 // `postgres.source`.
+import { buildGoalCall } from '../../../../lib/host/node-calls/call.ts';
 import type { RegionContext } from '../../../context.ts';
-import { includeCfhaConfArgv, adaptImportedDataArgv } from '../../../files/data-directory.ts';
+import { includeCfhaConfArgv, adaptImportedDataArgv, serviceUser } from '../../../files/data-directory.ts';
 import { getHostFacts, type HostFacts } from '../../../look/facts.ts';
 import type { Command, Goal } from '../../goal.ts';
 import { parseSourceFacts } from '../../../look/source/source-facts.ts';
 import { describeDatabasesArgv } from '../../../look/source/source-script.ts';
 import { listCollationFindings } from '../../../preflight/findings/source/collations.ts';
 import { listUnreadableSourceNotes } from '../../../preflight/findings/source/source.ts';
-import { listMoveNotes } from '../../../preflight/findings/source/move-notes.ts';
 import { writeFileCommand } from '../nodes.ts';
 import {
   runSqlArgv,
@@ -20,14 +20,14 @@ import {
 } from './standby-data.ts';
 import { addNewOwnerRights, findOwnerSuperuserKey, formatRolesAndDatabasesSql } from '../../../files/roles.ts';
 import { findSourceLocation } from '../../../../region/file/schema.ts';
-import { analyzeArgv } from '../../../files/source/clients.ts';
-import { restoreFileArgv } from '../../../files/source/dump-file.ts';
-import { buildCarrySettingsCommand, buildCopyCommands } from './source-copies.ts';
+import { analyzeCall } from '../../../files/source/statistics.ts';
+import { restoreFileCall } from '../../../files/source/dump-file.ts';
+import { buildCarrySettingsCommand, buildCopyCommands, buildMoveCall } from './source-copies.ts';
 import { listUpgradeCommands } from './source-upgrade.ts';
 import { testNewFilesCommand } from '../../../files/host-access.ts';
 import { findSocketDirectory } from '../../../files/private-socket.ts';
 import { buildFirstWalCommands } from '../../../wal-volume/goals.ts';
-import { ensureSuperuserArgv } from '../../../files/source/superuser.ts';
+import { ensureSuperuserCall } from '../../../files/source/superuser.ts';
 
 /**
  * A new instance needs no separate test of its files: it replaces nothing, and starts with them before it gets its
@@ -179,13 +179,9 @@ function listDatabaseCommands(context: RegionContext, folder: string): Command[]
 function listSuperuserCommands(context: RegionContext, data: string, start: Command['run']): Command[] {
   const { source = {}, port } = context.spec.postgres;
   if (![source.clone, source.tar, source.upgrade, source.in_place].some(Boolean)) return [];
-  const run = ensureSuperuserArgv({ bindir: context.layout.bindir, data, port }, start);
-  return [
-    {
-      ...buildFirstNodeCommand(context, 'create the superuser postgres, if it is missing', run),
-      readNotes: listMoveNotes,
-    },
-  ];
+  const { bindir, first } = context.layout;
+  const call = buildMoveCall(ensureSuperuserCall, { server: { bindir, data, port }, start });
+  return [{ on: first.name, summary: 'create the superuser postgres, if it is missing', ...call }];
 }
 
 type SourceCommands = { readonly before: readonly Command[]; readonly after: readonly Command[] };
@@ -198,22 +194,19 @@ function listSourceCommands(context: RegionContext, data: string): SourceCommand
   const { spec, layout } = context;
   const { source, port, database } = spec.postgres;
   const server = { bindir: layout.bindir, data, port };
+  const on = layout.first.name;
   const analyze = {
-    ...buildFirstNodeCommand(context, 'collect statistics for the planner', asServiceUserArgv(...analyzeArgv(server))),
-    readNotes: listMoveNotes,
+    on,
+    summary: 'collect statistics for the planner',
+    ...buildMoveCall(analyzeCall, server, serviceUser),
   };
   if (source === undefined) return { before: [], after: [] };
   if (source.dump !== undefined) return { before: [...buildCopyCommands(context).load, analyze], after: [] };
   if (source.dump_file !== undefined) {
     const staysSuperuser = findOwnerSuperuserKey(addNewOwnerRights(spec)) === true;
     const restored = { file: source.dump_file, database: database.name, owner: database.owner, staysSuperuser };
-    return {
-      before: [],
-      after: [
-        buildFirstNodeCommand(context, `restore ${source.dump_file}`, restoreFileArgv(server, restored)),
-        analyze,
-      ],
-    };
+    const restore = buildGoalCall(restoreFileCall, { server, user: serviceUser, ...restored });
+    return { before: [], after: [{ on, summary: `restore ${source.dump_file}`, ...restore }, analyze] };
   }
   if (source.upgrade === undefined) {
     const argv = describeDatabasesArgv(layout.bindir, { data, port, version: layout.version });

@@ -1,7 +1,8 @@
 // The commands that copy `postgres.source` into the first node's instance, by their place in first-instance.ts.
+import { buildGoalCall, parseCallAnswer, type NodeCall } from '../../../../lib/host/node-calls/call.ts';
 import type { Argv } from '../../../../lib/host/processes/exec.ts';
 import type { RegionContext } from '../../../context.ts';
-import { adaptImportedDataArgv } from '../../../files/data-directory.ts';
+import { adaptImportedDataArgv, serviceUser } from '../../../files/data-directory.ts';
 import { cloneArgv } from '../../../files/source/physical/clone.ts';
 import { compareCopyArgv, recoverArgv } from '../../../files/source/physical/recovery.ts';
 import { carrySettingsArgv } from '../../../files/source/physical/settings.ts';
@@ -9,17 +10,21 @@ import { completeTarArgv } from '../../../files/source/physical/tar-completion.t
 import { unpackTarArgv } from '../../../files/source/tar.ts';
 import { buildDumpArgvs } from '../../../files/source/dump.ts';
 import type { PrivateServer } from '../../../files/source/clients.ts';
-import { buildTablespaceArgvs, type Destination } from '../../../files/source/tablespaces.ts';
-import { formatConnectionString } from '../../../look/probe.ts';
-import { listMoveNotes } from '../../../preflight/findings/source/move-notes.ts';
+import type { Remark } from '../../../files/source/remarks.ts';
+import { formatConnectionString, type SourceServer as Server } from '../../../files/source/source-server.ts';
+import {
+  attachingMark,
+  attachTablespacesCall,
+  discardTablespacesCall,
+  type Destination,
+} from '../../../files/source/tablespaces.ts';
+import { listMoveNotes, listRemarkNotes } from '../../../preflight/findings/source/move-notes.ts';
 import { findBackupSource, type BackupSource } from '../../../restore/backup-source.ts';
 import { collectSettingsArgv, listLostAccessNotes, printFormerAccessArgv } from '../../../restore/former-settings.ts';
 import { placeTablespacesArgv } from '../../../restore/places.ts';
 import type { Command } from '../../goal.ts';
 import { buildRestoreCommands } from './restored-instance.ts';
 import { asServiceUserArgv } from './standby-data.ts';
-
-type Server = Parameters<typeof formatConnectionString>[0];
 
 /**
  * `discard` runs before the directory is prepared, and `fill` before the region's files are written. `recover` runs
@@ -40,6 +45,18 @@ const describeDestination = ({ spec, layout }: RegionContext): Destination => ({
   data: layout.data,
 });
 
+/** Returns the part of a command that makes a call of a move, and turns its remarks into notes. */
+export function buildMoveCall<Request>(
+  call: NodeCall<Request, readonly Remark[]>,
+  request: NoInfer<Request>,
+  user?: string,
+): Pick<Command, 'run' | 'input' | 'readNotes'> {
+  return {
+    ...buildGoalCall(call, request, user),
+    readNotes: (result) => listRemarkNotes(parseCallAnswer(call, result)),
+  };
+}
+
 function buildRootCommand({ layout }: RegionContext, summary: string, run: Argv): Command {
   return { on: layout.first.name, summary, run, readNotes: listMoveNotes };
 }
@@ -52,13 +69,17 @@ function buildClientCommand(context: RegionContext, summary: string, argv: Argv)
   return { ...buildCommand(context, summary, argv), input: `${context.passwords.source}\n` };
 }
 
-function buildTablespaceCommands(context: RegionContext): CopyCommands {
-  const { discard, attach, finish } = buildTablespaceArgvs(context.layout);
+function buildTablespaceCommands({ layout }: RegionContext): CopyCommands {
+  const { building, bindir, data } = layout;
+  const on = layout.first.name;
+  const discard = buildGoalCall(discardTablespacesCall, { building, bindir }, serviceUser);
+  const attach = buildGoalCall(attachTablespacesCall, { building }, serviceUser);
+  const unmark = asServiceUserArgv('rm', '-f', '--', `${data}/${attachingMark}`);
   return {
     ...none,
-    discard: [buildCommand(context, 'remove the tablespaces of an interrupted run', discard)],
-    attach: [buildCommand(context, 'move the copied tablespaces into their places', attach)],
-    finish: [buildCommand(context, 'mark the tablespaces as complete', finish)],
+    discard: [{ on, summary: 'remove the tablespaces of an interrupted run', ...discard }],
+    attach: [{ on, summary: 'move the copied tablespaces into their places', ...attach }],
+    finish: [{ on, summary: 'mark the tablespaces as complete', run: unmark }],
   };
 }
 

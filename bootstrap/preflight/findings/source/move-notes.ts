@@ -3,6 +3,7 @@
 // name.
 import type { Result } from '../../../../lib/host/processes/exec.ts';
 import type { Message } from '../../../../region/messages.ts';
+import type { Remark } from '../../../files/source/remarks.ts';
 
 /** The remedy has no full stop at its end. */
 type Wording = readonly [what: string, remedy: string];
@@ -50,11 +51,16 @@ function formatNames(names: readonly string[]): string {
   return shown.join(', ') + (names.length > mostNames ? ` and ${String(names.length - mostNames)} more` : '');
 }
 
-/** Returns one note for each kind of remark in the output. Other remarks, such as a kept index, need no note. */
+/** Like `listRemarkNotes`, for the lines of a shell program. */
 export function listMoveNotes({ stdout }: Pick<Result, 'stdout'>): Message[] {
-  const remarks = [...stdout.matchAll(/^remark ([^\t\n]+)\t([^\n]*)/gm)];
+  const lines = [...stdout.matchAll(/^remark ([^\t\n]+)\t([^\n]*)/gm)];
+  return listRemarkNotes(lines.map(([, kind = '', name = '']) => ({ kind, name })));
+}
+
+/** Returns one note for each kind of remark. Other remarks, such as a kept index, need no note. */
+export function listRemarkNotes(remarks: readonly Remark[]): Message[] {
   return Object.entries(wordingByRemark).flatMap(([remark, [what, remedy]]): Message[] => {
-    const names = [...new Set(remarks.flatMap(([, kind, name = '']) => (kind === remark ? [name] : [])))];
+    const names = [...new Set(remarks.flatMap(({ kind, name }) => (kind === remark ? [name.toWellFormed()] : [])))];
     const code = remark.startsWith('lost') ? 'SOURCE_LEFT_BEHIND' : 'SOURCE_TO_CHECK';
     return names.length === 0 ? [] : [{ code, what, names: formatNames(names), remedy }];
   });

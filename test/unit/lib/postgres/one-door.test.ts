@@ -17,7 +17,7 @@ const known: Readonly<Record<string, string>> = {
   'bootstrap/files/source/clients.ts': 'become_client() has them',
   'bootstrap/files/source/physical/clone.ts': 'it reads the server’s own settings, which ours would hide',
   'bootstrap/setting-changes/server-reader.ts': 'it reads the server’s own settings, and sets the search path itself',
-  'bootstrap/files/source/dump-file.ts': 'role() has them',
+  'bootstrap/files/source/source-problem.ts': 'a role of another region’s server, which may not choose them',
   'bootstrap/look/source/source-script.ts':
     'PostgreSQL 9.2 lacks some of them, so the script sets the search path and a timeout itself',
   'roles/switchover/unlogged-query.ts': 'the service file of withPrimaryClient has them',

@@ -1,0 +1,9 @@
+// Names the server of `postgres.source.clone` or `postgres.source.dump`.
+import { formatConninfo } from '../../../lib/postgres/client/conninfo.ts';
+
+export type SourceServer = Readonly<{ address: string; port: number; user: string }>;
+
+/** Returns the libpq connection string. */
+export function formatConnectionString({ address, port, user }: SourceServer): string {
+  return formatConninfo({ host: address, port: String(port), user, connect_timeout: '10' });
+}
