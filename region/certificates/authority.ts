@@ -1,12 +1,17 @@
 // The region's own certificate authority (CA), for `tls: { issue: internal }`. The CA is a folder next to the region
 // file, on the administrator's host. The folder contains ca.crt (for clients), ca.key, and NODE.pem with the
 // certificate and the private key of each node.
+import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { timeOfDayMs } from '../../lib/host/clock.ts';
+import { createTemporaryDirectory, removeOwnDirectory } from '../../lib/host/files/directories.ts';
+import { exists, makeDirectory, readFileOwner, replaceFile } from '../../lib/host/files/disk.ts';
 import { readSmallFile } from '../../lib/host/files/transfer.ts';
+import { getOwnIdentity } from '../../lib/host/identity.ts';
 import { isAddress } from '../../lib/host/network/address.ts';
-import type { Argv } from '../../lib/host/processes/exec.ts';
+import { OperationalError } from '../../lib/host/processes/exec.ts';
 import { localExec } from '../../lib/host/processes/local.ts';
+import { describeSystemError } from '../../lib/host/system-error.ts';
 import { getOwn } from '../../lib/own-property.ts';
 import type { RegionSpec } from '../file/schema.ts';
 import { hasOtherHostName, listCertificateNames, findCertificateProblems, type Certificates } from './certificate.ts';
@@ -53,34 +58,6 @@ export function findNodesNeedingCertificate(spec: RegionSpec, issued: Certificat
   });
 }
 
-// The script works with OpenSSL 1.1.1 and later. Certificates are backdated, because the clock of a node may be behind.
-// The script uses `openssl ca`, because `openssl x509` cannot backdate a certificate.
-const issueScript = `umask 077
-folder=$1 region=$2 from=$3 until=$4 until_ca=$5; shift 5
-mkdir -p -- "$folder"
-chmod 0700 -- "$folder"
-cd -- "$folder" || exit 1
-work=$(mktemp -d ./new.XXXXXX)
-trap 'rm -rf -- "$work"' EXIT
-export work
-cat >"$work/config"
-: >"$work/index"
-issue() {
-  file=$work/$1 name=$2 end=$3; shift 3
-  openssl req -new -newkey ec -pkeyopt ec_paramgen_curve:prime256v1 -nodes -config "$work/config" -subj "/CN=$name" -keyout "$file.key" -out "$file.csr"
-  openssl ca -batch -notext -config "$work/config" -name region -startdate "$from" -enddate "$end" -in "$file.csr" -out "$file.crt" "$@"
-}
-if [ ! -e ca.crt ]; then
-  issue ca "cfha region $region" "$until_ca" -selfsign -keyfile "$work/ca.key" -extensions authority
-  mv -f -- "$work/ca.key" ca.key
-  mv -f -- "$work/ca.crt" ca.crt
-fi
-for node; do
-  issue "node-$node" "$node" "$until" -cert ca.crt -keyfile ca.key -extensions "node-$node"
-  cat "$work/node-$node.crt" "$work/node-$node.key" >"$work/pem"
-  mv -f -- "$work/pem" "$node.pem"
-done`;
-
 /**
  * Lists an IP address also as a DNS name, because libpq 14 and earlier compare an address only with the DNS names of a
  * certificate.
@@ -101,8 +78,8 @@ subjectAltName = ${listCertificateNames(spec, node).map(formatAlternativeNames).
 distinguished_name = subject
 [subject]
 [region]
-database = $ENV::work/index
-new_certs_dir = $ENV::work
+database = index
+new_certs_dir = .
 default_md = sha256
 policy = policy
 unique_subject = no
@@ -116,9 +93,9 @@ subjectKeyIdentifier = hash
 ${nodes.join('')}`;
 }
 
-/** Returns the time `days` from now in the format of `openssl ca`: YYYYMMDDHHMMSSZ. */
-const formatOpensslTime = (days: number): string =>
-  new Date(timeOfDayMs() + days * dayMs).toISOString().replaceAll(/[-:T]|\.\d+/g, '');
+/** Returns the time `days` after `ms` in the format of `openssl ca`: YYYYMMDDHHMMSSZ. */
+const formatOpensslTime = (ms: number, days: number): string =>
+  new Date(ms + days * dayMs).toISOString().replaceAll(/[-:T]|\.\d+/g, '');
 
 export type IssueResult = { readonly certificates: Certificates } | { readonly failed: string };
 
@@ -130,18 +107,67 @@ export async function issueCertificates(spec: RegionSpec, folder: string, renew 
   const issued = readIssuedCertificates(spec, folder);
   const nodes = renew ? spec.nodes.map(({ name }) => name) : findNodesNeedingCertificate(spec, issued);
   if (nodes.length === 0) return { certificates: issued };
-  const times = [-1, certificateValidDays, authorityValidDays].map(formatOpensslTime);
-  const argv: Argv = [
-    'sh',
-    '-euc',
-    issueScript,
-    'issue',
-    authorityFolderPath(spec, folder),
-    spec.region,
-    ...times,
-    ...nodes,
-  ];
-  const { code, stderr, failure } = await localExec({ argv, input: formatOpensslConfig(spec), timeoutMs: 60_000 });
-  if (code !== 0) return { failed: stderr.trim().split('\n').slice(-3).join('; ') || (failure ?? 'no error message') };
+  try {
+    await issueInFolder(spec, authorityFolderPath(spec, folder), nodes);
+  } catch (error) {
+    const failed = error instanceof OperationalError ? error.message : describeSystemError(error);
+    if (failed === undefined) throw error;
+    return { failed };
+  }
   return { certificates: readIssuedCertificates(spec, folder) };
+}
+
+async function issueInFolder(spec: RegionSpec, folder: string, nodes: readonly string[]): Promise<void> {
+  const owner = getOwnIdentity();
+  makeDirectory(folder, { ...(readFileOwner(folder) ?? owner), mode: 0o700 });
+  const work = createTemporaryDirectory(join(folder, 'new.'), { ...owner, mode: 0o700 });
+  const write = (file: string, text: string): void => replaceFile(file, text, { ...owner, mode: 0o600 });
+  try {
+    write(join(work, 'config'), formatOpensslConfig(spec));
+    write(join(work, 'index'), '');
+    if (!exists(join(folder, 'ca.crt'))) {
+      const signing = ['-selfsign', '-keyfile', 'key', '-extensions', 'authority'];
+      const { key, certificate } = await issue(work, `cfha region ${spec.region}`, authorityValidDays, signing);
+      write(join(folder, 'ca.key'), key);
+      write(join(folder, 'ca.crt'), certificate);
+    }
+    for (const node of nodes) {
+      const signing = ['-cert', '../ca.crt', '-keyfile', '../ca.key', '-extensions', `node-${node}`];
+      const { key, certificate } = await issue(work, node, certificateValidDays, signing);
+      write(join(folder, `${node}.pem`), `${certificate}${key}`);
+    }
+  } finally {
+    removeOwnDirectory(work);
+  }
+}
+
+/**
+ * Works with OpenSSL 1.1.1 and later. Certificates are backdated, because the clock of a node may be behind; `openssl
+ * x509` cannot do that.
+ */
+async function issue(work: string, name: string, days: number, signing: readonly string[]) {
+  const openssl = async (verb: string, ...words: readonly string[]): Promise<string> => {
+    const argv = ['openssl', verb, '-config', 'config', ...words] as const;
+    const { code, stdout, stderr, failure } = await localExec({ argv, cwd: work, timeoutMs: 60_000 });
+    if (code === 0) return stdout;
+    throw new OperationalError(
+      stderr.trim().split('\n').slice(-3).join('; ') || `openssl: ${failure ?? 'no error message'}`,
+    );
+  };
+  const newKey = ['-newkey', 'ec', '-pkeyopt', 'ec_paramgen_curve:prime256v1', '-nodes', '-keyout', 'key'];
+  await openssl('req', '-new', ...newKey, '-subj', `/CN=${name}`, '-out', 'request');
+  const nowMs = timeOfDayMs();
+  const times = ['-startdate', formatOpensslTime(nowMs, -1), '-enddate', formatOpensslTime(nowMs, days)];
+  const certificate = await openssl(
+    'ca',
+    '-batch',
+    '-notext',
+    '-name',
+    'region',
+    ...times,
+    '-in',
+    'request',
+    ...signing,
+  );
+  return { key: readFileSync(join(work, 'key'), 'utf8'), certificate };
 }
