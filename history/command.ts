@@ -4,7 +4,7 @@ import type { ChangeEntry } from '../lib/changes/entry.ts';
 import { mergeItems } from '../lib/changes/record.ts';
 import { readChanges, type RegionChanges } from '../lib/changes/store.ts';
 import { timeOfDayMs } from '../lib/host/clock.ts';
-import type { Hosts } from '../lib/host/hosts.ts';
+import { createOutputReader, type Hosts } from '../lib/host/hosts.ts';
 import { OperationalError } from '../lib/host/processes/exec.ts';
 import type { Output } from '../lib/host/terminal.ts';
 import { buildRegionView } from '../lib/pacemaker/cib/region-view.ts';
@@ -13,13 +13,7 @@ import { attributeEntries } from './attribution.ts';
 import { formatChange, formatChanges } from './change-report.ts';
 import { findHistoryEntries } from './entries.ts';
 import type { HistoryEntry } from './entry.ts';
-import {
-  buildHistoryScript,
-  listRecordedLines,
-  parseNodeRecords,
-  removeRepeatedLines,
-  type NodeRecords,
-} from './node-script.ts';
+import { listRecordedLines, readNodeRecords, removeRepeatedLines, type NodeRecords } from './node-records.ts';
 import { readPairRecords } from './pair-records.ts';
 import { formatHistory, formatHistoryJson } from './report.ts';
 import { parseLoggedEvents, type RegionResources } from './signs.ts';
@@ -37,9 +31,9 @@ export type HistoryOptions = {
   readonly isPair?: boolean;
 };
 
-/** The time limits for a short command on a node, and for the script that reads the node's logs. */
+/** The time limits for a short command on a node, and for each one that reads a log. */
 const commandTimeoutMs = 10_000;
-const logReadTimeoutMs = 60_000;
+const logReadSeconds = 60;
 
 /**
  * Returns the exit code. 0: printed; 1: no node could be read. If only some nodes cannot be read, a message names them
@@ -169,11 +163,14 @@ async function fetchNodeLogs(
   const clock = await run(node, { argv: ['date', '+%s.%N'], timeoutMs: commandTimeoutMs });
   if (clock.code !== 0) return { node, problem: describeProgramExit(clock) };
   const offsetMs = estimateOffsetMs(Number(clock.stdout) * 1000, askedMs, timeOfDayMs());
-  const script = buildHistoryScript(Math.floor(sinceMs / 1000));
-  const result = await run(node, { argv: ['sh', '-s'], input: script, timeoutMs: logReadTimeoutMs });
-  const records = result.code === 0 ? parseNodeRecords(result.stdout) : undefined;
-  if (records === undefined || Number.isNaN(offsetMs)) return { node, problem: describeProgramExit(result) };
-  return { node, records, offsetMs };
+  if (Number.isNaN(offsetMs)) return { node, problem: 'date has printed no time' };
+  const read = createOutputReader((command) => run(node, command), logReadSeconds);
+  try {
+    return { node, records: await readNodeRecords(read, Math.floor(sinceMs / 1000)), offsetMs };
+  } catch (error) {
+    if (!(error instanceof OperationalError)) throw error;
+    return { node, problem: error.message };
+  }
 }
 
 /** A time within the call shows no difference of the clocks. So hosts whose clocks agree print the same times. */

@@ -2,24 +2,22 @@
 // writes one .tar.gz file.
 import { resolve } from 'node:path';
 import { gzipSync } from 'node:zlib';
-import { decodeBase64, parseScriptOutput } from '../lib/host/processes/script-output.ts';
 import { timeOfDayMs } from '../lib/host/clock.ts';
 import { cleanLines } from '../lib/host/foreign-text.ts';
 import { redactSecrets } from '../lib/host/log.ts';
-import { OperationalError } from '../lib/host/processes/exec.ts';
 import type { Output } from '../lib/host/terminal.ts';
 import { formatSize } from '../lib/units/size.ts';
 import { programVersion } from '../meta/program-version.ts';
 import { formatChanges } from '../history/change-report.ts';
 import { readRegionHistory } from '../history/command.ts';
 import { collectDiagnosis } from '../diagnose/command.ts';
-import { runScript, type Hosts } from '../lib/host/hosts.ts';
+import type { Hosts } from '../lib/host/hosts.ts';
 import { writeNewReport } from '../verify/report-files.ts';
 import { parseCibFacts } from '../status/facts/cib-facts.ts';
 import { formatFirstPage } from './first-page.ts';
-import { createBundleScript, selectLogSpans } from './node-files.ts';
-import { listConfiguredSecrets, parseSecretFile } from './secrets.ts';
-import { formatTar, type BundleFile } from './tar.ts';
+import { collectNodeFiles, selectLogSpans } from './node-files.ts';
+import { listConfiguredSecrets } from './secrets.ts';
+import { formatTar } from './tar.ts';
 import { savedOutputsFileName, collectCommandOutputs } from './answers.ts';
 
 export type ReportOptions = {
@@ -47,17 +45,18 @@ export async function reportCommand(
     return 1;
   }
   const reached = { ...hosts, names: hosts.names.filter((name) => !history.missing.some(({ node }) => node === name)) };
-  const script = createBundleScript(
-    parseCibFacts(history.cib, resource, now.getTime()),
-    selectLogSpans(history.entries, now.getTime()),
-  );
+  const cib = parseCibFacts(history.cib, resource, now.getTime());
+  const spans = selectLogSpans(history.entries, now.getTime());
   err('cfha: examining the region, and collecting its logs\n');
   const [{ diagnosis, checks }, ...parts] = await Promise.all([
     collectDiagnosis(reached, file, resource),
-    ...reached.names.map((node) => collectNodeFiles(reached, node, script)),
+    ...reached.names.map(async (node) => ({
+      node,
+      ...(await collectNodeFiles((command) => hosts.run(node, command), cib, spans)),
+    })),
   ]);
   const secrets = [...listConfiguredSecrets(history.cib), ...parts.flatMap((part) => part.secrets)];
-  const files = parts.flatMap((part) => part.files);
+  const files = parts.flatMap((part) => part.files.map(({ name, text }) => ({ name: `${part.node}/${name}`, text })));
   const answers = collectCommandOutputs({ ...history, now, files, diagnosis, checks });
   const status = answers.status.parts[0]?.text;
   const page = formatFirstPage({ ...history, region, now, version: programVersion, diagnosis, status });
@@ -86,27 +85,4 @@ export async function reportCommand(
   if (!writeNewReport(path, archive, err)) return 1;
   out(`${redactSecrets(page, secrets).split('\n\n== ')[0] ?? ''}\n\n${path}: ${formatSize(archive.length)}\n`);
   return 0;
-}
-
-type CollectedNodeFiles = { readonly files: readonly BundleFile[]; readonly secrets: readonly string[] };
-
-/**
- * Returns the files collected on a node, and the secrets found there. The caller must remove these secrets from all
- * files.
- */
-async function collectNodeFiles(hosts: Hosts, node: string, text: string): Promise<CollectedNodeFiles> {
-  try {
-    const answer = parseScriptOutput(await runScript(hosts, node, { text }));
-    return {
-      files: answer.all('file').map((line) => {
-        const [name = '', content] = line.split(' ');
-        if (!/^\w[\w.-]{0,30}$/.test(name)) throw new OperationalError('the node has sent an invalid file name');
-        return { name: `${node}/${name}`, text: decodeBase64(content) ?? '' };
-      }),
-      secrets: answer.all('secret').flatMap((content) => parseSecretFile(decodeBase64(content) ?? '')),
-    };
-  } catch (error) {
-    if (!(error instanceof OperationalError)) throw error;
-    return { files: [{ name: `${node}/missing.txt`, text: `${error.message}\n` }], secrets: [] };
-  }
 }

@@ -1,15 +1,19 @@
-// The script that prints a node's status, configuration and logs for `cfha report`. The script changes nothing. The
-// script also prints the node's secrets, but only so that cfha can mask them in the collected files.
+// Collects a node's status, configuration and logs for `cfha report`, and changes nothing. Only programs that the node
+// has run there, so this also works where the disks have no room for a copy of cfha.
+import { dirname } from 'node:path';
 import { groupLogDirectory } from '../region/inventory/paths.ts';
-import { ownerShellFunctions } from '../lib/host/files/owner-script.ts';
-import { formatAssignments } from '../lib/host/processes/shell.ts';
-import { clusterLogsFunction } from '../lib/pacemaker/cluster-log.ts';
+import { createOutputReader, type ReadOutput } from '../lib/host/hosts.ts';
+import { findPasswdEntry } from '../lib/host/identity.ts';
+import { OperationalError, type Argv, type Exec } from '../lib/host/processes/exec.ts';
+import { pipelineArgv } from '../lib/host/processes/shell.ts';
+import { listClusterLogs } from '../lib/pacemaker/cluster-log.ts';
 import { parseConninfoOrEmpty } from '../lib/postgres/client/conninfo.ts';
-import { parameters } from '../meta/parameters.ts';
 import type { HistoryEntry } from '../history/entry.ts';
 import type { CibFacts } from '../status/facts/cib-facts.ts';
-import { createScriptVariables } from '../verify/static/node-script.ts';
+import { readBindir, readParameter } from '../status/facts/cib-queries.ts';
 import { repositoryFiles } from '../region/repository/repository.ts';
+import { parseSecretFile } from './secrets.ts';
+import type { BundleFile } from './tar.ts';
 
 export const statusFileNames = { text: 'status.txt', json: 'status.json' } as const;
 
@@ -37,6 +41,136 @@ export function selectLogSpans(entries: readonly HistoryEntry[], nowMs: number):
   return { failure: around, now: { sinceMs: nowMs - 30 * minuteMs, untilMs: nowMs } };
 }
 
+/** The caller must remove the secrets from all files. */
+export type NodeFiles = Readonly<{ files: readonly BundleFile[]; secrets: readonly string[] }>;
+
+/** A node that stops answering gives the files so far, and the cause in missing.txt. */
+export async function collectNodeFiles(exec: Exec, cib: CibFacts, spans: LogSpans): Promise<NodeFiles> {
+  const read = createOutputReader(exec, 60);
+  const files: BundleFile[] = [];
+  let secrets: readonly string[] = [];
+  try {
+    // The secrets come first, because no file may be passed on without them.
+    secrets = await readSecrets(read, cib);
+    for (const [name, ...parts] of [...listItems(cib), ...listLogItems(spans)]) {
+      let text = '';
+      for (const part of parts) text += await (typeof part === 'function' ? part(read) : read(captureArgv(part)));
+      files.push({ name, text: text.slice(-maxFileBytes) });
+    }
+  } catch (error) {
+    if (!(error instanceof OperationalError)) throw error;
+    files.push({ name: 'missing.txt', text: `the output of the host is incomplete: ${error.message}\n` });
+  }
+  return { files, secrets };
+}
+
+const maxFileBytes = 4_000_000;
+
+/** The name of a file, and the commands or functions whose outputs it has. */
+type Item = readonly [name: string, ...parts: (Argv | ((read: ReadOutput) => Promise<string>))[]];
+
+/** Prints the end of a program's output and errors. */
+const captureArgv = (argv: Argv): Argv => ['sh', '-c', `"$@" 2>&1 | tail -c ${maxFileBytes}`, 'sh', ...argv];
+
+const within = (seconds: number, ...argv: Argv): Argv => ['timeout', String(seconds), ...argv];
+
+/** That user owns PostgreSQL's files, and could replace one by a link or a named pipe. */
+function asPgdba({ postgres }: CibFacts, seconds: number, ...argv: Argv): Argv {
+  return ['env', '--chdir=/', 'runuser', '-u', readParameter(postgres, 'pgdba'), '--', ...within(seconds, ...argv)];
+}
+
+async function readSecrets(read: ReadOutput, cib: CibFacts): Promise<readonly string[]> {
+  const user = readParameter(cib.postgres, 'pgdba');
+  const { passfile = '' } = parseConninfoOrEmpty(cib.postgres.attributes['primary_conninfo_opt']);
+  const home = findPasswdEntry(await read(['getent', 'passwd', '--', user]), user)?.home ?? '';
+  const names = (await read(['ls', '/etc/cfha'])).split('\n').filter((name) => /password|secret/.test(name));
+  const head = (file: string): Argv => ['head', '-c', '20000', '--', file];
+  const texts: string[] = [];
+  for (const file of [...names.map((name) => `/etc/cfha/${name}`), '/root/.pgpass'])
+    texts.push(await read(within(5, ...head(file))));
+  for (const file of [passfile, `${home}/.pgpass`].filter(Boolean))
+    texts.push(await read(asPgdba(cib, 5, ...head(file))));
+  const repository = await read(within(5, ...head(repositoryFiles.config)));
+  return [...texts, ...(repository.match(/(?<=^repo1-(cipher-pass|s3-key-secret)=).*/gm) ?? [])].flatMap(
+    parseSecretFile,
+  );
+}
+
+function listItems(cib: CibFacts): readonly Item[] {
+  const pgdata = readParameter(cib.postgres, 'pgdata');
+  const settings = dirname(readParameter(cib.postgres, 'config').replace('$pgdata', () => pgdata));
+  const head = (file: string): Argv => asPgdba(cib, 5, 'head', '-c', String(maxFileBytes), '--', file);
+  return [
+    [statusFileNames.text, within(20, 'cfha', 'status')],
+    [statusFileNames.json, within(20, 'cfha', 'status', '--json')],
+    ['explain.txt', within(20, 'cfha', 'explain')],
+    ['facts.json', within(20, 'cfha', 'explain', '--facts')],
+    ['cluster.txt', within(10, 'crm_mon', '-Afr', '-1')],
+    ['cib.xml', within(10, 'cibadmin', '--query')],
+    ['fencing.txt', within(10, 'stonith_admin', '--history=*', '--verbose')],
+    ['corosync.txt', within(5, 'corosync-cfgtool', '-s'), within(5, 'corosync-quorumtool')],
+    ['corosync.conf', ['cat', '/etc/corosync/corosync.conf']],
+    [
+      'versions.txt',
+      ['cat', '/etc/os-release'],
+      ['uname', '-a'],
+      ['cfha', '--version'],
+      ['pacemakerd', '--version'],
+      ['corosync', '-v'],
+      asPgdba(cib, 20, `${readBindir(cib)}/postgres`, '--version'),
+    ],
+    [
+      'machine.txt',
+      ['uptime'],
+      ['free', '-m'],
+      within(10, 'df', '-h'),
+      ['ip', 'address'],
+      ['ip', 'route'],
+      within(5, 'timedatectl'),
+      listProcesses,
+    ],
+    ['postgresql.conf', head(`${settings}/postgresql.conf`)],
+    ['pg_hba.conf', head(`${settings}/pg_hba.conf`)],
+    ['postgresql.auto.conf', head(`${pgdata}/postgresql.auto.conf`)],
+    ['server.log', (read) => readServerLog(read, cib)],
+  ];
+}
+
+const clusterProgram = /(^|\/)(cfha|cfpgsql|corosync(-[a-z]+)?|pacemaker(d|-[a-z]+)|postgres|postmaster|sbd):?$/;
+
+/** Only the cluster's own programs keep their arguments, because any other program may have secrets there. */
+async function listProcesses(read: ReadOutput): Promise<string> {
+  return (await read(within(20, 'ps', '-eww', '-o', 'pid,user,etime,args'))).replaceAll(/[^\n]+/g, (line) => {
+    const words = line.trim().split(/\s+/, 4);
+    return clusterProgram.test(words[3] ?? '') ? line : words.join(' ');
+  });
+}
+
+/** Returns the last 1 MB of PostgreSQL's newest log file. */
+async function readServerLog(read: ReadOutput, cib: CibFacts): Promise<string> {
+  const [logfile, own] = [readParameter(cib.postgres, 'logfile'), `${readParameter(cib.postgres, 'pgdata')}/log`];
+  const places = [logfile, own, '/var/log/postgresql', groupLogDirectory].filter((path) => path.startsWith('/'));
+  const tests = ['-maxdepth', '1', '-type', 'f', '!', '-name', '.*', '-printf', '%T@ %p\\n'];
+  const [, , file] =
+    [...(await read(asPgdba(cib, 20, 'find', '-L', ...places, ...tests))).matchAll(/^([\d.]+) (.+)$/gm)]
+      .filter(([, , path = '']) => path === logfile || path.startsWith(`${own}/`) || path.endsWith('.log'))
+      .toSorted(([, one], [, other]) => Number(other) - Number(one))[0] ?? [];
+  return file === undefined ? '' : read(captureArgv(asPgdba(cib, 20, 'tail', '-c', '1000000', '--', file)));
+}
+
+const journalUnits = ['corosync', 'pacemaker', 'pcsd', 'cfha-*', 'postgresql@*'].map((unit) => `--unit=${unit}`);
+
+function listLogItems(spans: LogSpans): readonly Item[] {
+  return Object.entries(spans).flatMap(([name, { sinceMs, untilMs }]): Item[] => {
+    const [since, until] = [Math.floor(sinceMs / 1000), Math.floor(untilMs / 1000)];
+    const times = [`--since=@${since}`, `--until=@${until}`];
+    return [
+      [`pacemaker-${name}.log`, (read) => readClusterLog(read, since, until)],
+      [`journal-${name}.log`, within(30, 'journalctl', '--quiet', '--no-pager', ...times, ...journalUnits)],
+    ];
+  });
+}
+
 /**
  * Selects lines of pacemaker.log by their time, such as `Dec 24 13:00:09.123`. These timestamps have no year, so a
  * range across New Year has `since` > `until`.
@@ -46,93 +180,18 @@ const selectLogLinesAwk = `{
   if (since <= until ? key >= since && key <= until : key >= since || key <= until) print
 }`;
 
-/**
- * Filters the lines of ps. Only the cluster's own programs keep their arguments, because any other program may have
- * secrets there.
- */
-const omitForeignArgumentsAwk = `{
-  program = $4; sub(".*/", "", program)
-  if (program ~ /^(cfha|cfpgsql|corosync(-[a-z]+)?|pacemaker(d|-[a-z]+)|postgres|postmaster|sbd):?$/) print $0
-  else print $1, $2, $3, $4
-}`;
-
-/** Prints the last 1 MB of PostgreSQL's newest log file. The script runs as the service user, who owns these files. */
-const tailServerLogScript = `for file in "$1" "$2"/log/* /var/log/postgresql/*.log ${groupLogDirectory}/*.log; do [ -f "$file" ] && echo "$file"; done |
-  xargs -r -d '\\n' ls -t | head -n 1 | xargs -r -d '\\n' tail -c 1000000`;
-
-const bundleScript = `${clusterLogsFunction}
-most=4000000
-take() (
-  printf 'file %s ' "$1"
-  shift
-  "$@" 2>&1 </dev/null | tail -c "$most" | base64 -w0
-  echo
-)
-secret() { [ -f "$1" ] && echo "secret $(head -c 20000 "$1" | base64 -w0)"; }
-cluster_log() {
-  from=$(date -d "@$1" '+%m%d%H:%M:%S') to=$(date -d "@$2" '+%m%d%H:%M:%S')
-  print_cluster_logs "$1" | awk -v "since=$from" -v "until=$to" "$select"
-}
-journal() {
-  # shellcheck disable=SC2086 # several words
-  timeout 30 journalctl --quiet --no-pager --since="@$1" --until="@$2" $units
-}
-versions() {
-  cat /etc/os-release; uname -a; cfha --version; pacemakerd --version; corosync -v
-  as_user "$user" "$bindir/postgres" --version
-}
-machine() { uptime; free -m; df -h; ip address; ip route; timeout 5 timedatectl; ps -eww -o pid,user,etime,args | awk "$processes"; }
-for file in /etc/cfha/*password* /etc/cfha/*secret* /root/.pgpass; do secret "$file"; done
-for option in cipher-pass s3-key-secret; do
-  [ ! -f ${repositoryFiles.config} ] || echo "secret $(head -c 20000 ${repositoryFiles.config} | sed -n "s/^repo1-$option=//p" | base64 -w0)"
-done
-for file in "$passfile" "$(getent passwd "$user" | cut -d : -f 6)/.pgpass"; do
-  [ -z "$file" ] || echo "secret $(as_user "$user" timeout 5 head -c 20000 "$file" 2>/dev/null | base64 -w0)"
-done
-take ${statusFileNames.text} timeout 20 cfha status
-take ${statusFileNames.json} timeout 20 cfha status --json
-take explain.txt timeout 20 cfha explain
-take facts.json timeout 20 cfha explain --facts
-take cluster.txt timeout 10 crm_mon -Afr -1
-take cib.xml timeout 10 cibadmin --query
-take fencing.txt timeout 10 stonith_admin --history='*' --verbose
-take corosync.txt timeout 10 sh -c 'corosync-cfgtool -s; corosync-quorumtool'
-take corosync.conf cat /etc/corosync/corosync.conf
-take versions.txt versions
-take machine.txt machine
-for file in postgresql.conf pg_hba.conf; do
-  take "$file" as_user "$user" timeout 5 head -c "$most" "\${config%/*}/$file"
-done
-take postgresql.auto.conf as_user "$user" timeout 5 head -c "$most" "$pgdata/postgresql.auto.conf"
-take server.log as_user "$user" timeout 20 sh -c "$log" log "$logfile" "$pgdata"
-for span in $spans; do
-  name=\${span%%:*} since=\${span#*:}; until=\${since#*:}; since=\${since%:*}
-  take "pacemaker-$name.log" cluster_log "$since" "$until"
-  take "journal-$name.log" journal "$since" "$until"
-done
-echo end
-`;
-
-const journalUnits = ['corosync', 'pacemaker', 'pcsd', 'cfha-*', 'postgresql@*'];
-
-export function createBundleScript(cib: CibFacts, spans: LogSpans): string {
-  const { logfile = parameters.logfile.default } = cib.postgres.attributes;
-  const { bindir = '', user = '', pgdata = '', config = '' } = createScriptVariables(cib);
-  const { passfile = '' } = parseConninfoOrEmpty(cib.postgres.attributes['primary_conninfo_opt']);
-  const seconds = (ms: number) => Math.floor(ms / 1000);
-  return `${formatAssignments({
-    bindir,
-    user,
-    pgdata,
-    config,
-    passfile,
-    logfile,
-    select: selectLogLinesAwk,
-    processes: omitForeignArgumentsAwk,
-    log: tailServerLogScript,
-    units: journalUnits.map((unit) => `--unit=${unit}`).join(' '),
-    spans: Object.entries(spans)
-      .map(([name, { sinceMs, untilMs }]) => `${name}:${seconds(sinceMs)}:${seconds(untilMs)}`)
-      .join(' '),
-  })}${ownerShellFunctions}${bundleScript}`;
+async function readClusterLog(read: ReadOutput, since: number, until: number): Promise<string> {
+  const format = async (seconds: number) => (await read(['date', '-d', `@${seconds}`, '+%m%d%H:%M:%S'])).trim();
+  const select: Argv = [
+    'awk',
+    '-v',
+    `since=${await format(since)}`,
+    '-v',
+    `until=${await format(until)}`,
+    selectLogLinesAwk,
+  ];
+  let text = '';
+  for (const print of await listClusterLogs(read, since))
+    if (text.length < maxFileBytes) text = (await read(captureArgv(pipelineArgv(print, select)))) + text;
+  return text;
 }

@@ -1,5 +1,5 @@
 // Keeps the log lines that `cfha history` needs, for one year. Also builds the history from the logs of this node.
-import { describeProgramExit } from '../../agent/act/outcome.ts';
+import { createOutputReader } from '../../lib/host/hosts.ts';
 import { readOwnItems } from '../../lib/changes/own-node.ts';
 import { listChanges } from '../../lib/changes/record.ts';
 import { timeOfDayMs } from '../../lib/host/clock.ts';
@@ -17,13 +17,12 @@ import { findHistoryEntries } from '../entries.ts';
 import { historyMessageCodes, buildMessageKey } from '../message-entries.ts';
 import type { HistoryEntry } from '../entry.ts';
 import {
-  buildHistoryScript,
   listRecordedLines,
-  parseNodeRecords,
+  readNodeRecords,
   removeRepeatedLines,
   savedLinesFile,
   type NodeRecords,
-} from '../node-script.ts';
+} from '../node-records.ts';
 import { createLastWriteLine, createPrimaryLine, parseLoggedEvents, type RegionResources } from '../signs.ts';
 import { isSameNode } from '../../lib/pacemaker/node-name.ts';
 import { queryLocalServer } from '../../status/collect/server/local-query.ts';
@@ -48,14 +47,13 @@ export type OwnHistory = {
 };
 
 async function readOwnRecords(sinceMs: number, exec: Exec): Promise<NodeRecords> {
-  const result = await exec({
-    argv: ['nice', 'sh', '-s'],
-    input: buildHistoryScript(Math.floor(sinceMs / 1000)),
-    timeoutMs: 300_000,
-  });
-  const records = parseNodeRecords(result.stdout);
-  if (records === undefined) throw new OperationalError(`the logs cannot be read: ${describeProgramExit(result)}`);
-  return records;
+  const read = createOutputReader(exec, 300);
+  try {
+    return await readNodeRecords((argv) => read(['nice', ...argv]), Math.floor(sinceMs / 1000));
+  } catch (error) {
+    if (!(error instanceof OperationalError)) throw error;
+    throw new OperationalError(`the logs cannot be read: ${error.message}`);
+  }
 }
 
 const maxExcerptLines = 300;

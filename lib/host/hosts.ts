@@ -1,6 +1,6 @@
 // The hosts on which a command of cfha runs programs: the nodes of a region, the hosts of a pair, or this host alone.
 import { callWith, type CallOptions, type NodeCall } from './node-calls/call.ts';
-import type { Result } from './processes/exec.ts';
+import { OperationalError, type Argv, type Exec, type Result } from './processes/exec.ts';
 import type { CommandWithInputFile } from './processes/local.ts';
 import { sshFailureCode } from './ssh/ssh.ts';
 
@@ -31,6 +31,19 @@ type ScriptInput = { readonly text: string; readonly seconds?: number };
 export function findConnectionError({ code, stderr, failure }: Result): string | undefined {
   if (code !== sshFailureCode && code !== undefined) return undefined;
   return findLastLine(stderr) ?? failure ?? 'the connection was closed';
+}
+
+/** Returns what a program prints, whatever its exit code. */
+export type ReadOutput = (argv: Argv) => Promise<string>;
+
+/** The reader throws `OperationalError` if the connection fails, or if a program does not end in time. */
+export function createOutputReader(exec: Exec, seconds: number): ReadOutput {
+  return async (argv) => {
+    const result = await exec({ argv, timeoutMs: seconds * 1000 });
+    const problem = result.failure ?? findConnectionError(result);
+    if (problem !== undefined) throw new OperationalError(problem);
+    return result.stdout;
+  };
 }
 
 /** Returns the last line of a text; undefined if the text is empty. */

@@ -1,14 +1,21 @@
 // Reads the lines of pacemaker.log, whose times have no year and no time zone.
+import { extname } from 'node:path';
+import type { ReadOutput } from '../host/hosts.ts';
+import type { Argv } from '../host/processes/exec.ts';
 
-/**
- * The shell function `print_cluster_logs SECONDS` prints the logs that have changed since that time, the oldest first.
- */
-export const clusterLogsFunction = `print_cluster_logs() {
-  find /var/log/pacemaker -maxdepth 1 -type f -name 'pacemaker.log*' -newermt "@$1" -printf '%T@ %p\\n' | sort -n | cut -d ' ' -f 2- | while IFS= read -r file; do
-    case $file in *.gz) gzip -dc "$file" ;; *.xz) xz -dc "$file" ;; *) cat "$file" ;; esac
-  done
+const printers = new Map<string, Argv>([
+  ['.gz', ['gzip', '-dc']],
+  ['.xz', ['xz', '-dc']],
+]);
+
+/** Returns the commands that print the logs which have changed since that time, the newest first. */
+export async function listClusterLogs(read: ReadOutput, sinceSeconds: number): Promise<readonly Argv[]> {
+  const tests = ['-maxdepth', '1', '-type', 'f', '-name', 'pacemaker.log*', '-newermt', `@${sinceSeconds}`];
+  const found = await read(['find', '/var/log/pacemaker', ...tests, '-printf', '%T@ %p\\n']);
+  return [...found.matchAll(/^([\d.]+) (.+)$/gm)]
+    .toSorted(([, one], [, other]) => Number(other) - Number(one))
+    .map(([, , file = '']) => [...(printers.get(extname(file)) ?? ['cat']), file]);
 }
-`;
 
 export type ClusterLogLine = {
   /** The time in ms since 1970, on the clock of the node that wrote the line. */

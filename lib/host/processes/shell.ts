@@ -1,6 +1,6 @@
 // Quotes text for POSIX shells. ssh needs a command as one string, and only this file converts arguments to such a
 // string.
-import { programPath, type Command } from './exec.ts';
+import { programPath, type Argv, type Command } from './exec.ts';
 
 /** Quotes a text, so that a POSIX shell reads it as one word. */
 export function quoted(text: string): string {
@@ -26,6 +26,14 @@ function unquote(word: string): string {
 /** Returns a command line that a POSIX shell reads as exactly these arguments. */
 export function formatCommandLine(argv: readonly string[]): string {
   return argv.map(quoted).join(' ');
+}
+
+/**
+ * Returns the command that passes the output of each program to the next, so that a host filters a long output before
+ * it sends it. The exit code is that of the last program.
+ */
+export function pipelineArgv(...programs: readonly Argv[]): Argv {
+  return ['sh', '-c', programs.map(formatCommandLine).join(' | ')];
 }
 
 /** Returns the lines of a shell script that set these variables. */

@@ -68,9 +68,12 @@ const acts: Readonly<Record<string, () => readonly Call[] | Promise<readonly Cal
   },
   report: async () => {
     const { createNodeScript } = await import('../../../verify/static/node-script.ts');
-    const { createBundleScript } = await import('../../../report/node-files.ts');
+    const { collectNodeFiles } = await import('../../../report/node-files.ts');
     const cib = await readLocalCib();
-    return [script(createNodeScript(cib)), script(createBundleScript(cib, {}))];
+    const { files, secrets } = await collectNodeFiles(localExec, cib, {});
+    process.stdout.write([...secrets, ...files.map(({ text }) => text.slice(0, 65_536))].join('\n'));
+    if (files.some(({ name }) => name === 'missing.txt')) process.exitCode = 1;
+    return [script(createNodeScript(cib))];
   },
 };
 

@@ -1,18 +1,21 @@
 import { mkdtempSync, readFileSync, rmSync, utimesSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { gzipSync } from 'node:zlib';
 import { describe, expect, it } from '@jest/globals';
 import fc from 'fast-check';
 import { formatReason } from '../../../agent/reasons.ts';
 import { describeEvidence, type DivergenceEvidence } from '../../../agent/rules/rejoin/divergence.ts';
+import { createOutputReader } from '../../../lib/host/hosts.ts';
 import type { Command, Result } from '../../../lib/host/processes/exec.ts';
 import { createSpawnExec } from '../../../lib/host/processes/spawn.ts';
 import { parseClusterLog } from '../../../lib/pacemaker/cluster-log.ts';
 import { historyCommand, readRegionHistory } from '../../../history/command.ts';
 import { findHistoryEntries } from '../../../history/entries.ts';
-import { buildHistoryScript, parseNodeRecords } from '../../../history/node-script.ts';
+import { parseNodeRecords, readNodeRecords } from '../../../history/node-records.ts';
 import { parseLoggedEvents } from '../../../history/signs.ts';
 import { parseSince } from '../../../lib/units/time-input.ts';
+import { answerFromRecording, splitRecording } from './recording.ts';
 
 const record = (story: string, node: string): string =>
   readFileSync(join(import.meta.dirname, '../../recordings/history', story, `${node}.txt`), 'utf8');
@@ -22,11 +25,10 @@ type Answers = Readonly<Record<string, string | undefined>>;
 /** Runs `cfha history --json` on recorded outputs. A node without one does not answer. */
 async function history(answers: Answers, more: Partial<Parameters<typeof historyCommand>[0]> = {}) {
   const printed = { out: '', err: '' };
-  const run = (node: string, { argv: [program], input }: Command): Promise<Result> => {
+  const run = (node: string, { argv }: Command): Promise<Result> => {
     const output = answers[node];
     if (output === undefined) return Promise.resolve({ code: undefined, stdout: '', stderr: '', failure: 'timed out' });
-    const stdout = input === undefined ? (program === 'id' ? '0\n' : `${Date.now() / 1000}\n`) : output;
-    return Promise.resolve({ code: 0, stdout, stderr: '' });
+    return Promise.resolve({ code: 0, stdout: answerFromRecording(output, argv), stderr: '' });
   };
   const code = await historyCommand(
     { resource: undefined, sinceMs: 0, last: false, json: true, ...more },
@@ -172,26 +174,30 @@ describe('the history of a region', () => {
     expect(findLoss({ verdict: 'no primary', because: 'no node is promoted' })).toBeUndefined();
   });
 
-  it('reads the logs of a node from the oldest to the latest', async () => {
+  it('reads the logs of a node from the oldest to the latest, also after zero bytes', async () => {
     const folder = mkdtempSync(join(tmpdir(), 'cfha-history-'));
     const write = (name: string, node: string, time: string) => {
       const text = `Dec 24 13:00:14 db1 pacemaker-controld  [70] (f) \tnotice: Node ${node} state is now lost\n`;
-      writeFileSync(join(folder, name), text);
+      writeFileSync(join(folder, name), name.endsWith('.gz') ? gzipSync(text) : `\0\0\n${text}`);
       utimesSync(join(folder, name), new Date(time), new Date(time));
     };
     write('pacemaker.log', 'latest', '2026-12-24T13:00:00Z');
     write('pacemaker.log.1', 'middle', '2026-12-23T13:00:00Z');
-    write('pacemaker.log-20261222', 'oldest', '2026-12-22T13:00:00Z');
-    const script = buildHistoryScript(1_000_000_000).replace('/var/log/pacemaker', folder);
-    const { stdout } = await createSpawnExec()({ argv: ['sh', '-s'], input: script, timeoutMs: 60_000 });
+    write('pacemaker.log-20261222.gz', 'oldest', '2026-12-22T13:00:00Z');
+    const read = createOutputReader(createSpawnExec(), 60);
+    const { lines } = await readNodeRecords(
+      ([program, ...words]) => read([program, ...words.map((one) => one.replace('/var/log/pacemaker', folder))]),
+      1_000_000_000,
+    );
     rmSync(folder, { recursive: true });
-    expect(stdout.match(/oldest|middle|latest/g)).toEqual(['oldest', 'middle', 'latest']);
+    expect(JSON.stringify(lines).match(/oldest|middle|latest/g)).toEqual(['oldest', 'middle', 'latest']);
   });
 
   it('reads no other text as records', () => {
-    fc.assert(fc.property(fc.string(), (text) => parseNodeRecords(text) === undefined));
-    const records = (text: string) => parseNodeRecords(plug.db2.replace('@log\n', () => `@log\n${text}\n`));
-    fc.assert(fc.property(fc.string(), (text) => records(text)?.lines.length === records('')?.lines.length));
+    const outputs = splitRecording(plug.db2);
+    fc.assert(fc.property(fc.string(), (time) => expect(() => parseNodeRecords({ ...outputs, time })).toThrow()));
+    const records = (text: string) => parseNodeRecords({ ...outputs, log: `${text}\n${outputs.log}` });
+    fc.assert(fc.property(fc.string(), (text) => records(text).lines.length === records('').lines.length));
   });
 });
 

@@ -1,8 +1,10 @@
 import { spawnSync } from 'node:child_process';
 import { describe, expect, it } from '@jest/globals';
 import { redactSecrets } from '../../../lib/host/log.ts';
+import type { Exec } from '../../../lib/host/processes/exec.ts';
+import { repositoryFiles } from '../../../region/repository/repository.ts';
 import type { HistoryEntry } from '../../../history/entry.ts';
-import { createBundleScript, selectLogSpans } from '../../../report/node-files.ts';
+import { collectNodeFiles, selectLogSpans } from '../../../report/node-files.ts';
 import { listConfiguredSecrets, parseSecretFile } from '../../../report/secrets.ts';
 import { formatTar } from '../../../report/tar.ts';
 import { facts } from '../verify/pretend-nodes.ts';
@@ -100,6 +102,8 @@ const listAppearances = (command: string): readonly string[] => [
   JSON.stringify({ command }),
 ];
 
+const echo: Exec = ({ argv }) => Promise.resolve({ code: 0, stdout: argv.join(' '), stderr: '' });
+
 describe('a report', () => {
   it.each([...planted, ...commands.flatMap(listAppearances)])('has no secret of the form %j', (line) => {
     const text = redactSecrets(`before\n${line}\nafter`, []);
@@ -180,7 +184,7 @@ describe('a report', () => {
     expect(tar('-xOf', '-', 'report/README.txt')).toMatchObject({ stdout: 'naïve\n', stderr: '', status: 0 });
   });
 
-  it('covers the last failure and the latest time', () => {
+  it('covers the last failure and the latest time', async () => {
     const [minute, now] = [60_000, 100_000_000];
     const entry = { node: 'db2', cause: 'lost', by: 'Pacemaker', phases: [] } as const;
     const failover: HistoryEntry = { ...entry, kind: 'failover', atMs: 50_000_000 };
@@ -190,7 +194,34 @@ describe('a report', () => {
       now: { sinceMs: now - 30 * minute, untilMs: now },
     });
     expect(selectLogSpans([rejoin], now)).toEqual({ now: { sinceMs: now - 120 * minute, untilMs: now } });
-    const script = createBundleScript(facts().cib, selectLogSpans([failover], now));
-    expect(script).toContain("spans='failure:49400:50600 now:98200:100000'");
+    const { files } = await collectNodeFiles(echo, facts().cib, selectLogSpans([failover], now));
+    expect(files.filter(({ name }) => name.startsWith('journal-'))).toEqual([
+      { name: 'journal-failure.log', text: expect.stringContaining('--since=@49400 --until=@50600') },
+      { name: 'journal-now.log', text: expect.stringContaining('--since=@98200 --until=@100000') },
+    ]);
+  });
+
+  it.each([
+    ['before its secrets are read', 'pgbackrest', ['missing.txt']],
+    ['later', 'explain', ['status.txt', 'status.json', 'missing.txt']],
+  ])('has what is safe of a node that is lost %s', async (_, word, names) => {
+    const lost = { code: 255, stdout: '', stderr: 'closed' };
+    const exec: Exec = (command) => (command.argv.join().includes(word) ? Promise.resolve(lost) : echo(command));
+    const { files } = await collectNodeFiles(exec, facts().cib, {});
+    expect(files.map(({ name }) => name)).toEqual(names);
+  });
+
+  it('knows the secrets of a node’s files', async () => {
+    const outputs = new Map([
+      ['/etc/cfha', 'fencing-password\nregion.yaml\n'],
+      ['/etc/cfha/fencing-password', 'one\n'],
+      ['/etc/cfha/region.yaml', 'none\n'],
+      ['postgres', 'postgres:x:26:26::/home/pg:/bin/sh\n'],
+      ['/home/pg/.pgpass', '*:*:*:a:two\n'],
+      [repositoryFiles.config, 'repo1-path=/a\nrepo1-cipher-pass=three\nrepo1-s3-key-secret=four\n'],
+    ]);
+    const exec: Exec = ({ argv }) =>
+      Promise.resolve({ code: 0, stdout: outputs.get(argv.at(-1) ?? '') ?? '', stderr: '' });
+    expect((await collectNodeFiles(exec, facts().cib, {})).secrets).toEqual(['one', 'two', 'three', 'four']);
   });
 });

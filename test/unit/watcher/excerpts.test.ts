@@ -1,7 +1,7 @@
 import { expect, it } from '@jest/globals';
 import type { RecordItem } from '../../../lib/changes/entry.ts';
 import type { OwnCopy } from '../../../lib/changes/own-copy.ts';
-import { listRecordedLines } from '../../../history/node-script.ts';
+import { listRecordedLines } from '../../../history/node-records.ts';
 import { createExcerptTask } from '../../../watcher/act/record/excerpts.ts';
 import type { MeasureContext } from '../../../watcher/measurer.ts';
 import { aView, primary, standby } from '../roles/pretend-view.ts';

@@ -11,7 +11,8 @@ import { parseFeedRecord } from '../../../../feed/rules/continuity.ts';
 import { attributes } from '../../../../meta/attributes.ts';
 import { readJobResult } from '../../../../meta/job-results.ts';
 import { findHistoryEntries } from '../../../../history/entries.ts';
-import { parseNodeRecords, savedLinesFile } from '../../../../history/node-script.ts';
+import { parseNodeRecords, savedLinesFile } from '../../../../history/node-records.ts';
+import { splitRecording } from '../../../unit/history/recording.ts';
 import { parseLoggedEvents } from '../../../../history/signs.ts';
 import { readVoterRecord } from '../../../../sites/lease/voter-service.ts';
 import { voterFile } from '../../../../sites/paths.ts';
@@ -68,8 +69,8 @@ export function openProcedures(release: string): void {
 
 /** The node's logs are rotated away, so only the saved history is left. */
 export function openHistory(release: string): void {
-  const output = `@clock 0.0 +0000 UTC\n@cib\n\n@fencing\n@log\n@journal\n@saved\n${readFileSync(savedLinesFile, 'utf8')}@end\n`;
-  const lines = parseNodeRecords(output)?.lines.map((line) => ({ ...line, node: 'db2' })) ?? [];
+  const outputs = { ...splitRecording('@clock 0.0 +0000 UTC\n'), saved: readFileSync(savedLinesFile, 'utf8') };
+  const lines = parseNodeRecords(outputs).lines.map((line) => ({ ...line, node: 'db2' }));
   const entries = findHistoryEntries(parseLoggedEvents(lines, { resource, vip: 'pgvip' }));
   assert.notEqual(entries.length, 0);
   assert.partialDeepStrictEqual(entries, readValues(release).history);

@@ -4,10 +4,12 @@ import { join } from 'node:path';
 import { moveSecretsToInput } from '../../../../bootstrap/apply/secret-parameters.ts';
 import { formatSettingTest } from '../../../../bootstrap/look/setting-test.ts';
 import { ownerShellFunctions } from '../../../../lib/host/files/owner-script.ts';
-import { formatAssignments } from '../../../../lib/host/processes/shell.ts';
+import type { Exec } from '../../../../lib/host/processes/exec.ts';
+import { localExec } from '../../../../lib/host/processes/local.ts';
+import { formatAssignments, formatCommandLine } from '../../../../lib/host/processes/shell.ts';
 import { parseCibConfiguration } from '../../../../lib/pacemaker/cib/configuration.ts';
 import type { CibFacts } from '../../../../status/facts/cib-facts.ts';
-import { createBundleScript } from '../../../../report/node-files.ts';
+import { collectNodeFiles } from '../../../../report/node-files.ts';
 import { createLoginVariables, loginShellFunction } from '../../../../verify/static/login-test.ts';
 import { createNodeScript, createWalRestoreTestScript } from '../../../../verify/static/node-script.ts';
 import { expectEqual } from '../../../harness/bootstrap/goals.ts';
@@ -86,10 +88,23 @@ async function testLogin(server: Server): Promise<void> {
   }
 }
 
+const runIsolated: Exec = (command) => localExec({ ...command, argv: [...isolation, ...command.argv] });
+
+/** Returns a script of all commands that a report has run. */
+async function listReportCommands(cib: CibFacts): Promise<string> {
+  const lines: string[] = [];
+  const exec: Exec = (command) => {
+    lines.push(`${formatCommandLine(command.argv)} </dev/null`);
+    return runIsolated(command);
+  };
+  await collectNodeFiles(exec, cib, {});
+  return [...lines, 'true'].join('\n');
+}
+
 async function testScripts(server: Server): Promise<void> {
   const cib = buildCibWithSecrets(server);
   await traceScript(server, createNodeScript(cib));
-  await traceScript(server, createBundleScript(cib, {}));
+  await traceScript(server, await listReportCommands(cib));
   const restored = await traceScript(server, createWalRestoreTestScript(cib, 'TOKEN=canary printenv TOKEN >%p', 'WAL'));
   expectEqual(restored, 'restored WAL yes\nend\n', 'the test of restore_command');
   await traceScript(server, formatSettingTest(contextOf(server, { settings: { 'app.jwt_secret': 'canary' } })));
@@ -108,11 +123,10 @@ const testPcs = (): Promise<void> =>
   });
 
 async function testProcessList(server: Server): Promise<void> {
-  const output = await must(
-    [...isolation, 'sh', '-s', 'unremarkable'],
-    createBundleScript(buildCibWithSecrets(server), {}),
-  );
-  const list = Buffer.from(/^file machine.txt (.*)/m.exec(output)?.[1] ?? '', 'base64').toString();
+  const exec: Exec = (command) =>
+    runIsolated({ ...command, argv: ['sh', '-c', '"$@"; exit', 'unremarkable', ...command.argv] });
+  const { files } = await collectNodeFiles(exec, buildCibWithSecrets(server), {});
+  const list = files.find(({ name }) => name === 'machine.txt')?.text ?? '';
   expect(/ sh$/m.test(list) && !list.includes('unremarkable'), list);
 }
 

@@ -5,7 +5,8 @@ import { join } from 'node:path';
 import type { NodeView, View } from '../../../../lib/pacemaker/cib/region-view.ts';
 import { formatJobResult } from '../../../../meta/job-results.ts';
 import { findHistoryEntries } from '../../../../history/entries.ts';
-import { parseNodeRecords } from '../../../../history/node-script.ts';
+import { parseNodeRecords } from '../../../../history/node-records.ts';
+import { splitRecording } from '../../../unit/history/recording.ts';
 import { buildEntryJson } from '../../../../history/report.ts';
 import { parseLoggedEvents } from '../../../../history/signs.ts';
 import { buildRegionRecord } from '../../../../status/present/region-record.ts';
@@ -29,7 +30,7 @@ export function synchronous(name: string, more: Readonly<Record<string, string>>
 function readEvents() {
   const lines = ['db1', 'db2'].flatMap((node) => {
     const text = readFileSync(join(root, `test/recordings/history/2.1.5-plug/${node}.txt`), 'utf8');
-    return parseNodeRecords(text)?.lines.map((line) => ({ ...line, node })) ?? [];
+    return parseNodeRecords(splitRecording(text)).lines.map((line) => ({ ...line, node }));
   });
   const events = parseLoggedEvents(
     lines.toSorted((a, b) => a.atMs - b.atMs),
