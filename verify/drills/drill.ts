@@ -1,6 +1,7 @@
 // A drill is a test that causes a failure on purpose. This file declares a drill as data: the failure to cause, the
 // script that undoes the failure, and the expected outcome. player.ts runs drills on a region or on a pair of sites. In
 // this directory, "the system" means that region or pair.
+import type { Result } from '../../lib/host/processes/exec.ts';
 
 /**
  * The roles and the replication mode before a drill. `RegionBaseline` and `PairBaseline` have these fields and more.
@@ -40,12 +41,22 @@ export type TimedTrial = DeviceTrial & Readonly<{ atMs: number; seconds: number;
 /** `advice`: what the administrator should look at if the step fails. */
 export type DrillStep<State> = StepAction<State> & Readonly<{ trial?: DeviceTrial; advice?: string }>;
 
+/**
+ * Decides here what a step runs next on its host, so the host needs no cfha. `run` runs a command line there; a lost
+ * connection or the step's time limit ends the program. `pause` waits for a second.
+ */
+export type StepProgram = (
+  host: Readonly<{ run: (line: string) => Promise<Result>; pause: () => Promise<void> }>,
+) => Promise<Result>;
+
+export const endProgram = (code: 0 | 1, stdout = ''): Result => ({ code, stdout, stderr: '' });
+
 type StepAction<State> =
   | {
       readonly do: 'run';
       readonly on: string;
       readonly says: string;
-      readonly script: string;
+      readonly script: string | StepProgram;
       /** What the script's output must match; undefined: its exit code must be 0. */
       readonly expects?: RegExp;
       readonly seconds?: number;
@@ -61,7 +72,7 @@ type StepAction<State> =
       readonly do: 'poll';
       readonly on: string;
       readonly says: string;
-      readonly script: string;
+      readonly script: string | StepProgram;
       readonly expects: RegExp;
       readonly seconds: number;
     }

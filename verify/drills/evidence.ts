@@ -1,6 +1,7 @@
 // Reads the hosts' journals after a drill, and measures the failover from these journals and the test client's writes.
 // Journal times are converted to the local clock.
-import { runScript, type Hosts } from '../../lib/host/hosts.ts';
+import type { Hosts } from '../../lib/host/hosts.ts';
+import { pipelineArgv } from '../../lib/host/processes/shell.ts';
 import { getOwn } from '../../lib/own-property.ts';
 import { findFailoverPhases, parseJournal, type LogLine } from '../measure/phases.ts';
 import { summarizeWrites, countAcknowledgedPerSecond, type WriteHistory } from '../measure/writes.ts';
@@ -27,9 +28,10 @@ export async function readJournals(
   { offsets, services }: JournalReadOptions,
 ): Promise<readonly LogLine[]> {
   const since = String(Math.floor(sinceMs / 1000) - 1);
-  const text = `journalctl --quiet --no-pager --output=short-unix --since=@${since} 2>/dev/null | grep -E ' (${services})' | tail -n 4000\n`;
+  const journal = ['journalctl', '--quiet', '--no-pager', '--output=short-unix', `--since=@${since}`] as const;
+  const argv = pipelineArgv(journal, ['grep', '-E', ` (${services})`], ['tail', '-n', '4000']);
   const readHost = async (host: string) => {
-    const { stdout } = await runScript(hosts, host, { text, seconds: 30 });
+    const { stdout } = await hosts.run(host, { argv, timeoutMs: 30_000 });
     return parseJournal(host, stdout, getOwn(offsets, host) ?? 0);
   };
   return (await Promise.all(hosts.names.map(readHost))).flat();

@@ -1,5 +1,7 @@
 // Performs one step of a drill. Throws `StepFailed` with the reason.
-import { runScript } from '../../lib/host/hosts.ts';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { findConnectionError, runScript, type Hosts } from '../../lib/host/hosts.ts';
+import type { Result } from '../../lib/host/processes/exec.ts';
 import { startTransfers } from '../client/transfers.ts';
 import { startLoadClients } from '../client/writer.ts';
 import { monotonicMs, timeOfDayMs } from '../../lib/host/clock.ts';
@@ -68,13 +70,44 @@ async function auditTransfers<S extends DrillBaseline, State>(run: DrillRun<S, S
   if (run.transfers === undefined) throw new StepFailed('the tables could not be read');
 }
 
+class HostLost extends Error {
+  readonly result: Result;
+  constructor(result: Result) {
+    super();
+    this.result = result;
+  }
+}
+
+/** Runs the script or the program of a step once. */
+export async function runOnHost(
+  hosts: Hosts,
+  { on, script }: Pick<StepOfKind<never, 'run'>, 'on' | 'script'>,
+  seconds: number,
+): Promise<Result> {
+  if (typeof script === 'string') return runScript(hosts, on, { text: `${script}\n`, seconds });
+  const endMs = monotonicMs() + seconds * 1000;
+  const run = async (line: string): Promise<Result> => {
+    const left = Math.ceil((endMs - monotonicMs()) / 1000);
+    if (left <= 0) throw new HostLost({ code: undefined, failure: 'timed out', stdout: '', stderr: '' });
+    const result = await runScript(hosts, on, { text: `${line}\n`, seconds: left });
+    if (findConnectionError(result) !== undefined) throw new HostLost(result);
+    return result;
+  };
+  try {
+    return await script({ run, pause: () => sleep(1000) });
+  } catch (error) {
+    if (error instanceof HostLost) return error.result;
+    throw error;
+  }
+}
+
 async function runStepScript<S extends DrillBaseline, State>(
   step: StepOfKind<State, 'run'>,
   { system, breaksMs }: DrillRun<S, State>,
 ): Promise<void> {
   if (step.breaks === true) breaksMs.push(timeOfDayMs());
   const seconds = step.seconds ?? system.limits.scriptSeconds;
-  const result = await runScript(system.context.hosts, step.on, { text: `${step.script}\n`, seconds });
+  const result = await runOnHost(system.context.hosts, step, seconds);
   if (step.mayFail === true) return;
   const output = `${result.stdout}${result.stderr}`.trim();
   const succeeded = step.expects === undefined ? result.code === 0 : step.expects.test(output);
@@ -89,7 +122,7 @@ async function pollStepScript<S extends DrillBaseline, State>(
 ): Promise<void> {
   const end = monotonicMs() + step.seconds * 1000;
   for (;;) {
-    const { stdout, stderr } = await runScript(context.hosts, step.on, { text: `${step.script}\n`, seconds: 20 });
+    const { stdout, stderr } = await runOnHost(context.hosts, step, 20);
     if (step.expects.test(stdout)) return;
     if (monotonicMs() > end)
       throw new StepFailed(

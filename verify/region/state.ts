@@ -1,27 +1,46 @@
 // Reads the configuration, roles and files of a region as lines of text. The lines from before and after the drills are
 // compared.
-import { runScript, type Hosts } from '../../lib/host/hosts.ts';
+import type { Hosts } from '../../lib/host/hosts.ts';
 import type { CibFacts } from '../../status/facts/cib-facts.ts';
 import { readParameter } from '../../status/facts/cib-queries.ts';
-import { quoted } from '../../lib/host/processes/shell.ts';
+import { sshFailureCode } from '../../lib/host/ssh/ssh.ts';
+import type { Argv } from '../../lib/host/processes/exec.ts';
 import { findPrimaryNode, getAttribute } from '../../lib/pacemaker/cib/region-view.ts';
 import { hideSecretsInSetting } from '../../lib/host/log.ts';
 
 /**
- * Returns a script that prints what a drill might change on a node: files, firewall rules and routes, one item on each
- * line. Of the IPv6 routes, the script prints only the type `unreachable`, which a drill adds. Other IPv6 routes can
- * change at any router advertisement.
+ * Returns the commands that print what a drill might change on a node, each with the label of its lines. Of the IPv6
+ * routes only the type `unreachable` counts, which a drill adds. Others can change at any router advertisement.
  */
-function buildNodeInventoryScript(pgdata: string, tmpdir: string): string {
-  return `sha256sum ${quoted(pgdata)}/*.conf /etc/corosync/corosync.conf /etc/cfha/* /etc/hosts 2>/dev/null | sed 's/^/file /'
-nft list ruleset 2>/dev/null | sed 's/^/nft /'
-ip route show | sed 's/^/route /'
-ip -6 route show type unreachable | sed 's/^/route /'
-[ -e /var/lib/cfha/verify ] && echo 'left: /var/lib/cfha/verify'
-[ -e ${quoted(tmpdir)}/PGSQL.lock ] && echo 'lock'
-ls ${quoted(pgdata)}/pg_wal | grep -i cfha
-true
-`;
+function listInventoryCommands({ postgres }: CibFacts): readonly (readonly [label: string, argv: Argv])[] {
+  const read = (name: 'pgdata' | 'tmpdir' | 'pgdba'): string => readParameter(postgres, name);
+  const asPgdba = ['env', '--chdir=/', 'runuser', '-u', read('pgdba'), '--'] as const;
+  const hash = (names: string) => ['-maxdepth', '1', '-type', 'f', '-name', names, '-exec', 'sha256sum', '{}', '+'];
+  return [
+    ['file ', [...asPgdba, 'find', '-L', read('pgdata'), ...hash('[!.]*.conf')]],
+    ['file ', ['find', '-L', '/etc/corosync/corosync.conf', '/etc/cfha', '/etc/hosts', ...hash('[!.]*')]],
+    ['nft ', ['nft', 'list', 'ruleset']],
+    ['route ', ['ip', 'route', 'show']],
+    ['route ', ['ip', '-6', 'route', 'show', 'type', 'unreachable']],
+    ['left: ', ['ls', '-d', '/var/lib/cfha/verify']],
+    ['', ['find', `${read('tmpdir')}/PGSQL.lock`, '-maxdepth', '0', '-printf', 'lock']],
+    [
+      '',
+      [
+        ...asPgdba,
+        'find',
+        `${read('pgdata')}/pg_wal/`,
+        '-mindepth',
+        '1',
+        '-maxdepth',
+        '1',
+        '-iname',
+        '*cfha*',
+        '-printf',
+        '%f\\n',
+      ],
+    ],
+  ];
 }
 
 function describeCib(cib: CibFacts): readonly string[] {
@@ -50,13 +69,16 @@ function describeCib(cib: CibFacts): readonly string[] {
  * left out, because Pacemaker itself changes it.
  */
 export async function readRegionInventory(hosts: Hosts, cib: CibFacts): Promise<readonly string[]> {
-  const [pgdata, tmpdir] = [readParameter(cib.postgres, 'pgdata'), readParameter(cib.postgres, 'tmpdir')];
   const { 'last-lrm-refresh': _, ...properties } = cib.properties;
   const readNode = async (name: string) => {
-    // shellcheck disable=SC2010 -- the names are only compared
-    const { stdout } = await runScript(hosts, name, { text: buildNodeInventoryScript(pgdata, tmpdir), seconds: 30 });
-    const lines = stdout.split('\n').filter(Boolean);
-    return lines.map((line) => `${name}: ${line}`);
+    const lines: string[] = [];
+    for (const [label, argv] of listInventoryCommands(cib)) {
+      const result = await hosts.run(name, { argv, timeoutMs: 30_000 });
+      // A node that is off would make each further command wait. Its lines then count as gone.
+      if (result.code === sshFailureCode) break;
+      lines.push(...(result.stdout.match(/.+/g) ?? []).map((line) => `${name}: ${label}${line}`));
+    }
+    return lines;
   };
   const nodes = await Promise.all(hosts.names.map(readNode));
   return [...describeCib({ ...cib, properties }), ...nodes.flat()];

@@ -5,11 +5,11 @@ import { askVersionRefusal } from '../../lib/postgres/known-version.ts';
 import { findUnloggedLossOnHost } from '../../lib/postgres/server/unlogged.ts';
 import { withDrillMark } from './return-hold.ts';
 import type { DrillPlan } from '../drills/terminal.ts';
-import { runScript } from '../../lib/host/hosts.ts';
 import { createDrillSchema, dropDrillSchema } from '../client/writer.ts';
 import type { GapAndLossLimits, DrillResult } from '../drills/result.ts';
 import { runDrills } from '../drills/series.ts';
 import { listStateDifferences } from '../drills/state-differences.ts';
+import { runOnHost } from '../drills/steps.ts';
 import type { DrillContext } from '../drills/system.ts';
 import { describeCriticalProblem, type VerificationResult } from '../verification-result.ts';
 import { timeOfDayMs } from '../../lib/host/clock.ts';
@@ -121,7 +121,7 @@ async function cleanUpAfterDrills(
   const now = await waitUntilHealthy();
   if (typeof now !== 'string' && now.primary !== first.primary) {
     const step = buildSwitchoverStep(first.primary);
-    if (step.do === 'run') await runScript(context.hosts, first.primary, { text: `${step.script}\n`, seconds: 240 });
+    if (step.do === 'run') await runOnHost(context.hosts, { ...step, on: first.primary }, 240);
   }
   const isDropped = await dropDrillSchema(context.writeTargets);
   const baseline = await waitUntilHealthy();

@@ -5,8 +5,8 @@ import { tryPortCommand } from '../../lib/host/network/port-script.ts';
 import { formatAgentCommand } from '../../lib/pacemaker/fencing/agent-call.ts';
 import { quoted } from '../../lib/host/processes/shell.ts';
 import { getOwn } from '../../lib/own-property.ts';
-import { fenceAgentSeconds, buildPowerOnScript, buildWaitForPowerOffScript } from '../drills/power-scripts.ts';
-import type { PowerAction } from '../drills/power-scripts.ts';
+import { fenceAgentSeconds, switchPowerOn, awaitPowerOff } from '../drills/power-programs.ts';
+import type { PowerAction } from '../drills/power-programs.ts';
 import { buildTableRemoval } from '../drills/repairs.ts';
 import {
   buildPromotionWaitStep,
@@ -56,7 +56,7 @@ const buildPowerOnSteps = (s: PairBaseline): readonly PairStep[] => [
     on: s.standby,
     says: `the fence device switches ${s.primary} on`,
     seconds: 240,
-    script: buildPowerOnScript(buildFenceCommand(s, s.primary, 'on'), buildFenceCommand(s, s.primary, 'status')),
+    script: switchPowerOn(buildFenceCommand(s, s.primary, 'on'), buildFenceCommand(s, s.primary, 'status')),
   },
   {
     do: 'wait',
@@ -151,7 +151,7 @@ export const siteLossDrills: readonly PairDrill[] = [
         on: s.standby,
         says: `the fence device reports ${s.primary}’s machine as off`,
         seconds: 600,
-        script: buildWaitForPowerOffScript(
+        script: awaitPowerOff(
           buildFenceCommand(s, s.primary, 'status'),
           buildFenceCommand(s, s.standby, 'status'),
           'fencing.hosts',

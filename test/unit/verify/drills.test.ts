@@ -7,6 +7,7 @@ import { judgeDrill, type GapAndLossLimits, type DrillMeasurements } from '../..
 import { isPrimaryInAnyCib, findRegionProblems } from '../../../verify/region/observation.ts';
 import { joinUndoScripts } from '../../../verify/drills/undo.ts';
 import { aView, primary, standby } from '../roles/pretend-view.ts';
+import { playScript } from './step-script.ts';
 import { aBaseline } from './pretend-nodes.ts';
 
 function aSituation(changes: Partial<RegionBaseline> = {}): RegionBaseline {
@@ -55,7 +56,11 @@ describe('the drills of a region', () => {
   });
 
   const scripts = regionDrills.flatMap((one) => [
-    ...one.steps(baseline).flatMap((step) => ('script' in step ? [[one.name, step.says, step.script] as const] : [])),
+    ...one
+      .steps(baseline)
+      .flatMap((step) =>
+        'script' in step && typeof step.script === 'string' ? [[one.name, step.says, step.script] as const] : [],
+      ),
     ...[...joinUndoScripts(one.undo(baseline))].map(([on, script]) => [one.name, `undo on ${on}`, script] as const),
   ]);
   test.each(scripts)('%s: the script of the step “%s” has valid shell syntax', (_name, _says, script) => {
@@ -90,32 +95,32 @@ describe('the drills of a region', () => {
   const agent = (codes: Readonly<Record<string, number>>) =>
     `fence_x() { case $(cat) in ${Object.entries(codes)
       .map(([node, code]) => `*port=*${node}*) return ${code} ;;`)
-      .join(' ')} esac; }; timeout() { shift; "$@"; }; sleep() { :; }`;
+      .join(' ')} esac; }; timeout() { shift; "$@"; }`;
   /** Runs the script of a step of the drill `fence`, with a fence agent that exits with these codes. */
-  const runStep = (start: string, codes: Readonly<Record<string, number>>) => {
+  const runStep = async (start: string, codes: Readonly<Record<string, number>>) => {
     const step = drill('fence')
       .steps(baseline)
       .find((one) => one.do === 'run' && one.says.startsWith(start));
-    const script = step !== undefined && 'script' in step ? step.script.replaceAll(/\bfence_\w+/g, 'fence_x') : '';
-    return spawnSync('sh', { input: `${agent(codes)}\n${script}\n`, encoding: 'utf8' });
+    if (step?.do !== 'run') throw new Error(`no step ${start}`);
+    return playScript(step.script, (line) => `${agent(codes)}\n${line.replaceAll(/\bfence_\w+/g, 'fence_x')}`);
   };
   test.each([
     ['reports the standby as off', { db1: 0, db2: 2 }, 0, ''],
     ['reports the machine of the node that asks as off', { db1: 2, db2: 0 }, 1, 'swapped'],
     ['reports both machines as on', { db1: 0, db2: 0 }, 1, 'names another machine'],
     ['does not answer', { db1: 1, db2: 1 }, 1, 'names another machine'],
-  ] as const)('a fence device that %s', (_, codes, status, says) => {
-    const ran = runStep('the fence device fencing reports', codes);
-    expect([ran.status, ran.stdout]).toEqual([status, says === '' ? '' : expect.stringContaining(says)]);
+  ] as const)('a fence device that %s', async (_, codes, status, says) => {
+    const ran = await runStep('the fence device fencing reports', codes);
+    expect([ran.code, ran.stdout]).toEqual([status, says === '' ? '' : expect.stringContaining(says)]);
   });
 
   test.each([
     ['switches it on', { db1: 0, db2: 0 }, 0, ''],
     ['reports success and does nothing', { db1: 0, db2: 2 }, 1, 'switch it on by hand'],
     ['does not answer', { db1: 1, db2: 1 }, 1, 'switch it on by hand'],
-  ] as const)('a fence device that must switch the standby on, and %s', (_, codes, status, says) => {
-    const ran = runStep('the fence device fencing switches', codes);
-    expect([ran.status, ran.stdout]).toEqual([status, says === '' ? '' : expect.stringContaining(says)]);
+  ] as const)('a fence device that must switch the standby on, and %s', async (_, codes, status, says) => {
+    const ran = await runStep('the fence device fencing switches', codes);
+    expect([ran.code, ran.stdout]).toEqual([status, says === '' ? '' : expect.stringContaining(says)]);
   });
 
   it('fence the standby first and wait for its reboot, so that a wrong map is found before the primary is fenced', () => {

@@ -175,7 +175,9 @@ describe('the scripts', () => {
     fencing,
   };
   const texts = pairDrills.flatMap((drill) => [
-    ...drill.steps(situation).flatMap((step) => (step.do === 'run' ? [step.script] : [])),
+    ...drill
+      .steps(situation)
+      .flatMap((step) => (step.do === 'run' && typeof step.script === 'string' ? [step.script] : [])),
     buildRepairScript(drill.undo(situation)),
   ]);
 

@@ -1,7 +1,10 @@
 // The drill in which the primary's host is lost together with its fence devices. The host is cut off, not switched off.
 // That looks the same to the other nodes, and also shows that the old primary ends before the new one begins.
-import { quoted } from '../../../lib/host/processes/shell.ts';
+import { formatCommandLine, quoted } from '../../../lib/host/processes/shell.ts';
+import { getOwn } from '../../../lib/own-property.ts';
+import { resolveNames } from '../../../node/facts/network.ts';
 import { listFenceDevices } from '../../../status/facts/cib-queries.ts';
+import { endProgram, type StepProgram } from '../../drills/drill.ts';
 import type { RegionBaseline, RegionDrill, RegionStep } from '../drill.ts';
 import {
   buildBlockCorosyncCommand,
@@ -15,25 +18,27 @@ import {
 /**
  * The packets of sshd and of the quorum device pass, because cfha or that device may share a host with a fence device.
  */
-const blockHostsScript = `set -e
-nft add table inet cfha_verify
-nft add chain inet cfha_verify fence_path '{ type filter hook output priority -300; }'
-nft add rule inet cfha_verify fence_path tcp sport 22 accept
-nft add rule inet cfha_verify fence_path tcp dport 5403 accept
-for host; do
-  addresses=$(getent ahosts "$host" | cut -d ' ' -f 1 | sort -u)
-  [ -n "$addresses" ] || { echo "$host has no address"; exit 1; }
-  for address in $addresses; do
-    case $address in *:*) family=ip6 ;; *) family=ip ;; esac
-    nft add rule inet cfha_verify fence_path "$family" daddr "$address" drop
-  done
-done`;
+const pathRules = [
+  'add table inet cfha_verify',
+  'add chain inet cfha_verify fence_path { type filter hook output priority -300; }',
+  'add rule inet cfha_verify fence_path tcp sport 22 accept',
+  'add rule inet cfha_verify fence_path tcp dport 5403 accept',
+];
+
+const formatDropRule = (address: string): string =>
+  `add rule inet cfha_verify fence_path ${address.includes(':') ? 'ip6' : 'ip'} daddr ${address} drop`;
 
 const blockQuorumDeviceCommand = 'nft add rule inet cfha_verify out tcp dport 5403 drop';
 
 function buildBlockDevicesStep(s: RegionBaseline, on: string): RegionStep {
   const hosts = listFenceDeviceHosts(s).filter((host) => host !== '');
-  const script = `set -- ${hosts.map(quoted).join(' ')}\n${blockHostsScript}`;
+  const script: StepProgram = async ({ run }) => {
+    const found = await resolveNames(({ argv }) => run(formatCommandLine(argv)), hosts);
+    const unknown = hosts.find((host) => getOwn(found, host)?.length === 0);
+    if (unknown !== undefined) return endProgram(1, `${unknown} has no address`);
+    const rules = [...pathRules, ...Object.values(found).flat().map(formatDropRule)];
+    return run(rules.map((rule) => formatCommandLine(['nft', rule])).join(' && '));
+  };
   return { do: 'run', on, says: `packets from ${on} to the fence devices are dropped`, script };
 }
 

@@ -1,10 +1,8 @@
 // Drills without a failure of PostgreSQL or of a node: replication, the virtual IP, WAL archiving, and planned changes
 // of the primary.
-import { expandRestoreCommand } from '../../../lib/postgres/wal/restore-command.ts';
-import { formatCommandLine, quoted } from '../../../lib/host/processes/shell.ts';
+import { formatCommandLine } from '../../../lib/host/processes/shell.ts';
 import { getOwn } from '../../../lib/own-property.ts';
 import { deleteConstraintArgv } from '../../../lib/pacemaker/cib/temporary-ban.ts';
-import { formatConninfo } from '../../../lib/postgres/client/conninfo.ts';
 import {
   constraintId,
   loggedDataMessage,
@@ -13,8 +11,8 @@ import {
 } from '../../../roles/switchover/switchover.ts';
 import { buildAbsenceProof } from '../../drills/repairs.ts';
 import type { RegionDrill, RegionBaseline, RegionStep } from '../drill.ts';
-import { formatPgOptionsAssignment } from '../../../lib/postgres/client/session-settings.ts';
-import { wrapAsServiceUser, buildPsqlCommand, buildFailoverWaitStep, buildWriteWaitStep } from './steps.ts';
+import { archiveSegment, restoreSegment } from './archive.ts';
+import { buildPsqlCommand, buildFailoverWaitStep, buildWriteWaitStep } from './steps.ts';
 import { getReplayDelaySeconds } from '../../../lib/pacemaker/node-roles.ts';
 import { findNode } from '../../../lib/pacemaker/cib/region-view.ts';
 
@@ -40,23 +38,6 @@ export function buildSwitchoverUndoScripts({ nodes }: RegionBaseline) {
   const script = ids.map((id) => formatCommandLine(deleteConstraintArgv(id))).join('; ');
   const proof = buildAbsenceProof('cibadmin --query --scope=constraints', ` id="(${ids.join('|')})"`);
   return nodes.map((on) => ({ on, script, proof, problem: `the constraint ${ids.join(' or ')} may still exist` }));
-}
-
-/**
- * Returns a script that restores a WAL segment on a standby, and checks the segment's hash. The primary has written the
- * expected hash into a table.
- */
-function buildRestoredWalCheckScript(baseline: RegionBaseline): string {
-  const { restoreCommand } = baseline.archive;
-  const command = expandRestoreCommand(restoreCommand, '$wal', '$place/restored');
-  const row = buildPsqlCommand(baseline, "select wal || ' ' || hash from cfha_verify.archived");
-  // shellcheck disable=SC2034 -- the restore command uses wal
-  const program = `wal=$1; place=$(mktemp -d)
-( ${command} ) >&2 </dev/null
-sha256sum "$place/restored"; rm -rf -- "$place"`;
-  return `row=$( ${row} ); wal=\${row%% *}; hash=\${row#* }
-said=$( printf '%s' ${quoted(program)} | ( ${wrapAsServiceUser(baseline, 'timeout 25 sh -s "$wal"')} ) 2>&1 )
-[ "$(printf '%s\\n' "$said" | sed -n 's/^\\([0-9a-f]\\{64\\}\\) .*/\\1/p' | tail -n 1)" = "$hash" ] && echo 'restored unchanged' || printf '%s\\n' "$said"`;
 }
 
 const switchoverOutcome = {
@@ -138,18 +119,13 @@ export const plannedDrills: readonly RegionDrill[] = [
         says: 'a WAL segment is completed and archived',
         seconds: 90,
         expects: / is archived$/m,
-        // shellcheck disable=SC2069,SC3012 -- only errors of psql are shown; dash and bash compare texts with \<
-        script: `wal=$( ${buildPsqlCommand(s, 'select pg_walfile_name(pg_current_wal_lsn())')} | tr -cd '0-9A-F' ); ${buildPsqlCommand(s, 'select pg_switch_wal()')} >/dev/null
-hash=$( ${wrapAsServiceUser(s, `timeout 20 sha256sum ${quoted(s.place.pgdata)}/pg_wal/"$wal"`)} | cut -d ' ' -f 1 )
-( cd /; runuser -u ${quoted(s.place.pgdba)} -- env ${quoted(formatPgOptionsAssignment())} ${quoted(s.place.bindir)}/psql -XAtq ${s.place.socket} -p ${s.place.port} -d ${quoted(formatConninfo({ dbname: s.database }))} -v ON_ERROR_STOP=1 -c "drop table if exists cfha_verify.archived; create table cfha_verify.archived as select '$wal'::text as wal, '$hash'::text as hash" ) || exit 1
-for _ in $(seq 60); do [ "$( ${buildPsqlCommand(s, 'select last_archived_wal from pg_stat_archiver')} )" \\< "$wal" ] || { echo "$wal is archived"; exit 0; }; sleep 1; done
-echo "$wal is not archived after 60 s"`,
+        script: archiveSegment(s),
       },
       ...listPromptStandbys(s).map((on): RegionStep => ({
         do: 'poll',
         on,
         says: `${on} restores the segment`,
-        script: buildRestoredWalCheckScript(s),
+        script: restoreSegment(s),
         expects: /restored unchanged/,
         seconds: 30,
       })),

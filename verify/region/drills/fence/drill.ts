@@ -4,7 +4,7 @@ import { getOwn } from '../../../../lib/own-property.ts';
 import type { Device } from '../../../../lib/pacemaker/fencing/device.ts';
 import { nameMachineOption } from '../../../../lib/pacemaker/fencing/power/shape.ts';
 import type { DeviceTrial } from '../../../drills/drill.ts';
-import { buildPowerOnScript, buildWaitForPowerOffScript } from '../../../drills/power-scripts.ts';
+import { switchPowerOn, awaitPowerOff } from '../../../drills/power-programs.ts';
 import type { RegionBaseline, RegionDrill, RegionStep } from '../../drill.ts';
 import { buildFailoverWaitStep, buildRebootWaitStep, buildWriteWaitStep } from '../steps.ts';
 import { buildPowerCommand, isOutlet, limitStep, listLevels, listPowerOnScripts, putOutletsFirst } from './power.ts';
@@ -45,7 +45,7 @@ function buildPowerOnStep(attempt: Attempt): RegionStep {
     on: from,
     says: `${nameDevices(attempt)} switches ${node} on`,
     seconds: 150 + limitStep(devices),
-    script: buildPowerOnScript(buildPowerCommand(devices, node, 'on'), buildPowerCommand(devices, node, 'status')),
+    script: switchPowerOn(buildPowerCommand(devices, node, 'on'), buildPowerCommand(devices, node, 'status')),
     trial: buildTrial(attempt),
   };
 }
@@ -70,7 +70,7 @@ function listNameSteps(s: RegionBaseline, node: string): readonly RegionStep[] {
       on: s.primary,
       says: `${nameDevices(attempt)} reports ${node}’s machine as off`,
       seconds: 240,
-      script: buildWaitForPowerOffScript(buildPowerCommand([device], node, 'status'), ownStatus, nameKey(device)),
+      script: awaitPowerOff(buildPowerCommand([device], node, 'status'), ownStatus, nameKey(device)),
       trial: buildTrial(attempt),
     };
   });

@@ -4,7 +4,7 @@ import { findMachine, type Device } from '../../../../lib/pacemaker/fencing/devi
 import { findShape, listPowerLevels } from '../../../../lib/pacemaker/fencing/power/shape.ts';
 import { readRebootTimeout } from '../../../../lib/pacemaker/fencing/timeout.ts';
 import type { UndoScript } from '../../../drills/drill.ts';
-import { fenceAgentSeconds, type PowerAction } from '../../../drills/power-scripts.ts';
+import { fenceAgentSeconds, type PowerAction } from '../../../drills/power-programs.ts';
 import type { RegionBaseline } from '../../drill.ts';
 
 export const listLevels = ({ cib }: RegionBaseline, node: string): readonly (readonly Device[])[] =>
