@@ -19,7 +19,7 @@ export type CommandPlan =
  * `mark`: the name under which the finished step is listed in `CommandProgress.done`.
  */
 export type CommandStep =
-  | { readonly do: 'run'; readonly says: string; readonly argv: Argv; readonly mark: string }
+  | { readonly do: 'run'; readonly says: string; readonly argv: Argv; readonly input?: string; readonly mark: string }
   | { readonly do: 'wait'; readonly for: string; readonly seconds: number }
   | {
       readonly do: 'end';

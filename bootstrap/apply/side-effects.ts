@@ -125,17 +125,19 @@ export function createCommandSideEffects({
 
 async function runCommand(
   hosts: Hosts,
-  { on, run: argv, input, inputFile, inputFrom }: Command,
+  { on, run: argv, input, otherwise, inputFrom }: Command,
   onErrorOutput?: (text: string) => void,
 ): Promise<Result> {
   const follow = onErrorOutput === undefined ? {} : { onErrorOutput };
-  if (inputFrom === undefined)
-    return hosts.run(on, {
+  if (inputFrom === undefined) {
+    const result = await hosts.run(on, {
       ...moveSecretsToInput(argv),
       ...(input === undefined ? {} : { input }),
-      ...(inputFile === undefined ? {} : { inputFile }),
       ...follow,
     });
+    if (result.code !== 1 || otherwise === undefined) return result;
+    return hosts.run(on, { argv: otherwise.run, inputFile: otherwise.inputFile });
+  }
   const source = await hosts.run(inputFrom.on, { argv: inputFrom.run });
   return source.code === 0 ? hosts.run(on, { argv, input: source.stdout, ...follow }) : { ...source, stdout: '' };
 }

@@ -14,8 +14,11 @@ export type Command = {
   readonly run: Argv;
   /** Standard input of the command. The input may contain passwords, so it is never printed or logged. */
   readonly input?: string;
-  /** Path of a file on the host that runs cfha. The command gets the file as standard input. */
-  readonly inputFile?: string;
+  /**
+   * A slower way to the same effect, which is taken if the command ends with the code 1. `inputFile`: its standard input,
+   * a file on the host that runs cfha.
+   */
+  readonly otherwise?: Readonly<{ run: Argv; inputFile: string }>;
   /**
    * A command on another node, whose output becomes the standard input of this command. That output is never printed or
    * logged.

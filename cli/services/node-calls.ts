@@ -15,4 +15,8 @@ export const nodeCalls: CallLoaders = new Map<string, () => Promise<AnyNodeCall>
   ['analyze-copy', async () => (await import('../../bootstrap/files/source/statistics.ts')).analyzeCall],
   ['attach-tablespaces', async () => (await import('../../bootstrap/files/source/tablespaces.ts')).attachTablespacesCall],
   ['discard-tablespaces', async () => (await import('../../bootstrap/files/source/tablespaces.ts')).discardTablespacesCall],
+  ['add-host', async () => (await import('../../bootstrap/files/hosts-file.ts')).addHostCall],
+  ['move-host', async () => (await import('../../bootstrap/files/hosts-file.ts')).moveHostCall],
+  ['install-own', async () => (await import('../../bootstrap/files/own-executable.ts')).installOwnCall],
+  ['install-units', async () => (await import('../../lib/host/system-files/installation.ts')).installUnitsCall],
 ]);

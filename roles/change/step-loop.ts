@@ -98,9 +98,12 @@ async function readRegionIfAnswering(read: StepContext['read']): Promise<View | 
   }
 }
 
-async function executeRunStep({ argv, says }: Extract<CommandStep, { do: 'run' }>, exec: Exec): Promise<void> {
+async function executeRunStep(
+  { argv, input = '', says }: Extract<CommandStep, { do: 'run' }>,
+  exec: Exec,
+): Promise<void> {
   getCurrentChange()?.step({ says });
-  const { code, stderr, failure } = await exec({ argv, timeoutMs: 60_000 });
+  const { code, stderr, failure } = await exec({ argv, input, timeoutMs: 60_000 });
   if (code !== 0)
     throw new OperationalError(
       `${says}: ${argv[0]} ${failure ?? `ended with ${String(code)}`}: ${stderr.trim()}; run the same command again`,

@@ -6,7 +6,8 @@ import { formatCibTime } from '../../lib/pacemaker/cib/pause.ts';
 import { getNodeName, findPrimaryNode, type View } from '../../lib/pacemaker/cib/region-view.ts';
 import { formatUnit, startWithTimers } from '../../lib/host/system-files/unit-text.ts';
 import { unitFilePath } from '../../lib/host/processes/systemd.ts';
-import { installUnitsArgv } from '../../lib/host/system-files/installation.ts';
+import { buildCallCommand } from '../../lib/host/node-calls/call.ts';
+import { installUnitsCall, type UnitInstallation } from '../../lib/host/system-files/installation.ts';
 import type { TransactionOptions } from '../../lib/postgres/transactions/long.ts';
 import { formatLocalTime } from '../../status/judge/cluster/pause-text.ts';
 import { findSwitchoverTarget } from './switchover.ts';
@@ -102,7 +103,10 @@ function nextScheduleStep(
         do: 'run',
         mark: 'timer',
         says: `create ${timerName}`,
-        argv: createTimerArgv(view.resource, { ...wanted, waitForTransactions }, program),
+        ...buildCallCommand(
+          installUnitsCall,
+          buildTimerUnits(view.resource, { ...wanted, waitForTransactions }, program),
+        ),
       };
 }
 
@@ -160,15 +164,15 @@ export function findDueSchedule(
 }
 
 /**
- * Returns the command that installs the systemd timer and its service. With `Persistent=true`, a node that was off at
+ * Returns the systemd timer and its service. With `Persistent=true`, a node that was off at
  * the scheduled time runs the service at its next boot. The service then cancels the switchover if it is more than five
  * minutes late (`maxStartDelayMs` in scheduled-run.ts). See systemd.timer(5).
  */
-function createTimerArgv(
+function buildTimerUnits(
   resource: string,
   { at, waitForTransactions: limit }: WantedSwitchover,
   program: string,
-): Argv {
+): UnitInstallation {
   const waiting = limit === undefined ? [] : [`--wait-for-transactions=${limit}`];
   const argv = [program, 'switchover', '--resource', resource, '--scheduled', String(at), ...waiting];
   const service = formatUnit({
@@ -184,7 +188,7 @@ function createTimerArgv(
     { path: serviceFile, text: service },
     { path: timerFile, text: timer },
   ];
-  return installUnitsArgv({ files, enable: [timerName], restart: [timerName] });
+  return { files, enable: [timerName], restart: [timerName] };
 }
 
 /**

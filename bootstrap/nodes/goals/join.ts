@@ -1,7 +1,7 @@
 // The goals with which a node joins a running region. The node has its data and can be fenced before it gets a vote.
 // The node is recorded as out before the agent counts it, so only the primary can make it a candidate.
 import { isLoopback } from '../../../lib/host/network/address.ts';
-import { setHostArgv } from '../../../lib/host/system-files/foreign-file.ts';
+import { buildGoalCall } from '../../../lib/host/node-calls/call.ts';
 import { getOwn } from '../../../lib/own-property.ts';
 import { writeAttributeArgv } from '../../../lib/pacemaker/attributes.ts';
 import { deleteConstraintArgv } from '../../../lib/pacemaker/cib/temporary-ban.ts';
@@ -10,6 +10,7 @@ import { findValueForNode } from '../../../lib/pacemaker/node-name.ts';
 import { hostAuthArgv, nodeAddArgv } from '../../../lib/pacemaker/pcs.ts';
 import { attributes } from '../../../meta/attributes.ts';
 import type { RegionContext } from '../../context.ts';
+import { moveHostCall } from '../../files/hosts-file.ts';
 import { listCorosyncTimeouts } from '../../../region/inventory/corosync-timeouts.ts';
 import { removalMarkerPath } from '../../../region/inventory/paths.ts';
 import { findReplicationAddress } from '../../../region/inventory/virtual-ips.ts';
@@ -135,7 +136,7 @@ function buildAddressesKnownGoal(context: RegionContext): Goal {
         listUnknown(host, on).map(({ name, address }) => ({
           on,
           summary: `set ${name} in /etc/hosts`,
-          run: setHostArgv(address, name),
+          ...buildGoalCall(moveHostCall, { address, name }),
         })),
     ),
   };

@@ -1,10 +1,12 @@
 // Goals that concern a single node: the cfha executable, host names, password files, pcsd, and PostgreSQL's unit.
 import { findAddressFamily } from '../../../lib/host/network/address.ts';
 import { writeFileArgv } from '../../../lib/host/files/transfer.ts';
-import { addHostArgv } from '../../../lib/host/system-files/foreign-file.ts';
+import { buildGoalCall } from '../../../lib/host/node-calls/call.ts';
 import { withReader } from '../../../lib/host/system-files/readers.ts';
 import { getOwn } from '../../../lib/own-property.ts';
 import type { RegionContext, WantedFile } from '../../context.ts';
+import { addHostCall } from '../../files/hosts-file.ts';
+import { installOwnCall } from '../../files/own-executable.ts';
 import { getHostFacts, type Facts, type HostFacts } from '../../look/facts.ts';
 import { listHostsToResolve } from '../../../region/file/schema.ts';
 import type { Command, Goal } from '../goal.ts';
@@ -82,12 +84,16 @@ export function buildExecutableInstalledGoal(context: RegionContext): Goal {
     ...(isCurrent(host) ? [] : [`${executablePath} is not this version of cfha`]),
     ...listFileProblems(agentFiles, host),
   ];
-  const run = writeFileArgv({ path: executablePath, mode: '0755', owner: 'root', bytes });
+  const install = {
+    summary: `install ${executablePath}`,
+    ...buildGoalCall(installOwnCall, { path: executablePath, sha256 }),
+    otherwise: { run: writeFileArgv({ path: executablePath, mode: '0755', owner: 'root', bytes }), inputFile: path },
+  };
   return {
     id: 'nodes/executable',
     title: 'cfha and the resource agent are installed',
     ...requireOnEachNode(context, listProblems, (host, on) => [
-      ...(isCurrent(host) ? [] : [{ on, summary: `install ${executablePath}`, run, inputFile: path }]),
+      ...(isCurrent(host) ? [] : [{ on, ...install }]),
       ...listFileWrites(agentFiles, host, on),
     ]),
   };
@@ -112,7 +118,7 @@ export function buildNamesResolvedGoal(context: RegionContext): Goal {
         missing(getHostFacts(facts, name)).map(({ name: other, address }) => ({
           on: name,
           summary: `add ${other} to /etc/hosts`,
-          run: addHostArgv(address, other),
+          ...buildGoalCall(addHostCall, { address, name: other }),
         })),
       ),
   };

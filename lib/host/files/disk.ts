@@ -59,12 +59,15 @@ function useHandle(path: string, handle: number, work: (handle: number) => void)
   });
 }
 
+/** `draft`: the name of the file until it is complete. */
+type NewFile = FileOwner & { readonly draft?: string };
+
 /**
  * Writes a temporary file in the same directory, then renames it to `file`. `fill` writes the content and returns the
  * mode.
  */
-function replaceAtomically(file: string, { uid, gid }: FileOwner, fill: (handle: number) => number): void {
-  const part = `${file}.cfpgsql-new`;
+function replaceAtomically(file: string, { uid, gid, draft }: NewFile, fill: (handle: number) => number): void {
+  const part = draft ?? `${file}.cfpgsql-new`;
   rmSync(part, { force: true });
   useHandle(file, openSync(part, 'wx', 0o600), (handle) => {
     const mode = fill(handle);
@@ -77,11 +80,33 @@ function replaceAtomically(file: string, { uid, gid }: FileOwner, fill: (handle:
 }
 
 /** Replaces a file atomically. After a crash the file has either the old text or the new one. */
-export function replaceFile(file: string, content: string | Buffer, as: FileOwner & { readonly mode: number }): void {
+export function replaceFile(file: string, content: string | Buffer, as: NewFile & { readonly mode: number }): void {
   replaceAtomically(file, as, (handle) => {
     writeFileSync(handle, typeof content === 'string' ? encodeLosslessly(content) : content);
     return as.mode;
   });
+}
+
+/**
+ * Like `replaceFile`, but `finish` gives the draft its attributes, and may refuse it. A file that is a mount point, as
+ * /etc/hosts is in a container, is overwritten. Programs that read a whole directory ignore a name that ends with `~`.
+ */
+export function replaceByDraft(file: string, content: Buffer, finish: (draft: string) => void): void {
+  const draft = `${file}.cfha-new~`;
+  rmSync(draft, { force: true });
+  try {
+    useHandle(file, openSync(draft, 'wx', 0o600), (handle) => {
+      writeFileSync(handle, content);
+      finish(draft);
+      fsyncSync(handle);
+    });
+    renameFile(draft, file);
+  } catch (error) {
+    if ((error as NodeJS.ErrnoException).code !== 'EBUSY') throw error;
+    writeFileSync(file, content, { flush: true });
+  } finally {
+    rmSync(draft, { force: true });
+  }
 }
 
 const chunkBytes = 1024 * 1024;
@@ -89,14 +114,18 @@ const chunkBytes = 1024 * 1024;
 /** The default size limit of a copy: 1 GiB, the largest WAL segment that PostgreSQL supports. */
 const maxCopyBytes = 2 ** 30;
 
-/** Copies a regular file with its mode, atomically. Throws if the file has more than `mostBytes`. */
-export function copyFile(from: string, to: string, as: FileOwner & { readonly mostBytes?: number }): void {
+/** Copies a regular file, by default with its mode, atomically. Throws if the file has more than `mostBytes`. */
+export function copyFile(
+  from: string,
+  to: string,
+  as: NewFile & Readonly<{ mostBytes?: number; mode?: number }>,
+): void {
   const { mostBytes = maxCopyBytes } = as;
   replaceAtomically(to, as, (target) =>
     withRegularFile(from, (source, { size, mode }) => {
       if (size > mostBytes) throw new Error(`${from} has ${size} bytes, more than the limit of ${mostBytes}`);
       copyBytes(source, target, size);
-      return mode & 0o777;
+      return as.mode ?? mode & 0o777;
     }),
   );
 }

@@ -84,13 +84,16 @@ function explainReadError(error: unknown): string {
   return `cannot be read (${String(code)})`;
 }
 
+/** Ends the name of a file until it is complete. The next write removes what an interrupted one has left. */
+export const draftSuffix = '.cfha-new';
+
 // A shell script that writes its standard input to a file atomically. The file gets its name only when it is complete,
 // so a broken connection leaves the old file. The script detects an incomplete transfer by the size, not by a hash. A
 // hash would have to be passed as an argument, which every user can read in the process list. If the file contains a
 // password, a user could then test guesses against that hash. With `conv=excl` (O_EXCL), dd neither follows a symbolic
 // link nor waits for the reader of a named pipe.
 const writeFileScript = `umask 077
-new=$1.cfha-new
+new=$1${draftSuffix}
 rm -f -- "$new"
 dd of="$new" bs=64k iflag=fullblock conv=excl,fsync status=none
 if [ "$(stat -c %s -- "$new")" -ne "$4" ]; then

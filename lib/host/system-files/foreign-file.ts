@@ -2,7 +2,10 @@
 import { spawnSync } from 'node:child_process';
 import { readFileSync, realpathSync } from 'node:fs';
 import { withRegularFile } from '../files/bounded-read.ts';
-import { OperationalError, programPath, type Argv } from '../processes/exec.ts';
+import { createFile, exists, replaceByDraft } from '../files/disk.ts';
+import { getOwnIdentity } from '../identity.ts';
+import { formatErrorMessage } from '../system-error.ts';
+import { OperationalError, programPath } from '../processes/exec.ts';
 
 /**
  * Shell functions for a script with `set -e`. Owner, mode, ACL and SELinux label of the file stay, and a link to it
@@ -31,45 +34,35 @@ append_line() {
 }
 `;
 
-const addHostScript = `${editFileFunctions}append_line /etc/hosts "$1 $2"`;
-
-export function addHostArgv(address: string, name: string): Argv {
-  return ['sh', '-euc', addHostScript, 'hosts', address, name];
+/**
+ * Changes a file of root's on this host, atomically unless it is a mount point. Owner, mode, ACL and SELinux label
+ * stay, and a link remains a link; `rewriteFile` loses the label, without which cron ignores a table. `change` gets one
+ * character for each byte. `test` gets the path of the new content, and throws to keep the old one.
+ */
+export function editSystemFile(file: string, change: (text: string) => string, test?: (draft: string) => void): void {
+  try {
+    const target = realpathSync(file);
+    const text = change(withRegularFile(target, (handle) => readFileSync(handle, 'latin1')));
+    replaceByDraft(target, Buffer.from(text, 'latin1'), (draft) => {
+      test?.(draft);
+      copyAttributes(target, draft);
+    });
+  } catch (error) {
+    if (error instanceof OperationalError) throw error;
+    throw new OperationalError(`${file} cannot be changed: ${formatErrorMessage(error)}`);
+  }
 }
 
-/**
- * Prints /etc/hosts with `name` at `address`. The other names of a line stay, as do the addresses of the other IP
- * family.
- */
-const setHostAwk = `{ kept = ""; found = 0; comment = index($0, "#") ? " " substr($0, index($0, "#")) : ""; entry = $0; sub(/#.*/, "", entry)
-  count = split(entry, word)
-  for (i = 2; i <= count; i++) if (tolower(word[i]) == tolower(name)) found = 1; else kept = kept " " word[i]
-  if (!found || (word[1] ~ /:/) != (address ~ /:/)) print; else if (kept != "") print word[1] kept comment }
-END { print address " " name }`;
-
-const setHostScript = `${editFileFunctions}edit_file "$1" env LC_ALL=C awk -v address="$2" -v name="$3" "$4"`;
-
-export function setHostArgv(address: string, name: string, file = '/etc/hosts'): Argv {
-  return ['sh', '-euc', setHostScript, 'hosts', file, address, name, setHostAwk];
+/** Node.js cannot read extended attributes. */
+function copyAttributes(from: string, to: string): void {
+  const words = ['--attributes-only', '--preserve=all', '--no-preserve=timestamps', '--', from, to];
+  const { status, stderr, error } = spawnSync('cp', words, { env: { PATH: programPath }, encoding: 'utf8' });
+  if (status !== 0) throw error ?? new Error(stderr.trim());
 }
 
-// The input is incomplete if cfha is killed.
-const replaceContentScript = `${editFileFunctions}new_content() { cat <&3; [ "$(stat -c %s -- "$draft")" = "$1" ]; }
-edit_file "$1" new_content "$2" 3<&0`;
-
-/**
- * Changes a file of root's on this host. `change` gets one character for each byte. Unlike `rewriteFile`, this keeps
- * the SELinux label, without which cron ignores a table.
- */
-export function editSystemFile(file: string, change: (text: string) => string): void {
-  const input = Buffer.from(
-    change(withRegularFile(realpathSync(file), (handle) => readFileSync(handle, 'latin1'))),
-    'latin1',
-  );
-  const { status, stderr, error } = spawnSync(
-    'sh',
-    ['-euc', replaceContentScript, 'edit', file, String(input.length)],
-    { input, env: { PATH: programPath } },
-  );
-  if (status !== 0) throw new OperationalError(`${file} cannot be changed: ${error?.message ?? String(stderr).trim()}`);
+/** Adds a line, after it has ended a last line that has no newline. A missing file is created with `mode`. */
+export function appendSystemLine(file: string, line: string, mode = 0o644): void {
+  if (!exists(file)) createFile(file, '', { ...getOwnIdentity(), mode });
+  const bytes = Buffer.from(line).toString('latin1');
+  editSystemFile(file, (text) => `${text}${text === '' || text.endsWith('\n') ? '' : '\n'}${bytes}\n`);
 }

@@ -1,45 +1,61 @@
 // Installs systemd units, and the files that belong to them, on this host.
-import { OperationalError, type Argv, type Exec } from '../processes/exec.ts';
-import { findFileRefusal } from './reader-test.ts';
-import { listReaderArguments, testFilesFunction, withReader, type SystemFile } from './readers.ts';
+import { dirname } from 'node:path';
+import { z } from 'zod';
+import { isDirectory, makeDirectory, replaceFile } from '../files/disk.ts';
+import { draftSuffix } from '../files/transfer.ts';
+import { getOwnIdentity } from '../identity.ts';
+import { defineNodeCall } from '../node-calls/call.ts';
+import { OperationalError, type Exec } from '../processes/exec.ts';
+import { formatErrorMessage } from '../system-error.ts';
+import { findFileRefusal, hasText } from './reader-test.ts';
+import { withReader, type SystemFile } from './readers.ts';
+
+const names = z.array(z.string()).readonly();
+
+const installationSchema = z.object({
+  files: z.array(z.object({ path: z.string(), text: z.string() })).readonly(),
+  enable: names,
+  start: names.optional(),
+  restart: names,
+});
 
 /** The files, and the names of the units to enable, then to start, then to restart. */
-export type UnitInstallation = Readonly<{
-  files: readonly SystemFile[];
-  enable: readonly string[];
-  start?: readonly string[];
-  restart: readonly string[];
-}>;
+export type UnitInstallation = Readonly<z.infer<typeof installationSchema>>;
 
-// shellcheck disable=SC2086 -- the name of a unit has no blanks
-const installScript = `${testFilesFunction}enable=$1 start=$2 restart=$3; shift 3
-test_files "$@"
-umask 022
-while [ $# -gt 0 ]; do
-  has_text "$2" "$3" || {
-    mkdir -p -- "\${2%/*}"; rm -f -- "$2.cfha-new"; printf %s "$3" >"$2.cfha-new"
-    sync -- "$2.cfha-new"; mv -fT -- "$2.cfha-new" "$2"; sync -- "\${2%/*}"
-  }
-  shift 3
-done
-systemctl daemon-reload
-systemctl --quiet enable $enable
-for unit in $start; do systemctl start "$unit"; done
-for unit in $restart; do systemctl restart "$unit"; done`;
+const buildFailure = (cause: string): Error =>
+  new OperationalError(`the installation of the units has failed: ${cause}`);
 
 /**
- * Returns the command that tests and writes the files, and starts the units. If one file is refused, the command
- * changes nothing.
+ * Tests and writes the files, and starts the units. If one file is refused, nothing changes. Throws `OperationalError`.
  */
-export function installUnitsArgv({ files, enable, start = [], restart }: UnitInstallation): Argv {
-  const units = [enable, start, restart].map((names) => names.join(' '));
-  return ['sh', '-euc', installScript, 'install-units', ...units, ...listReaderArguments(files.map(withReader))];
+export async function installUnits(
+  { files, enable, start = [], restart }: UnitInstallation,
+  exec: Exec,
+): Promise<void> {
+  await testFiles(files, exec);
+  for (const file of files) if (!hasText(file)) writeSystemFile(file);
+  const starts = [...start.map((unit) => ['start', unit]), ...restart.map((unit) => ['restart', unit])];
+  for (const words of [['daemon-reload'], ['--quiet', 'enable', ...enable], ...starts]) {
+    const { code, stderr, failure } = await exec({ argv: ['systemctl', ...words], timeoutMs: 300_000 });
+    if (code !== 0) throw buildFailure(failure ?? stderr.trim());
+  }
 }
 
-/** Runs `installUnitsArgv`. Throws `OperationalError` if it fails. */
-export function installUnits(installation: UnitInstallation, exec: Exec): Promise<void> {
-  return runScript(installUnitsArgv(installation), exec);
+function writeSystemFile({ path, text }: SystemFile): void {
+  try {
+    if (!isDirectory(dirname(path))) makeDirectory(dirname(path), { ...getOwnIdentity(), mode: 0o755 });
+    replaceFile(path, text, { ...getOwnIdentity(), mode: 0o644, draft: `${path}${draftSuffix}` });
+  } catch (error) {
+    throw buildFailure(formatErrorMessage(error));
+  }
 }
+
+export const installUnitsCall = defineNodeCall({
+  name: 'install-units',
+  request: installationSchema,
+  answer: z.void(),
+  run: (installation, { exec }) => installUnits(installation, exec),
+});
 
 /**
  * Throws `OperationalError` if a reader refuses a file. For a command that changes other things before it installs its
@@ -47,10 +63,5 @@ export function installUnits(installation: UnitInstallation, exec: Exec): Promis
  */
 export async function testFiles(files: readonly SystemFile[], exec: Exec): Promise<void> {
   const refusal = await findFileRefusal(files.map(withReader), exec);
-  if (refusal !== undefined) throw new OperationalError(`the installation of the units has failed: ${refusal}`);
-}
-
-async function runScript(argv: Argv, exec: Exec): Promise<void> {
-  const { code, stderr, failure } = await exec({ argv, timeoutMs: 300_000 });
-  if (code !== 0) throw new OperationalError(`the installation of the units has failed: ${failure ?? stderr.trim()}`);
+  if (refusal !== undefined) throw buildFailure(refusal);
 }

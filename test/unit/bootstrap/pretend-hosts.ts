@@ -226,12 +226,12 @@ export class PretendHosts implements SideEffects {
     return Promise.resolve(failed === undefined ? undefined : { failed });
   };
 
-  private does({ on, run, input, inputFile }: Command): string | undefined {
+  private does({ on, run, input }: Command): string | undefined {
     const host = this.hosts[on];
     const { program, args } = called(run);
     const effect = (this.effects as Readonly<Record<string, Effect | undefined>>)[program];
     if (host === undefined || effect === undefined) return `${on}: ${program}: not found`;
-    return effect({ host, args, sent: input ?? inputFile ?? '' });
+    return effect({ host, args, sent: input ?? '' });
   }
 
   private readonly effects = {
@@ -248,7 +248,14 @@ export class PretendHosts implements SideEffects {
     },
     keep: ({ host: { access }, sent }) => (access === undefined || sent === hashText(access) ? undefined : 'changed'),
     'test-configuration': () => undefined,
-    hosts: ({ host, args: [address = '', name = ''] }) => void (host.names = { ...host.names, [name]: [address] }),
+    'add-host': ({ host, sent }) => {
+      const { address, name } = (JSON.parse(sent) as { request: Record<'address' | 'name', string> }).request;
+      host.names = { ...host.names, [name]: [address] };
+    },
+    'install-own': ({ host, sent }) => {
+      const { path, sha256 } = (JSON.parse(sent) as { request: Record<'path' | 'sha256', string> }).request;
+      host.files = { ...host.files, [path]: { sha256, mode: '0755', owner: 'root' } };
+    },
     systemctl: ({ host, args: [verb = '', ...words] }) => {
       const units = words.filter((word) => !word.startsWith('-'));
       for (const unit of units) this.unit(host, unit, words.includes('--now') ? `${verb} --now` : verb);

@@ -5,15 +5,15 @@ import { buildArchiveMount } from '../../../../region/inventory/mounts.ts';
 import { parseHostFacts } from '../../../../bootstrap/look/facts-reader.ts';
 import { ownerShellFunctions } from '../../../../lib/host/files/owner-script.ts';
 import { formatCommandLine, quoted } from '../../../../lib/host/processes/shell.ts';
-import { addHostArgv } from '../../../../lib/host/system-files/foreign-file.ts';
+import { addHostCall } from '../../../../bootstrap/files/hosts-file.ts';
 import { aContext } from '../../../unit/bootstrap/pretend-hosts.ts';
-import { onEachDebian } from './debian.ts';
+import { formatCallLine, onEachDebian } from './debian.ts';
 
 const directory = String.raw`/srv/Team Drive, it's/a\b ü`;
 const memory = { from: 'tmpfs', type: 'tmpfs' };
 const mount = (keys: Parameters<typeof buildArchiveMount>[1]): string =>
   formatCommandLine(mountArgv(buildArchiveMount(directory, keys)));
-const addHost = formatCommandLine(addHostArgv('10.0.0.2', 'db2'));
+const addHost = formatCallLine(addHostCall, { address: '10.0.0.2', name: 'db2' });
 
 export const editCases = [
   ...onEachDebian(

@@ -3,9 +3,9 @@
 import assert from 'node:assert/strict';
 import { formatFirewallUnit, listFirewallReaderInputs } from '../../../../bootstrap/files/network/firewall.ts';
 import { listLogrotateFiles } from '../../../../bootstrap/files/server-settings.ts';
-import { formatCommandLine, quoted } from '../../../../lib/host/processes/shell.ts';
+import { quoted } from '../../../../lib/host/processes/shell.ts';
 import { unitFilePath } from '../../../../lib/host/processes/systemd.ts';
-import { installUnitsArgv } from '../../../../lib/host/system-files/installation.ts';
+import { installUnitsCall } from '../../../../lib/host/system-files/installation.ts';
 import { testFilesCall } from '../../../../lib/host/system-files/reader-test.ts';
 import { withReader, type ReaderInput } from '../../../../lib/host/system-files/readers.ts';
 import { formatUnit } from '../../../../lib/host/system-files/unit-text.ts';
@@ -82,7 +82,7 @@ const bad: readonly (readonly [ReaderInput, cause: string])[] = [
 
 function install(timer: string): string {
   const files = [unit('a.service', `# ${timer}\n${service}`), unit('a.timer', `[Timer]\nOnCalendar=${timer}\n`)];
-  return formatCommandLine(installUnitsArgv({ files, enable: ['a.timer'], restart: ['a.timer'] }));
+  return formatCallLine(installUnitsCall, { files, enable: ['a.timer'], restart: ['a.timer'] });
 }
 
 export const readerCases = [
