@@ -12,6 +12,9 @@ import { formatTlsSettings } from './tls.ts';
 /** Returns the first line of cfha.conf. Bootstrap recognises the data directory of a region by this line. */
 export const formatRegionMarkerLine = (spec: RegionSpec): string => `# cfha region ${spec.region}`;
 
+/** Returns the name in the first line of cfha.conf, also if an editor has added a byte order mark or blanks. */
+export const parseRegionName = (text: string): string | undefined => /^[^#\n]*# cfha region (\S*)/.exec(text)?.[1];
+
 /** The line of cfha.conf after which `postgres.settings` follow. */
 export const chosenSettingsHeading = '# postgres.settings of the region file.';
 

@@ -3,56 +3,31 @@
 import { cleanLine } from '../../lib/host/foreign-text.ts';
 import { maskSecrets } from '../../lib/host/log.ts';
 import type { RegionContext } from '../context.ts';
-import { decodeBase64, parseScriptOutput } from '../../lib/host/processes/script-output.ts';
+import { parseCallAnswer } from '../../lib/host/node-calls/call.ts';
 import type { Facts } from '../look/facts.ts';
 import type { Message } from '../../region/messages.ts';
 import { listPasswords } from '../../region/file/passwords.ts';
 import { findBackupSource, isWrittenByRegion, keepsSystemId, toPlace } from '../restore/backup-source.ts';
 import type { Inspector } from '../restore/places.ts';
-import { formatPlaceInput, lacksRoutes, readPlaceArgv } from '../restore/read-only-view.ts';
+import { buildViewCommand, describeView, lacksRoutes } from '../restore/read-only-view.ts';
 import { getCredentials } from './files.ts';
 import { findInstance, wasProved } from './goals.ts';
 import { describeRepository, findRepository, type Repository } from '../../region/repository/repository.ts';
-import { encodeOutputFilter, parseRepositoryState, type RepositoryState } from './state.ts';
+import { parseRepositoryState, type RepositoryState } from './state.ts';
 import { findMissingFeature, findNeededRelease } from '../../region/repository/versions.ts';
+import { inspectRepositoryCall } from './inspection.ts';
 
 /** pgBackRest derives its key by a single hash, so a short one can be guessed. */
 const minKeyLength = 16;
-
-// `info` takes a missing bucket for a missing stanza; `repo-ls` does not. A missing pgBackRest is a finding of its own.
-// shellcheck disable=SC2154 -- `readPlaceArgv` assigns the variables
-const inspectionProgram = `command -v pgbackrest >/dev/null || { echo end; exit; }
-echo "release $(pgbackrest version)"
-ask() { as_user "$user" timeout 60 pgbackrest --config="$config" --stanza="$name" --io-timeout=5 --log-level-stderr=error "$@"; }
-inspect() {
-  if [ "$use" = own ] && [ -z "$from" ] && [ -d "$directory" ] && ! as_user "$user" test -w "$directory"; then
-    echo "the user $user cannot write to the directory"
-    return
-  fi
-  open_place && ask --output=json info >"$work/info" || return
-  if ! grep -qa 'missing stanza' "$work/info" || ask repo-ls >/dev/null; then cat "$work/info"; fi
-}
-echo "repository $(inspect 2>&1 | ${encodeOutputFilter})"
-echo end`;
 
 type Inspection = { readonly host: string; readonly release: string; readonly seen: RepositoryState };
 type Subject = { readonly context: RegionContext; readonly facts: Facts; readonly repository: Repository };
 
 async function inspect({ context, hosts }: Inspector, repository: Repository, host: string): Promise<Inspection[]> {
-  const { layout, passwords } = context;
-  const place = toPlace(repository);
-  const argv = readPlaceArgv(
-    { layout, place, variables: { use: repository.use } },
-    'inspect-repository',
-    inspectionProgram,
-  );
-  const output = parseScriptOutput(
-    await hosts.run(host, { argv, input: formatPlaceInput(passwords, place), timeoutMs: 300_000 }),
-  );
-  const release = output.one('release');
-  return release === undefined
-    ? []
-    : [{ host, release, seen: parseRepositoryState(decodeBase64(output.one('repository'))) }];
+  const request = { view: describeView(context, toPlace(repository)), isWritten: repository.use === 'own' };
+  const result = await hosts.run(host, { ...buildViewCommand(inspectRepositoryCall, request), timeoutMs: 300_000 });
+  const found = parseCallAnswer(inspectRepositoryCall, result);
+  return found === undefined ? [] : [{ host, release: found.release, seen: parseRepositoryState(found.output) }];
 }
 
 /**

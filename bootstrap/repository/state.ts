@@ -16,7 +16,7 @@ export type RepositoryState =
   | { readonly state: 'used'; readonly systemId: string; readonly hasBackup: boolean };
 
 /** Encodes the output of pgBackRest as one word. Ten years of daily backups fit. */
-export const encodeOutputFilter = 'head -c 4194304 | base64 -w0';
+const encodeOutputFilter = 'head -c 4194304 | base64 -w0';
 
 /**
  * Returns shell code for look-script.ts that prints the region's repository, as the installed configuration shows it.

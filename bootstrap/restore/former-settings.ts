@@ -1,57 +1,79 @@
-// Gives restored data the configuration that the backup had, as the input of `carrySettingsArgv`.
-import type { Argv, Result } from '../../lib/host/processes/exec.ts';
-import type { RegionContext } from '../context.ts';
-import { pythonFunction } from '../files/source/tar.ts';
-import type { Message } from '../../region/messages.ts';
-import { reservedSettings } from '../../region/file/schema/settings.ts';
-import { parseSettingPython } from '../../lib/postgres/settings/config-scripts.ts';
-import { formatRule, parseAccessFile } from '../../region/access/access-file.ts';
-import { listMoveNotes } from '../preflight/findings/source/move-notes.ts';
-import { chosenSettingsHeading } from '../files/server-settings.ts';
-
+// Gives restored data the configuration that the backup had, as the input of the step that carries a source's settings.
 // - Of the former cfha.conf, only those `postgres.settings` stay that the new region file does not name. The data may
 //   need them.
-// - server.json also has the settings of files outside the data directory. The program writes them as a clone does.
+// - server.json also has the settings of files outside the data directory. They are written as a clone does.
 // - The WAL may have prepared more transactions than the backup's settings allow.
-const collectProgram = String.raw`import json, os, re, sys
-os.chdir(sys.argv[1]); os.umask(0o077)
-rules = json.loads(sys.argv[2])
-def read(path):
-    if not os.path.exists(path): return ""
-    with open(path, "rb") as file: return os.fsdecode(file.read())
-def write(path, text):
-    with open(path, "wb") as file: file.write(os.fsencode(text))
-${parseSettingPython}def parse_all(text): return dict(map(parse, text.split("\n")))
-auto, former = "postgresql.auto.conf", read("cfha.conf")
-prepared = len(os.listdir("pg_twophase"))
-is_short = prepared > 0 and parse_all(read(auto)).get("max_prepared_transactions") == str(prepared)
-write(auto, read(auto + ".cfha-original") + ("\nmax_prepared_transactions = %d\n" % (2 * prepared) if is_short else ""))
-lines = former.partition("${chosenSettingsHeading}")[2].split("\n")[1:]
-write("cfha.conf", "\n".join(line for line in lines if parse(line)[0] not in rules["chosen"]))
-if os.path.exists("cfha-server.json"):
-    recorded, own = json.loads(read("cfha-server.json"))["settings"], parse_all(former)
-    kept = {name: value for name, value in recorded.items() if name not in rules["reserved"] and own.get(name) != value}
-    kept["shared_preload_libraries"] = recorded.get("shared_preload_libraries", "")
-    if is_short: kept.pop("max_prepared_transactions", None)
-    write("cfha-source-settings", "\x1e".join(map("\x1f".join, kept.items())))
-for path in (auto + ".cfha-original", "cfha-server.json", "pg_hba.conf.before-cfha", "backup_manifest"):
-    if os.path.lexists(path): os.remove(path)
-`;
+import * as z from 'zod';
+import { readBoundedText } from '../../lib/host/files/bounded-read.ts';
+import { deleteFile, replaceFile } from '../../lib/host/files/disk.ts';
+import { readNames } from '../../lib/host/files/tree.ts';
+import { getOwnIdentity } from '../../lib/host/identity.ts';
+import { defineNodeCall } from '../../lib/host/node-calls/call.ts';
+import { OperationalError } from '../../lib/host/processes/exec.ts';
+import { parseJson } from '../../lib/json.ts';
+import { limits } from '../../lib/limits.ts';
+import { parseConfigText, removeConfigLines } from '../../lib/postgres/settings/config-text.ts';
+import { formatRule, parseAccessFile } from '../../region/access/access-file.ts';
+import { chosenSettingsHeading } from '../files/server-settings.ts';
 
-/** Returns the command of the service user for the data in `layout.building`. */
-export function collectSettingsArgv({ spec, layout }: RegionContext): Argv {
-  const rules = { reserved: Object.keys(reservedSettings), chosen: Object.keys(spec.postgres.settings) };
-  const program = `${pythonFunction}exec "$(python)" -c "$@"`;
-  return ['sh', '-euc', program, 'collect-settings', collectProgram, layout.building, JSON.stringify(rules)];
+const requestSchema = z.object({
+  building: z.string(),
+  version: z.number(),
+  /** The names of the settings that cfha determines, and of those in the new region file. */
+  reserved: z.array(z.string()),
+  chosen: z.array(z.string()),
+});
+
+const auto = 'postgresql.auto.conf';
+
+/** Runs as the service user. */
+export const collectSettingsCall = defineNodeCall({
+  name: 'collect-settings',
+  request: requestSchema,
+  /** The hand-added access rules of the backup, which the new region does not get. */
+  answer: z.array(z.string()),
+  run: ({ building, version, reserved, chosen }) => {
+    const read = (name: string): string => readOptional(`${building}/${name}`);
+    const write = (name: string, text: string): void =>
+      replaceFile(`${building}/${name}`, text, { ...getOwnIdentity(), mode: 0o600 });
+    const [former, record] = [read('cfha.conf'), read('cfha-server.json')];
+    const prepared = readNames(`${building}/pg_twophase`).length;
+    const isShort = prepared > 0 && parseValues(read(auto)).get('max_prepared_transactions') === String(prepared);
+    write(auto, read(`${auto}.cfha-original`) + (isShort ? `\nmax_prepared_transactions = ${2 * prepared}\n` : ''));
+    write('cfha.conf', keepChosenSettings(former, chosen));
+    if (record !== '') {
+      const kept = selectRecorded(record, former, [...reserved, ...(isShort ? ['max_prepared_transactions'] : [])]);
+      write('cfha-source-settings', [...kept].map((pair) => pair.join('\x1f')).join('\x1e'));
+    }
+    for (const name of [`${auto}.cfha-original`, 'cfha-server.json', 'pg_hba.conf.before-cfha', 'backup_manifest'])
+      deleteFile(`${building}/${name}`);
+    return parseAccessFile(read('pg_hba.conf'), version)
+      .filter(({ rule, marked }) => rule !== undefined && !marked)
+      .map(formatRule);
+  },
+});
+
+function readOptional(file: string): string {
+  const found = readBoundedText(file, limits.nodeTextFile.max);
+  if ('problem' in found) throw new OperationalError(`${file} ${found.problem}`);
+  return 'text' in found ? found.text : '';
 }
 
-/** Returns the command of the service user that prints the backup's pg_hba.conf, for `listLostAccessNotes`. */
-export function printFormerAccessArgv({ layout }: RegionContext): Argv {
-  return ['sh', '-euc', '[ ! -f "$1" ] || head -c 1048576 -- "$1"', 'former-access', `${layout.building}/pg_hba.conf`];
+const parseValues = (text: string): ReadonlyMap<string, string> =>
+  new Map(parseConfigText(text).map(({ name, value }) => [name, value]));
+
+function keepChosenSettings(former: string, replaced: readonly string[]): string {
+  const at = former.indexOf(chosenSettingsHeading);
+  const lines = at < 0 ? '' : former.slice(at).replace(/^[^\n]*\n?/, '');
+  return removeConfigLines(lines, ({ name }) => replaced.includes(name));
 }
 
-/** Returns a note with the hand-added rules of the backup, which the new region does not get. */
-export function listLostAccessNotes({ layout }: RegionContext, { stdout }: Result): Message[] {
-  const lost = parseAccessFile(stdout, layout.version).filter(({ rule, marked }) => rule !== undefined && !marked);
-  return listMoveNotes({ stdout: lost.map((record) => `remark lost access rule\t${formatRule(record)}\n`).join('') });
+const recordSchema = z.object({ settings: z.record(z.string(), z.string()) });
+
+function selectRecorded(record: string, former: string, unwanted: readonly string[]): ReadonlyMap<string, string> {
+  const settings = recordSchema.safeParse(parseJson(record)).data?.settings;
+  if (settings === undefined) throw new OperationalError('the file server.json of the backup is damaged');
+  const own = parseValues(former);
+  const kept = Object.entries(settings).filter(([name, value]) => !unwanted.includes(name) && own.get(name) !== value);
+  return new Map(kept).set('shared_preload_libraries', settings['shared_preload_libraries'] ?? '');
 }

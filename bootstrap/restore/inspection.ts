@@ -1,21 +1,26 @@
 // Reads, for the preflight, whose archive a place is and which backups it has. The inspection changes nothing.
+import { accessSync, constants, lstatSync } from 'node:fs';
 import * as z from 'zod';
+import { timeOfDayMs } from '../../lib/host/clock.ts';
+import { asServiceUser } from '../../lib/host/files/as-owner.ts';
+import { readOrUndefined } from '../../lib/host/files/bounded-read.ts';
+import { listDirectory, readFileOwner } from '../../lib/host/files/disk.ts';
 import { cleanLine } from '../../lib/host/foreign-text.ts';
-import { tryPortCommand } from '../../lib/host/network/port-script.ts';
-import type { Result } from '../../lib/host/processes/exec.ts';
-import type { CommandWithInputFile } from '../../lib/host/processes/local.ts';
+import { execAs } from '../../lib/host/identity.ts';
+import { canConnect } from '../../lib/host/network/port-probe.ts';
+import { callWith, defineNodeCall, parseCallAnswer } from '../../lib/host/node-calls/call.ts';
+import type { Exec } from '../../lib/host/processes/exec.ts';
+import { findRunningExecutable } from '../../lib/host/processes/own-executable.ts';
 import { parseJson } from '../../lib/json.ts';
-import type { RegionContext } from '../context.ts';
-import { decodeBase64, parseScriptOutput, type ScriptOutput } from '../../lib/host/processes/script-output.ts';
+import { parseTime } from '../../lib/units/time.ts';
+import { parseRegionName } from '../files/server-settings.ts';
 import { parseArchiveIdentity } from '../look/facts-reader.ts';
-import type { HostFacts } from '../look/facts.ts';
+import { backupFilesCall } from './backup-files.ts';
 import type { BackupPlace, BackupSource } from './backup-source.ts';
-import { formatPlaceInput, readPlaceArgv } from './read-only-view.ts';
-import { regionNameFilter } from '../files/data-directory.ts';
-import { parseStateFiles, stateFileFunctions, type StateFiles } from '../files/source/state-files.ts';
+import type { Inspector } from './places.ts';
+import { buildViewCommand, describeView, viewSchema, withPlace, type OpenPlace } from './read-only-view.ts';
 
-const listedBackupSchema = z.object({ ended: z.iso.datetime() });
-type ListedBackup = z.infer<typeof listedBackupSchema>;
+const listedBackupsSchema = z.array(z.object({ id: z.string(), ended: z.iso.datetime() }));
 
 const plannedRestoreSchema = z.object({
   backup: z.string(),
@@ -27,173 +32,167 @@ const plannedRestoreSchema = z.object({
 });
 export type PlannedRestore = z.infer<typeof plannedRestoreSchema>;
 
-export type PlaceFacts = {
+const placeFactsSchema = z.object({
   /** Why the place, or its list of backups, cannot be read. */
-  readonly problem: string | undefined;
+  problem: z.string().optional(),
   /** Set if the archive belongs to another user than postgres, who cannot read it. */
-  readonly foreignUid: { readonly found: string; readonly wanted: string } | undefined;
+  foreignUid: z.object({ found: z.string(), wanted: z.string() }).optional(),
   /** The content of cfha-archive.json. */
-  readonly mark: HostFacts['archive'];
+  mark: z.object({ systemId: z.string(), id: z.string() }).optional(),
   /** The oldest first. */
-  readonly backups: readonly ListedBackup[];
+  backups: listedBackupsSchema,
   /** What `cfha backup restore --plan` has printed, or else why that command has failed. */
-  readonly plan: PlannedRestore | undefined;
-  readonly refusal: string | undefined;
+  plan: plannedRestoreSchema.optional(),
+  refusal: z.string().optional(),
   /**
    * The major version and the region of the planned or else the newest backup; undefined if the tool hides that file.
    */
-  readonly version: string | undefined;
-  readonly region: string | undefined;
+  version: z.string().optional(),
+  region: z.string().optional(),
   /**
    * The addresses of that region's nodes at which PostgreSQL's port is open. Asked only for a region of the same name.
    */
-  readonly answering: readonly string[];
+  answering: z.array(z.string()),
   /** The time of `to`, and a time after which the archive has no commit. */
-  readonly targetMs: number | undefined;
-  readonly archivedMs: number | undefined;
-  /** Those of the planned backup. */
-  readonly stateFiles: StateFiles;
-};
+  targetMs: z.number().optional(),
+  archivedMs: z.number().optional(),
+  /** Those of the planned backup: each path with its content in base64. */
+  stateFiles: z.array(z.tuple([z.string(), z.string()])),
+});
+export type PlaceFacts = z.infer<typeof placeFactsSchema>;
 
-// Prints a file ($4) of a backup ($3), if the tool stores it by itself. Runs as the service user. pgBackRest stores an
-// unchanged file only in the full backup, whose label is the start of the label of each later backup.
-const printBackupFileProgram = `case $1 in
-cfha)
-  for file in "$2"/backups/\${3:-[0-9]*}/data/PG_VERSION; do newest=\${file%/*}; done
-  [ ! -f "$newest/$4" ] || cat -- "$newest/$4" ;;
-barman)
-  base=$(barman show-servers "$2" | sed -n 's/^[[:space:]]*basebackups_directory: //p')
-  [ ! -f "$base/$3/data/$4" ] || cat -- "$base/$3/data/$4" ;;
-pgbackrest)
-  [ -z "$5" ] || export PGBACKREST_CONFIG="$5"
-  for label in "$3" "\${3%_*}"; do
-    path=backup/$2/$label/pg_data/$4; folder=\${path%/*}
-    file=$(pgbackrest --stanza="$2" --log-level-console=off repo-ls --filter="^\${4##*/}([.](gz|bz2|lz4|zst))?\\$" "$folder")
-    case $file in '') continue ;; *.gz) unpack=gzip ;; *.bz2) unpack=bzip2 ;; *.lz4) unpack=lz4 ;; *.zst) unpack=zstd ;; *) unpack='' ;; esac
-    pgbackrest --stanza="$2" --log-level-console=off repo-get "$folder/$file" | if [ -n "$unpack" ]; then "$unpack" -dc; else cat; fi
-    break
-  done ;;
-esac`;
+const noFacts: PlaceFacts = { backups: [], answering: [], stateFiles: [] };
 
-// Prints the paths of a backup's files, except for those of relations. Has the arguments of `printBackupFileProgram`,
-// without the file. pgBackRest's manifest also has the files that only the full backup stores.
-const listBackupFilesProgram = `list() { [ ! -d "$1" ] || find "$1/" -name base -prune -o -type f -printf '%P\\n'; }
-case $1 in
-cfha) list "$2/backups/$3/data" ;;
-barman) list "$(barman show-servers "$2" | sed -n 's/^[[:space:]]*basebackups_directory: //p')/$3/data" ;;
-pgbackrest)
-  [ -z "$4" ] || export PGBACKREST_CONFIG="$4"
-  pgbackrest --stanza="$2" --log-level-console=off repo-get "backup/$2/$3/backup.manifest" | sed -n '/^pg_data.base.[0-9]/d; s,^pg_data/\\([^=]*\\)=.*,\\1,p' ;;
-esac`;
+const requestSchema = z.object({
+  view: viewSchema,
+  region: z.string(),
+  restore: z.object({ to: z.string(), options: z.array(z.string()).readonly() }).optional(),
+});
 
-// Prints whether the place can be opened, and whose archive it is. Defines `report KEY`, which prints its input as one
-// line.
-const printOwnerProgram = `report() { echo "$1 $(head -c 1048576 | base64 -w0)"; }
-give_up() { report problem <"$work/errors"; echo end; exit; }
-open_place 2>"$work/errors" || give_up
-if [ "$tool" = cfha ]; then
-  owner=$(stat -Lc %u -- "$archive") uid=$(id -u "$user") mark=$archive/cfha-archive.json
-  if as_user "$user" test -r "$mark"; then as_user "$user" timeout 20 head -c 4096 -- "$mark" | report mark
-  elif [ -e "$mark" ]; then echo "uids $(stat -Lc %u -- "$mark") $uid"
-  elif [ "$owner" != "$uid" ] && [ "$owner" != 0 ] && [ ! -r "$archive" ]; then echo "uids $owner $uid"
-  fi
-fi
-`;
+type Inspection = z.infer<typeof requestSchema> & Readonly<{ place: OpenPlace; exec: Exec }>;
 
-// The node may not have cfha yet, so the executable comes on standard input, and is kept in memory.
-// The test of the former nodes sends no byte, because PostgreSQL would log a refused login.
-const printBackupsProgram = `${stateFileFunctions}cat >"$work/cfha"; chmod 755 "$work/cfha"
-ask() {
-  answer=$1 failure=$2; shift 2
-  if "$work/cfha" backup "$@" --json --settings "$work/jobs.json" >"$work/$answer" 2>"$work/errors" </dev/null
-  then report "$answer" <"$work/$answer"
-  else { grep '^cfha' "$work/errors" || cat "$work/errors"; } | report "$failure"
-  fi
-}
-ask list problem list
-[ $# != 0 ] || { echo end; exit; }
-ask plan refusal restore --plan "$@"
-id=$(grep -hoE '"(id|backup)":"[0-9][A-Za-z0-9_-]*"' "$work/list" "$work/plan" | tail -n 1 | cut -d '"' -f 4)
-[ "$tool" = cfha ] || [ -n "$id" ] || { echo end; exit; }
-backup_file() { as_user "$user" timeout 120 sh -euc "$printing" print "$tool" "$archive" "$id" "$1" "$config" | head -c 262144; }
-backup_file PG_VERSION | report version
-as_user "$user" timeout 120 sh -euc "$listing" list "$tool" "$archive" "$id" "$config" | print_state_files backup_file
-[ "$tool" != cfha ] || backup_file ../server.json | print_state_file server.json
-backup_file cfha.conf >"$work/cfha.conf"
-${regionNameFilter} <"$work/cfha.conf" | report region
-case $to in ????-*)
-  echo "target $(date -d "$to" +%s%3N)"
-  if [ "$tool" = cfha ]; then
-    echo "archived $(as_user "$user" find "$archive/" -maxdepth 1 -name '????????????????????????' -printf '%Ts999\\n' | sort -n | tail -n 1)"
-  else echo "archived $(date +%s%3N)"
-  fi ;;
-esac
-if [ "$(${regionNameFilter} <"$work/cfha.conf")" = "$region" ]; then
-  port=$(sed -n 's/^port = \\([0-9]*\\)[[:space:]]*$/\\1/p' "$work/cfha.conf" | head -n 1)
-  for address in $(backup_file pg_hba.conf | sed -n 's|^host[sl]* replication,postgres [^ ]* \\([0-9a-f.:]*\\)/.* # cfha[[:space:]]*$|\\1|p' | head -n 16); do
-    timeout 2 ${tryPortCommand} "$address" "$port" 2>/dev/null || continue
-    echo "answers $address"
-  done
-fi
-`;
+export const inspectPlaceCall = defineNodeCall({
+  name: 'inspect-place',
+  request: requestSchema,
+  answer: placeFactsSchema,
+  run: (request, { exec }) => withPlace(request.view, exec, (place) => inspect({ ...request, place, exec })),
+});
 
-/** Returns the command that prints whose archive a place is. For pgBackRest and Barman, use `inspectBackupsCommand`. */
-export function inspectOwnerCommand({ layout }: RegionContext, place: BackupPlace): CommandWithInputFile {
-  // shellcheck disable=SC2154 -- `readPlaceArgv` assigns the variables
-  return { argv: readPlaceArgv({ layout, place, variables: {} }, 'inspect-owner', `${printOwnerProgram}echo end`) };
+/**
+ * Returns whose archive a place is. With `restore`, also its backups, and the plan of that restore. A failure yields a
+ * `problem`.
+ */
+export async function inspectPlace(
+  { context, hosts }: Inspector,
+  place: BackupPlace,
+  restore?: Omit<BackupSource, 'place'>,
+): Promise<PlaceFacts> {
+  const request = {
+    view: describeView(context, place),
+    region: context.spec.region,
+    restore: restore && { to: restore.to, options: restore.options },
+  };
+  const result = await hosts.run(context.layout.first.name, buildViewCommand(inspectPlaceCall, request));
+  if (result.code === 0) return parseCallAnswer(inspectPlaceCall, result);
+  return { ...noFacts, problem: toLine(result.stderr) ?? result.failure ?? 'the inspection has failed' };
 }
 
-/** Returns the command that prints the owner and the backups of a place. With `options`, it also plans that restore. */
-export function inspectBackupsCommand(
-  { spec, layout, executable, passwords }: RegionContext,
-  { place, to, options: words }: BackupSource,
-): CommandWithInputFile {
-  const variables = { to, region: spec.region, printing: printBackupFileProgram, listing: listBackupFilesProgram };
-  // shellcheck disable=SC2154 -- `readPlaceArgv` assigns the variables
-  const program = `${printOwnerProgram}${printBackupsProgram}echo end`;
+const toLine = (text = ''): string | undefined => cleanLine(text.trim().slice(-500)) || undefined;
+
+async function inspect(inspection: Inspection): Promise<PlaceFacts> {
+  const { view, restore } = inspection;
+  const owner = view.tool === 'cfha' ? await readOwner(inspection) : undefined;
+  // For pgBackRest and Barman, only the backups show that a database has used the place.
+  if (owner !== undefined && restore === undefined) return { ...noFacts, ...owner };
+  const list = await askCfha(inspection, ['list'], z.object({ backups: listedBackupsSchema }));
+  const found = {
+    ...noFacts,
+    ...owner,
+    backups: list.answer?.backups ?? [],
+    problem: list.error?.replace(/^cfha backup list: /, ''),
+  };
+  return restore === undefined ? found : { ...found, ...(await planRestore(inspection, restore, found)) };
+}
+
+const timedOutCode = 124;
+
+async function readOwner({ place, exec }: Inspection): Promise<Pick<PlaceFacts, 'mark' | 'foreignUid'>> {
+  const { archive, user } = place;
+  const file = `${archive}/cfha-archive.json`;
+  const { code, stdout } = await execAs(user, exec)({ argv: ['timeout', '20', 'head', '-c', '4096', '--', file] });
+  if (code === 0 || code === timedOutCode) return { mark: parseArchiveIdentity(stdout) };
+  const uid = readFileOwner(file)?.uid ?? findHidingOwner(place);
+  return uid === undefined ? {} : { foreignUid: { found: String(uid), wanted: String(user.uid) } };
+}
+
+/** NFS may keep root out of the archive of another user. */
+function findHidingOwner({ archive, user }: OpenPlace): number | undefined {
+  const uid = readFileOwner(archive)?.uid;
+  const isReadable = readOrUndefined(() => (accessSync(archive, constants.R_OK), true)) === true;
+  return isReadable || uid === 0 || uid === user.uid ? undefined : uid;
+}
+
+/** The node may not have cfha yet, so this very executable answers. */
+async function askCfha<Answer>(
+  { place, exec }: Inspection,
+  words: readonly string[],
+  schema: z.ZodType<Answer>,
+): Promise<Readonly<{ answer?: Answer; error?: string | undefined }>> {
+  const argv = [findRunningExecutable() ?? 'cfha', 'backup', ...words, '--json', '--settings', place.settings] as const;
+  const { code, stdout, stderr, failure } = await exec({ argv });
+  if (code === 0) return { answer: schema.parse(parseJson(stdout)) };
+  return { error: toLine(stderr.match(/^cfha.*/gm)?.join('\n') ?? stderr) ?? failure };
+}
+
+async function planRestore(
+  inspection: Inspection,
+  { to, options }: NonNullable<Inspection['restore']>,
+  { backups }: PlaceFacts,
+): Promise<Partial<PlaceFacts>> {
+  const { answer: plan, error } = await askCfha(inspection, ['restore', '--plan', ...options], plannedRestoreSchema);
+  const found = { plan, refusal: error?.replace(/^cfha( backup restore)?: /, '') };
+  const id = [...backups.map((one) => one.id), plan?.backup].findLast((one = '') => /^\d[\w-]*$/.test(one));
+  if (id === undefined && inspection.view.tool !== 'cfha') return found;
+  return { ...found, ...(await readBackup(inspection, id ?? '')), ...readReach(inspection, to) };
+}
+
+async function readBackup({ view, region, place, exec }: Inspection, id: string): Promise<Partial<PlaceFacts>> {
+  const { tool } = view;
+  const { archive, config, user } = place;
+  // Each call of pgBackRest has a limit of its own.
+  const options = { user: user.name, seconds: tool === 'pgbackrest' ? Infinity : 600 };
+  const files = await callWith(exec, backupFilesCall, { tool, archive, config, id }, options);
+  const original = parseRegionName(files.settings);
   return {
-    argv: readPlaceArgv({ layout, place, variables, words }, 'inspect-backups', program),
-    input: formatPlaceInput(passwords, place),
-    inputFile: executable.path,
+    version: toLine(files.version),
+    region: toLine(original),
+    stateFiles: files.stateFiles,
+    answering: original === region ? await listAnsweringNodes(files) : [],
   };
 }
 
-/** Parses the output of either command. A command that has failed yields a `problem`. */
-export function parsePlaceFacts(result: Result): PlaceFacts {
-  const failure = describeFailure(result);
-  const output = parseScriptOutput(failure === undefined ? result : { code: 0, stdout: 'end\n', stderr: '' });
-  return {
-    problem: toLine(failure ?? decodeBase64(output.one('problem')))?.replace(/^cfha backup list: /, ''),
-    foreignUid: parseUids(output),
-    mark: parseArchiveIdentity(decodeBase64(output.one('mark'))),
-    backups: parseBackups(decodeBase64(output.one('list'))),
-    plan: parsePlan(decodeBase64(output.one('plan'))),
-    refusal: toLine(decodeBase64(output.one('refusal')))?.replace(/^cfha( backup restore)?: /, ''),
-    version: toLine(decodeBase64(output.one('version'))),
-    region: toLine(decodeBase64(output.one('region'))),
-    stateFiles: parseStateFiles(result.stdout),
-    answering: output.all('answers'),
-    targetMs: readNumber(output, 'target'),
-    archivedMs: readNumber(output, 'archived'),
-  };
+const nodeRulePattern = /(?<=^host[sl]* replication,postgres \S* )[\da-f.:]+(?=\/.* # cfha\s*$)/gm;
+
+/** The test sends no byte, because PostgreSQL would log a refused login. */
+async function listAnsweringNodes({ settings, access }: Record<'settings' | 'access', string>): Promise<string[]> {
+  const port = Number(/^port = (\d+)\s*$/m.exec(settings)?.[1]);
+  const addresses = port < 65_536 ? (access.match(nodeRulePattern) ?? []).slice(0, 16) : [];
+  const answers = await Promise.all(addresses.map((host) => canConnect({ host, port }, 2000)));
+  return addresses.filter((_, n) => answers[n]);
 }
 
-const describeFailure = ({ code, stderr, failure }: Result): string | undefined =>
-  code === 0 ? undefined : stderr || (failure ?? 'the inspection has failed');
-
-function parseUids(output: ScriptOutput): PlaceFacts['foreignUid'] {
-  const [found, wanted] = output.one('uids')?.split(' ') ?? [];
-  return found === undefined || wanted === undefined ? undefined : { found, wanted };
+function readReach({ view, place }: Inspection, to: string): Pick<PlaceFacts, 'targetMs' | 'archivedMs'> {
+  const nowMs = timeOfDayMs();
+  const time = /^\d{4}-/.test(to) ? parseTime(to, { nowMs, toward: 'past' }) : undefined;
+  if (time === undefined || 'problem' in time) return {};
+  const archivedMs = view.tool === 'cfha' ? asServiceUser(place.user, () => findLastArchivalMs(place)) : nowMs;
+  return { targetMs: time.atMs, archivedMs };
 }
 
-const toLine = (text: string | undefined): string | undefined => text && cleanLine(text.trim().slice(-500));
-
-const readNumber = (output: ScriptOutput, key: string): number | undefined =>
-  /^\d+$/.test(output.one(key) ?? '') ? Number(output.one(key)) : undefined;
-
-const parsePlan = (json: string | undefined): PlannedRestore | undefined =>
-  json === undefined ? undefined : plannedRestoreSchema.parse(parseJson(json));
-
-function parseBackups(json: string | undefined): readonly ListedBackup[] {
-  return json === undefined ? [] : z.object({ backups: z.array(listedBackupSchema) }).parse(parseJson(json)).backups;
+/** Returns the end of the second, because a file system may store no fractions. */
+function findLastArchivalMs({ archive }: OpenPlace): number | undefined {
+  const newestMs = listDirectory(archive)
+    .filter((name) => name.length === 24)
+    .reduce((most, name) => Math.max(most, readOrUndefined(() => lstatSync(`${archive}/${name}`))?.mtimeMs ?? 0), 0);
+  return newestMs === 0 ? undefined : Math.floor(newestMs / 1000) * 1000 + 999;
 }

@@ -13,7 +13,7 @@ import {
   type BackupSource,
 } from './backup-source.ts';
 import { listForeignArchiveFindings, listRestoreFindings } from './findings.ts';
-import { inspectBackupsCommand, inspectOwnerCommand, parsePlaceFacts, type PlaceFacts } from './inspection.ts';
+import { inspectPlace } from './inspection.ts';
 import { checkPlaces, type Inspector } from './places.ts';
 import { lacksRoutes } from './read-only-view.ts';
 import { findRepository } from '../../region/repository/repository.ts';
@@ -47,21 +47,13 @@ async function checkArchives(inspector: Inspector, first: HostFacts, facts: Fact
   return source === undefined ? checkArchiveOfNewData(inspector) : checkBackupSource(inspector, source, facts);
 }
 
-async function inspectOwnPlace({ context, hosts }: Inspector, place: BackupPlace): Promise<PlaceFacts> {
-  const command =
-    place.tool === 'cfha'
-      ? inspectOwnerCommand(context, place)
-      : inspectBackupsCommand(context, { place, to: 'latest', options: [] });
-  return parsePlaceFacts(await hosts.run(context.layout.first.name, command));
-}
-
 const isUnmounted = ({ mount, name }: BackupPlace, { folders }: HostFacts): boolean =>
   mount !== undefined && getOwn(folders, name)?.from === undefined;
 
 async function checkArchiveOfData(inspector: Inspector, host: HostFacts, systemId: string): Promise<Message[]> {
   const place = findOwnPlace(inspector.context.spec);
   if (place?.tool !== 'cfha') return [];
-  const mark = isUnmounted(place, host) ? (await inspectOwnPlace(inspector, place)).mark : host.archive;
+  const mark = isUnmounted(place, host) ? (await inspectPlace(inspector, place)).mark : host.archive;
   return mark === undefined || mark.systemId === systemId ? [] : [{ code: 'ARCHIVE_OF_OTHER', place: place.name }];
 }
 
@@ -73,22 +65,23 @@ async function checkArchiveOfNewData(inspector: Inspector): Promise<Message[]> {
   const { spec, adoption } = inspector.context;
   const place = findOwnArchive(spec);
   if (place === undefined || adoption !== undefined || keepsSystemId(spec)) return [];
-  return listForeignArchiveFindings(place, await inspectOwnPlace(inspector, place));
+  return listForeignArchiveFindings(place, await inspectPlace(inspector, place));
 }
 
 async function checkBackupSource(inspector: Inspector, source: BackupSource, facts: Facts): Promise<Message[]> {
-  const { context, hosts } = inspector;
+  const { context } = inspector;
   const { spec, layout } = context;
-  const found = parsePlaceFacts(await hosts.run(layout.first.name, inspectBackupsCommand(context, source)));
+  const found = await inspectPlace(inspector, source.place, source);
   if (found.problem !== undefined && lacksRoutes(spec, facts, layout.first.name))
     return [{ code: 'BACKUP_UNREAD', host: layout.first.name, because: found.problem }];
   const place = isWrittenByRegion(spec, source.place) ? undefined : findOwnArchive(spec);
-  const own = place && { place, found: await inspectOwnPlace(inspector, place) };
+  const own = place && { place, found: await inspectPlace(inspector, place) };
   const findings = listRestoreFindings(context, { source, found, own });
   if (found.plan === undefined) return findings;
+  const stateFiles = new Map(found.stateFiles.map(([path, content]) => [path, Buffer.from(content, 'base64')]));
   return [
     ...findings,
     ...(await checkPlaces(inspector, found.plan, facts)),
-    ...(await compareSourceSettings(inspector, found.stateFiles)),
+    ...(await compareSourceSettings(inspector, stateFiles)),
   ];
 }

@@ -19,4 +19,13 @@ export const nodeCalls: CallLoaders = new Map<string, () => Promise<AnyNodeCall>
   ['move-host', async () => (await import('../../bootstrap/files/hosts-file.ts')).moveHostCall],
   ['install-own', async () => (await import('../../bootstrap/files/own-executable.ts')).installOwnCall],
   ['install-units', async () => (await import('../../lib/host/system-files/installation.ts')).installUnitsCall],
+  ['inspect-place', async () => (await import('../../bootstrap/restore/inspection.ts')).inspectPlaceCall],
+  ['backup-files', async () => (await import('../../bootstrap/restore/backup-files.ts')).backupFilesCall],
+  ['restore-backup', async () => (await import('../../bootstrap/restore/restore-command.ts')).restoreBackupCall],
+  ['stop-restore', async () => (await import('../../bootstrap/restore/restore-command.ts')).stopRestoreCall],
+  ['discard-restore', async () => (await import('../../bootstrap/restore/restore-command.ts')).discardRestoreCall],
+  ['separate-copy', async () => (await import('../../bootstrap/restore/separation.ts')).separateCopyCall],
+  ['collect-settings', async () => (await import('../../bootstrap/restore/former-settings.ts')).collectSettingsCall],
+  ['free-locations', async () => (await import('../../node/data/free-location.ts')).freeLocationsCall],
+  ['inspect-repository', async () => (await import('../../bootstrap/repository/inspection.ts')).inspectRepositoryCall],
 ]);

@@ -23,6 +23,9 @@ export function findOwnExecutable(): string | undefined {
   return existsSync(built) ? built : undefined;
 }
 
+/** Returns the program that starts this very cfha, even if its file has no name any more; from source, dist/cfha. */
+export const findRunningExecutable = (): string | undefined => (isSea() ? '/proc/self/exe' : findOwnExecutable());
+
 const addOwnScript = (args: readonly string[]): readonly string[] =>
   isSea() ? args : [...process.argv.slice(1, 2), ...args];
 

@@ -115,6 +115,7 @@ function withExecutable(goal: Goal, cfha: string): Goal {
   const replace = ({ run: [program, ...words], ...command }: Command): Command => ({
     ...command,
     run: [program, ...words.map((word) => word.replaceAll(executablePath, cfha))],
+    ...(words.includes('restore-backup') && { input: command.input?.replace(executablePath, cfha) ?? '' }),
   });
   return { ...goal, commands: (facts) => goal.commands(facts).map(replace) };
 }

@@ -25,6 +25,8 @@ import { addRegion, startOriginal, type RestoredRegion } from '../../harness/pro
 import { expectNotes } from '../../harness/production/source-move.ts';
 import type { ProductionCase, Stage } from '../../harness/production/stage.ts';
 import { expect, waitUntil } from '../../harness/waiting.ts';
+import { resolveOwnCall } from '../../../lib/host/node-calls/own-program.ts';
+import { buildEnvArgv } from '../../../lib/host/processes/shell.ts';
 
 const only = (...wanted: readonly (typeof features)[number][]) =>
   ({ with: wanted, without: features.filter((one) => !wanted.includes(one)) }) as const;
@@ -153,8 +155,10 @@ async function runCopyAsRegion(stage: Stage): Promise<void> {
 }
 
 /** Starts the restore as bootstrap does, and leaves it running as a lost connection does. */
-async function leaveRunning({ children }: Stage, { run: [program, ...words] }: Command): Promise<void> {
-  const child = spawn(program, words, { stdio: ['ignore', 'ignore', 'pipe'] });
+async function leaveRunning({ children }: Stage, { run, input }: Command): Promise<void> {
+  const [program, ...words] = buildEnvArgv(resolveOwnCall({ argv: run }));
+  const child = spawn(program, words, { stdio: ['pipe', 'ignore', 'pipe'] });
+  child.stdin.end(input);
   children.push(child);
   const copying = new Promise((resolve) =>
     child.stderr.on('data', (text: Buffer) => text.includes('copying') && resolve(true)),

@@ -20,7 +20,6 @@ import {
 } from '../../../files/source/tablespaces.ts';
 import { listMoveNotes, listRemarkNotes } from '../../../preflight/findings/source/move-notes.ts';
 import { findBackupSource, type BackupSource } from '../../../restore/backup-source.ts';
-import { collectSettingsArgv, listLostAccessNotes, printFormerAccessArgv } from '../../../restore/former-settings.ts';
 import { placeTablespacesArgv } from '../../../restore/places.ts';
 import type { Command } from '../../goal.ts';
 import { buildRestoreCommands } from './restored-instance.ts';
@@ -146,7 +145,7 @@ function buildTarCommands(context: RegionContext, tar: string): CopyCommands {
 function buildBackupCommands(context: RegionContext, source: BackupSource): CopyCommands {
   const { building, version } = context.layout;
   const tablespaces = buildTablespaceCommands(context);
-  const { stop, restore, separate } = buildRestoreCommands(context, source);
+  const { stop, restore, separate, collect } = buildRestoreCommands(context, source);
   return {
     ...tablespaces,
     discard: [stop, ...tablespaces.discard],
@@ -154,11 +153,7 @@ function buildBackupCommands(context: RegionContext, source: BackupSource): Copy
       restore,
       buildCommand(context, 'place the tablespaces', placeTablespacesArgv(describeDestination(context), building)),
       separate,
-      buildCommand(context, 'collect the settings of the backup', collectSettingsArgv(context)),
-      {
-        ...buildCommand(context, 'read the access rules of the backup', printFormerAccessArgv(context)),
-        readNotes: (result) => listLostAccessNotes(context, result),
-      },
+      collect,
       buildCarrySettingsCommand(context, building),
       buildRootCommand(
         context,

@@ -47,7 +47,8 @@ test('secrets reach the nodes only on standard input', async () => {
   for (const secret of [own.key, own.secretKey]) {
     expect(printed).not.toContain(secret);
     const receivers = commands.filter(({ input = '' }) => input.includes(secret));
-    expect(receivers.map(({ run }) => run.includes('0600'))).toEqual([true, true]);
+    const kinds = receivers.map(({ run }) => run.find((word) => ['0600', 'restore-backup'].includes(word)));
+    expect(kinds).toEqual(['0600', '0600', 'restore-backup']);
   }
 });
 
@@ -77,7 +78,7 @@ test.each([
   ['2.38', ['PGBACKREST_TOO_OLD', 'PGBACKREST_TOO_OLD']],
   ['2.45', ['ARCHIVE_OF_OTHER']],
 ])('the findings with pgBackRest %s and the stanza of another database', async (release, codes) => {
-  const stdout = `release pgBackRest ${release}\nrepository ${btoa(upgraded)}\nend\n`;
+  const stdout = JSON.stringify({ answer: { release: `pgBackRest ${release}`, output: upgraded } });
   const hosts = { run: () => Promise.resolve({ code: 0, stdout, stderr: '' }) };
   const facts = await readBareFacts({ data: { state: 'ours', systemId: '5', version: 15, region: 'dc1' } });
   expect((await collectRepositoryFindings({ context, hosts }, facts)).map(({ code }) => code)).toEqual(codes);
@@ -93,7 +94,7 @@ test('releases are compared by all their numbers', () => {
 
 test('a restore from a repository without the stanza is refused', async () => {
   const info = formatInfo('{"code":1,"message":"missing stanza path"}');
-  const stdout = `release pgBackRest 2.45\nrepository ${btoa(info)}\nend\n`;
+  const stdout = JSON.stringify({ answer: { release: 'pgBackRest 2.45', output: info } });
   const hosts = { run: () => Promise.resolve({ code: 0, stdout, stderr: '' }) };
   const findings = await collectRepositoryFindings({ context, hosts }, await readBareFacts());
   expect(findings).toMatchObject([{ code: 'BACKUP_MISSING' }]);
@@ -106,7 +107,7 @@ test.each([
   ['2.45', { endpoint: '192.0.2.7:9000' }, { code: 'PGBACKREST_LACKS_FEATURE', needed: '2.53' }],
   ['2.58', { bucket: 'backups.example.com' }, { code: 'REPOSITORY_UNUSABLE' }],
 ])('an error of pgBackRest %s with %j names the needed release, if there is one', async (release, keys, finding) => {
-  const stdout = `release pgBackRest ${release}\nrepository ${btoa('ERROR: [032]: not valid')}\nend\n`;
+  const stdout = JSON.stringify({ answer: { release: `pgBackRest ${release}`, output: 'ERROR: [032]: not valid' } });
   const hosts = { run: () => Promise.resolve({ code: 0, stdout, stderr: '' }) };
   const spec = aSpec({ backup: { repository: { ...repository, s3: { ...s3, ...keys } } } });
   const [first] = await collectRepositoryFindings({ context: { ...context, spec }, hosts }, await readBareFacts());

@@ -1,9 +1,11 @@
-// Decides whether a restore may put a tablespace at its original location. bootstrap/restore/places.ts predicts the
-// answer.
+// Decides whether a restore may put a tablespace at its original location.
 import { statSync } from 'node:fs';
 import { dirname, join } from 'node:path';
+import * as z from 'zod';
 import { exists, isDirectory, listDirectory } from '../../lib/host/files/disk.ts';
 import { getOwnIdentity } from '../../lib/host/identity.ts';
+import { defineNodeCall } from '../../lib/host/node-calls/call.ts';
+import { listTablespaceLinks, readLocation } from './places.ts';
 
 const listAncestors = (path: string): readonly string[] =>
   path === '/' ? [path] : [path, ...listAncestors(dirname(path))];
@@ -19,3 +21,17 @@ export function isFreeLocation(location: string, nodeData: string): boolean {
   if (!isDirectory(nearest) || statSync(nearest).uid !== getOwnIdentity().uid) return false;
   return !listDirectory(location).some((name) => name.startsWith('PG_') || name === 'cfha-next');
 }
+
+/**
+ * Predicts for each location whether a restore into `building` will find it free. Runs as the service user. The
+ * tablespaces of an interrupted run are removed before, so their places are free.
+ */
+export const freeLocationsCall = defineNodeCall({
+  name: 'free-locations',
+  request: z.object({ locations: z.array(z.string()), data: z.string(), building: z.string() }),
+  answer: z.array(z.boolean()),
+  run: ({ locations, data, building }) => {
+    const own = isDirectory(`${building}/pg_tblspc`) ? listTablespaceLinks(building).map(readLocation) : [];
+    return locations.map((one) => own.includes(one) || (one.startsWith('/') && isFreeLocation(one, data)));
+  },
+});
