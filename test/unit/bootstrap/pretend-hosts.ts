@@ -17,6 +17,7 @@ import { selectDialect } from '../../../lib/pacemaker/dialect.ts';
 import { emptyConfiguration, type Configuration } from '../../../lib/pacemaker/cib/configuration.ts';
 import { recordedRegion } from '../../harness/region/kinds/recorded.ts';
 import { edit, nodesOfSetup, withAgent, withLinkTimers, withTotem, pairs } from './pretend-pcs.ts';
+import { nodeFileEffects } from './pretend-node-files.ts';
 import { sourceEffects } from './pretend-sources.ts';
 import { called } from './pretend-calls.ts';
 
@@ -248,14 +249,7 @@ export class PretendHosts implements SideEffects {
     },
     keep: ({ host: { access }, sent }) => (access === undefined || sent === hashText(access) ? undefined : 'changed'),
     'test-configuration': () => undefined,
-    'add-host': ({ host, sent }) => {
-      const { address, name } = (JSON.parse(sent) as { request: Record<'address' | 'name', string> }).request;
-      host.names = { ...host.names, [name]: [address] };
-    },
-    'install-own': ({ host, sent }) => {
-      const { path, sha256 } = (JSON.parse(sent) as { request: Record<'path' | 'sha256', string> }).request;
-      host.files = { ...host.files, [path]: { sha256, mode: '0755', owner: 'root' } };
-    },
+    ...nodeFileEffects,
     systemctl: ({ host, args: [verb = '', ...words] }) => {
       const units = words.filter((word) => !word.startsWith('-'));
       for (const unit of units) this.unit(host, unit, words.includes('--now') ? `${verb} --now` : verb);
