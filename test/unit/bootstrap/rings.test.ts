@@ -94,9 +94,10 @@ describe('a region with two rings, several addresses and a quorum device', () =>
     const goal = listGoals(six).find(({ id }) => id === 'nodes/names');
     for (const name of ['db1', 'db2'])
       hosts.host(name).names = { db1: ['10.77.0.11'], db2: ['10.77.0.12'], arbiter: ['10.77.0.3'] };
-    expect(goal?.commands(hosts.facts).map(({ on, run: argv }) => [on, ...argv.slice(-2)])).toEqual([
-      ['db1', 'fd00:77::3', 'arbiter'],
-      ['db2', 'fd00:77::3', 'arbiter'],
+    const input = JSON.stringify({ request: { address: 'fd00:77::3', name: 'arbiter' } });
+    expect(goal?.commands(hosts.facts)).toMatchObject([
+      { on: 'db1', input },
+      { on: 'db2', input },
     ]);
     hosts.host('db1').names = { ...hosts.host('db1').names, arbiter: ['10.77.0.3', 'fd00:77::3'] };
     hosts.host('db2').names = { ...hosts.host('db2').names, arbiter: ['fd00:77::4'] };
