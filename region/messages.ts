@@ -12,7 +12,7 @@
 // A new check of the preflight takes its facts from one of three read-only scripts:
 // - The survey script (bootstrap/survey/survey.ts) reads the distribution, programs and versions. Runs before the
 //   package installation.
-// - The facts script (bootstrap/look/look-script.ts) reads the state that bootstrap changes: files, units, data,
+// - The look (bootstrap/look/host/call.ts) reads the state that bootstrap changes: files, units, data,
 //   cluster. Runs after each change.
 // - The probe script (bootstrap/look/probe.ts) runs slow checks that only the preflight needs: virtual IP, disk space,
 //   fence devices.

@@ -130,7 +130,7 @@ async function pollUntilReached<F>(
   sideEffects: SideEffects<F>,
 ): Promise<{ facts: F } | UnfinishedOutcome> {
   const isOverdue = startTimeLimit(goal, sideEffects);
-  for (;;) {
+  for (let round = 0; ; round++) {
     if (sideEffects.shouldStop()) return { ended: 'interrupted', before: `"${goal.title}"` };
     const seen = await sideEffects.collectFacts();
     if ('facts' in seen && goal.lacks(seen.facts).length === 0) return seen;
@@ -138,9 +138,12 @@ async function pollUntilReached<F>(
     if (failures.length > 0 || isOverdue(seen))
       return { ended: 'failed', report: await buildNotReachedMessage(goal, { seen, failures }, sideEffects) };
     const reasons = 'lost' in seen ? [formatMessage(seen.lost).says] : describeLacks(goal, seen.facts);
-    await sideEffects.wait(2, mergeNodeLines(reasons).join('; '));
+    await sideEffects.wait(selectPause(round), mergeNodeLines(reasons).join('; '));
   }
 }
+
+/** Many goals are reached within seconds. Frequent looks during a longer wait would slow the nodes down. */
+const selectPause = (round: number): number => [0.5, 0.5, 1, 1, 1][round] ?? 2;
 
 function listFailures<F>(goal: Goal<F>, seen: FactsOrLostNode<F>, before: F): readonly string[] {
   return 'facts' in seen ? (goal.failures?.(seen.facts, before) ?? []) : [];

@@ -7,15 +7,17 @@ import { hideSecretArguments, maskSecrets } from '../../lib/host/log.ts';
 import type { RegionContext } from '../context.ts';
 import { listSecrets } from '../secrets.ts';
 import type { HostFacts } from '../look/facts.ts';
-import { runScript } from '../look/preflight-scripts.ts';
 import type { Command } from '../plan/goal.ts';
-import { formatHostFactsScript } from '../look/look-script.ts';
 import type { Printer } from './printer.ts';
 import { splitIntoLines } from './progress.ts';
 import { printedStateNames, type SideEffects } from './goal-loop.ts';
-import { parseHostFacts } from '../look/facts-reader.ts';
+import { toHostFacts } from '../look/facts-reader.ts';
 import type { Message } from '../../region/messages.ts';
 import { moveSecretsToInput } from './secret-parameters.ts';
+import { buildCallCommand, parseCallAnswer } from '../../lib/host/node-calls/call.ts';
+import { lookCall } from '../look/host/call.ts';
+import type { KnownHash } from '../look/host/files.ts';
+import { buildLookRequest } from '../look/look-request.ts';
 
 export type SideEffectOptions = {
   readonly context: RegionContext;
@@ -31,18 +33,15 @@ export function createSideEffects(given: SideEffectOptions, names: readonly stri
   const { context, hosts } = given;
   // The hash of each node's cfha executable. The next call passes the hash back, so that the node need not hash an
   // unchanged file again.
-  const known = new Map<string, string>();
+  const known = new Map<string, KnownHash | undefined>();
   const collectHostFacts = async (name: string): Promise<{ name: string; host: HostFacts } | { lost: Message }> => {
-    const result = await runScript(
-      hosts,
-      name,
-      formatHostFactsScript(context.spec, context.layout, { name, known: known.get(name) }),
-    );
+    const request = { ...buildLookRequest(context.spec, context.layout, name), known: known.get(name) };
+    const result = await hosts.run(name, buildCallCommand(lookCall, request));
     const because = findConnectionError(result);
     if (because !== undefined) return { lost: { code: 'HOST_LOST', host: name, because } };
-    const read = parseHostFacts(result, context.spec.cluster.resources.postgresql);
-    known.set(name, read.known);
-    return { name, host: read.host };
+    const answer = parseCallAnswer(lookCall, result);
+    known.set(name, answer.known);
+    return { name, host: toHostFacts(answer, context.spec.cluster.resources.postgresql) };
   };
   return {
     collectFacts: async () => {

@@ -2,12 +2,11 @@
 // `msgwait` seconds. Within that time the peer has read the message and reset itself, or its watchdog has reset it. See
 // sbd(8).
 import type { Argv } from '../../lib/host/processes/exec.ts';
-import { formatAssignments } from '../../lib/host/processes/shell.ts';
 import type { NodeLayout } from '../../region/inventory/node-layout.ts';
 import type { WatchdogLevel } from '../../region/inventory/watchdog-level.ts';
 import type { RegionSpec } from '../../region/file/schema.ts';
-import { calculateMessageWait, type SbdSpec } from '../../region/file/schema/fencing.ts';
-import { blankDeviceFunction } from './storage.ts';
+import type { SbdSpec } from '../../region/file/schema/fencing.ts';
+import type { DeviceQuestion } from '../look/host/devices.ts';
 
 export const sbdUnit = 'sbd.service';
 
@@ -54,54 +53,18 @@ SBD_SYNC_RESOURCE_STARTUP=yes
 `;
 }
 
-/**
- * The minimum size of a disk for sbd, in bytes. The size leaves a margin: sbd's header and message slots take 4 MB on a
- * disk with sectors of 4 kB.
- */
-const smallestDiskBytes = String(8 * 1024 * 1024);
-
-const printSbdFactsProgram = `${blankDeviceFunction}[ -c "$watchdog" ] && echo 'sbd-watchdog yes'
-grep -qsxF "$level_header" "$sbd_settings" && echo 'sbd-use level'
-grep -qs '^SBD_DEVICE=.*/' "$sbd_settings" && echo 'sbd-use disks'
-for disk in $disks; do
-  if [ ! -b "$disk" ]; then echo "sbd-disk $disk absent"
-  elif header=$(timeout 20 sbd -d "$disk" dump 2>/dev/null); then
-    echo "sbd-disk $disk made $(echo "$header" | awk '/^UUID|^Timeout .(watchdog|msgwait)/ { printf "%s ", $NF }')"
-  elif blank "$disk" ${smallestDiskBytes}; then echo "sbd-disk $disk blank"
-  else echo "sbd-disk $disk foreign"
-  fi
-done
-`;
-
-/**
- * Returns shell code for look-script.ts that prints whether the watchdog exists, what sbd is set up for, and the header
- * of each disk.
- */
-export function formatSbdFactsScript({ fencing: { sbd, watchdog } }: RegionSpec, layout: NodeLayout): string {
-  const devices =
-    sbd === undefined
-      ? { watchdog: watchdog?.device ?? '', disks: '' }
-      : { watchdog: sbd.watchdog, disks: sbd.disks.join(' ') };
-  return (
-    formatAssignments({ ...devices, level_header: watchdogLevelHeader, sbd_settings: sbdSettingsPath(layout) }) +
-    printSbdFactsProgram
-  );
-}
-
-const writeSbdHeaderProgram = `${blankDeviceFunction}blank "$1" ${smallestDiskBytes} || { echo "$1 is not blank: nothing was done" >&2; exit 1; }
-sbd -d "$1" -1 "$2" -4 "$3" create >/dev/null`;
-
-/** Returns the command that writes sbd's header to a disk. The command refuses a disk that is not blank. */
-export function createSbdDiskArgv(sbd: SbdSpec, disk: string): Argv {
-  return [
-    'sh',
-    '-euc',
-    writeSbdHeaderProgram,
-    'sbd',
-    disk,
-    String(sbd.watchdog_timeout),
-    String(calculateMessageWait(sbd)),
-  ];
+/** Returns what the look reads: whether the watchdog exists, what sbd is set up for, and the header of each disk. */
+export function buildSbdQuestion(
+  { fencing: { sbd, watchdog } }: RegionSpec,
+  layout: NodeLayout,
+): DeviceQuestion['sbd'] {
+  const devices = sbd ?? { watchdog: watchdog?.device ?? '', disks: [] };
+  return {
+    watchdog: devices.watchdog,
+    disks: devices.disks,
+    settings: sbdSettingsPath(layout),
+    levelHeader: watchdogLevelHeader,
+  };
 }
 
 const keepSettingsProgram = `[ ! -f "$1" ] || grep -q '^# Written by cfha bootstrap' "$1" || cp -p --backup=numbered -- "$1" "$1.before-cfha"

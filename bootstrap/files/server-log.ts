@@ -24,11 +24,8 @@ syslog_facility = '${log.syslog ?? ''}'
  */
 const directoryMode = '2750';
 
-/** Returns the owner, group and mode that the log directory must have, in the form that `logDirectoryScript` prints. */
+/** Returns the owner, group and mode that the log directory must have, in the form of the fact `logDirectory`. */
 export const formatLogDirectoryRights = (group: string): string => `${serviceUser}:${group} ${directoryMode}`;
-
-/** Shell code for look-script.ts that prints the owner, group and mode of the log directory. */
-export const logDirectoryScript = `[ -e ${groupLogDirectory} ] && echo "log-directory $(stat -c '%U:%G %a' ${groupLogDirectory})"\n`;
 
 /**
  * Returns the input with which systemd-tmpfiles creates or corrects the log directory. Bootstrap uses systemd-tmpfiles

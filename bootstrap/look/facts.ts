@@ -9,28 +9,16 @@ import type { Configuration } from '../../lib/pacemaker/cib/configuration.ts';
 import type { RepositoryState } from '../repository/state.ts';
 import type { ServerUse } from '../setting-changes/server-use.ts';
 import type { DeviceVote } from './fencing/device-vote.ts';
+import type { UnitFacts } from '../../node/facts/units.ts';
+import type { StorageFacts } from '../storage/block-device.ts';
+import type { LabelFacts } from '../storage/labels.ts';
+import type { MountPointFacts } from '../storage/mount-point.ts';
+import type { SbdDiskFacts } from '../storage/sbd-disk.ts';
+import type { WalVolumeFact } from '../wal-volume/volume-facts.ts';
+import type { FileFacts } from './host/call.ts';
+import type { DataFacts } from './host/data.ts';
 
-export type FileFacts = { readonly sha256: string; readonly mode: string; readonly owner: string };
-
-export type UnitFacts = { readonly active: boolean; readonly enabled: boolean };
-
-/**
- * The state of the data directory. `mount`: the directory is a mount point. `ours`: cfha created the directory for a
- * region.
- */
-export type DataFacts =
-  | { readonly state: 'absent' | 'empty' | 'mount' }
-  /** The directory contains files that cfha did not create. */
-  | {
-      readonly state: 'foreign';
-      /**
-       * PostgreSQL's major version if the directory is a data directory. `was`: its state in pg_controldata, such as
-       * `shut down`.
-       */
-      readonly version?: number;
-      readonly was?: string;
-    }
-  | { readonly state: 'ours'; readonly region: string; readonly version: number; readonly systemId: string };
+export type { DataFacts, FileFacts, MountPointFacts, SbdDiskFacts, StorageFacts, UnitFacts, WalVolumeFact };
 
 /** The state of PostgreSQL on a node. `unanswering`: the server runs, but does not answer a query. */
 export type ServerFacts =
@@ -83,64 +71,7 @@ export type SettingLine = {
 
 export type CorosyncFacts = CorosyncConf;
 
-/**
- * The state of a mount point. `from`: the source that is mounted now. `fstab`: the source that /etc/fstab names for it.
- */
-export type MountPointFacts = {
-  readonly from?: string;
-  readonly fstab?: string;
-  /**
-   * `silent`: the file server does not answer. `stale`: the file server rejects the handle of the mounted directory.
-   * `squashed`: the file server maps all users to the owner of the directory.
-   */
-  readonly fault?: 'silent' | 'stale' | 'squashed';
-  readonly owner: string;
-  readonly mode: string;
-};
-
-/**
- * The state of the storage device. `made`: cfha has created the file system. `foreign`: the device has other content,
- * which the field `is` describes.
- */
-export type StorageFacts = {
-  readonly state: 'absent' | 'blank' | 'made' | 'foreign';
-  readonly mounted?: boolean;
-  readonly is?: string;
-};
-
-/**
- * What can be true of the directory for the WAL. `owned`: it exists, and belongs to the service user. `linked`: pg_wal
- * of the data leads there. `used`: it has WAL that is not from an interrupted run. `unmounted`: /etc/fstab has a file
- * system for it, which is not mounted. `volatile`: it is in memory. `covering`: a mount would hide files. `exposed`:
- * another user than root can redirect a mount.
- */
-export const walVolumeFacts = [
-  'exists',
-  'owned',
-  'linked',
-  'used',
-  'unmounted',
-  'volatile',
-  'covering',
-  'exposed',
-] as const;
-export type WalVolumeFact = (typeof walVolumeFacts)[number];
-
-/**
- * SELinux types of a directory. `wanted` is the type in the policy. `is` is the type on the disk, or undefined if the
- * directory is missing.
- */
-export type LabelFacts = { readonly wanted: string; readonly is?: string };
-
-/**
- * A disk of `fencing.sbd`. `made`: the disk has an sbd header. `timeouts`: the header's `watchdog` and `msgwait`, in
- * seconds.
- */
-export type SbdDiskFacts =
-  | { readonly state: 'absent' | 'blank' | 'foreign' }
-  | { readonly state: 'made'; readonly uuid: string; readonly timeouts: readonly number[] };
-
-/** The current state of one host, as the script from look-script.ts has read it. */
+/** The current state of one host, as the look (host/call.ts) has read it. */
 export type HostFacts = {
   readonly files: Readonly<Record<string, FileFacts | undefined>>;
   /** The addresses to which each node's name resolves on this host, by name. */
@@ -241,7 +172,7 @@ export type HostFacts = {
     | undefined;
 };
 
-/** The state of all nodes, as the script from look-script.ts has read it. */
+/** The state of all nodes, as the look (host/call.ts) has read it. */
 export type Facts = { readonly hosts: Readonly<Record<string, HostFacts>> };
 
 /** Returns the facts of one node. Throws if the node is unknown. */

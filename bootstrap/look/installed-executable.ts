@@ -1,25 +1,14 @@
 // Inspects the cfha executable that is installed on a node, and tests the new executable there before the replacement.
-import { findLastLine, type Hosts } from '../../lib/host/hosts.ts';
+import { callNode, findLastLine, type Hosts } from '../../lib/host/hosts.ts';
 import type { Argv } from '../../lib/host/processes/exec.ts';
 import { localExec } from '../../lib/host/processes/local.ts';
 import { parseVersionLine } from '../../meta/program-version.ts';
 import type { RegionContext } from '../context.ts';
 import { executablePath } from '../../region/inventory/paths.ts';
-import { parseScriptOutput } from '../../lib/host/processes/script-output.ts';
 import type { Message } from '../../region/messages.ts';
 import { listExecutableFindings, listNodesWithOtherExecutable } from '../preflight/findings/executable.ts';
 import type { Facts } from './facts.ts';
-import { runScript } from './preflight-scripts.ts';
-
-// Prints the version of the installed cfha, and the package manager that installed it, if any. The script runs as root,
-// so it executes the file only if root owns it.
-const installedExecutableScript = `file=${executablePath}
-[ "$(stat -c %u "$file")" != 0 ] || echo "version $(timeout 60 "$file" --version 2>/dev/null </dev/null | head -n 1)"
-if dpkg-query --search "$file" >/dev/null 2>&1; then echo 'installer dpkg -i'
-elif rpm --query --file "$file" >/dev/null 2>&1; then echo 'installer rpm -U --oldpackage'
-fi
-echo end
-`;
+import { installedVersionCall } from './host/installed-version.ts';
 
 /**
  * Returns the findings about each node whose installed cfha differs from the executable that this run would install.
@@ -35,8 +24,8 @@ export async function checkInstalledExecutables(
   // which may have another version.
   const own = await localExec({ argv: [context.executable.path, '--version'], timeoutMs: 60_000 });
   const check = async (host: string) => {
-    const answer = parseScriptOutput(await runScript(hosts, host, installedExecutableScript));
-    const installed = { build: parseVersionLine(answer.one('version') ?? ''), installer: answer.one('installer') };
+    const { versionLine, installer } = await callNode(hosts, { on: host, seconds: Infinity }, installedVersionCall, {});
+    const installed = { build: parseVersionLine(versionLine), installer };
     return listExecutableFindings(host, installed, parseVersionLine(own.stdout));
   };
   return (await Promise.all(names.map(check))).flat();

@@ -1,10 +1,7 @@
 // Reads whether a node can open a repository, and whose backups it has. Source: pgBackRest src/command/info/info.c.
 import * as z from 'zod';
 import { cleanLine } from '../../lib/host/foreign-text.ts';
-import { formatCommandLine } from '../../lib/host/processes/shell.ts';
 import { parseJson } from '../../lib/json.ts';
-import type { RegionSpec } from '../../region/file/schema.ts';
-import { findRepository, pgbackrestArgv, repositoryFiles } from '../../region/repository/repository.ts';
 
 /**
  * `empty`: the repository lacks the stanza. `locked`: the key does not decrypt it. `systemId`: of the database that
@@ -14,21 +11,6 @@ export type RepositoryState =
   | { readonly state: 'empty' | 'locked' }
   | { readonly state: 'unreadable'; readonly because: string }
   | { readonly state: 'used'; readonly systemId: string; readonly hasBackup: boolean };
-
-/** Encodes the output of pgBackRest as one word. Ten years of daily backups fit. */
-const encodeOutputFilter = 'head -c 4194304 | base64 -w0';
-
-/**
- * Returns shell code for look-script.ts that prints the region's repository, as the installed configuration shows it.
- */
-export function formatRepositoryFactsScript(spec: RegionSpec): string {
-  const repository = findRepository(spec);
-  if (repository === undefined) return '';
-  const info = formatCommandLine(
-    pgbackrestArgv(repository, '--io-timeout=3', '--log-level-stderr=error', '--output=json', 'info'),
-  );
-  return `[ ! -e ${repositoryFiles.config} ] || echo "repository $(as_user "$user" timeout 20 ${info} 2>&1 | ${encodeOutputFilter})"\n`;
-}
 
 const infoSchema = z.tuple([
   z.object({

@@ -1,12 +1,13 @@
 // The goals and commands of `postgres.wal`.
 import type { RegionContext } from '../context.ts';
-import { deriveWalStorage } from '../files/storage.ts';
+import { deriveWalStorage, findWalVolume } from '../files/storage.ts';
 import type { HostFacts } from '../look/facts.ts';
 import type { Command, Goal } from '../plan/goal.ts';
-import { asServiceUserArgv } from '../plan/goals/data/standby-data.ts';
 import { requireOnEachNode } from '../plan/goals/nodes.ts';
 import { buildDiskGoals } from '../plan/goals/storage-and-routes.ts';
-import { buildWalVolumeArgvs, createWalVolumeArgv, findWalVolume } from './scripts.ts';
+import { buildGoalCall } from '../../lib/host/node-calls/call.ts';
+import { serviceUser } from '../files/data-directory.ts';
+import { attachFirstWalCall, createWalVolumeCall, discardFirstWalCall } from './calls.ts';
 
 export function buildWalVolumeGoals(context: RegionContext): Goal[] {
   const volume = findWalVolume(context.spec);
@@ -22,7 +23,9 @@ export function buildWalVolumeGoals(context: RegionContext): Goal[] {
     (host) => listVolumeProblems(volume, host),
     // An empty directory in the place of missing WAL would let a standby start without commits that it has confirmed.
     ({ walVolume }, on) =>
-      walVolume?.has('linked') === true ? [] : [{ on, summary: `create ${volume}`, run: createWalVolumeArgv(volume) }],
+      walVolume?.has('linked') === true
+        ? []
+        : [{ on, summary: `create ${volume}`, ...buildGoalCall(createWalVolumeCall, { volume, user: serviceUser }) }],
   );
   return [
     ...disk,
@@ -48,10 +51,16 @@ export function buildFirstWalCommands({
 }: RegionContext): Readonly<Record<'discard' | 'attach', readonly Command[]>> {
   const volume = findWalVolume(spec);
   if (volume === undefined) return { discard: [], attach: [] };
-  const { discard, attach } = buildWalVolumeArgvs(volume, layout.building);
+  const places = { volume, building: layout.building };
   const on = layout.first.name;
   return {
-    discard: [{ on, summary: 'remove the WAL of an interrupted run', run: asServiceUserArgv(...discard) }],
-    attach: [{ on, summary: `move the WAL to ${volume}`, run: asServiceUserArgv(...attach) }],
+    discard: [
+      {
+        on,
+        summary: 'remove the WAL of an interrupted run',
+        ...buildGoalCall(discardFirstWalCall, places, serviceUser),
+      },
+    ],
+    attach: [{ on, summary: `move the WAL to ${volume}`, ...buildGoalCall(attachFirstWalCall, places, serviceUser) }],
   };
 }

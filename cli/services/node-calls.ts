@@ -4,6 +4,19 @@ import type { AnyNodeCall, CallLoaders } from '../../lib/host/node-calls/node-en
 // Git merges this list by lines, so each entry stays on one.
 // prettier-ignore
 export const nodeCalls: CallLoaders = new Map<string, () => Promise<AnyNodeCall>>([
+  ['look', async () => (await import('../../bootstrap/look/host/call.ts')).lookCall],
+  ['look-as-service-user', async () => (await import('../../bootstrap/look/host/service-user.ts')).serviceUserLookCall],
+  ['look-at-member', async () => (await import('../../sites/bootstrap/member-call.ts')).memberLookCall],
+  ['installed-version', async () => (await import('../../bootstrap/look/host/installed-version.ts')).installedVersionCall],
+  ['format-disk', async () => (await import('../../bootstrap/storage/block-device.ts')).formatDiskCall],
+  ['create-sbd-disk', async () => (await import('../../bootstrap/storage/sbd-disk.ts')).createSbdDiskCall],
+  ['mount', async () => (await import('../../bootstrap/storage/mount-point.ts')).mountCall],
+  ['own-mount-point', async () => (await import('../../bootstrap/storage/mount-point.ts')).ownMountPointCall],
+  ['label-port', async () => (await import('../../bootstrap/storage/labels.ts')).labelPortCall],
+  ['label-directory', async () => (await import('../../bootstrap/storage/labels.ts')).labelDirectoryCall],
+  ['create-wal-volume', async () => (await import('../../bootstrap/wal-volume/calls.ts')).createWalVolumeCall],
+  ['discard-first-wal', async () => (await import('../../bootstrap/wal-volume/calls.ts')).discardFirstWalCall],
+  ['attach-first-wal', async () => (await import('../../bootstrap/wal-volume/calls.ts')).attachFirstWalCall],
   ['file-system', async () => (await import('../../node/facts/file-system.ts')).fileSystemCall],
   ['debian-clusters', async () => (await import('../../node/facts/starters.ts')).debianClustersCall],
   ['layout', async () => (await import('../../node/data/layout.ts')).layoutCall],

@@ -1,100 +1,76 @@
-// Collects the facts of the sites and the witnesses. Each host runs one shell script that prints its facts. On a site,
-// that script ends with the script that `cfha bootstrap` runs on a region's node.
+// Collects the facts of the sites and the witnesses, with one node call on each host (member-call.ts).
 import * as z from 'zod';
 import type { SideEffects } from '../../bootstrap/apply/goal-loop.ts';
 import { serviceUser } from '../../bootstrap/files/data-directory.ts';
-import { formatUnitQuery } from '../../bootstrap/survey/common-facts.ts';
-import { agentPath, executablePath } from '../../region/inventory/paths.ts';
-import { decodeBase64, parseScriptOutput } from '../../lib/host/processes/script-output.ts';
-import { parseHostFacts } from '../../bootstrap/look/facts-reader.ts';
+import { toHostFacts } from '../../bootstrap/look/facts-reader.ts';
 import type { HostFacts } from '../../bootstrap/look/facts.ts';
-import {
-  executableFactsScript,
-  formatBackupFactScript,
-  formatHostFactsScript,
-} from '../../bootstrap/look/look-script.ts';
-import { fileFactsScript, serviceUserFactsPrograms } from '../../bootstrap/look/owner-files-script.ts';
-import { runScript } from '../../bootstrap/look/preflight-scripts.ts';
-import type { Message } from '../../region/messages.ts';
-import { ownerShellFunctions } from '../../lib/host/files/owner-script.ts';
+import type { LookRequest } from '../../bootstrap/look/host/call.ts';
+import type { KnownHash } from '../../bootstrap/look/host/files.ts';
+import { buildLookRequest } from '../../bootstrap/look/look-request.ts';
 import { findConnectionError, type Hosts } from '../../lib/host/hosts.ts';
-import type { Result } from '../../lib/host/processes/exec.ts';
-import { formatAssignments } from '../../lib/host/processes/shell.ts';
+import { buildCallCommand, parseCallAnswer } from '../../lib/host/node-calls/call.ts';
 import { parseJson } from '../../lib/json.ts';
 import { getOwn } from '../../lib/own-property.ts';
 import { monitoringFile } from '../../lib/pacemaker/status-record.ts';
 import { siteStatusUnitName } from '../../lib/pair/site-record.ts';
+import { agentPath } from '../../region/inventory/paths.ts';
+import type { Message } from '../../region/messages.ts';
 import { standbySettingNames } from '../commands/standby-files.ts';
-import { configFile } from '../config/site-name.ts';
-import { ownStatusVariable, rewindMarkFile, stateFile, witnessFile } from '../paths.ts';
-import type { PairContext } from './context.ts';
 import { parseStatus } from '../status/status-json.ts';
+import type { PairContext } from './context.ts';
 import type { MemberFacts, PairFacts } from './facts.ts';
+import { memberLookCall, type MemberAnswer } from './member-call.ts';
 import { installationRecordPath, serviceUnit } from './paths.ts';
-import { loginFactsScript } from './site-login.ts';
-
-// witness.json contains a secret key, so the script prints only the sites' addresses from that file.
-const memberScript = `${fileFactsScript}# shellcheck disable=SC2086
-${formatUnitQuery('$units')}
-[ ! -e ${configFile} ] || echo "config $(head -c 65536 ${configFile} | base64 -w0)"
-sed -nE 's/^ *"(first|second)": "([0-9.]+)",?$/votes \\2/p' ${witnessFile} 2>/dev/null
-`;
-
-const siteScript = `[ ! -e ${installationRecordPath} ] || echo "status $(${ownStatusVariable}=1 timeout 60 "$executable" sites status --json 2>/dev/null </dev/null | base64 -w0)"
-[ ! -e ${stateFile} ] || echo "state $(head -c 4096 ${stateFile} | base64 -w0)"
-[ ! -e ${rewindMarkFile} ] && as_user "$user" timeout 20 test -e "$data/standby.signal" 2>/dev/null && echo 'signal standby'
-as_user "$user" timeout 20 test -d "$write" -a -w "$write" 2>/dev/null && echo 'write yes'
-${formatBackupFactScript('$write')}${loginFactsScript}`;
-
-const witnessScript = `${executableFactsScript}echo 'data absent'
-echo end
-`;
 
 const isSite = ({ spec }: PairContext, name: string): boolean => spec.nodes.some((node) => node.name === name);
 
-/**
- * Returns the script that prints the facts of one site or witness. `known`: the executable's hash from the previous run
- * of the script, so that an unchanged executable is not hashed again.
- */
-export function formatMemberScript(context: PairContext, name: string, known = ''): string {
-  const { secretFiles, installations } = context;
+/** Returns the look at what the pair has installed on a site or a witness. */
+function buildInstallationLook({ installations }: PairContext, name: string): LookRequest {
   const { inputs = [], units = [] } = getOwn(installations, name) ?? {};
-  const files = [...inputs, ...units, ...(isSite(context, name) ? secretFiles : [])].map(({ path }) => path);
-  const variables = {
-    files: [...files, installationRecordPath, agentPath, monitoringFile].join('\n'),
-    units: [serviceUnit, siteStatusUnitName, ...units.flatMap(({ enable }) => enable ?? [])].join(' '),
+  return {
     user: serviceUser,
-    hashing: serviceUserFactsPrograms.hashing,
-    executable: executablePath,
+    files: [...[...inputs, ...units].map(({ path }) => path), installationRecordPath, agentPath, monitoringFile],
+    units: [serviceUnit, siteStatusUnitName, ...units.flatMap(({ enable }) => enable ?? [])],
+    services: [],
   };
-  const script = isSite(context, name)
-    ? formatSiteScript(context, name, known)
-    : formatAssignments({ known }) + witnessScript;
-  return formatAssignments(variables) + ownerShellFunctions + memberScript + script;
 }
 
-function formatSiteScript({ spec, layout, config }: PairContext, name: string, known: string): string {
-  const variables = { data: layout.data, write: config.archive?.write ?? '', login: spec.ssh.user };
-  return (
-    formatAssignments(variables) + siteScript + formatHostFactsScript(spec, layout, { name, known, functions: '' })
-  );
+/** Returns the command that looks at one site or witness. `known`: from the previous answer of that host. */
+export function buildMemberLook(
+  context: PairContext,
+  name: string,
+  known?: KnownHash,
+): ReturnType<typeof buildCallCommand> {
+  const { spec, layout, config, secretFiles } = context;
+  const own = { ...buildInstallationLook(context, name), known };
+  if (!isSite(context, name)) return buildCallCommand(memberLookCall, { look: own });
+  const { files, units, services, node } = buildLookRequest(spec, layout, name);
+  const look = {
+    ...own,
+    files: [...own.files, ...secretFiles.map(({ path }) => path), ...files],
+    units: [...own.units, ...units],
+    services,
+    node: { ...node, postgres: { ...node.postgres, site: { write: config.archive?.write } } },
+  };
+  return buildCallCommand(memberLookCall, { look, login: spec.ssh.user });
 }
 
 const savedStateSchema = z.object({ followed: z.number() }).catch({ followed: 0 });
 
-export function parseMemberFacts(result: Result): MemberFacts {
-  const answer = parseScriptOutput(result);
-  const decode = (key: string) => (answer.one(key) === undefined ? undefined : (decodeBase64(answer.one(key)) ?? ''));
-  const state = decode('state');
+const noSite: NonNullable<MemberAnswer['site']> = { isRewinding: false, authorizedKeys: [] };
+
+export function toMemberFacts({ look, config, votesFor, site = noSite }: MemberAnswer): MemberFacts {
+  const { status = '', state, isRewinding, loginKey, authorizedKeys } = site;
+  const { hasStandbySignal, canArchive } = look.postgres.site ?? { hasStandbySignal: false, canArchive: false };
   return {
-    config: decode('config'),
-    votesFor: answer.all('votes'),
-    status: parseStatus(decode('status') ?? ''),
+    config,
+    votesFor,
+    status: parseStatus(status),
     followedEpoch: state === undefined ? undefined : savedStateSchema.parse(parseJson(state)).followed,
-    startsAsStandby: answer.one('signal') === 'standby',
-    canArchive: answer.one('write') === 'yes',
-    loginKey: answer.one('login'),
-    authorizedKeys: answer.all('authorized'),
+    startsAsStandby: hasStandbySignal && !isRewinding,
+    canArchive,
+    loginKey,
+    authorizedKeys,
   };
 }
 
@@ -109,18 +85,19 @@ function omitStandbySettings(host: HostFacts): HostFacts {
   return settingLines === undefined ? host : { ...host, settingLines };
 }
 
-type MemberAnswer = { readonly name: string; readonly host: HostFacts; readonly member: MemberFacts };
+type SeenMember = { readonly name: string; readonly host: HostFacts; readonly member: MemberFacts };
 
 /** Returns the function that collects the facts of all hosts at the same time. */
 export function createPairFactsCollector(context: PairContext, hosts: Hosts): SideEffects<PairFacts>['collectFacts'] {
-  const known = new Map<string, string>();
-  const lookAt = async (name: string): Promise<MemberAnswer | Message> => {
-    const result = await runScript(hosts, name, formatMemberScript(context, name, known.get(name)));
+  const known = new Map<string, KnownHash | undefined>();
+  const lookAt = async (name: string): Promise<SeenMember | Message> => {
+    const result = await hosts.run(name, buildMemberLook(context, name, known.get(name)));
     const because = findConnectionError(result);
     if (because !== undefined) return { code: 'HOST_LOST', host: name, because };
-    const read = parseHostFacts(result, context.spec.cluster.resources.postgresql);
-    known.set(name, read.known);
-    return { name, host: omitStandbySettings(read.host), member: parseMemberFacts(result) };
+    const answer = parseCallAnswer(memberLookCall, result);
+    known.set(name, answer.look.known);
+    const host = toHostFacts(answer.look, context.spec.cluster.resources.postgresql);
+    return { name, host: omitStandbySettings(host), member: toMemberFacts(answer) };
   };
   return async () => {
     const answers = await Promise.all(Object.keys(context.installations).map(lookAt));

@@ -21,3 +21,6 @@ export const siteKeyPath = '/etc/cfha/site-login';
 export const installationRecordPath = '/etc/cfha/pair-installed';
 /** Returns the path of the libpq password file with which a site logs in to the other site's PostgreSQL. */
 export const passfilePath = ({ home }: Pick<NodeLayout, 'home'>): string => `${home}/.cfha/pair.pgpass`;
+
+/** The comment by which cfha recognises its line in authorized_keys. */
+export const siteKeyComment = 'cfha-site-login';

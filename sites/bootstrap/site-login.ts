@@ -7,17 +7,10 @@ import { editFileFunctions } from '../../lib/host/system-files/foreign-file.ts';
 import { findOtherSite, siteNames, type SiteName } from '../config/site-name.ts';
 import type { PairContext } from './context.ts';
 import { getMember, type PairFacts } from './facts.ts';
-import { siteKeyPath } from './paths.ts';
+import { siteKeyComment, siteKeyPath } from './paths.ts';
 
-/** The comment by which cfha recognises its line in authorized_keys. */
-const keyComment = 'cfha-site-login';
-const ownLinePattern = `[[:space:]]${keyComment}[[:space:]]*$`;
+const ownLinePattern = `[[:space:]]${siteKeyComment}[[:space:]]*$`;
 const findHomeCommand = 'getent passwd "$login" | cut -d : -f 6';
-
-/** Prints the site's public key, and cfha's lines in the authorized_keys file of the user `$login`. */
-export const loginFactsScript = `[ ! -e ${siteKeyPath} ] || echo "login $(cut -s -d ' ' -f 2 ${siteKeyPath}.pub 2>/dev/null)"
-as_user "$login" timeout 20 sed -n '/${ownLinePattern}/s/^/authorized /p' "$(${findHomeCommand})/.ssh/authorized_keys" 2>/dev/null
-`;
 
 // OpenSSH refuses Ed25519 in FIPS mode. A key of that type from an earlier version stays in use.
 const createKeyProgram = `make_directory "\${1%/*}" root 0755
@@ -33,7 +26,7 @@ mkdir -p -- "$1/.ssh"
 [ -e "$file" ] || : >>"$file"
 read -r type key _
 printf '%s %s\\n' "$type" "$key" | grep -Eqx '(ecdsa-sha2-nistp384|ssh-ed25519) [A-Za-z0-9+/=]+' || { echo 'the other site has sent no valid key' >&2; exit 1; }
-put_key_first() { printf '%s %s %s restricted ${keyComment}\\n' "$1" "$type" "$key"; sed '/${ownLinePattern}/d'; }
+put_key_first() { printf '%s %s %s restricted ${siteKeyComment}\\n' "$1" "$type" "$key"; sed '/${ownLinePattern}/d'; }
 edit_file "$file" put_key_first "$2"`;
 
 const asLoginUserProgram = `login=$1

@@ -47,7 +47,7 @@ export function formatFenceProbe(
   { spec, layout, passwords }: Pick<RegionContext, 'spec' | 'layout' | 'passwords'>,
   devices: readonly FenceDevice[] = listFenceDevices(spec),
 ): string {
-  // fence_sbd fails on a disk that has no header yet. look-script.ts checks the sbd disks instead.
+  // fence_sbd fails on a disk that has no header yet. The look checks the sbd disks instead.
   if (spec.fencing.sbd !== undefined) return '';
   const probes = devices.map((one) => {
     const options = { ...one.options, ...getOwn(passwords.fenceOptions, one.name) };

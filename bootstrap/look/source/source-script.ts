@@ -7,10 +7,20 @@ import { limits } from '../../../lib/limits.ts';
 import type { RegionContext } from '../../context.ts';
 import { serviceUser } from '../../files/data-directory.ts';
 import { tarFunctions, tarVariables } from '../../files/source/tar.ts';
-import { findMissingExtensionsScript } from '../owner-files-script.ts';
 import { formatConnectionString } from '../probe.ts';
 import { configValuesFunction, includeNames } from '../../../lib/postgres/settings/config-scripts.ts';
 import { formatPrivateConnection } from '../../files/private-socket.ts';
+
+/** Prints a line `no-extension NAME` for each extension in the shell variable `extensions` that is not installed. */
+const findMissingExtensionsScript = `# Debian, PGDG and EL have them in different directories.
+for extension in $extensions; do
+  installed=''
+  for folder in "/usr/share/postgresql/$version/extension" "$bindir/../share/extension" /usr/share/pgsql/extension; do
+    [ ! -e "$folder/$extension.control" ] || installed=yes
+  done
+  [ -n "$installed" ] || echo "no-extension $extension"
+done
+`;
 
 /** The maximum number of bytes that the scripts read from one answer, or from all configuration files. */
 const maxAnswerBytes = limits.sourceAnswer.max;

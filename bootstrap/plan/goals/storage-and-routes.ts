@@ -4,18 +4,12 @@ import { getOwn } from '../../../lib/own-property.ts';
 import type { RegionContext } from '../../context.ts';
 import { getHostFacts, type Facts, type HostFacts, type MountPointFacts } from '../../look/facts.ts';
 import type { Command, Goal } from '../goal.ts';
-import { findLabelType, labelArgv } from '../../files/selinux.ts';
+import { buildLabelCall, findLabelType } from '../../files/selinux.ts';
 import { formatCapacityScript, parseCapacity } from '../../survey/capacity.ts';
 import { listArchiveSpaceFindings } from '../../preflight/findings/sizing.ts';
 import { routesUnit } from '../../../region/inventory/paths.ts';
 import { findArchiveMount, findSiteMount, type Mount } from '../../../region/inventory/mounts.ts';
-import {
-  mountArgv,
-  changeOwnerArgv,
-  deriveNodeStorage,
-  formatStorageScript,
-  type NodeStorage,
-} from '../../files/storage.ts';
+import { deriveNodeStorage, type NodeStorage } from '../../files/storage.ts';
 import {
   reloadSystemdCommand,
   listFileWrites,
@@ -24,6 +18,10 @@ import {
   listProblemsOnNodes,
   listNodeNames,
 } from './nodes.ts';
+import { buildGoalCall } from '../../../lib/host/node-calls/call.ts';
+import { serviceUser } from '../../files/data-directory.ts';
+import { formatDiskCall } from '../../storage/block-device.ts';
+import { mountCall, ownMountPointCall } from '../../storage/mount-point.ts';
 
 export function buildStorageMountedGoals(context: RegionContext): Goal[] {
   return buildDiskGoals(context, {
@@ -58,7 +56,7 @@ export function buildDiskGoals(context: RegionContext, { id, contents, wanted, f
         if (one === undefined) return [];
         const what = one.group === '' ? one.device : `/dev/${one.group}/${one.volume} on ${one.device}`;
         const summary = `format ${what} with ${one.filesystem}, if the device is blank`;
-        return [{ on, summary, run: ['sh', '-c', formatStorageScript(one), 'storage'] }];
+        return [{ on, summary, ...buildGoalCall(formatDiskCall, one) }];
       }),
     },
     buildFileSystemMountedGoal(context, `${id}/mounted`, (name) => wanted(name)?.mount),
@@ -149,9 +147,10 @@ function findMountProblems(mount: Mount, { folders = {} }: HostFacts): string[] 
 function listMountCommands(name: string, mount: Mount | undefined): Command[] {
   if (mount === undefined) return [];
   const { at, from, mode } = mount;
-  const mounting = { on: name, summary: `mount ${from} at ${at}, at every boot`, run: mountArgv(mount) };
+  const mounting = { on: name, summary: `mount ${from} at ${at}, at every boot`, ...buildGoalCall(mountCall, mount) };
   if (mode === undefined) return [mounting];
-  return [mounting, { on: name, summary: `change the owner of ${at} to postgres`, run: changeOwnerArgv(at, mode) }];
+  const owning = buildGoalCall(ownMountPointCall, { at, mode, user: serviceUser });
+  return [mounting, { on: name, summary: `change the owner of ${at} to postgres`, ...owning }];
 }
 
 /** The goal that PostgreSQL's directories and port have the SELinux types that let PostgreSQL use them. */
@@ -176,7 +175,7 @@ export function buildSelinuxLabelsGoal(context: RegionContext): Goal {
         lacks(getHostFacts(facts, name)).map(([folder]) => ({
           on: name,
           summary: `label ${folder}, and add the label to the policy`,
-          run: labelArgv(folder, findType(folder)),
+          ...buildLabelCall(folder, findType(folder)),
         })),
       ),
   };

@@ -78,6 +78,13 @@ export function readFirstLine(file: string, bytes: number): string | undefined {
     ?.trim();
 }
 
+/** Returns the first `bytes` of a regular file; undefined if the file cannot be read. */
+export function readHead(file: string, bytes: number): Buffer | undefined {
+  return readOrUndefined(() =>
+    withRegularFile(file, (handle, { size }) => readAtPosition(handle, 0, Math.min(size, bytes))),
+  );
+}
+
 /** Returns the last `bytes` of a regular file as text; undefined if the file cannot be read. */
 export function readTail(file: string, bytes: number): string | undefined {
   return readOrUndefined(() =>

@@ -4,9 +4,7 @@ import { join } from 'node:path';
 import { reachGoals, type GoalLoopOutcome, type SideEffects } from '../../../bootstrap/apply/goal-loop.ts';
 import { buildRegionContext, type RegionContext } from '../../../bootstrap/context.ts';
 import { findNodeLayout } from '../../../region/inventory/node-layout.ts';
-import { parseHostFacts } from '../../../bootstrap/look/facts-reader.ts';
 import type { Facts } from '../../../bootstrap/look/facts.ts';
-import { formatHostFactsScript } from '../../../bootstrap/look/look-script.ts';
 import { formatMessage, type Message } from '../../../region/messages.ts';
 import type { Command, Goal } from '../../../bootstrap/plan/goal.ts';
 import { buildAccessWrittenGoal } from '../../../bootstrap/plan/goals/access.ts';
@@ -21,6 +19,10 @@ import { selectDialect } from '../../../lib/pacemaker/dialect.ts';
 import { aSurvey, passwords } from '../../unit/bootstrap/pretend-hosts.ts';
 import type { Rig } from '../agent/side.ts';
 import { recordedRegion } from '../region/kinds/recorded.ts';
+import { buildLookRequest } from '../../../bootstrap/look/look-request.ts';
+import { lookCall } from '../../../bootstrap/look/host/call.ts';
+import { buildCallCommand } from '../../../lib/host/node-calls/call.ts';
+import { parseLook } from './look.ts';
 
 export type Server = Readonly<{ root: string; port: number; bindir: string }>;
 
@@ -77,10 +79,7 @@ export async function must(argv: Argv, input?: string): Promise<string> {
 
 /** Looks at this host as cfha bootstrap does. The second node has no data yet. */
 export async function look({ spec, layout }: RegionContext): Promise<Facts> {
-  const { host } = parseHostFacts(
-    await run(['sh', '-s'], formatHostFactsScript(spec, layout, { name: 'db1' })),
-    'postgresql',
-  );
+  const host = parseLook(await localExec(buildCallCommand(lookCall, buildLookRequest(spec, layout, 'db1'))));
   return { hosts: { db1: host, db2: { ...host, data: { state: 'absent' }, server: { state: 'stopped' } } } };
 }
 

@@ -13,6 +13,7 @@ import {
 import { writeFileArgv } from '../../../lib/host/files/transfer.ts';
 import type { Command } from '../../../lib/host/processes/exec.ts';
 import { localExec } from '../../../lib/host/processes/local.ts';
+import { buildCallCommand } from '../../../lib/host/node-calls/call.ts';
 
 type Call = Pick<Command, 'argv' | 'input'>;
 
@@ -53,7 +54,8 @@ const acts: Readonly<Record<string, () => readonly Call[] | Promise<readonly Cal
     { argv: renameCompleteDirectoryArgv(building, `${home}/new`) },
   ],
   look: async () => {
-    const { formatHostFactsScript } = await import('../../../bootstrap/look/look-script.ts');
+    const { buildLookRequest } = await import('../../../bootstrap/look/look-request.ts');
+    const { lookCall } = await import('../../../bootstrap/look/host/call.ts');
     const { aContext, aSpec } = await import('../../unit/bootstrap/pretend-hosts.ts');
     const spec = aSpec({ agent: { parameters: { socketdir: socket } } });
     const layout = {
@@ -64,7 +66,7 @@ const acts: Readonly<Record<string, () => readonly Call[] | Promise<readonly Cal
       building,
       passfile: `${home}/.cfha/replication.pgpass`,
     };
-    return [script(formatHostFactsScript(spec, layout))];
+    return [buildCallCommand(lookCall, buildLookRequest(spec, layout))];
   },
   report: async () => {
     const { createNodeScript } = await import('../../../verify/static/node-script.ts');

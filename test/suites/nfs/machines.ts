@@ -45,7 +45,7 @@ export async function buildMachines(stage: Stage): Promise<void> {
   await shell(stage, filer, prepareFiler);
   await installKernel(testbed.layout, client, ['nfs-common', ...selinuxPackages]);
   await adaptPolicy(stage, client);
-  copyFileSync(stage.cfha, `${nodeFiles(testbed.layout, client).root}/usr/sbin/cfha`);
+  for (const node of [filer, client]) copyFileSync(stage.cfha, `${nodeFiles(testbed.layout, node).root}/usr/sbin/cfha`);
   await shell(stage, client, prepareClient(stage));
   for (const node of [filer, client]) await convertToMachine(testbed.layout, node);
 }

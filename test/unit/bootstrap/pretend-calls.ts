@@ -1,5 +1,6 @@
 // Tells the simulated hosts which program or script a command runs.
 import { basename } from 'node:path';
+import type { NodeCall } from '../../../lib/host/node-calls/call.ts';
 
 /** The program of a command, or the name of the script; with its arguments. */
 export function called(run: readonly string[]): { program: string; args: readonly string[] } {
@@ -10,4 +11,9 @@ export function called(run: readonly string[]): { program: string; args: readonl
   return program === 'sh'
     ? { program: script, args: words.slice(4) }
     : { program: basename(program), args: words.slice(1) };
+}
+
+/** The request of a node call. `sent`: the input of its command. */
+export function readRequest<Request>(call: Pick<NodeCall<Request, unknown>, 'request'>, sent: string): Request {
+  return call.request.parse((JSON.parse(sent) as { request: unknown }).request);
 }

@@ -1,13 +1,16 @@
 import { describe, expect, it } from '@jest/globals';
 import fc from 'fast-check';
 import { parseScriptOutput } from '../../../lib/host/processes/script-output.ts';
-import { formatHostFactsScript, formatServerFactsSql } from '../../../bootstrap/look/look-script.ts';
+import { formatServerFactsSql } from '../../../bootstrap/look/server-facts-sql.ts';
 import { formatProbeScript, parseProbeOutput } from '../../../bootstrap/look/probe.ts';
-import { parseHostFacts } from '../../../bootstrap/look/facts-reader.ts';
 import { parseSurvey, formatSurveyScript } from '../../../bootstrap/survey/survey.ts';
 import { OperationalError, type Result } from '../../../lib/host/processes/exec.ts';
 import { createSpawnExec } from '../../../lib/host/processes/spawn.ts';
 import { aContext, aSpec } from './pretend-hosts.ts';
+import { buildLookRequest } from '../../../bootstrap/look/look-request.ts';
+import { lookCall } from '../../../bootstrap/look/host/call.ts';
+import { buildCallCommand } from '../../../lib/host/node-calls/call.ts';
+import { parseLook } from '../../harness/bootstrap/look.ts';
 
 const printed = (stdout: string, code = 0): Result => ({ code, stdout, stderr: '' });
 const base64 = (text: string) => Buffer.from(text).toString('base64');
@@ -20,38 +23,38 @@ const survey =
     '<resource-agent><parameter name="ip" required="1"><content type="string"/></parameter></resource-agent>',
   ).toString('base64') +
   '\nend\n';
-const server = base64(
-  JSON.stringify({
-    standby: false,
-    roles: { replicator: 'SCRAM' },
-    attributes: { replicator: ['login'] },
-    databases: { vm: 'cf' },
-    pending: [{ name: 'jit', now: 'on', next: 'off' }],
-    unloaded: ['/data/postgresql.conf'],
-    use: { slots: [{ name: 'db2', logical: false, inUse: true }], receivers: ['db2'], origins: [] },
-    invalid: [{ line: 3, error: 'no' }],
-  }),
-);
-const look = `file 0${'a'.repeat(63)} 0600 root /etc/cfha/fencing.password
-known 1:2:3=abc
-link /usr/sbin/cfha
-name db1 10.77.0.11${' '}
-address 127.0.0.1
-address 10.77.0.11
-unit pcsd.service active active enabled enabled
-unit postgresql.service active inactive enabled${' '}
-corosync ${base64('totem {\n cluster_name: dc1\n}\nnodelist {\n node {\n name: db1\n ring0_addr: 10.77.0.11\n }\n}\n')}
-outdated cfha-serve.service
-authenticated known_hosts
-authenticated db1
-data ours 15 7001 dc1
-access bG9jYWwgYWxsIGFsbCBwZWVyCg==
-server ${server}
-extensions vm plpgsql pg_trgm 
-no-extension hstore
-vip answers
-end
-`;
+const server = JSON.stringify({
+  standby: false,
+  roles: { replicator: 'SCRAM' },
+  attributes: { replicator: ['login'] },
+  databases: { vm: 'cf' },
+  pending: [{ name: 'jit', now: 'on', next: 'off' }],
+  unloaded: ['/data/postgresql.conf'],
+  use: { slots: [{ name: 'db2', logical: false, inUse: true }], receivers: ['db2'], origins: [] },
+  invalid: [{ line: 3, error: 'no' }],
+});
+const look = `${JSON.stringify({
+  answer: {
+    files: { '/etc/cfha/fencing.password': { sha256: `0${'a'.repeat(63)}`, mode: '0600', owner: 'root' } },
+    units: { 'pcsd.service': { active: true, enabled: true }, 'postgresql.service': { active: false, enabled: false } },
+    outdatedServices: ['cfha-serve.service'],
+    node: {
+      names: { db1: ['10.77.0.11'] },
+      addresses: ['127.0.0.1', '10.77.0.11'],
+      corosync: 'totem {\n cluster_name: dc1\n}\nnodelist {\n node {\n name: db1\n ring0_addr: 10.77.0.11\n }\n}\n',
+      authenticated: ['db1'],
+      firewall: false,
+      missingExtensions: ['hstore'],
+    },
+    postgres: {
+      data: { state: 'ours', version: 15, systemId: '7001', region: 'dc1' },
+      access: 'local all all peer\n',
+      server,
+      extensions: { vm: ['plpgsql', 'pg_trgm'] },
+      vipAnswers: true,
+    },
+  },
+})}`;
 
 describe('the survey', () => {
   it('is read', () => {
@@ -95,9 +98,7 @@ describe('the survey', () => {
 
 describe('a look', () => {
   it('is read', () => {
-    const { host, known } = parseHostFacts(printed(look), 'postgresql');
-    expect(known).toBe('1:2:3=abc');
-    expect(host).toEqual({
+    expect(parseLook(printed(look))).toEqual({
       files: { '/etc/cfha/fencing.password': { sha256: `0${'a'.repeat(63)}`, mode: '0600', owner: 'root' } },
       names: { db1: ['10.77.0.11'] },
       addresses: ['127.0.0.1', '10.77.0.11'],
@@ -133,12 +134,9 @@ describe('a look', () => {
   it('runs on this host, whatever is missing here', async () => {
     const { spec, layout } = aContext();
     const nowhere = { ...layout, data: '/no/such/data' };
-    const result = await createSpawnExec()({
-      argv: ['sh', '-s'],
-      input: formatHostFactsScript(spec, nowhere, { known: "a'b" }),
-    });
+    const result = await createSpawnExec()(buildCallCommand(lookCall, buildLookRequest(spec, nowhere)));
     expect(result.stderr).not.toMatch(/cannot open|No such file/); // it would be quoted as why a connection was lost
-    const { host } = parseHostFacts(result, 'postgresql');
+    const host = parseLook(result);
     expect(host.data).toEqual({ state: 'absent' });
     expect(host.server).toEqual({ state: 'stopped' });
   });
@@ -194,11 +192,11 @@ describe('a probe', () => {
 
 describe('no reader', () => {
   it.each([
-    ['survey', survey],
-    ['look', look],
-  ])('takes a truncated %s for a whole one', async (_, whole) => {
+    ['survey', survey, parseScriptOutput],
+    ['look', look, parseLook],
+  ])('takes a truncated %s for a whole one', async (_, whole, parse) => {
     for (let length = 0; length < whole.length; length++) {
-      expect(() => parseScriptOutput(printed(whole.slice(0, length)))).toThrow(OperationalError);
+      expect(() => parse(printed(whole.slice(0, length)))).toThrow(OperationalError);
     }
     await Promise.resolve();
   });
@@ -206,7 +204,7 @@ describe('no reader', () => {
   it('crashes on garbage otherwise than by saying so', () => {
     const property = fc.property(fc.string(), (noise) => {
       try {
-        parseHostFacts(printed(`${noise}\ndata absent\nend\n`), 'postgresql');
+        parseLook(printed(`${look}\n${noise}`));
       } catch (error) {
         if (!(error instanceof OperationalError) && !(error instanceof SyntaxError)) throw error;
       }

@@ -1,5 +1,4 @@
 import { describe, expect, it } from '@jest/globals';
-import { parseScriptOutput } from '../../../lib/host/processes/script-output.ts';
 import { parseDeviceVote } from '../../../bootstrap/look/fencing/device-vote.ts';
 import { buildQuorumDevicePresentGoals } from '../../../bootstrap/plan/goals/corosync/quorum-device.ts';
 import { listOddNodesNotes } from '../../../bootstrap/preflight/findings/cluster.ts';
@@ -148,8 +147,7 @@ describe('a region with two rings, several addresses and a quorum device', () =>
     const hosts = new PretendHosts(context);
     await run(hosts);
     const text = `QNetd host:\t\t${state}\n  1  1  A,V,NMW 10.77.0.11\n  2  1  ${flags} 10.77.0.12 (local)\n`;
-    const stdout = `device-vote ${btoa(text)}\nend\n`;
-    hosts.host('db2').deviceVote = parseDeviceVote(parseScriptOutput({ code: 0, stdout, stderr: '' }));
+    hosts.host('db2').deviceVote = parseDeviceVote(text);
     const [, goal] = buildQuorumDevicePresentGoals({ ...context, dialect: selectDialect({ pcs }) });
     expect(goal?.lacks(hosts.facts)).toHaveLength(Math.sign(repair.length));
     expect(goal?.commands(hosts.facts).map(({ on, summary }) => `${on}: ${summary}`)).toEqual(repair);

@@ -2,17 +2,13 @@
 // Corosync.
 import { getOwn } from '../../../../lib/own-property.ts';
 import { withSizeAndHash, type RegionContext, type WantedFile } from '../../../context.ts';
-import {
-  createSbdDiskArgv,
-  formatSbdSettings,
-  sbdSettingsPath,
-  sbdUnit,
-  withSbdSettingsCopy,
-} from '../../../files/sbd.ts';
+import { formatSbdSettings, sbdSettingsPath, sbdUnit, withSbdSettingsCopy } from '../../../files/sbd.ts';
 import { getHostFacts, type Facts } from '../../../look/facts.ts';
-import type { SbdSpec } from '../../../../region/file/schema/fencing.ts';
+import { calculateMessageWait, type SbdSpec } from '../../../../region/file/schema/fencing.ts';
 import type { Command, Goal } from '../../goal.ts';
 import { isFileUpToDate, listProblemsOnNodes, listNodeNames, writeFileCommand } from '../nodes.ts';
+import { buildGoalCall } from '../../../../lib/host/node-calls/call.ts';
+import { createSbdDiskCall } from '../../../storage/sbd-disk.ts';
 
 export function buildSbdGoals(context: RegionContext): Goal[] {
   const { sbd } = context.spec.fencing;
@@ -59,7 +55,11 @@ function buildDisksSharedGoal(context: RegionContext, sbd: SbdSpec): Goal {
         .map((disk) => ({
           on: first,
           summary: `write the sbd header to ${disk}`,
-          run: createSbdDiskArgv(sbd, disk),
+          ...buildGoalCall(createSbdDiskCall, {
+            disk,
+            watchdogSeconds: sbd.watchdog_timeout,
+            messageWaitSeconds: calculateMessageWait(sbd),
+          }),
         })),
   };
 }

@@ -3,15 +3,13 @@
 import { createHash } from 'node:crypto';
 import { copyFileSync, writeFileSync } from 'node:fs';
 import { executablePath } from '../../../../region/inventory/paths.ts';
-import { ownerShellFunctions } from '../../../../lib/host/files/owner-script.ts';
 import { findOwnExecutable } from '../../../../lib/host/processes/own-executable.ts';
-import { formatAssignments } from '../../../../lib/host/processes/shell.ts';
 import { remoteArgv, sshArgv } from '../../../../lib/host/ssh/ssh.ts';
 import type { PairContext } from '../../../../sites/bootstrap/context.ts';
 import type { MemberFacts, PairFacts } from '../../../../sites/bootstrap/facts.ts';
-import { parseMemberFacts } from '../../../../sites/bootstrap/look.ts';
+import { buildMemberLook, toMemberFacts } from '../../../../sites/bootstrap/look.ts';
 import { siteKeyPath } from '../../../../sites/bootstrap/paths.ts';
-import { buildSiteLoginGoals, loginFactsScript } from '../../../../sites/bootstrap/site-login.ts';
+import { buildSiteLoginGoals } from '../../../../sites/bootstrap/site-login.ts';
 import { getBackupPath } from '../../../../sites/commands/failback-folder.ts';
 import { configFile } from '../../../../sites/config/site-name.ts';
 import { refusedCallText } from '../../../../sites/login/answer.ts';
@@ -23,6 +21,9 @@ import type { Case } from '../../../harness/suite/case.ts';
 import type { Outcome } from '../../../harness/testbed/processes.ts';
 import { expect } from '../../../harness/waiting.ts';
 import { aPairContext, builtFacts } from '../../../unit/sites/bootstrap/pretend-pair.ts';
+import { parseCallAnswer } from '../../../../lib/host/node-calls/call.ts';
+import { memberLookCall } from '../../../../sites/bootstrap/member-call.ts';
+import { withInstalledCfha } from '../../../harness/bootstrap/look.ts';
 
 type Sites = Readonly<{ db1: Release; db2: Release; context: PairContext }>;
 
@@ -46,9 +47,11 @@ printf 'restrict,from="10.77.0.12" ${key.trim()}\\r\\n# by hand' >.ssh/authorize
 }
 
 async function collectFacts({ db1, db2, context }: Sites): Promise<PairFacts> {
-  const input = `${formatAssignments({ login: context.config.ssh.user })}${ownerShellFunctions}${loginFactsScript}echo end`;
-  const look = async ({ run }: Release): Promise<MemberFacts> => parseMemberFacts(await run(['sh', '-s'], { input }));
-  return builtFacts(context, { db1: await look(db1), db2: await look(db2) });
+  const look = async ({ run }: Release, name: string): Promise<MemberFacts> => {
+    const { argv, input } = buildMemberLook(context, name);
+    return toMemberFacts(parseCallAnswer(memberLookCall, await run(withInstalledCfha(argv), { input })));
+  };
+  return builtFacts(context, { db1: await look(db1, 'db1'), db2: await look(db2, 'db2') });
 }
 
 async function reachLoginGoal(sites: Sites): Promise<void> {

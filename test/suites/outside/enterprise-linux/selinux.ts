@@ -2,13 +2,15 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { formatLabelsScript, labelArgv } from '../../../../bootstrap/files/selinux.ts';
+import { buildLabelQuestion } from '../../../../bootstrap/files/selinux.ts';
 import { localExec } from '../../../../lib/host/processes/local.ts';
 import { runInOwnUnitArgv } from '../../../../lib/host/processes/systemd.ts';
 import { contextOf, must, type Server } from '../../../harness/bootstrap/server.ts';
 import type { Case } from '../../../harness/suite/case.ts';
 import { installPackages } from '../../../harness/suite/debian-packages.ts';
 import { placeStandIns } from './stand-ins.ts';
+import { labelDirectoryCall, readLabels } from '../../../../bootstrap/storage/labels.ts';
+import type { Argv, Exec } from '../../../../lib/host/processes/exec.ts';
 
 /** Runs a unit's program without the caller's descriptors. */
 const detachedRun =
@@ -49,6 +51,11 @@ async function compileModule({ root }: Server): Promise<void> {
   assert.match(readFileSync(join(root, 'file_contexts'), 'utf8'), /archive-wal.*postgresql_log_t/);
 }
 
+const execWith =
+  (standIns: Argv): Exec =>
+  (command) =>
+    localExec({ ...command, argv: [...standIns, ...command.argv] });
+
 async function findMissingLabels(server: Server): Promise<void> {
   const { root, port } = server;
   const { spec, layout } = contextOf(server, { log: { rotate: 'logrotate' } });
@@ -62,7 +69,8 @@ async function findMissingLabels(server: Server): Promise<void> {
       semanage: `echo 'postgresql_port_t   tcp   ${ports}'`,
       stat: `case $2$4 in %C*/postgres) echo u:r:${programType}:s0 ;; %C*) [ -e "$4" ] && echo u:r:var_t:s0 ;; *) exec /usr/bin/stat "$@" ;; esac`,
     });
-    return (await must([...standIns, 'sh', '-s'], formatLabelsScript(spec, layout, 'db1'))).trim().split('\n');
+    const { labels = {} } = await readLabels(execWith(standIns), buildLabelQuestion(spec, layout, 'db1'));
+    return Object.entries(labels).map(([name, { wanted, is = '' }]) => `label ${name} ${wanted} ${is}`.trim());
   };
   const [data, log, tablespace] = ['main', 'main/log', 'own'].map((name) => `label ${root}/${name} default_t var_t`);
   assert.deepEqual(await look('bin_t', '5432'), [data, log]);
@@ -80,11 +88,12 @@ async function findUnlabelledDisk(server: Server): Promise<void> {
     restorecon: `echo "$*" >>${root}/restored`,
     stat: `case $2$4 in %C*/postgres) t=postgresql_exec_t ;; %C${root}) t=unlabeled_t ;; %C*) t=postgresql_db_t ;; *) exec /usr/bin/stat "$@" ;; esac; echo u:r:$t:s0`,
   });
-  const lines = await must([...standIns, 'sh', '-s'], formatLabelsScript(spec, layout, 'db1'));
-  assert.equal(lines.split('\n')[0], `label ${layout.data} postgresql_db_t unlabeled_t`);
+  const { labels } = await readLabels(execWith(standIns), buildLabelQuestion(spec, layout, 'db1'));
+  assert.deepEqual(labels?.[layout.data], { wanted: 'postgresql_db_t', is: 'unlabeled_t' });
   // Other users can change this path, so the service user runs restorecon.
   await must(['sh', '-c', 'chmod -R a+rx "$0"/bin-*; install -m 666 /dev/null "$0/restored"', root]);
-  await must([...standIns, ...labelArgv(`${root}/absent`, 'postgresql_db_t')]);
+  const request = { type: 'postgresql_db_t', pattern: '', folder: `${root}/absent`, user: 'postgres' };
+  await labelDirectoryCall.run(request, { exec: execWith(standIns), say: () => undefined });
   assert.equal(readFileSync(join(root, 'restored'), 'utf8'), `${root}\n`);
 }
 
@@ -99,9 +108,7 @@ async function findDeniedS3(server: Server): Promise<void> {
       stat: 'case $2 in %C) echo u:r:postgresql_exec_t:s0 ;; *) exec /usr/bin/stat "$@" ;; esac',
     });
     const withS3 = { ...spec, backup: { repository: { s3: { endpoint } } } } as typeof spec;
-    return /^s3-denied (.*)/m.exec(
-      await must([...standIns, 'sh', '-s'], formatLabelsScript(withS3, layout, 'db1')),
-    )?.[1];
+    return (await readLabels(execWith(standIns), buildLabelQuestion(withS3, layout, 'db1'))).deniedS3Port;
   };
   assert.equal(await look('s3.example.com', 'none'), 'http_port_t');
   assert.equal(await look('s3.example.com:9000', 'http_port_t'), undefined);

@@ -1,10 +1,13 @@
 // Runs each script of a case in a fresh copy of a Debian release.
 import { buildCallCommand, type NodeCall } from '../../../../lib/host/node-calls/call.ts';
-import { resolveOwnCall } from '../../../../lib/host/node-calls/own-program.ts';
-import { buildEnvArgv, formatCommandLine, quoted } from '../../../../lib/host/processes/shell.ts';
+import { formatCommandLine, quoted } from '../../../../lib/host/processes/shell.ts';
+import { copyFileSync } from 'node:fs';
+import { findOwnExecutable } from '../../../../lib/host/processes/own-executable.ts';
+import { executablePath } from '../../../../meta/executable-path.ts';
 import { forEachSuite, inRelease } from '../../../harness/platforms/in-release.ts';
 import type { Case } from '../../../harness/suite/case.ts';
 import type { Level } from '../../../harness/suite/entry.ts';
+import { withInstalledCfha } from '../../../harness/bootstrap/look.ts';
 
 /** Runs a script with `set -eu`, and returns its output and its errors. Throws if the script fails. */
 type RunScript = (script: string) => Promise<string>;
@@ -14,16 +17,25 @@ const enterScript = String.raw`printf '#!/bin/sh\necho "$*" >>/systemctl.log\n' 
 mkdir -p /run/systemd; mount -t sysfs -o ro sysfs /sys; cat >/script
 exec sh -eu /script 2>&1`;
 
-/** Returns a line of a script that makes a node call, without its answer. */
-export function formatCallLine<Request, Answer>(call: NodeCall<Request, Answer>, request: NoInfer<Request>): string {
-  const command = resolveOwnCall(buildCallCommand(call, request));
-  return `printf %s ${quoted(command.input)} | ${formatCommandLine(buildEnvArgv(command))} >/dev/null`;
+/** Returns a line of a script that makes a node call, and prints its answer. */
+export function formatAnsweringLine<Request, Answer>(
+  call: NodeCall<Request, Answer>,
+  request: NoInfer<Request>,
+): string {
+  const { argv, input } = buildCallCommand(call, request);
+  return `printf %s ${quoted(input)} | ${formatCommandLine(withInstalledCfha(argv))}`;
 }
+
+export const formatCallLine: typeof formatAnsweringLine = (call, request) =>
+  `${formatAnsweringLine(call, request)} >/dev/null`;
 
 export function onEachDebian(name: string, level: Level, play: (run: RunScript) => Promise<void>): Case<unknown>[] {
   return forEachSuite(name, level, (suite) =>
     play(async (input) => {
-      const { code, stdout, stderr } = await inRelease(suite, ({ run }) => run(['sh', '-ec', enterScript], { input }));
+      const { code, stdout, stderr } = await inRelease(suite, ({ root, run }) => {
+        copyFileSync(findOwnExecutable() ?? '', root + executablePath);
+        return run(['sh', '-ec', enterScript], { input });
+      });
       if (code !== 0) throw new Error(`exit code ${code}\n${stdout}${stderr}`);
       return stdout;
     }),

@@ -1,18 +1,19 @@
 // Edits of /etc/fstab and /etc/hosts, as people have saved these files.
 import assert from 'node:assert/strict';
-import { formatStorageAndRoutesScript, mountArgv } from '../../../../bootstrap/files/storage.ts';
 import { buildArchiveMount } from '../../../../region/inventory/mounts.ts';
-import { parseHostFacts } from '../../../../bootstrap/look/facts-reader.ts';
-import { ownerShellFunctions } from '../../../../lib/host/files/owner-script.ts';
-import { formatCommandLine, quoted } from '../../../../lib/host/processes/shell.ts';
+import { quoted } from '../../../../lib/host/processes/shell.ts';
 import { addHostCall } from '../../../../bootstrap/files/hosts-file.ts';
 import { aContext } from '../../../unit/bootstrap/pretend-hosts.ts';
-import { formatCallLine, onEachDebian } from './debian.ts';
+import { formatAnsweringLine, formatCallLine, onEachDebian } from './debian.ts';
+import { buildLookRequest } from '../../../../bootstrap/look/look-request.ts';
+import { lookCall } from '../../../../bootstrap/look/host/call.ts';
+import { mountCall } from '../../../../bootstrap/storage/mount-point.ts';
+import { parseLook } from '../../../harness/bootstrap/look.ts';
 
 const directory = String.raw`/srv/Team Drive, it's/a\b ü`;
 const memory = { from: 'tmpfs', type: 'tmpfs' };
 const mount = (keys: Parameters<typeof buildArchiveMount>[1]): string =>
-  formatCommandLine(mountArgv(buildArchiveMount(directory, keys)));
+  formatCallLine(mountCall, buildArchiveMount(directory, keys));
 const addHost = formatCallLine(addHostCall, { address: '10.0.0.2', name: 'db2' });
 
 export const editCases = [
@@ -25,9 +26,8 @@ export const editCases = [
       const stdout = await run(String.raw`printf '# b\374ro\r\nUUID=1 /var xfs defaults 0 0' | tee /before >/etc/fstab
 ${mount(memory)}; umount ${quoted(directory)}; ${mount(memory)}
 echo >>/before; head -n -1 /etc/fstab | cmp - /before
-set +e; ${ownerShellFunctions}${formatStorageAndRoutesScript(withMount, layout, 'db1')}
-echo 'data absent'; echo end`);
-      const { host } = parseHostFacts({ code: 0, stdout, stderr: '' }, 'postgresql');
+${formatAnsweringLine(lookCall, buildLookRequest(withMount, layout, 'db1'))}`);
+      const host = parseLook({ code: 0, stdout, stderr: '' });
       assert.partialDeepStrictEqual(host.folders, { [directory]: { from: 'tmpfs', fstab: 'tmpfs' } });
     },
   ),

@@ -1,14 +1,14 @@
 // A replication role that is locked out of a primary whose commits wait for a standby.
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { parseHostFacts } from '../../../../bootstrap/look/facts-reader.ts';
-import { formatServerFactsSql } from '../../../../bootstrap/look/look-script.ts';
+import { formatServerFactsSql } from '../../../../bootstrap/look/server-facts-sql.ts';
 import { listLoginRepairs } from '../../../../bootstrap/plan/goals/data/replication-login.ts';
 import { startPrimary } from '../../../harness/backup/servers.ts';
 import { must, postgres, sql, type Instance } from '../../../harness/postgres/instance.ts';
 import type { ProductionCase, Stage } from '../../../harness/production/stage.ts';
 import { expect, waitUntil } from '../../../harness/waiting.ts';
 import { aContext } from '../../../unit/bootstrap/pretend-hosts.ts';
+import { factsOf } from '../../../harness/bootstrap/look.ts';
 
 function runScript({ rig, folder }: Instance, text: string): Promise<string> {
   const file = join(folder, 'script.sql');
@@ -38,11 +38,7 @@ async function repairLogin(stage: Stage): Promise<void> {
   for (const harm of ["valid until '2020-01-01'", 'nologin', 'noreplication', 'connection limit 0']) {
     await commit(`alter role replicator ${harm}`);
     expect(!(await mayLogIn()), `${harm} does not lock the role out`);
-    const answer = Buffer.from(await runScript(server, formatServerFactsSql(context.spec))).toString('base64');
-    const { host } = parseHostFacts(
-      { code: 0, stdout: `data absent\nserver ${answer}\nend\n`, stderr: '' },
-      'postgresql',
-    );
+    const host = factsOf({ postgres: { server: await runScript(server, formatServerFactsSql(context.spec)) } });
     for (const { input = '' } of listLoginRepairs(context, { hosts: { db1: host } })) await runScript(server, input);
     expect(await mayLogIn(), `${harm} is not repaired`);
   }

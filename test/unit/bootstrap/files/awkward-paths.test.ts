@@ -3,7 +3,6 @@
 import { expect, it } from '@jest/globals';
 import type { RegionContext } from '../../../../bootstrap/context.ts';
 import { formatCapacityScript } from '../../../../bootstrap/survey/capacity.ts';
-import { formatHostFactsScript } from '../../../../bootstrap/look/look-script.ts';
 import { formatProbeScript } from '../../../../bootstrap/look/probe.ts';
 import { formatSettingTest } from '../../../../bootstrap/look/setting-test.ts';
 import { formatSourceScript } from '../../../../bootstrap/look/source/source-script.ts';
@@ -11,12 +10,13 @@ import { formatPlacementScript } from '../../../../bootstrap/look/source/placeme
 import type { Goal } from '../../../../bootstrap/plan/goal.ts';
 import { listGoals } from '../../../../bootstrap/plan/plan.ts';
 import { parseJson } from '../../../../lib/json.ts';
-import { formatMemberScript } from '../../../../sites/bootstrap/look.ts';
+import { buildMemberLook } from '../../../../sites/bootstrap/look.ts';
 import { listPairGoals } from '../../../../sites/bootstrap/plan.ts';
 import { createSiteScript } from '../../../../verify/sites/site-script.ts';
 import { awkwardName } from '../../../harness/bootstrap/awkward-paths.ts';
 import { aPairContext, aSitesFile, bareFacts } from '../../sites/bootstrap/pretend-pair.ts';
 import { aContext, aFile, aSpec, PretendHosts } from '../pretend-hosts.ts';
+import { buildLookRequest } from '../../../../bootstrap/look/look-request.ts';
 
 const folder = `/srv/${awkwardName}`;
 const path = String.raw`${RegExp.escape(folder)}[\w./-]*`;
@@ -41,7 +41,7 @@ function listCommandTexts<F>(goals: readonly Goal<F>[], facts: F): string[] {
 
 function listScripts(context: RegionContext): string[] {
   return [
-    formatHostFactsScript(context.spec, context.layout),
+    JSON.stringify(buildLookRequest(context.spec, context.layout)),
     formatCapacityScript(context.spec),
     ...[formatProbeScript, formatSettingTest, formatSourceScript, formatPlacementScript].map((format) =>
       format(context),
@@ -82,7 +82,7 @@ it('a pair of sites quotes its paths', () => {
     postgres: { ...aSitesFile.postgres, data: `${folder}/data` },
   });
   expectQuotedPaths([
-    formatMemberScript(context, 'db1'),
+    buildMemberLook(context, 'db1').input,
     createSiteScript(context.config, 'first'),
     ...listCommandTexts(listPairGoals(context), bareFacts(context)),
   ]);

@@ -18,12 +18,13 @@ import {
   prepareDirectoryArgv,
   adaptImportedDataArgv,
 } from '../../../../bootstrap/files/data-directory.ts';
-import { mountArgv, changeOwnerArgv } from '../../../../bootstrap/files/storage.ts';
 import { unpackTarArgv } from '../../../../bootstrap/files/source/tar.ts';
 import type { Argv } from '../../../../lib/host/processes/exec.ts';
 import { localExec } from '../../../../lib/host/processes/local.ts';
 import { isRoot } from '../../service-user.ts';
 import { asRoot } from '../../skipping.ts';
+import { mountCall, ownMountPointCall } from '../../../../bootstrap/storage/mount-point.ts';
+import { buildCallCommand } from '../../../../lib/host/node-calls/call.ts';
 
 const user = 'nobody';
 const uid = 65534;
@@ -235,8 +236,8 @@ describe('a place of mounting', () => {
       code: 1,
       stderr: expect.stringContaining('is in a directory that users other than root can write to') as unknown,
     };
-    expect(await run(mountArgv(mount))).toMatchObject(because);
-    expect(await run(changeOwnerArgv(at, '0755', user))).toMatchObject(because);
+    expect(await localExec(buildCallCommand(mountCall, mount))).toMatchObject(because);
+    expect(await localExec(buildCallCommand(ownMountPointCall, { at, mode: '0755', user }))).toMatchObject(because);
     expect([readFileSync('/etc/fstab', 'utf8'), victim()]).toEqual([fstab, untouched]);
   });
 
@@ -245,14 +246,16 @@ describe('a place of mounting', () => {
     mkdirSync(join(at, 'wal'), { recursive: true });
     const fstab = readFileSync('/etc/fstab', 'utf8');
     const mount = { at, from: 'none', type: 'tmpfs', options: 'noauto', pass: '0', mode: '0700' } as const;
-    const found = await run(mountArgv({ ...mount, needsEmptyDirectory: true }));
+    const found = await localExec(buildCallCommand(mountCall, { ...mount, needsEmptyDirectory: true }));
     expect(found).toMatchObject({ code: 1, stderr: expect.stringContaining('the mount would hide') as unknown });
     expect(readFileSync('/etc/fstab', 'utf8')).toBe(fstab);
   });
 
   asRoot.it('of root’s is given to the user', async () => {
     mkdirSync(join(folder, 'archive'));
-    expect(await run(changeOwnerArgv(join(folder, 'archive'), '0700', user))).toMatchObject({ code: 0, stderr: '' });
+    expect(
+      await localExec(buildCallCommand(ownMountPointCall, { at: join(folder, 'archive'), mode: '0700', user })),
+    ).toMatchObject({ code: 0, stderr: '' });
     expect(lstatSync(join(folder, 'archive')).uid).toBe(uid);
   });
 });

@@ -1,14 +1,15 @@
 import { describe, expect, it } from '@jest/globals';
 import type { HostFacts } from '../../../../bootstrap/look/facts.ts';
-import { listLabelledFolders, formatLabelsScript, formatLabelPattern } from '../../../../bootstrap/files/selinux.ts';
+import { listLabelledFolders, buildLabelQuestion, formatLabelPattern } from '../../../../bootstrap/files/selinux.ts';
 import { formatMessage } from '../../../../region/messages.ts';
 import { listStorageAndMountFindings } from '../../../../bootstrap/preflight/findings/provision.ts';
 import { listGoals } from '../../../../bootstrap/plan/plan.ts';
 import { reachGoals } from '../../../../bootstrap/apply/goal-loop.ts';
-import { parseHostFacts } from '../../../../bootstrap/look/facts-reader.ts';
 import { createSpawnExec } from '../../../../lib/host/processes/spawn.ts';
 import { findInStory, endsTheSame } from '../killed-anywhere.ts';
 import { aContext, aFile, aSpec, PretendHosts } from '../pretend-hosts.ts';
+import { readLabels } from '../../../../bootstrap/storage/labels.ts';
+import { factsOf } from '../../../harness/bootstrap/look.ts';
 
 const data = '/data/main';
 const spec = aSpec({ postgres: { ...aFile.postgres, data } });
@@ -61,13 +62,12 @@ describe('where SELinux enforces', () => {
     const goal = listGoals(rotating).find(({ id }) => id === 'nodes/labels');
     const { facts } = enforcing({ [`${data}/log`]: { wanted: 'postgresql_db_t' }, 'tcp/5433': { wanted: 'none' } });
     const [log, port] = goal?.commands(facts) ?? [];
-    expect(log?.run).toContain('postgresql_log_t');
-    expect(port?.run.slice(-2)).toEqual(['postgresql_port_t', '5433']);
+    expect(log?.input).toContain('postgresql_log_t');
+    expect(port?.input).toContain('{"type":"postgresql_port_t","port":"5433"}');
   });
 
   it('a denied connection to S3 is refused, with the rule for its port', () => {
-    const stdout = 'data absent\nlabel /data default_t default_t\ns3-denied http_port_t\nend\n';
-    const { host } = parseHostFacts({ code: 0, stderr: '', stdout }, 'postgresql');
+    const host = { ...factsOf({}), deniedS3Port: 'http_port_t' };
     expect(listStorageAndMountFindings(context, 'db1', host).map(formatMessage)).toMatchObject([
       {
         says: expect.stringContaining('db1: SELinux forbids'),
@@ -84,23 +84,6 @@ describe('where SELinux enforces', () => {
   });
 });
 
-describe('the question', () => {
-  it('says nothing where there is no SELinux, as here', async () => {
-    const result = await createSpawnExec()({
-      argv: ['sh', '-s'],
-      input: formatLabelsScript(spec, context.layout, 'db1'),
-    });
-    expect(result).toMatchObject({ code: 0, stdout: '' });
-  });
-
-  it.each([
-    [['label /data default_t default_t'], { '/data': { wanted: 'default_t', is: 'default_t' } }],
-    [['label /data default_t '], { '/data': { wanted: 'default_t' } }],
-    [['label /data'], { '/data': { wanted: '' } }],
-    [[], undefined],
-  ])('is read as it answers: %j', (lines, labels) => {
-    const stdout = ['data absent', ...lines, 'end', ''].join('\n');
-    const { host } = parseHostFacts({ code: 0, stderr: '', stdout }, 'postgresql');
-    expect(host.labels).toEqual(labels);
-  });
+it('the look finds no labels where there is no SELinux, as here', async () => {
+  expect(await readLabels(createSpawnExec(), buildLabelQuestion(spec, context.layout, 'db1'))).toEqual({});
 });

@@ -1,18 +1,21 @@
 import { describe, expect, it } from '@jest/globals';
 import { findConsistencyProblems } from '../../../../region/file/consistency.ts';
 import type { HostFacts } from '../../../../bootstrap/look/facts.ts';
-import { formatHostFactsScript } from '../../../../bootstrap/look/look-script.ts';
 import { listGoals } from '../../../../bootstrap/plan/plan.ts';
 import { listRegionFindings } from '../../../../bootstrap/preflight/preflight.ts';
 import { findArchiveMount } from '../../../../region/inventory/mounts.ts';
-import { deriveNodeStorage, formatStorageScript } from '../../../../bootstrap/files/storage.ts';
+import { deriveNodeStorage } from '../../../../bootstrap/files/storage.ts';
 import { listRouteFiles } from '../../../../bootstrap/files/network/routes.ts';
 import { reachGoals } from '../../../../bootstrap/apply/goal-loop.ts';
-import { parseHostFacts } from '../../../../bootstrap/look/facts-reader.ts';
 import { formatServerSettings } from '../../../../bootstrap/files/server-settings.ts';
 import { createSpawnExec } from '../../../../lib/host/processes/spawn.ts';
 import { findInStory, endsTheSame } from '../killed-anywhere.ts';
 import { aContext, aFile, aSpec, PretendHosts } from '../pretend-hosts.ts';
+import { buildLookRequest } from '../../../../bootstrap/look/look-request.ts';
+import { lookCall } from '../../../../bootstrap/look/host/call.ts';
+import { formatDiskCall } from '../../../../bootstrap/storage/block-device.ts';
+import { buildCallCommand } from '../../../../lib/host/node-calls/call.ts';
+import { parseLook } from '../../../harness/bootstrap/look.ts';
 
 const route = { to: '10.19.8.0/21', via: '10.18.11.1', device: 'eth1' };
 const mount = { from: 'filer:/vol/wal' };
@@ -203,12 +206,12 @@ describe('what is prepared', () => {
   });
 });
 
-describe('the scripts', () => {
-  const sh = (input: string) => createSpawnExec()({ argv: ['sh', '-s'], input });
+describe('the calls', () => {
+  const exec = createSpawnExec();
   it('refuse a device that is none, and change nothing', async () => {
     const storage = deriveNodeStorage(aSpec({ storage: { device: '/dev/no-such-device' } }), context.layout, 'db1');
     if (storage === undefined) throw new Error('no storage');
-    const result = await sh(formatStorageScript(storage));
+    const result = await exec(buildCallCommand(formatDiskCall, storage));
     expect(result).toMatchObject({
       code: 1,
       stderr: expect.stringContaining('/dev/no-such-device is not blank: nothing was done') as unknown,
@@ -217,31 +220,9 @@ describe('the scripts', () => {
 
   it('look, on this host, whatever is missing here', async () => {
     const odd = { ...everything, storage: { device: '/dev/no-such-device' } };
-    const result = await sh(
-      formatHostFactsScript(aSpec(odd), { ...context.layout, data: '/no/such/data' }, { name: 'db1' }),
-    );
-    const { host } = parseHostFacts(result, 'postgresql');
+    const request = buildLookRequest(aSpec(odd), { ...context.layout, data: '/no/such/data' }, 'db1');
+    const host = parseLook(await exec(buildCallCommand(lookCall, request)));
     expect(host.storage).toEqual({ state: 'absent', mounted: false, is: '' });
-    expect(host.folders?.['/srv/wal']).toBeDefined();
-  });
-
-  it('are read as they print', () => {
-    const lines = [
-      'data absent',
-      'mount /srv/wal filer:/vol/wal',
-      'fstab /srv/wal ',
-      'folder /srv/wal postgres 0700',
-      'storage made 1-2',
-      'route 10.19.8.0/21 10.18.11.1 eth1',
-      'end',
-      '',
-    ];
-    const { host } = parseHostFacts({ code: 0, stderr: '', stdout: lines.join('\n') }, 'postgresql');
-    expect(host).toMatchObject({
-      folders: { '/srv/wal': { from: 'filer:/vol/wal', owner: 'postgres', mode: '0700' } },
-      storage: { state: 'made', mounted: true },
-      routes: [{ to: '10.19.8.0/21', via: '10.18.11.1' }],
-    });
     expect(host.folders?.['/srv/wal']).not.toHaveProperty('fstab');
   });
 });

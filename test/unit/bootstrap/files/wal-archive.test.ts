@@ -7,15 +7,15 @@ import {
   listArchiveConfigFiles,
 } from '../../../../bootstrap/files/wal-archive.ts';
 import { findConsistencyProblems } from '../../../../region/file/consistency.ts';
-import { formatHostFactsScript } from '../../../../bootstrap/look/look-script.ts';
 import { buildDesiredConfiguration } from '../../../../bootstrap/plan/cib/desired-configuration.ts';
 import { listGoals } from '../../../../bootstrap/plan/plan.ts';
 import { reachGoals } from '../../../../bootstrap/apply/goal-loop.ts';
-import { parseHostFacts } from '../../../../bootstrap/look/facts-reader.ts';
 import { regionFileSchema } from '../../../../region/file/schema.ts';
 import { parseWalSettings } from '../../../../wal/settings.ts';
 import { endsTheSame } from '../killed-anywhere.ts';
 import { aContext, aFile, aSpec, PretendHosts } from '../pretend-hosts.ts';
+import { buildLookRequest } from '../../../../bootstrap/look/look-request.ts';
+import { factsOf } from '../../../harness/bootstrap/look.ts';
 
 const withArchive = (archive: object) => ({ postgres: { ...aFile.postgres, archive } });
 const shared = aContext(aSpec(withArchive({ directory: '/srv/wal' })));
@@ -69,7 +69,7 @@ describe('a region with a WAL archive', () => {
     });
     expect(service?.content).toMatch(/User=postgres\nExecStart=\/usr\/sbin\/cfha wal prune\n/);
     expect(timer?.content).toContain('OnCalendar=hourly');
-    expect(formatHostFactsScript(spec, layout)).toContain('archive=/srv/wal\n');
+    expect(buildLookRequest(spec, layout).node.postgres.archive).toBe('/srv/wal');
   });
 
   it('has none unless the file says so', () => {
@@ -176,13 +176,7 @@ describe('what is wrong between the keys', () => {
 });
 
 it('a host’s answer about its archive is read, and a damaged mark is none', () => {
-  const answer = (archive: string) => ({
-    code: 0,
-    stderr: '',
-    stdout: `data absent\narchive ${Buffer.from(archive).toString('base64')}\nruns /a\nend\n`,
-  });
-  const good = parseHostFacts(answer('{"systemId":"7","id":"abc"}\n'), 'postgresql');
-  expect(good.host).toMatchObject({ archive: { systemId: '7', id: 'abc' }, runnablePrograms: ['/a'] });
-  for (const bad of ['', '{', '{"systemId":7}'])
-    expect(parseHostFacts(answer(bad), 'postgresql').host.archive).toBeUndefined();
+  const read = (identity: string) => factsOf({ postgres: { archive: { identity, hasBackup: false } } }).archive;
+  expect(read('{"systemId":"7","id":"abc"}\n')).toEqual({ systemId: '7', id: 'abc' });
+  for (const bad of ['', '{', '{"systemId":7}']) expect(read(bad)).toBeUndefined();
 });

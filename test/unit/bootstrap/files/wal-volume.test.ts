@@ -1,4 +1,3 @@
-import { execFileSync } from 'node:child_process';
 import { mkdirSync, mkdtempSync, readdirSync, readlinkSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -7,8 +6,10 @@ import { listLabelledFolders } from '../../../../bootstrap/files/selinux.ts';
 import type { HostFacts, WalVolumeFact } from '../../../../bootstrap/look/facts.ts';
 import { listWalVolumeFindings } from '../../../../bootstrap/wal-volume/findings.ts';
 import { buildWalVolumeGoals } from '../../../../bootstrap/wal-volume/goals.ts';
-import { buildWalVolumeArgvs } from '../../../../bootstrap/wal-volume/scripts.ts';
 import { aContext, aFile, aSpec, PretendHosts } from '../pretend-hosts.ts';
+import { attachFirstWalCall, discardFirstWalCall } from '../../../../bootstrap/wal-volume/calls.ts';
+import { readOwnerWalFacts, readWalPlaceFacts } from '../../../../bootstrap/wal-volume/volume-facts.ts';
+import { localExec } from '../../../../lib/host/processes/local.ts';
 
 const contextWith = (wal: object) =>
   aContext(aSpec({ storage: { device: '/dev/sdb' }, postgres: { ...aFile.postgres, wal } }));
@@ -62,25 +63,31 @@ describe('the WAL of the first instance', () => {
   function prepare(name: string) {
     const [volume, building] = [join(root, name, 'volume'), join(root, name, 'new')];
     for (const path of [volume, building]) mkdirSync(path, { recursive: true });
-    const run = (step: 'attach' | 'discard') => execFileSync('env', buildWalVolumeArgvs(volume, building)[step]);
-    return { volume, wal: join(building, 'pg_wal'), run };
+    const calls = { attach: attachFirstWalCall, discard: discardFirstWalCall };
+    const run = (step: keyof typeof calls) =>
+      void calls[step].run({ volume, building }, { exec: localExec, say: () => undefined });
+    const look = (data: string) => readOwnerWalFacts({ volume, building }, data);
+    return { volume, building, wal: join(building, 'pg_wal'), run, look };
   }
 
   it('is moved and linked, and discarded after an interruption', () => {
-    const { volume, wal, run } = prepare('own');
+    const { volume, building, wal, run, look } = prepare('own');
     mkdirSync(wal);
     writeFileSync(join(wal, segment), 'x');
     run('attach');
     expect([readlinkSync(wal), readdirSync(volume)]).toEqual([volume, [segment]]);
+    expect([look(root), look(building)]).toEqual([['owned'], ['linked', 'owned']]);
+    expect(readWalPlaceFacts(volume)).toEqual(expect.arrayContaining(['exists', 'covering', 'exposed']));
     run('discard');
     expect(readdirSync(volume)).toEqual([]);
   });
 
   it('is not mistaken for the WAL of other data', () => {
-    const { volume, wal, run } = prepare('other');
+    const { volume, building, wal, run, look } = prepare('other');
     symlinkSync(root, wal);
     writeFileSync(join(volume, segment), 'x');
     run('discard');
     expect(readdirSync(volume)).toEqual([segment]);
+    expect(look(building)).toEqual(['owned', 'used']);
   });
 });

@@ -1,16 +1,13 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from '@jest/globals';
-import { parseHostFacts } from '../../../../bootstrap/look/facts-reader.ts';
 import { listAgentSettingFindings, listTimeoutFindings } from '../../../../bootstrap/preflight/findings/agent.ts';
 import { aContext, aSpec } from '../pretend-hosts.ts';
+import { factsOf } from '../../../harness/bootstrap/look.ts';
 
 const { postgres } = aSpec();
 const recorded = readFileSync(join(import.meta.dirname, '../../../recordings/cibadmin/2.1.5/region.xml'), 'utf8');
-const factsWith = (xml: string) => {
-  const stdout = `data absent\ncib ${Buffer.from(xml).toString('base64')}\nend\n`;
-  return { hosts: { db1: parseHostFacts({ code: 0, stderr: '', stdout }, 'postgresql').host } };
-};
+const factsWith = (cib: string) => ({ hosts: { db1: factsOf({ cib }) } });
 const withStart = (timeout: string) =>
   recorded.replace(/(<op [^>]*name="start"[^>]*)timeout="60s"/, `$1timeout="${timeout}"`);
 const withDuration = (milliseconds: number) =>
