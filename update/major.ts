@@ -2,6 +2,7 @@
 // size, and makes that standby's old data directory unusable. The primary's data stay intact.
 import { OperationalError } from '../lib/host/processes/exec.ts';
 import type { ControlData } from '../lib/postgres/data/controldata.ts';
+import { moveArchiveCall, type ArchiveMove } from './archive-folders.ts';
 import { listStartAndCloneSteps, createStepWhileStopped } from './cluster-steps.ts';
 import {
   createStep,
@@ -12,7 +13,14 @@ import {
   type Procedure,
   type Step,
 } from './procedure.ts';
-import { clientArgv, readNodeControlData, runAsPostgres, runOn, scriptArgv, type ConnectedRegion } from './region.ts';
+import {
+  callAsPostgres,
+  clientArgv,
+  readNodeControlData,
+  runAsPostgres,
+  runOn,
+  type ConnectedRegion,
+} from './region.ts';
 import {
   expectNoPromotion,
   listRollbackSteps,
@@ -21,28 +29,10 @@ import {
   type OwnRollback,
 } from './replacement.ts';
 import { describeError } from '../lib/jobs/job.ts';
-import { runUpgradeScript, upgradeData, upgradeTrialCopy } from './upgrade-data.ts';
+import { runUpgradeFilesStep, upgradeData, upgradeTrialCopy } from './upgrade-data.ts';
 import { listRepositorySteps } from './repository.ts';
 import { listStoppingSteps } from './stopping/steps.ts';
 import { awaitBackups, awaitReplay, expectUpgradable } from './stopping/upgrade-checks.ts';
-
-// The shell function `move FROM TO` moves the content of a WAL archive. The file cfha-archive.json, which marks a
-// directory as an archive, is moved last. So if TO has that file, the whole archive has been moved.
-const moveArchiveShellFunction = `move() {
-  mkdir -p "$2"; find "$1" -mindepth 1 -maxdepth 1 ! -name 'before-*' ! -name 'abandoned-*' ! -name lost+found ! -name .snapshot ! -name cfha-archive.json -exec mv -t "$2" -- {} +
-  [ ! -e "$1/cfha-archive.json" ] || mv "$1/cfha-archive.json" "$2"
-}; umask 077`;
-
-/**
- * The shell scripts of a major upgrade, which get the WAL archive's directory and the upgrade's time stamp.
- * `setArchiveAside` moves the old version's archive into a subdirectory. For --back, `abandonArchive` moves the new
- * version's archive away, and `returnArchive` puts the old one back.
- */
-export const upgradeScripts = {
-  setArchiveAside: `${moveArchiveShellFunction}; [ -e "$1/before-$2/cfha-archive.json" ] || move "$1" "$1/before-$2"`,
-  abandonArchive: `${moveArchiveShellFunction}; [ ! -e "$1/before-$2/cfha-archive.json" ] || move "$1" "$1/abandoned-$2"`,
-  returnArchive: `${moveArchiveShellFunction}; [ ! -e "$1/before-$2" ] || { move "$1/before-$2" "$1"; rmdir "$1/before-$2"; }`,
-} as const;
 
 /**
  * Returns the step that upgrades a copy of the standby's data, and starts the copy with the region's settings. The step
@@ -73,21 +63,18 @@ export function hasAllWal(standby: ControlData, primary: ControlData): boolean {
   return isComparable && findWalEnd(standby) >= findWalEnd(primary);
 }
 
-/**
- * Returns one step that runs a script of `upgradeScripts` on the WAL archive; no step if the region file has no archive
- * directory.
- */
+/** Returns one step that moves the WAL archive; no step if the region file has no archive directory. */
 function listArchiveSteps(
   region: ConnectedRegion,
   { successor, stamp }: Procedure,
-  { script, ...step }: Omit<Step, 'run'> & { script: keyof typeof upgradeScripts },
+  { move, ...step }: Omit<Step, 'run'> & { move: ArchiveMove },
 ): readonly Step[] {
   const directory = region.spec.postgres.archive?.directory;
   return directory === undefined
     ? []
     : [
         createStepWhileStopped(region, step, () =>
-          runAsPostgres(region, successor, scriptArgv(upgradeScripts[script], directory, stamp)),
+          callAsPostgres(region, successor, moveArchiveCall, { move, directory, stamp }),
         ),
       ];
 }
@@ -162,7 +149,7 @@ export function listMajorUpgradeSteps(region: ConnectedRegion, procedure: Proced
     createDirectorySwapStep(region, procedure),
     ...listArchiveSteps(region, procedure, {
       id: 'set-archive-aside',
-      script: 'setArchiveAside',
+      move: 'setAside',
       says: `move the WAL archive and its backups into its folder before-${stamp}`,
     }).flatMap((step) => [
       step,
@@ -192,9 +179,9 @@ export function listMajorUpgradeSteps(region: ConnectedRegion, procedure: Proced
 export function describeUpgradeRollback(region: ConnectedRegion, procedure: Procedure): OwnRollback {
   return {
     discard: async () => {
-      await runUpgradeScript(region, procedure, 'removeTrial');
+      await runUpgradeFilesStep(region, procedure, 'removeTrial');
       if (mightHaveChangedData(procedure) && !procedure.finished.includes('upgrade'))
-        await runUpgradeScript(region, procedure, 'discard');
+        await runUpgradeFilesStep(region, procedure, 'discard');
     },
     steps: listArchiveRollbackSteps(region, procedure),
     lastSteps: listRepositorySteps(region, procedure.primary, procedure.from),
@@ -205,12 +192,12 @@ function listArchiveRollbackSteps(region: ConnectedRegion, procedure: Procedure)
   return [
     ...listArchiveSteps(region, procedure, {
       id: 'abandon-archive',
-      script: 'abandonArchive',
+      move: 'abandon',
       says: `move the new WAL archive into its folder abandoned-${procedure.stamp}`,
     }),
     ...listArchiveSteps(region, procedure, {
       id: 'return-archive',
-      script: 'returnArchive',
+      move: 'return',
       says: 'put the former WAL archive back',
     }),
   ];

@@ -4,16 +4,17 @@ import type { RegionSpec } from '../region/file/schema.ts';
 import { monotonicMs, timeOfDayMs } from '../lib/host/clock.ts';
 import { rootScriptArgv } from '../lib/host/files/owner-script.ts';
 import type { Hosts } from '../lib/host/hosts.ts';
-import { OperationalError, type Argv } from '../lib/host/processes/exec.ts';
+import { buildCallCommand, parseCallAnswer, type NodeCall } from '../lib/host/node-calls/call.ts';
+import { OperationalError, type Argv, type Command, type Result } from '../lib/host/processes/exec.ts';
 import { formatLastOutputLines } from '../lib/jobs/programs.ts';
 import { maxProgramHours } from '../lib/jobs/server.ts';
 import { parseRegionView, type View } from '../lib/pacemaker/cib/region-view.ts';
 import { queryCibArgv } from '../lib/pacemaker/cib/state.ts';
 import { formatPgOptionsAssignment } from '../lib/postgres/client/session-settings.ts';
 import { controlDataArgv, parseControlData, type ControlData } from '../lib/postgres/data/controldata.ts';
-import { layoutArgv, parseLayout } from '../lib/postgres/data/layout-script.ts';
 import type { Layout } from '../lib/postgres/data/layout.ts';
 import { askVersionRefusal } from '../lib/postgres/known-version.ts';
+import { layoutCall } from '../node/data/layout.ts';
 import { locateData } from '../status/facts/agent-parameters.ts';
 
 /** The database servers of a region or a pair, the connections to them, and the function that prints progress. */
@@ -33,14 +34,34 @@ export const listNodes = ({ spec }: ProcedureHosts): readonly string[] => spec.n
  * Runs a command as root, and returns its output. Throws `OperationalError` with the last lines of the output if the
  * command fails.
  */
-export async function runOn({ hosts }: ProcedureHosts, node: string, argv: Argv): Promise<string> {
-  const result = await hosts.run(node, { argv, timeoutMs: maxProgramHours * 3_600_000 });
+export async function runOn(region: ProcedureHosts, node: string, argv: Argv): Promise<string> {
+  return (await runToSuccess(region, node, { argv })).stdout.trim();
+}
+
+async function runToSuccess({ hosts }: ProcedureHosts, node: string, command: Command): Promise<Result> {
+  const result = await hosts.run(node, { ...command, timeoutMs: maxProgramHours * 3_600_000 });
   if (result.code !== 0)
     throw new OperationalError(
       `${node}: ${result.failure ?? (formatLastOutputLines(result) || `exit code ${String(result.code)}`)}`,
     );
-  return result.stdout.trim();
+  return result;
 }
+
+const callAs =
+  (user?: string) =>
+  async <Request, Answer>(
+    region: ProcedureHosts,
+    node: string,
+    call: NodeCall<Request, Answer>,
+    request: NoInfer<Request>,
+  ): Promise<Answer> =>
+    parseCallAnswer(call, await runToSuccess(region, node, buildCallCommand(call, request, user)));
+
+/** Like `runOn`, for a node call. */
+export const callOn = callAs();
+
+/** Like `runAsPostgres`, for a node call. */
+export const callAsPostgres = callAs('postgres');
 
 /**
  * Like `runOn`, but runs the command as the service user. Only that user accesses the data directories and the WAL
@@ -156,12 +177,12 @@ export async function describeReplay({ hosts }: ConnectedRegion, node: string, d
 }
 
 /** Returns where the data from before the procedure are on a node. */
-export async function readNodeLayout(
+export function readNodeLayout(
   region: ConnectedRegion,
   node: string,
   { from, config }: { readonly from: Installation; readonly config?: string | undefined },
 ): Promise<Layout> {
-  return parseLayout({ code: 0, stderr: '', stdout: await runAsPostgres(region, node, layoutArgv(from.data, config)) });
+  return callAsPostgres(region, node, layoutCall, { data: from.data, config });
 }
 
 export async function readNodeControlData(

@@ -1,10 +1,9 @@
 // Replaces the data of a region, for a restore and for a major upgrade. The new data are built on the future primary,
 // and the former data stay until --accept. On the former primary they are unchanged, and --back returns to them.
-// lib/postgres/data/swap.ts names the directories.
+// node/data/swap.ts names the directories.
 import { OperationalError } from '../lib/host/processes/exec.ts';
 import { findNode, getAttribute, type View } from '../lib/pacemaker/cib/region-view.ts';
 import { restoreNodeFilesArgv, saveNodeFilesArgv } from '../lib/postgres/data/node-files.ts';
-import { swapScripts } from '../lib/postgres/data/swap.ts';
 import {
   listEarlierDataSteps,
   listStartAndCloneSteps,
@@ -12,36 +11,31 @@ import {
   createRegionStopStep,
   createStepWhileStopped,
 } from './cluster-steps.ts';
+import { hasDirectoryCall, swapCall, type SwapStep } from './directories.ts';
 import { createStep, type Procedure, type Step } from './procedure.ts';
-import { listNodes, readNodeControlData, runAsPostgres, scriptArgv, type ConnectedRegion } from './region.ts';
+import { callAsPostgres, listNodes, readNodeControlData, runAsPostgres, type ConnectedRegion } from './region.ts';
 
 /** Returns the directory in which the upgraded or restored data are built. */
 export const locateNextData = ({ from }: Procedure): string => `${from.data}.cfha-next`;
 /** Returns the directory that holds the data from before the upgrade or restore, until --accept removes them. */
 export const locateFormerData = ({ from }: Procedure): string => `${from.data}.cfha-former`;
 
-const checkNewPath = `
-[ ! -L "$1" ] || fail "$1 is a link, so a rename cannot replace the data. Set postgres.data to its target"
-if [ "$2" != "$1" ] && { [ -L "$2" ] || mountpoint -q "$2" || [ -n "$(ls -A "$2" 2>/dev/null)" ]; }; then fail "$2 exists. Move it away"; fi
-above=\${2%/*}; [ -e "$above" ] || above=\${above%/*}
-for path in "\${1%/*}" "$above"; do [ -w "$path" ] || fail "the user postgres cannot write to $path"; done
-[ "$(stat -Lc %d "\${1%/*}")" = "$(stat -Lc %d "$above")" ] || fail "$2 is on another file system than $1. Set postgres.data to $1"`;
-
-// The scripts of `swapScripts`. Here the checks also cover the path that the new data get.
-export const directoryScripts = {
-  ...swapScripts,
-  check: swapScripts.check + checkNewPath,
-  checkBesideNext: swapScripts.checkBesideNext + checkNewPath,
-} as const;
-
-/** Runs on each node the script that `select` returns for it. */
-export async function runDirectoryScripts(
+/** Runs one step of the swap on a node. */
+export function runSwapStep(
   region: ConnectedRegion,
   { from, to, stamp }: Procedure,
-  select: (node: string) => keyof typeof directoryScripts,
+  { node, step }: Readonly<{ node: string; step: SwapStep }>,
 ): Promise<void> {
-  for (const node of listNodes(region))
-    await runAsPostgres(region, node, scriptArgv(directoryScripts[select(node)], from.data, to.data, stamp));
+  return callAsPostgres(region, node, swapCall, { step, from: from.data, to: to.data, stamp });
+}
+
+/** Runs on each node the step that `select` returns for it. */
+export async function runSwapSteps(
+  region: ConnectedRegion,
+  procedure: Procedure,
+  select: (node: string) => SwapStep,
+): Promise<void> {
+  for (const node of listNodes(region)) await runSwapStep(region, procedure, { node, step: select(node) });
 }
 
 /** On the future primary, copies the present configuration files into the new data directory. */
@@ -87,7 +81,7 @@ export function createDirectorySwapStep(region: ConnectedRegion, procedure: Proc
   const says = 'give the data of each node the suffix .cfha-former, and put the new data in place';
   return createStepWhileStopped(region, { id: 'swap', says }, (view) => {
     expectNoPromotion(view, procedure);
-    return runDirectoryScripts(region, procedure, () => 'replace');
+    return runSwapSteps(region, procedure, () => 'replace');
   });
 }
 
@@ -120,7 +114,7 @@ export async function expectRollbackPossible(region: ConnectedRegion, procedure:
 /** A machine that has replaced the former primary has only a clone of the new data. */
 async function expectFormerData(region: ConnectedRegion, procedure: Procedure): Promise<void> {
   const former = locateFormerData(procedure);
-  if ((await runAsPostgres(region, procedure.primary, scriptArgv('[ -d "$1" ] || echo missing', former))) !== '')
+  if (!(await callAsPostgres(region, procedure.primary, hasDirectoryCall, { path: former })))
     throw new OperationalError(`${procedure.primary} no longer has ${former}, so there is no way back. Use --accept`);
 }
 
@@ -146,7 +140,7 @@ export function listRollbackSteps(region: ConnectedRegion, procedure: Procedure,
   const { primary, successor, from, stamp, config, finished } = procedure;
   const removeNext = createStep('remove-next', `remove ${locateNextData(procedure)}`, async () => {
     if (!mightHaveChangedData(procedure)) await own.discard();
-    await runAsPostgres(region, successor, scriptArgv(directoryScripts.removeNext, from.data));
+    await runSwapStep(region, procedure, { node: successor, step: 'removeNext' });
   });
   if (!mightHaveChangedData(procedure)) return [removeNext, createRegionStartStep(region, primary)];
   return [
@@ -159,7 +153,7 @@ export function listRollbackSteps(region: ConnectedRegion, procedure: Procedure,
       },
       async () => {
         await own.discard();
-        await runDirectoryScripts(region, procedure, (node) => (node === primary ? 'returnFormer' : 'empty'));
+        await runSwapSteps(region, procedure, (node) => (node === primary ? 'returnFormer' : 'empty'));
       },
     ),
     ...own.steps,
@@ -180,7 +174,7 @@ export function listAcceptSteps(region: ConnectedRegion, procedure: Procedure): 
     createStep('accept', 'give up the way back', () => Promise.resolve()),
     ...listNodes(region).map((node) =>
       createStep(`remove-former:${node}`, `remove ${locateFormerData(procedure)} on ${node}`, () =>
-        runAsPostgres(region, node, scriptArgv(directoryScripts.removeFormer, procedure.from.data, procedure.to.data)),
+        runSwapStep(region, procedure, { node, step: 'removeFormer' }),
       ),
     ),
   ];

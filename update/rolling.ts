@@ -13,7 +13,6 @@ import {
   readView,
   runAsPostgres,
   runOn,
-  scriptArgv,
   waitUntil,
   type ConnectedRegion,
   type ProcedureHosts,
@@ -148,14 +147,9 @@ export function listHostUpdateSteps(
 const rebootMarkerFile = '/run/cfha-before-reboot';
 
 async function rebootNode(region: ProcedureHosts, node: string): Promise<void> {
-  await runOn(
-    region,
-    node,
-    scriptArgv(
-      'touch "$1"; systemd-run --quiet --on-active=1 --timer-property=AccuracySec=1 systemctl reboot',
-      rebootMarkerFile,
-    ),
-  );
+  await runOn(region, node, ['touch', rebootMarkerFile]);
+  const soon = ['systemd-run', '--quiet', '--on-active=1', '--timer-property=AccuracySec=1'] as const;
+  await runOn(region, node, [...soon, 'systemctl', 'reboot']);
   await waitUntil(
     region,
     `${node} has booted`,

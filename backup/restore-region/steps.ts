@@ -20,11 +20,11 @@ import {
 } from '../../update/region.ts';
 import {
   copyConfigurationFiles,
-  directoryScripts,
   locateFormerData,
   locateNextData,
   createDirectorySwapStep,
   type OwnRollback,
+  runSwapStep,
 } from '../../update/replacement.ts';
 import { expectRoom, measureData } from '../../update/room.ts';
 import { listStoppingSteps } from '../../update/stopping/steps.ts';
@@ -84,12 +84,12 @@ async function describeRestore(region: ConnectedRegion, procedure: Procedure): P
   // A backup does not tell the size of each tablespace, so the present sizes stand in.
   const isSpread = tablespaces.length > 0 && (await exists(region, successor, `${from.data}/global`));
   const sizes = [
-    isSpread ? await measureData(region, successor, from.data) : `${Math.ceil(bytes / 1024)} ${from.data}`,
-    ...tablespaces.map(({ location }) => `0 ${location}`),
+    ...(isSpread ? await measureData(region, successor, from.data) : [{ place: from.data, bytes }]),
+    ...tablespaces.map(({ location }) => ({ place: location, bytes: 0 })),
   ];
   const lines = [`The restore starts from the backup ${backup} (${formatSize(bytes)}).`];
   for (const node of listNodes(region).filter((name) => name !== successor))
-    await expectRoom(region, node, sizes.join('\n')).catch((error: unknown) => {
+    await expectRoom(region, node, sizes).catch((error: unknown) => {
       if (!(error instanceof OperationalError)) throw error;
       lines.push(`The region may stay without a standby: ${error.message}.`);
     });
@@ -112,14 +112,14 @@ async function isTimelineTaken(region: ConnectedRegion, procedure: Procedure, vi
 
 /** Removes what an earlier attempt has restored, unless a new restore would have the same result on the same node. */
 async function removeOutdatedCopies(region: ConnectedRegion, procedure: Procedure): Promise<void> {
-  const { successor, from, target } = procedure;
+  const { successor, target } = procedure;
   const isCurrent =
     !target.includes('--to=latest') &&
     (await exists(region, successor, locateNextData(procedure))) &&
     !(await isTimelineTaken(region, procedure, await readView(region)));
   for (const node of listNodes(region).filter((name) => name !== successor || !isCurrent)) {
     await discardFailedRestore(region, { ...procedure, successor: node });
-    await runAsPostgres(region, node, scriptArgv(directoryScripts.removeNext, from.data));
+    await runSwapStep(region, procedure, { node, step: 'removeNext' });
   }
 }
 

@@ -7,7 +7,7 @@ import { megabyte } from '../../lib/units/size.ts';
 import type { RegionContext } from '../context.ts';
 import { formatServerSettings } from '../files/server-settings.ts';
 import { deriveCarryRules, keptLimits } from '../files/source/physical/settings.ts';
-import { upgradedNames } from '../files/source/upgrade/servers.ts';
+import { upgradedNames } from '../files/source/upgrade/inherited-names.ts';
 import type { HostFacts, SettingLine } from '../look/facts.ts';
 import { listForeignLines, listSettingsToRemove, overridesCfhaConf } from '../plan/foreign-settings.ts';
 import type { LocateKey } from '../preflight/findings/settings/settings.ts';

@@ -2,26 +2,15 @@
 import { OperationalError } from '../../lib/host/processes/exec.ts';
 import { describeError } from '../../lib/jobs/job.ts';
 import type { Procedure, Step } from '../procedure.ts';
-import {
-  clientArgv,
-  clientScript,
-  runAsPostgres,
-  scriptArgv,
-  type ConnectedRegion,
-  type Installation,
-} from '../region.ts';
-import { feedPrograms } from './programs.ts';
-import { listFeedsSql, markFeedsIncompleteSql } from './sql.ts';
-
-const subscriberArgv = ({ data, bindir }: Installation, sql: string) =>
-  scriptArgv(clientScript, data, ...scriptArgv(feedPrograms.runInSubscriber, bindir, sql));
+import { callAsPostgres, clientArgv, runAsPostgres, type ConnectedRegion, type Installation } from '../region.ts';
+import { subscriberCall } from './programs.ts';
 
 /**
  * Marks the feeds of a global database that has returned to earlier data. The regions do not send again what the later
  * data have confirmed.
  */
 export async function markFeedsIncomplete(region: ConnectedRegion, node: string, running: Installation): Promise<void> {
-  await runAsPostgres(region, node, subscriberArgv(running, markFeedsIncompleteSql));
+  await callAsPostgres(region, node, subscriberCall, { ...running, script: 'markIncomplete' });
 }
 
 /**
@@ -58,7 +47,8 @@ export function addFeedMarking(
  * the feeds' subscriptions.
  */
 async function nameLostPositions(region: ConnectedRegion, { kind, primary, from }: Procedure): Promise<string> {
-  const kept = kind === 'restore' ? '' : await runAsPostgres(region, primary, subscriberArgv(from, listFeedsSql));
+  const kept =
+    kind === 'restore' ? '' : await callAsPostgres(region, primary, subscriberCall, { ...from, script: 'list' });
   const oids = kept.match(/\d+/g) ?? [];
   const sql = `select string_agg(name, ', ') from (select 'slot ' || slot_name from pg_replication_slots where slot_type = 'logical'
  union all select 'subscription ' || subname from pg_subscription where oid <> all ('{${oids.join()}}')) names (name)`;

@@ -1,40 +1,43 @@
-// The shell programs that run the scripts of sql.ts in all databases, as the service user.
-import { clientFunctions } from '../../bootstrap/files/source/clients.ts';
-import { oldDataScript } from '../../bootstrap/files/source/upgrade/old-data.ts';
-import { serverFunctions } from '../../bootstrap/files/source/upgrade/servers.ts';
-import { quoted } from '../../lib/host/processes/shell.ts';
-import { restoreFeedsSql, saveFeedsSql } from './sql.ts';
+// Runs the scripts of sql.ts in all databases, on the node and as the service user.
+import { z } from 'zod';
+import { listDatabases, runSql, type Client } from '../../bootstrap/files/source/clients.ts';
+import { readPidFile } from '../../bootstrap/files/source/upgrade/old-database.ts';
+import { defineNodeCall } from '../../lib/host/node-calls/call.ts';
+import { OperationalError } from '../../lib/host/processes/exec.ts';
+import { formatConninfo } from '../../lib/postgres/client/conninfo.ts';
+import { listFeedsSql, markFeedsIncompleteSql, restoreFeedsSql, saveFeedsSql } from './sql.ts';
 
-/**
- * A folder in the data directory, with one script for each database that has a feed. `node-files.ts` leaves such a name
- * alone.
- */
-export const savedFeedsName = 'pg_cfha_feeds';
+/** The statements that must run after an upgrade, for each database that has a feed. */
+export const savedFeedsSchema = z.array(z.object({ database: z.string(), output: z.string() })).readonly();
 
-const locateFunction = `locate() { printf '%s/%s' "$saved" "$(printf '%s' "$1" | sha256sum | cut -c 1-64)"; }\n`;
+type Outputs = z.infer<typeof savedFeedsSchema>;
 
-export const feedPrograms = {
-  /** Fills the folder $2 from the server at PGHOST. $1: a bindir. */
-  save: `${clientFunctions}${locateFunction}bindir=$1 saved=$2
-save() { file=$(locate "$1"); run_sql '' "$1" ${quoted(saveFeedsSql)} >"$file"; [ -s "$file" ] || rm -- "$file"; }
-rm -rf -- "$saved"; mkdir -- "$saved"; each_database '' save`,
+/** Leaves out the databases in which the script prints nothing. */
+async function runEverywhere(client: Client, sql: string): Promise<Outputs> {
+  const outputs = [];
+  for (const database of await listDatabases(client))
+    outputs.push({ database, output: await runSql(client, database, sql) });
+  return outputs.filter(({ output }) => output !== '');
+}
 
-  /**
-   * Runs the saved scripts in upgraded data, with a server that receives no changes. Has the arguments of
-   * `oldDataScript`.
-   */
-  restore: `${oldDataScript}${clientFunctions}${serverFunctions}${locateFunction}saved=$old/${savedFeedsName}
-restore() { SAVED_FILE=$(locate "$1"); export SAVED_FILE; [ ! -e "$SAVED_FILE" ] || run_sql "$here" "$1" ${quoted(restoreFeedsSql)} >/dev/null; }
-if [ -n "$(ls -A -- "$saved")" ]; then
-  begin_work; watch_servers "$old"; echo 'local all all peer' >"$work/hba.conf"
-  start_server "$at" "$old" "$(locating_options) -c hba_file=$work/hba.conf$(isolation "$major")"
-  each_database "$here" restore; stop_server "$at" "$old"
-fi
-rm -r -- "$saved"`,
+export const saveFeeds = (client: Client): Promise<Outputs> => runEverywhere(client, saveFeedsSql);
 
-  /** Runs the script $2 in all databases of the server at PGHOST, if that server has a subscription. $1: a bindir. */
-  runInSubscriber: `${clientFunctions}bindir=$1 script=$2
-run_in() { run_sql '' "$1" "$script"; }
-count=$(run_sql '' postgres 'SELECT count(*) FROM pg_subscription')
-[ "$count" = 0 ] || each_database '' run_in`,
-} as const;
+/** The server must receive no changes meanwhile. */
+export async function restoreFeeds(client: Client, saved: Outputs): Promise<void> {
+  for (const { database, output } of saved) await runSql(client, database, restoreFeedsSql, { statements: output });
+}
+
+/** Runs a script in all databases of the running server, if that has a subscription. Answers with the output. */
+export const subscriberCall = defineNodeCall({
+  name: 'run-in-subscriber',
+  request: z.object({ data: z.string(), bindir: z.string(), script: z.enum(['list', 'markIncomplete']) }),
+  answer: z.string(),
+  run: async ({ data, bindir, script }) => {
+    const { socketDirectory = '', port } = readPidFile(data) ?? {};
+    if (port === undefined) throw new OperationalError(`no server runs in ${data}`);
+    const client = { bindir, connection: formatConninfo({ host: socketDirectory, port: String(port) }) };
+    if ((await runSql(client, 'postgres', 'SELECT count(*) FROM pg_subscription')) === '0') return '';
+    const outputs = await runEverywhere(client, script === 'list' ? listFeedsSql : markFeedsIncompleteSql);
+    return outputs.map(({ output }) => output).join('\n');
+  },
+});

@@ -54,10 +54,5 @@ export const saveFeedsSql = `${refuseRunningCopies};\n${selectSubscriptionState}
 export const markFeedsIncompleteSql = `set synchronous_commit = local;
 ${selectComments(`jsonb_build_object('isCompared', false, 'cause', 'earlier data at ' || now())`)} \\gexec`;
 
-/**
- * Sends the saved statements in the file $SAVED_FILE as one transaction. psql gets them as a value, and executes
- * nothing in them.
- */
-// shellcheck disable=all -- input of psql
-export const restoreFeedsSql = `\\set statements \`cat "$SAVED_FILE"\`
-select :'statements' \\gexec`;
+/** Sends the saved `statements` as one transaction. psql gets them as a value, and executes nothing in them. */
+export const restoreFeedsSql = `select :'statements' \\gexec`;

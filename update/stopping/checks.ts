@@ -5,8 +5,8 @@ import type { View } from '../../lib/pacemaker/cib/region-view.ts';
 import { expectMovableConfiguration } from '../configuration.ts';
 import { refuseIf, type Procedure } from '../procedure.ts';
 import type { ConnectedRegion } from '../region.ts';
-import { runDirectoryScripts } from '../replacement.ts';
-import { runUpgradeScript } from '../upgrade-data.ts';
+import { runSwapSteps } from '../replacement.ts';
+import { runUpgradeFilesStep } from '../upgrade-data.ts';
 
 /**
  * `first` will be the only node with data, so a constraint against its promotion would leave the region without a
@@ -31,7 +31,7 @@ export async function expectReplaceable(
   procedure: Procedure,
   mayHaveCopy: boolean,
 ): Promise<void> {
-  await runDirectoryScripts(region, procedure, () => (mayHaveCopy ? 'checkBesideNext' : 'check'));
+  await runSwapSteps(region, procedure, () => (mayHaveCopy ? 'checkBesideNext' : 'check'));
   await expectMovableConfiguration(region, procedure);
-  if (procedure.kind === 'major upgrade') await runUpgradeScript(region, procedure, 'expectVacantTablespaces');
+  if (procedure.kind === 'major upgrade') await runUpgradeFilesStep(region, procedure, 'expectVacantTablespaces');
 }

@@ -5,8 +5,9 @@ import { lagLimits } from '../../lib/postgres/lag-limits.ts';
 import { createHostQuery } from '../../lib/postgres/server/unlogged.ts';
 import { formatSize } from '../../lib/units/size.ts';
 import { OperationalError } from '../../lib/host/processes/exec.ts';
+import { archiveUsableCall } from '../archive-folders.ts';
 import { refuseIf, type Procedure } from '../procedure.ts';
-import { listNodes, runAsPostgres, runOn, scriptArgv, waitUntil, type ConnectedRegion } from '../region.ts';
+import { callAsPostgres, listNodes, runOn, waitUntil, type ConnectedRegion } from '../region.ts';
 
 type Servers = Pick<Procedure, 'primary' | 'successor' | 'from'>;
 
@@ -38,9 +39,8 @@ export async function expectUpgradable(region: ConnectedRegion, servers: Servers
   );
   const archive = region.spec.postgres.archive?.directory;
   if (archive === undefined) return;
-  const test = scriptArgv('[ -w "$1" ] && [ -e "$1/cfha-archive.json" ] || echo unusable', archive);
   refuseIf(
-    (await runAsPostgres(region, successor, test)) !== '',
+    !(await callAsPostgres(region, successor, archiveUsableCall, { directory: archive })),
     `${successor} cannot set the WAL archive aside, because ${archive} is not mounted, not writable or no archive. See cfha status`,
   );
 }

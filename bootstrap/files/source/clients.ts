@@ -30,6 +30,8 @@ export type Client = Readonly<{
   env?: Readonly<Record<string, string>>;
   /** Ends the running program. */
   signal?: AbortSignal;
+  /** Runs each program, if that must be confined. */
+  launch?: typeof tryProgram;
 }>;
 
 export function toPrivateClient(server: PrivateServer): Client {
@@ -78,14 +80,14 @@ function formatUri(connection: string, database: string): string {
  * text, so names and rows keep their bytes.
  */
 export function tryClient(
-  { bindir, connection, password = '', seconds, user, env, signal }: Client,
+  { bindir, connection, password = '', seconds, user, env, signal, launch }: Client,
   database: string,
   [program, ...args]: Argv,
   options: ProgramOptions = {},
 ): Promise<Result> {
   const argv: Argv = [`${bindir}/${program}`, '-w', '-d', formatUri(connection, database), ...args];
   const own = { PGPASSWORD: password, PGREQUIREAUTH: '!password', PGCLIENTENCODING: 'SQL_ASCII' };
-  return tryProgram(user === undefined ? argv : asUserArgv(user, argv), {
+  return (launch ?? tryProgram)(user === undefined ? argv : asUserArgv(user, argv), {
     env: { ...own, PGOPTIONS: sessionOptions, ...env },
     ...(seconds !== undefined && { timeoutMs: seconds * 1000 }),
     signal,

@@ -1,42 +1,126 @@
-// Builds the commands that upgrade a data directory of an earlier major version with pg_upgrade, for
-// `postgres.source.upgrade` and for `cfha update`. Root runs each command that starts a server through
-// `confineToDataArgv`.
-import type { Argv } from '../../../lib/host/processes/exec.ts';
-import { formatSettings, type ServerSettings } from '../../../lib/postgres/second-server/settings.ts';
+// Upgrades a data directory of an earlier major version with pg_upgrade, for `postgres.source.upgrade` and for
+// `cfha update`. The functions run on the node, in a workspace (upgrade/workspace.ts).
+import { basename } from 'node:path';
+import { extendFile, readText } from '../../../lib/host/files/disk.ts';
+import { isPresent, leadsToDirectory, listMatching, createMark, removeTree } from '../../../lib/host/files/tree.ts';
+import { OperationalError } from '../../../lib/host/processes/exec.ts';
+import type { ServerSettings } from '../../../lib/postgres/second-server/settings.ts';
+import { runSql, splitLines, type Client } from './clients.ts';
+import { readInventory, requireNoLoss, type Inventory } from './comparison.ts';
 import type { InventoryDepth } from './inventory-sql.ts';
-import { listOldDataWords, type UpgradeSource } from './upgrade/old-data.ts';
-import { upgradePrograms } from './upgrade/programs.ts';
+import { expectSuccess } from './programs.ts';
+import type { Remark } from './remarks.ts';
+import { createNewServer, joinLines, listReportFolders, runPgUpgrade, writeAutoConf } from './upgrade/new-server.ts';
+import { prepareOldServer, readOldFacts, startOldServer } from './upgrade/old-server.ts';
+import { createClient, startServer, stopServer } from './upgrade/servers.ts';
+import { innerName, type Workspace } from './upgrade/workspace.ts';
 
-/**
- * The new version, and the settings that the administrator adds to those which the second servers derive from the data.
- */
-type NewVersion = { readonly bindir: string; readonly settings?: ServerSettings | undefined };
+type Demand<Seen> = Readonly<{
+  settings: ServerSettings;
+  /** How much of the two servers is compared. */
+  depth: InventoryDepth;
+  /** Reads the old server before the upgrade. `user`: the superuser as which the client logs in. */
+  inspect: (client: Client, user: string) => Promise<Seen>;
+}>;
 
-type UpgradeTarget = NewVersion & {
-  readonly data: string;
-  /** How much of the two servers is compared; `count` if left out. */
-  readonly depth?: InventoryDepth;
-  /** A command that runs against the old server before the upgrade. PGHOST and PGPORT point to that server. */
-  readonly inspection?: Argv;
-};
+/** `origins`: how many replication origins the old server has admitted. */
+type Outcome<Seen> = Readonly<{ remarks: readonly Remark[]; seen: Seen; origins: number }>;
 
-/** Returns the command that runs `pg_upgrade --check`, and prints the verdict. `state`: that of the old server. */
-export function checkUpgradeArgv(
-  source: UpgradeSource,
-  { bindir, settings = {} }: NewVersion,
-  state: 'running' | 'stopped',
-): Argv {
-  const program = state === 'running' ? upgradePrograms.checkRunning : upgradePrograms.checkStopped;
-  return ['sh', '-euc', program, 'check-upgrade', ...listOldDataWords(source, bindir), formatSettings(settings)];
+// pg_upgrade drops the settings of ALTER ROLE ALL SET.
+const readCommonSettingsSql = `SELECT translate(encode(textsend(setconfig::text), 'base64'), chr(10), '') FROM pg_db_role_setting
+WHERE setdatabase = 0 AND setrole = 0`;
+const writeCommonSettingsSql = `INSERT INTO pg_db_role_setting SELECT 0, 0, convert_from(decode(:'common', 'base64'), getdatabaseencoding())::text[]
+WHERE NOT EXISTS (SELECT 1 FROM pg_db_role_setting WHERE setdatabase = 0 AND setrole = 0)`;
+
+/** Appends lines to a file, which may be missing, and flushes it. Returns the whole text. */
+export function appendLines(file: string, lines: readonly string[]): string {
+  let whole = '';
+  createMark(file);
+  extendFile(file, (text) => (whole = text + joinLines(lines)));
+  return whole;
+}
+
+/** Returns the line that keeps room for the subscriptions of an old server with that many replication origins. */
+export const listOriginLines = (major: number, origins: number): readonly string[] =>
+  major >= 18 && origins > 10 ? [`max_active_replication_origins = ${origins}`] : [];
+
+async function allowConnections(client: Client, names: readonly string[], isAllowed: boolean): Promise<void> {
+  const sql = `UPDATE pg_database SET datallowconn = ${String(isAllowed)} WHERE translate(encode(textsend(datname::text), 'base64'), chr(10), '') = :'name'`;
+  for (const name of names) await runSql(client, 'postgres', sql, { name });
+}
+
+function dropSlots(data: string): readonly Remark[] {
+  const slots = listMatching(`${data}/pg_replslot`).filter(leadsToDirectory);
+  for (const slot of slots) removeTree(slot);
+  return slots.map((slot) => ({ kind: 'lost slot', name: basename(slot) }));
+}
+
+function listLostPositions(source: Inventory, major: number): readonly Remark[] {
+  return source
+    .filter(({ rank, kind }) => major >= 10 && major < 17 && rank === 'must' && kind === 'subscription')
+    .map(({ name }) => ({ kind: 'lost subscription position', name }));
+}
+
+/** pg_upgrade marks the hash indexes of a version before 10 as invalid, and writes the script that rebuilds them. */
+async function rebuildHashIndexes(client: Client, next: string): Promise<void> {
+  const file = `${listReportFolders(next)[0]}/reindex_hash.sql`;
+  if (!isPresent(file)) return;
+  const script = readText(file);
+  if (script === undefined) throw new OperationalError(`${file} cannot be read`);
+  await runSql(client, 'postgres', script);
+}
+
+/** Both servers have run with settings of their own, so only the preflight can list those of the source. */
+const omitServerSettings = (inventory: Inventory): Inventory =>
+  inventory.filter(({ rank, kind }) => rank !== 'may' || !kind.startsWith('server setting'));
+
+function compare(source: Inventory, result: Inventory): readonly Remark[] {
+  try {
+    return requireNoLoss(omitServerSettings(source), omitServerSettings(result), 'The upgraded data are not used:');
+  } catch (error) {
+    // `cfha update` shows only the last lines of a failure.
+    throw error instanceof OperationalError ? new OperationalError(error.message.replaceAll('\n', ' ')) : error;
+  }
 }
 
 /**
- * Returns the command that fills an empty or missing directory with the upgraded data, and compares them with the old
- * data. The command prints the lines for `listMoveNotes`. The two directories share their files, so the old data are
- * unusable afterwards.
+ * Upgrades the old data into their directory `innerName`, which must be empty or missing, and compares the two. They
+ * share their files, so the old data are unusable afterwards.
  */
-export function upgradeArgv(source: UpgradeSource, target: UpgradeTarget): Argv {
-  const { bindir, settings = {}, data, depth = 'count', inspection = [] } = target;
-  const words = [...listOldDataWords(source, bindir), formatSettings(settings), data, depth, ...inspection];
-  return ['sh', '-euc', upgradePrograms.upgrade, 'upgrade', ...words];
+export async function upgradeOldData<Seen>(space: Workspace, demand: Demand<Seen>): Promise<Outcome<Seen>> {
+  const { settings, depth, inspect } = demand;
+  const { data, major } = space.old;
+  const next = `${data}/${innerName}`;
+  const server = await prepareOldServer(space, settings);
+  const slots = dropSlots(data);
+  const installer = await startOldServer(space, server);
+  const client = createClient(space, { user: installer });
+  const facts = await readOldFacts(client, major);
+  // The inventory would wait without end for the locks of such a transaction.
+  if ((await runSql(client, 'postgres', 'SELECT 1 FROM pg_prepared_xacts LIMIT 1')) !== '')
+    throw new OperationalError('pg_upgrade refuses prepared transactions. End those in pg_prepared_xacts');
+  // The old data remember which databases were closed, so that the upgrade can be repeated.
+  const closed = splitLines(appendLines(`${data}/pg_cfha_closed`, facts.closed));
+  await allowConnections(client, closed, true);
+  const seen = await inspect(client, installer);
+  const source = await readInventory(client, depth);
+  const common = await runSql(client, 'postgres', readCommonSettingsSql);
+  await stopServer(space, server);
+
+  const upgrade = { server, facts, installer, settings, next };
+  const upgraded = await createNewServer(space, upgrade);
+  await runPgUpgrade(space, upgrade, '--link');
+
+  await startServer(space, upgraded);
+  if (common !== '') await runSql(client, 'postgres', writeCommonSettingsSql, { common });
+  await rebuildHashIndexes(client, next);
+  const result = await readInventory(client, depth);
+  await allowConnections(client, closed, false);
+  await stopServer(space, upgraded);
+  const remarks = [...slots, ...listLostPositions(source, major), ...compare(source, result)];
+  writeAutoConf(space, next, upgraded.autoConf);
+  appendLines(`${next}/postgresql.conf`, [...upgraded.inherited, ...listOriginLines(upgraded.major, server.origins)]);
+  for (const folder of listReportFolders(next)) removeTree(folder);
+  expectSuccess(await space.run(['sync', '-f', '--', next]));
+  return { remarks, seen, origins: server.origins };
 }

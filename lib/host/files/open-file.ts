@@ -15,6 +15,11 @@ export function openForReading(file: string): number {
   return openSync(file, constants.O_RDONLY | constants.O_NONBLOCK | constants.O_NOCTTY);
 }
 
+/** Returns a path to the root directory of another process. It stays valid for this process, and for root's programs. */
+export function pinRootOfProcess(pid: number): string {
+  return `/proc/${process.pid}/fd/${openSync(`/proc/${pid}/root`, constants.O_RDONLY | constants.O_DIRECTORY)}`;
+}
+
 /** Returns the SHA-256 of the whole open file, in hexadecimal. Does not change the file position. */
 export async function hashOpenFile(handle: number): Promise<string> {
   const hash = createHash('sha256');

@@ -135,6 +135,12 @@ export function movePath(from: string, to: string): void {
   for (const directory of new Set([dirname(to), dirname(from)])) flushPath(directory);
 }
 
+/** Like `movePath`, for any number of paths of one directory, which keep their names. */
+export function moveInto(directory: string, paths: readonly string[]): void {
+  for (const path of paths) renameSync(raw(path), raw(`${directory}/${basename(path)}`));
+  for (const flushed of new Set([directory, ...paths.map((path) => dirname(path))])) flushPath(flushed);
+}
+
 /** Creates a directory and its missing parents, which only their owner may enter. An existing one stays as it is. */
 export function makePrivateDirectory(directory: string): void {
   mkdirSync(raw(directory), { recursive: true, mode: 0o700 });

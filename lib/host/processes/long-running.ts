@@ -6,6 +6,7 @@ import { programPath, type Argv } from './exec.ts';
 import { cleanOutputEnd } from '../foreign-text.ts';
 
 export type LockHolder = Readonly<{
+  pid?: number | undefined;
   write: (line: string) => void;
   readOutput: () => string;
   /** Returns false if the program ends without printing this line. */
@@ -33,7 +34,7 @@ export async function startLockHolder(
   const waiting = new Map<string, (isPrinted: boolean) => void>();
   let [output, errors] = ['', ''];
   const command = { argv, env: variables };
-  const { write, endInput, detach, ended } = startConversation(command, {
+  const { pid, write, endInput, detach, ended } = startConversation(command, {
     onLine: (line) => {
       if (line !== '') output += `${line}\n`;
       waiting.get(line)?.(true);
@@ -50,7 +51,7 @@ export async function startLockHolder(
     endInput();
     await ended;
   };
-  return { write, readOutput: () => output, waitForLine, ended, release };
+  return { pid, write, readOutput: () => output, waitForLine, ended, release };
 }
 
 /**

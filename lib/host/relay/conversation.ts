@@ -4,6 +4,7 @@ import { createInterface } from 'node:readline';
 import { programPath, type Invocation } from '../processes/exec.ts';
 
 export type Conversation = Readonly<{
+  pid?: number | undefined;
   write: (line: string) => void;
   endInput: () => void;
   /** Ends the program, and waits for none of its output. */
@@ -28,6 +29,7 @@ export function startConversation(
   // A write fails if the program has ended, which `ended` reports.
   child.stdin.on('error', () => undefined);
   return {
+    pid: child.pid,
     write: (line) => void child.stdin.write(`${line}\n`),
     endInput: () => void child.stdin.end(),
     abandon: () => {

@@ -22,6 +22,9 @@ done
 const searchPaths: readonly string[] = ['dynamic_library_path', 'extension_control_path'];
 const libraryLists: readonly string[] = ['shared_preload_libraries', 'session_preload_libraries'];
 
+/** The settings that `listLibraryDirectories` reads. */
+export const libraryNames: readonly string[] = [...searchPaths, ...libraryLists];
+
 /** Returns the directories that a server's settings name for libraries and extensions. */
 export function listLibraryDirectories(settings: Readonly<Record<string, string | number>>): readonly string[] {
   return Object.entries(settings)

@@ -5,7 +5,7 @@ import type { RegionContext } from '../../../bootstrap/context.ts';
 import { formatArchiveSettings } from '../../../bootstrap/files/wal-archive.ts';
 import { repositoryFiles } from '../../../region/repository/repository.ts';
 import { localExec } from '../../../lib/host/processes/local.ts';
-import { runDirectoryScripts } from '../../../update/replacement.ts';
+import { runSwapSteps } from '../../../update/replacement.ts';
 import { expectRepositoryUpgradable, listRepositorySteps } from '../../../update/repository.ts';
 import { upgradeData } from '../../../update/upgrade-data.ts';
 import { describeNode, runPreflight, setUpRepository, withNodeFiles } from '../../harness/backup/repository.ts';
@@ -157,7 +157,7 @@ async function upgradeAndReturn(stage: Stage): Promise<void> {
   const former = addServer(stage);
   asPostgres('cp', '-a', server.data, former.data);
   await upgradeData(region, procedure);
-  await runDirectoryScripts(region, procedure, () => 'replace');
+  await runSwapSteps(region, procedure, () => 'replace');
   asPostgres('rm', '-f', join(upgraded.data, 'standby.signal'));
   for (const [world, one] of [
     [await findNextStage(stage), upgraded],

@@ -4,7 +4,7 @@ import { copyFileSync, rmSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { localExec } from '../../../lib/host/processes/local.ts';
 import { recoverInSingleUserMode } from '../../../lib/postgres/data/crash-recovery.ts';
-import { runDirectoryScripts } from '../../../update/replacement.ts';
+import { runSwapSteps } from '../../../update/replacement.ts';
 import { upgradeData } from '../../../update/upgrade-data.ts';
 import {
   addServer,
@@ -74,7 +74,7 @@ async function runEachServer(stage: Stage, initdb: InitdbChoices): Promise<void>
   if (stage.major >= 18) return;
   const { region, procedure, upgraded } = await planNodeUpgrade(stage, server);
   await upgradeData(region, procedure);
-  await runDirectoryScripts(region, procedure, () => 'replace');
+  await runSwapSteps(region, procedure, () => 'replace');
   await expectContent(await startServer(upgraded), point.content, [/^schema public /]);
   expectEqual(statSync(upgraded.data).mode & 0o777, initdb.hasGroupAccess ? 0o750 : 0o700, 'the mode of the data');
 }

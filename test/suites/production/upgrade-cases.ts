@@ -5,9 +5,9 @@ import { join } from 'node:path';
 import type { Hosts } from '../../../lib/host/hosts.ts';
 import { expectMovableConfiguration } from '../../../update/configuration.ts';
 import { describeReplay } from '../../../update/region.ts';
-import { listAcceptSteps, runDirectoryScripts } from '../../../update/replacement.ts';
+import { listAcceptSteps, runSwapSteps } from '../../../update/replacement.ts';
 import { awaitBackups, awaitReplay, expectUpgradable } from '../../../update/stopping/upgrade-checks.ts';
-import { runUpgradeScript, upgradeData, upgradeTrialCopy } from '../../../update/upgrade-data.ts';
+import { runUpgradeFilesStep, upgradeData, upgradeTrialCopy } from '../../../update/upgrade-data.ts';
 import {
   asPostgres,
   makeFolder,
@@ -60,7 +60,7 @@ async function upgradeNode(stage: Stage, demands: Demands = {}): Promise<void> {
   const { region, procedure, upgraded } = await planNodeUpgrade(stage, server);
   const [content, locations] = [await readContent(server), listTablespaces(server)];
   await expectOnlyChanges(stage, [], async () => {
-    await runDirectoryScripts(region, procedure, () => 'check');
+    await runSwapSteps(region, procedure, () => 'check');
     await expectMovableConfiguration(region, procedure);
     await upgradeTrialCopy(region, procedure);
   });
@@ -68,7 +68,7 @@ async function upgradeNode(stage: Stage, demands: Demands = {}): Promise<void> {
   const own = [server.data, `${server.data}.cfha-next`, server.volumes];
   // The second run is that of a cfha which was killed before it recorded the step.
   for (let run = 0; run < 2; run++) await expectOnlyChanges(stage, own, () => upgradeData(region, procedure));
-  await runDirectoryScripts(region, procedure, () => 'replace');
+  await runSwapSteps(region, procedure, () => 'replace');
   await expectStartAsStandby(upgraded);
   await expectContent(upgraded, content, [...listChangedKeys(stage), unloggedRows]);
   for (const { run } of listAcceptSteps(region, procedure)) await run();
@@ -109,7 +109,7 @@ async function refuseEarly(stage: Stage): Promise<void> {
   const tryWith = (settings: string[]) => upgradeTrialCopy(region, { ...procedure, settings });
   await expectFailure(expectMovableConfiguration(region, procedure), /postgresql\.conf:\d+ has data_directory = /);
   makeFolder(`${location}/PG_${(await findNextStage(stage)).major}_1`);
-  await expectFailure(runUpgradeScript(region, procedure, 'expectVacantTablespaces'), /_1 exists, where pg_upgrade/);
+  await expectFailure(runUpgradeFilesStep(region, procedure, 'expectVacantTablespaces'), /_1 exists, where pg_upgrade/);
   execFileSync('find', [location, '-maxdepth', '1', '-name', 'PG_*_1', '-delete']);
   execFileSync('mount', ['-o', 'remount,size=14m', location]);
   await expectFailure(tryWith([]), /needs \d+ MB .* of .*volumes\/fast, but only \d MB are free/);
@@ -132,12 +132,12 @@ async function rollBack(stage: Stage): Promise<void> {
   const [kept, upgraded] = [await planNodeUpgrade(stage, primary), await planNodeUpgrade(stage, standby)];
   for (const server of [primary, standby]) await stop(server, 'fast');
   await upgradeData(upgraded.region, upgraded.procedure);
-  await runUpgradeScript(upgraded.region, upgraded.procedure, 'discard');
+  await runUpgradeFilesStep(upgraded.region, upgraded.procedure, 'discard');
   expectOnlyVersion(locations, stage.major);
   await upgradeData(upgraded.region, upgraded.procedure);
-  for (const { region, procedure } of [kept, upgraded]) await runDirectoryScripts(region, procedure, () => 'replace');
-  await runDirectoryScripts(kept.region, kept.procedure, () => 'returnFormer');
-  await runDirectoryScripts(upgraded.region, upgraded.procedure, () => 'empty');
+  for (const { region, procedure } of [kept, upgraded]) await runSwapSteps(region, procedure, () => 'replace');
+  await runSwapSteps(kept.region, kept.procedure, () => 'returnFormer');
+  await runSwapSteps(upgraded.region, upgraded.procedure, () => 'empty');
   await expectContent(await startServer(primary), content);
   for (const location of locations)
     expect(!readdirSync(location).some((name) => name.startsWith('PG_')), `${location} is not ready for a clone`);
@@ -193,7 +193,7 @@ async function upgradeManyRelations(stage: Stage): Promise<void> {
   const content = await readContent(server);
   await stop(server, 'fast');
   await upgradeData(region, procedure);
-  await runDirectoryScripts(region, procedure, () => 'replace');
+  await runSwapSteps(region, procedure, () => 'replace');
   await expectContent(await startServer(upgraded), content, listChangedKeys(stage));
 }
 

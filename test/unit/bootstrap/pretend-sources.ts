@@ -20,6 +20,6 @@ export const sourceEffects = {
   'discard-tablespaces': succeeds,
   'attach-tablespaces': needsNewServer,
   'check-upgrade': succeeds,
-  upgrade: needsNewServer,
+  'upgrade-copy': needsNewServer,
   'unpack-upgrade': needsNewServer,
 } as const;

@@ -4,7 +4,6 @@ import { procedureFileScripts } from '../../../bootstrap/procedure/record.ts';
 import type { Hosts } from '../../../lib/host/hosts.ts';
 import { planProcedure, type ProcedureRequest } from '../../../update/plan.ts';
 import { runRemainingSteps } from '../../../update/procedure.ts';
-import { directoryScripts } from '../../../update/replacement.ts';
 import { aFile, aSpec } from '../bootstrap/pretend-hosts.ts';
 
 const [data, nodes] = ['/pg/main', ['db1', 'db2']] as const;
@@ -12,6 +11,16 @@ const formatPairs = (values: Record<string, string>): string =>
   Object.entries(values)
     .map(([name, value]) => `<nvpair name="${name}" value="${value}"/>`)
     .join('');
+
+/** The answers of the node calls that read or move data, by name. */
+export const dataAnswers = new Map<string, unknown>([
+  ['layout', { data, wal: { kind: 'inside', path: `${data}/pg_wal` }, tablespaces: [], mounts: [], configFiles: [] }],
+  ['upgrade-node', { feeds: [], origins: 10 }],
+  ['measure-data', []],
+  ['run-in-subscriber', ''],
+  ['has-directory', true],
+  ...['swap-region-data', 'upgrade-files', 'settle-upgrade', 'require-room'].map((name) => [name, undefined] as const),
+]);
 
 type Command = Readonly<{ node: string; argv: readonly string[]; text: string }>;
 
@@ -38,9 +47,10 @@ export class PretendRegion {
   readonly report = (): void => undefined;
   readonly hosts: Hosts = {
     names: nodes,
-    run: (node, { argv }) => {
+    run: (node, { argv, input = '' }) => {
       try {
-        return Promise.resolve({ code: 0, stdout: this.answer({ node, argv, text: argv.join(' ') }), stderr: '' });
+        const stdout = this.answerDataCall(node, argv, input) ?? this.answer({ node, argv, text: argv.join(' ') });
+        return Promise.resolve({ code: 0, stdout, stderr: '' });
       } catch (error) {
         return Promise.resolve({ code: 1, stdout: '', stderr: String(error) });
       }
@@ -108,13 +118,18 @@ export class PretendRegion {
     this.isDisabled = false;
   }
 
-  private changeData({ node, argv, text }: Command): string | undefined {
+  private changeData({ node, text }: Command): string | undefined {
     if (text.includes('/pg_basebackup')) return this.notice(`dry run ${node}`);
-    if (text.includes('run_upgrade --link') && argv.includes('catalog')) return this.notice(`upgrade ${node}`);
     if (text.includes('--into=')) return this.notice(`restore ${node}`, () => this.copies.set(node, this.timeline + 1));
-    if (argv.includes(directoryScripts.removeNext)) this.copies.delete(node);
-    if (argv.includes(directoryScripts.check) && this.copies.has(node)) throw new Error('the copy exists');
     return undefined;
+  }
+
+  private answerDataCall(node: string, [, word, name = '']: readonly string[], input: string): string | undefined {
+    if (word !== 'node-call' || !dataAnswers.has(name)) return undefined;
+    if (input.includes('"depth":"catalog"')) this.notice(`upgrade ${node}`);
+    if (input.includes('"step":"removeNext"')) this.copies.delete(node);
+    if (input.includes('"step":"check"') && this.copies.has(node)) throw new Error('the copy exists');
+    return JSON.stringify({ answer: dataAnswers.get(name) });
   }
 
   private read({ node, argv, text }: Command): string {
@@ -129,7 +144,6 @@ export class PretendRegion {
       ['/pg_twophase', `${this.staleFiles}${this.prepared}`],
       ['pg_is_wal_replay_paused', this.isReplayPaused ? 't' : 'f'],
       ["- '0/0'", '100'],
-      ['mountinfo', `data\0${data}\0\0mounts\0\0\0`],
     ] as const;
     if (argv.includes('status') && this.out.has(node)) throw new Error('no server running');
     return answers.find(([part]) => text.includes(part))?.[1] ?? '';

@@ -8,6 +8,7 @@ import { procedureFileScripts } from '../../../bootstrap/procedure/record.ts';
 import type { Connections } from '../../../lib/host/connections.ts';
 import { planProcedure, type ProcedureRequest } from '../../../update/plan.ts';
 import { listRemainingSteps, runRemainingSteps } from '../../../update/procedure.ts';
+import { dataAnswers } from './pretend-region.ts';
 import { aFile, aSpec } from '../bootstrap/pretend-hosts.ts';
 import { accept, earlyRollback, major, majorRollback, restore, restoreRollback, rolling } from './recorded-steps.ts';
 import type { RecordedSteps } from './recorded-steps.ts';
@@ -27,6 +28,7 @@ WAL block size: 8192`;
 const outputs = [
   ['/pg_controldata', controlData],
   ['--plan', JSON.stringify({ backup: 'B', bytes: 1, tablespaces: [] })],
+  ...[...dataAnswers].map(([name, answer]) => [name, JSON.stringify({ answer })] as const),
 ] as const;
 
 /** A running region whose nodes have these records. For `pg_ctl status`, no server runs. */
@@ -280,8 +282,8 @@ describe('after a change of the nodes', () => {
   it('--back needs the former data, which a new machine lacks', async () => {
     const region = aRegion(awaiting());
     const run: Connections['run'] = (node, command) =>
-      command.argv.includes('/pg/15/main.cfha-former')
-        ? Promise.resolve({ code: 0, stdout: 'missing\n', stderr: '' })
+      command.input?.includes('/pg/15/main.cfha-former') === true
+        ? Promise.resolve({ code: 0, stdout: '{"answer":false}', stderr: '' })
         : region.hosts.run(node, command);
     const planned = planProcedure({ ...region, hosts: { ...region.hosts, run } }, { back: true });
     await expect(planned).rejects.toThrow('db1 no longer has /pg/15/main.cfha-former');

@@ -1,27 +1,47 @@
-// Shell functions that compare the size of a copy with the room on each file system that will hold a part of it.
+// Compares the size of a copy with the room on each file system that will hold a part of it. Runs as the service user.
+import { z } from 'zod';
+import {
+  findNearestDirectory,
+  findTarget,
+  measureTree,
+  readFreeBytes,
+  resolvePath,
+} from '../../../../lib/host/files/tree.ts';
+import { OperationalError } from '../../../../lib/host/processes/exec.ts';
+import { megabyte } from '../../../../lib/units/size.ts';
+import {
+  listTablespaceLinks,
+  listVersionDirectories,
+  readLocation,
+  readVersion,
+} from '../../../../node/data/places.ts';
 
-/**
- * For a program that has `volumeFunctions`. A size is a line with a number of kilobytes, a blank and a directory, which
- * need not exist.
- *
- * - `print_sizes DATA TARGET` prints the sizes of a copy of DATA in the directory TARGET, with the tablespaces in their
- *   locations.
- * - `require_room` reads sizes, and exits unless each file system has room for its sum.
- */
-export const sizeFunctions = `size_of() { du -skLc -- "$@" | tail -n 1 | cut -f 1; }
-print_sizes() (
-  echo "$(size_of "$1/base" "$1/global") $2"
-  for link in "$1"/pg_tblspc/[0-9]*; do
-    [ ! -L "$link" ] || printf '%s %s\\n' "$(size_of "$link/PG_$(version_of "$1")"_*)" "$(location_of "$(link_target "$link")")"
-  done
-)
-require_room() {
-  while read -r size place; do
-    while [ ! -d "$place" ]; do place=$(dirname -- "$place"); done
-    printf '%s %s %s %s\\n' "$(stat -Lc %d -- "$place")" "$size" "$(free_kb "$place")" "$place"
-  done | awk '{ needed[$1] += $2; free[$1] = $3; device = $1; sub(/^[^ ]* [^ ]* [^ ]* /, ""); place[device] = $0 }
-    END { for (device in needed) if (needed[device] > free[device]) {
-      printf "a copy of the data needs %d MB with its margin on the file system of %s, but only %d MB are free\\n", needed[device] / 1024, place[device], free[device] / 1024
-      exit 1 } }' >&2
+/** The bytes that each directory will get. A directory need not exist. */
+export const sizesSchema = z.array(z.object({ place: z.string(), bytes: z.number() })).readonly();
+
+export type Sizes = z.infer<typeof sizesSchema>;
+
+const measureAll = (paths: readonly string[]): number =>
+  paths.reduce((sum, path) => sum + measureTree(resolvePath(path)), 0);
+
+/** Returns the size of a copy of `data` in the directory `target`, and then those of its tablespaces. */
+export function measureCopy(data: string, target: string): Sizes {
+  const tablespaces = listTablespaceLinks(data).map((link) => ({
+    place: readLocation(link),
+    bytes: measureAll(listVersionDirectories(link, readVersion(data))),
+  }));
+  return [{ place: target, bytes: measureAll([`${data}/base`, `${data}/global`]) }, ...tablespaces];
 }
-`;
+
+/** Throws unless each file system has room for its sum. */
+export function requireRoom(sizes: Sizes): void {
+  const placed = sizes.map(({ place, bytes }) => ({ at: findNearestDirectory(place), bytes }));
+  for (const parts of Map.groupBy(placed, ({ at }) => findTarget(at)?.dev).values()) {
+    const at = parts.at(-1)?.at ?? '/';
+    const [needed, free] = [parts.reduce((sum, { bytes }) => sum + bytes, 0), readFreeBytes(at)];
+    if (needed > free)
+      throw new OperationalError(
+        `a copy of the data needs ${Math.trunc(needed / megabyte)} MB with its margin on the file system of ${at}, but only ${Math.trunc(free / megabyte)} MB are free`,
+      );
+  }
+}

@@ -1,56 +1,51 @@
 // The commands that fill the first node's unfinished instance from `postgres.source.upgrade`.
-import type { Argv } from '../../../../lib/host/processes/exec.ts';
+import { buildGoalCall, parseCallAnswer } from '../../../../lib/host/node-calls/call.ts';
+import type { ServerSettings } from '../../../../lib/postgres/second-server/settings.ts';
 import type { RegionContext } from '../../../context.ts';
-import { listDestinationWords } from '../../../files/source/tablespaces.ts';
-import { checkUpgradeArgv, upgradeArgv } from '../../../files/source/upgrade.ts';
-import { copyName, copyProgram, innerName, unpackProgram } from '../../../files/source/upgrade/copy.ts';
-import { confineToDataArgv, listOldDataWords, type UpgradeKey } from '../../../files/source/upgrade/old-data.ts';
+import { serviceUser } from '../../../files/data-directory.ts';
+import { checkUpgradeCall } from '../../../files/source/upgrade/check.ts';
+import { copyOldDataCall, unpackUpgradeCall, upgradeCopyCall } from '../../../files/source/upgrade/copy.ts';
+import type { UpgradeSource } from '../../../files/source/upgrade/old-database.ts';
 import { parseSourceFacts } from '../../../look/source/source-facts.ts';
-import { describeDatabasesArgv } from '../../../look/source/source-script.ts';
 import { listCollationFindings } from '../../../preflight/findings/source/collations.ts';
-import { listMoveNotes } from '../../../preflight/findings/source/move-notes.ts';
+import { listRemarkNotes } from '../../../preflight/findings/source/move-notes.ts';
 import { listUnreadableSourceNotes } from '../../../preflight/findings/source/source.ts';
 import type { Command } from '../../goal.ts';
-import { asServiceUserArgv } from './standby-data.ts';
 
-export function listUpgradeCommands(context: RegionContext, source: UpgradeKey): readonly Command[] {
+/** The value of `postgres.source.upgrade`. */
+type UpgradeKey = UpgradeSource & { readonly settings?: ServerSettings | undefined };
+
+export function listUpgradeCommands(context: RegionContext, key: UpgradeKey): readonly Command[] {
   const { first, building, bindir, version, data } = context.layout;
-  const copy = `${building}/${copyName}`;
-  const newVersion = { bindir, settings: source.settings };
-  const destination = listDestinationWords({ region: context.spec.region, version, data });
-  const build = (summary: string, run: Argv): Command => ({ on: first.name, summary, run, readNotes: listMoveNotes });
-  const copying: Argv = [
-    'sh',
-    '-euc',
-    copyProgram,
-    'copy-old',
-    ...listOldDataWords(source, bindir),
-    ...destination,
-    copy,
-  ];
-  // The collation versions are read from the old server. pg_upgrade replaces most recorded versions by those of this
-  // node's libraries, which would hide the indexes that need a rebuild.
-  const upgrade = upgradeArgv(
-    { data: copy, programs: source.programs, config: source.data },
-    { ...newVersion, data: `${copy}/${innerName}`, inspection: describeDatabasesArgv(bindir) },
-  );
+  const { settings = {}, ...source } = key;
+  const [on, upgrade] = [first.name, { source, bindir, settings }];
+  const destination = { region: context.spec.region, version, data };
   return [
-    build(
-      `check ${source.data} with pg_upgrade`,
-      confineToDataArgv('write', checkUpgradeArgv(source, newVersion, 'stopped')),
-    ),
-    build(`copy ${source.data}`, asServiceUserArgv(...copying)),
     {
-      ...build('upgrade the copy, and compare the result with it', confineToDataArgv('write', upgrade)),
+      on,
+      summary: `check ${source.data} with pg_upgrade`,
+      ...buildGoalCall(checkUpgradeCall, { ...upgrade, state: 'stopped' }),
+    },
+    {
+      on,
+      summary: `copy ${source.data}`,
+      ...buildGoalCall(copyOldDataCall, { source, destination, building }, serviceUser),
+      readNotes: (result) => listRemarkNotes(parseCallAnswer(copyOldDataCall, result)),
+    },
+    {
+      on,
+      summary: 'upgrade the copy, and compare the result with it',
+      ...buildGoalCall(upgradeCopyCall, { ...upgrade, building }),
       readNotes: (result) => {
-        const facts = parseSourceFacts({ ...result, stdout: result.stdout.replaceAll(/^remark .*\n/gm, '') });
+        const { remarks, seen } = parseCallAnswer(upgradeCopyCall, result);
+        const facts = parseSourceFacts({ ...result, stdout: seen });
         return [
           ...listUnreadableSourceNotes(facts),
           ...listCollationFindings(context, facts),
-          ...listMoveNotes(result),
+          ...listRemarkNotes(remarks),
         ];
       },
     },
-    build('remove the copy’s old version', asServiceUserArgv('sh', '-euc', unpackProgram, 'unpack-upgrade', building)),
+    { on, summary: 'remove the copy’s old version', ...buildGoalCall(unpackUpgradeCall, { building }, serviceUser) },
   ];
 }
